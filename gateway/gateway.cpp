@@ -295,7 +295,7 @@ private:
 
   void forward_request(http::request x, http::exchange_ptr to,
                        const api::token_book* known, bool is_fresh) {
-    auto refused = api::admit(x, known, now_ms(), proto::OPERATOR);
+    auto refused = api::admit_to_service(x, known, now_ms());
     if (refused) {
       refused->operation = forward::forward_operation;
       refuse(std::move(*refused), std::move(x), std::move(to), known, is_fresh);

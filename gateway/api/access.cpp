@@ -88,6 +88,53 @@ check_token(const http::request& x, const token_book& known, int64_t now_ms,
                    ", error=\"insufficient_scope\", scope=\"" + needed + '"');
 }
 
+/// Refuses a change that a page of another site asks for.
+std::optional<http::response> refuse_other_site(const http::request& x) {
+  if (x.method == "GET" || x.method == "HEAD")
+    return std::nullopt;
+  auto site = http::find_header(x.headers, "sec-fetch-site");
+  auto origin = http::find_header(x.headers, "origin");
+  auto own = "http://" + std::string{http::find_header(x.headers, "host")};
+  if ((origin.empty() || origin == own)
+      && (site.empty() || site == "same-origin" || site == "none"))
+    return std::nullopt;
+  return http::problem(403, "forbidden",
+                       "a page of another site may change nothing here");
+}
+
+/// Decides on a request from a browser while the cluster has no tokens.
+using page_rule = std::optional<http::response> (*)(const http::request&);
+
+std::optional<http::response>
+admit_with(page_rule pages, const http::request& x, const token_book* known,
+           int64_t now_ms, proto::TokenRole least) {
+  auto wants_token = known && !known->empty();
+  // Health is no secret, and other machines may check it.
+  if (least == proto::TOKEN_ROLE_UNKNOWN)
+    return !wants_token && x.from_loopback ? refuse_strange_name(x)
+                                           : std::nullopt;
+  if (wants_token)
+    return check_token(x, *known, now_ms, least);
+  if (x.from_loopback)
+    for (auto* refuse : {refuse_strange_name, pages})
+      if (auto refused = refuse(x))
+        return refused;
+  // Unknown tokens are not the same as none.
+  if (!known)
+    return http::problem(503, "not_ready", tokens_unknown);
+  // A token of this cluster is expected to count, but it was revoked.
+  if (bearer_of(x).starts_with(token_prefix))
+    return challenge(
+      401, "unauthorized",
+      "the token was revoked; the cluster has no tokens at the moment",
+      ", error=\"invalid_token\"");
+  if (x.from_loopback)
+    return std::nullopt;
+  return http::problem(403, "forbidden",
+                       "without tokens this gateway serves its own machine "
+                       "only; 'coppice token create' creates the first one");
+}
+
 } // namespace
 
 token_book::token_book(const proto::TokensReply& x)
@@ -160,31 +207,13 @@ std::optional<http::response> refuse_page(const http::request& x) {
 std::optional<http::response> admit(const http::request& x,
                                     const token_book* known, int64_t now_ms,
                                     proto::TokenRole least) {
-  auto wants_token = known && !known->empty();
-  // Health is no secret, and other machines may check it.
-  if (least == proto::TOKEN_ROLE_UNKNOWN)
-    return !wants_token && x.from_loopback ? refuse_strange_name(x)
-                                           : std::nullopt;
-  if (wants_token)
-    return check_token(x, *known, now_ms, least);
-  if (x.from_loopback)
-    for (auto* refuse : {refuse_strange_name, refuse_page})
-      if (auto refused = refuse(x))
-        return refused;
-  // Unknown tokens are not the same as none.
-  if (!known)
-    return http::problem(503, "not_ready", tokens_unknown);
-  // A token of this cluster is expected to count, but it was revoked.
-  if (bearer_of(x).starts_with(token_prefix))
-    return challenge(
-      401, "unauthorized",
-      "the token was revoked; the cluster has no tokens at the moment",
-      ", error=\"invalid_token\"");
-  if (x.from_loopback)
-    return std::nullopt;
-  return http::problem(403, "forbidden",
-                       "without tokens this gateway serves its own machine "
-                       "only; 'coppice token create' creates the first one");
+  return admit_with(refuse_page, x, known, now_ms, least);
+}
+
+std::optional<http::response> admit_to_service(const http::request& x,
+                                               const token_book* known,
+                                               int64_t now_ms) {
+  return admit_with(refuse_other_site, x, known, now_ms, proto::OPERATOR);
 }
 
 } // namespace coppice::api

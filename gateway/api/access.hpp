@@ -58,6 +58,12 @@ std::optional<http::response> admit(const http::request& x,
                                     const token_book* known, int64_t now_ms,
                                     proto::TokenRole least);
 
+/// Like `admit`, for a request below `/s/`. Pages in a browser may read there,
+/// and those of the gateway's own address may also send changes.
+std::optional<http::response> admit_to_service(const http::request& x,
+                                               const token_book* known,
+                                               int64_t now_ms);
+
 /// Returns whether a request has a token that could have been created after
 /// *known* was read.
 bool may_have_new_token(const http::request& x, const token_book& known);

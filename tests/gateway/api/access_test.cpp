@@ -249,3 +249,24 @@ CAF_TEST(a token that was the last one is not taken for none) {
   // Tokens of a service are not for the gateway to judge.
   CAF_CHECK_EQUAL(status(make("Bearer of-a-service"), &none), 200u);
 }
+
+CAF_TEST(pages may use services but other sites may only read them) {
+  auto ask = [](const char* method, const char* site, const char* origin,
+                const api::token_book& known = none) {
+    auto x = make("");
+    x.method = method;
+    x.headers.emplace_back("sec-fetch-site", site);
+    x.headers.emplace_back("origin", origin);
+    CAF_CHECK_EQUAL(status(x, &none), 403u);
+    auto refused = api::admit_to_service(x, &known, now);
+    return refused ? refused->status : 200;
+  };
+  CAF_CHECK_EQUAL(ask("GET", "same-origin", ""), 200u);
+  CAF_CHECK_EQUAL(ask("GET", "cross-site", ""), 200u);
+  CAF_CHECK_EQUAL(ask("POST", "same-origin", "http://localhost:7480"), 200u);
+  CAF_CHECK_EQUAL(ask("POST", "same-site", "http://localhost:80"), 403u);
+  CAF_CHECK_EQUAL(ask("POST", "", "http://example.org"), 403u);
+  CAF_CHECK_EQUAL(ask("GET", "same-origin", "", book), 401u);
+  CAF_CHECK(api::admit_to_service(make("", true, "example.org"), &none, now));
+  CAF_CHECK(api::admit_to_service(make("", false), &none, now));
+}
