@@ -11,6 +11,7 @@
 #include "config/data_folder.hpp"
 #include "runtime/health/regeneration/regeneration_rules.hpp"
 #include "runtime/launch/unique_fd.hpp"
+#include "runtime/printable.hpp"
 #include "runtime/supervise/restart_backoff.hpp"
 
 #include <fcntl.h>
@@ -68,7 +69,7 @@ void print(const char* level, const std::string& text) {
   std::array<char, 32> stamp{};
   std::strftime(stamp.data(), stamp.size(), "%F %T", &local);
   std::fprintf(stderr, "%s.%03d %s [keeper] %s\n", stamp.data(),
-               static_cast<int>(ms), level, text.c_str());
+               static_cast<int>(ms), level, printable(text).c_str());
 }
 
 std::string last_error(const std::string& what) {

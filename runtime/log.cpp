@@ -3,6 +3,8 @@
 
 #include "runtime/log.hpp"
 
+#include "runtime/printable.hpp"
+
 #include <fmt/format.h>
 #include <spdlog/formatter.h>
 #include <spdlog/pattern_formatter.h>
@@ -35,6 +37,20 @@ public:
 
   std::unique_ptr<spdlog::custom_flag_formatter> clone() const override {
     return std::make_unique<level_name>();
+  }
+};
+
+/// Writes the text of a line, in which values from users stay text.
+class printable_text : public spdlog::custom_flag_formatter {
+public:
+  void format(const spdlog::details::log_msg& x, const tm&,
+              spdlog::memory_buf_t& out) override {
+    auto text = printable({x.payload.data(), x.payload.size()});
+    out.append(text.data(), text.data() + text.size());
+  }
+
+  std::unique_ptr<spdlog::custom_flag_formatter> clone() const override {
+    return std::make_unique<printable_text>();
   }
 };
 
@@ -84,8 +100,8 @@ void write(level severity, fmt::string_view format, fmt::format_args args) {
 
 std::unique_ptr<spdlog::formatter> line_format(const std::string& who) {
   auto result = std::make_unique<spdlog::pattern_formatter>();
-  result->add_flag<level_name>('*').set_pattern("%Y-%m-%d %H:%M:%S.%e %* ["
-                                                + who + "] %v");
+  result->add_flag<level_name>('*').add_flag<printable_text>('v');
+  result->set_pattern("%Y-%m-%d %H:%M:%S.%e %* [" + who + "] %v");
   return result;
 }
 

@@ -131,7 +131,8 @@ exit_code run_invocation(const invocation& x) {
 
 exit_code report_usage(const error& x, const std::vector<std::string>& args) {
   auto known = !args.empty() && find_command(args[0]) != nullptr;
-  std::cerr << "coppice: " << (known ? args[0] + ": " : "") << x.message
+  std::cerr << "coppice: " << (known ? args[0] + ": " : "")
+            << printable(x.message)
             << (x.message.ends_with('?') ? " See" : "; see") << " 'coppice "
             << (known ? args[0] + " " : "") << "--help'" << std::endl;
   return exit_code::usage;

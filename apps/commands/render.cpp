@@ -461,7 +461,7 @@ std::string shell_quoted(const std::vector<std::string>& words) {
       result += c == '\'' ? std::string{"'\\''"} : std::string(1, c);
     result += '\'';
   }
-  return result;
+  return printable(result);
 }
 
 } // namespace coppice

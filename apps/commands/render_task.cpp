@@ -16,7 +16,7 @@ class page {
 public:
   void add(const std::string& name, const std::string& value) {
     if (!value.empty())
-      text_ += pad(name, 11) + value + "\n";
+      text_ += pad(name, 11) + printable(value) + "\n";
   }
 
   void add_block(const std::string& block) {

@@ -8,7 +8,6 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
-#include <cstdio>
 
 namespace coppice {
 
@@ -47,37 +46,10 @@ constexpr std::array<span, 10> two_columns{{{0x1100, 0x115F},
                                             {0x1F300, 0x1FAFF},
                                             {0x20000, 0x3FFFD}}};
 
-// Marks, embeddings, overrides and isolates for the writing direction, and
-// separators that some terminals treat as line ends.
-constexpr std::array<span, 4> direction{
-  {{0x061C, 0x061C}, {0x200E, 0x200F}, {0x2028, 0x202E}, {0x2066, 0x2069}}};
-
 size_t width_of(uint32_t point) {
   if (any_contains(zero_width, point))
     return 0;
   return any_contains(two_columns, point) ? 2 : 1;
-}
-
-std::string hexed(const char* format, uint32_t x) {
-  std::array<char, 16> buffer{};
-  std::snprintf(buffer.data(), buffer.size(), format, x);
-  return buffer.data();
-}
-
-void append_printable(std::string& out, std::string_view bytes,
-                      uint32_t point) {
-  if (point == '\n')
-    out += "\\n";
-  else if (point == '\t')
-    out += "\\t";
-  else if (point == '\r')
-    out += "\\r";
-  else if (point < 0x20 || (point >= 0x7F && point < 0xA0))
-    out += hexed("\\x%02X", point);
-  else if (any_contains(direction, point))
-    out += hexed("\\u{%04X}", point);
-  else
-    out += bytes;
 }
 
 /// See `fit_tables`.
@@ -120,22 +92,6 @@ void narrow(std::vector<size_t>& widths,
 }
 
 } // namespace
-
-std::string printable(std::string_view text) {
-  std::string result;
-  result.reserve(text.size());
-  while (!text.empty()) {
-    auto x = first_utf8(text);
-    if (x.size == 0) {
-      result += hexed("\\x%02X", static_cast<unsigned char>(text[0]));
-      text.remove_prefix(1);
-      continue;
-    }
-    append_printable(result, text.substr(0, x.size), x.point);
-    text.remove_prefix(x.size);
-  }
-  return result;
-}
 
 std::string quote(std::string_view text) {
   return "'" + clip(printable(text), 60) + "'";

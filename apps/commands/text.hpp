@@ -3,6 +3,8 @@
 
 #pragma once
 
+#include "runtime/printable.hpp"
+
 #include <cstddef>
 #include <string>
 #include <string_view>
@@ -12,11 +14,6 @@
 // move the cursor or shift a column.
 
 namespace coppice {
-
-/// Makes *text* safe to show on one line: line ends, tabs and other control
-/// characters become `\n`, `\t` and `\xNN`, as do bytes that are not UTF-8.
-/// Characters that change the writing direction become `\u{NNNN}`.
-std::string printable(std::string_view text);
 
 /// Quotes user input for a message: `printable`, and truncated.
 std::string quote(std::string_view text);

@@ -133,6 +133,7 @@ CAF_TEST(states are named for people and read as filters) {
 }
 
 CAF_TEST(commands are quoted for a shell) {
+  CAF_CHECK_EQUAL(shell_quoted({"\x1b[31m\n"}), "'\\x1B[31m\\n'");
   CAF_CHECK_EQUAL(shell_quoted({"ls", "-l", "a b", "", "it's"}),
                   "ls -l 'a b' '' 'it'\\''s'");
 }
