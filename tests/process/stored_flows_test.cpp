@@ -1,0 +1,94 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// Flows, triggers and events that an earlier version stored go on.
+
+#include "tests/process/support/stored_data.hpp"
+
+#include <caf/test/unit_test.hpp>
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+using namespace coppice;
+using namespace coppice::test;
+
+namespace {
+
+struct fixture : stored_data {
+  /// Returns whether a command prints *text*.
+  bool says(std::vector<std::string> words, const std::string& text) {
+    return coppice(std::move(words)).out.find(text) != std::string::npos;
+  }
+
+  bool has_result(const std::string& id, const std::string& text) {
+    return eventually([&] {
+      return says({"task", id, "--json"}, R"("result":")" + text + '"');
+    });
+  }
+
+  void check_definitions() {
+    auto said = coppice({"apply", formats / "8/night.toml",
+                         formats / "8/triggers.toml"})
+                  .out;
+    for (std::string name :
+         {"bank/night", "shop/receipt", "ops/wide", "ops/paused", "holidays"})
+      CAF_CHECK(said.find(name + " is as it was") != std::string::npos);
+    CAF_CHECK(
+      says({"trigger", "show", "ops/paused", "--json"}, R"("paused":true)"));
+  }
+
+  void check_keys() {
+    CAF_CHECK(
+      says({"flow", "start", "bank/night", "--key", "first"}, "1.1.1\n"));
+    for (std::string order : {"17", "18"})
+      CAF_CHECK_EQUAL(
+        coppice({"emit", "order-paid", "--key", "o" + order, "--data",
+                 R"({"amount": 200, "order": "again)" + order + "\"}"})
+          .code,
+        0);
+    CAF_CHECK(says({"events"}, "again18"));
+    CAF_CHECK(!says({"events"}, "again17"));
+    CAF_CHECK(eventually([&] {
+      auto runs = coppice({"trigger", "history", "shop/receipt", "--json"}).out;
+      return std::count(runs.begin(), runs.end(), '\n') == 2;
+    }));
+  }
+
+  void check_format_8() {
+    start();
+    check_tasks(formats / "8/tasks.json", 6);
+    check_definitions();
+    check_keys();
+    CAF_CHECK(says({"task", "3.1.9", "--json"},
+                   R"("pieces":{"count":2000,"first":"3.1.10"})"));
+    CAF_CHECK_EQUAL(coppice({"resume", "1.1.1/report"}).code, 0);
+    CAF_CHECK(has_result("1.1.1", "done 2026-12-24"));
+    CAF_CHECK_EQUAL(coppice({"retry", "3.1.7"}).code, 0);
+    CAF_CHECK(has_result("3.1.7", "page-41"));
+    CAF_CHECK(
+      eventually([&] { return ask("none", "GET /s/visits").body == "3\n"; }));
+    CAF_CHECK_EQUAL(node.stop(), 0);
+  }
+};
+
+constexpr int64_t format_8_at = 1'798'167'400;
+
+} // namespace
+
+CAF_TEST_FIXTURE_SCOPE(stored_flows_tests, fixture)
+
+CAF_TEST(a data folder of format 8 opens whole) {
+  set_date(format_8_at);
+  unpack(formats / "8/data.tar.zst");
+  check_format_8();
+}
+
+CAF_TEST(a backup of format 8 opens whole) {
+  set_date(format_8_at);
+  restore(formats / "8/backup.coppice.zst");
+  check_format_8();
+}
+
+CAF_TEST_FIXTURE_SCOPE_END()
