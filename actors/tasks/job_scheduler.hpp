@@ -6,6 +6,7 @@
 #include "actors/observed.hpp"
 #include "actors/tasks/table_queue_reader.hpp"
 #include "actors/tasks/task_messages.hpp"
+#include "runtime/batch.hpp"
 #include "runtime/health/quarantine.hpp"
 #include "runtime/task/dispatcher.hpp"
 #include "runtime/task/kind_table.hpp"
@@ -38,6 +39,10 @@ using job_scheduler_impl
 struct job_scheduler_options {
   /// Name of the shard, for the log.
   std::string group = "shard-0";
+  /// Name of this node, for messages.
+  std::string node{};
+  /// Limit for each of the commands that a submit is cut into.
+  batch_limit command{1'000, size_t{128} << 10};
   /// Maximum size of an encoded spec.
   size_t max_payload_bytes = size_t{1} << 20;
   /// Maximum number of tasks that one command leases.
@@ -102,7 +107,6 @@ struct job_scheduler_state {
   struct part {
     /// Index of its first item in the submission.
     size_t first = 0;
-    size_t bytes = 0;
     proto::Command command;
   };
 

@@ -18,9 +18,6 @@ namespace coppice {
 
 namespace {
 
-/// Specs of one submit are packed into commands of about this size.
-constexpr size_t max_part_bytes = size_t{128} << 10;
-
 job_scheduler_state::class_needs needs_of(const proto::TaskSpec& x) {
   job_scheduler_state::class_needs out{
     x.kind(), {x.labels().begin(), x.labels().end()}, weight_of(x)};
@@ -104,6 +101,7 @@ job_scheduler_state::submit(std::vector<result<accepted>> items) {
   auto batch = std::make_shared<submission>();
   batch->reply.mutable_submit(); // Also answers an empty submit.
   std::vector<part> parts;
+  batch_room room{options.command};
   for (size_t i = 0; i < items.size(); ++i) {
     auto& reply = *batch->reply.mutable_submit()->add_items();
     auto& item = items[i];
@@ -112,10 +110,10 @@ job_scheduler_state::submit(std::vector<result<accepted>> items) {
       continue;
     }
     item.value().place = static_cast<int>(i);
-    auto size = item.value().bytes.size();
-    if (parts.empty() || parts.back().bytes + size > max_part_bytes)
-      parts.push_back({batch->items.size(), 0, {}});
-    parts.back().bytes += size;
+    auto& turn = item.value().turn;
+    if (room.begins_batch(item.value().bytes.size()
+                          + (turn ? turn->ByteSizeLong() : 0)))
+      parts.push_back({batch->items.size(), {}});
     batch->items.push_back(std::move(item.value()));
     fill(*parts.back().command.mutable_submit()->add_items(),
          batch->items.back());

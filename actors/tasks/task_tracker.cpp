@@ -179,15 +179,27 @@ void task_tracker_state::give_up(const std::vector<verdict>& xs) {
 }
 
 void task_tracker_state::judge(proto::FinishCommand items) {
-  auto n = items.items_size();
-  if (n == 0)
-    return;
-  propose_ends(std::move(items), [this, n](proto::Outcome& outcome) {
+  std::vector<proto::FinishCommand> batches;
+  batch_room room{options.batch};
+  for (auto& x : *items.mutable_items()) {
+    if (room.begins_batch(x.ByteSizeLong()))
+      batches.emplace_back();
+    *batches.back().add_items() = std::move(x);
+  }
+  for (auto& x : batches)
+    propose_verdicts(x);
+}
+
+void task_tracker_state::propose_verdicts(const proto::FinishCommand& items) {
+  propose_ends(items, [this, items](proto::Outcome& outcome) {
+    if (!outcome.has_error())
+      return;
+    if (static_cast<ec>(outcome.error().code()) == ec::overloaded)
+      return refused_verdicts.push_back(items);
     // Their leases are still in the table: the next hello, or the next leader,
     // judges them again.
-    if (outcome.has_error())
-      log::warn("{} could not end {} attempts: {}", options.group, n,
-                outcome.error().message());
+    log::warn("{} could not end {} attempts: {}", options.group,
+              items.items_size(), outcome.error().message());
   });
 }
 
@@ -242,6 +254,8 @@ void task_tracker_state::on_nodes(const node_news& x) {
 
 void task_tracker_state::on_tick() {
   self->delayed_send(self, options.tick, atom::tick::value);
+  for (auto& x : std::exchange(refused_verdicts, {}))
+    propose_verdicts(x);
   expire(book.tick(self->clock().now()));
   give_up_unconfirmed();
   wake();

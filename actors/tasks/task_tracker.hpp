@@ -5,6 +5,7 @@
 
 #include "actors/observed.hpp"
 #include "actors/tasks/task_messages.hpp"
+#include "runtime/batch.hpp"
 #include "runtime/task/attempt_ref.hpp"
 #include "runtime/task/lease_book.hpp"
 #include "storage/firing_walk.hpp"
@@ -50,6 +51,8 @@ struct task_tracker_options {
   /// How long tasks are kept after their end, and how many are removed at a
   /// time.
   history_limits history;
+  /// Limit for each command that ends or cancels tasks on its own accord.
+  batch_limit batch{};
 };
 
 /// State of the TASK_TRACKER of one shard: follows leased attempts by the
@@ -194,6 +197,9 @@ struct task_tracker_state {
   /// Proposes the ends of attempts that this leader judged itself.
   void judge(proto::FinishCommand items);
 
+  /// Proposes one batch of such ends, again if the log is overloaded.
+  void propose_verdicts(const proto::FinishCommand& items);
+
   void expire(const std::vector<lease_book::expiry>& xs);
 
   /// Gives up leases that their node never confirmed: the assignment was lost.
@@ -285,6 +291,9 @@ struct task_tracker_state {
   local_job_scheduler_actor scheduler;
 
   lease_book book{lease_limits{}};
+
+  /// Verdicts that the log has refused. The next tick proposes them again.
+  std::vector<proto::FinishCommand> refused_verdicts;
 
   /// Unconfirmed leases, by the time at which the wait began.
   std::deque<std::pair<caf::actor_clock::time_point, attempt_key>> unconfirmed;

@@ -257,14 +257,16 @@ task_tracker_state::cancel(const proto::CancelRequest& x) {
 }
 
 void task_tracker_state::on_overdue(const overdue_tasks& xs) {
-  proto::Command command;
-  command.mutable_cancel()->set_reason(xs.why);
-  add_refs(*command.mutable_cancel()->mutable_ids(), xs.items);
-  propose(std::move(command), [this, xs](proto::Outcome& outcome) {
-    for (auto i = 0; i < outcome.cancel().items_size(); ++i)
-      stop_cancelled(xs.items[static_cast<size_t>(i)],
-                     outcome.cancel().items(i), proto::CANCEL_REQUESTED);
-  });
+  for (auto& ids : in_batches(xs.items, options.batch.items)) {
+    proto::Command command;
+    command.mutable_cancel()->set_reason(xs.why);
+    add_refs(*command.mutable_cancel()->mutable_ids(), ids);
+    propose(std::move(command), [this, ids](proto::Outcome& outcome) {
+      for (auto i = 0; i < outcome.cancel().items_size(); ++i)
+        stop_cancelled(ids[static_cast<size_t>(i)], outcome.cancel().items(i),
+                       proto::CANCEL_REQUESTED);
+    });
+  }
 }
 
 caf::result<proto::Reply>

@@ -6,6 +6,8 @@
 #include "apps/commands/command.hpp"
 #include "apps/commands/job_names.hpp"
 #include "apps/commands/json.hpp"
+#include "runtime/batch.hpp"
+#include "runtime/task/request_rules.hpp"
 
 #include <string>
 #include <vector>
@@ -34,21 +36,23 @@ struct task_change {
 template <class Item>
 exit_code change_tasks(context& ctx, const task_change<Item>& what,
                        const std::vector<std::string>& ids, bool json) {
-  auto request = what.request;
-  what.ids(request).Add(ids.begin(), ids.end());
-  proto::Reply reply;
   auto code = exit_code::success;
-  if (!ctx.ask(std::move(request), reply, code))
-    return code;
-  for (auto& item : what.items(reply)) {
-    if (item.has_error()) {
-      ctx.complain(item.error().message());
-      code = exit_code::refused;
+  for (auto& some : in_batches(ids, max_request_tasks)) {
+    auto request = what.request;
+    what.ids(request).Add(some.begin(), some.end());
+    proto::Reply reply;
+    if (!ctx.ask(std::move(request), reply, code))
+      return code;
+    for (auto& item : what.items(reply)) {
+      if (item.has_error()) {
+        ctx.complain(item.error().message());
+        code = exit_code::refused;
+      }
+      if (json)
+        ctx.out << to_json(item) << "\n";
+      else if (!item.has_error())
+        ctx.out << item.id() << " " << what.tell(item) << "\n";
     }
-    if (json)
-      ctx.out << to_json(item) << "\n";
-    else if (!item.has_error())
-      ctx.out << item.id() << " " << what.tell(item) << "\n";
   }
   return code;
 }

@@ -474,3 +474,21 @@ CAF_TEST(a new leader watches the leases that it finds) {
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()
+
+CAF_TEST(more leases end at once than fit into an entry of the log) {
+  for (size_t most : {1u, 2u, 7u}) {
+    manager_fixture f;
+    f.replicator_options.raft.max_entry_bytes = 2'048;
+    f.replicator_options.pack_bytes = 1;
+    f.scheduler_options.command = f.tracker_options.batch = {most};
+    f.scheduler_options.max_leases = most;
+    f.start();
+    auto worker = f.connect();
+    auto all = f.ask(manager_fixture::submission(manager_fixture::noop(), 100));
+    f.pull(worker, 100);
+    CAF_REQUIRE_EQUAL(worker->got.size(), 100u);
+    f.pass(1500ms);
+    for (auto& x : all.submit().items())
+      CAF_CHECK(f.task(x.id()).state() == proto::WAITING);
+  }
+}
