@@ -176,8 +176,9 @@ void add_task(std::vector<option>& xs) {
                         "that none happens twice."},
     {24h, 24h * 3650}, [](auto& x) -> auto& { return x.history.firings; }));
   xs.push_back(duration(
-    {"dedupe.window", "Minimum time for which an idempotency key and its task "
-                      "are kept after the end of the task."},
+    {"dedupe.window",
+     "Minimum time for which an idempotency key and its task "
+     "are kept after the end of the task. Also for keys of events."},
     {1s, 24h * 3650}, [](auto& x) -> auto& { return x.dedupe.window; }));
   xs.push_back(duration(
     {"lease.duration", "Silence after which a worker loses its attempts."},

@@ -20,10 +20,6 @@ using google::protobuf::util::MessageDifferencer;
 
 constexpr size_t max_changes = 10'000;
 
-constexpr size_t max_page_rows = 1'000;
-
-constexpr size_t max_page_bytes = size_t{1} << 20;
-
 std::string key_in(definition_kind what, const std::string& name) {
   return static_cast<char>(what) + name;
 }
@@ -120,30 +116,35 @@ std::vector<std::string> changed_keys(const proto::DefinitionCommand& x) {
 }
 
 void add_page(const table_view& view, const std::string& after,
-              proto::FollowReply& out) {
+              batch_limit limit, proto::FollowReply& out) {
   out.set_whole(true);
   out.set_after(after);
-  size_t bytes = 0;
+  batch_room room{limit};
   for_each_definition_behind(view, after, [&](auto& row) {
-    if (out.definitions_size() > 0
-        && (static_cast<size_t>(out.definitions_size()) == max_page_rows
-            || bytes > max_page_bytes)) {
+    if (!room.take(row.ByteSizeLong())) {
       out.set_next(definition_key(*out.definitions().rbegin()));
       return false;
     }
-    bytes += row.ByteSizeLong();
     *out.add_definitions() = row;
     return true;
   });
 }
 
-void add_changes(const table_view& view, const std::set<std::string>& keys,
-                 proto::FollowReply& out) {
-  for (auto& key : keys)
-    if (auto row = get_row(view, key))
-      *out.add_definitions() = std::move(*row);
+bool add_changes(const table_view& view, const std::set<std::string>& keys,
+                 batch_limit limit, proto::FollowReply& out) {
+  proto::FollowReply all;
+  batch_room room{limit};
+  for (auto& key : keys) {
+    auto row = get_row(view, key);
+    if (!room.take(row ? row->ByteSizeLong() : key.size()))
+      return false;
+    if (row)
+      *all.add_definitions() = std::move(*row);
     else
-      out.add_gone(key);
+      all.add_gone(key);
+  }
+  out.MergeFrom(all);
+  return true;
 }
 
 proto::DefinitionCommand mirror_command(const table_view& view,

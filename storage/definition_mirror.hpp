@@ -4,6 +4,7 @@
 #pragma once
 
 #include "proto/api.pb.h"
+#include "runtime/batch.hpp"
 #include "storage/table_view.hpp"
 
 #include <cstddef>
@@ -57,11 +58,12 @@ std::vector<std::string> changed_keys(const proto::DefinitionCommand& x);
 
 /// Adds the definitions after *after*, as many as fit in a message.
 void add_page(const table_view& view, const std::string& after,
-              proto::FollowReply& out);
+              batch_limit limit, proto::FollowReply& out);
 
 /// Adds the current state of these definitions, or that they are gone.
-void add_changes(const table_view& view, const std::set<std::string>& keys,
-                 proto::FollowReply& out);
+/// @returns Whether all of them fit; if not, none is added.
+bool add_changes(const table_view& view, const std::set<std::string>& keys,
+                 batch_limit limit, proto::FollowReply& out);
 
 /// Returns the command that makes the definitions of a node's own cluster match
 /// the reply and adds the reply's events. Empty if nothing changes.

@@ -43,7 +43,10 @@ public:
     : view_(view),
       change_(x),
       flows_(view) {
-    // nop
+    for (auto& trigger : x.put_triggers())
+      triggers_.emplace(trigger.name(), &trigger);
+    for (auto& circle : circles_after(view, x).find())
+      in_circles_.merge(circle);
   }
 
   result<> run() {
@@ -132,9 +135,8 @@ private:
 
   /// Returns a trigger as it will be after the change.
   std::optional<proto::Trigger> next_trigger(const std::string& name) const {
-    for (auto& x : change_.put_triggers())
-      if (x.name() == name)
-        return x;
+    if (auto x = triggers_.find(name); x != triggers_.end())
+      return *x->second;
     proto::DefinitionRow row;
     if (auto* flow = flows_.find(name); flow && flow->has_trigger())
       *row.mutable_flow() = *flow;
@@ -170,10 +172,7 @@ private:
   /// Checks that the flows, triggers and services that a trigger names exist.
   result<> check_names(const proto::Trigger& x) const {
     auto is_new = [&](const std::string& name) {
-      auto is_it = [&](auto& y) { return y.name() == name; };
-      return flows_.find(name)
-             || std::any_of(change_.put_triggers().begin(),
-                            change_.put_triggers().end(), is_it);
+      return flows_.find(name) || triggers_.contains(name);
     };
     for (auto& event : x.schedule().on()) {
       if (!event.starts_with(ended_prefix))
@@ -184,7 +183,7 @@ private:
         return error{ec::invalid_argument,
                      "on: " + no_such_definition(view_, name, true).message};
     }
-    if (starts_itself(x))
+    if (okay_ && in_circles_.contains(x.name()) && starts_itself(x))
       return error{ec::invalid_argument, "on: it would start itself again and "
                                          "again; use 'when' to prevent that"};
     auto service = service_of(x);
@@ -246,6 +245,12 @@ private:
 
   flow_collector flows_;
 
+  /// The triggers of the change, by name.
+  std::map<std::string, const proto::Trigger*> triggers_;
+
+  /// Only these can start themselves.
+  std::set<std::string> in_circles_;
+
   result<> okay_ = ok();
 };
 
@@ -282,6 +287,17 @@ const proto::Flow* flow_collector::find(const std::string& name) const {
 result<> check_change(const table_view& view,
                       const proto::DefinitionCommand& x) {
   return change_check{view, x}.run();
+}
+
+trigger_circles circles_after(const table_view& view,
+                              const proto::DefinitionCommand& x) {
+  trigger_circles out{x};
+  if (out.is_possible())
+    for_each_definition_behind(view, "", [&](auto& row) {
+      out.add(row);
+      return true;
+    });
+  return out;
 }
 
 error no_such_definition(const table_view& view, const std::string& name,

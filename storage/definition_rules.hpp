@@ -5,6 +5,7 @@
 
 #include "proto/command.pb.h"
 #include "runtime/error.hpp"
+#include "runtime/trigger/trigger_circles.hpp"
 #include "storage/table_view.hpp"
 
 #include <cstddef>
@@ -50,6 +51,10 @@ private:
 ///          begins with the name of what is wrong.
 result<> check_change(const table_view& view,
                       const proto::DefinitionCommand& x);
+
+/// Returns the circles of triggers as they will be after a change.
+trigger_circles circles_after(const table_view& view,
+                              const proto::DefinitionCommand& x);
 
 /// Returns the error for a missing flow or trigger, with a similar name.
 error no_such_definition(const table_view& view, const std::string& name,

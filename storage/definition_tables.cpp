@@ -30,6 +30,10 @@ constexpr std::string_view key_of(definition_count x) {
       return "handled_event";
     case definition_count::followed_event:
       return "followed_event";
+    case definition_count::events:
+      return "events";
+    case definition_count::backlog_bytes:
+      return "backlog_bytes";
   }
   return "";
 }

@@ -59,6 +59,10 @@ enum class definition_count : uint8_t {
   handled_event,
   /// In a node's own cluster: last event received from the real one.
   followed_event,
+  /// Number of events that are kept; from format 9 on.
+  events,
+  /// Approximate size of all backlogs.
+  backlog_bytes,
 };
 
 uint64_t get_count(const table_view& view, definition_count what);

@@ -5,32 +5,27 @@
 
 #include "runtime/trigger/firing.hpp"
 #include "storage/definition_tables.hpp"
-#include "storage/node_list_rows.hpp"
 
 namespace coppice {
 
-namespace {
-
-/// A plan is full once it has this many runs, ...
-constexpr size_t max_planned = 1'000;
-
-/// ... or this many bytes of specs.
-constexpr size_t max_planned_bytes = size_t{1} << 20;
-
-} // namespace
-
-bool trigger_plan::add(const std::string& trigger, result<due_run> x) {
-  if (!x) {
-    broken.emplace_back(trigger, x.error().message);
-    return false;
-  }
-  bytes += x.value().spec.size();
-  runs.push_back(std::move(x.value()));
-  return true;
+run_fate fate_in(const proto::Reply& reply, size_t place) {
+  auto& items = reply.submit().items();
+  if (place >= static_cast<size_t>(items.size()))
+    return {run_fate::refused, reply.has_error()
+                                 ? reply.error().message()
+                                 : "the answer to its start was incomplete"};
+  auto& why = items[static_cast<int>(place)].error();
+  if (why.code() == 0)
+    return {};
+  auto is_own = why.code() == static_cast<uint32_t>(ec::invalid_argument);
+  return {is_own ? run_fate::failed : run_fate::refused, why.message()};
 }
 
-bool trigger_plan::is_full() const {
-  return runs.size() >= max_planned || bytes >= max_planned_bytes;
+bool trigger_plan::add(due_run x) {
+  if (!room_.take(x.spec.size()))
+    return false;
+  runs.push_back(std::move(x));
+  return true;
 }
 
 const proto::Flow* flow_reader::operator()(const std::string& name) {
@@ -42,9 +37,9 @@ const proto::Flow* flow_reader::operator()(const std::string& name) {
   return known->second ? &known->second->flow() : nullptr;
 }
 
-result<due_run> make_run(const proto::Trigger& x, int64_t due, std::string key,
-                         const flow_finder& find, const std::string& event) {
-  auto spec = make_firing(x, due, find, event);
+result<> make_run(const proto::Trigger& x, flow_reader& flows,
+                  const std::string& event, due_run& out) {
+  auto spec = make_firing(x, out.due, std::ref(flows), event);
   if (!spec)
     return spec.error();
   auto& run = *spec.value().mutable_flow();
@@ -52,21 +47,21 @@ result<due_run> make_run(const proto::Trigger& x, int64_t due, std::string key,
   run.set_overlap(x.schedule().overlap());
   if (x.schedule().has_within())
     *run.mutable_within() = x.schedule().within();
-  spec.value().set_idempotency_key(key);
-  return due_run{x.name(),
-                 spec.value().SerializeAsString(),
-                 std::move(key),
-                 due,
-                 0,
-                 !service_of(x).empty()};
+  spec.value().set_idempotency_key(out.key);
+  out.spec = spec.value().SerializeAsString();
+  out.is_of_service = !service_of(x).empty();
+  return ok();
 }
 
-bool has_needed(const table_view& view, const firing_place& here,
-                const proto::Trigger& x) {
-  if (x.schedule().needs() == proto::NODES_UNSPECIFIED)
-    return true;
-  return has_needed(x, here.node.empty() ? workers_in(get_list_rows(view))
-                                         : here.workers);
+proto::NodeFiring to_firing(const due_run& x, const std::string& node,
+                            proto::TaskState state) {
+  proto::NodeFiring out;
+  out.set_trigger(x.trigger);
+  out.set_node(node);
+  out.set_key(x.key);
+  out.set_due_ms(x.due * 1'000);
+  out.set_state(state);
+  return out;
 }
 
 } // namespace coppice

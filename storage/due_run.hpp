@@ -3,7 +3,9 @@
 
 #pragma once
 
+#include "proto/api.pb.h"
 #include "proto/command.pb.h"
+#include "runtime/batch.hpp"
 #include "runtime/error.hpp"
 #include "runtime/flow/flow_start.hpp"
 #include "runtime/trigger/firing_place.hpp"
@@ -43,23 +45,55 @@ struct due_run {
   uint64_t event = 0;
   /// Only the node that has the trigger's service may start it.
   bool is_of_service = false;
+  /// Its event is in the backlog of the trigger.
+  bool is_backlogged = false;
 };
 
-/// Runs to start for the triggers that are due.
-struct trigger_plan {
+/// What became of a try to start a run.
+struct run_fate {
+  enum kind : uint8_t {
+    /// It has started, here or elsewhere.
+    started,
+    /// It must be tried again a little later.
+    refused,
+    /// It can never start.
+    failed,
+  };
+  kind what = started;
+  std::string why{};
+};
+
+/// Reads the fate of one run from the answer to a submit. Only a fault of the
+/// run itself is final, never one of its batch or of the cluster.
+run_fate fate_in(const proto::Reply& reply, size_t place);
+
+/// Runs to start for the triggers that are due. They fit into one submit.
+class trigger_plan {
+public:
+  explicit trigger_plan(batch_limit limit)
+    : room_(limit),
+      steps_left_(limit.items) {
+    // nop
+  }
+
+  /// Adds a run, unless it must wait for the next plan.
+  bool add(due_run x);
+
+  /// Counts work that gave no run: a plan holds the tables only briefly.
+  void count_step() {
+    steps_left_ -= steps_left_ > 0 ? 1 : 0;
+  }
+
+  bool is_full() const {
+    return room_.is_full() || steps_left_ == 0;
+  }
+
   std::vector<due_run> runs;
-  /// Triggers that cannot start anything, with the reason.
-  std::vector<std::pair<std::string, std::string>> broken;
-  /// Total size of the specs.
-  size_t bytes = 0;
 
-  /// Adds a run, or the reason why there is none.
-  /// @returns Whether there is one.
-  bool add(const std::string& trigger, result<due_run> x);
+private:
+  batch_room room_;
 
-  /// Returns whether the rest must wait for the next plan: other nodes receive
-  /// this one as a message.
-  bool is_full() const;
+  size_t steps_left_;
 };
 
 /// Finds flows and caches them for its lifetime.
@@ -78,14 +112,13 @@ private:
   std::map<std::string, std::optional<proto::DefinitionRow>> flows_;
 };
 
-/// Builds the run that a trigger starts by itself.
+/// Completes *out*, which has its key and time, as a run of a trigger.
 /// @param event See `make_firing`.
-result<due_run> make_run(const proto::Trigger& x, int64_t due, std::string key,
-                         const flow_finder& find,
-                         const std::string& event = {});
+result<> make_run(const proto::Trigger& x, flow_reader& flows,
+                  const std::string& event, due_run& out);
 
-/// Returns whether enough nodes are healthy for a trigger to start.
-bool has_needed(const table_view& view, const firing_place& here,
-                const proto::Trigger& x);
+/// Returns the row for a run in the history of its trigger.
+proto::NodeFiring to_firing(const due_run& x, const std::string& node,
+                            proto::TaskState state);
 
 } // namespace coppice

@@ -3,12 +3,14 @@
 
 #include "storage/event_planner.hpp"
 
-#include "runtime/duration.hpp"
 #include "runtime/trigger/event_condition.hpp"
 #include "runtime/trigger/event_data.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "storage/definition_tables.hpp"
+#include "storage/formats.hpp"
 #include "storage/node_list_rows.hpp"
+#include "storage/task_tables.hpp"
+#include "storage/triggers/backlog_rows.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -18,7 +20,7 @@ namespace coppice {
 
 namespace {
 
-/// Approximate number of events per plan, counted once for each trigger.
+/// Approximate number of events taken at a time, counted once for each trigger.
 constexpr size_t max_taken = 1'000;
 
 int64_t seconds_of(const proto::Event& x) {
@@ -26,11 +28,7 @@ int64_t seconds_of(const proto::Event& x) {
 }
 
 /// Returns whether a trigger with these rules starts for an event.
-bool is_wanted(const proto::Schedule& rules, const proto::Event& event,
-               int64_t now) {
-  auto within = to_milliseconds(rules.within()).count() / 1'000;
-  if (within > 0 && now - seconds_of(event) > within)
-    return false;
+bool is_wanted(const proto::Schedule& rules, const proto::Event& event) {
   if (event_name(event).starts_with(fired_prefix))
     return true;
   auto data = event_data(event);
@@ -41,16 +39,17 @@ bool is_wanted(const proto::Schedule& rules, const proto::Event& event,
 /// Returns the events for which a trigger starts. If the node was away or
 /// lacked the service, the trigger's rule for missed firings decides on late
 /// ones.
-std::vector<proto::Event> choose(const proto::Schedule& rules,
-                                 const firing_place& here,
-                                 std::vector<proto::Event> xs, int64_t now) {
-  std::erase_if(xs, [&](auto& x) { return !is_wanted(rules, x, now); });
+std::vector<event_queue::event_ptr>
+choose(const proto::Schedule& rules, const firing_place& here,
+       std::vector<event_queue::event_ptr> xs, int64_t now) {
+  std::erase_if(xs, [&](auto& x) { return !is_wanted(rules, *x); });
   if (here.node.empty())
     return xs;
-  std::vector<proto::Event> late;
-  std::vector<proto::Event> out;
+  std::erase_if(xs, [&](auto& x) { return is_too_late(rules, *x, now); });
+  std::vector<event_queue::event_ptr> late;
+  std::vector<event_queue::event_ptr> out;
   for (auto& x : xs)
-    (now - seconds_of(x) > fresh_s ? late : out).push_back(x);
+    (now - seconds_of(*x) > fresh_s ? late : out).push_back(x);
   auto most = rules.missed() == proto::MISSED_ALL    ? max_late
               : rules.missed() == proto::MISSED_ONCE ? size_t{out.empty()}
                                                      : size_t{0};
@@ -70,8 +69,13 @@ std::vector<std::string> node_events(const proto::Trigger& x) {
 
 // -- modifiers ----------------------------------------------------------------
 
-void event_planner::begin(const table_view& view) {
+void event_planner::begin(const table_view& view, int64_t now) {
   seen_ = std::max(seen_, get_count(view, definition_count::handled_event));
+  for (auto& trigger : get_backlogged(view))
+    queue_of(trigger, now);
+  // The clock may have been set back.
+  for (auto& [trigger, queue] : queues_)
+    schedule(trigger, queue, now);
 }
 
 void event_planner::set(const proto::Trigger& x, uint64_t since,
@@ -91,27 +95,57 @@ void event_planner::erase(const std::string& trigger) {
   awaited_.erase(trigger);
 }
 
-void event_planner::next(const table_view& view, const firing_place& here,
-                         int64_t now, trigger_plan& out) {
-  try_again(view, here, now, out);
-  for (auto& [trigger, events] : take_events(view))
-    if (auto row = get_trigger(view, trigger); row && !row->paused())
-      plan(view, here, trigger_in(*row), events, now, out);
+void event_planner::next(const table_view& view, firing_desk& desk, int64_t now,
+                         trigger_plan& out) {
+  fill_queues(view, desk, now);
+  // Each queue gets one turn at most: the next needs the records of this one.
+  std::vector<std::string> planned;
+  for (auto first = turns_.first();
+       first && first->first <= now && !out.is_full(); first = turns_.first()) {
+    auto& trigger = first->second;
+    turns_.erase(trigger);
+    auto& queue = queues_.at(trigger);
+    queue.plan(view, desk, now, out);
+    if (!queue.is_open())
+      out.count_step();
+    if (queue.is_empty())
+      queues_.erase(trigger);
+    else
+      planned.push_back(trigger);
+  }
+  for (auto& trigger : planned)
+    schedule(trigger, queues_.at(trigger), now);
+  if (get_format(view) >= backlog_format)
+    for (auto& [trigger, queue] : queues_)
+      if (!queue.fresh().empty())
+        queue.set_aside(view, desk);
 }
 
-void event_planner::try_again(const table_view& view, const firing_place& here,
-                              int64_t now, trigger_plan& out) {
-  while (!refused_.empty() && refused_.begin()->first <= now
-         && !out.is_full()) {
-    auto run = std::move(refused_.extract(refused_.begin()).mapped());
-    auto row = get_trigger(view, run.trigger);
-    if (!row || row->paused())
-      settled(run, true, now);
-    else if (!has_needed(view, here, trigger_in(*row)))
-      settled(run, false, now);
-    else
-      out.add(run.trigger, run);
-  }
+void event_planner::fill_queues(const table_view& view, firing_desk& desk,
+                                int64_t now) {
+  size_t ready = 0;
+  for (auto& [trigger, queue] : queues_)
+    ready += queue.is_stuck() || queue.is_open() ? 0 : queue.fresh().size();
+  if (ready >= max_taken)
+    return;
+  for (auto& [trigger, events] : take_events(view))
+    if (auto row = get_trigger(view, trigger); row && !row->paused())
+      for (auto& event :
+           choose(trigger_in(*row).schedule(), desk.here, events, now))
+        queue_of(trigger, now).add(event);
+}
+
+event_queue& event_planner::queue_of(const std::string& trigger, int64_t now) {
+  auto [found, is_new] = queues_.try_emplace(trigger, trigger);
+  if (is_new)
+    schedule(trigger, found->second, now);
+  return found->second;
+}
+
+void event_planner::schedule(const std::string& trigger, const event_queue& x,
+                             int64_t now) {
+  if (!x.is_open())
+    turns_.set(trigger, {now, x.is_stuck() ? now + retry_pause_s : now});
 }
 
 std::map<std::string, event_planner::event_list>
@@ -122,14 +156,20 @@ event_planner::take_events(const table_view& view) {
   size_t count = 0;
   for_each_event(view, seen_, [&](auto& x) {
     seen_ = x.number();
-    if (auto* found = awaited_.find(event_name(x)))
-      for (auto& [trigger, since] : *found)
-        if (x.number() > since) {
-          out[trigger].push_back(x);
-          ++count;
-        }
+    auto* found = awaited_.find(event_name(x));
+    if (!found)
+      return true;
+    auto shared = std::make_shared<const proto::Event>(x);
+    for (auto& [trigger, since] : *found)
+      if (x.number() > since) {
+        out[trigger].push_back(shared);
+        ++count;
+      }
     return count < max_taken;
   });
+  // A restore leaves a gap after the last row.
+  if (count < max_taken)
+    seen_ = std::max(seen_, get_node_list_head(view).last_event);
   return out;
 }
 
@@ -143,43 +183,47 @@ event_planner::look_back(const table_view& view,
   for_each_event(view, row->since_event(), [&](auto& x) {
     auto* found = awaited_.find(event_name(x));
     if (x.number() <= seen_ && found && found->contains(trigger))
-      out.push_back(x);
+      out.push_back(std::make_shared<const proto::Event>(x));
     return x.number() < seen_;
   });
   return out;
 }
 
-void event_planner::plan(const table_view& view, const firing_place& here,
-                         const proto::Trigger& x, const event_list& events,
-                         int64_t now, trigger_plan& out) {
-  auto is_ready = has_needed(view, here, x);
-  flow_reader find{view};
-  for (auto& event : choose(x.schedule(), here, events, now)) {
-    auto due = seconds_of(event);
-    // Nodes number events on their own; the key has the cluster's number.
-    auto which
-      = here.node.empty() ? std::to_string(event.number()) : event.key();
-    auto run = make_run(
-      x, due, event_key(x.name(), due, which),
-      [&find](const std::string& flow) { return find(flow); },
-      event_data(event));
-    if (run)
-      run.value().event = event.number();
-    if (run && !is_ready)
-      refused_.emplace(now + retry_pause_s, std::move(run.value()));
-    else if (!out.add(x.name(), std::move(run)))
-      continue;
-    open_.insert(event.number());
-  }
+void event_planner::settled(const due_run& x, const run_fate& fate,
+                            firing_desk& desk, int64_t now) {
+  auto found = queues_.find(x.trigger);
+  if (found == queues_.end() || !found->second.is_open())
+    return;
+  found->second.settled(x, fate, desk);
+  if (found->second.is_empty())
+    queues_.erase(found);
+  else
+    schedule(x.trigger, found->second, now);
 }
 
-void event_planner::settled(const due_run& x, bool started, int64_t now) {
-  if (!started) {
-    refused_.emplace(now + retry_pause_s, x);
-    return;
-  }
-  if (auto open = open_.find(x.event); open != open_.end())
-    open_.erase(open);
+// -- properties ---------------------------------------------------------------
+
+std::string event_planner::find_full(const table_view& view,
+                                     const std::string& event,
+                                     uint64_t most) const {
+  if (auto* found = awaited_.find(event))
+    for (auto& [trigger, since] : *found)
+      if (queues_.contains(trigger) && get_backlog_size(view, trigger) >= most)
+        return trigger;
+  return {};
+}
+
+bool event_planner::is_due(uint64_t last, int64_t now) const {
+  auto first = turns_.first();
+  return last > seen_ || !late_.empty() || (first && first->first <= now);
+}
+
+uint64_t event_planner::handled() const {
+  auto out = seen_;
+  for (auto& [trigger, queue] : queues_)
+    if (!queue.fresh().empty())
+      out = std::min(out, queue.fresh().begin()->first - 1);
+  return out;
 }
 
 } // namespace coppice

@@ -3,8 +3,10 @@
 
 #pragma once
 
+#include "runtime/trigger/due_list.hpp"
 #include "storage/due_run.hpp"
 #include "storage/event_waiters.hpp"
+#include "storage/triggers/event_queue.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -21,13 +23,13 @@ std::vector<std::string> node_events(const proto::Trigger& x);
 
 /// Decides which runs start because of events. Events are numbered, and each is
 /// looked at once, in order; a new leader resumes after those for which
-/// everything has started.
+/// everything has started or is in a backlog.
 class event_planner {
 public:
   // -- modifiers --------------------------------------------------------------
 
-  /// Resumes after the last event that was handled.
-  void begin(const table_view& view);
+  /// Resumes with the backlogs, and after the last event that was handled.
+  void begin(const table_view& view, int64_t now);
 
   /// Records which events a trigger waits for.
   /// @param since Number of the last event that does not count.
@@ -43,12 +45,12 @@ public:
 
   /// Adds the runs that must start now, or some of them. Each run is open until
   /// it is settled.
-  void next(const table_view& view, const firing_place& here, int64_t now,
+  void next(const table_view& view, firing_desk& desk, int64_t now,
             trigger_plan& out);
 
   /// Records what became of a run.
-  /// @param started False if the run must be tried again a little later.
-  void settled(const due_run& x, bool started, int64_t now);
+  void settled(const due_run& x, const run_fate& fate, firing_desk& desk,
+               int64_t now);
 
   // -- properties -------------------------------------------------------------
 
@@ -57,24 +59,30 @@ public:
     return awaited_.find(event) != nullptr;
   }
 
+  /// Returns a trigger that waits for an event and has *most* or more in its
+  /// backlog; empty if there is none.
+  std::string find_full(const table_view& view, const std::string& event,
+                        uint64_t most) const;
+
   /// Returns whether there is something to do.
   /// @param last Number of the last event.
-  bool is_due(uint64_t last, int64_t now) const {
-    return last > seen_ || !late_.empty()
-           || (!refused_.empty() && refused_.begin()->first <= now);
-  }
+  bool is_due(uint64_t last, int64_t now) const;
 
-  /// Returns the number of the event up to which everything has started.
-  uint64_t handled() const {
-    return open_.empty() ? seen_ : std::min(seen_, *open_.begin() - 1);
-  }
+  /// Returns the number of the event up to which everything has started, or is
+  /// in a backlog once the records of the desk are durable.
+  uint64_t handled() const;
 
 private:
-  using event_list = std::vector<proto::Event>;
+  using event_list = std::vector<event_queue::event_ptr>;
 
-  /// Adds refused runs that are due for another try.
-  void try_again(const table_view& view, const firing_place& here, int64_t now,
-                 trigger_plan& out);
+  /// Hands new events to the queues of their triggers.
+  void fill_queues(const table_view& view, firing_desk& desk, int64_t now);
+
+  /// Returns the queue of a trigger; a new one is due at once.
+  event_queue& queue_of(const std::string& trigger, int64_t now);
+
+  /// Decides when a queue is planned next.
+  void schedule(const std::string& trigger, const event_queue& x, int64_t now);
 
   /// Returns the events for which triggers must start, by trigger.
   std::map<std::string, event_list> take_events(const table_view& view);
@@ -84,10 +92,6 @@ private:
   event_list look_back(const table_view& view,
                        const std::string& trigger) const;
 
-  void plan(const table_view& view, const firing_place& here,
-            const proto::Trigger& x, const event_list& events, int64_t now,
-            trigger_plan& out);
-
   event_waiters awaited_;
 
   /// Triggers that must look back.
@@ -95,11 +99,11 @@ private:
 
   uint64_t seen_ = 0;
 
-  /// Events of runs that have not started.
-  std::multiset<uint64_t> open_;
+  /// Triggers that have yet to start for some events.
+  std::map<std::string, event_queue> queues_;
 
-  /// Refused runs, by the time at which they are tried again.
-  std::multimap<int64_t, due_run> refused_;
+  /// When to plan each queue that is not open.
+  due_list turns_;
 };
 
 } // namespace coppice

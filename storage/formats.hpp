@@ -32,8 +32,11 @@ inline constexpr uint32_t events_format = 7;
 /// and who asked for a change.
 inline constexpr uint32_t counts_format = 8;
 
+/// Adds the backlogs of triggers, and keys that outlast their events.
+inline constexpr uint32_t backlog_format = 9;
+
 /// Newest format that this version knows. An entry of the log raises the tables
 /// of a group to it once all managers know it.
-inline constexpr uint32_t tables_format = counts_format;
+inline constexpr uint32_t tables_format = backlog_format;
 
 } // namespace coppice

@@ -77,6 +77,18 @@ const char* to_string(table x) noexcept {
       return "firing";
     case table::ended:
       return "ended";
+    case table::event_key:
+      return "event_key";
+    case table::event_key_age:
+      return "event_key_age";
+    case table::backlog:
+      return "backlog";
+    case table::backlog_event:
+      return "backlog_event";
+    case table::backlog_size:
+      return "backlog_size";
+    case table::backlog_started:
+      return "backlog_started";
   }
   return "unknown";
 }

@@ -48,11 +48,17 @@ enum class table : uint8_t {
   definition,
   firing,
   ended,
+  event_key,
+  event_key_age,
+  backlog,
+  backlog_event,
+  backlog_size,
+  backlog_started,
 };
 
 /// Number of tables.
 /// @relates table
-inline constexpr size_t table_count = 35;
+inline constexpr size_t table_count = 41;
 
 /// @relates table
 inline constexpr size_t to_index(table x) noexcept {

@@ -33,7 +33,10 @@ int64_t known_time(int64_t ms, int64_t now) {
 
 } // namespace
 
-result<schedule> schedule_of(const table_view& view, const proto::Trigger& x) {
+result<schedule> schedule_of(const table_view& view, const proto::Trigger& x,
+                             const std::string& node) {
+  if (auto okay = expect_zones(x.schedule(), "node " + node); !okay)
+    return okay.error();
   std::map<std::string, std::optional<proto::DefinitionRow>> known;
   return schedule::make(
     x.schedule(), [&](const std::string& name) -> const proto::Calendar* {
@@ -64,14 +67,16 @@ void trigger_planner::restart() {
   events_.clear();
   of_nodes_.clear();
   absent_.clear();
+  for (auto& [name, x] : owed_)
+    desk_.troubles.goes_on(name);
   owed_.clear();
   next_kind_ = definition_kind::trigger;
   last_name_.clear();
 }
 
 void trigger_planner::stand_at(firing_place here) {
-  auto before = std::exchange(here_, std::move(here));
-  if (before.services != here_.services)
+  auto before = std::exchange(desk_.here, std::move(here));
+  if (before.services != desk_.here.services)
     restart();
 }
 
@@ -86,7 +91,8 @@ void trigger_planner::observe(int64_t now) {
 void trigger_planner::load(const table_view& view, int64_t now) {
   if (!next_kind_)
     return;
-  events_.begin(view);
+  if (next_kind_ == definition_kind::trigger && last_name_.empty())
+    events_.begin(view, now);
   auto handled = known_time(get_handled(view), now);
   size_t rows = 0;
   auto kind = *next_kind_;
@@ -108,12 +114,15 @@ void trigger_planner::changed(const table_view& view, const std::string& name,
                               int64_t now) {
   auto* known = triggers_.find(name);
   auto owed = owed_.find(name);
-  auto due = owed != owed_.end() ? owed->second.begin : known ? known->wake : 0;
+  auto due = owed != owed_.end() ? owed->second.first + owed->second.delay
+             : known             ? known->wake
+                                 : 0;
   triggers_.erase(name);
   events_.erase(name);
   of_nodes_.erase(name);
   absent_.erase(name);
   owed_.erase(name);
+  desk_.troubles.changed(name);
   if (auto row = get_trigger(view, name))
     set(view, *row, due == due_list::never ? 0 : due - 1, now);
 }
@@ -124,34 +133,67 @@ void trigger_planner::set(const table_view& view,
   if (!row.has_trigger() && !row.flow().has_trigger())
     return;
   auto trigger = trigger_in(row);
-  auto times = schedule_of(view, trigger);
-  auto is_here = starts_at(here_, trigger);
-  if (!is_here && here_.node.empty())
+  auto times = schedule_of(view, trigger, desk_.node);
+  auto is_here = starts_at(desk_.here, trigger);
+  if (!is_here && desk_.here.node.empty())
     of_nodes_.set(trigger.name(), node_events(trigger), row.since_event());
-  if (!is_here && !here_.node.empty() && !service_of(trigger).empty())
+  if (!is_here && !desk_.here.node.empty() && !service_of(trigger).empty())
     absent_.insert(trigger.name());
-  if (!times || row.paused() || !is_here)
+  for (auto& firing : get_firings(view, trigger.name()))
+    note_failure(view, firing);
+  if (row.paused() || !is_here)
     return triggers_.set(trigger.name(), {});
-  events_.set(trigger, row.since_event(), here_);
+  events_.set(trigger, row.since_event(), desk_.here);
   auto delay = delay_of(trigger);
   auto after = known_time(row.since_ms(), now);
   // Nobody here knows whether runs have started that were due before this node
   // had the service; the cluster does.
   if (service_of(trigger).empty())
     after = std::max(handled - delay, after);
+  // Without a schedule any time may be due. The next plan says what is wrong.
+  if (!times)
+    return triggers_.set(trigger.name(),
+                         {after + 1, std::min(now, after + 1 + delay)});
   triggers_.set(trigger.name(), entry_for(times.value().next(after), delay));
 }
 
+void trigger_planner::note_failure(const table_view& view,
+                                   const proto::NodeFiring& x) {
+  auto row
+    = has_failed_to_start(x) ? get_trigger(view, x.trigger()) : std::nullopt;
+  if (!row || row->paused())
+    return;
+  auto name = trigger_in(*row).flow();
+  auto flow = get_definition(view, definition_kind::flow, name);
+  if (x.changed_ms() >= std::max(
+        {row->changed_ms(), row->since_ms(), flow ? flow->changed_ms() : 0}))
+    desk_.troubles.failed(x, name);
+}
+
 trigger_plan trigger_planner::next(const table_view& view, int64_t now) {
-  trigger_plan out;
-  events_.next(view, here_, now, out);
+  trigger_plan out{limit_};
+  if (!is_loaded() || !desk_.records.empty())
+    return out;
+  events_first_ = !events_first_;
+  if (events_first_)
+    events_.next(view, desk_, now, out);
+  plan_times(view, now, out);
+  if (!events_first_)
+    events_.next(view, desk_, now, out);
+  return out;
+}
+
+void trigger_planner::plan_times(const table_view& view, int64_t now,
+                                 trigger_plan& out) {
   while (!out.is_full()) {
     auto first = triggers_.first();
     if (!first || first->first > now)
       break;
+    auto before = out.runs.size();
     plan(view, first->second, now, out);
+    if (out.runs.size() == before)
+      out.count_step();
   }
-  return out;
 }
 
 void trigger_planner::plan(const table_view& view, const std::string& name,
@@ -160,54 +202,78 @@ void trigger_planner::plan(const table_view& view, const std::string& name,
   if (!row || row->paused())
     return changed(view, name, now);
   auto trigger = trigger_in(*row);
-  auto times = schedule_of(view, trigger);
-  if (!times) {
-    out.broken.emplace_back(name, times.error().message);
-    return triggers_.set(name, {});
-  }
-  auto& schedule = times.value();
-  auto delay = delay_of(trigger);
-  auto before = *triggers_.find(name);
-  if (!has_needed(view, here_, trigger)) {
-    owed_[name] = {before.due + delay, 0, false, before, before};
-    return triggers_.set(name, {before.due, now + retry_pause_s});
-  }
-  flight x{before.due + delay, 0, false, before,
-           entry_for(schedule.next(now - delay), delay)};
+  auto& x
+    = owed_
+        .try_emplace(name, flight{triggers_.find(name)->due, delay_of(trigger)})
+        .first->second;
   triggers_.set(name, {});
-  flow_reader find{view};
-  auto finder = [&find](const std::string& flow) { return find(flow); };
-  for (auto due :
-       times_to_start(schedule, trigger.schedule(), before.due, now - delay)) {
-    auto key = firing_key(name, due, schedule.zone());
-    if (!out.add(name, make_run(trigger, due, std::move(key), finder)))
-      break;
-    ++x.open;
+  auto obstacle = desk_.find_obstacle(view, trigger);
+  auto times = obstacle.empty() ? schedule_of(view, trigger, desk_.node)
+                                : error{ec::conflict, obstacle};
+  x.refused = !times;
+  if (!times) {
+    desk_.troubles.waits(name, times.error().message, now);
+    return land(name, now);
   }
-  if (x.open > 0) {
-    owed_[name] = x;
-  } else {
-    owed_.erase(name);
-    triggers_.set(name, x.after);
+  if (x.rest.empty()) {
+    auto until = now - x.delay;
+    x.rest = times_to_start(times.value(), trigger.schedule(), x.first, until);
+    std::reverse(x.rest.begin(), x.rest.end());
+    x.after
+      = entry_for(times.value().next(std::max(until, x.first - 1)), x.delay);
+  }
+  add_runs(view, trigger, times.value().zone(), x, out);
+  if (x.open.empty())
+    land(name, now);
+}
+
+void trigger_planner::add_runs(const table_view& view,
+                               const proto::Trigger& trigger,
+                               const time_zone& zone, flight& x,
+                               trigger_plan& out) {
+  flow_reader flows{view};
+  for (; !x.rest.empty() && !out.is_full(); x.rest.pop_back()) {
+    auto due = x.rest.back();
+    due_run run{trigger.name(), {}, firing_key(trigger.name(), due, zone), due};
+    if (auto made = make_run(trigger, flows, {}, run); !made) {
+      desk_.give_up(run, proto::FAILED, made.error().message);
+      out.count_step();
+    } else if (out.add(std::move(run))) {
+      x.open.insert(due);
+    } else {
+      return;
+    }
   }
 }
 
-void trigger_planner::settled(const due_run& x, bool started, int64_t now) {
-  if (x.event != 0)
-    return events_.settled(x, started, now);
-  auto found = owed_.find(x.trigger);
-  if (found == owed_.end())
-    return; // A user has changed it since.
-  auto& asked = found->second;
-  asked.refused |= !started;
-  if (--asked.open > 0)
-    return;
-  if (asked.refused) {
-    triggers_.set(x.trigger, {asked.before.due, now + retry_pause_s});
-    return;
+void trigger_planner::settled(const due_run& x, const run_fate& fate,
+                              int64_t now) {
+  if (x.event != 0) {
+    desk_.settled(x, fate, now);
+    return events_.settled(x, fate, desk_, now);
   }
-  triggers_.set(x.trigger, asked.after);
-  owed_.erase(found);
+  auto found = owed_.find(x.trigger);
+  if (found == owed_.end() || found->second.open.erase(x.due) == 0)
+    return; // A user has changed it since, and it is planned again.
+  desk_.settled(x, fate, now);
+  found->second.refused |= fate.what == run_fate::refused;
+  if (found->second.open.empty())
+    land(x.trigger, now);
+}
+
+void trigger_planner::land(const std::string& name, int64_t now) {
+  auto& x = owed_.at(name);
+  if (x.refused) {
+    x.rest.clear(); // `missed` decides again at the next try.
+    return triggers_.set(name, {x.first, now + retry_pause_s});
+  }
+  desk_.troubles.goes_on(name);
+  if (!x.rest.empty()) {
+    x.first = x.rest.back();
+    return triggers_.set(name, {x.first, now});
+  }
+  triggers_.set(name, x.after);
+  owed_.erase(name);
 }
 
 // -- properties ---------------------------------------------------------------
@@ -217,12 +283,22 @@ std::optional<int64_t> trigger_planner::wake() const {
   return first ? std::optional{first->first} : std::nullopt;
 }
 
-int64_t trigger_planner::handled(int64_t now) const {
-  auto out = now;
-  if (auto first = wake())
-    out = std::min(out, *first - 1);
+std::optional<int64_t>
+trigger_planner::owed_since(const std::string& name) const {
+  auto x = owed_.find(name);
+  return x == owed_.end() ? std::nullopt : std::optional{x->second.first};
+}
+
+std::optional<proto::DefinitionCommand>
+trigger_planner::progress(int64_t now) const {
+  if (!is_loaded() || !desk_.records.empty())
+    return std::nullopt;
+  auto handled = std::min(now, wake().value_or(due_list::never) - 1);
   for (auto& [name, x] : owed_)
-    out = std::min(out, x.begin - 1);
+    handled = std::min(handled, x.first + x.delay - 1);
+  proto::DefinitionCommand out;
+  out.set_handled_ms(handled * 1'000);
+  out.set_handled_event(events_.handled());
   return out;
 }
 

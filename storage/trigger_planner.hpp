@@ -32,6 +32,14 @@ namespace coppice {
 /// back, times that come again already have their keys.
 class trigger_planner {
 public:
+  /// @param node Name of this node, for messages.
+  /// @param limit Applies to each plan, and to each command of `records`.
+  explicit trigger_planner(std::string node = {}, batch_limit limit = {})
+    : limit_(limit),
+      desk_{std::move(node), firing_records{limit}} {
+    // nop
+  }
+
   // -- modifiers --------------------------------------------------------------
 
   /// Forgets all triggers, which `load` must read again. Open runs may then be
@@ -53,12 +61,24 @@ public:
 
   /// Returns the runs that must start now, or some of them. Each run is open
   /// until it is settled.
-  /// @pre No run is open.
+  /// The plan is empty unless all triggers are loaded and `records` is empty.
   trigger_plan next(const table_view& view, int64_t now);
 
   /// Records what became of a run.
-  /// @param started False if the run must be tried again a little later.
-  void settled(const due_run& x, bool started, int64_t now);
+  void settled(const due_run& x, const run_fate& fate, int64_t now);
+
+  /// Returns what must be written to the log before anything more is planned.
+  firing_records& records() {
+    return desk_.records;
+  }
+
+  trigger_troubles& troubles() {
+    return desk_.troubles;
+  }
+
+  /// Adds a firing to the troubles if it has failed to start, and no user has
+  /// changed its trigger or flow since.
+  void note_failure(const table_view& view, const proto::NodeFiring& x);
 
   // -- properties -------------------------------------------------------------
 
@@ -70,8 +90,16 @@ public:
   /// Returns when the next run must start.
   std::optional<int64_t> wake() const;
 
-  /// Returns the time up to which everything due has started.
-  int64_t handled(int64_t now) const;
+  /// Returns the command that tells the next leader where to continue; none
+  /// unless all triggers are loaded and `records` is empty.
+  std::optional<proto::DefinitionCommand> progress(int64_t now) const;
+
+  const trigger_troubles& troubles() const {
+    return desk_.troubles;
+  }
+
+  /// Returns the first due time that a trigger has yet to start, if it is late.
+  std::optional<int64_t> owed_since(const std::string& name) const;
 
   const due_list& triggers() const {
     return triggers_;
@@ -94,23 +122,41 @@ public:
 private:
   /// Runs planned for a trigger.
   struct flight {
-    /// When the first of them had to start.
-    int64_t begin = 0;
-    /// Number of runs that are not settled.
-    size_t open = 0;
+    /// First due time that has not started.
+    int64_t first = 0;
+    /// See `delay_of`.
+    int64_t delay = 0;
+    /// Due times whose runs are not settled.
+    std::set<int64_t> open{};
+    /// Due times that did not fit into a plan yet, the earliest last.
+    std::vector<int64_t> rest{};
     bool refused = false;
-    due_list::entry before;
-    due_list::entry after;
+    /// When the trigger is due after all of them.
+    due_list::entry after{};
   };
 
   /// @param handled Time up to which everything has started.
   void set(const table_view& view, const proto::DefinitionRow& row,
            int64_t handled, int64_t now);
 
+  void plan_times(const table_view& view, int64_t now, trigger_plan& out);
+
+  /// Adds runs for the next times of a flight.
+  void add_runs(const table_view& view, const proto::Trigger& trigger,
+                const time_zone& zone, flight& x, trigger_plan& out);
+
   void plan(const table_view& view, const std::string& name, int64_t now,
             trigger_plan& out);
 
-  firing_place here_;
+  /// Decides how a trigger goes on once none of its runs is open.
+  void land(const std::string& name, int64_t now);
+
+  batch_limit limit_;
+
+  firing_desk desk_;
+
+  /// Times and events take turns to go first, so neither starves the other.
+  bool events_first_ = false;
 
   due_list triggers_;
 
@@ -134,7 +180,9 @@ private:
   int64_t latest_ = 0;
 };
 
-result<schedule> schedule_of(const table_view& view, const proto::Trigger& x);
+/// @param node Name of this node, which may lack a time zone.
+result<schedule> schedule_of(const table_view& view, const proto::Trigger& x,
+                             const std::string& node);
 
 /// Returns the times for which a trigger must start runs now.
 /// @param first First time that was not handled.

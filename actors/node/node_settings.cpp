@@ -73,6 +73,8 @@ group_options group_options_of(const node_config& x, uint64_t member,
   options.replicate = replication(x, member, incarnation);
   options.regenerate = regeneration(x.regeneration);
   options.start.self = {x.node.id, incarnation};
+  options.start.dedupe_window = x.dedupe.window;
+  options.accept.node = x.node.id;
   options.follow.lease = x.lease.duration;
   options.follow.stop_grace = x.task.term_grace + std::chrono::seconds{5};
   options.follow.history.keep = x.ended_kept();

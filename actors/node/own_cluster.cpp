@@ -24,6 +24,10 @@ namespace {
 
 constexpr auto folder_name = "own";
 
+/// Has room for the largest definition that any manager accepts, whatever
+/// `task.max_payload` is here, and for the events that come with it.
+constexpr size_t max_own_entry_bytes = size_t{32} << 20;
+
 /// Returns the configuration of a cluster that consists of this node alone.
 node_config alone(node_config x) {
   x.cluster.name += " of node " + x.node.id;
@@ -60,6 +64,9 @@ result<api_actor> start(caf::actor_system& sys, own_cluster_options options) {
   part.map_size_bytes = config.storage.map_size_bytes;
   part.groups = group_options_of(config, member.value(), options.incarnation);
   part.groups.replicate.troubles = options.troubles;
+  auto& raft = part.groups.replicate.raft;
+  raft.max_entry_bytes = max_own_entry_bytes;
+  raft.max_inflight_bytes = raft.max_inflight_entries * max_own_entry_bytes;
   part.groups.start.place = [board = options.board] { return board->look(); };
   part.groups.start.cluster = options.cluster;
   auto boss

@@ -30,17 +30,6 @@ constexpr uint32_t recent_runs = 100;
 /// Maximum number of firings reported at a time.
 constexpr size_t max_told = 100;
 
-proto::NodeFiring to_firing(const due_run& x, const std::string& node,
-                            proto::TaskState state) {
-  proto::NodeFiring out;
-  out.set_trigger(x.trigger);
-  out.set_node(node);
-  out.set_key(x.key);
-  out.set_due_ms(x.due * 1'000);
-  out.set_state(state);
-  return out;
-}
-
 } // namespace
 
 caf::result<proto::Reply>
@@ -55,6 +44,7 @@ trigger_scheduler_state::on_mirror(const proto::FollowReply& x) {
   auto answer = [this] {
     proto::Reply reply;
     auto& out = *reply.mutable_mirror();
+    planner.troubles().add_waits(out);
     auto known = store->read([&](const table_view& view, uint64_t) {
       out.set_followed_event(get_count(view, definition_count::followed_event));
       auto all = get_firings(view, "");
@@ -68,9 +58,11 @@ trigger_scheduler_state::on_mirror(const proto::FollowReply& x) {
     return answer();
   auto promise = self->make_response_promise<proto::Reply>();
   auto asked = changes;
+  ++mirroring;
   self->request(replicator, caf::infinite, std::move(command))
     .then(
       [this, asked, answer, promise](const proto::Outcome& outcome) mutable {
+        --mirroring;
         auto& why = outcome.has_error() ? outcome.error()
                                         : outcome.definition().error();
         if (why.code() != 0) {
@@ -81,7 +73,8 @@ trigger_scheduler_state::on_mirror(const proto::FollowReply& x) {
         promise.deliver(answer());
         on_review();
       },
-      [promise](const caf::error& why) mutable {
+      [this, promise](const caf::error& why) mutable {
+        --mirroring;
         promise.deliver(refusal(to_error(unknown_outcome(why))));
       });
   return promise;
@@ -105,7 +98,7 @@ void trigger_scheduler_state::claim(std::vector<due_run> runs) {
           return claimed(*asked, x.follow());
         // The cluster was reached and refused, so it is asked again.
         for (auto& run : *asked)
-          planner.settled(run, false, now());
+          planner.settled(run, {run_fate::refused, x.error().message()}, now());
       },
       [this, asked](const caf::error&) { claimed(*asked, {}); });
 }
@@ -120,7 +113,11 @@ void trigger_scheduler_state::claimed(const std::vector<due_run>& runs,
   };
   for (uint32_t i = 0; i < runs.size(); ++i) {
     if (contains(said.doubtful(), i)) {
-      planner.settled(runs[i], false, now());
+      planner.settled(
+        runs[i],
+        {run_fate::refused,
+         "a disconnected node may have started it; 'coppice events' names it"},
+        now());
       continue;
     }
     auto is_ours = !contains(said.taken(), i);
@@ -128,7 +125,7 @@ void trigger_scheduler_state::claimed(const std::vector<due_run>& runs,
       ready.push_back(runs[i]);
       continue;
     }
-    planner.settled(runs[i], true, now());
+    planner.settled(runs[i], {}, now());
     if (is_ours)
       late.push_back(runs[i]);
   }
@@ -158,16 +155,6 @@ void trigger_scheduler_state::withdraw(const std::vector<due_run>& runs) {
   self->request(options.cluster, caf::infinite, std::move(request))
     .then([](const proto::Reply&) { /* The next owner may start them. */ },
           [](const caf::error&) { /* It is cut off: nobody will. */ });
-}
-
-proto::NodeFiring
-trigger_scheduler_state::complaint(const std::string& trigger,
-                                   const std::string& why) const {
-  // One row for all complaints, as the trigger is due again and again.
-  auto out = to_firing({trigger, {}, "cannot start", now()},
-                       options.place().node, proto::FAILED);
-  out.set_note(clean_utf8(why, longest_note));
-  return out;
 }
 
 caf::result<proto::Reply>

@@ -11,6 +11,7 @@
 #include "runtime/utf8.hpp"
 #include "storage/cluster_start.hpp"
 #include "storage/node_list_rows.hpp"
+#include "storage/triggers/event_key_rows.hpp"
 
 #include <memory>
 #include <utility>
@@ -19,7 +20,8 @@ namespace coppice {
 
 namespace {
 
-/// Number of events waiting for what they start, above which more are refused.
+/// Number of events that triggers are behind, above which more are refused.
+/// Those in backlogs do not count.
 constexpr uint64_t max_unhandled = 5'000;
 
 constexpr size_t longest_text = 1'000;
@@ -28,22 +30,25 @@ constexpr size_t longest_key = 256;
 
 /// Returns the event that tells triggers about the end of a run.
 proto::NoteCommand to_note(const proto::RunEnd& x, const std::string& of) {
-  auto data = [&](const std::string& result) {
+  auto data = [&](const std::string& result, const std::string& error) {
     return make_event_data({{"name", std::string{ended_prefix} + of},
                             {"run", x.id()},
                             {"key", x.key()},
                             {"state", std::string{state_name(x.state())}},
                             {"result", result},
-                            {"error", x.error().message()}});
+                            {"error", error}});
   };
   proto::NoteCommand out;
   out.set_name(std::string{ended_prefix} + of);
   auto& which = x.id().empty() ? x.key() : x.id();
   out.set_text(of + " " + which
                + " has ended: " + std::string{state_name(x.state())});
-  out.set_data(data(x.result()));
+  out.set_data(data(x.result(), x.error().message()));
   if (out.data().size() > max_event_data)
-    out.set_data(data(""));
+    out.set_data(data("", x.error().message()));
+  // Escapes make a text up to six times as long.
+  if (out.data().size() > max_event_data)
+    out.set_data(data("", clean_utf8(x.error().message(), longest_text)));
   out.set_key(of + " " + which + "/" + std::to_string(x.round()));
   return out;
 }
@@ -72,6 +77,8 @@ trigger_scheduler_state::on_emit(const proto::EmitRequest& x,
   note.set_text(clean_utf8(x.name() + " " + data, longest_text));
   if (!x.idempotency_key().empty())
     note.set_key(x.name() + " " + x.idempotency_key());
+  if (auto room = check_backlogs(x.name()); !room && !find_key(note.key()))
+    return refusal(room.error());
   auto promise = self->make_response_promise<proto::Reply>();
   emit(std::move(note), [this, promise, event = x.name()](auto& said) mutable {
     auto reply = said;
@@ -123,7 +130,7 @@ void trigger_scheduler_state::tell_ends(const proto::EndedRequest& x,
 
 void trigger_scheduler_state::emit(proto::NoteCommand x, reply_handler f) {
   proto::Reply reply;
-  if (auto known = keys.find(x.key())) {
+  if (auto known = find_key(x.key())) {
     reply.mutable_emit()->set_number(*known);
     return f(reply);
   }
@@ -131,6 +138,7 @@ void trigger_scheduler_state::emit(proto::NoteCommand x, reply_handler f) {
     return f(refusal(ec::overloaded, "more than 5000 events are waiting to "
                                      "start their triggers; try again later"));
   if (!x.key().empty()) {
+    x.set_dedupe_ms(options.dedupe_window.count());
     auto& others = emitting[x.key()];
     others.push_back(std::move(f));
     if (others.size() > 1)
@@ -161,6 +169,29 @@ void trigger_scheduler_state::emit(proto::NoteCommand x, reply_handler f) {
       [f](const caf::error& why) {
         f(refusal(to_error(unknown_outcome(why))));
       });
+}
+
+std::optional<uint64_t>
+trigger_scheduler_state::find_key(const std::string& key) const {
+  auto read = store->read([&](const table_view& view, uint64_t) {
+    return find_event_key(view, key);
+  });
+  return read && read.value() ? read.value() : keys.find(key);
+}
+
+result<>
+trigger_scheduler_state::check_backlogs(const std::string& event) const {
+  auto full = store->read([&](const table_view& view, uint64_t) {
+    return planner.events().find_full(view, event, options.max_backlog);
+  });
+  if (!full)
+    return full.error();
+  if (full.value().empty())
+    return ok();
+  return error{ec::overloaded, std::to_string(options.max_backlog)
+                                 + " events are waiting for the trigger "
+                                 + full.value()
+                                 + "; 'coppice status' says why"};
 }
 
 void trigger_scheduler_state::watch_start() {

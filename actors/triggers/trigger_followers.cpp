@@ -22,15 +22,18 @@ constexpr int64_t longest_wait_ms = 20'000;
 /// Interval between checks for triggers that have ended on enough nodes.
 constexpr auto review_interval = std::chrono::seconds{10};
 
-/// Maximum number of events sent at a time.
-constexpr int max_events = 100;
-
 } // namespace
 
 caf::result<proto::Reply>
 trigger_scheduler_state::on_follow(const proto::FollowRequest& x) {
+  planner.troubles().reported(x, now());
   if (x.firings_size() > 0)
     return take_firings(x);
+  if (x.waits_size() > 0) {
+    proto::Reply done;
+    done.mutable_follow();
+    return done;
+  }
   auto wait = std::clamp<int64_t>(x.wait_ms(), 0, longest_wait_ms);
   followers.push_back({x, self->make_response_promise<proto::Reply>(),
                        self->clock().now() + std::chrono::milliseconds{wait}});
@@ -67,20 +70,27 @@ proto::Reply trigger_scheduler_state::news_for(const proto::FollowRequest& x,
       auto& out = *reply.mutable_follow();
       out.set_version(version);
       auto changed = x.known() == 0 ? std::nullopt : news.since(x.known() - 1);
-      if (changed)
-        add_changes(view, *changed, out);
-      else if (out.version() > 0)
-        add_page(view, x.after(), out);
+      auto fits = changed && add_changes(view, *changed, options.batch, out);
+      if (!fits && out.version() > 0)
+        add_page(view, x.after(), options.batch, out);
       out.set_last_event(get_node_list_head(view).last_event);
       if (x.seen_event() == 0)
         return ok();
+      // Events wait for the last page, which may have their triggers.
+      if (!out.next().empty()) {
+        out.set_last_event(x.seen_event());
+        return ok();
+      }
+      batch_room room{options.batch};
       for_each_event(view, x.seen_event(), [&](auto& event) {
-        if (planner.is_awaited_by_nodes(event_name(event)))
-          *out.add_events() = event;
-        if (out.events_size() < max_events)
+        if (!planner.is_awaited_by_nodes(event_name(event)))
           return true;
-        out.set_last_event(event.number());
-        return false;
+        if (!room.take(event.ByteSizeLong())) {
+          out.set_last_event(event.number() - 1);
+          return false;
+        }
+        *out.add_events() = event;
+        return true;
       });
       return ok();
     });
@@ -104,26 +114,28 @@ trigger_scheduler_state::take_firings(const proto::FollowRequest& x) {
         places.push_back(static_cast<uint32_t>(i));
       } else {
         out->mutable_follow()->add_doubtful(static_cast<uint32_t>(i));
-        complain(firing.trigger(),
-                 "node " + doubt
-                   + ", which is disconnected, may have started it; reconnect "
-                     "the node, or remove it with 'coppice forget'",
-                 "waits");
+        complain(
+          {{firing.trigger(),
+            "waits: node " + doubt
+              + ", which is disconnected, may have started it; reconnect "
+                "the node, or remove it with 'coppice forget'"}});
       }
     }
   });
   if (!read)
     return refusal(read.error());
   auto promise = self->make_response_promise<proto::Reply>();
-  self->request(replicator, caf::infinite, std::move(command))
+  self->request(replicator, caf::infinite, command)
     .then(
-      [this, x, out, places, promise](const proto::Outcome& outcome) mutable {
+      [this, x, command, out, places,
+       promise](const proto::Outcome& outcome) mutable {
         auto& said = outcome.definition();
         auto& why = outcome.has_error() ? outcome.error() : said.error();
         if (why.code() != 0) {
           promise.deliver(refusal(to_error(why)));
           return;
         }
+        note_failures(command.definition());
         for (auto i : said.taken())
           out->mutable_follow()->add_taken(places.at(i));
         *out->mutable_follow()->mutable_reported() = x.firings();
@@ -140,11 +152,13 @@ trigger_scheduler_state::take_firings(const proto::FollowRequest& x) {
 void trigger_scheduler_state::conclude(const proto::FollowRequest& x,
                                        const reply_handler& f) {
   proto::EndedRequest ends;
+  batch_room room{options.batch}; // `review_ends` finds the rest.
   auto told = std::make_shared<proto::Command>();
   auto read = store->read([&](const table_view& view, uint64_t) {
     for (auto& firing : x.firings())
       if (is_awaited(std::string{ended_prefix} + firing.trigger()))
-        if (auto end = find_end(view, firing)) {
+        if (auto end = find_end(view, firing);
+            end && room.take(firing.ByteSizeLong())) {
           *ends.add_runs() = std::move(*end);
           auto& row = *told->mutable_definition()->add_put_firings();
           row = firing;

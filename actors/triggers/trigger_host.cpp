@@ -70,6 +70,12 @@ void trigger_host_state::mirror(const proto::FollowReply& x) {
   self->request(own, caf::infinite, std::move(request))
     .then(
       [this, x](const proto::Reply& reply) {
+        auto& why = reply.error();
+        if (std::exchange(refused, why.message()) != why.message()
+            && reply.has_error()
+            && static_cast<ec>(why.code()) != ec::not_leader)
+          log::error("{} cannot store the triggers of the cluster: {}", name,
+                     refused);
         if (!reply.has_mirror())
           return again();
         if (!std::exchange(has_seen, true)) {
@@ -104,18 +110,19 @@ void trigger_host_state::on_tick() {
 }
 
 void trigger_host_state::report(const proto::MirrorReply& x) {
-  if (x.firings().empty()) {
+  if (x.firings().empty() && x.waits().empty()) {
     reports = false;
     return;
   }
   proto::Request request;
   request.mutable_follow()->set_node(options.node);
   *request.mutable_follow()->mutable_firings() = x.firings();
+  *request.mutable_follow()->mutable_waits() = x.waits();
   auto failed = [this](const caf::error&) { reports = false; };
   self->request(options.cluster, caf::infinite, std::move(request))
     .then(
       [this, failed](const proto::Reply& said) {
-        if (!said.has_follow()) {
+        if (said.follow().reported().empty()) {
           reports = false;
           return;
         }

@@ -106,6 +106,9 @@ struct trigger_host_state {
 
   std::string after;
 
+  /// Why the node's own cluster refused the last news, so it is logged once.
+  std::string refused;
+
   /// Version of the first page of a listing.
   uint64_t listed = 0;
 

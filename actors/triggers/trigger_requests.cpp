@@ -11,6 +11,7 @@
 #include "runtime/trigger/trigger_answers.hpp"
 #include "storage/definition_rules.hpp"
 #include "storage/node_firings.hpp"
+#include "storage/triggers/unstarted_firings.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -20,6 +21,9 @@ namespace coppice {
 namespace {
 
 constexpr uint32_t max_listed = 1'000;
+
+/// A page ends with the trigger that exceeds this.
+constexpr size_t max_listed_bytes = size_t{16} << 20;
 
 constexpr uint32_t usual_firings = 20;
 
@@ -35,14 +39,26 @@ void describe(proto::DefinitionRow row, const due_list::entry* known,
     x.set_next_ms(known->wake * 1'000);
 }
 
-/// Adds when nodes start a trigger next.
-void add_next(const table_view& view, int64_t now,
-              proto::TriggersReply::Item& x) {
-  auto trigger = trigger_in(x.definition());
-  if (!is_for_nodes(trigger) || x.definition().paused())
+/// Adds what is wrong with a trigger, and when nodes start it next.
+/// @param node Name of this node.
+void add_outlook(const table_view& view, const trigger_troubles& troubles,
+                 const std::string& node, int64_t now,
+                 proto::TriggersReply::Item& x) {
+  if (x.definition().paused())
     return;
+  auto trigger = trigger_in(x.definition());
+  x.set_trouble(troubles.describe(trigger.name(), now));
+  if (!is_for_nodes(trigger)) {
+    // That is the time of its next try.
+    if (x.next_ms() <= (now + retry_pause_s) * 1'000
+        && !troubles.why_waiting(trigger.name(), now).empty())
+      x.clear_next_ms();
+    return;
+  }
   auto delay = delay_of(trigger);
-  auto times = schedule_of(view, trigger);
+  auto times = schedule_of(view, trigger, node);
+  if (!times && x.trouble().empty())
+    x.set_trouble("has no known next time: " + times.error().message);
   if (auto next = times ? times.value().next(now - delay) : std::nullopt)
     x.set_next_ms((*next + delay) * 1'000);
 }
@@ -81,9 +97,14 @@ trigger_scheduler_state::on_request(const proto::Request& x) {
 caf::result<proto::Reply>
 trigger_scheduler_state::change(const proto::DefinitionCommand& x) {
   auto okay = expect_format(*store, format_of(x));
+  proto::Reply done;
+  auto& warnings = *done.mutable_change_flows()->mutable_warnings();
   if (okay) {
-    auto read = store->read(
-      [&](const table_view& view, uint64_t) { okay = check_change(view, x); });
+    auto read = store->read([&](const table_view& view, uint64_t) {
+      okay = check_change(view, x);
+      for (auto& text : circles_after(view, x).warnings())
+        warnings.Add(std::move(text));
+    });
     if (!read)
       okay = read.error();
   }
@@ -94,14 +115,14 @@ trigger_scheduler_state::change(const proto::DefinitionCommand& x) {
   auto promise = self->make_response_promise<proto::Reply>();
   self->request(replicator, caf::infinite, std::move(command))
     .then(
-      [this, promise, x](const proto::Outcome& outcome) mutable {
+      [this, promise, x, done](const proto::Outcome& outcome) mutable {
         auto& why = outcome.has_error() ? outcome.error()
                                         : outcome.definition().error();
         proto::Reply reply;
         if (why.code() == 0) {
           news.add(outcome.definition().version(), changed_keys(x));
           on_changed(x);
-          reply.mutable_change_flows();
+          reply = std::move(done);
         } else {
           reply = refusal(to_error(why));
         }
@@ -114,13 +135,11 @@ trigger_scheduler_state::change(const proto::DefinitionCommand& x) {
 }
 
 void trigger_scheduler_state::on_changed(const proto::DefinitionCommand& x) {
-  if (x.put_calendars_size() + x.remove_calendars_size() > 0) {
-    planner.restart();
-    return on_review();
-  }
   std::vector<std::string> names;
-  for (auto& flow : x.put())
+  for (auto& flow : x.put()) {
     names.push_back(flow.name());
+    planner.troubles().flow_changed(flow.name());
+  }
   for (auto& trigger : x.put_triggers())
     names.push_back(trigger.name());
   for (auto* list :
@@ -132,7 +151,7 @@ void trigger_scheduler_state::on_changed(const proto::DefinitionCommand& x) {
       complaints.erase(trigger);
     }
   });
-  if (!read)
+  if (!read || x.put_calendars_size() + x.remove_calendars_size() > 0)
     planner.restart();
   on_review(); // Nodes may be waiting for it.
 }
@@ -159,21 +178,27 @@ trigger_scheduler_state::list(const proto::TriggersRequest& x) const {
         }
       if (!x.names().empty()) {
         for (auto& found : *out.mutable_triggers())
-          add_next(view, now(), found);
+          add_outlook(view, planner.troubles(), options.self.node, now(),
+                      found);
         return ok();
       }
       auto limit
         = x.limit() == 0 ? max_listed : std::min(x.limit(), max_listed);
       auto next = all.all().upper_bound(x.after());
-      for (uint32_t i = 0; i < limit && next != all.all().end(); ++i, ++next) {
-        if (auto row = get_trigger(view, next->first))
+      if (x.after().empty())
+        planner.troubles().add_concerns(now(), out);
+      batch_room room{{limit, max_listed_bytes}};
+      for (; next != all.all().end() && !room.is_full(); ++next) {
+        if (auto row = get_trigger(view, next->first)) {
           describe(std::move(*row), &next->second, out);
+          room.take(out.triggers().rbegin()->ByteSizeLong());
+        }
         out.set_next(next->first);
       }
       if (next == all.all().end())
         out.clear_next();
       for (auto& found : *out.mutable_triggers())
-        add_next(view, now(), found);
+        add_outlook(view, planner.troubles(), options.self.node, now(), found);
       return ok();
     });
 }
@@ -237,7 +262,7 @@ trigger_scheduler_state::firings(const proto::FiringsRequest& x) {
   result<schedule> times = error{ec::not_found, ""};
   auto read = store->read([&](const table_view& view, uint64_t) {
     row = get_trigger(view, x.name());
-    times = row ? schedule_of(view, trigger_in(*row))
+    times = row ? schedule_of(view, trigger_in(*row), options.self.node)
                 : no_such_definition(view, x.name(), true);
   });
   if (!read || !times)
@@ -254,6 +279,11 @@ trigger_scheduler_state::firings(const proto::FiringsRequest& x) {
         add_missed(history, now(), out);
         return ok();
       });
+  auto unstarted = store->read([&](const table_view& view, uint64_t) {
+    return unstarted_firings(view, planner, history, now());
+  });
+  if (!unstarted)
+    return refusal(unstarted.error());
   proto::Request request;
   auto& what = *request.mutable_list();
   what.set_product(product_of_flow(x.name()));
@@ -263,9 +293,11 @@ trigger_scheduler_state::firings(const proto::FiringsRequest& x) {
   auto promise = self->make_response_promise<proto::Reply>();
   self->request(front, caf::infinite, std::move(request))
     .then(
-      [this, promise, history](proto::Reply& runs) mutable {
+      [this, promise, history,
+       others = std::move(unstarted.value())](proto::Reply& runs) mutable {
         if (!runs.has_error())
-          *runs.mutable_firings() = merge_firings(history, runs.list(), now());
+          *runs.mutable_firings()
+            = merge_firings(history, runs.list(), now(), others);
         promise.deliver(std::move(runs));
       },
       [promise](const caf::error& why) mutable {

@@ -3,7 +3,9 @@
 
 #include "actors/triggers/trigger_scheduler.hpp"
 
+#include "actors/tasks/task_reads.hpp"
 #include "runtime/log.hpp"
+#include "runtime/utf8.hpp"
 #include "storage/node_list_rows.hpp"
 
 #include <algorithm>
@@ -14,18 +16,13 @@ namespace coppice {
 
 namespace {
 
-/// Returns whether a retry may succeed.
-bool is_passing(const proto::Error& x) {
-  switch (static_cast<ec>(x.code())) {
-    case ec::invalid_argument:
-    case ec::not_found:
-    case ec::conflict:
-    case ec::protocol_violation:
-      return false;
-    default:
-      return true;
-  }
-}
+/// Maximum number of complaints at a time: they must not push out other events.
+constexpr size_t most_complaints = 10;
+
+constexpr size_t longest_complaint = 1'000;
+
+/// Without triggers, events are recorded as handled in steps of this many.
+constexpr uint64_t idle_event_step = 100;
 
 } // namespace
 
@@ -37,6 +34,7 @@ void trigger_scheduler_state::init(trigger_scheduler_options xs,
   store = std::move(db);
   replicator = std::move(log);
   front = std::move(directory);
+  planner = trigger_planner{options.self.node, options.batch};
   since = self->clock().now();
   self->send(self, atom::tick::value);
 }
@@ -67,11 +65,16 @@ void trigger_scheduler_state::on_review() {
     review_ends();
   }
   tell_followers();
+  complain(planner.troubles().take_news());
+  if (!planner.records().empty())
+    return write_records();
+  if (has_news && is_ready)
+    record();
   auto next = planner.wake();
   auto is_due
     = (next && *next <= time) || planner.events().is_due(last_event(), time);
   if (!is_due || !is_ready)
-    return has_news && is_ready ? record() : void();
+    return;
   // A newer leader may know about changes, so prove the lead first.
   busy = true;
   self->request(replicator, caf::infinite, atom::barrier::value)
@@ -96,11 +99,16 @@ void trigger_scheduler_state::load() {
     });
   });
   if (!read)
-    return log::error("{} cannot read the triggers: {}", name,
-                      to_string(read.error()));
+    return fail(read.error());
   // If the clock was set back, the tables name a time in the future.
   has_news = !planner.triggers().all().empty();
   self->send(self, atom::review::value);
+}
+
+void trigger_scheduler_state::fail(const error& why) {
+  log::error("{} cannot read the triggers: {}", name, to_string(why));
+  on_exit();
+  self->quit(caf::make_error(caf::sec::runtime_error));
 }
 
 void trigger_scheduler_state::on_exit() {
@@ -113,26 +121,30 @@ void trigger_scheduler_state::on_exit() {
 }
 
 void trigger_scheduler_state::start_due() {
-  auto handled = planner.events().handled();
+  // The events of a change may be for triggers that come with it.
+  if (mirroring > 0)
+    return;
   auto plan = store->read([this](const table_view& view, uint64_t) {
     return planner.next(view, now());
   });
   if (!plan)
-    return log::error("{} cannot read the triggers: {}", name,
-                      to_string(plan.error()));
-  for (auto& [trigger, why] : plan.value().broken)
-    complain(trigger, why);
+    return fail(plan.error());
   auto& runs = plan.value().runs;
   // Events that nobody waits for count as handled, too.
-  has_news |= planner.events().handled() != handled
-              && !planner.triggers().all().empty();
-  auto others = std::partition(runs.begin(), runs.end(),
-                               [](auto& x) { return x.is_of_service; });
+  auto handled = planner.events().handled();
+  has_news |= planner.triggers().all().empty()
+                ? handled >= recorded_event + idle_event_step
+                    && expect_format(*store, backlog_format)
+                : handled != recorded_event;
+  auto others = std::stable_partition(runs.begin(), runs.end(),
+                                      [](auto& x) { return x.is_of_service; });
   claim(
     {std::make_move_iterator(runs.begin()), std::make_move_iterator(others)});
   runs.erase(runs.begin(), others);
   if (!runs.empty())
     submit(std::move(runs));
+  else if (plan.value().is_full() || !planner.records().empty())
+    self->send(self, atom::review::value);
 }
 
 void trigger_scheduler_state::submit(std::vector<due_run> runs) {
@@ -153,46 +165,79 @@ void trigger_scheduler_state::settled(const std::vector<due_run>& runs,
                                       const proto::Reply& reply) {
   busy = false;
   has_news = true;
-  for (size_t i = 0; i < runs.size(); ++i) {
-    auto place = static_cast<int>(i);
-    auto has_item = place < reply.submit().items_size();
-    auto& why = has_item ? reply.submit().items(place).error() : reply.error();
-    auto started = has_item && why.code() == 0;
-    auto again = !started && is_passing(why);
-    if (!started && !again)
-      complain(runs[i].trigger, why.message());
-    planner.settled(runs[i], !again, now());
-  }
+  for (size_t i = 0; i < runs.size(); ++i)
+    planner.settled(runs[i], fate_in(reply, i), now());
   on_review();
 }
 
+// -- records ------------------------------------------------------------------
+
 void trigger_scheduler_state::record() {
+  auto progress = planner.progress(now());
+  if (!progress)
+    return;
   has_news = false;
+  recorded_event = progress->handled_event();
   proto::Command command;
-  auto& all = *command.mutable_definition();
-  all.set_handled_ms(planner.handled(now()) * 1'000);
-  all.set_handled_event(planner.events().handled());
+  *command.mutable_definition() = std::move(*progress);
   self->request(replicator, caf::infinite, std::move(command))
     .then([](const proto::Outcome&) { /* The next one repeats it. */ },
           [](const caf::error&) { /* As above. */ });
 }
 
-void trigger_scheduler_state::complain(const std::string& trigger,
-                                       const std::string& why,
-                                       const char* verb) {
-  // It is due again and again, and must not push out other events.
-  if (std::exchange(complaints[trigger], why) == why)
+void trigger_scheduler_state::write_records() {
+  if (std::exchange(is_recording, true))
     return;
-  auto text = "trigger " + trigger + " " + verb + ": " + why;
-  log::warn("{}: {}", name, text);
   proto::Command command;
-  if (options.place)
-    *command.mutable_definition()->add_put_firings() = complaint(trigger, why);
-  else
+  *command.mutable_definition() = planner.records().seal_first();
+  self->request(replicator, caf::infinite, command)
+    .then(
+      [this, command](const proto::Outcome& outcome) {
+        is_recording = false;
+        if (outcome.has_error())
+          return; // The next tick repeats it.
+        planner.records().pop();
+        note_failures(command.definition());
+        has_news = true;
+        on_review();
+      },
+      [this](const caf::error&) { is_recording = false; });
+}
+
+void trigger_scheduler_state::note_failures(const proto::DefinitionCommand& x) {
+  std::vector<trigger_troubles::complaint> all;
+  auto read = store->read([&](const table_view& view, uint64_t) {
+    for (auto firing : x.put_firings()) {
+      if (!has_failed_to_start(firing))
+        continue;
+      firing.set_changed_ms(options.clock());
+      planner.note_failure(view, firing);
+      all.emplace_back(firing.trigger(), "cannot start: " + firing.note());
+    }
+  });
+  if (!read)
+    return fail(read.error());
+  complain(all);
+}
+
+void trigger_scheduler_state::complain(
+  const std::vector<trigger_troubles::complaint>& xs) {
+  size_t count = 0;
+  for (auto& [trigger, what] : xs) {
+    // It is due again and again.
+    if (std::exchange(complaints[trigger], what) == what)
+      continue;
+    auto text
+      = clean_utf8("trigger " + trigger + " " + what, longest_complaint);
+    log::warn("{}: {}", name, text);
+    if (options.place || ++count > most_complaints)
+      continue;
+    proto::Command command;
     command.mutable_note()->set_text(std::move(text));
-  self->request(replicator, caf::infinite, std::move(command))
-    .then([](const proto::Outcome&) { /* Informational only. */ },
-          [](const caf::error&) { /* As above. */ });
+    self->request(replicator, caf::infinite, std::move(command))
+      .then([](const proto::Outcome&) { /* Informational only. */ },
+            [](const caf::error&) { /* As above. */ });
+  }
 }
 
 // -- trigger_scheduler --------------------------------------------------------

@@ -45,6 +45,12 @@ struct trigger_scheduler_options {
   worker_key self{};
   /// Time as leader after which the reported health of nodes can be trusted.
   std::chrono::milliseconds settled{60'000};
+  /// How long the key of an event lasts at least.
+  std::chrono::milliseconds dedupe_window = std::chrono::hours{24};
+  /// Limit for each submit, command and page.
+  batch_limit batch{};
+  /// Size of a backlog from which users cannot add events to it.
+  uint64_t max_backlog = 100'000;
 
   // -- for a node's own cluster -----------------------------------------------
 
@@ -106,10 +112,17 @@ struct trigger_scheduler_state {
   /// Records the time up to which everything has started.
   void record();
 
-  /// Adds an event about a trigger that cannot start anything.
-  /// @param verb "cannot start", or "waits".
-  void complain(const std::string& trigger, const std::string& why,
-                const char* verb = "cannot start");
+  /// Writes the first of the planner's records.
+  void write_records();
+
+  /// Shows the firings of a durable command that have failed to start.
+  void note_failures(const proto::DefinitionCommand& x);
+
+  /// Logs what is wrong with triggers, and adds events about it.
+  void complain(const std::vector<trigger_troubles::complaint>& xs);
+
+  /// Ends this actor, whose planner may have skipped what it could not read.
+  void fail(const error& why);
 
   caf::result<proto::Reply> change(const proto::DefinitionCommand& x);
 
@@ -131,6 +144,12 @@ struct trigger_scheduler_state {
                                     const std::string& by);
 
   caf::result<proto::Reply> on_ended(const proto::EndedRequest& x);
+
+  /// Returns the number of the event with this key.
+  std::optional<uint64_t> find_key(const std::string& key) const;
+
+  /// Checks that all triggers that wait for an event have room for it.
+  result<> check_backlogs(const std::string& event) const;
 
   /// Notifies triggers that wait for the end of these runs.
   /// @param f Called once, when that is durable.
@@ -194,10 +213,6 @@ struct trigger_scheduler_state {
   /// Withdraws a claim.
   void withdraw(const std::vector<due_run>& runs);
 
-  /// Returns a history entry that says why a trigger cannot start.
-  proto::NodeFiring complaint(const std::string& trigger,
-                              const std::string& why) const;
-
   /// Stores the outcome of runs until the cluster knows it.
   caf::result<proto::Reply> note_ends(const proto::EndedRequest& x);
 
@@ -236,6 +251,15 @@ struct trigger_scheduler_state {
   /// Whether it is proving its lead or submitting runs.
   bool busy = false;
 
+  /// Whether records of the planner are being written.
+  bool is_recording = false;
+
+  /// Number of changes from the real cluster that the planner has yet to see.
+  size_t mirroring = 0;
+
+  /// Last event that `record` has named.
+  uint64_t recorded_event = 0;
+
   /// Whether anything has started since the last `record`.
   bool has_news = false;
 
@@ -249,6 +273,7 @@ struct trigger_scheduler_state {
   /// health of nodes could be trusted by then.
   std::optional<std::pair<uint64_t, bool>> watched;
 
+  /// Stands in for the table of keys until the cluster has format 9.
   event_keys keys;
 
   /// Callers that wait for events being committed, by key.

@@ -5,6 +5,7 @@
 #include "apps/commands/text.hpp"
 #include "config/definition_file.hpp"
 #include "runtime/files.hpp"
+#include "runtime/trigger/trigger_circles.hpp"
 
 #include <google/protobuf/util/message_differencer.h>
 
@@ -118,6 +119,12 @@ void take_changes(google::protobuf::RepeatedPtrField<T>& from,
   }
 }
 
+template <class Texts>
+void warn_of(context& ctx, const Texts& warnings) {
+  for (auto& x : warnings)
+    ctx.complain("warning: " + x);
+}
+
 exit_code apply_all(context& ctx, proto::DefinitionCommand all) {
   known_definitions known;
   auto code = exit_code::success;
@@ -125,6 +132,7 @@ exit_code apply_all(context& ctx, proto::DefinitionCommand all) {
     return code;
   proto::Request request;
   auto& change = *request.mutable_change_flows()->mutable_change();
+  auto warnings = trigger_circles{all}.warnings();
   std::string said;
   take_changes(*all.mutable_put(), known.flows, *change.mutable_put(), said);
   take_changes(*all.mutable_put_triggers(), known.triggers,
@@ -135,6 +143,11 @@ exit_code apply_all(context& ctx, proto::DefinitionCommand all) {
   if (change.ByteSizeLong() > 0 && !ctx.ask(std::move(request), reply, code))
     return code;
   ctx.out << said;
+  // The cluster knows the other definitions, but sees only what has changed.
+  std::set<std::string> all_warnings{warnings.begin(), warnings.end()};
+  for (auto& x : reply.change_flows().warnings())
+    all_warnings.insert(x);
+  warn_of(ctx, all_warnings);
   return code;
 }
 
@@ -174,6 +187,7 @@ exit_code say_all_right(context& ctx, const proto::DefinitionCommand& all) {
   for (auto& x : flows_elsewhere(all))
     ctx.out << "the cluster must have the flow " << printable(x)
             << ", which is not in these files\n";
+  warn_of(ctx, trigger_circles{all}.warnings());
   return exit_code::success;
 }
 

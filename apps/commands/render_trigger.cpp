@@ -34,6 +34,8 @@ std::string action_text(const proto::Trigger& x) {
 std::string next_text(const proto::TriggersReply::Item& x, unix_ms now) {
   if (x.definition().paused())
     return "paused";
+  if (x.next_ms() == 0 && !x.trouble().empty())
+    return "";
   if (x.next_ms() == 0)
     return trigger_in(x.definition()).schedule().on().empty() ? "never" : "";
   return "in " + render_duration(x.next_ms() - now);
@@ -105,13 +107,18 @@ std::string schedule_text(const proto::Schedule& x) {
 
 std::string render_triggers(const proto::TriggersReply& x, unix_ms now) {
   std::vector<std::vector<std::string>> rows;
+  std::string troubles;
   for (auto& item : x.triggers()) {
     auto trigger = trigger_in(item.definition());
+    if (!item.trouble().empty())
+      troubles
+        += printable("!  " + trigger.name() + " " + item.trouble()) + "\n";
     rows.push_back({trigger.name(), schedule_text(trigger.schedule()),
                     next_text(item, now),
                     clip(printable(action_text(trigger)), longest_action)});
   }
-  return render_table({"TRIGGER", "WHEN", "NEXT", "STARTS"}, rows);
+  return render_table({"TRIGGER", "WHEN", "NEXT", "STARTS"}, rows)
+         + (troubles.empty() ? "" : "\n" + troubles);
 }
 
 std::string render_trigger(const proto::TriggersReply::Item& x, unix_ms now) {
@@ -128,7 +135,7 @@ std::string render_trigger(const proto::TriggersReply::Item& x, unix_ms now) {
          + std::to_string(row.revision()) + ", changed "
          + render_age(row.changed_ms(), now) + " ago\n\n"
          + line("when   ", schedule_text(rules))
-         + line("next   ", next_text(x, now))
+         + line("next   ", next_text(x, now)) + line("trouble", x.trouble())
          + line("if     ", joined(rules.when()))
          + line("starts ", action_text(trigger))
          + line("where  ", rules.where())
@@ -148,6 +155,11 @@ std::string render_firings(const proto::FiringsReply& x, unix_ms now) {
       return render_node_firings(x);
   std::vector<std::vector<std::string>> rows;
   for (auto& item : x.firings()) {
+    if (item.state() != proto::TASK_STATE_UNSPECIFIED) {
+      rows.push_back(
+        {item.due(), state_name(item.state()), "", "", item.note()});
+      continue;
+    }
     auto& run = item.run();
     auto is_known = run.state() != proto::TASK_STATE_UNSPECIFIED;
     auto state = !item.has_run() ? std::string{"missed"}

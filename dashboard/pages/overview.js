@@ -16,7 +16,7 @@ const hour = 3_600_000;
 /// Returns the page for a path of the API.
 function linkOf(about = '') {
   const page = about.replace('/v1/', '#/');
-  return /^#\/(tasks|nodes|services)\//.test(page) ? page : '#/nodes';
+  return /^#\/((tasks|nodes|services)\/|triggers$)/.test(page) ? page : '#/nodes';
 }
 
 const Concern = ({ x }) => html`<a class="look" href=${linkOf(x.about)} title=${x.hint}>

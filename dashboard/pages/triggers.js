@@ -23,6 +23,7 @@ const doesOf = (x) => (x.flow ? `flow ${x.flow}` : x.task?.exec?.argv?.join(' ')
 /// Returns the outcome of a firing: of its run, of one run per node, or that it was missed.
 function outcomeOf(x) {
   if (x.run) return x.run.state ?? 'SUCCEEDED';
+  if (x.state) return x.state;
   const states = (x.nodes ?? []).map((y) => y.state);
   if (!states.length) return 'MISSED';
   return states.find((y) => ['FAILED', 'TIMED_OUT'].includes(y)) ?? states[0];
@@ -35,20 +36,20 @@ const Past = ({ name }) => {
     const outcome = outcomeOf(x);
     const missed = outcome === 'MISSED';
     return html`<a key=${x.dueMs} class=${missed ? 'bad' : look(outcome)} href=${x.run ? `#/tasks/${x.run.id}` : null}
-      title="${date(x.dueMs)}: ${missed ? 'missed' : stateWord(outcome)}"
+      title="${date(x.dueMs)}: ${missed ? 'missed' : stateWord(outcome)}${x.note ? `: ${x.note}` : ''}"
       style=${{ height: missed ? '20px' : '12px' }}></a>`;
   })}</span>`;
 };
 
 function Row({ item, again }) {
-  const { definition, nextMs } = item;
+  const { definition, nextMs, trouble } = item;
   const trigger = triggerOf(definition);
   const { name, schedule = {} } = trigger;
   const when = whenOf(schedule);
   const path = `v1/triggers/${name}`;
   const next = Number(nextMs) ? html`<span title=${date(nextMs)}>${until(nextMs)}</span>`
-    : html`<span class="soft">on its event</span>`;
-  return html`<tr><td><b>${name}</b></td>
+    : html`<span class="soft">${trouble ? '' : 'on its event'}</span>`;
+  return html`<tr><td><b>${name}</b>${trouble && html`<div class="soft">${trouble}</div>`}</td>
     <td class="whole"><code>${when.text}</code> <span class="soft">${when.zone}</span></td>
     <td class="soft cut">${doesOf(trigger)}</td>
     <td class="wide soft whole">${schedule.where || 'any node'}</td>

@@ -256,6 +256,8 @@ std::vector<proto::Concern> attention(const cluster_look& x) {
     look_at_service(service, out);
   look_at_regenerations(x, out);
   look_at_work(x, out);
+  for (auto& y : x.triggers)
+    out.add(y.weight(), y.since_ms(), y.text(), y.hint(), y.about());
   return std::move(out).sorted();
 }
 

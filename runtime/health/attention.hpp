@@ -25,6 +25,8 @@ struct cluster_look {
   /// The latest events, in order.
   proto::EventsReply events{};
   proto::CountsReply counts{};
+  /// What is wrong with triggers.
+  std::vector<proto::Concern> triggers{};
   /// Reasons why no node can run a waiting task, by task id.
   std::map<std::string, std::string> reasons{};
 };

@@ -87,8 +87,8 @@ void survey::ask_about_cluster() {
   // All kinds, because to choose some the leader reads every event it has.
   open_.emplace_back().mutable_events()->set_limit(most_events);
   open_.emplace_back().mutable_counts();
-  if (with_triggers_)
-    open_.emplace_back().mutable_triggers();
+  // The first page has the concerns of all.
+  open_.emplace_back().mutable_triggers()->set_limit(with_triggers_ ? 0 : 1);
 }
 
 void survey::ask_for_reasons() {
@@ -100,6 +100,10 @@ void survey::ask_for_reasons() {
 }
 
 void survey::take_triggers(const proto::TriggersReply& x) {
+  look_.triggers.insert(look_.triggers.end(), x.concerns().begin(),
+                        x.concerns().end());
+  if (!with_triggers_)
+    return;
   for (auto& trigger : x.triggers())
     if (trigger.next_ms() > 0) {
       auto& row = trigger.definition();

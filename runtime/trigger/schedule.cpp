@@ -175,4 +175,13 @@ result<> check_calendar(const proto::Calendar& x) {
   return ok();
 }
 
+result<> expect_zones(const proto::Schedule& x, const std::string& where) {
+  auto okay = expect_zone(x.zone(), where);
+  for (auto& text : x.cron())
+    if (okay && text.find('=') != std::string::npos)
+      if (auto parsed = cron_expression::parse(text))
+        okay = expect_zone(parsed.value().zone(), where);
+  return okay;
+}
+
 } // namespace coppice

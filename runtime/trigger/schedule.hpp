@@ -78,4 +78,7 @@ std::string show_time(const time_zone& zone, int64_t seconds);
 /// @returns `invalid_argument`
 result<> check_calendar(const proto::Calendar& x);
 
+/// Calls `expect_zone` for each zone that a schedule names.
+result<> expect_zones(const proto::Schedule& x, const std::string& where);
+
 } // namespace coppice

@@ -14,6 +14,7 @@
 #include <cstdlib>
 #include <filesystem>
 #include <map>
+#include <mutex>
 #include <system_error>
 #include <utility>
 #include <vector>
@@ -98,17 +99,29 @@ zone_names list_zones() {
   return result;
 }
 
-const zone_names& known_zones() {
-  static const auto result = list_zones();
-  return result;
+/// Returns the zones of this machine. It may get more while the process runs,
+/// so they are listed again, at most once a second, if *wanted* is missing.
+std::shared_ptr<const zone_names> known_zones(const std::string& wanted) {
+  static std::mutex lock;
+  static std::shared_ptr<const zone_names> known;
+  static std::chrono::steady_clock::time_point listed;
+  std::lock_guard guard{lock};
+  if (known && known->contains(wanted))
+    return known;
+  auto now = std::chrono::steady_clock::now();
+  if (!known || now - listed >= std::chrono::seconds{1}) {
+    known = std::make_shared<const zone_names>(list_zones());
+    listed = now;
+  }
+  return known;
 }
 
 /// Returns the zone that a folded name probably means; empty if there is none.
-std::string propose_zone(const std::string& folded) {
+std::string propose_zone(const std::string& folded, const zone_names& known) {
   // "Berlin" alone is compared with the cities.
   auto whole = folded.find('/') != std::string::npos;
   zone_names candidates;
-  for (auto& [key, name] : known_zones())
+  for (auto& [key, name] : known)
     candidates.emplace(whole ? key : key.substr(key.rfind('/') + 1), name);
   std::vector<std::string> keys;
   for (auto& [key, name] : candidates)
@@ -117,16 +130,17 @@ std::string propose_zone(const std::string& folded) {
   return found == candidates.end() ? "" : found->second;
 }
 
-error no_zone(std::string_view name, const std::string& folded) {
+error no_zone(std::string_view name, const std::string& folded,
+              const zone_names& known) {
   auto what = "there is no time zone " + in_quotes(name);
-  if (known_zones().size() == 1)
+  if (known.size() == 1)
     return {ec::invalid_argument,
             what + ": " + zone_folder() + " has none; install tzdata"};
   // "PST" is not a typo of "EST", nor "GMT+2" of "GMT+0".
   constexpr size_t longest_abbreviation = 5;
   auto is_place = folded.size() > longest_abbreviation
                   && folded.find_first_of("0123456789") == std::string::npos;
-  auto proposed = is_place ? propose_zone(folded) : "";
+  auto proposed = is_place ? propose_zone(folded, known) : "";
   return {ec::invalid_argument,
           what
             + (proposed.empty() ? "; write a place, such as 'Europe/Berlin'"
@@ -152,12 +166,22 @@ result<time_zone> time_zone::find(std::string_view name) {
   if (folded.empty() || folded == "utc")
     return time_zone{};
   // cctz also accepts paths, so it only gets names from the list.
-  auto found = known_zones().find(folded);
+  auto known = known_zones(folded);
+  auto found = known->find(folded);
   cctz::time_zone zone;
-  if (found == known_zones().end()
-      || !cctz::load_time_zone(found->second, &zone))
-    return no_zone(name, folded);
+  if (found == known->end() || !cctz::load_time_zone(found->second, &zone))
+    return no_zone(name, folded, *known);
   return time_zone{std::make_shared<const rules>(rules{found->second, zone})};
+}
+
+result<> expect_zone(std::string_view name, const std::string& where) {
+  auto folded = fold(name);
+  if (folded.empty()
+      || (known_zones(folded)->contains(folded) && time_zone::find(name)))
+    return ok();
+  return error{ec::system_failure,
+               "the time zone " + in_quotes(name) + " is missing on " + where
+                 + "; install tzdata there, or tzdata-legacy for old names"};
 }
 
 // -- properties ---------------------------------------------------------------

@@ -82,4 +82,9 @@ private:
   std::shared_ptr<const rules> rules_;
 };
 
+/// Checks that this machine has a zone that was valid where it was defined.
+/// @param where Names this machine in the message, such as "node a".
+/// @returns `system_failure`
+result<> expect_zone(std::string_view name, const std::string& where);
+
 } // namespace coppice

@@ -35,7 +35,7 @@ void add_missed(const firing_history& x, int64_t now,
   std::set<int64_t> started;
   for (auto& item : all)
     started.insert(item.due_ms() / 1'000);
-  auto is_full = static_cast<uint32_t>(all.size()) == x.limit;
+  auto is_full = static_cast<uint32_t>(all.size()) >= x.limit;
   auto since = is_full ? std::max(x.since, *started.begin()) : x.since;
   auto until = now - delay_of(x.trigger) - patience_s;
   for (auto due : x.times.last(since, until, x.limit))
@@ -52,14 +52,24 @@ void add_missed(const firing_history& x, int64_t now,
 }
 
 proto::FiringsReply merge_firings(const firing_history& x,
-                                  const proto::ListReply& runs, int64_t now) {
+                                  const proto::ListReply& runs, int64_t now,
+                                  const proto::FiringsReply& unstarted) {
+  std::set<int64_t> started;
   proto::FiringsReply out;
   for (auto& run : runs.tasks()) {
     auto& item = *out.add_firings();
     item.set_due_ms(run.scheduled_ms());
     item.set_due(show_time(x.times.zone(), run.scheduled_ms() / 1'000));
     *item.mutable_run() = run;
+    started.insert(run.scheduled_ms());
   }
+  // A new leader repeats firings that have started, and may fail at that. But
+  // one second can have several events, each with its own fate.
+  auto has_events = !x.trigger.schedule().on().empty();
+  for (auto& item : unstarted.firings())
+    if (!started.contains(item.due_ms())
+        || (has_events && item.state() != proto::SKIPPED))
+      *out.add_firings() = item;
   add_missed(x, now, out);
   return out;
 }

@@ -31,7 +31,9 @@ void add_missed(const firing_history& x, int64_t now, proto::FiringsReply& out);
 
 /// Merges the runs of a trigger with the firings that it missed.
 /// @param runs The runs, the latest first.
+/// @param unstarted Firings that wait, or were given up.
 proto::FiringsReply merge_firings(const firing_history& x,
-                                  const proto::ListReply& runs, int64_t now);
+                                  const proto::ListReply& runs, int64_t now,
+                                  const proto::FiringsReply& unstarted = {});
 
 } // namespace coppice

@@ -258,6 +258,12 @@ proto::ServiceRow write_service(context ctx, proto::ServicesHead head,
 /// Appends an event, and erases the oldest one if there are too many.
 uint64_t write_event(context ctx, proto::Event event);
 
+/// Counts the events and stores their keys, for tables that get format 9.
+void index_events(table_view& view);
+
+/// Migrates the tables to a format, unless they have it or a later one.
+void raise_format(table_view& view, uint32_t next);
+
 /// Caches the last node that was looked up: the items of a batch mostly name
 /// the same one. Only for use within a command that changes no node.
 class node_memo {

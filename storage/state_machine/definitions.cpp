@@ -8,6 +8,7 @@
 #include "storage/formats.hpp"
 #include "storage/node_list_rows.hpp"
 #include "storage/state_machine/commands.hpp"
+#include "storage/triggers/backlog_rows.hpp"
 
 #include <google/protobuf/util/message_differencer.h>
 
@@ -192,6 +193,16 @@ void put_all(context ctx, const proto::DefinitionCommand& command,
       erase_firing(ctx.view, x);
 }
 
+void change_backlogs(context ctx, const proto::DefinitionCommand& command) {
+  constexpr size_t least_expired = 100;
+  expire_started(ctx.view, ctx.now_ms,
+                 least_expired + static_cast<size_t>(command.backlog_size()));
+  for (auto& x : command.backlog())
+    if (!x.trigger().empty() && x.trigger().size() <= max_flow_name_bytes
+        && x.trigger().find('\0') == std::string::npos)
+      change_backlog(ctx.view, x, ctx.now_ms);
+}
+
 /// Returns whether a command changes any definition.
 bool changes_any(const proto::DefinitionCommand& x) {
   return x.put_size() + x.remove_size() + x.put_triggers_size()
@@ -227,6 +238,8 @@ void apply_definition(context ctx, const proto::DefinitionCommand& command,
     put_handled(ctx.view, std::min(command.handled_ms(), max_time_ms));
   if (get_format(ctx.view) < events_format)
     return;
+  if (get_format(ctx.view) >= backlog_format)
+    change_backlogs(ctx, command);
   using count = definition_count;
   raise_count(ctx.view, count::handled_event, command.handled_event());
   if (command.followed_event() != 0)

@@ -1,11 +1,10 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// The list of nodes and their events, in the cluster group.
+// The list of nodes, in the cluster group.
 
 #include "runtime/health/node_message.hpp"
 #include "runtime/health/node_rules.hpp"
-#include "runtime/trigger/event_data.hpp"
 #include "storage/node_list_rows.hpp"
 #include "storage/state_machine/commands.hpp"
 
@@ -17,11 +16,6 @@ namespace {
 
 /// Larger than any node's description of itself.
 constexpr size_t max_card_bytes = size_t{64} << 10;
-
-constexpr size_t max_note_bytes = size_t{1} << 10;
-
-/// Number of events that are kept.
-constexpr uint64_t max_events = 10'000;
 
 /// Returns whether *x* is about one particular start of the node.
 bool names_start(const proto::NodeCommand& x) {
@@ -90,30 +84,7 @@ proto::Event::Kind to_kind(const proto::NodeCommand& x) {
   return proto::Event::UNKNOWN;
 }
 
-/// Appends the event, and erases the oldest one if there are too many.
-void add_event(context ctx, node_list_head& head, proto::Event x) {
-  x.set_number(++head.last_event);
-  if (x.at_ms() == 0)
-    x.set_at_ms(ctx.date_ms);
-  put_event(ctx.view, x);
-  uint64_t oldest = 0;
-  for_each_event(ctx.view, 0, [&](auto& first) {
-    oldest = first.number();
-    return false;
-  });
-  // A restore leaves a gap in the numbers.
-  if (oldest + max_events <= head.last_event)
-    erase_event(ctx.view, oldest);
-}
-
 } // namespace
-
-uint64_t write_event(context ctx, proto::Event event) {
-  auto head = get_node_list_head(ctx.view);
-  add_event(ctx, head, std::move(event));
-  put_node_list_head(ctx.view, head);
-  return head.last_event;
-}
 
 node_entry write_node(context ctx, node_entry row,
                       std::optional<proto::Event> event) {
@@ -130,40 +101,10 @@ node_entry write_node(context ctx, node_entry row,
   } else {
     put_list_row(ctx.view, row);
   }
-  if (event)
-    add_event(ctx, head, std::move(*event));
   put_node_list_head(ctx.view, head);
+  if (event)
+    write_event(ctx, std::move(*event));
   return row;
-}
-
-void apply_note(context ctx, const proto::NoteCommand& command,
-                proto::NoteOutcome& outcome) {
-  auto counts_managers = command.managers_size() > 0;
-  if ((command.text().empty() && !counts_managers)
-      || command.text().size() > max_note_bytes)
-    return set_error(*outcome.mutable_error(), ec::invalid_argument,
-                     "the text of an event must have 1 to "
-                       + std::to_string(max_note_bytes) + " bytes");
-  if (command.name().size() > max_note_bytes
-      || command.key().size() > max_note_bytes
-      || command.by().size() > max_note_bytes
-      || command.data().size() > max_event_data)
-    return set_error(*outcome.mutable_error(), ec::invalid_argument,
-                     "the event violates a limit on name, key or data");
-  if (counts_managers)
-    put_present_managers(
-      ctx.view, {command.managers().begin(), command.managers().end()});
-  if (command.text().empty())
-    return;
-  proto::Event event;
-  event.set_kind(proto::Event::NOTE);
-  event.set_text(command.text());
-  event.set_name(command.name());
-  event.set_data(command.data());
-  event.set_key(command.key());
-  event.set_by(command.by());
-  event.set_at_ms(std::clamp<int64_t>(command.at_ms(), 0, max_time_ms));
-  outcome.set_number(write_event(ctx, std::move(event)));
 }
 
 void apply_node(context ctx, const proto::NodeCommand& command,

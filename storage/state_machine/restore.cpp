@@ -11,6 +11,7 @@
 #include "storage/spec_reader.hpp"
 #include "storage/state_machine/commands.hpp"
 #include "storage/tables.hpp"
+#include "storage/triggers/backlog_rows.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -152,6 +153,32 @@ void pass_triggers(table_view& view, int64_t now_ms) {
     put_handled(view, std::max<int64_t>(now_ms, 0));
 }
 
+bool awaits_events(const table_view& view) {
+  auto found = false;
+  for_each_definition_behind(view, "", [&](auto& x) {
+    found = x.trigger().schedule().on_size() + x.flow().trigger().on_size() > 0;
+    return !found;
+  });
+  return found;
+}
+
+/// Makes triggers look again at each event whose runs the backup may lack. Runs
+/// that it has are known by their keys.
+/// @param last Time of the last entry in the backup.
+void rewind_events(table_view& view, group_time last) {
+  // In earlier formats, the gap in the numbers pushes out events that wait.
+  raise_format(view, backlog_format);
+  rewind_backlogs(view, last.state_ms);
+  auto handled = get_count(view, definition_count::handled_event);
+  for_each_event(view, 0, [&](auto& x) {
+    if (x.at_ms() < last.date_ms - longest_backup_ms)
+      return true;
+    handled = std::min(handled, x.number() - 1);
+    return false;
+  });
+  put_count(view, definition_count::handled_event, handled);
+}
+
 } // namespace
 
 void restoration::begin(table_view& view) {
@@ -176,7 +203,10 @@ void restoration::begin(table_view& view) {
     if (get_format(view) >= events_format) {
       auto base = static_cast<uint64_t>(seconds);
       head.last_event = std::max(head.last_event, base);
-      raise_count(view, definition_count::handled_event, head.last_event);
+      if (awaits_events(view))
+        rewind_events(view, before);
+      else
+        raise_count(view, definition_count::handled_event, head.last_event);
       raise_count(view, definition_count::version, base);
     }
     put_node_list_head(view, head);

@@ -79,15 +79,21 @@ void apply_format(table_view& view, const committed_entry& x) {
                         + " of the log raises the format of the tables to "
                         + std::to_string(next) + ", this version knows up to "
                         + std::to_string(tables_format)});
+  raise_format(view, next);
+}
+
+} // namespace
+
+void raise_format(table_view& view, uint32_t next) {
   auto before = get_format(view);
   if (before < counts_format && next >= counts_format)
     for (auto& last : get_last_ids(view, 0))
       put_listed(view, task_list::unlisted, last);
+  if (before < backlog_format && next >= backlog_format)
+    index_events(view);
   if (next > before)
     put_format(view, next);
 }
-
-} // namespace
 
 std::vector<proto::Outcome> apply(table_view& view, uint64_t,
                                   const proto::Entry& entry) {

@@ -7,6 +7,7 @@
 #include "storage/formats.hpp"
 #include "tests/storage/machine.hpp"
 #include "tests/support/seeds.hpp"
+#include "tests/support/tiny_batch.hpp"
 
 #include <caf/test/unit_test.hpp>
 
@@ -73,15 +74,16 @@ public:
         return get_count(view, definition_count::version);
       }));
     auto changed = known_ == 0 ? std::nullopt : news_.since(known_ - 1);
+    auto limit = tiny_batch(pick(1'000));
     std::string after;
     auto version = news_.version();
     do {
       auto reply = cluster_.read([&](const table_view& view) {
         proto::FollowReply out;
-        if (changed)
-          add_changes(view, *changed, out);
-        else
-          add_page(view, after, out);
+        if (!changed || !add_changes(view, *changed, limit, out))
+          add_page(view, after, limit, out);
+        demand(static_cast<size_t>(out.definitions_size()) <= limit.items,
+               "the answer keeps its limit");
         return out;
       });
       proto::Command command;

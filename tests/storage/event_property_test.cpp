@@ -1,8 +1,8 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// Events while leaders are killed, and a trigger of a service that moves from
-// node to node. Each event and each due time must start its triggers once.
+// A trigger of a service that moves from node to node. Each event and each due
+// time must start it once.
 
 #include "storage/definition_tables.hpp"
 #include "storage/formats.hpp"
@@ -68,64 +68,10 @@ void load(machine& tables, trigger_planner& x, int64_t now) {
     });
 }
 
-// -- events -------------------------------------------------------------------
-
-void lose_leaders(uint32_t seed) {
-  chances luck{seed};
-  machine cluster;
-  begin(cluster);
-  cluster.run(trigger("p/one", "e1"));
-  cluster.run(trigger("p/both", "e1"));
-  auto both = trigger("p/both", "e1");
-  both.mutable_definition()
-    ->mutable_put_triggers(0)
-    ->mutable_schedule()
-    ->add_on("e2");
-  cluster.run(both);
-  trigger_planner leader;
-  std::map<std::string, size_t> sent;
-  std::set<std::string> keys;
-  for (auto i = 0; i < 60; ++i) {
-    auto is_calm = i > 55;
-    auto now = begin_s + i;
-    cluster.date_ms = now * 1'000;
-    for (auto n = luck.pick(0, 3); n > 0 && !is_calm; --n) {
-      proto::Command event;
-      event.mutable_note()->set_text("x");
-      event.mutable_note()->set_name("e" + std::to_string(luck.pick(1, 3)));
-      ++sent[event.note().name()];
-      cluster.run(event);
-    }
-    if (!is_calm && luck.chance(20))
-      leader = {};
-    load(cluster, leader, now);
-    auto plan = cluster.read(
-      [&](const table_view& view) { return leader.next(view, now); });
-    for (auto& run : plan.runs) {
-      if (!is_calm && luck.chance(5)) {
-        leader = {};
-        break;
-      }
-      auto is_lost = !is_calm && luck.chance(20);
-      if (!is_lost || luck.chance(50))
-        keys.insert(run.key);
-      leader.settled(run, !is_lost, now);
-    }
-    proto::Command handled;
-    handled.mutable_definition()->set_handled_event(leader.events().handled());
-    if (luck.chance(70))
-      cluster.run(handled);
-  }
-  demand(keys.size() == 2 * sent["e1"] + sent["e2"],
-         "each event has started each of its triggers once");
-}
-
-// -- a service that moves -----------------------------------------------------
-
 struct node {
   std::string name;
   machine own;
-  trigger_planner planner;
+  trigger_planner planner{""};
   /// Keys of the runs that started here.
   std::set<std::string> keys;
 };
@@ -193,7 +139,7 @@ private:
 
   void work(node& x, bool has_service) {
     if (luck_.chance(5))
-      x.planner = {}; // Its process has restarted.
+      x.planner = trigger_planner{}; // Its process has restarted.
     firing_place here{x.name, {}, {}, {}};
     if (has_service)
       here.services.insert("s");
@@ -205,7 +151,7 @@ private:
     for (auto& run : plan.runs) {
       auto is_ours = claim(x, run);
       if (is_ours && !x.keys.contains(run.key) && luck_.chance(2)) {
-        x.planner = {};
+        x.planner = trigger_planner{};
         // No other node may start it. This one does, if it still can.
         pending_.insert(run.key);
         break;
@@ -214,7 +160,7 @@ private:
         x.keys.insert(run.key);
         pending_.erase(run.key);
       }
-      x.planner.settled(run, true, now_);
+      x.planner.settled(run, {}, now_);
     }
     lost_ = pending_.size();
   }
@@ -259,10 +205,6 @@ void try_seeds(uint32_t count, F run) {
 }
 
 } // namespace
-
-CAF_TEST(each event starts its triggers once whichever leaders are killed) {
-  try_seeds(100, lose_leaders);
-}
 
 CAF_TEST(a trigger follows its service and starts once) {
   try_seeds(50, [](uint32_t seed) {

@@ -9,6 +9,7 @@
 #include "storage/trigger_planner.hpp"
 #include "tests/storage/run_fixture.hpp"
 #include "tests/support/seeds.hpp"
+#include "tests/support/tiny_batch.hpp"
 
 #include <caf/test/unit_test.hpp>
 
@@ -33,7 +34,7 @@ constexpr int64_t hour = 3'600;
 /// The cluster group, one shard, and leaders that come and go.
 class world {
 public:
-  explicit world(uint32_t seed) : random_(seed) {
+  explicit world(uint32_t seed) : random_(seed), limit_(tiny_batch(seed)) {
     for (auto& x : make_triggers())
       define(x);
   }
@@ -109,7 +110,7 @@ private:
   void work() {
     auto clock = now_ + skew_;
     if (!is_calm_ && chance(20))
-      leader_ = {};
+      leader_ = trigger_planner{"a", limit_};
     leader_.observe(clock);
     while (!leader_.is_loaded())
       cluster_.read([&](const table_view& view) {
@@ -119,7 +120,8 @@ private:
     while (leader_.wake() && *leader_.wake() <= clock) {
       auto plan = cluster_.read(
         [&](const table_view& view) { return leader_.next(view, clock); });
-      demand(plan.broken.empty(), "all triggers can start");
+      demand(leader_.records().empty(), "all triggers can start");
+      demand(plan.runs.size() <= limit_.items, "a plan keeps its limit");
       for (auto& x : plan.runs)
         if (!try_run(x, clock))
           return; // It was killed in the middle.
@@ -135,13 +137,14 @@ private:
       submit(std::exchange(late_, ""));
     if (!is_calm_ && chance(5)) {
       late_ = x.spec;
-      leader_ = {};
+      leader_ = trigger_planner{"a", limit_};
       return false;
     }
     auto is_lost = !is_calm_ && chance(5);
     if (!is_lost || chance(50))
       submit(x.spec);
-    leader_.settled(x, !is_lost, clock);
+    leader_.settled(x, {is_lost ? run_fate::refused : run_fate::started},
+                    clock);
     return true;
   }
 
@@ -156,8 +159,7 @@ private:
 
   void record(int64_t clock) {
     proto::Command command;
-    command.mutable_definition()->set_handled_ms(leader_.handled(clock)
-                                                 * 1'000);
+    *command.mutable_definition() = leader_.progress(clock).value();
     cluster_.run(command);
   }
 
@@ -217,13 +219,15 @@ private:
 
   std::mt19937 random_;
 
+  batch_limit limit_;
+
   std::vector<proto::Trigger> triggers_;
 
   machine cluster_;
 
   machine shard_;
 
-  trigger_planner leader_;
+  trigger_planner leader_{"a", limit_};
 
   /// Spec of a run whose submit is still on its way.
   std::string late_;

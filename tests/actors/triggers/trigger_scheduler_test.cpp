@@ -40,6 +40,7 @@ api_actor::behavior_type play_front(api_actor::pointer, fake_front* x) {
   return {
     [=](const proto::Request& request) {
       proto::Reply reply;
+      CAF_CHECK(request.submit().specs_size() <= 2);
       for (auto& bytes : request.submit().specs()) {
         auto& item = *reply.mutable_submit()->add_items();
         if (x->refuses != ec{}) {
@@ -80,6 +81,8 @@ struct fixture : test_coordinator_fixture<> {
     front = sys.spawn(play_front, &shards);
     replicator = sys.spawn(play_log, &log);
     trigger_scheduler_options options;
+    options.batch = {2};
+    options.max_backlog = 3;
     options.clock = [this] { return log.now_ms; };
     std::shared_ptr<const tables> store{&log.store(), [](auto*) {}};
     aut = sys.spawn(trigger_scheduler, options, store, replicator, front);
@@ -119,6 +122,23 @@ struct fixture : test_coordinator_fixture<> {
                     throw std::runtime_error(sys.render(why));
                   });
     return out;
+  }
+
+  /// Returns what `coppice status` says about triggers.
+  std::string concerns() {
+    proto::Request request;
+    request.mutable_triggers()->set_limit(1);
+    auto said = ask(request);
+    std::string out;
+    for (auto& x : said.triggers().concerns())
+      out += x.text();
+    return out;
+  }
+
+  proto::FiringsReply history_of(const std::string& trigger) {
+    proto::Request request;
+    request.mutable_firings()->set_name(trigger);
+    return ask(request).firings();
   }
 
   /// Lets time pass, second by second.
@@ -167,6 +187,11 @@ CAF_TEST(a trigger that cannot start says so and does not stop others) {
   pass(9);
   shards.refuses = ec::invalid_argument;
   pass(15);
+  CAF_CHECK_EQUAL(concerns(), "trigger ops/bad cannot start: no");
+  auto history = history_of("ops/bad");
+  CAF_REQUIRE_EQUAL(history.firings_size(), 2);
+  CAF_CHECK_EQUAL(history.firings(0).state(), proto::FAILED);
+  CAF_CHECK_EQUAL(history.firings(0).note(), "no");
   CAF_MESSAGE("it says so once");
   shards.refuses = ec{};
   define("ops/good", 20);
@@ -285,6 +310,56 @@ CAF_TEST(nodes are told of definitions and report what became of them) {
   auto said = ask(history).firings();
   CAF_REQUIRE_EQUAL(said.firings_size(), 1);
   CAF_CHECK_EQUAL(said.firings(0).nodes(0).node(), "w");
+}
+
+CAF_TEST(a full backlog refuses only new events of its own trigger) {
+  define("ops/t", 1'000, "paid");
+  shards.refuses = ec::storage_failure;
+  auto is_taken = [&](const char* event, const char* key) {
+    proto::Request request;
+    request.mutable_emit()->set_name(event);
+    request.mutable_emit()->set_idempotency_key(key);
+    auto said = ask(request);
+    pass(1);
+    return !said.has_error();
+  };
+  for (auto* key : {"1", "2", "3", "1"})
+    CAF_CHECK(is_taken("paid", key));
+  CAF_CHECK(!is_taken("paid", "4"));
+  CAF_CHECK(is_taken("other", "4"));
+  CAF_CHECK_EQUAL(concerns(), "trigger ops/t waits: no");
+  CAF_CHECK_EQUAL(history_of("ops/t").firings_size(), 3);
+  shards.refuses = ec{};
+  pass(2);
+  CAF_CHECK_EQUAL(shards.specs.size(), 3u);
+  CAF_CHECK_EQUAL(concerns(), "");
+}
+
+CAF_TEST(a wait on a node is a concern while the node repeats it) {
+  proto::Request request;
+  request.mutable_follow()->set_node("w");
+  for (auto* trigger : {"ops/a", "ops/b"}) {
+    auto& x = *request.mutable_follow()->add_waits();
+    x.set_trigger(trigger);
+    x.set_why("no zone");
+  }
+  CAF_CHECK(ask(request).has_follow());
+  CAF_CHECK_EQUAL(concerns(), "trigger ops/a (and 1 more) waits: no zone");
+  pass(5);
+  CAF_CHECK_EQUAL(concerns(), "");
+}
+
+CAF_TEST(the end of a run fits into an event whatever its error says) {
+  define("ops/first", 1'000);
+  define("ops/second", 1'000, "ended:ops/first");
+  proto::Request request;
+  auto& end = *request.mutable_ended()->add_runs();
+  end.set_flow("ops/first");
+  end.set_state(proto::FAILED);
+  end.mutable_error()->set_message(std::string(4'096, '\x01'));
+  CAF_CHECK(ask(request).has_ended());
+  pass(1);
+  CAF_CHECK_EQUAL(shards.count_of("ops/second"), 1u);
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

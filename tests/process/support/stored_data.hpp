@@ -26,7 +26,8 @@ struct stored_data {
   void set_date(int64_t date) {
     using namespace std::chrono;
     auto now = duration_cast<seconds>(system_clock::now().time_since_epoch());
-    node.set_clock(std::to_string(date - now.count()));
+    auto ahead = date - now.count();
+    node.set_clock((ahead < 0 ? "" : "+") + std::to_string(ahead));
   }
 
   void start() {

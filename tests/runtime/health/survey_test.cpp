@@ -66,7 +66,7 @@ CAF_TEST(one look has what is wrong and what comes next) {
   CAF_REQUIRE_EQUAL(status.next_size(), 2);
   CAF_CHECK_EQUAL(status.next(0).due_ms(), 1'000);
   survey without{1'000, false};
-  CAF_CHECK_EQUAL(answer(without, say), 9);
+  CAF_CHECK_EQUAL(answer(without, say), 10);
 }
 
 CAF_TEST(where nobody leads nobody is waited for) {

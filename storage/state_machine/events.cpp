@@ -1,0 +1,125 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// The events of the cluster group.
+
+#include "runtime/trigger/event_data.hpp"
+#include "storage/definition_tables.hpp"
+#include "storage/formats.hpp"
+#include "storage/node_list_rows.hpp"
+#include "storage/state_machine/commands.hpp"
+#include "storage/triggers/event_key_rows.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace coppice::state_machine {
+
+namespace {
+
+constexpr size_t max_note_bytes = size_t{1} << 10;
+
+/// Number of events that are kept.
+constexpr uint64_t max_events = 10'000;
+
+/// Old rows that each new one may erase: more than one, so a surplus shrinks.
+constexpr int erased_per_event = 2;
+
+uint64_t oldest_event(const table_view& view) {
+  uint64_t out = 0;
+  for_each_event(view, 0, [&](auto& first) {
+    out = first.number();
+    return false;
+  });
+  return out;
+}
+
+/// Counts a new event, and erases old ones that triggers have dealt with.
+void trim_events(table_view& view) {
+  auto count = get_count(view, definition_count::events) + 1;
+  auto handled = get_count(view, definition_count::handled_event);
+  for (auto i = 0; i < erased_per_event && count > max_events; ++i) {
+    auto oldest = oldest_event(view);
+    if (oldest > handled)
+      break;
+    erase_event(view, oldest);
+    --count;
+  }
+  put_count(view, definition_count::events, count);
+}
+
+/// Stores a key. It lasts as long as its event, and at least for the window.
+void keep_event_key(context ctx, const proto::NoteCommand& x, uint64_t event) {
+  event_key_age limit{oldest_event(ctx.view), ctx.now_ms - x.dedupe_ms()};
+  for (auto i = 0; i < erased_per_event; ++i)
+    expire_event_key(ctx.view, limit);
+  put_event_key(ctx.view, x.key(), {event, ctx.now_ms});
+}
+
+} // namespace
+
+uint64_t write_event(context ctx, proto::Event event) {
+  auto head = get_node_list_head(ctx.view);
+  event.set_number(++head.last_event);
+  if (event.at_ms() == 0)
+    event.set_at_ms(ctx.date_ms);
+  put_event(ctx.view, event);
+  put_node_list_head(ctx.view, head);
+  if (get_format(ctx.view) >= backlog_format)
+    trim_events(ctx.view);
+  else if (auto oldest = oldest_event(ctx.view);
+           oldest + max_events <= head.last_event)
+    erase_event(ctx.view, oldest);
+  return head.last_event;
+}
+
+void index_events(table_view& view) {
+  auto now_ms = get_time(view).state_ms;
+  uint64_t count = 0;
+  for_each_event(view, 0, [&](auto& x) {
+    ++count;
+    if (!x.key().empty() && !find_event_key(view, x.key()))
+      put_event_key(view, x.key(), {x.number(), now_ms});
+    return true;
+  });
+  raise_count(view, definition_count::events, count);
+}
+
+void apply_note(context ctx, const proto::NoteCommand& command,
+                proto::NoteOutcome& outcome) {
+  auto counts_managers = command.managers_size() > 0;
+  if ((command.text().empty() && !counts_managers)
+      || command.text().size() > max_note_bytes)
+    return set_error(*outcome.mutable_error(), ec::invalid_argument,
+                     "the text of an event must have 1 to "
+                       + std::to_string(max_note_bytes) + " bytes");
+  if (command.name().size() > max_note_bytes
+      || command.key().size() > max_note_bytes
+      || command.by().size() > max_note_bytes
+      || command.data().size() > max_event_data)
+    return set_error(*outcome.mutable_error(), ec::invalid_argument,
+                     "the event violates a limit on name, key or data");
+  if (counts_managers)
+    put_present_managers(
+      ctx.view, {command.managers().begin(), command.managers().end()});
+  if (command.text().empty())
+    return;
+  auto has_key = command.dedupe_ms() > 0 && !command.key().empty()
+                 && get_format(ctx.view) >= backlog_format;
+  if (has_key)
+    if (auto known = find_event_key(ctx.view, command.key()))
+      return outcome.set_number(*known);
+  proto::Event event;
+  event.set_kind(proto::Event::NOTE);
+  event.set_text(command.text());
+  event.set_name(command.name());
+  event.set_data(command.data());
+  event.set_key(command.key());
+  event.set_by(command.by());
+  event.set_at_ms(std::clamp<int64_t>(command.at_ms(), 0, max_time_ms));
+  outcome.set_number(write_event(ctx, std::move(event)));
+  if (has_key)
+    keep_event_key(ctx, command, outcome.number());
+}
+
+} // namespace coppice::state_machine
