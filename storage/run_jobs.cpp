@@ -13,6 +13,13 @@
 
 namespace coppice {
 
+namespace {
+
+/// Maximum number of ids listed in place of "*", over all jobs of a run.
+constexpr size_t max_star_ids = 4'000'000;
+
+} // namespace
+
 std::optional<run_jobs> run_jobs::read(const table_view& view,
                                        const task_id& run,
                                        const proto::TaskRow& row) {
@@ -64,6 +71,12 @@ void run_jobs::describe(uint32_t place, proto::Task& out) const {
   auto& job = flow_.jobs(static_cast<int>(place));
   out.set_name(job.name());
   out.set_run_if(job.run_if());
+  auto leading = plan_.jobs[place].leading;
+  if (leading * (plan_.jobs.size() - leading) > max_star_ids)
+    out.add_after("*");
+  else
+    for (uint32_t before = 0; before < leading; ++before)
+      out.add_after(to_string(ids_.at(before)));
   for (auto before : plan_.jobs[place].after)
     out.add_after(to_string(ids_.at(before)));
   if (out.kind().empty())

@@ -25,7 +25,7 @@ namespace {
 /// Maximum number of rows that one list reads: readers must be short.
 constexpr size_t max_rows = 5'000;
 
-/// Total size of specs at which a page is full.
+/// Total size of specs and dependencies at which a page is full.
 constexpr size_t max_bytes = size_t{1} << 20;
 
 /// Returns the date of a state time close to the present.
@@ -228,6 +228,8 @@ public:
       name_work(view_, id, specs_, task);
     if (is_about(task, what_.text())) {
       bytes_ += task.spec().ByteSizeLong();
+      for (auto& before : task.after())
+        bytes_ += before.size();
       *out_.add_tasks() = std::move(task);
     }
     return is_full();

@@ -53,6 +53,8 @@ std::vector<std::string> explain_run(const table_view& view,
   for (auto& text : x.after()) {
     if (x.reason() != proto::AFTER_OTHERS || out.size() == max_named)
       break;
+    if (text == "*")
+      out.emplace_back("it waits for all jobs without after = \"*\"");
     auto id = parse_task_id(text);
     auto before = id ? read_task(view, id.value(), false, memo) : id.error();
     if (before && !has_ended(before.value().state()))

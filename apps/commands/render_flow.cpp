@@ -20,11 +20,24 @@ constexpr size_t most_drawn = 40;
 
 constexpr size_t longest_note = 80;
 
+/// A longer chain of jobs continues at the left margin.
+constexpr size_t deepest_drawn = 40;
+
 /// A job as it is drawn: after all jobs that it waits for.
 struct drawn_job {
   std::string name;
   std::vector<size_t> after;
   proto::RunIf run_if = proto::ALL_SUCCEEDED;
+  /// It also waits for this many jobs from the first on.
+  size_t leading = 0;
+
+  size_t count_before() const {
+    return leading + after.size();
+  }
+
+  size_t before(size_t i) const {
+    return i < leading ? i : after[i - leading];
+  }
 };
 
 const char* rule_text(proto::RunIf x) {
@@ -49,9 +62,16 @@ class job_tree {
 public:
   explicit job_tree(std::vector<drawn_job> jobs) : jobs_(std::move(jobs)) {
     below_.resize(jobs_.size());
-    for (size_t i = 0; i < jobs_.size(); ++i)
-      if (stands_below(i))
-        below_[jobs_[i].after.back()].push_back(i);
+    depths_.resize(jobs_.size());
+    for (size_t i = 0; i < jobs_.size(); ++i) {
+      auto n = jobs_[i].count_before();
+      if (n == 0 || follows_all(i))
+        continue;
+      if (auto above = jobs_[i].before(n - 1); depths_[above] < deepest_drawn) {
+        depths_[i] = depths_[above] + 1;
+        below_[above].push_back(i);
+      }
+    }
   }
 
   /// Calls *fun* with each job and its indented name.
@@ -59,18 +79,20 @@ public:
   void for_each(F fun) const {
     for (size_t i = 0; i < jobs_.size(); ++i)
       if (!stands_below(i))
-        visit(i, 0, fun);
+        visit(i, fun);
   }
 
   /// Describes what the tree omits: other jobs to wait for, and the rule.
   std::string note(size_t at) const {
     auto& job = jobs_[at];
     std::string out;
-    if (!job.after.empty() && !stands_below(at)) {
+    if (follows_all(at)) {
       out = "after all others";
     } else {
-      for (size_t i = 0; i + 1 < job.after.size(); ++i)
-        out += (i == 0 ? "also after " : ", ") + jobs_[job.after[i]].name;
+      auto n = job.count_before() - (stands_below(at) ? 1 : 0);
+      auto* lead = stands_below(at) ? "also after " : "after ";
+      for (size_t i = 0; i < n && out.size() <= longest_note; ++i)
+        out += (i == 0 ? lead : ", ") + jobs_[job.before(i)].name;
     }
     std::string rule = rule_text(job.run_if);
     return clip(out + (out.empty() || rule.empty() ? "" : ", ") + rule,
@@ -79,21 +101,28 @@ public:
 
 private:
   bool stands_below(size_t at) const {
-    auto n = jobs_[at].after.size();
-    return n > 0 && (n < 3 || n + 1 < jobs_.size());
+    return depths_[at] > 0;
+  }
+
+  bool follows_all(size_t at) const {
+    auto n = jobs_[at].count_before();
+    return n >= 3 && n + 1 >= jobs_.size();
   }
 
   template <class F>
-  void visit(size_t at, size_t depth, F& fun) const {
+  void visit(size_t at, F& fun) const {
+    auto depth = depths_[at];
     auto indent = depth == 0 ? "" : std::string((depth - 1) * 3, ' ') + "+- ";
     fun(at, indent + jobs_[at].name);
     for (auto next : below_[at])
-      visit(next, depth + 1, fun);
+      visit(next, fun);
   }
 
   std::vector<drawn_job> jobs_;
 
   std::vector<std::vector<size_t>> below_;
+
+  std::vector<size_t> depths_;
 };
 
 job_tree tree_of(const std::vector<proto::Task>& jobs) {
@@ -195,7 +224,8 @@ std::string render_flow(const proto::DefinitionRow& x, unix_ms now) {
   for (auto& job : plan.value().jobs)
     jobs.push_back({flow.jobs(job.place).name(),
                     {job.after.begin(), job.after.end()},
-                    flow.jobs(job.place).run_if()});
+                    flow.jobs(job.place).run_if(),
+                    job.leading});
   job_tree tree{std::move(jobs)};
   std::vector<std::vector<std::string>> rows;
   tree.for_each([&](size_t at, const std::string& name) {

@@ -57,6 +57,10 @@ public:
   }
 
 private:
+  bool has_star(int place) const {
+    return has_star_[static_cast<size_t>(place)];
+  }
+
   result<> name_jobs() {
     if (flow_.jobs().empty())
       return bad_key("jobs",
@@ -74,6 +78,8 @@ private:
       if (!places_.emplace(name, i).second)
         return bad_key("jobs." + name, "there are two jobs with this name");
       names_.push_back(name);
+      has_star_.push_back(waits_for_all(flow_.jobs(i)));
+      leading_ += has_star_.back() ? 0 : 1;
     }
     return ok();
   }
@@ -82,12 +88,8 @@ private:
     auto& job = flow_.jobs(place);
     auto& after = after_[static_cast<size_t>(place)];
     for (auto& name : job.after()) {
-      if (name == "*") {
-        for (auto i = 0; i < flow_.jobs_size(); ++i)
-          if (!waits_for_all(flow_.jobs(i)))
-            after.push_back(i);
+      if (name == "*")
         continue;
-      }
       auto found = places_.find(name);
       if (found == places_.end()) {
         auto meant = nearest(name, names_);
@@ -97,7 +99,8 @@ private:
                               ? ""
                               : "; did you mean " + in_quotes(meant) + "?"));
       }
-      after.push_back(found->second);
+      if (!has_star(place) || has_star(found->second))
+        after.push_back(found->second);
     }
     std::sort(after.begin(), after.end());
     after.erase(std::unique(after.begin(), after.end()), after.end());
@@ -109,7 +112,7 @@ private:
     std::vector<size_t> open(after_.size());
     std::priority_queue<int, std::vector<int>, std::greater<>> ready;
     for (size_t i = 0; i < after_.size(); ++i) {
-      open[i] = after_[i].size();
+      open[i] = after_[i].size() + (has_star_[i] && leading_ > 0 ? 1 : 0);
       if (open[i] == 0)
         ready.push(static_cast<int>(i));
       for (auto before : after_[i])
@@ -122,13 +125,18 @@ private:
       ready.pop();
       planned[static_cast<size_t>(place)]
         = static_cast<uint32_t>(out.jobs.size());
-      auto& x = out.jobs.emplace_back(flow_plan::job{place, {}});
+      auto& x = out.jobs.emplace_back(
+        flow_plan::job{place, {}, has_star(place) ? leading_ : 0});
       for (auto before : after_[static_cast<size_t>(place)])
         x.after.push_back(planned[static_cast<size_t>(before)]);
       std::sort(x.after.begin(), x.after.end());
       for (auto next : followers[static_cast<size_t>(place)])
         if (--open[static_cast<size_t>(next)] == 0)
           ready.push(next);
+      if (out.jobs.size() == leading_)
+        for (size_t i = 0; i < open.size(); ++i)
+          if (has_star_[i] && --open[i] == 0)
+            ready.push(static_cast<int>(i));
     }
     if (out.jobs.size() < after_.size())
       return describe_circle(open);
@@ -143,10 +151,15 @@ private:
     auto at = 0;
     while (!stuck(at))
       ++at;
+    auto leader = at;
+    while (leader < flow_.jobs_size() && (has_star(leader) || !stuck(leader)))
+      ++leader;
     while (seen.emplace(at, way.size()).second) {
       way.push_back(at);
       auto& before = after_[static_cast<size_t>(at)];
-      at = *std::find_if(before.begin(), before.end(), stuck);
+      at = has_star(at) && leader < flow_.jobs_size()
+             ? leader
+             : *std::find_if(before.begin(), before.end(), stuck);
     }
     // It was followed backwards, from each job to one that it waits for.
     std::string text;
@@ -164,7 +177,12 @@ private:
 
   std::vector<std::string> names_;
 
-  /// Jobs that each job waits for, as indexes in the flow.
+  std::vector<bool> has_star_;
+
+  /// Number of jobs without "*".
+  uint32_t leading_ = 0;
+
+  /// Jobs that each job waits for apart from "*", as indexes in the flow.
   std::vector<std::vector<int>> after_;
 };
 

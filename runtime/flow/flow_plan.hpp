@@ -23,8 +23,11 @@ struct flow_plan {
   struct job {
     /// Index in `Flow::jobs`.
     int place = 0;
-    /// Jobs that it waits for, as sorted indexes into the plan.
+    /// Jobs that it waits for besides the `leading` ones, as sorted indexes
+    /// into the plan.
     std::vector<uint32_t> after;
+    /// Number of jobs that its "*" stands for. They are the first of the plan.
+    uint32_t leading = 0;
 
     bool operator==(const job&) const = default;
   };

@@ -11,10 +11,12 @@
 
 #include <algorithm>
 #include <array>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <utility>
 
 namespace coppice {
@@ -31,7 +33,7 @@ bool contains(const auto& xs, std::string_view x) {
   return std::find(xs.begin(), xs.end(), x) != xs.end();
 }
 
-/// Set of jobs, by index in the plan.
+/// Set of those jobs whose values are used.
 using job_set = boost::dynamic_bitset<>;
 
 class value_check {
@@ -44,27 +46,46 @@ public:
   }
 
   result<> run() {
-    for (uint32_t i = 0; i < plan_.jobs.size() && okay_; ++i)
-      check_job(i);
+    for (uint32_t i = 0; i < plan_.jobs.size(); ++i)
+      visit_texts(i, [this](auto&, auto& text, bool) { note_uses(text); });
+    note_uses(flow_.result());
+    leading_.resize(bits_.size());
+    for (auto [job, bit] : bits_)
+      leading_[bit] = job < plan_.jobs.back().leading;
+    for (uint32_t i = 0; i < plan_.jobs.size() && okay_; ++i) {
+      ended_ = ended_before(i);
+      visit_texts(i, std::bind_front(&value_check::check, this));
+    }
     // A run has ended when all of its jobs have.
-    ended_ = job_set(plan_.jobs.size()).set();
+    ended_.set();
     check("result", flow_.result(), false);
     return okay_;
   }
 
 private:
-  void check_job(uint32_t at) {
+  /// Gives a bit to each job whose values *text* uses.
+  void note_uses(std::string_view text) {
+    std::ignore = fill_in(text, [this](std::string_view name) {
+      if (auto job = find_job(name))
+        bits_.try_emplace(*job, bits_.size());
+      return std::string_view{};
+    });
+  }
+
+  using text_visitor = std::function<void(
+    const std::string& key, const std::string& text, bool has_pieces)>;
+
+  void visit_texts(uint32_t at, const text_visitor& visit) const {
     auto& job = flow_.jobs(plan_.jobs[at].place);
-    ended_ = ended_before(at);
     auto key = "jobs." + job.name();
     for (auto& text : job.when())
-      check(key + ".when", text, false);
-    check(key + ".split", job.split(), false);
+      visit(key + ".when", text, false);
+    visit(key + ".split", job.split(), false);
     for (auto& [name, text] : job.with())
-      check(key + ".with." + name, text, false);
+      visit(key + ".with." + name, text, false);
     auto task = job.task();
     for_each_text(task, [&](const char*, std::string& text) {
-      check(key, text, !job.split().empty());
+      visit(key, text, !job.split().empty());
     });
   }
 
@@ -74,13 +95,15 @@ private:
     auto rule = flow_.jobs(job.place).run_if();
     auto begins_early
       = rule == proto::ANY_SUCCEEDED || rule == proto::ANY_FAILED;
-    job_set all(plan_.jobs.size());
-    job_set common(plan_.jobs.size());
-    if (!job.after.empty())
+    job_set common(bits_.size());
+    auto all = job.leading > 0 ? leading_ : common;
+    // The first of the leading jobs waits for nothing.
+    if (!job.after.empty() && job.leading == 0)
       common.set();
     for (auto before : job.after) {
       all |= before_[before];
-      all.set(before);
+      if (auto bit = bits_.find(before); bit != bits_.end())
+        all.set(bit->second);
       common &= before_[before];
     }
     before_.push_back(std::move(all));
@@ -105,7 +128,7 @@ private:
         || (has_pieces && contains(of_piece, name)))
       return true;
     auto job = find_job(name);
-    return job ? ended_.test(*job) : name.starts_with("event.");
+    return job ? ended_.test(bits_.at(*job)) : name.starts_with("event.");
   }
 
   /// Returns the job that *name* is a value of.
@@ -140,6 +163,12 @@ private:
   const flow_plan& plan_;
 
   std::map<std::string_view, uint32_t> places_;
+
+  /// Positions in a `job_set`, by index in the plan.
+  std::map<uint32_t, size_t> bits_;
+
+  /// Jobs that "*" stands for.
+  job_set leading_;
 
   /// Jobs that each job of the plan waits for, directly or not.
   std::vector<job_set> before_;

@@ -178,7 +178,7 @@ std::vector<run_graph::rule> job_maker::rules() const {
     single.set_max_failed(job.task().split().max_failed());
     auto may_fail
       = job.may_fail() || (job.split().empty() && count_may_fail(single) > 0);
-    out.push_back({std::move(x.after), job.run_if(), may_fail});
+    out.push_back({std::move(x.after), job.run_if(), may_fail, x.leading});
   }
   return out;
 }

@@ -25,6 +25,7 @@ void run_graph::begin(const run_record& run, std::vector<job_record> records) {
   ready_.clear();
   open_ = nodes_.size();
   begun_ = 0;
+  leaders_ = {};
   for (auto& x : nodes_) {
     x.now = standing::undecided;
     x.before = {};
@@ -36,6 +37,7 @@ void run_graph::begin(const run_record& run, std::vector<job_record> records) {
     begun_ += is_begun(x.record) ? 1 : 0;
     x.up_to_date = is_up_to_date(x);
     settle(x, judge(x));
+    tally(i, 1);
   }
   for (uint32_t i = 0; i < nodes_.size(); ++i)
     review(i);
@@ -45,26 +47,54 @@ void run_graph::change(uint32_t job, const job_record& x) {
   auto& changed = nodes_[job];
   begun_ -= is_begun(changed.record) ? 1 : 0;
   begun_ += is_begun(x) ? 1 : 0;
+  auto& last = nodes_.back();
+  auto known = leaders_of(last);
+  tally(job, -1);
   changed.record = x;
+  tally(job, 1);
   std::set<uint32_t> open{job};
+  auto tell = [&](uint32_t follower) {
+    // What was decided in an earlier round may not count any more.
+    if (coppice::has_ended(nodes_[follower].record.state))
+      open.insert(follower);
+    else
+      review(follower);
+  };
   while (!open.empty()) {
     auto at = open.extract(open.begin()).value();
-    auto& next = nodes_[at];
-    auto up_to_date = is_up_to_date(next);
-    auto now = judge(next);
-    auto same = now == next.now && up_to_date == next.up_to_date;
-    next.up_to_date = up_to_date;
-    settle(next, now);
-    review(at);
-    if (same && at != job)
-      continue;
-    for (auto follower : next.followers)
-      // What was decided in an earlier round may not count any more.
-      if (coppice::has_ended(nodes_[follower].record.state))
-        open.insert(follower);
-      else
-        review(follower);
+    if (update(at) || at == job)
+      for (auto follower : nodes_[at].followers)
+        tell(follower);
+    if (auto now = leaders_of(last); now != std::exchange(known, now))
+      for (auto i = last.what.leading; i < nodes_.size(); ++i)
+        tell(i);
   }
+}
+
+bool run_graph::update(uint32_t job) {
+  auto& x = nodes_[job];
+  auto up_to_date = is_up_to_date(x);
+  auto now = judge(x);
+  auto differs = now != x.now || up_to_date != x.up_to_date;
+  tally(job, -1);
+  x.up_to_date = up_to_date;
+  settle(x, now);
+  tally(job, 1);
+  review(job);
+  return differs;
+}
+
+void run_graph::tally(uint32_t job, int sign) {
+  if (job >= nodes_.back().what.leading)
+    return;
+  auto& x = nodes_[job];
+  auto now = x.now == standing::live ? standing::undecided : x.now;
+  leaders_.standings[static_cast<size_t>(now)] += sign;
+  leaders_.outdated += x.up_to_date ? 0 : sign;
+  auto& in_round = leaders_.rounds[x.record.round];
+  in_round += sign;
+  if (in_round == 0)
+    leaders_.rounds.erase(x.record.round);
 }
 
 std::vector<job_decision> run_graph::decide(size_t limit) {
@@ -102,6 +132,22 @@ void run_graph::review(uint32_t job) {
 
 // -- rules --------------------------------------------------------------------
 
+run_graph::summary run_graph::leaders_of(const node& x) const {
+  summary out;
+  if (x.what.leading == 0)
+    return out;
+  for (size_t i = 0; i < out.any.size(); ++i)
+    out.any[i] = leaders_.standings[i] > 0;
+  out.up_to_date = leaders_.outdated == 0;
+  out.last_round = leaders_.rounds.rbegin()->first;
+  return out;
+}
+
+bool run_graph::follows(const node& x, standing what) const {
+  auto i = static_cast<size_t>(what);
+  return x.before[i] > 0 || leaders_of(x).any[i];
+}
+
 bool run_graph::is_begun(const job_record& x) const {
   return x.state != proto::TASK_STATE_UNSPECIFIED
          && (!coppice::has_ended(x.state) || x.round == run_.round);
@@ -125,6 +171,8 @@ bool run_graph::is_up_to_date(const node& x) const {
   if (!coppice::has_ended(own.state) || own.round < run_.anew
       || own.wish != proto::NO_WISH || face_value(x) == standing::bad)
     return false;
+  if (auto all = leaders_of(x); !all.up_to_date || all.last_round > own.round)
+    return false;
   return std::all_of(x.what.after.begin(), x.what.after.end(), [&](uint32_t i) {
     return nodes_[i].up_to_date && nodes_[i].record.round <= own.round;
   });
@@ -146,7 +194,7 @@ bool run_graph::goes_on(const node& x) const {
   auto failed = own.state == proto::FAILED || own.state == proto::CANCELLED
                 || own.state == proto::TIMED_OUT;
   auto may = own.wish == proto::GO_ON || (failed && own.wish == proto::NO_WISH);
-  return may && own.round >= run_.anew
+  return may && own.round >= run_.anew && leaders_of(x).last_round <= own.round
          && std::all_of(
            x.what.after.begin(), x.what.after.end(),
            [&](uint32_t i) { return nodes_[i].record.round <= own.round; });
@@ -157,8 +205,8 @@ bool run_graph::is_decided(const node& x, job_decision& out) const {
     out.skipped = why;
     return true;
   };
-  auto over = x.count(standing::undecided) + x.count(standing::live) == 0;
-  auto bad = x.count(standing::bad) > 0;
+  auto over = !follows(x, standing::undecided) && !follows(x, standing::live);
+  auto bad = follows(x, standing::bad);
   out.anew = !goes_on(x);
   if (x.what.run_if == proto::ALWAYS)
     return over && (run_.cancelled_now ? skip(proto::CANCEL_REQUESTED) : true);
@@ -171,7 +219,7 @@ bool run_graph::is_decided(const node& x, job_decision& out) const {
     case proto::NONE_FAILED:
       return bad ? skip(proto::FAILED_BEFORE) : over;
     case proto::ANY_SUCCEEDED:
-      if (x.count(standing::good) > 0)
+      if (follows(x, standing::good))
         return true;
       return over && skip(bad ? proto::FAILED_BEFORE : proto::NOT_NEEDED);
     case proto::ANY_FAILED:
@@ -182,7 +230,7 @@ bool run_graph::is_decided(const node& x, job_decision& out) const {
       if (bad)
         return skip(proto::FAILED_BEFORE);
       return over
-             && (x.count(standing::unneeded) == 0 || skip(proto::NOT_NEEDED));
+             && (!follows(x, standing::unneeded) || skip(proto::NOT_NEEDED));
   }
 }
 

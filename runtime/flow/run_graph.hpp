@@ -9,6 +9,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <set>
 #include <vector>
 
@@ -63,6 +64,9 @@ public:
     std::vector<uint32_t> after;
     proto::RunIf run_if = proto::ALL_SUCCEEDED;
     bool may_fail = false;
+    /// It also waits for this many jobs from the first on. All later jobs have
+    /// the same number, and those jobs themselves have 0.
+    uint32_t leading = 0;
   };
 
   explicit run_graph(std::vector<rule> rules);
@@ -116,11 +120,39 @@ private:
     bool up_to_date = false;
     /// Number of jobs before it, by standing.
     std::array<uint32_t, 5> before{};
-
-    uint32_t count(standing x) const {
-      return before[static_cast<size_t>(x)];
-    }
   };
+
+  /// Totals of the leading jobs. They replace an edge from each of these to
+  /// each other job.
+  struct totals {
+    std::array<int, 5> standings{};
+    int outdated = 0;
+    /// Number of jobs by round, without zeros.
+    std::map<uint32_t, int> rounds;
+  };
+
+  /// All that the rules need to know about the leading jobs.
+  struct summary {
+    /// Whether any of them has a standing; live ones count as undecided.
+    std::array<bool, 5> any{};
+    bool up_to_date = true;
+    uint32_t last_round = 0;
+
+    bool operator==(const summary&) const = default;
+  };
+
+  /// Adds a job to the totals or subtracts it, if it is a leading one.
+  void tally(uint32_t job, int sign);
+
+  /// Returns a summary of the leading jobs that *x* waits for.
+  summary leaders_of(const node& x) const;
+
+  /// Returns whether *x* waits for a job with this standing.
+  bool follows(const node& x, standing what) const;
+
+  /// Judges a job again.
+  /// @returns whether that changed anything.
+  bool update(uint32_t job);
 
   bool is_up_to_date(const node& x) const;
 
@@ -145,6 +177,8 @@ private:
   run_record run_;
 
   std::vector<node> nodes_;
+
+  totals leaders_;
 
   /// Jobs whose turn it is.
   std::set<uint32_t> ready_;

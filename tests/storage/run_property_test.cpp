@@ -81,8 +81,11 @@ public:
   /// Returns the predecessors of each job, by place.
   std::vector<std::vector<uint32_t>> befores() const {
     std::vector<std::vector<uint32_t>> out;
-    for (auto& x : test::unwrap(order_jobs(outer_)).jobs)
+    for (auto& x : test::unwrap(order_jobs(outer_)).jobs) {
       out.push_back(x.after);
+      for (uint32_t i = 0; i < x.leading; ++i)
+        out.back().push_back(i);
+    }
     return out;
   }
 
@@ -98,8 +101,11 @@ private:
   proto::Flow random_flow(const std::string& name, size_t n, bool may_nest) {
     proto::Flow x;
     x.set_name(name);
+    auto leading = 1 + shape_() % (2 * n);
     for (size_t i = 0; i < n; ++i) {
       std::vector<std::string> after;
+      if (i >= leading)
+        after.emplace_back("*");
       for (size_t j = 0; j < i; ++j)
         if (shape_() % 3 == 0)
           after.push_back("j" + std::to_string(j));

@@ -157,3 +157,15 @@ CAF_TEST(conditions compare numbers as numbers) {
   CAF_CHECK(!holds_text("abc < abc"));
   CAF_CHECK(holds_text(" == "));
 }
+
+CAF_TEST(a star costs no edges) {
+  auto x = flow();
+  add(x, "last", {"*", "a", "end"}, "{{b.result}} {{end.state}}");
+  add(x, "end", {"*"});
+  add(x, "a");
+  add(x, "b");
+  CAF_REQUIRE_EQUAL(plan(x), "a b end last");
+  CAF_CHECK((plan_flow(x).value().jobs.back() == flow_plan::job{0, {2}, 2}));
+  add(x, "c", {"end"});
+  CAF_CHECK_EQUAL(plan(x), "jobs.end: it waits for itself: end -> c -> end");
+}
