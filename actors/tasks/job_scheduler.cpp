@@ -33,6 +33,22 @@ std::vector<pool_limit> limits_of(const proto::ClassRow& x) {
   return out;
 }
 
+/// Moves assignments into messages, and counts the slots that each takes.
+auto cut_delivery(job_scheduler_state::delivery& x, const batch_size& limit) {
+  std::vector<std::pair<proto::Assignments, uint32_t>> out(1);
+  batch_size size;
+  auto slots = x.slots.begin();
+  for (auto& item : *x.message.mutable_items()) {
+    if (auto bytes = item.ByteSizeLong(); !size.try_add(bytes, limit)) {
+      out.emplace_back();
+      size = {1, bytes};
+    }
+    *out.back().first.add_items() = std::move(item);
+    out.back().second += *slots++;
+  }
+  return out;
+}
+
 } // namespace
 
 // -- member types -------------------------------------------------------------
@@ -297,7 +313,7 @@ void job_scheduler_state::add_lease(delivery& to, const task_id& task,
       == quarantine::standing::trial_due)
     bad_nodes.begin_trial(who.node, task);
   auto* kind = kinds.find(spec.kind());
-  to.slots += weight_of(spec);
+  to.slots.push_back(weight_of(spec));
   to.leases.push_back({task, attempt, who.node, who.incarnation,
                        kind ? effective_clocks(spec, *kind) : clocks{},
                        first_leased_ms});
@@ -324,9 +340,11 @@ void job_scheduler_state::deliver(deliveries& xs) {
       self->send(tracker, std::move(lost));
       continue;
     }
-    x.message.set_number(w->second.credit.send(x.slots));
     self->send(tracker, granted_leases{std::move(x.leases)});
-    self->send(w->second.handle, std::move(x.message));
+    for (auto& [message, slots] : cut_delivery(x, options.max_assignments)) {
+      message.set_number(w->second.credit.send(slots));
+      self->send(w->second.handle, std::move(message));
+    }
   }
 }
 

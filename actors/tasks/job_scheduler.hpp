@@ -7,6 +7,7 @@
 #include "actors/tasks/table_queue_reader.hpp"
 #include "actors/tasks/task_messages.hpp"
 #include "runtime/batch.hpp"
+#include "runtime/flow/batch_size.hpp"
 #include "runtime/health/quarantine.hpp"
 #include "runtime/task/dispatcher.hpp"
 #include "runtime/task/kind_table.hpp"
@@ -47,6 +48,8 @@ struct job_scheduler_options {
   size_t max_payload_bytes = size_t{1} << 20;
   /// Maximum number of tasks that one command leases.
   size_t max_leases = 1'000;
+  /// Maximum size of a message with assignments.
+  batch_size max_assignments{1'000, size_t{8} << 20};
   /// Rules for the quarantine of nodes.
   quarantine_limits bad_nodes;
   /// Forwards requests to the other shards; invalid in tests.
@@ -118,8 +121,8 @@ struct job_scheduler_state {
   struct delivery {
     proto::Assignments message;
     std::vector<granted_lease> leases;
-    /// Slots that the leases take.
-    uint32_t slots = 0;
+    /// Slots that each lease takes.
+    std::vector<uint32_t> slots;
   };
 
   using deliveries = std::map<worker_key, delivery>;

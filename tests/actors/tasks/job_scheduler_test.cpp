@@ -261,6 +261,20 @@ CAF_TEST(a task goes at once to a pull that waits) {
   CAF_CHECK_EQUAL(state(id), proto::LEASED);
 }
 
+CAF_TEST(large assignments travel in several messages) {
+  stop();
+  scheduler_options.max_assignments = {7, size_t{250} << 10};
+  start();
+  ask(submission(large(), 6));
+  auto worker = connect();
+  pull(worker, 5);
+  CAF_CHECK_EQUAL(worker->seen, 3u);
+  // An offer made after the first message creates no slots.
+  worker->seen = 1;
+  pull(worker, 3);
+  CAF_CHECK_EQUAL(worker->got.size(), 5u);
+}
+
 CAF_TEST(no worker gets more than it pulled for) {
   ask(submission(noop(), 20));
   auto worker = connect();
