@@ -60,20 +60,19 @@ std::optional<boost::property_tree::ptree> read(const std::string& data) {
 }
 
 /// Returns a nested list or object as JSON.
-std::string nested_value(const std::string& data, std::string_view path) {
-  google::protobuf::Value at;
-  if (!from_json(data, *at.mutable_struct_value()))
-    return {};
+std::string nested_value(const google::protobuf::Value& all,
+                         std::string_view path) {
+  auto* at = &all;
   while (!path.empty()) {
     auto name = path.substr(0, path.find('.'));
     path.remove_prefix(std::min(name.size() + 1, path.size()));
-    auto& fields = at.struct_value().fields();
+    auto& fields = at->struct_value().fields();
     auto found = fields.find(std::string{name});
     if (found == fields.end())
       return {};
-    at = google::protobuf::Value{found->second};
+    at = &found->second;
   }
-  return to_json(at);
+  return to_json(*at);
 }
 
 } // namespace
@@ -110,12 +109,37 @@ std::string event_data(const proto::Event& x) {
 }
 
 std::string event_value(const std::string& data, std::string_view path) {
-  auto known = data.empty() || path.empty() ? std::nullopt : read(data);
+  return event_values{data}.get(path);
+}
+
+struct event_values::parsed {
+  std::optional<boost::property_tree::ptree> texts;
+  /// Read when the first list or object is needed.
+  google::protobuf::Value nested;
+};
+
+event_values::event_values(const std::string& data) : data_(data) {
+  // nop
+}
+
+event_values::~event_values() = default;
+
+std::string event_values::get(std::string_view path) {
+  if (data_.empty() || path.empty())
+    return {};
+  if (!parsed_)
+    parsed_ = std::make_unique<parsed>(parsed{read(data_), {}});
+  auto& [texts, nested] = *parsed_;
   auto found
-    = known ? known->get_child_optional(std::string{path}) : boost::none;
+    = texts ? texts->get_child_optional(std::string{path}) : boost::none;
   if (!found)
     return {};
-  return found->empty() ? found->data() : nested_value(data, path);
+  if (found->empty())
+    return found->data();
+  if (!nested.has_struct_value()
+      && !from_json(data_, *nested.mutable_struct_value()))
+    return {};
+  return nested_value(nested, path);
 }
 
 result<> check_event_data(const std::string& x) {
