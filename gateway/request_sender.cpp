@@ -6,7 +6,9 @@
 #include "gateway/forward/forwarder.hpp"
 #include "gateway/http/blocked_signals.hpp"
 #include "gateway/request_forwarder.hpp"
+#include "runtime/fill/request_body.hpp"
 #include "runtime/task/kind_table.hpp"
+#include "runtime/task/split_spec.hpp"
 #include "runtime/utf8.hpp"
 
 #include <caf/actor_system.hpp>
@@ -111,8 +113,10 @@ public:
   /// Sends the request of a task. Later attempts have the same key, so the
   /// service knows what it has already done.
   task_result run(task_context& context, const std::string& cluster) {
-    begin();
     auto& what = context.spec().request();
+    if (auto okay = check_sendable(what); !okay)
+      throw task_failure{"bad_input", okay.error().message};
+    begin();
     http::request x;
     x.method = what.method();
     x.target = what.path();
@@ -123,9 +127,7 @@ public:
          {"idempotency-key", "task " + (cluster.empty() ? "" : cluster + " ")
                                + to_string(context.id())}};
     if (!x.body.empty())
-      x.headers.emplace_back("content-type", x.body.front() == '{'
-                                               ? "application/json"
-                                               : "text/plain; charset=utf-8");
+      x.headers.emplace_back("content-type", content_type_of_body(x.body));
     auto answer = std::make_shared<awaited_answer>();
     auto future = answer->get();
     boost::asio::post(*io_, [to = forwarder_, x, answer = std::move(answer)] {

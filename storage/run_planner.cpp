@@ -6,7 +6,6 @@
 #include "runtime/duration.hpp"
 #include "runtime/task/kind_table.hpp"
 #include "runtime/task/task_state.hpp"
-#include "runtime/utf8.hpp"
 #include "storage/spec_reader.hpp"
 
 #include <algorithm>
@@ -20,15 +19,8 @@ namespace {
 /// Number of jobs decided for a run before the next run has its turn.
 constexpr size_t turns_at_a_time = 200;
 
-/// Approximate number of rows that one call reads: readers must be short.
-constexpr size_t max_rows = 10'000;
-
-/// Total size of the run specs that are kept decoded.
-constexpr size_t max_maker_bytes = size_t{32} << 20;
-
-constexpr size_t max_result_bytes = size_t{16} << 10;
-
-constexpr size_t max_message = size_t{4} << 10;
+/// Approximate rows and bytes that one call handles: readers must be short.
+constexpr batch_size max_work{10'000, size_t{1} << 20};
 
 /// Maximum number of runs of a trigger that wait for each other.
 constexpr size_t max_queued = 100;
@@ -54,130 +46,14 @@ bool is_held_above(const table_view& view, task_id id, proto::TaskRow row) {
   return false;
 }
 
-job_end_reader end_reader(const table_view& view, const id_range& jobs) {
-  return [&view, jobs](uint32_t place) -> job_end {
-    auto id = jobs.at(place);
-    auto row = get_task(view, id);
-    if (!row)
-      return {};
-    auto last = row->state() == proto::SUCCEEDED
-                  ? get_attempt(view, id, row->attempt())
-                  : std::nullopt;
-    return {row->state(), last ? last->result() : ""};
-  };
-}
-
-job_turn make_turn(const task_id& id, const proto::TaskRow& run,
-                   const job_maker& maker, const job_decision& x,
-                   const job_end_reader& read) {
-  job_turn out{id, {}, {}};
-  auto& turn = out.turn;
-  turn.set_run(id.sequence);
-  turn.set_round(run.attempt());
-  turn.set_job(x.job);
-  turn.set_skipped(x.skipped);
-  if (x.skipped != proto::REASON_UNSPECIFIED)
-    return out;
-  auto spec = maker.make(x.job, read);
-  if (!spec) {
-    refuse(turn, spec.error().message);
-  } else if (!spec.value()) {
-    turn.set_skipped(proto::NOT_NEEDED);
-  } else {
-    auto& job = maker.job(x.job);
-    turn.set_anew(x.anew);
-    turn.set_always(job.run_if() == proto::ALWAYS);
-    turn.set_approve(job.approve());
-    out.spec = spec.value()->SerializeAsString();
-  }
-  return out;
-}
-
-/// Returns the error code of a task's last attempt, to append to a sentence.
-std::string error_of(const table_view& view, const task_id& id) {
-  auto row = get_task(view, id);
-  auto last = row ? get_attempt(view, id, row->attempt()) : std::nullopt;
-  auto code = last ? last->error().code() : "";
-  return code.empty() ? "" : ": " + code;
-}
-
-proto::FinishCommand::Item end_of(const task_id& id,
-                                  const proto::TaskRow& run) {
-  proto::FinishCommand::Item out;
-  out.mutable_id()->set_product(id.product);
-  out.mutable_id()->set_binding(id.binding);
-  out.mutable_id()->set_sequence(id.sequence);
-  out.set_attempt(run.attempt());
-  return out;
-}
-
-/// Returns how the round of a run has ended.
-/// @param attempts Maximum number of rounds that start automatically.
-/// @param cause Error of the first job that failed.
-proto::FinishCommand::Item
-make_end(const task_id& id, const proto::TaskRow& run, uint32_t attempts,
-         const job_maker& maker, const std::vector<uint32_t>& failed,
-         const std::string& cause, const job_end_reader& read) {
-  auto out = end_of(id, run);
-  auto conclude
-    = [&out](proto::TaskState state, proto::Reason why, const char* code = "",
-             const std::string& message = "") {
-        out.set_outcome(state);
-        out.set_reason(why);
-        if (state != proto::FAILED)
-          return;
-        out.mutable_error()->set_code(code);
-        out.mutable_error()->set_message(message);
-      };
-  if (run.cancel_requested()) {
-    auto late = run.reason() == proto::TOTAL_TIMEOUT;
-    conclude(late ? proto::TIMED_OUT : proto::CANCELLED, run.reason());
-    return out;
-  }
-  if (!failed.empty()) {
-    auto others = failed.size() - 1;
-    conclude(proto::FAILED, proto::JOB_FAILED, "job_failed",
-             maker.job(failed.front()).name()
-               + (others == 0
-                    ? " failed" + cause
-                    : " and " + std::to_string(others) + " more jobs failed"));
-    out.set_again(run.tries() + 1 < attempts);
-    return out;
-  }
-  auto text = maker.result_of_run(read);
-  if (text.size() > max_result_bytes) {
-    conclude(proto::FAILED, proto::BAD_INPUT, "result_too_long",
-             "the result of the flow has more than 16 KiB");
-  } else {
-    conclude(proto::SUCCEEDED, proto::COMPLETED);
-    out.set_result(std::move(text));
-  }
-  return out;
-}
-
-proto::RunEnd describe_end(const task_id& id,
-                           const proto::FinishCommand::Item& end,
-                           const job_maker& maker) {
-  auto& run = maker.run();
-  proto::RunEnd out;
-  out.set_id(to_string(id));
-  out.set_round(end.attempt());
-  out.set_flow(run.flow().name());
-  out.set_trigger(run.trigger());
-  out.set_key(maker.key());
-  out.set_scheduled_ms(run.scheduled().seconds() * 1'000);
-  out.set_state(end.outcome());
-  out.set_result(end.result());
-  *out.mutable_error() = end.error();
-  return out;
-}
-
 } // namespace
 
-void refuse(proto::JobTurn& x, const std::string& why) {
-  x.set_skipped(proto::BAD_INPUT);
-  x.mutable_error()->set_code("bad_input");
-  x.mutable_error()->set_message(clean_utf8(why, max_message));
+run_planner::run_planner(const run_limits& limits)
+  : limits_(limits),
+    makers_(limits.max_payload_bytes),
+    turns_(limits.batch, limits.window),
+    ends_(limits.batch, limits.window) {
+  // nop
 }
 
 // -- modifiers ----------------------------------------------------------------
@@ -203,19 +79,64 @@ void run_planner::changed(const task_id& run, uint64_t job) {
   enqueue(run, x);
 }
 
-run_plan run_planner::next(const table_view& view, size_t limit) {
+run_plan run_planner::next(const table_view& view) {
   run_plan out;
-  size_t rows = 0;
-  while (out.turns.size() < limit && rows < max_rows) {
+  work_ = {};
+  for (auto n = limits_.batch.items;
+       n > 0 && !postponed_.empty() && !ends_.is_full(); --n) {
+    if (auto run = runs_.find(postponed_.back()); run != runs_.end())
+      enqueue(run->first, run->second);
+    postponed_.pop_back();
+  }
+  while (has_room() && !view.failure()) {
     auto id = take_next();
     if (!id)
-      return out;
-    rows += 1
-            + plan(view, *id,
-                   std::min(turns_at_a_time, limit - out.turns.size()), out);
+      break;
+    plan(view, *id, out);
+    if (view.failure()) {
+      out.unreadable = id;
+      runs_[*id].graph.reset();
+      makers_.erase(*id);
+    }
   }
-  out.more = !waiting_.empty();
+  out.turns = turns_.take(out.turns_size);
+  for (auto& x : ends_.take(out.ends_size)) {
+    if (!x.item.again())
+      out.ended.push_back(std::move(x.news));
+    *out.ends.add_items() = std::move(x.item);
+  }
+  out.more = has_more();
   return out;
+}
+
+std::vector<std::pair<task_id, uint64_t>>
+run_planner::turns_answered(const std::vector<job_turn>& turns,
+                            const batch_size& size, const proto::Reply& reply) {
+  turns_.answered(size);
+  std::vector<std::pair<task_id, uint64_t>> again;
+  auto& items = reply.submit().items();
+  auto item = items.begin();
+  for (auto& x : turns) {
+    if (item == items.end()) {
+      again.emplace_back(x.run, job_of_turn(x));
+      continue;
+    }
+    auto& why = (item++)->error();
+    auto code = static_cast<ec>(why.code());
+    if (why.code() == 0) {
+      // `overdue` checks whether such a job starts in time.
+      if (x.turn.always())
+        changed(x.run, job_of_turn(x));
+    } else if (code == ec::invalid_argument && !x.spec.empty()) {
+      job_turn failure{x.run, x.turn, {}};
+      refuse(failure.turn, why.message());
+      push(std::move(failure));
+    } else {
+      // On a conflict the run has moved on, so all of it is reviewed.
+      again.emplace_back(x.run, code == ec::conflict ? 0 : job_of_turn(x));
+    }
+  }
+  return again;
 }
 
 std::vector<task_id> run_planner::overdue(const table_view& view,
@@ -249,7 +170,20 @@ std::vector<task_id> run_planner::overdue(const table_view& view,
         out.push_back(run.jobs.at(place));
     }
   }
+  out.resize(std::min(out.size(), limits_.batch.items));
   return out;
+}
+
+bool run_planner::has_more() const {
+  return turns_.has_batch() || ends_.has_batch()
+         || (!waiting_.empty() && !turns_.is_full())
+         || (!postponed_.empty() && !ends_.is_full());
+}
+
+bool run_planner::has_room() const {
+  // Ends that wait for the cluster group must not hold up any turns.
+  return !work_.has_reached(max_work) && !turns_.is_full()
+         && !(ends_.is_full() && ends_.has_batch());
 }
 
 uint64_t run_planner::job_of_turn(const job_turn& x) const {
@@ -271,13 +205,31 @@ void run_planner::set_places(const proto::FlowRun& x, live_run& run) {
     run.places.push_back({x.flow().name(), x.flow().runs()});
 }
 
+std::vector<run_graph::rule> run_planner::rules_of(const task_id& id,
+                                                   const job_maker& maker,
+                                                   live_run& run) {
+  // A run is read before the runs inside it, whose ids are higher.
+  auto above = run.row.in_run() ? runs_.find(job_of(id, run.row)) : runs_.end();
+  run.fault = above == runs_.end() ? nullptr : above->second.fault;
+  if (run.fault)
+    return {};
+  auto rules = maker.rules();
+  if (rules && rules.value().size() == run.jobs.count)
+    return std::move(rules.value());
+  auto is_damaged = rules || !maker.run().has_flow();
+  run.fault = std::make_shared<const std::string>(
+    is_damaged ? "the stored flow of this run is damaged"
+               : rules.error().message);
+  return {};
+}
+
 void run_planner::load(const table_view& view, const task_id& id,
                        live_run& run) {
-  auto maker = maker_of(view, id);
-  if (!maker)
-    return;
+  auto maker = makers_.get(view, id, work_.bytes);
   run.jobs = parts_of(id, run.row);
-  auto rules = maker->rules();
+  work_.items += run.jobs.count;
+  auto rules = rules_of(id, *maker, run);
+  run.turns = 0;
   run.always.clear();
   for (uint32_t i = 0; i < rules.size(); ++i)
     if (rules[i].run_if == proto::ALWAYS)
@@ -285,7 +237,7 @@ void run_planner::load(const table_view& view, const task_id& id,
   run.graph.emplace(std::move(rules));
   std::vector<job_record> records(run.graph->size());
   for_each_task(view, run.jobs.before(), id.product, [&](auto& job, auto& row) {
-    if (!run.jobs.contains(job))
+    if (run.fault || !run.jobs.contains(job))
       return false;
     records[job.sequence - run.jobs.first.sequence]
       = to_record(std::optional{row});
@@ -293,9 +245,12 @@ void run_planner::load(const table_view& view, const task_id& id,
   });
   run.graph->begin(to_record(run.row), std::move(records));
   run.touched.clear();
-  if (run.places.empty() && !run.row.in_run())
+  if (run.fault)
+    makers_.erase(id);
+  else if (run.places.empty() && !run.row.in_run())
     set_places(maker->run(), run);
-  auto rules_of_run = read_rules(view, id, run.row);
+  auto rules_of_run = maker->run().has_flow() ? read_rules(view, id, run.row)
+                                              : proto::TaskSpec{};
   run.timeout_ms = to_milliseconds(rules_of_run.timeouts().total()).count();
   run.attempts = std::max(rules_of_run.retry().attempts(), 1u);
   was_read(id);
@@ -338,59 +293,82 @@ void run_planner::overlap(const table_view& view, const task_id& id,
   auto& queued = queued_[run.places.front().of];
   if (run.overlap == proto::OVERLAP_SKIP || run.is_late
       || (queued.size() > max_queued && *queued.rbegin() == id)) {
-    auto& x = *out.ends.add_items() = end_of(id, run.row);
-    x.set_outcome(proto::SKIPPED);
-    x.set_reason(proto::OVERLAPPED);
-    if (auto maker = maker_of(view, id))
-      out.ended.push_back(describe_end(id, x, *maker));
+    plan_end(view, id, run, true);
   } else if (run.overlap == proto::OVERLAP_REPLACE) {
     for (auto* others : {&going_[run.places.front().of], &queued})
       for (auto& other : *others)
-        if (other < id && !runs_[other].row.cancel_requested())
+        if (other < id && !runs_[other].row.cancel_requested()
+            && out.replaced.size() < limits_.batch.items)
           out.replaced.push_back(other);
   }
 }
 
-size_t run_planner::plan(const table_view& view, const task_id& id,
-                         size_t limit, run_plan& out) {
+void run_planner::plan(const table_view& view, const task_id& id,
+                       run_plan& out) {
+  ++work_.items;
   auto found = runs_.find(id);
   if (found == runs_.end())
-    return 0;
+    return;
   auto& run = found->second;
   run.is_waiting = false;
   auto row = get_task(view, id);
-  if (!row || !row->job().flow() || row->state() != proto::LEASED) {
-    forget(found);
-    return 0;
-  }
-  auto rows = run.graph ? 0 : row->job().pieces();
+  if (!row || !row->job().flow() || row->state() != proto::LEASED)
+    return forget(found);
   run.row = std::move(*row);
   refresh(view, id, run);
-  if (!run.graph || !may_go_on(id, run)) {
-    if (run.graph)
-      overlap(view, id, run, out);
-    return rows;
+  if (view.failure())
+    return;
+  if (!may_go_on(id, run))
+    return overlap(view, id, run, out);
+  plan_turns(view, id, run);
+  auto live = run.row.job().waiting() + run.row.job().leased();
+  if (run.fault ? live == 0 : run.graph && run.graph->has_ended())
+    plan_end(view, id, run, false);
+}
+
+void run_planner::plan_turns(const table_view& view, const task_id& id,
+                             live_run& run) {
+  for (size_t n = 0; n == 0 || (n < turns_at_a_time && has_room()); ++n) {
+    if (!run.graph)
+      return;
+    auto decided = run.graph->decide(1);
+    if (decided.empty())
+      return;
+    auto maker = makers_.get(view, id, work_.bytes);
+    auto turn = run_proposals{view, id, run.row, *maker}.make_turn(
+      decided.front(), work_.bytes);
+    if (view.failure())
+      return;
+    push(std::move(turn));
+    // Only the end needs the spec again, and that may be far off.
+    if (++run.turns == run.jobs.count)
+      makers_.erase(id);
   }
-  auto decided = run.graph->decide(limit);
-  if (decided.size() == limit)
-    enqueue(id, run);
-  if (decided.empty() && !run.graph->has_ended())
-    return rows;
-  auto maker = maker_of(view, id);
-  if (!maker)
-    return rows;
-  auto read = end_reader(view, run.jobs);
-  for (auto& x : decided)
-    out.turns.push_back(make_turn(id, run.row, *maker, x, read));
-  if (!run.graph->has_ended())
-    return rows;
-  auto failed = run.graph->failed();
-  auto why = failed.empty() ? "" : error_of(view, run.jobs.at(failed.front()));
-  auto& end = *out.ends.add_items();
-  end = make_end(id, run.row, run.attempts, *maker, failed, why, read);
-  if (!end.again())
-    out.ended.push_back(describe_end(id, end, *maker));
-  return rows;
+  enqueue(id, run);
+}
+
+void run_planner::plan_end(const table_view& view, const task_id& id,
+                           const live_run& run, bool is_skipped) {
+  if (ends_.is_full())
+    return postponed_.push_back(id);
+  auto maker = makers_.get(view, id, work_.bytes);
+  run_proposals of{view, id, run.row, *maker};
+  planned_end x;
+  if (is_skipped)
+    x.item = of.end_as(proto::SKIPPED, proto::OVERLAPPED);
+  else if (run.fault && !run.row.cancel_requested())
+    x.item = of.fail(proto::BAD_INPUT, "bad_input", *run.fault);
+  else if (run.graph)
+    x.item = of.make_end(run.attempts, run.graph->failed());
+  x.news = of.describe(x.item);
+  auto bytes = std::max(x.item.ByteSizeLong(), x.news.ByteSizeLong());
+  if (!view.failure())
+    ends_.push(std::move(x), bytes);
+}
+
+void run_planner::push(job_turn x) {
+  auto bytes = x.spec.size() + x.turn.ByteSizeLong();
+  turns_.push(std::move(x), bytes);
 }
 
 void run_planner::enqueue(const task_id& id, live_run& run) {
@@ -439,23 +417,6 @@ std::optional<task_id> run_planner::take_next() {
   if (runs.empty())
     waiting_.erase(product);
   return next;
-}
-
-std::shared_ptr<const job_maker> run_planner::maker_of(const table_view& view,
-                                                       const task_id& id) {
-  if (auto known = makers_.find(id); known != makers_.end())
-    return known->second;
-  auto spec = spec_reader{}.read(view, id);
-  if (!spec || !spec->has_flow())
-    return nullptr;
-  auto bytes = spec->ByteSizeLong();
-  if (maker_bytes_ + bytes > max_maker_bytes) {
-    makers_.clear();
-    maker_bytes_ = 0;
-  }
-  maker_bytes_ += bytes;
-  auto made = std::make_shared<const job_maker>(*spec, to_string(id));
-  return makers_.emplace(id, std::move(made)).first->second;
 }
 
 } // namespace coppice

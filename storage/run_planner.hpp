@@ -4,9 +4,12 @@
 #pragma once
 
 #include "proto/api.pb.h"
+#include "runtime/flow/batch_queue.hpp"
 #include "runtime/flow/job_maker.hpp"
 #include "runtime/flow/run_graph.hpp"
 #include "runtime/task/task_id.hpp"
+#include "storage/job_makers.hpp"
+#include "storage/run_proposals.hpp"
 #include "storage/table_view.hpp"
 #include "storage/task_tables.hpp"
 
@@ -18,20 +21,21 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace coppice {
 
-/// A job of a run whose turn has come.
-struct job_turn {
-  task_id run;
-  proto::JobTurn turn;
-  /// Encoded spec; empty if the job is skipped.
-  std::string spec;
+/// Limits on what a `run_planner` proposes.
+struct run_limits {
+  /// Maximum size of each list in a plan. An entry of the log has room for
+  /// twice these bytes.
+  batch_size batch{1'000, size_t{512} << 10};
+  /// Unanswered turns at which no more are proposed; the same for ends.
+  batch_size window{4'000, size_t{4} << 20};
+  /// The option `task.max_payload`.
+  size_t max_payload_bytes = size_t{1} << 20;
 };
-
-/// Turns *x* into a failure of the job, for a reason that no retry can fix.
-void refuse(proto::JobTurn& x, const std::string& why);
 
 /// What a leader proposes for the runs of its shard.
 struct run_plan {
@@ -42,6 +46,11 @@ struct run_plan {
   std::vector<proto::RunEnd> ended;
   /// Runs that must make way for a later one of the same trigger.
   std::vector<task_id> replaced;
+  /// The run at which the view failed. The rest of the plan is valid.
+  std::optional<task_id> unreadable;
+  /// Sizes to report to the planner once the proposals are answered.
+  batch_size turns_size;
+  batch_size ends_size;
   /// There is more to do: call `next` again.
   bool more = false;
 };
@@ -54,6 +63,8 @@ struct run_plan {
 /// Products take turns.
 class run_planner {
 public:
+  explicit run_planner(const run_limits& limits);
+
   // -- modifiers --------------------------------------------------------------
 
   /// Reads which runs are under way.
@@ -64,27 +75,34 @@ public:
   ///            the run itself has changed.
   void changed(const task_id& run, uint64_t job);
 
-  /// Decides on up to *limit* jobs.
-  run_plan next(const table_view& view, size_t limit);
+  /// Decides on the next batch of jobs and ends.
+  run_plan next(const table_view& view);
+
+  /// Takes the reply to the turns of a plan. A job fails only if it was refused
+  /// for a fault of its own.
+  /// @returns Arguments for `changed`, which retry the other refused turns.
+  std::vector<std::pair<task_id, uint64_t>>
+  turns_answered(const std::vector<job_turn>& turns, const batch_size& size,
+                 const proto::Reply& reply);
+
+  /// Records that the ends of a plan were accepted or refused.
+  void ends_answered(const batch_size& size) {
+    ends_.answered(size);
+  }
 
   /// Returns the runs that have timed out, and the jobs that always run and
-  /// timed out while they waited.
+  /// timed out while they waited; one batch at most.
   /// @param now_ms State time.
   std::vector<task_id> overdue(const table_view& view, int64_t now_ms);
 
   // -- properties -------------------------------------------------------------
 
-  /// Returns the sequence number of a turn's job, for `changed`.
-  uint64_t job_of_turn(const job_turn& x) const;
-
   size_t size() const {
     return runs_.size();
   }
 
-  /// Returns whether any run has something to decide.
-  bool has_more() const {
-    return !waiting_.empty();
-  }
+  /// Returns whether `next` can do anything before another answer arrives.
+  bool has_more() const;
 
 private:
   /// A place among the runs that a flow or trigger may have at a time.
@@ -98,6 +116,10 @@ private:
   struct live_run {
     /// `nullopt` if it must be read.
     std::optional<run_graph> graph;
+    /// Why the run, or one that it is part of, cannot go on; null if it can.
+    std::shared_ptr<const std::string> fault;
+    /// Number of turns since the graph was read.
+    size_t turns = 0;
     id_range jobs;
     /// Row of the run, as last read.
     proto::TaskRow row;
@@ -122,9 +144,21 @@ private:
     bool is_waiting = false;
   };
 
+  struct planned_end {
+    proto::FinishCommand::Item item;
+    proto::RunEnd news;
+  };
+
   using run_map = std::map<task_id, live_run>;
 
   static void set_places(const proto::FlowRun& x, live_run& run);
+
+  /// Returns the sequence number of a turn's job, for `changed`.
+  uint64_t job_of_turn(const job_turn& x) const;
+
+  /// Returns the rules of the jobs; none if it finds a fault, which it records.
+  std::vector<run_graph::rule> rules_of(const task_id& id,
+                                        const job_maker& maker, live_run& run);
 
   void load(const table_view& view, const task_id& id, live_run& run);
 
@@ -138,9 +172,19 @@ private:
                run_plan& out);
 
   /// Decides on jobs of one run.
-  /// @returns The number of rows read.
-  size_t plan(const table_view& view, const task_id& id, size_t limit,
-              run_plan& out);
+  void plan(const table_view& view, const task_id& id, run_plan& out);
+
+  void plan_turns(const table_view& view, const task_id& id, live_run& run);
+
+  /// Ends a run, or postpones that while too many ends are waiting.
+  /// @param is_skipped It does not start, because it overlaps with another.
+  void plan_end(const table_view& view, const task_id& id, const live_run& run,
+                bool is_skipped);
+
+  void push(job_turn x);
+
+  /// Returns whether this call of `next` may take on more.
+  bool has_room() const;
 
   /// Queues a run for its turn.
   void enqueue(const task_id& id, live_run& run);
@@ -153,8 +197,7 @@ private:
   /// Returns the next run that has something to decide.
   std::optional<task_id> take_next();
 
-  std::shared_ptr<const job_maker> maker_of(const table_view& view,
-                                            const task_id& id);
+  run_limits limits_;
 
   run_map runs_;
 
@@ -173,9 +216,17 @@ private:
   /// Runs that have a place, by what limits them.
   std::map<std::string, std::set<task_id>> going_;
 
-  std::map<task_id, std::shared_ptr<const job_maker>> makers_;
+  job_makers makers_;
 
-  size_t maker_bytes_ = 0;
+  batch_queue<job_turn> turns_;
+
+  batch_queue<planned_end> ends_;
+
+  /// Runs that wait for room in `ends_`.
+  std::vector<task_id> postponed_;
+
+  /// Rows and bytes that this call of `next` has handled.
+  batch_size work_;
 };
 
 } // namespace coppice

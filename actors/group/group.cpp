@@ -167,7 +167,8 @@ void group_state::begin_to_lead() {
                                             replicator, lead.tracker);
   lead.flows = caf::actor_cast<run_listener>(self->spawn<caf::linked>(
     flow_scheduler, lead.group, store, replicator, lead.scheduler, lead.tracker,
-    api_actor{contacts.directory}));
+    api_actor{contacts.directory},
+    run_limits{.max_payload_bytes = accept.max_payload_bytes}));
   lead.journals
     = self->spawn<caf::linked>(service_store, lead.group, store, replicator);
   client_desk_options serve;

@@ -15,8 +15,8 @@ namespace coppice {
 
 namespace {
 
-/// Maximum number of jobs that one review decides on.
-constexpr size_t max_turns = 1'000;
+/// Pause before a failed read is retried.
+constexpr auto reread_pause = std::chrono::seconds{5};
 
 /// Pause before a refused proposal is retried.
 constexpr auto refusal_pause = std::chrono::milliseconds{200};
@@ -37,7 +37,8 @@ void flow_scheduler_state::init(std::string shard,
                                 state_replicator_actor log,
                                 local_job_scheduler_actor job_scheduler,
                                 local_task_tracker_actor task_tracker,
-                                api_actor directory) {
+                                api_actor directory, const run_limits& limits) {
+  planner = run_planner{limits};
   group = std::move(shard);
   store = std::move(db);
   replicator = std::move(log);
@@ -55,9 +56,13 @@ void flow_scheduler_state::on_news(const run_news& xs) {
   if (!std::exchange(begun, true)) {
     auto read = store->read(
       [this](const table_view& view, uint64_t) { planner.begin(view); });
-    if (!read)
+    if (!read) {
       log::error("{} cannot read its runs of flows: {}", group,
                  to_string(read.error()));
+      begun = false;
+      self->delayed_send(self, reread_pause, xs);
+      return;
+    }
     if (planner.size() > 0)
       log::info("{} continues {} runs of flows", group, planner.size());
   }
@@ -67,25 +72,32 @@ void flow_scheduler_state::on_news(const run_news& xs) {
 }
 
 void flow_scheduler_state::schedule_review() {
-  if (!std::exchange(review_scheduled, true))
+  if (begun && planner.has_more() && !std::exchange(review_scheduled, true))
     self->send(self, atom::review::value);
 }
 
 void flow_scheduler_state::on_review() {
   review_scheduled = false;
-  auto plan = store->read([this](const table_view& view, uint64_t) {
-    return planner.next(view, max_turns);
-  });
-  if (!plan)
-    return log::error("{} cannot read its runs of flows: {}", group,
-                      to_string(plan.error()));
-  if (plan.value().more)
+  run_plan plan;
+  auto read = store->read(
+    [&](const table_view& view, uint64_t) { plan = planner.next(view); });
+  if (!read)
+    log::error("{} cannot read {} and tries again: {}", group,
+               plan.unreadable ? "run " + to_string(*plan.unreadable)
+                               : "its runs of flows",
+               to_string(read.error()));
+  if (plan.unreadable) {
+    run_news again;
+    again.items.emplace_back(*plan.unreadable, 0);
+    self->delayed_send(self, reread_pause, std::move(again));
+  }
+  if (plan.more)
     schedule_review();
-  propose(std::move(plan.value().turns));
-  end(plan.value());
-  if (!plan.value().replaced.empty())
-    self->send(tracker, overdue_tasks{std::move(plan.value().replaced),
-                                      proto::OVERLAPPED});
+  propose(std::move(plan.turns), plan.turns_size);
+  end(plan);
+  if (!plan.replaced.empty())
+    self->send(tracker,
+               overdue_tasks{std::move(plan.replaced), proto::OVERLAPPED});
 }
 
 void flow_scheduler_state::on_tick() {
@@ -96,82 +108,63 @@ void flow_scheduler_state::on_tick() {
   auto late = store->read([&](const table_view& view, uint64_t) {
     return planner.overdue(view, now);
   });
-  if (late && !late.value().empty())
+  if (!late)
+    log::error("{} cannot check the timeouts of its runs: {}", group,
+               to_string(late.error()));
+  else if (!late.value().empty())
     self->send(tracker, overdue_tasks{std::move(late.value())});
-  if (planner.has_more())
-    schedule_review();
+  schedule_review();
 }
 
 // -- proposals ----------------------------------------------------------------
 
-void flow_scheduler_state::propose(std::vector<job_turn> turns) {
+void flow_scheduler_state::propose(std::vector<job_turn> turns,
+                                   batch_size size) {
   if (turns.empty())
     return;
   auto asked = std::make_shared<std::vector<job_turn>>(turns);
   self->request(scheduler, caf::infinite, job_turns{std::move(turns)})
-    .then([this, asked](const proto::Reply& reply) { settled(*asked, reply); },
-          [this, asked](const caf::error& why) {
-            settled(*asked, refusal(to_error(unknown_outcome(why))));
+    .then([this, asked,
+           size](const proto::Reply& reply) { settled(*asked, size, reply); },
+          [this, asked, size](const caf::error& why) {
+            settled(*asked, size, refusal(to_error(unknown_outcome(why))));
           });
 }
 
 void flow_scheduler_state::settled(const std::vector<job_turn>& turns,
-                                   const proto::Reply& reply) {
-  run_news refused;
-  run_news accepted;
-  std::vector<job_turn> impossible;
-  for (size_t i = 0; i < turns.size(); ++i) {
-    auto has_item = static_cast<int>(i) < reply.submit().items_size();
-    auto& why = has_item ? reply.submit().items(static_cast<int>(i)).error()
-                         : reply.error();
-    auto code = static_cast<ec>(why.code());
-    if (why.code() != 0)
-      log::debug("{} cannot begin job {} of run {} yet: {}", group,
-                 turns[i].turn.job(), to_string(turns[i].run), why.message());
-    if (has_item && why.code() == 0) {
-      // The planner checks whether such a job starts in time.
-      if (turns[i].turn.always())
-        accepted.items.emplace_back(turns[i].run,
-                                    planner.job_of_turn(turns[i]));
-      continue;
-    }
-    if (code == ec::invalid_argument && !turns[i].spec.empty()) {
-      auto& x = impossible.emplace_back(turns[i]);
-      x.spec.clear();
-      refuse(x.turn, why.message());
-    } else {
-      // On a conflict the run has moved on, so all of it is reviewed.
-      refused.items.emplace_back(
-        turns[i].run, code == ec::conflict ? 0 : planner.job_of_turn(turns[i]));
-    }
-  }
-  propose(std::move(impossible));
-  if (!accepted.items.empty())
-    on_news(accepted);
+                                   batch_size size, const proto::Reply& reply) {
+  run_news refused{planner.turns_answered(turns, size, reply)};
+  if (!refused.items.empty())
+    log::debug("{} cannot begin {} jobs yet, the first in run {}", group,
+               refused.items.size(), to_string(refused.items.front().first));
   look_again(std::move(refused));
+  schedule_review();
 }
 
 void flow_scheduler_state::end(run_plan& plan) {
+  auto size = plan.ends_size;
   if (!front || plan.ended.empty())
-    return propose(std::move(plan.ends));
+    return propose(std::move(plan.ends), size);
   proto::Request request;
   for (auto& x : plan.ended)
     *request.mutable_ended()->add_runs() = std::move(x);
   auto ends = std::make_shared<proto::FinishCommand>(std::move(plan.ends));
   self->request(front, caf::infinite, std::move(request))
     .then(
-      [this, ends](const proto::Reply& x) {
+      [this, ends, size](const proto::Reply& x) {
         // An older version has no triggers that wait for the end of runs.
         if (!x.has_error()
             || static_cast<ec>(x.error().code()) == ec::protocol_violation)
-          propose(std::move(*ends));
+          propose(std::move(*ends), size);
         else
-          look_again(runs_in(*ends));
+          ends_settled(size, runs_in(*ends));
       },
-      [this, ends](const caf::error&) { look_again(runs_in(*ends)); });
+      [this, ends, size](const caf::error&) {
+        ends_settled(size, runs_in(*ends));
+      });
 }
 
-void flow_scheduler_state::propose(proto::FinishCommand ends) {
+void flow_scheduler_state::propose(proto::FinishCommand ends, batch_size size) {
   if (ends.items_size() == 0)
     return;
   auto asked = std::make_shared<run_news>(runs_in(ends));
@@ -179,11 +172,19 @@ void flow_scheduler_state::propose(proto::FinishCommand ends) {
   *command.mutable_finish() = std::move(ends);
   self->request(replicator, caf::infinite, std::move(command))
     .then(
-      [this, asked](const proto::Outcome& outcome) {
-        if (outcome.has_error())
-          look_again(std::move(*asked));
+      [this, asked, size](const proto::Outcome& outcome) {
+        ends_settled(size,
+                     outcome.has_error() ? std::move(*asked) : run_news{});
       },
-      [this, asked](const caf::error&) { look_again(std::move(*asked)); });
+      [this, asked, size](const caf::error&) {
+        ends_settled(size, std::move(*asked));
+      });
+}
+
+void flow_scheduler_state::ends_settled(batch_size size, run_news refused) {
+  planner.ends_answered(size);
+  look_again(std::move(refused));
+  schedule_review();
 }
 
 void flow_scheduler_state::look_again(run_news xs) {
@@ -198,10 +199,12 @@ flow_scheduler(observed_pointer<flow_scheduler_impl, flow_scheduler_state> self,
                std::string group, std::shared_ptr<const tables> store,
                state_replicator_actor replicator,
                local_job_scheduler_actor scheduler,
-               local_task_tracker_actor tracker, api_actor front) {
+               local_task_tracker_actor tracker, api_actor front,
+               run_limits limits) {
   auto& state = self->state;
   state.init(std::move(group), std::move(store), std::move(replicator),
-             std::move(scheduler), std::move(tracker), std::move(front));
+             std::move(scheduler), std::move(tracker), std::move(front),
+             limits);
   return {
     [self](const run_news& xs) { self->state.on_news(xs); },
     [self](atom::review) { self->state.on_review(); },

@@ -33,7 +33,8 @@ struct flow_scheduler_state {
 
   void init(std::string shard, std::shared_ptr<const tables> db,
             state_replicator_actor log, local_job_scheduler_actor job_scheduler,
-            local_task_tracker_actor task_tracker, api_actor directory);
+            local_task_tracker_actor task_tracker, api_actor directory,
+            const run_limits& limits);
 
   // -- handlers ---------------------------------------------------------------
 
@@ -48,16 +49,21 @@ struct flow_scheduler_state {
   void schedule_review();
 
   /// Asks the JOB_SCHEDULER to accept or skip jobs.
-  void propose(std::vector<job_turn> turns);
+  void propose(std::vector<job_turn> turns, batch_size size);
 
   /// Handles the reply to proposed turns; reviews refused ones after a pause.
-  void settled(const std::vector<job_turn>& turns, const proto::Reply& reply);
+  void settled(const std::vector<job_turn>& turns, batch_size size,
+               const proto::Reply& reply);
 
   /// Tells the cluster group which runs are about to end, then ends them. In
   /// this order, whatever waits for that starts even if a node dies in between.
   void end(run_plan& plan);
 
-  void propose(proto::FinishCommand ends);
+  void propose(proto::FinishCommand ends, batch_size size);
+
+  /// Handles the reply to proposed ends.
+  /// @param refused Runs to review after a pause.
+  void ends_settled(batch_size size, run_news refused);
 
   /// Reviews runs again after a pause.
   void look_again(run_news xs);
@@ -81,7 +87,7 @@ struct flow_scheduler_state {
   /// Forwards requests to the cluster group; invalid in tests.
   api_actor front;
 
-  run_planner planner;
+  run_planner planner{run_limits{}};
 
   /// Whether it has read which runs were under way at the start.
   bool begun = false;
@@ -97,11 +103,13 @@ struct flow_scheduler_state {
 /// @param scheduler Accepts jobs.
 /// @param tracker Ends what has taken too long.
 /// @param front Forwards requests to the cluster group; invalid in tests.
+/// @param limits Limits on its proposals.
 flow_scheduler_impl::behavior_type
 flow_scheduler(observed_pointer<flow_scheduler_impl, flow_scheduler_state> self,
                std::string group, std::shared_ptr<const tables> store,
                state_replicator_actor replicator,
                local_job_scheduler_actor scheduler,
-               local_task_tracker_actor tracker, api_actor front = {});
+               local_task_tracker_actor tracker, api_actor front,
+               run_limits limits);
 
 } // namespace coppice

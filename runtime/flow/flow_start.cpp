@@ -3,22 +3,19 @@
 
 #include "runtime/flow/flow_start.hpp"
 
+#include "runtime/fill/text_filler.hpp"
 #include "runtime/flow/flow_plan.hpp"
+#include "runtime/flow/nested_flows.hpp"
 #include "runtime/spelling.hpp"
 #include "runtime/task/payload_check.hpp"
-#include "runtime/task/placeholders.hpp"
 
 #include <algorithm>
-#include <optional>
 #include <utility>
 #include <vector>
 
 namespace coppice {
 
 namespace {
-
-/// Maximum depth of flows that run flows.
-constexpr size_t max_depth = 8;
 
 /// Default time limit for a whole run.
 constexpr int64_t default_timeout_s = int64_t{7} * 24 * 3'600;
@@ -35,60 +32,37 @@ result<proto::Flow> in_order(const proto::Flow& x) {
   return out;
 }
 
-/// Collects the flows that the jobs of a flow run.
-class collector {
-public:
-  collector(const flow_finder& find, proto::FlowRun& out)
-    : find_(find),
-      out_(out) {
-    // nop
-  }
-
-  result<> add_those_of(const proto::Flow& x) {
-    way_.push_back(x.name());
-    for (auto& job : x.jobs())
-      if (!job.flow().empty())
-        if (auto okay = add(x, job); !okay)
-          return okay;
-    way_.pop_back();
-    return ok();
-  }
-
-private:
-  result<> add(const proto::Flow& of, const proto::FlowJob& job) {
-    auto refuse = [&](const std::string& what) {
-      return error{ec::invalid_argument, of.name() + ": jobs." + job.name()
-                                           + ".flow: " + in_quotes(job.flow())
-                                           + " " + what};
-    };
-    if (std::find(way_.begin(), way_.end(), job.flow()) != way_.end())
-      return refuse("would run itself again and again");
-    if (way_.size() == max_depth)
-      return refuse("is nested more than 8 flows deep");
-    if (product_of_flow(job.flow()) != product_of_flow(of.name()))
-      return refuse("belongs to another product");
-    auto& known = out_.flows();
-    if (std::any_of(known.begin(), known.end(),
-                    [&](auto& y) { return y.name() == job.flow(); }))
-      return ok();
-    auto* found = find_(job.flow());
-    if (!found)
-      return refuse("does not exist");
-    auto flow = in_order(*found);
+/// Copies the flows that the jobs of a run need into it.
+result<> add_nested(const flow_finder& find, proto::FlowRun& out) {
+  auto nested = nested_flows(out.flow(), find);
+  if (!nested)
+    return nested.error();
+  size_t bytes = 0;
+  for (auto* x : nested.value())
+    bytes += x->ByteSizeLong();
+  if (bytes > max_filled_bytes)
+    return error{ec::invalid_argument,
+                 out.flow().name() + ": its nested flows have "
+                   + std::to_string(bytes)
+                   + " bytes, more than task.max_payload allows"};
+  for (auto* x : nested.value()) {
+    auto flow = in_order(*x);
     if (!flow)
-      return error{flow.error().code, job.flow() + ": " + flow.error().message};
-    *out_.add_flows() = flow.value();
-    out_.mutable_flows()->rbegin()->clear_trigger();
-    return add_those_of(flow.value());
+      return error{flow.error().code, x->name() + ": " + flow.error().message};
+    flow.value().clear_trigger();
+    *out.add_flows() = std::move(flow.value());
   }
+  return ok();
+}
 
-  const flow_finder& find_;
-
-  proto::FlowRun& out_;
-
-  /// Names of the flows that lead to the current one.
-  std::vector<std::string> way_;
-};
+/// Returns a part of the local time for which a run is scheduled.
+result<std::string> scheduled_text(const proto::FlowRun& x, size_t begin,
+                                   size_t size) {
+  auto zone = zone_of(x);
+  if (!zone)
+    return zone.error();
+  return zone.value().local_text(x.scheduled().seconds()).substr(begin, size);
+}
 
 /// Gives each parameter its value.
 result<> set_parameters(const flow_parameters& given, proto::FlowRun& out) {
@@ -105,20 +79,19 @@ result<> set_parameters(const flow_parameters& given, proto::FlowRun& out) {
         name + " has no parameter " + in_quotes(parameter)
           + (meant.empty() ? "" : "; did you mean " + in_quotes(meant) + "?")};
     }
-  auto date = date_text(out);
-  auto time = time_text(out);
-  auto find = [&](std::string_view x) -> std::optional<std::string_view> {
-    return x == "date"   ? std::optional<std::string_view>{date}
-           : x == "time" ? std::optional<std::string_view>{time}
-                         : std::nullopt;
+  auto find = [&](std::string_view x) -> result<std::string> {
+    if (x == "date" || x == "time")
+      return x == "date" ? date_text(out) : time_text(out);
+    return error{ec::invalid_argument,
+                 "only {{date}} and {{time}} can be used here"};
   };
+  text_filler with{find, max_filled_bytes};
   for (auto& [parameter, value] : known) {
     auto own = given.find(parameter);
-    auto filled = own == given.end() ? fill_in(value, find) : own->second;
+    auto filled = own == given.end() ? with.fill(value) : own->second;
     if (!filled)
-      return error{ec::invalid_argument,
-                   name + ": parameters." + parameter
-                     + ": only {{date}} and {{time}} can be used here"};
+      return error{ec::invalid_argument, name + ": parameters." + parameter
+                                           + ": " + filled.error().message};
     if (filled.value().empty() && own == given.end())
       return error{ec::invalid_argument, name + " needs the parameter "
                                            + in_quotes(parameter) + ": add -p "
@@ -134,17 +107,23 @@ std::string product_of_flow(const std::string& name) {
   return name.substr(0, name.find('/'));
 }
 
-time_zone zone_of(const proto::FlowRun& x) {
-  auto found = time_zone::find(x.zone());
-  return found ? found.value() : time_zone{};
+result<time_zone> zone_of(const proto::FlowRun& x) {
+  if (x.zone().empty())
+    return time_zone{};
+  if (auto found = time_zone::find(x.zone()))
+    return found;
+  return error{
+    ec::invalid_argument,
+    "the time zone " + in_quotes(x.zone())
+      + " is missing on the node that plans this run; install it there"};
 }
 
-std::string date_text(const proto::FlowRun& x) {
-  return zone_of(x).local_text(x.scheduled().seconds()).substr(0, 10);
+result<std::string> date_text(const proto::FlowRun& x) {
+  return scheduled_text(x, 0, 10);
 }
 
-std::string time_text(const proto::FlowRun& x) {
-  return zone_of(x).local_text(x.scheduled().seconds()).substr(11, 5);
+result<std::string> time_text(const proto::FlowRun& x) {
+  return scheduled_text(x, 11, 5);
 }
 
 result<proto::TaskSpec>
@@ -170,14 +149,14 @@ start_flow(const proto::Flow& x, const flow_parameters& given,
   run.set_zone(scheduled.zone);
   if (auto okay = set_parameters(given, run); !okay)
     return okay.error();
-  if (auto okay = collector{find, run}.add_those_of(run.flow()); !okay)
+  if (auto okay = add_nested(find, run); !okay)
     return okay.error();
   return out;
 }
 
 result<> check_flows_below(const proto::Flow& x, const flow_finder& find) {
-  proto::FlowRun found;
-  return collector{find, found}.add_those_of(x);
+  auto nested = nested_flows(x, find);
+  return nested ? ok() : result<>{nested.error()};
 }
 
 result<> check_run(const proto::TaskSpec& x) {
@@ -194,7 +173,7 @@ result<> check_run(const proto::TaskSpec& x) {
   for (auto& [name, value] : run.flow().parameters())
     if (!run.parameters().contains(name))
       return bad_field("flow.parameters", "lacks " + in_quotes(name));
-  return ok();
+  return check_flows_below(run.flow(), finder_of(run));
 }
 
 } // namespace coppice

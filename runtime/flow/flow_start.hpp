@@ -21,7 +21,8 @@ inline constexpr std::string_view flow_kind = "flow";
 
 using flow_parameters = google::protobuf::Map<std::string, std::string>;
 
-/// Returns a flow by its name; null if there is none.
+/// Returns a flow by its name; null if there is none. The flow must stay
+/// valid through later calls.
 using flow_finder = std::function<const proto::Flow*(const std::string&)>;
 
 /// Scheduled time of a run.
@@ -43,16 +44,18 @@ result<proto::TaskSpec>
 start_flow(const proto::Flow& x, const flow_parameters& given,
            const run_time& scheduled, const flow_finder& find);
 
-/// Checks that all flows exist that the jobs of *x* run, directly or not.
+/// Checks that all flows exist that the jobs of *x* run, directly or not, and
+/// that a run of *x* stays within the limits.
 /// @returns `invalid_argument`
 result<> check_flows_below(const proto::Flow& x, const flow_finder& find);
 
-/// Returns the time zone of a run; UTC if this machine does not know it.
-time_zone zone_of(const proto::FlowRun& x);
+/// Returns the time zone of a run.
+/// @returns `invalid_argument` if this machine does not know it.
+result<time_zone> zone_of(const proto::FlowRun& x);
 
-/// Returns the value of `{{date}}` or `{{time}}`.
-std::string date_text(const proto::FlowRun& x);
-std::string time_text(const proto::FlowRun& x);
+/// Returns the value of `{{date}}` or `{{time}}`, or the error of `zone_of`.
+result<std::string> date_text(const proto::FlowRun& x);
+result<std::string> time_text(const proto::FlowRun& x);
 
 /// Checks the payload of a run that was created elsewhere.
 result<> check_run(const proto::TaskSpec& x);

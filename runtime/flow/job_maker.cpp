@@ -7,9 +7,8 @@
 #include "runtime/flow/condition.hpp"
 #include "runtime/flow/flow_plan.hpp"
 #include "runtime/flow/flow_start.hpp"
-#include "runtime/flow/request_texts.hpp"
+#include "runtime/flow/nested_flows.hpp"
 #include "runtime/spelling.hpp"
-#include "runtime/task/payload_texts.hpp"
 #include "runtime/task/placeholders.hpp"
 #include "runtime/task/split_spec.hpp"
 #include "runtime/task/task_state.hpp"
@@ -21,7 +20,6 @@
 #include <algorithm>
 #include <charconv>
 #include <cstdio>
-#include <list>
 #include <utility>
 
 namespace coppice {
@@ -30,6 +28,9 @@ namespace {
 
 /// Default time limit for jobs that always run, waiting included.
 constexpr int64_t always_timeout_s = 3'600;
+
+/// Room for the conditions and the split of a job, which are not in its spec.
+constexpr size_t spare_bytes = size_t{1} << 20;
 
 constexpr int64_t day_s = 86'400;
 
@@ -58,15 +59,6 @@ std::string item_text(const google::protobuf::Value& x) {
   return out;
 }
 
-/// Fills values into a text.
-using filler = result<std::string> (*)(std::string_view, const value_finder&);
-
-filler filler_of(std::string_view field) {
-  return field == "request.path"   ? fill_in_path
-         : field == "request.body" ? fill_in_body
-                                   : fill_in;
-}
-
 } // namespace
 
 /// Values that the texts of a job may refer to.
@@ -75,44 +67,19 @@ public:
   values(const job_maker& of, const job_end_reader& read)
     : of_(of),
       read_(read),
-      date_(date_text(of.run_)),
-      time_(time_text(of.run_)) {
+      event_(of.run_.event()) {
     // nop
   }
 
-  result<std::string> fill(const std::string& text, filler how = fill_in) {
-    auto find = [this](std::string_view name) { return value(name); };
-    return complete(how(text, find));
-  }
-
-  /// Fills in a text that is filled in again for each piece.
-  /// @param has_items Whether {{item}} has a value then.
-  result<std::string> fill_first(const std::string& text, bool has_items) {
-    auto find_first
-      = [=, this](std::string_view name) -> std::optional<std::string_view> {
-      if (name == "item" && !has_items)
-        return "";
-      if (name == "piece" || name == "pieces" || name == "item")
-        return keep("{{" + std::string{name} + "}}");
-      auto found = value(name);
-      return found ? std::optional{keep(quote_braces(*found))} : std::nullopt;
-    };
-    return complete(fill_in_first(text, find_first));
-  }
-
-private:
-  std::string_view keep(std::string x) {
-    return kept_.emplace_back(std::move(x));
-  }
-
-  std::optional<std::string_view> value(std::string_view name) {
+  /// @returns `not_found` if *name* has no value.
+  result<std::string> operator()(std::string_view name) {
     auto& parameters = of_.run_.parameters();
     if (auto own = parameters.find(std::string{name}); own != parameters.end())
       return own->second;
     if (name == "date")
-      return date_;
+      return date_text(of_.run_);
     if (name == "time")
-      return time_;
+      return time_text(of_.run_);
     if (name == "run")
       return of_.id_;
     if (name == "event")
@@ -121,56 +88,53 @@ private:
     auto what = name.substr(dot);
     auto job = of_.places_.find(name.substr(0, dot));
     if (job == of_.places_.end() || (what != ".state" && what != ".result"))
-      return name.starts_with("event.") ? std::optional{keep(
-               event_value(of_.run_.event(), what.substr(1)))}
-                                        : std::nullopt;
+      return name.starts_with("event.") ? event_.get(what.substr(1))
+                                        : missing(name, "");
     auto end = read_(job->second);
     if (what == ".state")
-      return state_name(end.state);
+      return std::string{state_name(end.state)};
     if (end.state == proto::SUCCEEDED)
-      return keep(std::move(end.result));
-    why_ = ": that job " + std::string{state_verb(end.state)} + " "
-           + state_name(end.state);
-    return std::nullopt;
+      return std::move(end.result);
+    return missing(name, ": that job " + std::string{state_verb(end.state)}
+                           + " " + state_name(end.state));
   }
 
-  result<std::string> complete(result<std::string> x) const {
-    if (!x)
-      return bad_input(in_quotes("{{" + x.error().message + "}}")
-                       + " has no value" + why_);
-    return x;
+private:
+  static result<std::string> missing(std::string_view name,
+                                     const std::string& why) {
+    return error{ec::not_found, in_quotes("{{" + std::string{name} + "}}")
+                                  + " has no value" + why};
   }
 
   const job_maker& of_;
 
   const job_end_reader& read_;
 
-  std::string date_;
-
-  std::string time_;
-
-  std::list<std::string> kept_;
-
-  std::string why_;
+  event_values event_;
 };
 
 // -- job_maker ----------------------------------------------------------------
 
-job_maker::job_maker(const proto::TaskSpec& run, std::string id)
-  : run_(run.flow()),
+job_maker::job_maker(proto::TaskSpec run, std::string id, size_t max_payload)
+  : run_(std::move(*run.mutable_flow())),
     product_(run.product()),
     priority_(run.priority()),
     id_(std::move(id)),
-    key_(run.idempotency_key()) {
+    key_(run.idempotency_key()),
+    max_bytes_(max_payload + spare_bytes),
+    run_bytes_(run_.ByteSizeLong()),
+    find_(finder_of(run_)) {
   for (auto i = 0; i < run_.flow().jobs_size(); ++i)
     places_.emplace(run_.flow().jobs(i).name(), static_cast<uint32_t>(i));
 }
 
-std::vector<run_graph::rule> job_maker::rules() const {
+result<std::vector<run_graph::rule>> job_maker::rules() const {
+  if (auto okay = check_flows_below(run_.flow(), find_); !okay)
+    return okay.error();
   std::vector<run_graph::rule> out;
   auto plan = order_jobs(run_.flow());
   if (!plan)
-    return out;
+    return plan.error();
   for (auto& x : plan.value().jobs) {
     auto& job = run_.flow().jobs(x.place);
     proto::Split single;
@@ -184,9 +148,21 @@ std::vector<run_graph::rule> job_maker::rules() const {
 }
 
 result<std::optional<proto::TaskSpec>>
-job_maker::make(uint32_t place, const job_end_reader& read) const {
-  auto& x = job(place);
-  values with{*this, read};
+job_maker::make(uint32_t place, const job_end_reader& read,
+                size_t& work) const {
+  values known{*this, read};
+  text_filler with{std::ref(known), max_bytes_};
+  auto out = make_job(job(place), with);
+  work += with.spent();
+  if (out && out.value())
+    work += out.value()->ByteSizeLong();
+  else if (!out && !job(place).flow().empty())
+    work += run_bytes_; // It may have copied all nested flows in vain.
+  return out;
+}
+
+result<std::optional<proto::TaskSpec>>
+job_maker::make_job(const proto::FlowJob& x, text_filler& with) const {
   auto needed = is_needed(x, with);
   if (!needed)
     return needed.error();
@@ -204,7 +180,8 @@ job_maker::make(uint32_t place, const job_end_reader& read) const {
   return std::optional{std::move(out)};
 }
 
-result<bool> job_maker::is_needed(const proto::FlowJob& x, values& with) const {
+result<bool> job_maker::is_needed(const proto::FlowJob& x,
+                                  text_filler& with) const {
   for (auto& text : x.when()) {
     auto parsed = parse_condition(text);
     if (!parsed)
@@ -222,14 +199,8 @@ result<bool> job_maker::is_needed(const proto::FlowJob& x, values& with) const {
 }
 
 result<proto::TaskSpec> job_maker::make_run(const proto::FlowJob& x,
-                                            values& with) const {
-  auto find = [this](const std::string& name) -> const proto::Flow* {
-    auto& flows = run_.flows();
-    auto found = std::find_if(flows.begin(), flows.end(),
-                              [&](auto& y) { return y.name() == name; });
-    return found == flows.end() ? nullptr : &*found;
-  };
-  auto* flow = find(x.flow());
+                                            text_filler& with) const {
+  auto* flow = find_(x.flow());
   if (!flow)
     return bad_input("there is no flow " + in_quotes(x.flow()));
   flow_parameters given;
@@ -239,8 +210,8 @@ result<proto::TaskSpec> job_maker::make_run(const proto::FlowJob& x,
       return filled.error();
     given[name] = std::move(filled.value());
   }
-  auto made
-    = start_flow(*flow, given, {run_.scheduled().seconds(), run_.zone()}, find);
+  auto made = start_flow(*flow, given,
+                         {run_.scheduled().seconds(), run_.zone()}, find_);
   if (made && made.value().priority() == 0)
     made.value().set_priority(priority_);
   if (made && x.run_if() == proto::ALWAYS && !flow->has_timeout())
@@ -249,7 +220,7 @@ result<proto::TaskSpec> job_maker::make_run(const proto::FlowJob& x,
 }
 
 result<proto::TaskSpec> job_maker::make_task(const proto::FlowJob& x,
-                                             values& with) const {
+                                             text_filler& with) const {
   auto out = x.task();
   out.set_product(product_);
   if (out.priority() == 0)
@@ -263,20 +234,10 @@ result<proto::TaskSpec> job_maker::make_task(const proto::FlowJob& x,
     *out.mutable_split() = std::move(split.value());
     out.mutable_split()->set_max_failed(x.task().split().max_failed());
   }
-  // Without pieces, no item is missing.
-  auto has_items = count_pieces(out.split()) > 0;
-  result<> okay = ok();
-  for_each_text(out, [&](std::string_view field, std::string& text) {
-    if (!okay)
-      return;
-    auto filled = out.has_split() ? with.fill_first(text, has_items)
-                                  : with.fill(text, filler_of(field));
-    if (filled)
-      text = std::move(filled.value());
-    else
-      okay = filled.error();
-  });
-  if (!okay)
+  using pass = text_filler::pass;
+  auto first = count_pieces(out.split()) > 0 ? pass::job : pass::empty_job;
+  if (auto okay = with.fill_payload(out, out.has_split() ? first : pass::only);
+      !okay)
     return okay.error();
   return out;
 }
@@ -287,7 +248,10 @@ result<> job_maker::set_start(const proto::FlowJob& x,
   if (text.empty())
     return ok();
   if (auto time = parse_time_of_day(text)) {
-    auto clock = zone_of(run_);
+    auto zone = zone_of(run_);
+    if (!zone)
+      return zone.error();
+    auto& clock = zone.value();
     auto scheduled = run_.scheduled().seconds();
     auto local = clock.to_local(scheduled);
     auto today = local - local % day_s;
@@ -303,9 +267,13 @@ result<> job_maker::set_start(const proto::FlowJob& x,
   return ok();
 }
 
-std::string job_maker::result_of_run(const job_end_reader& read) const {
-  auto filled = values{*this, read}.fill(run_.flow().result());
-  return filled ? filled.value() : "";
+result<std::string> job_maker::result_of_run(const job_end_reader& read) const {
+  values known{*this, read};
+  auto out
+    = text_filler{std::ref(known), spare_bytes}.fill(run_.flow().result());
+  if (!out && out.error().code == ec::not_found)
+    return std::string{};
+  return out;
 }
 
 // -- texts --------------------------------------------------------------------

@@ -5,8 +5,11 @@
 
 #include "proto/task.pb.h"
 #include "runtime/error.hpp"
+#include "runtime/fill/text_filler.hpp"
+#include "runtime/flow/flow_start.hpp"
 #include "runtime/flow/run_graph.hpp"
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -31,10 +34,16 @@ class job_maker {
 public:
   /// @param run Spec of the run, already checked.
   /// @param id Id of the run, for {{run}}.
-  job_maker(const proto::TaskSpec& run, std::string id);
+  /// @param max_payload The option `task.max_payload`, in bytes.
+  job_maker(proto::TaskSpec run, std::string id, size_t max_payload);
+
+  job_maker(const job_maker&) = delete;
+
+  job_maker& operator=(const job_maker&) = delete;
 
   /// Returns the rules of the jobs.
-  std::vector<run_graph::rule> rules() const;
+  /// @returns `invalid_argument` if the run is invalid or beyond the limits.
+  result<std::vector<run_graph::rule>> rules() const;
 
   const proto::FlowJob& job(uint32_t place) const {
     return run_.flow().jobs(static_cast<int>(place));
@@ -50,22 +59,28 @@ public:
   }
 
   /// Returns the spec of a job, or `nullopt` if its conditions do not hold.
-  /// @returns `invalid_argument` if a value is missing or makes no sense.
-  result<std::optional<proto::TaskSpec>> make(uint32_t place,
-                                              const job_end_reader& read) const;
+  /// @param work Grows by the number of bytes handled, whatever the outcome.
+  /// @returns An error if a value is missing, too large, or makes no sense.
+  result<std::optional<proto::TaskSpec>>
+  make(uint32_t place, const job_end_reader& read, size_t& work) const;
 
-  /// Returns the result of the run; empty if a value in it is missing.
-  std::string result_of_run(const job_end_reader& read) const;
+  /// Returns the result of the run; empty if it needs that of a job which has
+  /// not succeeded.
+  result<std::string> result_of_run(const job_end_reader& read) const;
 
 private:
   class values;
 
-  result<bool> is_needed(const proto::FlowJob& x, values& with) const;
+  result<std::optional<proto::TaskSpec>> make_job(const proto::FlowJob& x,
+                                                  text_filler& with) const;
 
-  result<proto::TaskSpec> make_run(const proto::FlowJob& x, values& with) const;
+  result<bool> is_needed(const proto::FlowJob& x, text_filler& with) const;
+
+  result<proto::TaskSpec> make_run(const proto::FlowJob& x,
+                                   text_filler& with) const;
 
   result<proto::TaskSpec> make_task(const proto::FlowJob& x,
-                                    values& with) const;
+                                    text_filler& with) const;
 
   /// Sets when the job may begin.
   result<> set_start(const proto::FlowJob& x, proto::TaskSpec& out) const;
@@ -79,6 +94,14 @@ private:
   std::string id_;
 
   std::string key_;
+
+  /// Budget for the texts and conditions of one job.
+  size_t max_bytes_;
+
+  /// Encoded size of the run.
+  size_t run_bytes_;
+
+  flow_finder find_;
 
   /// Indexes of the jobs by name.
   std::map<std::string_view, uint32_t> places_;

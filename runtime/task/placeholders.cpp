@@ -19,33 +19,18 @@ bool is_value_name(std::string_view x) {
   return is_name(x, x.size()) && is_plain_letter(x.front());
 }
 
-/// @param escape Replacement for `{{{{`.
-result<std::string> replace(std::string_view text, std::string_view escape,
-                            const value_finder& value) {
-  std::string out;
-  for (;;) {
-    auto at = text.find(opening);
-    out += text.substr(0, at);
-    if (at == std::string_view::npos)
-      return out;
-    text.remove_prefix(at + opening.size());
-    if (text.starts_with(opening)) {
-      out += escape;
-      text.remove_prefix(opening.size());
-      continue;
-    }
-    auto end = text.find(closing);
-    auto name = without_blanks(text.substr(0, end));
-    if (end == std::string_view::npos || !is_value_name(name)) {
-      out += opening;
-      continue;
-    }
-    auto found = value(name);
-    if (!found)
-      return error{ec::invalid_argument, std::string{name}};
-    out += *found;
-    text.remove_prefix(end + closing.size());
-  }
+text_part first_part(std::string_view text) {
+  if (auto plain = text.substr(0, text.find(opening)); !plain.empty())
+    return {plain, plain};
+  auto rest = text.substr(opening.size());
+  if (rest.starts_with(opening))
+    return {text.substr(0, 2 * opening.size()), opening};
+  // Stopping at any brace keeps a text with many open ones linear.
+  auto end = std::min(rest.find_first_of("{}"), rest.size());
+  auto name = without_blanks(rest.substr(0, end));
+  if (!rest.substr(end).starts_with(closing) || !is_value_name(name))
+    return {opening, opening};
+  return {text.substr(0, opening.size() + end + closing.size()), name, true};
 }
 
 } // namespace
@@ -66,13 +51,22 @@ std::string quote_braces(std::string_view text) {
   return out;
 }
 
-result<std::string> fill_in(std::string_view text, const value_finder& value) {
-  return replace(text, opening, value);
+std::vector<text_part> cut_at_placeholders(std::string_view text) {
+  std::vector<text_part> out;
+  while (!text.empty())
+    text.remove_prefix(out.emplace_back(first_part(text)).source.size());
+  return out;
 }
 
-result<std::string> fill_in_first(std::string_view text,
-                                  const value_finder& value) {
-  return replace(text, "{{{{", value);
+result<std::string> fill_in(std::string_view text, const value_finder& value) {
+  std::string out;
+  for (auto& part : cut_at_placeholders(text)) {
+    auto found = part.is_name ? value(part.text) : part.text;
+    if (!found)
+      return error{ec::invalid_argument, std::string{part.text}};
+    out += *found;
+  }
+  return out;
 }
 
 } // namespace coppice

@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace coppice {
 
@@ -23,17 +24,23 @@ std::string_view without_blanks(std::string_view x);
 /// it.
 std::string quote_braces(std::string_view text);
 
+/// A placeholder, or text between placeholders.
+struct text_part {
+  /// The part as it is written.
+  std::string_view source;
+  /// The name of the placeholder, or the text that *source* stands for.
+  std::string_view text;
+  bool is_name = false;
+};
+
+/// Cuts *text* into parts, none of them empty, by the rules of `fill_in`.
+std::vector<text_part> cut_at_placeholders(std::string_view text);
+
 /// Replaces each `{{NAME}}` in *text* by its value, which is not expanded
 /// again. `{{{{` stands for `{{`. Braces around anything but a name, such as
-/// `{{.Id}}` or `{{json .}}`, stay as they are.
+/// `{{.Id}}` or `{{json .}}`, stay as they are. Only for short values:
+/// those of users go through a `text_filler`.
 /// @returns `invalid_argument` with the name if *value* does not know one.
 result<std::string> fill_in(std::string_view text, const value_finder& value);
-
-/// Does the same for text that will be filled in again: `{{{{` and braces
-/// without a name are left for that pass.
-/// @param value Quotes its values, and returns `{{NAME}}` for a name whose
-///              value is known only then.
-result<std::string> fill_in_first(std::string_view text,
-                                  const value_finder& value);
 
 } // namespace coppice

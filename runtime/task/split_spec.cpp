@@ -3,6 +3,7 @@
 
 #include "runtime/task/split_spec.hpp"
 
+#include "runtime/fill/text_filler.hpp"
 #include "runtime/spelling.hpp"
 #include "runtime/task/payload_check.hpp"
 #include "runtime/task/payload_texts.hpp"
@@ -93,6 +94,23 @@ result<> check_texts(proto::TaskSpec spec, size_t max_payload) {
   return checked;
 }
 
+/// Makes a request that reaches no service, and carries the reason why not.
+void make_unsendable(proto::RequestPayload& x, const error& why) {
+  x.clear_method();
+  x.set_path("/s/");
+  x.set_body(why.message);
+}
+
+/// Checks what all pieces have in common.
+result<> check_sample_piece(proto::TaskSpec job) {
+  if (!job.has_request())
+    return check_payload(split_spec{std::move(job)}.piece(0));
+  // An item that does not fit fails only its own piece, even the first.
+  text_filler sample{[](auto) { return std::string{"0"}; }, max_filled_bytes};
+  auto filled = sample.fill_payload(job, text_filler::pass::piece);
+  return filled ? check_payload(job) : filled;
+}
+
 } // namespace
 
 uint32_t count_pieces(const proto::Split& x) {
@@ -127,15 +145,13 @@ proto::TaskSpec split_spec::piece(uint32_t number) const {
   auto piece = std::to_string(number);
   auto pieces = std::to_string(count_pieces(split_));
   auto& about = item(number);
-  auto find = [&](std::string_view name) -> std::optional<std::string_view> {
-    if (name == "brace")
-      return "{";
+  auto find = [&](std::string_view name) {
     return name == "piece" ? piece : name == "pieces" ? pieces : about;
   };
-  for_each_text(out, [&](const char*, std::string& text) {
-    if (auto filled = fill_in(text, find))
-      text = std::move(filled.value());
-  });
+  // Only a request can fail: other texts are plain, and their size is checked.
+  text_filler with{find, max_filled_bytes};
+  if (auto okay = with.fill_payload(out, text_filler::pass::piece); !okay)
+    make_unsendable(*out.mutable_request(), okay.error());
   if (out.has_exec()) {
     auto& env = *out.mutable_exec()->mutable_env();
     env["COPPICE_PIECE"] = std::move(piece);
@@ -144,6 +160,12 @@ proto::TaskSpec split_spec::piece(uint32_t number) const {
       env["COPPICE_ITEM"] = about;
   }
   return out;
+}
+
+result<> check_sendable(const proto::RequestPayload& x) {
+  if (x.method().empty() && !x.body().empty())
+    return error{ec::invalid_argument, x.body()};
+  return check_request(x);
 }
 
 result<> check_split(const proto::TaskSpec& spec, size_t max_payload) {
@@ -164,7 +186,7 @@ result<> check_split(const proto::TaskSpec& spec, size_t max_payload) {
     return checked;
   if (auto checked = check_texts(spec, max_payload); !checked)
     return checked;
-  return check_payload(split_spec{spec}.piece(0));
+  return check_sample_piece(spec);
 }
 
 } // namespace coppice

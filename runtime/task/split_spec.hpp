@@ -27,7 +27,8 @@ class split_spec {
 public:
   explicit split_spec(proto::TaskSpec job);
 
-  /// Returns the spec for an attempt of a piece: one like any other.
+  /// Returns the spec for an attempt of a piece: one like any other. If
+  /// its item does not fit into a request, `check_sendable` refuses that.
   /// @pre The spec of the job is checked, and has that piece.
   proto::TaskSpec piece(uint32_t number) const;
 
@@ -40,6 +41,10 @@ private:
   /// What all pieces have in common.
   proto::TaskSpec common_;
 };
+
+/// Checks the request of a task or piece just before it is sent.
+/// @returns `invalid_argument`
+result<> check_sendable(const proto::RequestPayload& x);
 
 /// Checks the payload of a spec, and how it is split, if it is.
 /// @returns `invalid_argument`, as `check_spec` does.

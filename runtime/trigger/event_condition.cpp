@@ -3,12 +3,12 @@
 
 #include "runtime/trigger/event_condition.hpp"
 
+#include "runtime/fill/text_filler.hpp"
 #include "runtime/flow/condition.hpp"
 #include "runtime/spelling.hpp"
 #include "runtime/task/placeholders.hpp"
 #include "runtime/trigger/event_data.hpp"
 
-#include <list>
 #include <optional>
 #include <string_view>
 #include <utility>
@@ -56,36 +56,39 @@ result<> check_event_condition(const std::string& text) {
     return refuse("has an unknown operator; use == != < <= > >=");
   if (is_quoted(parsed.value().left) || is_quoted(parsed.value().right))
     return refuse("has quotes, which would be compared as well; remove them");
-  auto is_asked = false;
+  size_t asked = 0;
   auto find = [&](std::string_view name) -> std::optional<std::string_view> {
-    is_asked = true;
+    ++asked;
     return is_of_event(name) ? std::optional{std::string_view{}} : std::nullopt;
   };
   if (auto filled = fill_in(text, find); !filled)
     return error{ec::invalid_argument,
                  in_quotes("{{" + filled.error().message + "}}")
                    + " has no value here; write {{event.NAME}}"};
-  return is_asked ? ok()
-                  : result<>{
-                    refuse("does not refer to the event; use {{event.NAME}}")};
+  // With the largest event, these fill half of the budget.
+  if (asked > max_filled_bytes / 2 / max_event_data)
+    return refuse("has more than 1024 placeholders");
+  return asked > 0 ? ok()
+                   : result<>{
+                     refuse("does not refer to the event; use {{event.NAME}}")};
 }
 
 bool holds_for_event(const std::string& text, const std::string& data) {
-  std::list<std::string> kept;
-  auto find = [&](std::string_view name) -> std::optional<std::string_view> {
-    if (name == "event")
-      return data;
+  event_values event{data};
+  auto find = [&](std::string_view name) -> result<std::string> {
     if (!is_of_event(name))
-      return std::nullopt;
-    return kept.emplace_back(
-      event_value(data, name.substr(value_prefix.size())));
+      return error{ec::not_found, std::string{name}};
+    return name == "event" ? data : event.get(name.substr(value_prefix.size()));
   };
+  text_filler with{find, max_filled_bytes};
   auto x = parse_condition(text);
   if (!x)
     return false;
   for (auto* side : {&x.value().left, &x.value().right})
-    if (auto filled = fill_in(*side, find))
+    if (auto filled = with.fill(*side))
       *side = std::move(filled.value());
+  if (with.is_exhausted())
+    return false;
   auto how = x.value().how;
   auto is_order = how != comparison::equal && how != comparison::unequal;
   return (!is_order || has_order(x.value())) && holds(x.value());

@@ -4,17 +4,16 @@
 #include "runtime/trigger/firing.hpp"
 
 #include "runtime/duration.hpp"
+#include "runtime/fill/text_filler.hpp"
 #include "runtime/flow/flow_plan.hpp"
 #include "runtime/name_rule.hpp"
 #include "runtime/spelling.hpp"
 #include "runtime/stable_hash.hpp"
 #include "runtime/task/payload_check.hpp"
-#include "runtime/task/placeholders.hpp"
 #include "runtime/trigger/event_data.hpp"
 #include "runtime/trigger/firing_place.hpp"
 
 #include <algorithm>
-#include <list>
 #include <utility>
 
 namespace coppice {
@@ -50,22 +49,24 @@ std::string_view time_in(std::string_view key) {
 }
 
 /// Fills values into the parameters; what has none stays as it is.
-void fill_parameters(proto::FlowRun& run, flow_parameters& xs) {
-  std::list<std::string> kept;
-  auto find = [&](std::string_view name) -> std::optional<std::string_view> {
-    if (name == "date")
-      return kept.emplace_back(date_text(run));
-    if (name == "time")
-      return kept.emplace_back(time_text(run));
+result<> fill_parameters(const proto::FlowRun& run, flow_parameters& xs) {
+  event_values event{run.event()};
+  auto find = [&](std::string_view name) -> result<std::string> {
+    if (name == "date" || name == "time")
+      return name == "date" ? date_text(run) : time_text(run);
     if (name == "event")
       return run.event();
     if (name.starts_with("event."))
-      return kept.emplace_back(event_value(run.event(), name.substr(6)));
-    return std::nullopt;
+      return event.get(name.substr(6));
+    return error{ec::not_found, std::string{name}};
   };
+  text_filler with{find, max_filled_bytes};
   for (auto& [name, text] : xs)
-    if (auto filled = fill_in(text, find))
+    if (auto filled = with.fill(text))
       text = std::move(filled.value());
+    else if (filled.error().code != ec::not_found)
+      return filled.error();
+  return ok();
 }
 
 } // namespace
@@ -157,7 +158,8 @@ result<proto::TaskSpec> make_firing(const proto::Trigger& x, int64_t seconds,
   now.set_zone(x.schedule().zone());
   now.set_event(event);
   auto with = x.with();
-  fill_parameters(now, with);
+  if (auto okay = fill_parameters(now, with); !okay)
+    return okay.error();
   auto out = start_flow(*flow, with, {seconds, now.zone()}, find);
   if (out)
     out.value().mutable_flow()->set_event(event);

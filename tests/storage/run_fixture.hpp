@@ -93,11 +93,45 @@ struct run_fixture {
     return outcome;
   }
 
+  /// Takes the planner's next decisions, and checks them against the limits.
+  run_plan next_plan() {
+    auto plan
+      = aut.read([&](const table_view& view) { return planner.next(view); });
+    batch_size turns;
+    for (auto& x : plan.turns)
+      demand(turns.try_add(x.spec.size() + x.turn.ByteSizeLong(), limits.batch),
+             "the turns fit into a batch");
+    batch_size ends;
+    for (auto& x : plan.ends.items())
+      demand(ends.try_add(x.ByteSizeLong(), limits.batch),
+             "the ends fit into a batch");
+    return plan;
+  }
+
+  void answer(const run_plan& plan, const proto::Reply& reply) {
+    for (auto& [id, part] :
+         planner.turns_answered(plan.turns, plan.turns_size, reply))
+      planner.changed(id, part);
+    planner.ends_answered(plan.ends_size);
+  }
+
+  /// Refuses a plan as a whole.
+  void reject(const run_plan& plan) {
+    proto::Reply reply;
+    reply.mutable_error()->set_code(
+      static_cast<uint32_t>(ec::invalid_argument));
+    answer(plan, reply);
+    for (auto& x : plan.ends.items())
+      planner.changed(machine::key(x.id()), 0);
+  }
+
   /// Takes the planner's next decisions and applies them.
   /// @returns whether there were any.
-  bool decide(size_t limit = 1'000) {
-    auto plan = aut.read(
-      [&](const table_view& view) { return planner.next(view, limit); });
+  bool decide() {
+    return carry_out(next_plan());
+  }
+
+  bool carry_out(const run_plan& plan) {
     proto::Command turns;
     for (auto& x : plan.turns) {
       proto::TaskSpec spec;
@@ -107,12 +141,13 @@ struct run_fixture {
       item.set_spec(x.spec);
       *item.mutable_turn() = x.turn;
     }
+    proto::Reply reply;
     if (!plan.turns.empty()) {
       auto said = run(turns);
-      for (auto i = 0; i < said.submit().items_size(); ++i)
-        if (said.submit().items(i).has_error())
-          planner.changed(plan.turns[static_cast<size_t>(i)].run, 0);
+      for (auto& x : said.submit().items())
+        *reply.mutable_submit()->add_items()->mutable_error() = x.error();
     }
+    answer(plan, reply);
     if (plan.ends.items_size() > 0) {
       proto::Command ends;
       *ends.mutable_finish() = plan.ends;
@@ -200,7 +235,7 @@ struct run_fixture {
 
   /// Replaces the leader with a new one, which knows only the tables.
   void change_leader() {
-    planner = run_planner{};
+    planner = run_planner{limits};
     aut.read([&](const table_view& view) {
       planner.begin(view);
       return 0;
@@ -209,7 +244,10 @@ struct run_fixture {
 
   machine aut;
 
-  run_planner planner;
+  /// A change takes effect with the next leader.
+  run_limits limits;
+
+  run_planner planner{limits};
 };
 
 } // namespace coppice::test

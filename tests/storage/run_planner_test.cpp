@@ -338,7 +338,7 @@ CAF_TEST(a run is replaced although the first cancel was lost) {
   run(next);
   auto replaced = [this] {
     return aut.read(
-      [&](const table_view& view) { return planner.next(view, 9).replaced; });
+      [&](const table_view& view) { return planner.next(view).replaced; });
   };
   CAF_CHECK_EQUAL(replaced().size(), 1u);
   CAF_CHECK_EQUAL(replaced().size(), 0u);

@@ -11,6 +11,8 @@
 #include <caf/test/unit_test.hpp>
 
 #include <algorithm>
+#include <array>
+#include <deque>
 #include <map>
 #include <random>
 #include <set>
@@ -33,6 +35,10 @@ public:
       outcome_seed_(flow_seed) {
     inner_ = random_flow("p/inner", 1 + shape_() % 4, false);
     outer_ = random_flow("p/f", 1 + shape_() % 10, true);
+    auto tiny = [this] { return std::array<size_t, 3>{1, 2, 7}[below(3)]; };
+    limits.batch = {tiny(), 40 * tiny()};
+    limits.window = {tiny(), 100 * tiny()};
+    change_leader();
     run_ = start(outer_, {inner_});
   }
 
@@ -203,7 +209,9 @@ private:
       check_counts();
     aut.now_ms += below(2'000);
     if (below(2) == 0)
-      decide(1 + below(3));
+      unanswered_.push_back(next_plan());
+    if (!unanswered_.empty() && below(3) > 0)
+      answer_oldest();
     std::vector<task_id> queued;
     std::vector<task_id> leased;
     std::vector<task_id> asks;
@@ -226,6 +234,14 @@ private:
     if (!asks.empty() && below(4) == 0)
       resume(asks[below(static_cast<uint32_t>(asks.size()))]);
     wake();
+  }
+
+  void answer_oldest() {
+    if (below(5) == 0)
+      reject(unanswered_.front());
+    else
+      carry_out(unanswered_.front());
+    unanswered_.pop_front();
   }
 
   void begin(const task_id& id) {
@@ -296,10 +312,11 @@ private:
         break;
       case 8:
         late_ = aut.read([&](const table_view& view) {
-          return run_planner{planner}.next(view, 9);
+          return run_planner{planner}.next(view);
         });
         return;
       default:
+        unanswered_.clear();
         change_leader();
         return propose_late();
     }
@@ -355,6 +372,7 @@ private:
   uint64_t incarnation_ = 1;
   bool healed_ = false;
   run_plan late_;
+  std::deque<run_plan> unanswered_;
   std::vector<task_id> paused_;
 };
 

@@ -1,0 +1,21 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "runtime/fill/encoding.hpp"
+#include "runtime/task/placeholders.hpp"
+
+#include <string_view>
+#include <vector>
+
+namespace coppice {
+
+/// Returns the destination of each part of a body. Values have no influence.
+std::vector<destination>
+destinations_in_body(const std::vector<text_part>& parts);
+
+/// Returns the Content-Type for a body whose values are filled in.
+const char* content_type_of_body(std::string_view body);
+
+} // namespace coppice

@@ -1,0 +1,98 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "runtime/fill/text_filler.hpp"
+
+#include "runtime/fill/request_body.hpp"
+#include "runtime/fill/request_path.hpp"
+#include "runtime/spelling.hpp"
+#include "runtime/task/payload_texts.hpp"
+
+#include <utility>
+#include <vector>
+
+namespace coppice {
+
+text_filler::text_filler(source values, size_t max_bytes)
+  : source_(std::move(values)),
+    max_bytes_(max_bytes) {
+  // nop
+}
+
+result<std::string> text_filler::fill(std::string_view text) {
+  return fill_field({}, text, pass::only);
+}
+
+result<> text_filler::fill_payload(proto::TaskSpec& x, pass which) {
+  result<> okay = ok();
+  for_each_text(x, [&](const char* field, std::string& text) {
+    if (!okay)
+      return;
+    if (auto filled = fill_field(field, text, which))
+      text = std::move(filled.value());
+    else
+      okay = filled.error();
+  });
+  return okay;
+}
+
+result<std::string> text_filler::fill_field(std::string_view field,
+                                            std::string_view text, pass which) {
+  auto parts = cut_at_placeholders(text);
+  // The first pass has encoded these already: see `quote_braces`.
+  for (auto& x : parts)
+    if (which == pass::piece && x.is_name && x.text == "brace")
+      x = {x.source, "{"};
+  auto is_path = field == "request.path";
+  auto where = field == "request.body"
+                 ? destinations_in_body(parts)
+                 : std::vector(parts.size(), is_path ? destination::url
+                                                     : destination::plain_text);
+  std::string out;
+  std::vector<size_t> values;
+  for (size_t i = 0; i < parts.size(); ++i) {
+    auto next = expand(parts[i], where[i], which);
+    if (!next)
+      return next;
+    spent_ += next.value().size();
+    if (is_exhausted())
+      return error{ec::invalid_argument,
+                   "the texts have more than " + std::to_string(max_bytes_)
+                     + " bytes once values are filled in; put large data into "
+                       "a file and name it"};
+    if (is_path && parts[i].is_name)
+      values.push_back(out.size());
+    out += next.value();
+  }
+  if (is_path && which != pass::empty_job)
+    if (auto okay = check_dot_segments(out, values); !okay)
+      return okay.error();
+  return out;
+}
+
+result<std::string> text_filler::expand(const text_part& x, destination where,
+                                        pass which) {
+  auto is_first = which == pass::job || which == pass::empty_job;
+  if (!x.is_name)
+    return std::string{is_first ? x.source : x.text};
+  if (which == pass::empty_job && x.text == "item")
+    return std::string{};
+  if (is_first && (x.text == "piece" || x.text == "pieces" || x.text == "item"))
+    return "{{" + std::string{x.text} + "}}";
+  auto value = known_.find(x.text);
+  if (value == known_.end()) {
+    auto found = source_(x.text);
+    if (!found)
+      return found;
+    value = known_.emplace(x.text, std::move(found.value())).first;
+  }
+  auto encoded = encode_for(where, value->second);
+  if (!encoded)
+    return error{ec::invalid_argument,
+                 "the value of " + in_quotes(x.source)
+                   + " would change the structure of the JSON body; use it "
+                     "inside a string, or as a whole value"};
+  return is_first ? quote_braces(*encoded) : std::move(*encoded);
+}
+
+} // namespace coppice

@@ -1,0 +1,74 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/task.pb.h"
+#include "runtime/error.hpp"
+#include "runtime/fill/encoding.hpp"
+#include "runtime/task/placeholders.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+
+namespace coppice {
+
+/// A budget that suffices under any `task.max_payload`: texts of the largest
+/// size, and as many bytes of values.
+inline constexpr size_t max_filled_bytes = size_t{32} << 20;
+
+/// Fills values into texts, each encoded for its destination. All texts share
+/// one budget of bytes, so repeated placeholders cannot exhaust the memory.
+class text_filler {
+public:
+  /// Returns the value of a name, or why it has none. Asked once for each name.
+  using source = std::function<result<std::string>(std::string_view)>;
+
+  /// A distributed job of a flow is filled in twice.
+  enum class pass : uint8_t {
+    only,
+    /// Leaves `{{piece}}`, `{{pieces}}` and `{{item}}` for the second pass.
+    job,
+    /// Like `job`, but there will be no piece, so `{{item}}` is dropped.
+    empty_job,
+    piece,
+  };
+
+  text_filler(source values, size_t max_bytes);
+
+  /// Fills in a plain text.
+  /// @returns The error of the source, or `invalid_argument`.
+  result<std::string> fill(std::string_view text);
+
+  /// Fills in all texts of a payload. After an error, *x* is of no use.
+  result<> fill_payload(proto::TaskSpec& x, pass which);
+
+  /// Returns the number of bytes that the texts have needed so far.
+  size_t spent() const {
+    return spent_;
+  }
+
+  bool is_exhausted() const {
+    return spent_ > max_bytes_;
+  }
+
+private:
+  result<std::string> fill_field(std::string_view field, std::string_view text,
+                                 pass which);
+
+  result<std::string> expand(const text_part& x, destination where, pass which);
+
+  source source_;
+
+  size_t max_bytes_;
+
+  size_t spent_ = 0;
+
+  std::map<std::string, std::string, std::less<>> known_;
+};
+
+} // namespace coppice
