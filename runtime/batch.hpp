@@ -15,6 +15,37 @@ struct batch_limit {
   size_t bytes = size_t{512} << 10;
 };
 
+/// The size of a batch.
+struct batch_size {
+  size_t items = 0;
+  size_t bytes = 0;
+
+  /// Counts one more item if it stays within *limit*. The first one always
+  /// does, so that a large item travels alone.
+  bool try_add(size_t item_bytes, const batch_limit& limit) {
+    if (items > 0 && (items >= limit.items || bytes + item_bytes > limit.bytes))
+      return false;
+    *this += {1, item_bytes};
+    return true;
+  }
+
+  bool has_reached(const batch_limit& limit) const {
+    return items >= limit.items || bytes >= limit.bytes;
+  }
+
+  batch_size& operator+=(const batch_size& x) {
+    items += x.items;
+    bytes += x.bytes;
+    return *this;
+  }
+
+  batch_size& operator-=(const batch_size& x) {
+    items -= x.items;
+    bytes -= x.bytes;
+    return *this;
+  }
+};
+
 /// Counts what goes into a batch, so that it never exceeds its limit. An item
 /// that is larger than the limit goes alone.
 class batch_room {
@@ -26,12 +57,9 @@ public:
   /// Takes room for an item. If there is none, the batch is full: no later item
   /// overtakes this one.
   bool take(size_t bytes) {
-    is_full_ |= items_ > 0 && bytes_ + bytes > limit_.bytes;
-    if (is_full_)
-      return false;
-    bytes_ += bytes;
-    is_full_ = ++items_ >= limit_.items;
-    return true;
+    auto fits = !is_full_ && size_.try_add(bytes, limit_);
+    is_full_ = !fits || size_.has_reached(limit_);
+    return fits;
   }
 
   /// Takes room for an item, in the next batch if need be.
@@ -41,7 +69,7 @@ public:
       *this = batch_room{limit_};
       take(bytes);
     }
-    return items_ == 1;
+    return size_.items == 1;
   }
 
   bool is_full() const {
@@ -50,8 +78,7 @@ public:
 
 private:
   batch_limit limit_;
-  size_t items_ = 0;
-  size_t bytes_ = 0;
+  batch_size size_;
   bool is_full_ = false;
 };
 

@@ -20,7 +20,7 @@ namespace {
 constexpr size_t turns_at_a_time = 200;
 
 /// Approximate rows and bytes that one call handles: readers must be short.
-constexpr batch_size max_work{10'000, size_t{1} << 20};
+constexpr batch_limit max_work{10'000, size_t{1} << 20};
 
 /// Maximum number of runs of a trigger that wait for each other.
 constexpr size_t max_queued = 100;

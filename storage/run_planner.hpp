@@ -30,9 +30,9 @@ namespace coppice {
 struct run_limits {
   /// Maximum size of each list in a plan. An entry of the log has room for
   /// twice these bytes.
-  batch_size batch{1'000, size_t{512} << 10};
+  batch_limit batch{};
   /// Unanswered turns at which no more are proposed; the same for ends.
-  batch_size window{4'000, size_t{4} << 20};
+  batch_limit window{4'000, size_t{4} << 20};
   /// The option `task.max_payload`.
   size_t max_payload_bytes = size_t{1} << 20;
 };

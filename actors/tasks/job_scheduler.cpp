@@ -34,15 +34,13 @@ std::vector<pool_limit> limits_of(const proto::ClassRow& x) {
 }
 
 /// Moves assignments into messages, and counts the slots that each takes.
-auto cut_delivery(job_scheduler_state::delivery& x, const batch_size& limit) {
-  std::vector<std::pair<proto::Assignments, uint32_t>> out(1);
-  batch_size size;
+auto cut_delivery(job_scheduler_state::delivery& x, batch_limit limit) {
+  std::vector<std::pair<proto::Assignments, uint32_t>> out;
+  batch_room room{limit};
   auto slots = x.slots.begin();
   for (auto& item : *x.message.mutable_items()) {
-    if (auto bytes = item.ByteSizeLong(); !size.try_add(bytes, limit)) {
+    if (room.begins_batch(item.ByteSizeLong()))
       out.emplace_back();
-      size = {1, bytes};
-    }
     *out.back().first.add_items() = std::move(item);
     out.back().second += *slots++;
   }

@@ -7,7 +7,6 @@
 #include "actors/tasks/table_queue_reader.hpp"
 #include "actors/tasks/task_messages.hpp"
 #include "runtime/batch.hpp"
-#include "runtime/flow/batch_size.hpp"
 #include "runtime/health/quarantine.hpp"
 #include "runtime/task/dispatcher.hpp"
 #include "runtime/task/kind_table.hpp"
@@ -49,7 +48,7 @@ struct job_scheduler_options {
   /// Maximum number of tasks that one command leases.
   size_t max_leases = 1'000;
   /// Maximum size of a message with assignments.
-  batch_size max_assignments{1'000, size_t{8} << 20};
+  batch_limit max_assignments{1'000, size_t{8} << 20};
   /// Rules for the quarantine of nodes.
   quarantine_limits bad_nodes;
   /// Forwards requests to the other shards; invalid in tests.

@@ -3,7 +3,7 @@
 
 #pragma once
 
-#include "runtime/flow/batch_size.hpp"
+#include "runtime/batch.hpp"
 
 #include <cstddef>
 #include <deque>
@@ -19,7 +19,7 @@ class batch_queue {
 public:
   /// @param limit Maximum size of a batch.
   /// @param window Total of unanswered batches at which no more are handed out.
-  batch_queue(batch_size limit, batch_size window)
+  batch_queue(batch_limit limit, batch_limit window)
     : limit_(limit),
       window_(window) {
     // nop
@@ -59,9 +59,9 @@ public:
   }
 
 private:
-  batch_size limit_;
+  batch_limit limit_;
 
-  batch_size window_;
+  batch_limit window_;
 
   /// Items with their sizes in bytes.
   std::deque<std::pair<T, size_t>> items_;
