@@ -6,6 +6,7 @@
 #include "actors/replies.hpp"
 #include "actors/tasks/job_scheduler.hpp"
 #include "actors/tasks/task_reads.hpp"
+#include "runtime/flow/flow_start.hpp"
 #include "runtime/task/pool_rule.hpp"
 #include "runtime/task/spec_check.hpp"
 #include "runtime/task/submit_item.hpp"
@@ -164,6 +165,11 @@ job_scheduler_state::accept(std::string bytes, const product_routes& products) {
   if (auto format = format_for(spec); format > 0)
     if (auto known = expect_format(*store, format); !known)
       return known.error();
+  // Its trigger can wait for the zone, while its jobs could only fail.
+  if (auto& run = spec.flow(); !run.trigger().empty())
+    if (auto zone = expect_zone(run.zone(), "node " + options.node);
+        !zone && needs_zone(run))
+      return zone.error();
   if (starts_later(spec) || spec.has_split() || spec.has_flow())
     return item; // Not for a worker, or not yet.
   auto known = classes.find(needs_of(spec));

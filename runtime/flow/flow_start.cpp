@@ -176,4 +176,18 @@ result<> check_run(const proto::TaskSpec& x) {
   return check_flows_below(run.flow(), finder_of(run));
 }
 
+bool needs_zone(const proto::FlowRun& x) {
+  auto needs = [](const proto::Flow& flow) {
+    auto texts = flow.SerializeAsString();
+    return texts.find("{{date}}") != std::string::npos
+           || texts.find("{{time}}") != std::string::npos
+           || std::any_of(
+             flow.jobs().begin(), flow.jobs().end(), [](auto& job) {
+               return job.not_before().find(':') != std::string::npos;
+             });
+  };
+  return needs(x.flow())
+         || std::any_of(x.flows().begin(), x.flows().end(), needs);
+}
+
 } // namespace coppice

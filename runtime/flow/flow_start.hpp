@@ -60,4 +60,7 @@ result<std::string> time_text(const proto::FlowRun& x);
 /// Checks the payload of a run that was created elsewhere.
 result<> check_run(const proto::TaskSpec& x);
 
+/// Returns whether the jobs or the result of a run may need its time zone.
+bool needs_zone(const proto::FlowRun& x);
+
 } // namespace coppice

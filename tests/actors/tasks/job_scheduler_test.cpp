@@ -3,6 +3,8 @@
 
 #include "actors/tasks/job_scheduler.hpp"
 
+#include "runtime/trigger/firing.hpp"
+#include "storage/due_run.hpp"
 #include "tests/actors/manager_fixture.hpp"
 
 #include <map>
@@ -425,6 +427,22 @@ CAF_TEST(a new leader goes on with what waits) {
   auto worker = connect();
   pull(worker, 2);
   CAF_CHECK_EQUAL(worker->got.size(), 2u);
+}
+
+CAF_TEST(a trigger waits while the shard lacks a time zone that its run needs) {
+  auto fate_of = [&](const char* not_before) {
+    proto::Trigger x;
+    x.set_name("p/t");
+    x.mutable_task()->set_kind("noop");
+    auto spec = unwrap(make_firing(x, 0, nullptr));
+    auto& run = *spec.mutable_flow();
+    run.set_trigger(x.name());
+    run.set_zone("Mars/Olympus");
+    run.mutable_flow()->mutable_jobs(0)->set_not_before(not_before);
+    return fate_in(ask(submission(spec)), 0).what;
+  };
+  CAF_CHECK(fate_of("06:00") == run_fate::refused);
+  CAF_CHECK(fate_of("10m") == run_fate::started);
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()
