@@ -6,3 +6,5 @@ coppice_add_layer(config ${sources})
 target_link_libraries(coppice_config
   PUBLIC coppice::runtime
   PRIVATE Boost::program_options)
+# The parser of toml++ has many names in an anonymous namespace.
+set_source_files_properties(toml_value.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

@@ -24,8 +24,6 @@ namespace {
 
 using kind = crontab_line::kind;
 
-constexpr size_t max_input_size = size_t{1} << 20;
-
 /// More than the input, since each trigger repeats the variables.
 constexpr size_t max_output_size = size_t{16} << 20;
 
@@ -276,15 +274,26 @@ result<> check(const std::vector<crontab_line>& lines,
                        + in_quotes(first->text));
 }
 
+std::string encoding_warning(const std::vector<crontab_line>& lines,
+                             const std::string& file) {
+  auto first = std::find_if(lines.begin(), lines.end(), [](auto& x) {
+    return x.what != kind::comment && !is_valid_utf8(x.text);
+  });
+  if (first == lines.end())
+    return {};
+  return file + ":" + std::to_string(first - lines.begin() + 1)
+         + ": is not valid UTF-8 and is left out; save the file as UTF-8";
+}
+
 } // namespace
 
 result<imported_crontab> import_crontab(std::string_view text,
                                         const crontab_options& options) {
   if (auto product = parse_name(options.product); !product)
     return product.error();
-  if (text.size() > max_input_size)
+  if (text.size() > max_crontab_bytes)
     return refuse_file(options, "is too large for a crontab: it has more than "
-                                  + show_size(max_input_size));
+                                  + show_size(max_crontab_bytes));
   auto decoded = decode_lines(text);
   auto lines = read_lines(decoded);
   if (auto okay = check(lines, options); !okay)
@@ -298,7 +307,9 @@ result<imported_crontab> import_crontab(std::string_view text,
                                     + show_size(max_output_size)
                                     + ": its variables are too long");
   }
-  return writer.get();
+  auto out = writer.get();
+  out.warning = encoding_warning(lines, options.file);
+  return out;
 }
 
 } // namespace coppice

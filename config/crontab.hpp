@@ -12,6 +12,8 @@
 
 namespace coppice {
 
+inline constexpr size_t max_crontab_bytes = size_t{1} << 20;
+
 struct crontab_options {
   /// First part of the names of all triggers.
   std::string product = "cron";
@@ -33,6 +35,8 @@ struct imported_crontab {
   size_t left_out = 0;
   /// Whether the sixth column was read as a user.
   bool has_users = false;
+  /// Names the first entry or variable that is not UTF-8; empty if none.
+  std::string warning;
 };
 
 /// Converts a crontab into a trigger file that does the same, as Debian's cron

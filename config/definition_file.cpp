@@ -43,6 +43,13 @@ result<> check_times(const proto::Schedule& x, const calendar_finder& find) {
   return times ? times.value().check_use() : times.error();
 }
 
+/// Masks control characters, which a key in quotes may have.
+error on_one_line(error x) {
+  auto is_control = [](unsigned char c) { return c < 0x20 || c == 0x7F; };
+  std::replace_if(x.message.begin(), x.message.end(), is_control, '?');
+  return x;
+}
+
 } // namespace
 
 error definition_file::locate(const error& x) const {
@@ -52,17 +59,19 @@ error definition_file::locate(const error& x) const {
   for (; found == lines.end() && !key.empty(); found = lines.find(key))
     key.resize(key.rfind('.') == std::string::npos ? 0 : key.rfind('.'));
   auto line = found == lines.end() ? "" : std::to_string(found->second) + ": ";
-  return {x.code, name + ":" + (line.empty() ? " " : line) + x.message};
+  return on_one_line(
+    {x.code, name + ":" + (line.empty() ? " " : line) + x.message});
 }
 
 result<> definition_file::check() const {
   // The cluster may know calendars that the file does not have.
   const proto::Calendar unknown;
-  auto find = [&](const std::string& calendar) -> const proto::Calendar* {
-    auto& own = change.put_calendars();
-    auto found = std::find_if(own.begin(), own.end(),
-                              [&](auto& x) { return x.name() == calendar; });
-    return found == own.end() ? &unknown : &*found;
+  std::map<std::string_view, const proto::Calendar*> own;
+  for (auto& x : change.put_calendars())
+    own.emplace(x.name(), &x);
+  auto find = [&](const std::string& calendar) {
+    auto found = own.find(calendar);
+    return found == own.end() ? &unknown : found->second;
   };
   auto refuse = [this](const std::string& path, const error& x) {
     return locate({x.code, path + x.message});
@@ -91,14 +100,14 @@ result<> definition_file::check() const {
 result<definition_file> parse_definition_file(std::string_view text,
                                               const std::string& name) {
   toml_reader in{name};
-  auto root = in.parse(text);
+  auto root = parse_toml(text, name);
   if (!root)
-    return root.error();
+    return on_one_line(root.error());
   definition_file out{name, {}, {}};
   read_root(in, root.value(), out.change);
   if (!in.okay())
-    return in.okay().error();
-  if (root.value().as_table().empty())
+    return on_one_line(in.okay().error());
+  if (root.value().items.empty())
     return error{ec::invalid_argument, name + ": defines nothing"};
   out.lines = std::move(in.lines());
   return out;

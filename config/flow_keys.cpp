@@ -4,6 +4,7 @@
 #include "config/flow_keys.hpp"
 
 #include "config/task_keys.hpp"
+#include "runtime/flow/flow_plan.hpp"
 #include "runtime/proto_json.hpp"
 
 #include <google/protobuf/struct.pb.h>
@@ -79,6 +80,10 @@ toml_reader::key_readers flow_reader::keys() {
 void flow_reader::finish() {
   if (!jobs_)
     return;
+  if (auto n = jobs_->items.size(); n > size_t{max_jobs})
+    return in_.refuse("jobs", *jobs_,
+                      "there are " + std::to_string(n) + "; at most "
+                        + std::to_string(max_jobs) + " are allowed");
   in_.each_section(*jobs_, "jobs", [this](auto& name, auto& x) {
     auto& job = *out_.add_jobs();
     job.set_name(name);

@@ -8,6 +8,8 @@
 #include "runtime/spelling.hpp"
 #include "runtime/task/payload_check.hpp"
 
+#include <charconv>
+#include <cmath>
 #include <string>
 #include <utility>
 
@@ -65,10 +67,10 @@ key_reader memory(toml_reader& in, std::function<void(uint64_t)> set) {
 
 key_reader memory_growth(toml_reader& in, proto::TaskSpec& to) {
   return [&in, &to](auto& key, auto& x) {
-    auto growth = x.is_floating()  ? x.as_floating()
-                  : x.is_integer() ? static_cast<double>(x.as_integer())
-                                   : 0.0;
-    if (growth < 1 || growth > 100)
+    auto growth = 0.0;
+    if (x.what == toml_value::kind::number)
+      std::from_chars(x.text.data(), x.text.data() + x.text.size(), growth);
+    if (std::isnan(growth) || growth < 1 || growth > 100)
       return in.refuse(key, x, "must be a number from 1 to 100");
     to.mutable_exec()->mutable_limits()->set_memory_growth(growth);
   };

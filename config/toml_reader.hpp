@@ -3,26 +3,22 @@
 
 #pragma once
 
+#include "config/toml_value.hpp"
 #include "runtime/duration.hpp"
 #include "runtime/error.hpp"
 
 #include <google/protobuf/duration.pb.h>
 #include <google/protobuf/map.h>
-#include <toml.hpp>
 
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <string>
-#include <string_view>
 #include <utility>
 #include <vector>
 
 namespace coppice {
-
-using toml_value
-  = toml::basic_value<toml::discard_comments, std::map, std::vector>;
 
 /// Reads TOML that users wrote into messages. Reports only the first error.
 /// Scalars may be written with or without quotes.
@@ -48,10 +44,6 @@ public:
   toml_reader(const toml_reader&) = delete;
 
   toml_reader& operator=(const toml_reader&) = delete;
-
-  /// Parses the file, whatever its encoding.
-  /// @returns `invalid_argument` with file and line if it is not TOML.
-  result<toml_value> parse(std::string_view text);
 
   // -- tables -----------------------------------------------------------------
 
@@ -129,9 +121,6 @@ public:
   }
 
 private:
-  /// Returns the line of a value in the file.
-  uint32_t line_of(const toml_value& x) const;
-
   void refuse_key(const std::string& key, const std::string& name,
                   const toml_value& x, const key_readers& readers);
 
@@ -141,8 +130,8 @@ private:
 
   std::string file_;
 
-  /// Offsets at which the lines of the file end.
-  std::vector<size_t> ends_;
+  /// Memory for the texts that were read so far.
+  size_t text_bytes_ = 0;
 
   std::map<std::string, uint32_t> lines_;
 

@@ -87,7 +87,7 @@ void read_triggers(toml_reader& in, const toml_value& x, proto::Flow& flow,
                    proto::DefinitionCommand& out) {
   if (!x.is_table())
     return in.refuse("trigger", x, "must be a section");
-  toml_value own = toml::table{};
+  toml_value own;
   in.each_section(x, "trigger", [&](auto& name, auto& y) {
     if (name.find('/') != std::string::npos)
       read_trigger(in, name, y, *out.add_put_triggers());
@@ -96,9 +96,9 @@ void read_triggers(toml_reader& in, const toml_value& x, proto::Flow& flow,
                 "belongs to no product or flow; begin the section with "
                 "[trigger.\"PRODUCT/NAME\"]");
     else
-      own.as_table()[name] = y;
+      own.items.push_back(y);
   });
-  if (!own.as_table().empty()) {
+  if (!own.items.empty()) {
     auto& rules = *flow.mutable_trigger();
     auto keys = schedule_keys(in, rules);
     keys.emplace_back("label", in.texts([&](auto y) { rules.add_labels(y); }));

@@ -4,13 +4,12 @@
 #include "apps/commands/command_list.hpp"
 #include "apps/commands/text.hpp"
 #include "config/definition_file.hpp"
-#include "runtime/files.hpp"
+#include "config/toml_limits.hpp"
+#include "config/user_input.hpp"
 #include "runtime/trigger/trigger_circles.hpp"
 
 #include <google/protobuf/util/message_differencer.h>
 
-#include <iostream>
-#include <iterator>
 #include <map>
 #include <set>
 #include <utility>
@@ -25,14 +24,8 @@ void declare_apply(po::options_description& x) {
   x.add_options()("check", "only check the files; needs no cluster");
 }
 
-result<std::string> read_text(const std::string& file) {
-  if (file != "-")
-    return read_file(file);
-  return std::string{std::istreambuf_iterator<char>{std::cin}, {}};
-}
-
 result<proto::DefinitionCommand> read_definitions(const std::string& file) {
-  auto text = read_text(file);
+  auto text = read_user_input(file, max_toml_bytes);
   if (!text)
     return text.error();
   auto parsed

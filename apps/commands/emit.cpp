@@ -4,11 +4,9 @@
 #include "apps/commands/command_list.hpp"
 #include "apps/commands/text.hpp"
 #include "apps/commands/watch.hpp"
+#include "config/user_input.hpp"
 #include "runtime/text_decoder.hpp"
 #include "runtime/trigger/event_data.hpp"
-
-#include <iostream>
-#include <iterator>
 
 namespace po = boost::program_options;
 
@@ -28,9 +26,16 @@ exit_code emit(context& ctx, const proto::EmitRequest& what) {
   proto::Request request;
   auto& x = *request.mutable_emit();
   x = what;
-  if (x.data() == "-")
-    x.set_data(
-      decode_text(std::string{std::istreambuf_iterator<char>{std::cin}, {}}));
+  if (x.data() == "-") {
+    // More than an event may have: UTF-16 shrinks when it is decoded.
+    auto text = read_user_input("-", size_t{1} << 20);
+    if (!text) {
+      ctx.complain(text.error().message
+                   + "; the data of an event has at most 16 KiB");
+      return exit_code::usage;
+    }
+    x.set_data(decode_text(text.value()));
+  }
   auto okay = x.data().empty() ? ok() : check_event_data(x.data());
   if (!okay) {
     ctx.complain(okay.error().message);

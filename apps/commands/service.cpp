@@ -6,7 +6,7 @@
 #include "apps/commands/render.hpp"
 #include "apps/commands/text.hpp"
 #include "config/service_sections.hpp"
-#include "runtime/files.hpp"
+#include "config/user_input.hpp"
 
 namespace po = boost::program_options;
 
@@ -92,7 +92,8 @@ exit_code apply_all(context& ctx, const std::vector<proto::ServiceSpec>& xs) {
 }
 
 result<action> prepare_apply(const std::string& file) {
-  auto text = read_file(file);
+  constexpr size_t max_file_bytes = size_t{64} << 20;
+  auto text = read_user_input(file, max_file_bytes);
   if (!text)
     return text.error();
   std::vector<std::string> doubts;

@@ -5,15 +5,13 @@
 
 #include "apps/commands/text.hpp"
 #include "config/crontab.hpp"
+#include "config/user_input.hpp"
 #include "config/values.hpp"
-#include "runtime/files.hpp"
 #include "runtime/name_rule.hpp"
 #include "runtime/trigger/time_zones.hpp"
 
 #include <cstdlib>
 #include <filesystem>
-#include <iostream>
-#include <iterator>
 #include <utility>
 
 namespace coppice {
@@ -70,9 +68,7 @@ result<action> prepare_import(const arguments& args) {
   if (!options)
     return options.error();
   auto& file = args.words[1];
-  auto text = file == "-" ? result<std::string>{std::string{
-                std::istreambuf_iterator<char>{std::cin}, {}}}
-                          : read_file(file);
+  auto text = read_user_input(file, max_crontab_bytes);
   if (!text)
     return text.error();
   std::error_code failed;
@@ -84,6 +80,8 @@ result<action> prepare_import(const arguments& args) {
     return usage_error(made.error().message);
   return action{[x = std::move(made.value())](context& ctx) {
     ctx.out << x.text;
+    if (!x.warning.empty())
+      ctx.complain(x.warning);
     ctx.err << "coppice: " << x.triggers << " triggers, " << x.left_out
             << " lines left out: comments say why\n";
     return exit_code::success;

@@ -6,9 +6,9 @@
 #include "config/crontab_line.hpp"
 #include "config/quoting.hpp"
 #include "config/toml_text.hpp"
+#include "config/toml_value.hpp"
 #include "runtime/task/placeholders.hpp"
 #include "tests/support/seeds.hpp"
-#include "tests/support/toml.hpp"
 
 #include <caf/test/unit_test.hpp>
 
@@ -58,23 +58,27 @@ std::string filled_in(const std::string& text) {
   return out.value();
 }
 
+const toml_value& member(const toml_value& table, std::string_view name) {
+  static const toml_value missing;
+  for (auto& x : table.items)
+    if (x.name == name)
+      return x;
+  return missing;
+}
+
 /// Reads a trigger file.
 trigger_map read(const std::string& text) {
   trigger_map out;
-  std::istringstream in{text};
-  auto root = toml::parse<toml::discard_comments, std::map>(in, "t.toml");
-  if (!root.contains("trigger"))
-    return out;
-  for (auto& [name, table] : root.at("trigger").as_table()) {
-    auto& x = out[name];
-    x.cron = toml::find<std::string>(table, "cron");
-    x.zone = toml::find<std::string>(table, "zone");
-    if (table.contains("folder"))
-      x.folder = filled_in(toml::find<std::string>(table, "folder"));
-    if (table.contains("env"))
-      for (auto& [key, value] : table.at("env").as_table())
-        x.env[key] = filled_in(value.as_string().str);
-    auto words = parse_words(toml::find<std::string>(table, "command"));
+  auto root = parse_toml(text, "t.toml");
+  CAF_REQUIRE(root);
+  for (auto& table : member(root.value(), "trigger").items) {
+    auto& x = out[table.name];
+    x.cron = member(table, "cron").text;
+    x.zone = member(table, "zone").text;
+    x.folder = filled_in(member(table, "folder").text);
+    for (auto& value : member(table, "env").items)
+      x.env[value.name] = filled_in(value.text);
+    auto words = parse_words(member(table, "command").text);
     CAF_REQUIRE(words);
     for (auto& word : words.value())
       x.words.push_back(filled_in(word));
@@ -355,4 +359,12 @@ CAF_TEST(variables cannot make a file grow without end) {
   for (auto i = 0; i < 50; ++i)
     text += "@daily a\n";
   CAF_CHECK(!import_crontab(text, options_for("c")));
+}
+
+CAF_TEST(a line that is left out for its encoding is named) {
+  crontab_options from;
+  from.file = "tab";
+  auto x = import_crontab("# Gr\xFCn\nA=Gr\xFCn\n@daily true\n", from);
+  CAF_REQUIRE(x);
+  CAF_CHECK(x.value().warning.starts_with("tab:2: is not valid UTF-8"));
 }

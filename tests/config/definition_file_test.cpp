@@ -280,3 +280,12 @@ CAF_TEST(what is wrong with triggers is named with its line) {
   CAF_CHECK(complaint_of_triggers("ops/rotate", "rotate")
               .starts_with("t.toml:1: trigger.rotate: "));
 }
+
+CAF_TEST(defaults cannot multiply beyond a limit) {
+  auto text = "defaults.label = '" + std::string(1 << 20, 'x') + "'\n";
+  for (auto i = 0; i < 200; ++i)
+    text += "[jobs.j" + std::to_string(i) + "]\n";
+  auto file = parse_definition_file(text, "f.toml");
+  CAF_REQUIRE(!file);
+  CAF_CHECK(file.error().message.starts_with("f.toml:1: defaults.label: with"));
+}

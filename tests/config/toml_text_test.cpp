@@ -3,12 +3,11 @@
 
 #include "config/toml_text.hpp"
 
-#include "tests/support/toml.hpp"
+#include "config/toml_value.hpp"
 
 #include <caf/test/unit_test.hpp>
 
 #include <random>
-#include <sstream>
 #include <string>
 
 using namespace coppice;
@@ -33,9 +32,11 @@ CAF_TEST(any text comes back) {
     std::string text;
     for (auto n = rng() % 8; n > 0; --n)
       text += characters[rng() % characters.size()];
-    std::istringstream in{toml_comment(text) + toml_key(text) + " = "
-                          + toml_string(text)};
-    auto root = toml::parse(in, "t.toml");
-    CAF_CHECK_EQUAL(toml::find<std::string>(root, text), text);
+    auto root = parse_toml(toml_comment(text) + toml_key(text) + " = "
+                             + toml_string(text),
+                           "t.toml");
+    CAF_REQUIRE(root);
+    CAF_CHECK_EQUAL(root.value().items.at(0).name, text);
+    CAF_CHECK_EQUAL(root.value().items.at(0).text, text);
   }
 }
