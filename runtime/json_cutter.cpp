@@ -122,7 +122,8 @@ void json_cutter::add_behind(char c, std::vector<item>& out) {
 void json_cutter::end_line(std::vector<item>& out) {
   switch (state_) {
     case state::object:
-      item_.text += '\n';
+      if (item_.text.size() < most_bytes)
+        item_.text += '\n';
       break;
     case state::string:
     case state::escape: {

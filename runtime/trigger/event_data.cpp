@@ -3,6 +3,7 @@
 
 #include "runtime/trigger/event_data.hpp"
 
+#include "runtime/json_shape.hpp"
 #include "runtime/name_rule.hpp"
 #include "runtime/proto_json.hpp"
 #include "runtime/spelling.hpp"
@@ -49,6 +50,8 @@ error no_such_event(const std::string& name) {
 
 /// Parses JSON. Values stay as written, so a large number keeps its digits.
 std::optional<boost::property_tree::ptree> read(const std::string& data) {
+  if (!check_json_depth(data))
+    return std::nullopt;
   std::istringstream in{data};
   boost::property_tree::ptree out;
   try {
@@ -154,7 +157,6 @@ result<> check_event_data(const std::string& x) {
                  "the data of an event is not valid UTF-8 at byte "
                    + std::to_string(at)};
   google::protobuf::Struct all;
-  // The first parser ensures that nothing is nested too deeply for the second.
   if (auto okay = from_json(x, all); !okay)
     return error{ec::invalid_argument,
                  "the data of an event must be a JSON object, such as"
