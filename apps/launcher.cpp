@@ -12,6 +12,7 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
+#include <sys/ioctl.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/wait.h>
@@ -39,6 +40,8 @@ using clock = std::chrono::steady_clock;
 /// How long to wait for a progress pipe to be closed once no process is known
 /// to belong to the command.
 constexpr auto drain_time = 200ms;
+
+constexpr int progress_read_bytes = 8 << 10;
 
 constexpr auto never = std::chrono::nanoseconds::max();
 
@@ -99,8 +102,7 @@ private:
       return node_.disconnect("poll failed");
     if (fds[0].revents & (POLLIN | POLLHUP | POLLERR))
       read_requests();
-    for (auto& [id, x] : commands_)
-      read_pipes(x);
+    read_pipes();
     take_signals();
     if (std::exchange(has_dead_, false))
       reap();
@@ -131,8 +133,7 @@ private:
     auto first = clock::time_point::max();
     for (auto& [id, x] : commands_) {
       first = std::min(first, x.kill_at.value_or(first));
-      if (!node_.is_congested())
-        first = std::min(first, x.drain_until.value_or(first));
+      first = std::min(first, x.drain_until.value_or(first));
     }
     auto end = first_end();
     if (first == clock::time_point::max() && end == never)
@@ -210,11 +211,15 @@ private:
 
   // -- pipes ------------------------------------------------------------------
 
-  void read_pipes(launcher_command& x) {
-    if (x.exec_status)
-      check_exec(x);
-    if (x.progress && !x.exec_status && !node_.is_congested())
-      read_progress(x);
+  void read_pipes() {
+    // Once for all commands, or the first could always use up the room.
+    auto has_room = !node_.is_congested();
+    for (auto& [id, x] : commands_) {
+      if (x.exec_status)
+        check_exec(x);
+      if (x.progress && !x.exec_status && has_room)
+        read_progress(x);
+    }
   }
 
   void check_exec(launcher_command& x) {
@@ -232,7 +237,7 @@ private:
   /// Reads a limited amount at a time, so that a command that writes endlessly
   /// does not starve the others.
   void read_progress(launcher_command& x) {
-    std::array<char, 65536> buffer;
+    std::array<char, progress_read_bytes> buffer;
     auto n = read(x.progress.get(), buffer.data(), buffer.size());
     if (n < 0 && (errno == EAGAIN || errno == EINTR))
       return;
@@ -241,6 +246,17 @@ private:
       x.lines.append({buffer.data(), static_cast<size_t>(n)}, lines);
     else
       close_progress(x, lines);
+    send_lines(x, lines);
+  }
+
+  /// Sends what is in the pipe, even if the node is slow, and closes it.
+  void drain_progress(launcher_command& x) {
+    auto left = 0;
+    ioctl(x.progress.get(), FIONREAD, &left);
+    for (; left > 0 && x.progress; left -= progress_read_bytes)
+      read_progress(x);
+    std::vector<line_cutter::line> lines;
+    close_progress(x, lines);
     send_lines(x, lines);
   }
 
@@ -396,15 +412,11 @@ private:
       check_exec(x);
     if (!x.progress)
       return true;
-    if (node_.is_congested())
-      return false;
     if (!x.drain_until)
       x.drain_until = clock::now() + drain_time;
     if (clock::now() < *x.drain_until)
       return false;
-    std::vector<line_cutter::line> lines;
-    close_progress(x, lines);
-    send_lines(x, lines);
+    drain_progress(x);
     return true;
   }
 

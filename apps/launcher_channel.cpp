@@ -18,8 +18,9 @@ namespace coppice {
 namespace {
 
 /// Amount of unsent data above which progress pipes are not read, so that a
-/// slow node slows down its commands instead of filling the memory.
-constexpr size_t outbox_limit = size_t{4} << 20;
+/// slow node slows down its commands instead of filling the memory. Small,
+/// because the events of all other commands queue behind it.
+constexpr size_t outbox_limit = size_t{64} << 10;
 
 } // namespace
 

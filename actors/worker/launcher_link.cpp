@@ -23,9 +23,18 @@ namespace {
 
 using heard_observer = caf::typed_actor<caf::reacts_to<launcher_heard>>;
 
+/// Hands *x* to the sink of its command, and returns the answer.
+bool sink_line(line_sinks& sinks, const proto::CommandLine& x) {
+  return sinks.with([&x](auto& all) {
+    auto i = all.find(x.id());
+    return i != all.end() && i->second && i->second(x);
+  });
+}
+
 /// Forwards all complete frames.
 /// @returns False if the launcher sent invalid data.
-bool pass_on(frame_reader& frames, const heard_observer& link) {
+bool pass_on(frame_reader& frames, line_sinks& sinks,
+             const heard_observer& link) {
   for (;;) {
     auto frame = frames.next();
     if (!frame)
@@ -36,13 +45,14 @@ bool pass_on(frame_reader& frames, const heard_observer& link) {
     launcher_heard x;
     if (!x.event.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
       return false;
-    caf::anon_send(link, std::move(x));
+    if (!x.event.has_line() || sink_line(sinks, x.event.line()))
+      caf::anon_send(link, std::move(x));
   }
 }
 
 /// Forwards events from the launcher until the socket is closed.
 /// @param fd Must remain open while the thread runs.
-void read_frames(int fd, const heard_observer& link) {
+void read_frames(int fd, line_sinks& sinks, const heard_observer& link) {
   frame_reader frames;
   std::vector<char> buffer(64 << 10);
   for (;;) {
@@ -52,7 +62,7 @@ void read_frames(int fd, const heard_observer& link) {
     if (n <= 0)
       break;
     frames.append({buffer.data(), static_cast<size_t>(n)});
-    if (!pass_on(frames, link))
+    if (!pass_on(frames, sinks, link))
       break;
   }
   launcher_heard closed;
@@ -94,11 +104,14 @@ void launcher_link_state::on_launch(launch_command& x) {
   auto id = x.start.id();
   proto::LaunchRequest request;
   *request.mutable_start() = std::move(x.start);
+  // First, because the reader may see a line before `send` returns.
+  sinks.with([&](auto& all) { all.emplace(id, std::move(x.sink)); });
   auto sent = send(request);
   if (sent) {
     observers.emplace(id, std::move(x.observer));
     return;
   }
+  sinks.with([id](auto& all) { all.erase(id); });
   launch_event refused;
   refused.event.mutable_not_started()->set_id(id);
   refused.event.mutable_not_started()->set_reason(sent.error().message);
@@ -133,8 +146,10 @@ void launcher_link_state::on_heard(launcher_heard& x) {
     return;
   auto last = x.event.has_exited() || x.event.has_not_started();
   self->send(i->second, launch_event{std::move(x.event)});
-  if (last)
-    observers.erase(i);
+  if (!last)
+    return;
+  sinks.with([i](auto& all) { all.erase(i->first); });
+  observers.erase(i);
 }
 
 result<> launcher_link_state::send(const proto::LaunchRequest& x) {
@@ -170,7 +185,7 @@ launcher_link(observed_pointer<launcher_link_impl, launcher_link_state> self,
   self->state.socket = unique_fd{socket};
   auto link = caf::actor_cast<heard_observer>(self);
   self->state.reader
-    = std::thread{[socket, link] { read_frames(socket, link); }};
+    = std::thread{read_frames, socket, std::ref(self->state.sinks), link};
   return {
     [self](launch_command& x) { self->state.on_launch(x); },
     [self](const stop_command& x) { self->state.on_stop(x); },

@@ -6,6 +6,7 @@
 #include "actors/observed.hpp"
 #include "proto/launcher.pb.h"
 #include "runtime/error.hpp"
+#include "runtime/guarded.hpp"
 #include "runtime/launch/frame.hpp"
 #include "runtime/launch/unique_fd.hpp"
 
@@ -16,6 +17,7 @@
 #include <caf/typed_event_based_actor.hpp>
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <thread>
 #include <unordered_map>
@@ -30,11 +32,21 @@ struct launch_event {
 /// The actor that started a command.
 using launch_observer = caf::typed_actor<caf::reacts_to<launch_event>>;
 
-/// Starts a command, and sends all its events to *observer*.
+/// Consumes a progress line in the thread that reads the socket, so that lines
+/// never queue up in a mailbox. Must not block.
+/// @returns Whether to wake the observer with the event of this line.
+using line_sink = std::function<bool(const proto::CommandLine&)>;
+
+/// The sinks of the commands that have not ended, by id.
+using line_sinks = guarded<std::unordered_map<uint64_t, line_sink>>;
+
+/// Starts a command, and sends its events to *observer*.
 struct launch_command {
   /// Its id must be unique in this process, see `next_launch_id`.
   proto::StartCommand start;
   launch_observer observer;
+  /// Without a sink, progress lines are dropped.
+  line_sink sink = nullptr;
 };
 
 /// Stops a command.
@@ -99,6 +111,8 @@ struct launcher_link_state {
 
   /// Observers of the commands that have not ended, by id.
   std::unordered_map<uint64_t, launch_observer> observers;
+
+  line_sinks sinks;
 
   std::thread reader;
 };

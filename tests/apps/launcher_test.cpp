@@ -125,6 +125,15 @@ CAF_TEST(progress lines arrive before the end) {
   CAF_CHECK_EQUAL(exited().code(), 0);
 }
 
+CAF_TEST(a flood of lines does not starve another command) {
+  start(shell(1, "exec yes flood >&3"));
+  start(shell(2, "seq 50000 >&3"));
+  auto lines = 0;
+  for (auto x = next(); !x.has_exited(); x = next())
+    lines += x.line().id() == 2 ? 1 : 0;
+  CAF_CHECK_EQUAL(lines, 50'000);
+}
+
 CAF_TEST(a line without end is cut) {
   start(shell(1, "head -c 200000 /dev/zero | tr '\\0' x >&3; echo >&3;"
                  " echo next >&3"));

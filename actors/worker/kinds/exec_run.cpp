@@ -23,8 +23,11 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// Minimum interval between progress messages.
+/// Minimum interval between progress messages, and between checkpoints.
 constexpr auto progress_interval = 50ms;
+
+/// After this many notes on unsaved checkpoints, the log gets one a minute.
+constexpr uint64_t max_unsaved_notes = 10;
 
 /// The EXECUTOR's control of an EXEC_RUN.
 class exec_control : public run_control {
@@ -87,9 +90,13 @@ void exec_run_state::init(exec_settings xs, run_observer to, run_start what) {
     say_ended(failed("cannot_start", ready.error().message));
     return;
   }
+  auto sink = [lines = digest](const proto::CommandLine& x) {
+    return lines->with(&progress_digest::add, x, wall_clock_ms());
+  };
   self->monitor(settings.launcher);
-  self->send(settings.launcher,
-             launch_command{command(), caf::actor_cast<launch_observer>(self)});
+  self->send(
+    settings.launcher,
+    launch_command{command(), caf::actor_cast<launch_observer>(self), sink});
 }
 
 result<> exec_run_state::prepare() {
@@ -138,7 +145,7 @@ void exec_run_state::on_event(const proto::LaunchEvent& x) {
       say_ended(failed("cannot_start", x.not_started().reason()));
       break;
     case proto::LaunchEvent::kLine:
-      on_line(x.line());
+      on_lines();
       break;
     case proto::LaunchEvent::kExited:
       on_exited(x.exited());
@@ -163,14 +170,14 @@ void exec_run_state::on_want_checkpoint() {
 
 void exec_run_state::on_checkpoint_saved(const exec_checkpoint_saved& x) {
   if (!x.problem.empty())
-    note("the checkpoint was not saved: " + x.problem);
+    note_unsaved(x.problem);
 }
 
 void exec_run_state::on_flush() {
-  if (!flush_scheduled)
-    return;
   flush_scheduled = false;
-  say(run_progressed{tree.to_proto(changed_ms)});
+  if (auto progress = digest->with(&progress_digest::take_progress))
+    say(run_progressed{std::move(*progress)});
+  save_checkpoint();
 }
 
 void exec_run_state::on_tick() {
@@ -179,24 +186,17 @@ void exec_run_state::on_tick() {
 
 // -- parts of the handlers ----------------------------------------------------
 
-void exec_run_state::on_line(const proto::CommandLine& x) {
-  auto event = apply_progress_line(tree, x.text());
-  if (!event || x.truncated()) {
-    // Once: a command that confuses its outputs would fill the disk.
-    if (!std::exchange(noted_bad_line, true))
-      note("a line on the progress descriptor is invalid: "
-           + (x.truncated() ? "it is too long" : event.error().message));
-    return;
-  }
-  if (std::holds_alternative<progress_changed>(event.value())) {
-    changed_ms = wall_clock_ms();
-    if (!std::exchange(flush_scheduled, true))
-      self->delayed_send(self, progress_interval, caf::flush_atom::value);
-  } else if (auto* named = std::get_if<checkpoint_named>(&event.value())) {
-    save_checkpoint(named->path);
-  } else if (auto* given = std::get_if<result_given>(&event.value())) {
-    result_text = std::move(given->text);
-  }
+void exec_run_state::on_lines() {
+  schedule_flush();
+  if (auto why = digest->with(&progress_digest::take_complaint))
+    note("a line on the progress descriptor is invalid: " + *why);
+  if (!holds_checkpoints)
+    save_checkpoint();
+}
+
+void exec_run_state::schedule_flush() {
+  if (!std::exchange(flush_scheduled, true))
+    self->delayed_send(self, progress_interval, caf::flush_atom::value);
 }
 
 void exec_run_state::on_exited(const proto::CommandExited& x) {
@@ -205,6 +205,7 @@ void exec_run_state::on_exited(const proto::CommandExited& x) {
     note("process " + std::to_string(x.outlived_by())
          + " is still running: it belongs to another user, as after sudo, and "
            "this node may not stop it");
+  auto result_text = digest->with(&progress_digest::result_text);
   proto::FinishCommand::Item end;
   if (x.stopped()) {
     end = failed("node_stopping", "the node was stopped");
@@ -230,12 +231,27 @@ void exec_run_state::on_exited(const proto::CommandExited& x) {
   say_ended(std::move(end));
 }
 
-void exec_run_state::save_checkpoint(const std::string& path) {
-  auto bytes = read_small_file(folder / path, max_checkpoint_bytes);
-  if (!bytes)
-    note("the checkpoint was not saved: " + bytes.error().message);
-  else
-    say(run_checkpoint{std::move(bytes.value()), tree.to_proto(changed_ms)});
+void exec_run_state::save_checkpoint() {
+  auto paths = digest->with(&progress_digest::take_checkpoints);
+  holds_checkpoints = !paths.empty();
+  if (holds_checkpoints)
+    schedule_flush();
+  for (auto& path : paths) {
+    auto bytes = read_small_file(folder / path, max_checkpoint_bytes);
+    if (bytes)
+      return say(run_checkpoint{std::move(bytes.value()),
+                                digest->with(&progress_digest::progress)});
+    note_unsaved(bytes.error().message);
+  }
+}
+
+void exec_run_state::note_unsaved(const std::string& why) {
+  auto now = self->clock().now();
+  if (++unsaved > max_unsaved_notes && now - unsaved_noted_at < 1min)
+    return;
+  unsaved_noted_at = now;
+  note("the checkpoint was not saved: " + why
+       + (unsaved < max_unsaved_notes ? "" : " (noted once a minute)"));
 }
 
 void exec_run_state::note(std::string_view text) {

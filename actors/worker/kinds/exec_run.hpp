@@ -7,7 +7,8 @@
 #include "actors/worker/launcher_link.hpp"
 #include "actors/worker/task_run.hpp"
 #include "actors/worker/task_run_log.hpp"
-#include "runtime/task/progress_tree.hpp"
+#include "runtime/guarded.hpp"
+#include "runtime/task/progress_digest.hpp"
 
 #include <caf/atom.hpp>
 #include <caf/stateful_actor.hpp>
@@ -74,7 +75,7 @@ struct exec_run_state {
 
   void on_checkpoint_saved(const exec_checkpoint_saved& x);
 
-  /// Sends the progress that was held back.
+  /// Sends the progress and the checkpoint that were held back.
   void on_flush();
 
   /// Checks how much output there is.
@@ -87,11 +88,17 @@ struct exec_run_state {
 
   proto::StartCommand command() const;
 
-  void on_line(const proto::CommandLine& x);
+  /// Looks at what is new in the digest.
+  void on_lines();
+
+  void schedule_flush();
 
   void on_exited(const proto::CommandExited& x);
 
-  void save_checkpoint(const std::string& path);
+  /// Passes on the newest checkpoint that waits and can be read.
+  void save_checkpoint();
+
+  void note_unsaved(const std::string& why);
 
   /// Adds a note to the output of the command.
   void note(std::string_view text);
@@ -123,11 +130,9 @@ struct exec_run_state {
   /// Number of OOM kills on this machine when the attempt started.
   uint64_t oom_kills = 0;
 
-  progress_tree tree;
-
-  int64_t changed_ms = 0;
-
-  std::string result_text;
+  /// Filled by the reader thread of LAUNCHER_LINK.
+  std::shared_ptr<guarded<progress_digest>> digest
+    = std::make_shared<guarded<progress_digest>>();
 
   std::unique_ptr<task_log> log_file;
 
@@ -135,7 +140,12 @@ struct exec_run_state {
 
   bool flush_scheduled = false;
 
-  bool noted_bad_line = false;
+  /// Whether further checkpoints wait for the next flush.
+  bool holds_checkpoints = false;
+
+  /// Number of checkpoints that were not saved, and when one was last noted.
+  uint64_t unsaved = 0;
+  std::chrono::steady_clock::time_point unsaved_noted_at;
 };
 
 /// Runs the command of one attempt through the launcher.

@@ -104,7 +104,8 @@ struct fixture : test_coordinator_fixture<> {
     proto::LaunchEvent x;
     x.mutable_line()->set_text(text);
     x.mutable_line()->set_truncated(truncated);
-    tell(std::move(x));
+    if (log->launched.at(0).sink(x.line()))
+      tell(std::move(x));
   }
 
   const proto::FinishCommand::Item& exit_with(int code) {
@@ -254,10 +255,37 @@ CAF_TEST(a checkpoint that cannot be read is noted in the output) {
   std::filesystem::resize_file(start.folder / "large",
                                max_checkpoint_bytes + 1);
   line("checkpoint large");
+  sched.advance_time(60ms);
+  consume_messages();
   CAF_CHECK(log->all<run_checkpoint>().empty());
   auto output = read_file(start.log_file);
   CAF_CHECK_EQUAL(std::count(output.begin(), output.end(), '\n'), 3);
   CAF_CHECK_EQUAL(exit_with(0).outcome(), proto::SUCCEEDED);
+}
+
+CAF_TEST(of many checkpoints the last readable one is saved before the end) {
+  launch();
+  for (auto i = 0; i < 100; ++i) {
+    std::ofstream{start.folder / "state"} << i;
+    line("checkpoint state");
+  }
+  line("checkpoint nowhere");
+  exit_with(1);
+  auto saved = log->all<run_checkpoint>();
+  CAF_REQUIRE_EQUAL(saved.size(), 2u);
+  CAF_CHECK_EQUAL(saved[1].bytes, "99");
+  CAF_CHECK(std::holds_alternative<run_ended>(log->events.back().what));
+}
+
+CAF_TEST(unsaved checkpoints do not flood the output) {
+  launch();
+  for (auto i = 0; i < 100; ++i) {
+    line("checkpoint nowhere");
+    sched.advance_time(1s);
+    consume_messages();
+  }
+  auto output = read_file(start.log_file);
+  CAF_CHECK_EQUAL(std::count(output.begin(), output.end(), '\n'), 11);
 }
 
 CAF_TEST(bad lines are noted once and harm nobody) {

@@ -90,6 +90,7 @@ struct fixture {
     x.start.set_id(id);
     x.start.add_argv(program);
     x.observer = caf::actor_cast<launch_observer>(self);
+    x.sink = [](auto& line) { return line.text() != "nothing new"; };
     self->send(aut, std::move(x));
   }
 
@@ -133,6 +134,7 @@ CAF_TEST(commands and what becomes of them pass through) {
   CAF_REQUIRE(request);
   CAF_CHECK_EQUAL(request->start().id(), 5u);
   CAF_CHECK_EQUAL(request->start().argv(0), "/bin/true");
+  launcher.send(line_of(5, "nothing new"));
   launcher.send(line_of(5, "progress 1"));
   CAF_CHECK_EQUAL(heard().line().text(), "progress 1");
   launcher.send(exit_of(5));
@@ -146,6 +148,7 @@ CAF_TEST(events of unknown and ended commands are dropped) {
   launcher.send(line_of(5, "late"));
   launcher.send(line_of(77, "nobody's"));
   start(6, "y");
+  CAF_REQUIRE(launcher.receive() && launcher.receive());
   launcher.send(line_of(6, "mine"));
   CAF_CHECK_EQUAL(heard().line().text(), "mine");
 }
