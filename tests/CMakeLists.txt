@@ -11,7 +11,7 @@ target_compile_definitions(coppice_test_main
   PUBLIC COPPICE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 
 # What scripts/test builds: everything that one label needs.
-foreach(label unit actor cluster process bench)
+foreach(label unit actor cluster process bench fuzz)
   add_custom_target(coppice_${label}_tests)
 endforeach()
 
@@ -88,4 +88,7 @@ if(NOT COPPICE_SANITIZE STREQUAL "thread")
     unit.watch_command_test
     PROPERTIES ENVIRONMENT "ASAN_OPTIONS=detect_leaks=0")
   add_subdirectory(process)
+endif()
+if(NOT COPPICE_SANITIZE)
+  add_subdirectory(fuzz)
 endif()

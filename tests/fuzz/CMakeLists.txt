@@ -1,0 +1,72 @@
+# SPDX-FileCopyrightText: 2026 The Coppice contributors
+# SPDX-License-Identifier: BSD-3-Clause
+
+# libFuzzer needs clang, whichever compiler builds the rest.
+find_program(COPPICE_CLANG clang++)
+if(NOT COPPICE_CLANG)
+  message(STATUS "No clang++: the fuzzers are left out")
+  return()
+endif()
+
+set(sanitizers -fsanitize=fuzzer,address,undefined -fno-sanitize-recover=all
+  -fno-sanitize=vptr,function)
+set(libraries)
+foreach(library coppice_config coppice_runtime coppice_proto protobuf::libprotobuf
+    spdlog::spdlog fmt::fmt cctz::cctz OpenSSL::Crypto Boost::program_options)
+  list(APPEND libraries "$<TARGET_FILE:${library}>")
+endforeach()
+
+# Adds the program NAME_fuzzer and the test fuzz.NAME, which tries RUNS inputs.
+# Only NAME_fuzzer.cpp and the SOURCES (patterns) are instrumented, as one file.
+# The rest comes from the ordinary libraries: the first definition wins.
+function(coppice_add_fuzzer name)
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "RUNS" "SOURCES")
+  set(program "${CMAKE_CURRENT_BINARY_DIR}/${name}_fuzzer")
+  list(TRANSFORM arg_SOURCES PREPEND "${PROJECT_SOURCE_DIR}/")
+  file(GLOB sources RELATIVE "${PROJECT_SOURCE_DIR}" ${arg_SOURCES} ${name}_fuzzer.cpp)
+  list(TRANSFORM sources REPLACE "(.+)" "#include \"\\1\"")
+  list(JOIN sources "\n" includes)
+  file(CONFIGURE OUTPUT "${program}.cpp" CONTENT "${includes}\n")
+  add_custom_command(OUTPUT "${program}.o"
+    COMMAND ${CMAKE_CXX_COMPILER_LAUNCHER} ${COPPICE_CLANG} -std=c++20 -O0 -g1
+      ${sanitizers} -D_GLIBCXX_ASSERTIONS "-I${PROJECT_SOURCE_DIR}"
+      -isystem "${PROJECT_BINARY_DIR}/generated"
+      -MD -MF "${program}.d" -c "${program}.cpp" -o "${program}.o"
+    DEPENDS "${program}.cpp" coppice_proto
+    DEPFILE "${program}.d"
+    VERBATIM)
+  add_custom_command(OUTPUT "${program}"
+    COMMAND ${COPPICE_CLANG} ${sanitizers} -Wl,--allow-multiple-definition
+      "${program}.o" ${libraries} -o "${program}"
+    DEPENDS "${program}.o" coppice_config coppice_runtime coppice_proto
+    VERBATIM)
+  add_custom_target(coppice_${name}_fuzzer ALL DEPENDS "${program}")
+  add_dependencies(coppice_fuzz_tests coppice_${name}_fuzzer)
+
+  file(GLOB seeds CONFIGURE_DEPENDS "seeds/${name}/*")
+  list(JOIN seeds "," seeds)
+  set(run "${program}" "-seed_inputs=${seeds}" -max_len=16384 -timeout=10
+    -rss_limit_mb=1024 -malloc_limit_mb=128 -verbosity=0 -print_funcs=0
+    -print_final_stats=1)
+  add_test(NAME fuzz.${name} COMMAND ${run} -seed=1 -runs=${arg_RUNS})
+  set_tests_properties(fuzz.${name} PROPERTIES LABELS fuzz TIMEOUT 600)
+  # Only with `ctest -C soak`.
+  add_test(NAME soak.${name} CONFIGURATIONS soak COMMAND ${run} -max_total_time=300)
+  set_tests_properties(soak.${name} PROPERTIES LABELS soak TIMEOUT 600)
+endfunction()
+
+coppice_add_fuzzer(cron RUNS 10000 SOURCES runtime/trigger/cron*.cpp)
+coppice_add_fuzzer(crontab RUNS 1000
+  SOURCES config/crontab*.cpp config/toml_text.cpp)
+coppice_add_fuzzer(definition RUNS 2000
+  SOURCES config/toml_*.cpp config/*_keys.cpp config/definition_file.cpp
+    config/quoting.cpp runtime/text_decoder.cpp)
+coppice_add_fuzzer(json RUNS 5000
+  SOURCES runtime/json_cutter.cpp runtime/json_shape.cpp)
+coppice_add_fuzzer(progress RUNS 10000
+  SOURCES runtime/task/progress_*.cpp runtime/launch/line_cutter.cpp)
+
+# Never built: it gives scripts/lint the compile commands.
+file(GLOB fuzzers CONFIGURE_DEPENDS "*_fuzzer.cpp")
+add_library(coppice_fuzzer_sources OBJECT EXCLUDE_FROM_ALL ${fuzzers})
+target_link_libraries(coppice_fuzzer_sources PRIVATE coppice::config)
