@@ -8,6 +8,7 @@
 #include "runtime/flow/flow_plan.hpp"
 #include "runtime/flow/flow_start.hpp"
 #include "runtime/flow/nested_flows.hpp"
+#include "runtime/json_shape.hpp"
 #include "runtime/spelling.hpp"
 #include "runtime/task/placeholders.hpp"
 #include "runtime/task/split_spec.hpp"
@@ -294,6 +295,8 @@ result<proto::Split> parse_split(const std::string& text) {
     return out;
   }
   if (x.starts_with('[')) {
+    if (auto okay = check_json_depth(x); !okay)
+      return bad_input("split: " + okay.error().message);
     google::protobuf::ListValue list;
     auto read = google::protobuf::util::JsonStringToMessage(
       google::protobuf::StringPiece{x.data(), x.size()}, &list);

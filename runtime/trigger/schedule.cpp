@@ -80,7 +80,8 @@ result<schedule> schedule::make(const proto::Schedule& x,
   if (!out.has_events_ && out.crons_.empty() && out.interval_ == 0
       && out.points_.empty())
     return refuse("cron", "is missing; set 'cron', 'every', 'at' or 'on'");
-  for (auto& name : x.except()) {
+  for (auto& name :
+       std::set<std::string>{x.except().begin(), x.except().end()}) {
     auto* calendar = find(name);
     if (!calendar)
       return refuse("except", "there is no calendar " + in_quotes(name));

@@ -4,6 +4,7 @@
 #include "runtime/json_shape.hpp"
 
 #include "proto/api.pb.h"
+#include "runtime/flow/job_maker.hpp"
 #include "runtime/proto_json.hpp"
 
 #include <caf/test/unit_test.hpp>
@@ -72,4 +73,11 @@ CAF_TEST(only durations are rewritten) {
   CAF_CHECK(x.timeouts().total().seconds() == 3'600);
   CAF_CHECK(x.timeouts().stall().nanos() == 500'000);
   CAF_CHECK(complaint(R"({colour:1,delay:"1m"})").starts_with("colour"));
+}
+
+CAF_TEST(a list of items has the same limit on depth) {
+  auto deep = parse_split(std::string(101, '[') + std::string(101, ']'));
+  CAF_REQUIRE(!deep);
+  CAF_CHECK(deep.error().message.find("100") != std::string::npos);
+  CAF_CHECK(parse_split("[[1], [2]]").has_value());
 }
