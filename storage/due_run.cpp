@@ -40,8 +40,14 @@ const proto::Flow* flow_reader::operator()(const std::string& name) {
 result<> make_run(const proto::Trigger& x, flow_reader& flows,
                   const std::string& event, due_run& out) {
   auto spec = make_firing(x, out.due, std::ref(flows), event);
-  if (!spec)
+  if (!spec) {
+    // A trigger has no command line.
+    auto& text = spec.error().message;
+    if (auto hint = text.find(": add -p "); hint != std::string::npos)
+      text.replace(hint, std::string::npos,
+                   "; set it in 'with', or give it a default");
     return spec.error();
+  }
   auto& run = *spec.value().mutable_flow();
   run.set_trigger(x.name());
   run.set_overlap(x.schedule().overlap());
