@@ -28,6 +28,11 @@ struct fixture : stored_data {
     });
   }
 
+  ptrdiff_t firings_of(const std::string& trigger) {
+    auto lines = coppice({"trigger", "history", trigger, "--json"}).out;
+    return std::count(lines.begin(), lines.end(), '\n');
+  }
+
   void check_definitions() {
     auto said = coppice({"apply", formats / "8/night.toml",
                          formats / "8/triggers.toml"})
@@ -50,10 +55,7 @@ struct fixture : stored_data {
         0);
     CAF_CHECK(says({"events"}, "again18"));
     CAF_CHECK(!says({"events"}, "again17"));
-    CAF_CHECK(eventually([&] {
-      auto runs = coppice({"trigger", "history", "shop/receipt", "--json"}).out;
-      return std::count(runs.begin(), runs.end(), '\n') == 2;
-    }));
+    CAF_CHECK(eventually([&] { return firings_of("shop/receipt") == 2; }));
   }
 
   void check_format_8() {
@@ -71,7 +73,25 @@ struct fixture : stored_data {
       eventually([&] { return ask("none", "GET /s/visits").body == "3\n"; }));
     CAF_CHECK_EQUAL(node.stop(), 0);
   }
+
+  /// An event has started from its backlog, and one waits for the node w.
+  void check_format_9() {
+    start();
+    check_tasks(formats / "9/tasks.json", 1);
+    CAF_CHECK(
+      eventually([&] { return says({"status"}, "trigger ops/deploy waits"); }));
+    CAF_CHECK(says({"status"}, "trigger shop/broken cannot start"));
+    CAF_CHECK_EQUAL(coppice({"emit", "release", "--key", "r2"}).code, 0);
+    CAF_CHECK_EQUAL(coppice({"forget", "w"}).code, 0);
+    CAF_CHECK(eventually([&] {
+      return says({"trigger", "history", "ops/deploy"}, "v2");
+    }));
+    CAF_CHECK_EQUAL(firings_of("ops/deploy"), 2);
+    CAF_CHECK_EQUAL(node.stop(), 0);
+  }
 };
+
+constexpr int64_t format_9_at = 1'798'203'400;
 
 constexpr int64_t format_8_at = 1'798'167'400;
 
@@ -89,6 +109,18 @@ CAF_TEST(a backup of format 8 opens whole) {
   set_date(format_8_at);
   restore(formats / "8/backup.coppice.zst");
   check_format_8();
+}
+
+CAF_TEST(a data folder of format 9 opens whole) {
+  set_date(format_9_at);
+  unpack(formats / "9/data.tar.zst");
+  check_format_9();
+}
+
+CAF_TEST(a backup of format 9 opens whole) {
+  set_date(format_9_at);
+  restore(formats / "9/backup.coppice.zst");
+  check_format_9();
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()
