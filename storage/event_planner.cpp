@@ -88,10 +88,13 @@ void event_planner::set(const proto::Trigger& x, uint64_t since,
                since);
   if (!service_of(x).empty())
     late_.insert(x.name());
+  if (here.node.empty() && !x.schedule().when().empty())
+    condition_bytes_[x.name()] = x.schedule().ByteSizeLong();
 }
 
 void event_planner::erase(const std::string& trigger) {
   late_.erase(trigger);
+  condition_bytes_.erase(trigger);
   awaited_.erase(trigger);
 }
 
@@ -135,6 +138,15 @@ void event_planner::fill_queues(const table_view& view, firing_desk& desk,
         queue_of(trigger, now).add(event);
 }
 
+size_t event_planner::cost_of(const std::string& trigger,
+                              const proto::Event& x) const {
+  constexpr size_t plain_bytes = 256;
+  auto own = condition_bytes_.find(trigger);
+  if (own == condition_bytes_.end())
+    return 1;
+  return (1 + own->second / plain_bytes) * (1 + x.data().size() / plain_bytes);
+}
+
 event_queue& event_planner::queue_of(const std::string& trigger, int64_t now) {
   auto [found, is_new] = queues_.try_emplace(trigger, trigger);
   if (is_new)
@@ -163,7 +175,7 @@ event_planner::take_events(const table_view& view) {
     for (auto& [trigger, since] : *found)
       if (x.number() > since) {
         out[trigger].push_back(shared);
-        ++count;
+        count += cost_of(trigger, x);
       }
     return count < max_taken;
   });

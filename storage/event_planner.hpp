@@ -41,6 +41,7 @@ public:
   void clear() {
     awaited_.clear();
     late_.clear();
+    condition_bytes_.clear();
   }
 
   /// Adds the runs that must start now, or some of them. Each run is open until
@@ -78,6 +79,9 @@ private:
   /// Hands new events to the queues of their triggers.
   void fill_queues(const table_view& view, firing_desk& desk, int64_t now);
 
+  /// Returns for how many plain events it counts that a trigger examines *x*.
+  size_t cost_of(const std::string& trigger, const proto::Event& x) const;
+
   /// Returns the queue of a trigger; a new one is due at once.
   event_queue& queue_of(const std::string& trigger, int64_t now);
 
@@ -96,6 +100,9 @@ private:
 
   /// Triggers that must look back.
   std::set<std::string> late_;
+
+  /// Size of the conditions of each trigger of the cluster that has some.
+  std::map<std::string, size_t> condition_bytes_;
 
   uint64_t seen_ = 0;
 

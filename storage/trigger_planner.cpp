@@ -100,9 +100,13 @@ void trigger_planner::load(const table_view& view, int64_t now) {
     last_name_ = kind == definition_kind::flow ? row.flow().name()
                                                : row.trigger().name();
     set(view, row, handled, now);
+    for (auto& firing : get_firings(view, last_name_)) {
+      note_failure(view, firing);
+      ++rows;
+    }
     return ++rows < load_rows;
   });
-  if (rows == load_rows)
+  if (rows >= load_rows)
     return;
   last_name_.clear();
   next_kind_ = kind == definition_kind::trigger
@@ -139,8 +143,6 @@ void trigger_planner::set(const table_view& view,
     of_nodes_.set(trigger.name(), node_events(trigger), row.since_event());
   if (!is_here && !desk_.here.node.empty() && !service_of(trigger).empty())
     absent_.insert(trigger.name());
-  for (auto& firing : get_firings(view, trigger.name()))
-    note_failure(view, firing);
   if (row.paused() || !is_here)
     return triggers_.set(trigger.name(), {});
   events_.set(trigger, row.since_event(), desk_.here);

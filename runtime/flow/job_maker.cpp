@@ -67,8 +67,7 @@ class job_maker::values {
 public:
   values(const job_maker& of, const job_end_reader& read)
     : of_(of),
-      read_(read),
-      event_(of.run_.event()) {
+      read_(read) {
     // nop
   }
 
@@ -89,8 +88,9 @@ public:
     auto what = name.substr(dot);
     auto job = of_.places_.find(name.substr(0, dot));
     if (job == of_.places_.end() || (what != ".state" && what != ".result"))
-      return name.starts_with("event.") ? event_.get(what.substr(1))
-                                        : missing(name, "");
+      return name.starts_with("event.")
+               ? event_value(of_.run_.event(), what.substr(1))
+               : missing(name, "");
     auto end = read_(job->second);
     if (what == ".state")
       return std::string{state_name(end.state)};
@@ -110,8 +110,6 @@ private:
   const job_maker& of_;
 
   const job_end_reader& read_;
-
-  event_values event_;
 };
 
 // -- job_maker ----------------------------------------------------------------
@@ -154,7 +152,7 @@ job_maker::make(uint32_t place, const job_end_reader& read,
   values known{*this, read};
   text_filler with{std::ref(known), max_bytes_};
   auto out = make_job(job(place), with);
-  work += with.spent();
+  work += with.spent() + run_.event().size();
   if (out && out.value())
     work += out.value()->ByteSizeLong();
   else if (!out && !job(place).flow().empty())

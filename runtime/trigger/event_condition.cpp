@@ -74,11 +74,12 @@ result<> check_event_condition(const std::string& text) {
 }
 
 bool holds_for_event(const std::string& text, const std::string& data) {
-  event_values event{data};
   auto find = [&](std::string_view name) -> result<std::string> {
     if (!is_of_event(name))
       return error{ec::not_found, std::string{name}};
-    return name == "event" ? data : event.get(name.substr(value_prefix.size()));
+    return name == "event"
+             ? data
+             : event_value(data, name.substr(value_prefix.size()));
   };
   text_filler with{find, max_filled_bytes};
   auto x = parse_condition(text);

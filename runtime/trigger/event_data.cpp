@@ -14,6 +14,7 @@
 #include <google/protobuf/struct.pb.h>
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <sstream>
 #include <vector>
@@ -78,6 +79,46 @@ std::string nested_value(const google::protobuf::Value& all,
   return to_json(*at);
 }
 
+/// The data of an event, each part of which is parsed only once.
+class parsed_event {
+public:
+  explicit parsed_event(const std::string& text)
+    : data_(text),
+      texts_(read(text)) {
+    // nop
+  }
+
+  const std::string& data() const {
+    return data_;
+  }
+
+  std::string get(const std::string& path) {
+    auto found = texts_ ? texts_->get_child_optional(path) : boost::none;
+    if (!found)
+      return {};
+    if (found->empty())
+      return found->data();
+    if (!all_.has_struct_value()
+        && !from_json(data_, *all_.mutable_struct_value()))
+      return {};
+    auto [known, is_new] = nested_.try_emplace(path);
+    if (is_new)
+      known->second = nested_value(all_, path);
+    return known->second;
+  }
+
+private:
+  std::string data_;
+
+  std::optional<boost::property_tree::ptree> texts_;
+
+  /// Read when the first list or object is needed.
+  google::protobuf::Value all_;
+
+  /// Lists and objects as JSON, by path.
+  std::map<std::string, std::string> nested_;
+};
+
 } // namespace
 
 std::string make_event_data(
@@ -112,37 +153,13 @@ std::string event_data(const proto::Event& x) {
 }
 
 std::string event_value(const std::string& data, std::string_view path) {
-  return event_values{data}.get(path);
-}
-
-struct event_values::parsed {
-  std::optional<boost::property_tree::ptree> texts;
-  /// Read when the first list or object is needed.
-  google::protobuf::Value nested;
-};
-
-event_values::event_values(const std::string& data) : data_(data) {
-  // nop
-}
-
-event_values::~event_values() = default;
-
-std::string event_values::get(std::string_view path) {
-  if (data_.empty() || path.empty())
+  if (data.empty() || path.empty())
     return {};
-  if (!parsed_)
-    parsed_ = std::make_unique<parsed>(parsed{read(data_), {}});
-  auto& [texts, nested] = *parsed_;
-  auto found
-    = texts ? texts->get_child_optional(std::string{path}) : boost::none;
-  if (!found)
-    return {};
-  if (found->empty())
-    return found->data();
-  if (!nested.has_struct_value()
-      && !from_json(data_, *nested.mutable_struct_value()))
-    return {};
-  return nested_value(nested, path);
+  // Thousands of jobs, triggers and conditions may ask about the same event.
+  thread_local std::optional<parsed_event> last;
+  if (!last || last->data() != data)
+    last.emplace(data);
+  return last->get(std::string{path});
 }
 
 result<> check_event_data(const std::string& x) {

@@ -8,7 +8,6 @@
 
 #include <cstddef>
 #include <initializer_list>
-#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -40,24 +39,6 @@ std::string event_data(const proto::Event& x);
 /// Returns a value from the data of an event; empty if there is none.
 /// @param path Names separated by dots: "order.id".
 std::string event_value(const std::string& data, std::string_view path);
-
-/// Returns many values like `event_value`, but parses the data only once.
-class event_values {
-public:
-  /// @pre *data* outlives this object.
-  explicit event_values(const std::string& data);
-
-  ~event_values();
-
-  std::string get(std::string_view path);
-
-private:
-  struct parsed;
-
-  const std::string& data_;
-
-  std::unique_ptr<parsed> parsed_;
-};
 
 /// Checks the data that a user sends with an event.
 /// @returns `invalid_argument`

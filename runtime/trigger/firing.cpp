@@ -50,14 +50,13 @@ std::string_view time_in(std::string_view key) {
 
 /// Fills values into the parameters; what has none stays as it is.
 result<> fill_parameters(const proto::FlowRun& run, flow_parameters& xs) {
-  event_values event{run.event()};
   auto find = [&](std::string_view name) -> result<std::string> {
     if (name == "date" || name == "time")
       return name == "date" ? date_text(run) : time_text(run);
     if (name == "event")
       return run.event();
     if (name.starts_with("event."))
-      return event.get(name.substr(6));
+      return event_value(run.event(), name.substr(6));
     return error{ec::not_found, std::string{name}};
   };
   text_filler with{find, max_filled_bytes};
