@@ -3,7 +3,6 @@
 
 #include "storage/event_planner.hpp"
 
-#include "runtime/trigger/event_condition.hpp"
 #include "runtime/trigger/event_data.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "storage/definition_tables.hpp"
@@ -25,15 +24,6 @@ constexpr size_t max_taken = 1'000;
 
 int64_t seconds_of(const proto::Event& x) {
   return x.at_ms() / 1'000;
-}
-
-/// Returns whether a trigger with these rules starts for an event.
-bool is_wanted(const proto::Schedule& rules, const proto::Event& event) {
-  if (event_name(event).starts_with(fired_prefix))
-    return true;
-  auto data = event_data(event);
-  return std::all_of(rules.when().begin(), rules.when().end(),
-                     [&](auto& text) { return holds_for_event(text, data); });
 }
 
 /// Returns the events for which a trigger starts. If the node was away or
@@ -96,6 +86,9 @@ void event_planner::erase(const std::string& trigger) {
   late_.erase(trigger);
   condition_bytes_.erase(trigger);
   awaited_.erase(trigger);
+  // Its queue must see this change before the next one hides it.
+  if (turns_.find(trigger))
+    turns_.set(trigger, {0, 0});
 }
 
 void event_planner::next(const table_view& view, firing_desk& desk, int64_t now,

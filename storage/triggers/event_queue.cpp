@@ -4,10 +4,13 @@
 #include "storage/triggers/event_queue.hpp"
 
 #include "runtime/duration.hpp"
+#include "runtime/trigger/event_condition.hpp"
 #include "runtime/trigger/event_data.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "storage/definition_tables.hpp"
 #include "storage/triggers/backlog_rows.hpp"
+
+#include <algorithm>
 
 namespace coppice {
 
@@ -24,6 +27,17 @@ proto::BacklogChange backlog_change(const std::string& trigger, uint64_t event,
 
 } // namespace
 
+bool is_wanted(const proto::Schedule& rules, const proto::Event& event) {
+  if (event_name(event).starts_with(fired_prefix))
+    return true;
+  if (std::find(rules.on().begin(), rules.on().end(), event_name(event))
+      == rules.on().end())
+    return false;
+  auto data = event_data(event);
+  return std::all_of(rules.when().begin(), rules.when().end(),
+                     [&](auto& text) { return holds_for_event(text, data); });
+}
+
 bool is_too_late(const proto::Schedule& rules, const proto::Event& event,
                  int64_t now) {
   auto within = to_milliseconds(rules.within()).count() / 1'000;
@@ -31,6 +45,7 @@ bool is_too_late(const proto::Schedule& rules, const proto::Event& event,
 }
 
 struct event_queue::turn {
+  const table_view& view;
   firing_desk& desk;
   trigger_plan& out;
   int64_t now;
@@ -40,6 +55,8 @@ struct event_queue::turn {
   /// Absent if the trigger was removed.
   std::optional<proto::Trigger> trigger{};
   bool is_paused = false;
+  /// Last event that came under an earlier schedule.
+  uint64_t since_event = 0;
   std::string obstacle{};
 
   /// Returns whether the events concern nobody here: the trigger is gone, or
@@ -49,12 +66,20 @@ struct event_queue::turn {
            || (!desk.here.node.empty() && !starts_at(desk.here, *trigger));
   }
 
+  /// Returns whether a firing is a repetition of one that was given up.
+  bool was_given_up(const due_run& x) const {
+    return desk.here.node.empty()
+           && !get_firings(view, x.trigger, x.key).empty();
+  }
+
   /// Returns why the trigger does not want an event any more; null if it does.
   const char* why_unwanted(const proto::Event& event) const {
     if (is_paused)
       return "the trigger was paused while its event waited";
     if (!starts_at(desk.here, *trigger))
       return "'where' was changed while its event waited";
+    if (event.number() <= since_event && !is_wanted(trigger->schedule(), event))
+      return "'on' or 'when' was changed while its event waited";
     if (is_too_late(trigger->schedule(), event, now))
       return "its event waited for longer than 'within'";
     return nullptr;
@@ -74,9 +99,11 @@ void event_queue::set_aside(const table_view& view, firing_desk& desk) {
 
 void event_queue::plan(const table_view& view, firing_desk& desk, int64_t now,
                        trigger_plan& out) {
-  turn x{desk, out, now, flow_reader{view}, std::exchange(is_stuck_, false)};
+  turn x{
+    view, desk, out, now, flow_reader{view}, std::exchange(is_stuck_, false)};
   if (auto row = get_trigger(view, trigger_)) {
     x.trigger = trigger_in(*row);
+    x.since_event = row->since_event();
     x.is_paused = row->paused();
     x.obstacle = desk.find_obstacle(view, *x.trigger);
   }
@@ -105,8 +132,8 @@ bool event_queue::take(turn& x, const proto::Event& event, bool is_backlogged) {
   due_run run{
     trigger_, {}, event_key(trigger_, due, which), due, event.number()};
   run.is_backlogged = is_backlogged;
-  if (x.is_void()) {
-    // No history shows it.
+  if (x.is_void() || x.was_given_up(run)) {
+    // There is nothing to add to the history.
   } else if (auto* why = x.why_unwanted(event)) {
     x.desk.give_up(run, proto::SKIPPED, why);
   } else if (!x.obstacle.empty()) {

@@ -88,4 +88,7 @@ private:
 bool is_too_late(const proto::Schedule& rules, const proto::Event& event,
                  int64_t now);
 
+/// Returns whether a trigger with these rules starts for an event.
+bool is_wanted(const proto::Schedule& rules, const proto::Event& event);
+
 } // namespace coppice

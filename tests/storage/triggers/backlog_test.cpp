@@ -118,7 +118,9 @@ CAF_TEST(an event that is not wanted any more leaves a note) {
   auto x = waiting::trigger("p/t", "e", true);
   x.mutable_schedule()->mutable_within()->set_seconds(1);
   late.define(x);
-  for (auto* f : {&paused, &late}) {
+  waiting other;
+  other.define(waiting::trigger("p/t", "other"));
+  for (auto* f : {&paused, &late, &other}) {
     CAF_CHECK_EQUAL(f->started_with_node(), 0u);
     CAF_CHECK_EQUAL(f->backlog("p/t"), 0u);
     CAF_CHECK_EQUAL(f->trouble(), "");
@@ -155,4 +157,13 @@ CAF_TEST(the next leader knows a failure until a user changes the trigger) {
   f.work();
   CAF_CHECK_EQUAL(f.trouble(), "");
   CAF_CHECK_EQUAL(f.given_up("p/t").size(), 1u);
+}
+
+CAF_TEST(a restore does not start what was given up) {
+  waiting f;
+  f.answer = [](auto&) { return ec::invalid_argument; };
+  CAF_CHECK_EQUAL(f.started_with_node(), 0u);
+  f.answer = [](auto&) { return ec{}; };
+  f.restore();
+  CAF_CHECK_EQUAL(f.started_with_node(), 0u);
 }
