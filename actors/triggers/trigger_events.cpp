@@ -182,14 +182,16 @@ trigger_scheduler_state::find_key(const std::string& key) const {
 result<>
 trigger_scheduler_state::check_backlogs(const std::string& event) const {
   auto full = store->read([&](const table_view& view, uint64_t) {
-    return planner.events().find_full(view, event, options.max_backlog);
+    auto has_room = get_count(view, definition_count::backlog_bytes)
+                    < options.max_backlog_bytes;
+    return planner.events().find_full(view, event,
+                                      has_room ? options.max_backlog : 1);
   });
   if (!full)
     return full.error();
   if (full.value().empty())
     return ok();
-  return error{ec::overloaded, std::to_string(options.max_backlog)
-                                 + " events are waiting for the trigger "
+  return error{ec::overloaded, "too many events are waiting for the trigger "
                                  + full.value()
                                  + "; 'coppice status' says why"};
 }

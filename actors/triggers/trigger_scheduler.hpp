@@ -51,6 +51,9 @@ struct trigger_scheduler_options {
   batch_limit batch{};
   /// Size of a backlog from which users cannot add events to it.
   uint64_t max_backlog = 100'000;
+  /// The same for all backlogs together. Well below `storage.reserve`, because
+  /// all triggers wait while the disk is full.
+  uint64_t max_backlog_bytes = uint64_t{256} << 20;
 
   // -- for a node's own cluster -----------------------------------------------
 

@@ -63,6 +63,12 @@ public:
     demand(cluster.read(get_backlogged).empty(), "no backlog is left");
     for (auto* name : {"p/one", "p/needy", "p/t1"})
       demand(leader.troubles().describe(name, now).empty(), "all is well");
+    write([this](table_view& view) {
+      expire_started(view, now * 1'000 + 2 * longest_backup_ms, 10'000);
+      demand(!view.lower_bound(table::backlog_event, {})
+               && get_count(view, definition_count::backlog_bytes) == 0,
+             "no copy of an event is left");
+    });
   }
 
 private:
