@@ -23,6 +23,7 @@
 #include <cstdint>
 #include <deque>
 #include <filesystem>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -64,6 +65,8 @@ struct state_replicator_options {
   /// In a shard: the table format of the cluster group, until a `cluster_facts`
   /// arrives.
   uint32_t format = tables_format;
+  /// In the cluster group: returns the newest format that it may adopt.
+  std::function<uint32_t()> newest_format = [] { return tables_format; };
   /// How long all managers must know a newer format before an existing cluster
   /// adopts it. Until then, people can go back to an older version.
   std::chrono::milliseconds upgrade_after{0};

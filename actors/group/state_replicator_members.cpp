@@ -302,8 +302,8 @@ result<> state_replicator_state::review_members() {
 
 void state_replicator_state::review_format(
   const std::vector<member_record>& members) {
-  auto known
-    = is_cluster() ? tables_format : std::min(tables_format, options.format);
+  auto known = std::min(tables_format, is_cluster() ? options.newest_format()
+                                                    : options.format);
   for (auto& x : members) {
     auto to = peers.find(x.id);
     if (x.id != options.raft.id)

@@ -230,12 +230,15 @@ private:
     options.over = [this] { give_up(); };
     options.troubles = troubles_;
     options.find_troubles =
-      [dir = config_.data.dir,
+      [this, dir = config_.data.dir,
        reserve = config_.node.roles.manager ? config_.storage.reserve_bytes : 0,
        known = start_.trouble] {
         auto all = troubles_of(dir, reserve);
         if (!known.empty())
           all.push_back(known);
+        if (lacks_own_cluster_)
+          all.emplace_back(
+            "it cannot start triggers by itself; its log says why");
         return all;
       };
     options.stop = start_.stop;
@@ -392,7 +395,9 @@ private:
         if (name == "own_worker")
           own_worker_ = x;
       };
-      return start_own_cluster(sys_, std::move(own));
+      auto started = start_own_cluster(sys_, std::move(own));
+      lacks_own_cluster_ = !started;
+      return started;
     };
     auto host = sys_.spawn<caf::detached>(trigger_host, std::move(options));
     tree_.hang("trigger_host", host);
@@ -450,6 +455,7 @@ private:
   std::atomic<int> failure_ = 0;
   /// The cluster has accepted this start of the node.
   std::atomic<bool> is_registered_ = false;
+  std::atomic<bool> lacks_own_cluster_ = false;
   std::shared_ptr<node_troubles> troubles_ = std::make_shared<node_troubles>();
 
   directory_impl directory_;

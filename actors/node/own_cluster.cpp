@@ -15,6 +15,7 @@
 #include <caf/actor_cast.hpp>
 #include <caf/actor_system.hpp>
 
+#include <algorithm>
 #include <system_error>
 #include <utility>
 
@@ -64,6 +65,10 @@ result<api_actor> start(caf::actor_system& sys, own_cluster_options options) {
   part.map_size_bytes = config.storage.map_size_bytes;
   part.groups = group_options_of(config, member.value(), options.incarnation);
   part.groups.replicate.troubles = options.troubles;
+  // The node can be downgraded for as long as the real cluster can.
+  part.groups.replicate.newest_format = [board = options.board] {
+    return std::max(counts_format, board->format());
+  };
   auto& raft = part.groups.replicate.raft;
   raft.max_entry_bytes = max_own_entry_bytes;
   raft.max_inflight_bytes = raft.max_inflight_entries * max_own_entry_bytes;

@@ -8,6 +8,7 @@
 #include "runtime/trigger/event_data.hpp"
 #include "storage/node_firings.hpp"
 #include "storage/node_list_rows.hpp"
+#include "storage/task_tables.hpp"
 
 #include <algorithm>
 #include <memory>
@@ -69,6 +70,7 @@ proto::Reply trigger_scheduler_state::news_for(const proto::FollowRequest& x,
     *store, [&](const table_view& view, proto::Reply& reply) -> result<> {
       auto& out = *reply.mutable_follow();
       out.set_version(version);
+      out.set_format(get_format(view));
       auto changed = x.known() == 0 ? std::nullopt : news.since(x.known() - 1);
       auto fits = changed && add_changes(view, *changed, options.batch, out);
       if (!fits && out.version() > 0)

@@ -56,6 +56,7 @@ void trigger_host_state::on_news(const proto::Reply& x) {
     return again();
   if (x.follow().version() == 0)
     return self->send(self, atom::review::value);
+  options.board->set_format(x.follow().format());
   if (!own)
     own = options.begin();
   if (own)

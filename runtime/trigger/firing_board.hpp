@@ -6,6 +6,7 @@
 #include "runtime/service/local_services.hpp"
 #include "runtime/trigger/firing_place.hpp"
 
+#include <atomic>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -35,6 +36,15 @@ public:
     here_.is_ready = true;
   }
 
+  void set_format(uint32_t x) {
+    format_ = x;
+  }
+
+  /// Returns the format of the real cluster; 0 if it has not told it.
+  uint32_t format() const {
+    return format_;
+  }
+
   firing_place look() const {
     std::unique_lock guard{mutex_};
     auto out = here_;
@@ -49,6 +59,8 @@ private:
   mutable std::mutex mutex_;
 
   firing_place here_;
+
+  std::atomic<uint32_t> format_ = 0;
 
   std::shared_ptr<const local_services> services_;
 };
