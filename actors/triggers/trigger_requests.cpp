@@ -265,6 +265,9 @@ trigger_scheduler_state::firings(const proto::FiringsRequest& x) {
     times = row ? schedule_of(view, trigger_in(*row), options.self.node)
                 : no_such_definition(view, x.name(), true);
   });
+  // Without its time zone a trigger has no known times, but still its runs.
+  if (!times && times.error().code == ec::system_failure)
+    times = schedule{};
   if (!read || !times)
     return refusal(read ? times.error() : read.error());
   firing_history history{std::move(times.value()), trigger_in(*row),

@@ -101,6 +101,13 @@ result<> set_parameters(const flow_parameters& given, proto::FlowRun& out) {
   return ok();
 }
 
+/// Returns whether an encoded message may have {{date}} or {{time}} in a text.
+bool names_date_or_time(std::string bytes) {
+  std::erase_if(bytes, [](char c) { return c == ' ' || c == '\t'; });
+  return bytes.find("{{date}}") != std::string::npos
+         || bytes.find("{{time}}") != std::string::npos;
+}
+
 } // namespace
 
 std::string product_of_flow(const std::string& name) {
@@ -178,9 +185,7 @@ result<> check_run(const proto::TaskSpec& x) {
 
 bool needs_zone(const proto::FlowRun& x) {
   auto needs = [](const proto::Flow& flow) {
-    auto texts = flow.SerializeAsString();
-    return texts.find("{{date}}") != std::string::npos
-           || texts.find("{{time}}") != std::string::npos
+    return names_date_or_time(flow.SerializeAsString())
            || std::any_of(
              flow.jobs().begin(), flow.jobs().end(), [](auto& job) {
                return job.not_before().find(':') != std::string::npos;
