@@ -6,6 +6,7 @@
 #include "runtime/trigger/event_data.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "storage/definition_tables.hpp"
+#include "storage/triggers/event_relay.hpp"
 
 #include <google/protobuf/util/message_differencer.h>
 
@@ -65,7 +66,7 @@ void add_event(const proto::Event& x, proto::DefinitionCommand& out) {
   to.set_text("told by the cluster: " + event_name(x));
   to.set_name(event_name(x));
   to.set_data(event_data(x));
-  to.set_key(std::to_string(x.number()));
+  to.set_key(first_number(x));
   to.set_at_ms(x.at_ms());
 }
 

@@ -19,9 +19,6 @@ std::string key_of(definition_kind what, std::string_view name) {
   return static_cast<char>(what) + std::string{name};
 }
 
-/// Rows kept for each trigger and node.
-constexpr size_t max_firings = 100;
-
 constexpr std::string_view key_of(definition_count x) {
   switch (x) {
     case definition_count::version:

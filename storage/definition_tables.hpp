@@ -82,6 +82,9 @@ void for_each_definition_behind(
 
 // -- triggers that nodes start by themselves ----------------------------------
 
+/// Rows kept for each trigger and node.
+inline constexpr size_t max_firings = 100;
+
 /// Returns what nodes report about a trigger; about all if it is empty.
 std::vector<proto::NodeFiring> get_firings(const table_view& view,
                                            std::string_view trigger);

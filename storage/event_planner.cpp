@@ -10,6 +10,7 @@
 #include "storage/node_list_rows.hpp"
 #include "storage/task_tables.hpp"
 #include "storage/triggers/backlog_rows.hpp"
+#include "storage/triggers/event_relay.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -38,8 +39,11 @@ choose(const proto::Schedule& rules, const firing_place& here,
   std::erase_if(xs, [&](auto& x) { return is_too_late(rules, *x, now); });
   std::vector<event_queue::event_ptr> late;
   std::vector<event_queue::event_ptr> out;
-  for (auto& x : xs)
-    (now - seconds_of(*x) > fresh_s ? late : out).push_back(x);
+  for (auto& x : xs) {
+    auto has_waited = rules.needs() != proto::NODES_UNSPECIFIED
+                      && x->name().starts_with(again_prefix);
+    (now - seconds_of(*x) > fresh_s && !has_waited ? late : out).push_back(x);
+  }
   auto most = rules.missed() == proto::MISSED_ALL    ? max_late
               : rules.missed() == proto::MISSED_ONCE ? size_t{out.empty()}
                                                      : size_t{0};
@@ -48,12 +52,25 @@ choose(const proto::Schedule& rules, const firing_place& here,
   return out;
 }
 
+/// Removes the events that history has dealt with: nodes have started the
+/// trigger, or it was given up. New leaders and restores repeat such events.
+void erase_settled(const table_view& view, const std::string& trigger,
+                   std::vector<event_queue::event_ptr>& xs, int64_t now) {
+  auto is_new = xs.empty() || seconds_of(*xs.front()) == now;
+  auto passed = is_new ? 0 : last_passed_event(view, trigger, {});
+  std::erase_if(xs, [&](auto& x) {
+    auto key = event_key(trigger, seconds_of(*x), first_number(*x));
+    return x->number() <= passed || !get_firings(view, trigger, key).empty();
+  });
+}
+
 } // namespace
 
 std::vector<std::string> node_events(const proto::Trigger& x) {
   auto& on = x.schedule().on();
   std::vector<std::string> out{on.begin(), on.end()};
   out.push_back(std::string{fired_prefix} + x.name());
+  out.push_back(std::string{again_prefix} + x.name());
   return out;
 }
 
@@ -76,7 +93,7 @@ void event_planner::set(const proto::Trigger& x, uint64_t since,
                  ? std::vector<std::string>{on.begin(), on.end()}
                  : node_events(x),
                since);
-  if (!service_of(x).empty())
+  if (!here.node.empty() && !service_of(x).empty())
     late_.insert(x.name());
   if (here.node.empty() && !x.schedule().when().empty())
     condition_bytes_[x.name()] = x.schedule().ByteSizeLong();
@@ -124,11 +141,14 @@ void event_planner::fill_queues(const table_view& view, firing_desk& desk,
     ready += queue.is_stuck() || queue.is_open() ? 0 : queue.fresh().size();
   if (ready >= max_taken)
     return;
-  for (auto& [trigger, events] : take_events(view))
+  for (auto& [trigger, events] : take_events(view)) {
+    if (desk.here.node.empty())
+      erase_settled(view, trigger, events, now);
     if (auto row = get_trigger(view, trigger); row && !row->paused())
       for (auto& event :
            choose(trigger_in(*row).schedule(), desk.here, events, now))
         queue_of(trigger, now).add(event);
+  }
 }
 
 size_t event_planner::cost_of(const std::string& trigger,

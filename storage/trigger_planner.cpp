@@ -143,9 +143,13 @@ void trigger_planner::set(const table_view& view,
     of_nodes_.set(trigger.name(), node_events(trigger), row.since_event());
   if (!is_here && !desk_.here.node.empty() && !service_of(trigger).empty())
     absent_.insert(trigger.name());
+  // The cluster keeps the events for which nodes may have to wait.
+  auto may_wait = !service_of(trigger).empty()
+                  || trigger.schedule().needs() != proto::NODES_UNSPECIFIED;
+  if (!row.paused() && (is_here || (desk_.here.node.empty() && may_wait)))
+    events_.set(trigger, row.since_event(), desk_.here);
   if (row.paused() || !is_here)
     return triggers_.set(trigger.name(), {});
-  events_.set(trigger, row.since_event(), desk_.here);
   auto delay = delay_of(trigger);
   auto after = known_time(row.since_ms(), now);
   // Nobody here knows whether runs have started that were due before this node

@@ -9,6 +9,7 @@
 #include "storage/node_firings.hpp"
 #include "storage/node_list_rows.hpp"
 #include "storage/task_tables.hpp"
+#include "storage/triggers/event_relay.hpp"
 
 #include <algorithm>
 #include <memory>
@@ -103,9 +104,20 @@ trigger_scheduler_state::take_firings(const proto::FollowRequest& x) {
   auto out = std::make_shared<proto::Reply>();
   proto::Command command;
   std::vector<uint32_t> places;
+  std::map<std::string, uint64_t> passed;
   auto read = store->read([&](const table_view& view, uint64_t) {
     for (auto i = 0; i < x.firings_size(); ++i) {
       auto& firing = x.firings(i);
+      if (auto event = event_of_firing(firing.key());
+          event != 0 && firing.state() == proto::LEASED) {
+        auto [last, is_new] = passed.try_emplace(firing.trigger());
+        if (is_new)
+          last->second = last_passed_event(view, firing.trigger(), x.node());
+        if (event <= last->second) {
+          out->mutable_follow()->add_taken(static_cast<uint32_t>(i));
+          continue;
+        }
+      }
       auto doubt = firing.state() == proto::LEASED
                      ? find_doubt(view, firing, options.clock())
                      : "";

@@ -279,6 +279,7 @@ trigger_scheduler_state::firings(const proto::FiringsRequest& x) {
       *store, [&](const table_view& view, proto::Reply& reply) -> result<> {
         auto& out = *reply.mutable_firings();
         add_node_firings(view, history.trigger, history.limit, out);
+        out.MergeFrom(unstarted_firings(view, planner, history, now()));
         add_missed(history, now(), out);
         return ok();
       });

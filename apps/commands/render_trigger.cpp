@@ -83,7 +83,8 @@ std::string render_node_firings(const proto::FiringsReply& x) {
   std::vector<std::vector<std::string>> rows;
   for (auto& item : x.firings())
     rows.push_back(
-      {item.due(), item.nodes().empty()
+      {item.due(), item.state() == proto::WAITING ? "waiting: " + item.note()
+                   : item.nodes().empty()
                      ? "missed"
                      : clip(printable(nodes_text(item)), longest_nodes)});
   return render_table({"DUE", "NODES"}, rows);

@@ -8,13 +8,19 @@
 #include "runtime/trigger/event_data.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "storage/definition_tables.hpp"
+#include "storage/formats.hpp"
+#include "storage/task_tables.hpp"
 #include "storage/triggers/backlog_rows.hpp"
+#include "storage/triggers/event_relay.hpp"
 
 #include <algorithm>
 
 namespace coppice {
 
 namespace {
+
+/// Tries that a node gets to begin following events before they are repeated.
+constexpr int relay_patience = 3;
 
 proto::BacklogChange backlog_change(const std::string& trigger, uint64_t event,
                                     proto::BacklogChange::Step step) {
@@ -28,7 +34,8 @@ proto::BacklogChange backlog_change(const std::string& trigger, uint64_t event,
 } // namespace
 
 bool is_wanted(const proto::Schedule& rules, const proto::Event& event) {
-  if (event_name(event).starts_with(fired_prefix))
+  if (event_name(event).starts_with(fired_prefix)
+      || event.name().starts_with(again_prefix))
     return true;
   if (std::find(rules.on().begin(), rules.on().end(), event_name(event))
       == rules.on().end())
@@ -66,18 +73,10 @@ struct event_queue::turn {
            || (!desk.here.node.empty() && !starts_at(desk.here, *trigger));
   }
 
-  /// Returns whether a firing is a repetition of one that was given up.
-  bool was_given_up(const due_run& x) const {
-    return desk.here.node.empty()
-           && !get_firings(view, x.trigger, x.key).empty();
-  }
-
   /// Returns why the trigger does not want an event any more; null if it does.
   const char* why_unwanted(const proto::Event& event) const {
     if (is_paused)
       return "the trigger was paused while its event waited";
-    if (!starts_at(desk.here, *trigger))
-      return "'where' was changed while its event waited";
     if (event.number() <= since_event && !is_wanted(trigger->schedule(), event))
       return "'on' or 'when' was changed while its event waited";
     if (is_too_late(trigger->schedule(), event, now))
@@ -116,9 +115,9 @@ void event_queue::plan(const table_view& view, firing_desk& desk, int64_t now,
     auto event = (i++)->second; // `take` may erase it.
     goes_on = take(x, *event, false);
   }
-  if (is_stuck_)
+  if (is_stuck_ && !x.obstacle.empty())
     desk.troubles.waits(trigger_, x.obstacle, now);
-  else if (goes_on && !is_open())
+  else if ((goes_on || is_stuck_) && !is_open())
     desk.troubles.goes_on(trigger_);
 }
 
@@ -132,8 +131,10 @@ bool event_queue::take(turn& x, const proto::Event& event, bool is_backlogged) {
   due_run run{
     trigger_, {}, event_key(trigger_, due, which), due, event.number()};
   run.is_backlogged = is_backlogged;
-  if (x.is_void() || x.was_given_up(run)) {
+  if (x.is_void()) {
     // There is nothing to add to the history.
+  } else if (!starts_at(x.desk.here, *x.trigger)) {
+    return relay(x, event, run);
   } else if (auto* why = x.why_unwanted(event)) {
     x.desk.give_up(run, proto::SKIPPED, why);
   } else if (!x.obstacle.empty()) {
@@ -146,6 +147,23 @@ bool event_queue::take(turn& x, const proto::Event& event, bool is_backlogged) {
     auto fits = x.out.add(std::move(run));
     open_ += fits ? 1 : 0;
     return fits && !x.is_probe;
+  }
+  x.out.count_step();
+  remove(run, false, x.desk);
+  return true;
+}
+
+bool event_queue::relay(turn& x, const proto::Event& event,
+                        const due_run& run) {
+  // The nodes themselves record what is not wanted.
+  if (get_format(x.view) >= backlog_format && !x.why_unwanted(event)) {
+    clear_tries_
+      = x.obstacle.empty() ? std::min(clear_tries_, relay_patience) + 1 : 0;
+    is_stuck_ = clear_tries_ <= (run.is_backlogged ? relay_patience : 0);
+    if (is_stuck_)
+      return false;
+    if (run.is_backlogged)
+      x.desk.records.add(repeat_event(trigger_, event));
   }
   x.out.count_step();
   remove(run, false, x.desk);

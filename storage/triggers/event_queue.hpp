@@ -71,6 +71,9 @@ private:
   /// @returns Whether to go on with the next event.
   bool take(turn& x, const proto::Event& event, bool is_backlogged);
 
+  /// Like `take`, in the cluster for a trigger that nodes start.
+  bool relay(turn& x, const proto::Event& event, const due_run& run);
+
   void remove(const due_run& x, bool has_started, firing_desk& desk);
 
   std::string trigger_;
@@ -82,6 +85,9 @@ private:
   bool is_stuck_ = false;
 
   bool may_have_backlog_ = true;
+
+  /// Number of tries since `relay` last met an obstacle.
+  int clear_tries_ = 0;
 };
 
 /// Returns whether an event is too old for a trigger with these rules.

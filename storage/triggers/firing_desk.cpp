@@ -6,6 +6,7 @@
 #include "runtime/trigger/schedule.hpp"
 #include "runtime/utf8.hpp"
 #include "storage/node_list_rows.hpp"
+#include "storage/triggers/event_relay.hpp"
 
 namespace coppice {
 
@@ -20,7 +21,11 @@ constexpr int64_t refusal_grace_s = 3;
 
 std::string firing_desk::find_obstacle(const table_view& view,
                                        const proto::Trigger& x) const {
-  if (auto okay = expect_zones(x.schedule(), "node " + node); !okay)
+  auto is_here = starts_at(here, x);
+  if (auto service = service_of(x);
+      !is_here && !service.empty() && !has_owner(view, service))
+    return "its service " + service + " is not ready on any node";
+  if (auto okay = expect_zones(x.schedule(), "node " + node); is_here && !okay)
     return okay.error().message;
   if (x.schedule().needs() == proto::NODES_UNSPECIFIED)
     return {};

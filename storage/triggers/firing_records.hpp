@@ -11,8 +11,8 @@
 namespace coppice {
 
 /// What the planner of triggers must write to the log before it plans more:
-/// changes of backlogs, and firings that it gave up. Cut into commands that fit
-/// into the log.
+/// changes of backlogs, repeated events, and firings that it gave up. Cut into
+/// commands that fit into the log.
 class firing_records {
 public:
   explicit firing_records(batch_limit limit) : limit_(limit), room_(limit) {
@@ -25,6 +25,10 @@ public:
 
   void add(const proto::NodeFiring& x) {
     *command_for(x.ByteSizeLong()).add_put_firings() = x;
+  }
+
+  void add(const proto::NoteCommand& x) {
+    *command_for(x.ByteSizeLong()).add_events() = x;
   }
 
   bool empty() const {

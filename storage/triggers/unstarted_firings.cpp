@@ -31,7 +31,7 @@ proto::FiringsReply unstarted_firings(const table_view& view,
     });
   }
   for (auto& row : get_firings(view, name))
-    if (row.node() == no_node)
+    if (row.node() == no_node && !is_for_nodes(x.trigger))
       add(row.due_ms() / 1'000, row.state(), row.note());
   return out;
 }

@@ -8,7 +8,7 @@
 
 namespace coppice {
 
-/// Returns the firings of a trigger of the cluster that have no run, and were
+/// Returns the firings of a trigger that have no run, and were
 /// not simply missed: they wait, or were given up.
 proto::FiringsReply unstarted_firings(const table_view& view,
                                       const trigger_planner& planner,

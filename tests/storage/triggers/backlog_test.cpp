@@ -3,7 +3,10 @@
 
 // Events that have to wait, their keys, and what users learn of trouble.
 
+#include "runtime/trigger/firing.hpp"
+#include "storage/definition_mirror.hpp"
 #include "storage/state_machine/commands.hpp"
+#include "storage/triggers/event_relay.hpp"
 #include "tests/storage/triggers/trigger_fixture.hpp"
 
 #include <caf/test/unit_test.hpp>
@@ -166,4 +169,55 @@ CAF_TEST(a restore does not start what was given up) {
   f.answer = [](auto&) { return ec{}; };
   f.restore();
   CAF_CHECK_EQUAL(f.started_with_node(), 0u);
+}
+
+CAF_TEST(a node that lost its data gets the events that waited) {
+  auto x = waiting::trigger("p/t", "e", true);
+  x.mutable_schedule()->set_where("every-node");
+  trigger_fixture f;
+  f.define(x);
+  f.set_worker(false);
+  std::set<std::string> keys;
+  for (auto i = 0; i < 3; ++i)
+    keys.insert(event_key("p/t", f.now, std::to_string(f.emit("e"))));
+  f.work();
+  f.pass(600);
+  f.restore();
+  f.set_worker(true);
+  auto seen = f.emit("other");
+  for (auto i = 0; i < 5; ++i)
+    f.work();
+  CAF_CHECK(f.started.empty() && f.backlog("p/t") == 0);
+  proto::FollowReply news;
+  for (auto& event :
+       f.cluster.read([&](auto& view) { return get_events(view, seen, 10); }))
+    *news.add_events() = event;
+  trigger_fixture node;
+  node.pass(f.now - node.now);
+  node.define(x);
+  node.leader.stand_at({"w", {}, {}, {{"w", {}, true}}});
+  node.commit(
+    node.cluster.read([&](auto& view) { return mirror_command(view, news); }));
+  node.work();
+  CAF_CHECK_EQUAL(node.started, keys);
+}
+
+CAF_TEST(events wait for a service unless a node has dealt with them) {
+  auto x = waiting::trigger("p/t", "e");
+  x.mutable_schedule()->set_where("resource:db");
+  trigger_fixture f;
+  f.define(x);
+  proto::DefinitionCommand claims;
+  for (size_t i = 0; i < max_firings + 20; ++i) {
+    f.pass(1);
+    auto key = event_key("p/t", f.now, std::to_string(f.emit("e")));
+    *claims.add_put_firings()
+      = to_firing({"p/t", {}, key, f.now}, "w", proto::LEASED);
+  }
+  f.commit(claims);
+  f.emit("e");
+  f.work();
+  CAF_CHECK_EQUAL(f.backlog("p/t"), 1u);
+  auto said = f.leader.troubles().describe("p/t", f.now);
+  CAF_CHECK_EQUAL(said, "waits: its service db is not ready on any node");
 }
