@@ -3,7 +3,7 @@
 
 #include "runtime/json_shape.hpp"
 
-#include "proto/api.pb.h"
+#include "proto/http.pb.h"
 #include "runtime/flow/job_maker.hpp"
 #include "runtime/proto_json.hpp"
 
