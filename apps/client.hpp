@@ -6,8 +6,8 @@
 #include "config/node_config.hpp"
 #include "proto/api.pb.h"
 #include "runtime/error.hpp"
-#include "runtime/task/idempotency_key.hpp"
-#include "runtime/task/request_rules.hpp"
+#include "runtime/request/request_rules.hpp"
+#include "runtime/spec/idempotency_key.hpp"
 
 #include <chrono>
 #include <functional>

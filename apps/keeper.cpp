@@ -10,7 +10,7 @@
 #include "apps/signal_watch.hpp"
 #include "config/data_folder.hpp"
 #include "runtime/health/regeneration/regeneration_rules.hpp"
-#include "runtime/launch/unique_fd.hpp"
+#include "runtime/os/unique_fd.hpp"
 #include "runtime/printable.hpp"
 #include "runtime/supervise/restart_backoff.hpp"
 

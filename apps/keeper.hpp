@@ -5,7 +5,7 @@
 
 #include "apps/succession.hpp"
 #include "config/node_config.hpp"
-#include "runtime/launch/unique_fd.hpp"
+#include "runtime/os/unique_fd.hpp"
 
 #include <sys/types.h>
 

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "runtime/error.hpp"
-#include "runtime/launch/unique_fd.hpp"
+#include "runtime/os/unique_fd.hpp"
 
 #include <chrono>
 #include <filesystem>

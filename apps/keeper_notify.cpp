@@ -3,7 +3,7 @@
 
 #include "apps/keeper_notify.hpp"
 
-#include "runtime/launch/unique_fd.hpp"
+#include "runtime/os/unique_fd.hpp"
 
 #include <sys/socket.h>
 #include <sys/un.h>

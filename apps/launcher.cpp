@@ -6,7 +6,7 @@
 #include "apps/launcher_channel.hpp"
 #include "apps/launcher_command.hpp"
 #include "apps/process_tree.hpp"
-#include "runtime/boot_time.hpp"
+#include "runtime/os/boot_time.hpp"
 #include "runtime/utf8.hpp"
 
 #include <fcntl.h>

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "proto/launcher.pb.h"
-#include "runtime/launch/frame.hpp"
+#include "runtime/os/frame.hpp"
 
 #include <cstddef>
 #include <string>

@@ -5,8 +5,8 @@
 
 #include "proto/launcher.pb.h"
 #include "runtime/error.hpp"
-#include "runtime/launch/line_cutter.hpp"
-#include "runtime/launch/unique_fd.hpp"
+#include "runtime/os/line_cutter.hpp"
+#include "runtime/os/unique_fd.hpp"
 
 #include <sys/resource.h>
 #include <sys/types.h>

@@ -5,7 +5,7 @@
 
 #include "config/node_config.hpp"
 #include "runtime/error.hpp"
-#include "runtime/launch/unique_fd.hpp"
+#include "runtime/os/unique_fd.hpp"
 
 namespace coppice {
 

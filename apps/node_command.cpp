@@ -11,7 +11,7 @@
 #include "gateway/gateway.hpp"
 #include "gateway/request_sender.hpp"
 #include "gateway/service_listener.hpp"
-#include "runtime/launch/unique_fd.hpp"
+#include "runtime/os/unique_fd.hpp"
 
 #include <sys/resource.h>
 #include <unistd.h>

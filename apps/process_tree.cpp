@@ -3,7 +3,7 @@
 
 #include "apps/process_tree.hpp"
 
-#include "runtime/files.hpp"
+#include "runtime/os/files.hpp"
 
 #include <signal.h>
 #include <sys/wait.h>

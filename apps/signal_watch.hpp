@@ -3,7 +3,7 @@
 
 #pragma once
 
-#include "runtime/launch/unique_fd.hpp"
+#include "runtime/os/unique_fd.hpp"
 
 #include <signal.h>
 

@@ -3,7 +3,7 @@
 
 #include "apps/succession.hpp"
 
-#include "runtime/launch/unique_fd.hpp"
+#include "runtime/os/unique_fd.hpp"
 
 #include <fcntl.h>
 #include <poll.h>

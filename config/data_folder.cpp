@@ -3,8 +3,8 @@
 
 #include "config/data_folder.hpp"
 
-#include "runtime/files.hpp"
-#include "runtime/launch/unique_fd.hpp"
+#include "runtime/os/files.hpp"
+#include "runtime/os/unique_fd.hpp"
 
 #include <fcntl.h>
 #include <sys/stat.h>

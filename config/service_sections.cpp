@@ -6,8 +6,8 @@
 #include "config/quoting.hpp"
 #include "config/values.hpp"
 #include "runtime/service/service_rules.hpp"
+#include "runtime/spec/label_rules.hpp"
 #include "runtime/spelling.hpp"
-#include "runtime/task/label_rules.hpp"
 
 #include <algorithm>
 #include <functional>

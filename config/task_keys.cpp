@@ -5,8 +5,8 @@
 
 #include "config/quoting.hpp"
 #include "config/values.hpp"
+#include "runtime/spec/payload_check.hpp"
 #include "runtime/spelling.hpp"
-#include "runtime/task/payload_check.hpp"
 
 #include <charconv>
 #include <cmath>

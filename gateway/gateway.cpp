@@ -16,7 +16,7 @@
 #include "gateway/pages.hpp"
 #include "gateway/request_forwarder.hpp"
 #include "proto/http.pb.h"
-#include "runtime/log.hpp"
+#include "runtime/os/log.hpp"
 #include "storage/lmdb_held_store.hpp"
 
 #include <caf/actor_system.hpp>

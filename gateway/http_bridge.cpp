@@ -5,8 +5,8 @@
 
 #include "actors/replies.hpp"
 #include "gateway/http/problem.hpp"
-#include "runtime/log.hpp"
-#include "runtime/task/request_rules.hpp"
+#include "runtime/os/log.hpp"
+#include "runtime/request/request_rules.hpp"
 
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>

@@ -3,9 +3,9 @@
 
 #include "gateway/request_forwarder.hpp"
 
-#include "runtime/files.hpp"
-#include "runtime/launch/unique_fd.hpp"
-#include "runtime/log.hpp"
+#include "runtime/os/files.hpp"
+#include "runtime/os/log.hpp"
+#include "runtime/os/unique_fd.hpp"
 
 #include <fcntl.h>
 

@@ -7,8 +7,8 @@
 #include "gateway/http/blocked_signals.hpp"
 #include "gateway/request_forwarder.hpp"
 #include "runtime/fill/request_body.hpp"
-#include "runtime/task/kind_table.hpp"
-#include "runtime/task/split_spec.hpp"
+#include "runtime/spec/kind_table.hpp"
+#include "runtime/spec/split_spec.hpp"
 #include "runtime/utf8.hpp"
 
 #include <caf/actor_system.hpp>

@@ -5,7 +5,7 @@
 
 #include "gateway/forward/service_desk.hpp"
 #include "gateway/http/server.hpp"
-#include "runtime/log.hpp"
+#include "runtime/os/log.hpp"
 
 #include <caf/send.hpp>
 

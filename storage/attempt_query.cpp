@@ -3,7 +3,7 @@
 
 // Task queries about attempts and nodes.
 
-#include "runtime/task/kind_table.hpp"
+#include "runtime/spec/kind_table.hpp"
 #include "storage/spec_reader.hpp"
 #include "storage/task_query.hpp"
 #include "storage/task_tables.hpp"

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "proto/command.pb.h"
-#include "runtime/task/worker_key.hpp"
+#include "runtime/dispatch/worker_key.hpp"
 #include "storage/table_view.hpp"
 
 #include <optional>

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "proto/command.pb.h"
-#include "runtime/task/submission.hpp"
+#include "runtime/spec/submission.hpp"
 #include "storage/table_view.hpp"
 #include "storage/task_tables.hpp"
 

@@ -4,7 +4,7 @@
 #include "storage/run_planner.hpp"
 
 #include "runtime/duration.hpp"
-#include "runtime/task/kind_table.hpp"
+#include "runtime/spec/kind_table.hpp"
 #include "runtime/task/task_state.hpp"
 #include "storage/spec_reader.hpp"
 

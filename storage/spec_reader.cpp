@@ -3,7 +3,7 @@
 
 #include "storage/spec_reader.hpp"
 
-#include "runtime/task/spec_check.hpp"
+#include "runtime/spec/spec_check.hpp"
 #include "storage/task_tables.hpp"
 #include "storage/task_tables/codec.hpp"
 

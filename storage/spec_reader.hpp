@@ -4,7 +4,7 @@
 #pragma once
 
 #include "proto/api.pb.h"
-#include "runtime/task/split_spec.hpp"
+#include "runtime/spec/split_spec.hpp"
 #include "runtime/task/task_id.hpp"
 #include "storage/table_view.hpp"
 

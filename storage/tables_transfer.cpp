@@ -3,7 +3,7 @@
 
 #include "storage/tables_transfer.hpp"
 
-#include "runtime/files.hpp"
+#include "runtime/os/files.hpp"
 
 #include <fcntl.h>
 #include <sys/stat.h>

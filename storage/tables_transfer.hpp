@@ -5,7 +5,7 @@
 
 #include "proto/peer.pb.h"
 #include "runtime/error.hpp"
-#include "runtime/launch/unique_fd.hpp"
+#include "runtime/os/unique_fd.hpp"
 #include "storage/tables.hpp"
 
 #include <cstddef>

@@ -4,9 +4,9 @@
 #include "storage/task_query.hpp"
 
 #include "runtime/flow/flow_start.hpp"
+#include "runtime/request/request_rules.hpp"
+#include "runtime/spec/spec_check.hpp"
 #include "runtime/spelling.hpp"
-#include "runtime/task/request_rules.hpp"
-#include "runtime/task/spec_check.hpp"
 #include "runtime/task/task_state.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "storage/newest_walk.hpp"

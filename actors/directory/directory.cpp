@@ -6,10 +6,10 @@
 #include "actors/replies.hpp"
 #include "actors/tasks/task_reads.hpp"
 #include "runtime/group_name.hpp"
-#include "runtime/log.hpp"
-#include "runtime/task/request_rules.hpp"
-#include "runtime/task/request_table.hpp"
-#include "runtime/wish.hpp"
+#include "runtime/os/log.hpp"
+#include "runtime/request/request_rules.hpp"
+#include "runtime/request/request_table.hpp"
+#include "runtime/request/wish.hpp"
 #include "storage/formats.hpp"
 
 #include <chrono>

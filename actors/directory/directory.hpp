@@ -8,8 +8,8 @@
 #include "actors/observed.hpp"
 #include "actors/replies.hpp"
 #include "runtime/health/node_troubles.hpp"
+#include "runtime/request/scatter.hpp"
 #include "runtime/task/product_route.hpp"
-#include "runtime/task/scatter.hpp"
 
 #include <caf/actor_addr.hpp>
 #include <caf/response_promise.hpp>

@@ -6,9 +6,9 @@
 #include "actors/directory/directory.hpp"
 #include "actors/replies.hpp"
 #include "runtime/group_name.hpp"
+#include "runtime/request/request_rules.hpp"
+#include "runtime/request/request_table.hpp"
 #include "runtime/spelling.hpp"
-#include "runtime/task/request_rules.hpp"
-#include "runtime/task/request_table.hpp"
 #include "storage/task_counts.hpp"
 #include "storage/task_tables.hpp"
 

@@ -6,7 +6,7 @@
 #include "actors/directory/directory.hpp"
 #include "actors/replies.hpp"
 #include "runtime/group_name.hpp"
-#include "runtime/task/spec_check.hpp"
+#include "runtime/spec/spec_check.hpp"
 #include "storage/task_tables.hpp"
 
 #include <set>

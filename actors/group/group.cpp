@@ -6,7 +6,7 @@
 #include "actors/node_news.hpp"
 #include "actors/replies.hpp"
 #include "actors/triggers/trigger_scheduler.hpp"
-#include "runtime/log.hpp"
+#include "runtime/os/log.hpp"
 #include "storage/task_tables.hpp"
 
 #include <caf/actor_cast.hpp>

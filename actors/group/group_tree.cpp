@@ -6,7 +6,7 @@
 
 #include "actors/group/group.hpp"
 #include "actors/supervise/part_desk.hpp"
-#include "runtime/log.hpp"
+#include "runtime/os/log.hpp"
 
 #include <caf/actor_cast.hpp>
 #include <caf/sec.hpp>

@@ -5,7 +5,7 @@
 
 #include "actors/supervise/part_desk.hpp"
 #include "runtime/group_name.hpp"
-#include "runtime/log.hpp"
+#include "runtime/os/log.hpp"
 #include "storage/consensus/lead_balance.hpp"
 #include "storage/consensus/membership.hpp"
 #include "storage/task_tables.hpp"

@@ -4,8 +4,8 @@
 #include "actors/group/state_replicator.hpp"
 
 #include "actors/replies.hpp"
-#include "runtime/log.hpp"
 #include "runtime/message_text.hpp"
+#include "runtime/os/log.hpp"
 #include "storage/state_machine/state_machine.hpp"
 #include "storage/task_tables.hpp"
 

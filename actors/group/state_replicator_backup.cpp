@@ -3,7 +3,7 @@
 
 #include "actors/group/state_replicator.hpp"
 #include "actors/replies.hpp"
-#include "runtime/log.hpp"
+#include "runtime/os/log.hpp"
 
 #include <filesystem>
 #include <optional>

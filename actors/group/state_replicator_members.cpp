@@ -5,7 +5,7 @@
 #include "actors/replies.hpp"
 #include "actors/tasks/task_reads.hpp"
 #include "config/values.hpp"
-#include "runtime/log.hpp"
+#include "runtime/os/log.hpp"
 #include "storage/consensus/membership.hpp"
 #include "storage/task_tables.hpp"
 

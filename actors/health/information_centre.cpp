@@ -7,7 +7,7 @@
 #include "runtime/health/changes_parts.hpp"
 #include "runtime/health/node_card.hpp"
 #include "runtime/health/node_message.hpp"
-#include "runtime/log.hpp"
+#include "runtime/os/log.hpp"
 #include "runtime/spelling.hpp"
 #include "runtime/task/lease_rules.hpp"
 #include "storage/node_list_rows.hpp"

@@ -6,7 +6,7 @@
 #include "actors/replies.hpp"
 #include "runtime/health/regeneration/regeneration_rules.hpp"
 #include "runtime/health/regeneration/regeneration_targets.hpp"
-#include "runtime/log.hpp"
+#include "runtime/os/log.hpp"
 #include "storage/node_list_rows.hpp"
 #include "storage/regeneration_tables.hpp"
 #include "storage/service_tables.hpp"

@@ -9,7 +9,7 @@
 #include "runtime/health/node_card.hpp"
 #include "runtime/health/node_message.hpp"
 #include "runtime/health/node_rules.hpp"
-#include "runtime/log.hpp"
+#include "runtime/os/log.hpp"
 
 #include <algorithm>
 #include <cctype>

@@ -5,9 +5,9 @@
 
 #include "actors/replies.hpp"
 #include "runtime/duration.hpp"
-#include "runtime/log.hpp"
+#include "runtime/os/log.hpp"
+#include "runtime/request/request_rules.hpp"
 #include "runtime/task/lease_rules.hpp"
-#include "runtime/task/request_rules.hpp"
 
 #include <caf/actor_cast.hpp>
 #include <caf/sec.hpp>

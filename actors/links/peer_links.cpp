@@ -6,7 +6,7 @@
 #include "actors/replies.hpp"
 #include "config/values.hpp"
 #include "runtime/group_name.hpp"
-#include "runtime/log.hpp"
+#include "runtime/os/log.hpp"
 #include "storage/consensus/founding.hpp"
 #include "storage/consensus/membership.hpp"
 #include "storage/tables.hpp"

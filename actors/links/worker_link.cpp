@@ -5,7 +5,7 @@
 
 #include "config/values.hpp"
 #include "runtime/health/node_card.hpp"
-#include "runtime/log.hpp"
+#include "runtime/os/log.hpp"
 
 #include <caf/actor_cast.hpp>
 #include <caf/actor_system.hpp>

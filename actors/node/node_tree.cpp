@@ -3,7 +3,7 @@
 
 #include "actors/node/node_tree.hpp"
 
-#include "runtime/log.hpp"
+#include "runtime/os/log.hpp"
 
 #include <utility>
 

@@ -3,7 +3,7 @@
 
 #pragma once
 
-#include "runtime/log.hpp"
+#include "runtime/os/log.hpp"
 
 #include <chrono>
 #include <condition_variable>

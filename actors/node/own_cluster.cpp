@@ -9,7 +9,7 @@
 #include "actors/worker/worker.hpp"
 #include "config/data_folder.hpp"
 #include "runtime/error.hpp"
-#include "runtime/log.hpp"
+#include "runtime/os/log.hpp"
 #include "storage/consensus/membership.hpp"
 
 #include <caf/actor_cast.hpp>

@@ -4,7 +4,7 @@
 #include "actors/node/regeneration_agent.hpp"
 
 #include "runtime/health/regeneration/regeneration_rules.hpp"
-#include "runtime/log.hpp"
+#include "runtime/os/log.hpp"
 
 #include <algorithm>
 #include <utility>

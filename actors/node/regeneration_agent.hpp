@@ -8,8 +8,8 @@
 #include "actors/messages.hpp"
 #include "actors/node_news.hpp"
 #include "actors/observed.hpp"
+#include "runtime/dispatch/slot_pool.hpp"
 #include "runtime/health/regeneration/closing_node.hpp"
-#include "runtime/task/slot_pool.hpp"
 
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>

@@ -5,7 +5,7 @@
 
 #include "actors/replies.hpp"
 #include "runtime/duration.hpp"
-#include "runtime/log.hpp"
+#include "runtime/os/log.hpp"
 
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>

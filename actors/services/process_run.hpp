@@ -7,7 +7,7 @@
 #include "actors/services/instance.hpp"
 #include "actors/services/state_keeper.hpp"
 #include "actors/worker/launcher_link.hpp"
-#include "runtime/output_guard.hpp"
+#include "runtime/os/output_guard.hpp"
 
 #include <caf/atom.hpp>
 #include <caf/stateful_actor.hpp>

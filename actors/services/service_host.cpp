@@ -6,7 +6,7 @@
 #include "actors/replies.hpp"
 #include "actors/services/native_run.hpp"
 #include "actors/services/process_run.hpp"
-#include "runtime/log.hpp"
+#include "runtime/os/log.hpp"
 
 #include <caf/actor_cast.hpp>
 

@@ -9,7 +9,7 @@
 #include "actors/services/state_keeper.hpp"
 #include "actors/worker/launcher_link.hpp"
 #include "config/node_config.hpp"
-#include "runtime/output_guard.hpp"
+#include "runtime/os/output_guard.hpp"
 #include "runtime/service/host_plan.hpp"
 
 #include <caf/allowed_unsafe_message_type.hpp>

@@ -4,7 +4,7 @@
 #include "actors/services/service_placer.hpp"
 
 #include "actors/replies.hpp"
-#include "runtime/log.hpp"
+#include "runtime/os/log.hpp"
 #include "runtime/service/service_rules.hpp"
 #include "storage/node_list_rows.hpp"
 #include "storage/service_tables.hpp"

@@ -6,7 +6,7 @@
 #include "actors/activity.hpp"
 #include "actors/atoms.hpp"
 #include "runtime/duration.hpp"
-#include "runtime/log.hpp"
+#include "runtime/os/log.hpp"
 #include "runtime/spelling.hpp"
 
 #include <caf/sec.hpp>

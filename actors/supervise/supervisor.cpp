@@ -6,7 +6,7 @@
 #include "actors/activity.hpp"
 #include "actors/atoms.hpp"
 #include "actors/supervise/part_desk.hpp"
-#include "runtime/log.hpp"
+#include "runtime/os/log.hpp"
 
 #include <caf/actor_cast.hpp>
 #include <caf/exit_reason.hpp>

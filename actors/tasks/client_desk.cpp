@@ -4,7 +4,7 @@
 #include "actors/tasks/client_desk.hpp"
 
 #include "actors/replies.hpp"
-#include "runtime/log.hpp"
+#include "runtime/os/log.hpp"
 #include "runtime/task/lease_rules.hpp"
 #include "storage/task_tables.hpp"
 

@@ -4,7 +4,7 @@
 #include "actors/tasks/flow_scheduler.hpp"
 
 #include "actors/replies.hpp"
-#include "runtime/log.hpp"
+#include "runtime/os/log.hpp"
 
 #include <caf/actor_cast.hpp>
 

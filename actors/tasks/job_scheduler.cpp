@@ -5,10 +5,10 @@
 
 #include "actors/replies.hpp"
 #include "actors/tasks/table_queue_reader.hpp"
+#include "runtime/dispatch/explain.hpp"
 #include "runtime/health/node_rules.hpp"
-#include "runtime/log.hpp"
-#include "runtime/task/explain.hpp"
-#include "runtime/task/spec_check.hpp"
+#include "runtime/os/log.hpp"
+#include "runtime/spec/spec_check.hpp"
 #include "storage/task_query.hpp"
 #include "storage/task_tables.hpp"
 

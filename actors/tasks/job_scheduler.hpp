@@ -7,10 +7,10 @@
 #include "actors/tasks/table_queue_reader.hpp"
 #include "actors/tasks/task_messages.hpp"
 #include "runtime/batch.hpp"
+#include "runtime/dispatch/dispatcher.hpp"
+#include "runtime/dispatch/worker_credit.hpp"
 #include "runtime/health/quarantine.hpp"
-#include "runtime/task/dispatcher.hpp"
-#include "runtime/task/kind_table.hpp"
-#include "runtime/task/worker_credit.hpp"
+#include "runtime/spec/kind_table.hpp"
 #include "storage/spec_reader.hpp"
 #include "storage/tables.hpp"
 

@@ -5,7 +5,7 @@
 
 #include "actors/replies.hpp"
 #include "actors/tasks/job_scheduler.hpp"
-#include "runtime/log.hpp"
+#include "runtime/os/log.hpp"
 #include "storage/task_tables.hpp"
 
 #include <algorithm>

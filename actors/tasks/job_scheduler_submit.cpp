@@ -7,9 +7,9 @@
 #include "actors/tasks/job_scheduler.hpp"
 #include "actors/tasks/task_reads.hpp"
 #include "runtime/flow/flow_start.hpp"
-#include "runtime/task/pool_rule.hpp"
-#include "runtime/task/spec_check.hpp"
-#include "runtime/task/submit_item.hpp"
+#include "runtime/spec/pool_rule.hpp"
+#include "runtime/spec/spec_check.hpp"
+#include "runtime/spec/submit_item.hpp"
 #include "storage/task_tables.hpp"
 
 #include <algorithm>

@@ -5,9 +5,9 @@
 
 #include "actors/replies.hpp"
 #include "runtime/duration.hpp"
-#include "runtime/log.hpp"
+#include "runtime/os/log.hpp"
+#include "runtime/spec/kind_table.hpp"
 #include "runtime/task/attempt_ref.hpp"
-#include "runtime/task/kind_table.hpp"
 #include "runtime/task/lease_rules.hpp"
 #include "storage/task_query.hpp"
 #include "storage/task_tables.hpp"

@@ -6,9 +6,9 @@
 
 #include "actors/replies.hpp"
 #include "actors/tasks/scheduling_client.hpp"
-#include "runtime/log.hpp"
+#include "runtime/dispatch/explain.hpp"
+#include "runtime/os/log.hpp"
 #include "runtime/task/attempt_ref.hpp"
-#include "runtime/task/explain.hpp"
 #include "runtime/task/lease_rules.hpp"
 #include "storage/task_tables.hpp"
 

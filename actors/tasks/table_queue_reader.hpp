@@ -3,7 +3,7 @@
 
 #pragma once
 
-#include "runtime/task/dispatcher.hpp"
+#include "runtime/dispatch/dispatcher.hpp"
 #include "storage/table_view.hpp"
 
 #include <cstdint>

@@ -5,9 +5,9 @@
 
 #include "actors/group_messages.hpp"
 #include "actors/node_news.hpp"
-#include "runtime/task/dispatcher.hpp"
+#include "runtime/dispatch/dispatcher.hpp"
+#include "runtime/spec/kind_table.hpp"
 #include "runtime/task/judgement.hpp"
-#include "runtime/task/kind_table.hpp"
 #include "runtime/task/task_id.hpp"
 #include "storage/run_planner.hpp"
 

@@ -4,9 +4,9 @@
 #include "actors/tasks/task_tracker.hpp"
 
 #include "actors/replies.hpp"
+#include "runtime/dispatch/explain.hpp"
 #include "runtime/health/node_rules.hpp"
-#include "runtime/log.hpp"
-#include "runtime/task/explain.hpp"
+#include "runtime/os/log.hpp"
 #include "runtime/task/judgement.hpp"
 #include "storage/task_query.hpp"
 #include "storage/task_tables.hpp"

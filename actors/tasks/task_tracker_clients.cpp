@@ -6,7 +6,7 @@
 #include "actors/replies.hpp"
 #include "actors/tasks/task_reads.hpp"
 #include "actors/tasks/task_tracker.hpp"
-#include "runtime/task/explain.hpp"
+#include "runtime/dispatch/explain.hpp"
 #include "runtime/task/lease_rules.hpp"
 #include "runtime/task/live_task.hpp"
 #include "runtime/task/task_state.hpp"

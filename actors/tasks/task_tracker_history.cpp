@@ -6,7 +6,7 @@
 #include "actors/replies.hpp"
 #include "actors/tasks/task_reads.hpp"
 #include "actors/tasks/task_tracker.hpp"
-#include "runtime/log.hpp"
+#include "runtime/os/log.hpp"
 #include "storage/task_tables.hpp"
 
 #include <algorithm>

@@ -6,7 +6,7 @@
 #include "actors/replies.hpp"
 #include "actors/tasks/task_tracker.hpp"
 #include "runtime/health/node_rules.hpp"
-#include "runtime/log.hpp"
+#include "runtime/os/log.hpp"
 #include "runtime/task/judgement.hpp"
 #include "runtime/task/lease_rules.hpp"
 #include "runtime/task/reconcile.hpp"

@@ -5,7 +5,7 @@
 
 #include "actors/triggers/trigger_scheduler.hpp"
 #include "runtime/flow/flow_start.hpp"
-#include "runtime/log.hpp"
+#include "runtime/os/log.hpp"
 #include "runtime/task/task_state.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "runtime/utf8.hpp"

@@ -5,7 +5,7 @@
 
 #include "actors/tasks/task_reads.hpp"
 #include "actors/triggers/trigger_scheduler.hpp"
-#include "runtime/log.hpp"
+#include "runtime/os/log.hpp"
 #include "runtime/task/task_state.hpp"
 #include "runtime/trigger/event_data.hpp"
 #include "runtime/utf8.hpp"

@@ -3,7 +3,7 @@
 
 #include "actors/triggers/trigger_host.hpp"
 
-#include "runtime/log.hpp"
+#include "runtime/os/log.hpp"
 
 #include <utility>
 #include <vector>

@@ -4,7 +4,7 @@
 #include "actors/triggers/trigger_scheduler.hpp"
 
 #include "actors/tasks/task_reads.hpp"
-#include "runtime/log.hpp"
+#include "runtime/os/log.hpp"
 #include "runtime/utf8.hpp"
 #include "storage/node_list_rows.hpp"
 

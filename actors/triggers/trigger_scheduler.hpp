@@ -6,7 +6,7 @@
 #include "actors/group_messages.hpp"
 #include "actors/observed.hpp"
 #include "actors/replies.hpp"
-#include "runtime/task/worker_key.hpp"
+#include "runtime/dispatch/worker_key.hpp"
 #include "storage/definition_mirror.hpp"
 #include "storage/event_keys.hpp"
 #include "storage/tables.hpp"

@@ -3,10 +3,10 @@
 
 #include "actors/worker/executor.hpp"
 
-#include "runtime/boot_time.hpp"
 #include "runtime/group_name.hpp"
-#include "runtime/log.hpp"
-#include "runtime/task/kind_table.hpp"
+#include "runtime/os/boot_time.hpp"
+#include "runtime/os/log.hpp"
+#include "runtime/spec/kind_table.hpp"
 
 #include <algorithm>
 #include <ctime>

@@ -10,9 +10,9 @@
 #include "actors/worker/executor_options.hpp"
 #include "actors/worker/last_words.hpp"
 #include "actors/worker/task_run.hpp"
+#include "runtime/spec/kind_table.hpp"
 #include "runtime/task/attempt_table.hpp"
 #include "runtime/task/checkpoint_transfer.hpp"
-#include "runtime/task/kind_table.hpp"
 #include "runtime/task/search_pauses.hpp"
 #include "runtime/task/task_context.hpp"
 

@@ -7,9 +7,9 @@
 #include "actors/worker/executor.hpp"
 #include "actors/worker/kinds/sleep.hpp"
 #include "runtime/duration.hpp"
-#include "runtime/log.hpp"
+#include "runtime/os/log.hpp"
+#include "runtime/spec/spec_check.hpp"
 #include "runtime/task/attempt_end.hpp"
-#include "runtime/task/spec_check.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -4,7 +4,7 @@
 // The part of the EXECUTOR that transfers checkpoints.
 
 #include "actors/worker/executor.hpp"
-#include "runtime/log.hpp"
+#include "runtime/os/log.hpp"
 #include "runtime/task/attempt_end.hpp"
 
 #include <utility>

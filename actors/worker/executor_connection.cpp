@@ -5,7 +5,7 @@
 
 #include "actors/worker/executor.hpp"
 #include "runtime/group_name.hpp"
-#include "runtime/log.hpp"
+#include "runtime/os/log.hpp"
 #include "storage/tables.hpp"
 
 #include <caf/error.hpp>

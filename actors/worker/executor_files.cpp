@@ -6,8 +6,8 @@
 #include "actors/replies.hpp"
 #include "actors/worker/task_run.hpp"
 #include "runtime/error.hpp"
-#include "runtime/log.hpp"
-#include "runtime/output_guard.hpp"
+#include "runtime/os/log.hpp"
+#include "runtime/os/output_guard.hpp"
 
 #include <fcntl.h>
 #include <sys/stat.h>

@@ -6,9 +6,9 @@
 #include "actors/group_messages.hpp"
 #include "actors/node_news.hpp"
 #include "actors/worker/task_run.hpp"
-#include "runtime/output_guard.hpp"
+#include "runtime/dispatch/slot_pool.hpp"
+#include "runtime/os/output_guard.hpp"
 #include "runtime/task/log_bounds.hpp"
-#include "runtime/task/slot_pool.hpp"
 #include "runtime/task/task_context.hpp"
 
 #include <chrono>

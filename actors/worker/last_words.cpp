@@ -3,7 +3,7 @@
 
 #include "actors/worker/last_words.hpp"
 
-#include "runtime/log.hpp"
+#include "runtime/os/log.hpp"
 
 #include <cstddef>
 #include <fstream>

@@ -3,7 +3,7 @@
 
 #include "actors/worker/launcher_link.hpp"
 
-#include "runtime/log.hpp"
+#include "runtime/os/log.hpp"
 
 #include <caf/actor_cast.hpp>
 #include <caf/exit_reason.hpp>

@@ -7,8 +7,8 @@
 #include "proto/launcher.pb.h"
 #include "runtime/error.hpp"
 #include "runtime/guarded.hpp"
-#include "runtime/launch/frame.hpp"
-#include "runtime/launch/unique_fd.hpp"
+#include "runtime/os/frame.hpp"
+#include "runtime/os/unique_fd.hpp"
 
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/replies_to.hpp>

@@ -5,9 +5,9 @@
 
 #include "actors/replies.hpp"
 #include "actors/worker/task_run_log.hpp"
-#include "runtime/log.hpp"
+#include "runtime/os/log.hpp"
+#include "runtime/progress/progress_tree.hpp"
 #include "runtime/task/attempt_end.hpp"
-#include "runtime/task/progress_tree.hpp"
 #include "runtime/utf8.hpp"
 
 #include <caf/actor_system.hpp>

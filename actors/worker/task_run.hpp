@@ -6,8 +6,8 @@
 #include "proto/command.pb.h"
 #include "proto/task.pb.h"
 #include "runtime/error.hpp"
-#include "runtime/lease_end.hpp"
-#include "runtime/output_guard.hpp"
+#include "runtime/os/lease_end.hpp"
+#include "runtime/os/output_guard.hpp"
 #include "runtime/task/attempt_ref.hpp"
 #include "runtime/task/task_context.hpp"
 

@@ -3,8 +3,8 @@
 
 #include "actors/worker/task_run_log.hpp"
 
-#include "runtime/files.hpp"
-#include "runtime/log.hpp"
+#include "runtime/os/files.hpp"
+#include "runtime/os/log.hpp"
 
 #include <fcntl.h>
 #include <unistd.h>

@@ -4,8 +4,8 @@
 #pragma once
 
 #include "runtime/error.hpp"
-#include "runtime/launch/unique_fd.hpp"
-#include "runtime/output_guard.hpp"
+#include "runtime/os/output_guard.hpp"
+#include "runtime/os/unique_fd.hpp"
 
 #include <filesystem>
 #include <string_view>

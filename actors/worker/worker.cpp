@@ -4,7 +4,7 @@
 #include "actors/worker/worker.hpp"
 
 #include "runtime/group_name.hpp"
-#include "runtime/log.hpp"
+#include "runtime/os/log.hpp"
 
 #include <caf/actor_cast.hpp>
 #include <caf/sec.hpp>

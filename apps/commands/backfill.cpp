@@ -6,7 +6,7 @@
 #include "apps/commands/render_trigger.hpp"
 #include "apps/commands/text.hpp"
 #include "apps/commands/watch.hpp"
-#include "runtime/task/idempotency_key.hpp"
+#include "runtime/spec/idempotency_key.hpp"
 #include "runtime/task/task_state.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "runtime/trigger/trigger_answers.hpp"

@@ -7,7 +7,7 @@
 #include "apps/commands/job_names.hpp"
 #include "apps/commands/json.hpp"
 #include "runtime/batch.hpp"
-#include "runtime/task/request_rules.hpp"
+#include "runtime/request/request_rules.hpp"
 
 #include <string>
 #include <vector>

@@ -4,8 +4,8 @@
 #include "apps/commands/job_names.hpp"
 
 #include "apps/commands/text.hpp"
+#include "runtime/request/request_rules.hpp"
 #include "runtime/spelling.hpp"
-#include "runtime/task/request_rules.hpp"
 
 #include <map>
 #include <utility>

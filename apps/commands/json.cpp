@@ -4,7 +4,7 @@
 #include "apps/commands/json.hpp"
 
 #include "apps/commands/text.hpp"
-#include "runtime/task/spec_json.hpp"
+#include "runtime/spec/spec_json.hpp"
 
 namespace coppice {
 

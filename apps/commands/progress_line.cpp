@@ -4,7 +4,7 @@
 #include "apps/commands/progress_line.hpp"
 
 #include "apps/commands/text.hpp"
-#include "runtime/task/progress_tree.hpp"
+#include "runtime/progress/progress_tree.hpp"
 
 #include <unistd.h>
 

@@ -3,7 +3,7 @@
 
 #include "apps/commands/change_tasks.hpp"
 #include "apps/commands/command_list.hpp"
-#include "runtime/task/placeholders.hpp"
+#include "runtime/spec/placeholders.hpp"
 
 #include <algorithm>
 #include <string>

@@ -4,8 +4,8 @@
 #include "apps/commands/split_option.hpp"
 
 #include "apps/commands/text.hpp"
-#include "runtime/launch/unique_fd.hpp"
-#include "runtime/task/split_spec.hpp"
+#include "runtime/os/unique_fd.hpp"
+#include "runtime/spec/split_spec.hpp"
 #include "runtime/text_decoder.hpp"
 #include "runtime/utf8.hpp"
 

@@ -5,7 +5,7 @@
 #include "apps/commands/job_names.hpp"
 #include "apps/commands/json.hpp"
 #include "apps/commands/render.hpp"
-#include "runtime/task/request_rules.hpp"
+#include "runtime/request/request_rules.hpp"
 
 #include <algorithm>
 #include <span>

@@ -8,7 +8,7 @@
 #include "apps/commands/live_frame.hpp"
 #include "apps/commands/text.hpp"
 #include "apps/commands/watch_board.hpp"
-#include "runtime/task/request_rules.hpp"
+#include "runtime/request/request_rules.hpp"
 
 #include <algorithm>
 #include <set>

@@ -7,7 +7,7 @@
 #include "actors/messages.hpp"
 #include "runtime/health/list_version.hpp"
 #include "runtime/health/node_entry.hpp"
-#include "runtime/launch/unique_fd.hpp"
+#include "runtime/os/unique_fd.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>

@@ -3,7 +3,7 @@
 
 #include "gateway/api/handlers.hpp"
 #include "runtime/proto_json.hpp"
-#include "runtime/task/idempotency_key.hpp"
+#include "runtime/spec/idempotency_key.hpp"
 #include "runtime/task/lease_rules.hpp"
 
 namespace coppice::api {

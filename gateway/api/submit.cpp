@@ -5,9 +5,9 @@
 #include "gateway/api/stream.hpp"
 #include "gateway/http/problem.hpp"
 #include "runtime/duration.hpp"
-#include "runtime/task/idempotency_key.hpp"
-#include "runtime/task/request_rules.hpp"
-#include "runtime/task/spec_json.hpp"
+#include "runtime/request/request_rules.hpp"
+#include "runtime/spec/idempotency_key.hpp"
+#include "runtime/spec/spec_json.hpp"
 #include "runtime/task/task_state.hpp"
 
 #include <algorithm>

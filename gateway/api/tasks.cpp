@@ -8,7 +8,7 @@
 #include "runtime/duration.hpp"
 #include "runtime/flow/flow_start.hpp"
 #include "runtime/proto_json.hpp"
-#include "runtime/task/request_rules.hpp"
+#include "runtime/request/request_rules.hpp"
 #include "runtime/task/task_id.hpp"
 
 #include <algorithm>

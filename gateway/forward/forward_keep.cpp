@@ -6,7 +6,7 @@
 #include "gateway/forward/forward_core.hpp"
 #include "gateway/forward/head_rules.hpp"
 #include "gateway/http/problem.hpp"
-#include "runtime/log.hpp"
+#include "runtime/os/log.hpp"
 
 #include <algorithm>
 #include <chrono>

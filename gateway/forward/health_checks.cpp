@@ -3,7 +3,7 @@
 
 #include "gateway/forward/health_checks.hpp"
 
-#include "runtime/log.hpp"
+#include "runtime/os/log.hpp"
 
 #include <algorithm>
 #include <string>

@@ -4,7 +4,7 @@
 #include "gateway/forward/held_writer.hpp"
 
 #include "gateway/http/blocked_signals.hpp"
-#include "runtime/log.hpp"
+#include "runtime/os/log.hpp"
 
 #include <chrono>
 #include <utility>

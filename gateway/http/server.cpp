@@ -6,7 +6,7 @@
 #include "gateway/http/blocked_signals.hpp"
 #include "gateway/http/companion.hpp"
 #include "gateway/http/connection.hpp"
-#include "runtime/log.hpp"
+#include "runtime/os/log.hpp"
 
 #include <boost/asio/dispatch.hpp>
 #include <boost/asio/executor_work_guard.hpp>

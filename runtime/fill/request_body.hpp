@@ -4,7 +4,7 @@
 #pragma once
 
 #include "runtime/fill/encoding.hpp"
-#include "runtime/task/placeholders.hpp"
+#include "runtime/spec/placeholders.hpp"
 
 #include <string_view>
 #include <vector>

@@ -5,8 +5,8 @@
 
 #include "runtime/fill/request_body.hpp"
 #include "runtime/fill/request_path.hpp"
+#include "runtime/spec/payload_texts.hpp"
 #include "runtime/spelling.hpp"
-#include "runtime/task/payload_texts.hpp"
 
 #include <utility>
 #include <vector>

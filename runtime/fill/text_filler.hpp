@@ -6,7 +6,7 @@
 #include "proto/task.pb.h"
 #include "runtime/error.hpp"
 #include "runtime/fill/encoding.hpp"
-#include "runtime/task/placeholders.hpp"
+#include "runtime/spec/placeholders.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -3,8 +3,8 @@
 
 #include "runtime/flow/condition.hpp"
 
+#include "runtime/spec/placeholders.hpp"
 #include "runtime/spelling.hpp"
-#include "runtime/task/placeholders.hpp"
 
 #include <array>
 #include <charconv>

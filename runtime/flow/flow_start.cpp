@@ -6,8 +6,8 @@
 #include "runtime/fill/text_filler.hpp"
 #include "runtime/flow/flow_plan.hpp"
 #include "runtime/flow/nested_flows.hpp"
+#include "runtime/spec/payload_check.hpp"
 #include "runtime/spelling.hpp"
-#include "runtime/task/payload_check.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -3,9 +3,9 @@
 
 #include "runtime/flow/flow_values.hpp"
 
+#include "runtime/spec/payload_texts.hpp"
+#include "runtime/spec/placeholders.hpp"
 #include "runtime/spelling.hpp"
-#include "runtime/task/payload_texts.hpp"
-#include "runtime/task/placeholders.hpp"
 
 #include <boost/dynamic_bitset.hpp>
 

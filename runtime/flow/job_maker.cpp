@@ -9,9 +9,9 @@
 #include "runtime/flow/flow_start.hpp"
 #include "runtime/flow/nested_flows.hpp"
 #include "runtime/json_shape.hpp"
+#include "runtime/spec/placeholders.hpp"
+#include "runtime/spec/split_spec.hpp"
 #include "runtime/spelling.hpp"
-#include "runtime/task/placeholders.hpp"
-#include "runtime/task/split_spec.hpp"
 #include "runtime/task/task_state.hpp"
 #include "runtime/trigger/event_data.hpp"
 

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "proto/service.pb.h"
-#include "runtime/lease_end.hpp"
+#include "runtime/os/lease_end.hpp"
 #include "runtime/service/answer_meter.hpp"
 
 #include <atomic>

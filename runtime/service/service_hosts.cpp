@@ -5,7 +5,7 @@
 
 #include "runtime/health/node_card.hpp"
 #include "runtime/health/node_rules.hpp"
-#include "runtime/task/label_rules.hpp"
+#include "runtime/spec/label_rules.hpp"
 
 #include <algorithm>
 

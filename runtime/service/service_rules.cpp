@@ -3,8 +3,8 @@
 
 #include "runtime/service/service_rules.hpp"
 
+#include "runtime/spec/label_rules.hpp"
 #include "runtime/spelling.hpp"
-#include "runtime/task/label_rules.hpp"
 #include "runtime/task/product_route.hpp"
 
 #include <algorithm>

@@ -3,7 +3,7 @@
 
 #include "runtime/task/attempt_end.hpp"
 
-#include "runtime/task/progress_tree.hpp"
+#include "runtime/progress/progress_tree.hpp"
 #include "runtime/utf8.hpp"
 
 namespace coppice {

@@ -4,9 +4,9 @@
 #pragma once
 
 #include "proto/task.pb.h"
+#include "runtime/dispatch/worker_key.hpp"
 #include "runtime/task/attempt_key.hpp"
 #include "runtime/task/clocks.hpp"
-#include "runtime/task/worker_key.hpp"
 
 #include <chrono>
 #include <cstdint>

@@ -5,8 +5,8 @@
 
 #include "runtime/fill/text_filler.hpp"
 #include "runtime/flow/condition.hpp"
+#include "runtime/spec/placeholders.hpp"
 #include "runtime/spelling.hpp"
-#include "runtime/task/placeholders.hpp"
 #include "runtime/trigger/event_data.hpp"
 
 #include <optional>

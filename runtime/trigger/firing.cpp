@@ -7,9 +7,9 @@
 #include "runtime/fill/text_filler.hpp"
 #include "runtime/flow/flow_plan.hpp"
 #include "runtime/name_rule.hpp"
+#include "runtime/spec/payload_check.hpp"
 #include "runtime/spelling.hpp"
 #include "runtime/stable_hash.hpp"
-#include "runtime/task/payload_check.hpp"
 #include "runtime/trigger/event_data.hpp"
 #include "runtime/trigger/firing_place.hpp"
 

@@ -5,8 +5,8 @@
 
 #include "runtime/health/node_card.hpp"
 #include "runtime/name_rule.hpp"
+#include "runtime/spec/label_rules.hpp"
 #include "runtime/spelling.hpp"
-#include "runtime/task/label_rules.hpp"
 
 #include <algorithm>
 #include <cstddef>

@@ -3,7 +3,7 @@
 
 #include "runtime/trigger/trigger_circles.hpp"
 
-#include "runtime/task/placeholders.hpp"
+#include "runtime/spec/placeholders.hpp"
 #include "runtime/trigger/event_condition.hpp"
 #include "runtime/trigger/event_data.hpp"
 

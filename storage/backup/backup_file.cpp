@@ -3,8 +3,8 @@
 
 #include "storage/backup/backup_file.hpp"
 
-#include "runtime/files.hpp"
 #include "runtime/key_codec.hpp"
+#include "runtime/os/files.hpp"
 #include "storage/backup/backup_layout.hpp"
 #include "storage/tables.hpp"
 

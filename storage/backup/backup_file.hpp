@@ -5,7 +5,7 @@
 
 #include "proto/backup.pb.h"
 #include "runtime/error.hpp"
-#include "runtime/launch/unique_fd.hpp"
+#include "runtime/os/unique_fd.hpp"
 #include "runtime/sha256.hpp"
 #include "storage/backup/restore_source.hpp"
 

@@ -1,8 +1,8 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-#include "runtime/files.hpp"
 #include "runtime/key_codec.hpp"
+#include "runtime/os/files.hpp"
 #include "storage/backup/backup_file.hpp"
 #include "storage/backup/backup_layout.hpp"
 

@@ -4,7 +4,7 @@
 #include "storage/backup/remains.hpp"
 
 #include "runtime/group_name.hpp"
-#include "runtime/launch/unique_fd.hpp"
+#include "runtime/os/unique_fd.hpp"
 #include "storage/lmdb_log_store.hpp"
 #include "storage/state_machine/state_machine.hpp"
 #include "storage/tables_transfer.hpp"

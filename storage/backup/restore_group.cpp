@@ -3,7 +3,7 @@
 
 #include "storage/backup/restore_group.hpp"
 
-#include "runtime/files.hpp"
+#include "runtime/os/files.hpp"
 #include "storage/consensus/configuration.hpp"
 #include "storage/tables_transfer.hpp"
 

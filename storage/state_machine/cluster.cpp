@@ -3,7 +3,7 @@
 
 // Commands of the cluster group about managers, shards and products.
 
-#include "runtime/task/spec_check.hpp"
+#include "runtime/spec/spec_check.hpp"
 #include "storage/state_machine/commands.hpp"
 
 #include <algorithm>

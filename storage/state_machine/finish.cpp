@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-#include "runtime/task/kind_table.hpp"
+#include "runtime/spec/kind_table.hpp"
 #include "runtime/task/retry_policy.hpp"
 #include "runtime/utf8.hpp"
 #include "storage/formats.hpp"

@@ -3,7 +3,7 @@
 
 #include "storage/state_machine/restore.hpp"
 
-#include "runtime/task/kind_table.hpp"
+#include "runtime/spec/kind_table.hpp"
 #include "storage/definition_tables.hpp"
 #include "storage/formats.hpp"
 #include "storage/node_list_rows.hpp"

@@ -4,9 +4,9 @@
 #include "runtime/duration.hpp"
 #include "runtime/flow/flow_plan.hpp"
 #include "runtime/message_text.hpp"
-#include "runtime/task/pool_rule.hpp"
-#include "runtime/task/spec_check.hpp"
-#include "runtime/task/split_spec.hpp"
+#include "runtime/spec/pool_rule.hpp"
+#include "runtime/spec/spec_check.hpp"
+#include "runtime/spec/split_spec.hpp"
 #include "storage/state_machine/commands.hpp"
 
 #include <google/protobuf/util/message_differencer.h>

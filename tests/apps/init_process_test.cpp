@@ -5,7 +5,7 @@
 
 #include "apps/keeper_notify.hpp"
 #include "apps/process_tree.hpp"
-#include "runtime/launch/unique_fd.hpp"
+#include "runtime/os/unique_fd.hpp"
 #include "tests/apps/test_process.hpp"
 #include "tests/support/temp_folder.hpp"
 

@@ -3,7 +3,7 @@
 
 // How commands end, and which processes must not outlive them.
 
-#include "runtime/boot_time.hpp"
+#include "runtime/os/boot_time.hpp"
 #include "tests/apps/launcher_fixture.hpp"
 
 #include <fstream>

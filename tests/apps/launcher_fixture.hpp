@@ -5,8 +5,8 @@
 
 #include "apps/launcher.hpp"
 #include "proto/launcher.pb.h"
-#include "runtime/launch/frame.hpp"
-#include "runtime/launch/unique_fd.hpp"
+#include "runtime/os/frame.hpp"
+#include "runtime/os/unique_fd.hpp"
 #include "tests/apps/test_process.hpp"
 #include "tests/support/temp_folder.hpp"
 

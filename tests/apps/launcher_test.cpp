@@ -3,7 +3,7 @@
 
 #include "apps/launcher.hpp"
 
-#include "runtime/launch/line_cutter.hpp"
+#include "runtime/os/line_cutter.hpp"
 #include "tests/apps/launcher_fixture.hpp"
 
 #include <sys/resource.h>

@@ -7,7 +7,7 @@
 #include "config/quoting.hpp"
 #include "config/toml_text.hpp"
 #include "config/toml_value.hpp"
-#include "runtime/task/placeholders.hpp"
+#include "runtime/spec/placeholders.hpp"
 #include "tests/support/seeds.hpp"
 
 #include <caf/test/unit_test.hpp>

@@ -64,7 +64,7 @@ coppice_add_fuzzer(definition RUNS 2000
 coppice_add_fuzzer(json RUNS 5000
   SOURCES runtime/json_cutter.cpp runtime/json_shape.cpp)
 coppice_add_fuzzer(progress RUNS 10000
-  SOURCES runtime/task/progress_*.cpp runtime/launch/line_cutter.cpp)
+  SOURCES runtime/progress/progress_*.cpp runtime/os/line_cutter.cpp)
 
 # Never built: it gives scripts/lint the compile commands.
 file(GLOB fuzzers CONFIGURE_DEPENDS "*_fuzzer.cpp")

@@ -4,7 +4,7 @@
 #include "runtime/json_cutter.hpp"
 #include "runtime/json_shape.hpp"
 #include "runtime/proto_json.hpp"
-#include "runtime/task/spec_json.hpp"
+#include "runtime/spec/spec_json.hpp"
 #include "runtime/text_decoder.hpp"
 #include "tests/fuzz/property.hpp"
 

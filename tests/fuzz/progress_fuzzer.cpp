@@ -1,8 +1,8 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-#include "runtime/launch/line_cutter.hpp"
-#include "runtime/task/progress_digest.hpp"
+#include "runtime/os/line_cutter.hpp"
+#include "runtime/progress/progress_digest.hpp"
 #include "runtime/utf8.hpp"
 #include "tests/fuzz/property.hpp"
 

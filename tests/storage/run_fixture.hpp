@@ -4,7 +4,7 @@
 #pragma once
 
 #include "runtime/flow/flow_start.hpp"
-#include "runtime/task/submit_item.hpp"
+#include "runtime/spec/submit_item.hpp"
 #include "storage/run_planner.hpp"
 #include "storage/spec_reader.hpp"
 #include "tests/storage/machine.hpp"

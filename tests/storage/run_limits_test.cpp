@@ -3,7 +3,7 @@
 
 // Runs whose input multiplies, and batches at their limits.
 
-#include "runtime/task/payload_check.hpp"
+#include "runtime/spec/payload_check.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "storage/task_query.hpp"
 #include "tests/storage/run_fixture.hpp"

@@ -4,7 +4,7 @@
 #include "actors/worker/kinds/checksum.hpp"
 
 #include "actors/worker/kinds/checksum_list.hpp"
-#include "runtime/task/kind_table.hpp"
+#include "runtime/spec/kind_table.hpp"
 
 #include <fcntl.h>
 #include <sys/stat.h>

@@ -4,7 +4,7 @@
 #include "actors/worker/kinds/checksum_list.hpp"
 
 #include "actors/worker/kinds/small_file.hpp"
-#include "runtime/files.hpp"
+#include "runtime/os/files.hpp"
 
 #include <fcntl.h>
 #include <sys/stat.h>

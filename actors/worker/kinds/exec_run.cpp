@@ -6,7 +6,7 @@
 #include "actors/replies.hpp"
 #include "actors/worker/kinds/oom_kills.hpp"
 #include "actors/worker/kinds/small_file.hpp"
-#include "runtime/files.hpp"
+#include "runtime/os/files.hpp"
 #include "runtime/task/attempt_end.hpp"
 #include "runtime/utf8.hpp"
 

@@ -8,7 +8,7 @@
 #include "actors/worker/task_run.hpp"
 #include "actors/worker/task_run_log.hpp"
 #include "runtime/guarded.hpp"
-#include "runtime/task/progress_digest.hpp"
+#include "runtime/progress/progress_digest.hpp"
 
 #include <caf/atom.hpp>
 #include <caf/stateful_actor.hpp>

@@ -3,7 +3,7 @@
 
 #include "actors/worker/kinds/oom_kills.hpp"
 
-#include "runtime/files.hpp"
+#include "runtime/os/files.hpp"
 
 #include <charconv>
 #include <string>

@@ -3,7 +3,7 @@
 
 #include "actors/worker/kinds/sleep.hpp"
 
-#include "runtime/log.hpp"
+#include "runtime/os/log.hpp"
 
 #include <fcntl.h>
 #include <unistd.h>

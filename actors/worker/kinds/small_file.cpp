@@ -3,7 +3,7 @@
 
 #include "actors/worker/kinds/small_file.hpp"
 
-#include "runtime/launch/unique_fd.hpp"
+#include "runtime/os/unique_fd.hpp"
 
 #include <fcntl.h>
 #include <sys/stat.h>

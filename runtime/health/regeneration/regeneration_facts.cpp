@@ -8,7 +8,7 @@
 #include "runtime/health/regeneration/regeneration_rules.hpp"
 #include "runtime/health/regeneration/regeneration_targets.hpp"
 #include "runtime/service/service_rules.hpp"
-#include "runtime/task/label_rules.hpp"
+#include "runtime/spec/label_rules.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -5,7 +5,7 @@
 
 #include "actors/links/middleman.hpp"
 #include "actors/links/tcp_dial.hpp"
-#include "runtime/launch/unique_fd.hpp"
+#include "runtime/os/unique_fd.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>

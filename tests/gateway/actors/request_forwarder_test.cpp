@@ -6,7 +6,7 @@
 #include "actors/links/cluster_link.hpp"
 #include "actors/node_news.hpp"
 #include "actors/replies.hpp"
-#include "runtime/files.hpp"
+#include "runtime/os/files.hpp"
 #include "tests/actors/fake_finder.hpp"
 #include "tests/support/temp_folder.hpp"
 

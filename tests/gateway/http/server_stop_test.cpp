@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-#include "runtime/launch/unique_fd.hpp"
+#include "runtime/os/unique_fd.hpp"
 #include "tests/gateway/http/server_fixture.hpp"
 
 using namespace coppice;

@@ -3,7 +3,7 @@
 
 #pragma once
 
-#include "runtime/launch/unique_fd.hpp"
+#include "runtime/os/unique_fd.hpp"
 #include "tests/process/support/node_place.hpp"
 
 #include <set>

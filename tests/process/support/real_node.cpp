@@ -3,7 +3,7 @@
 
 #include "tests/process/support/real_node.hpp"
 
-#include "runtime/launch/unique_fd.hpp"
+#include "runtime/os/unique_fd.hpp"
 
 #include <arpa/inet.h>
 #include <fcntl.h>

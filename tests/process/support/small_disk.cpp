@@ -3,7 +3,7 @@
 
 #include "tests/process/support/small_disk.hpp"
 
-#include "runtime/launch/unique_fd.hpp"
+#include "runtime/os/unique_fd.hpp"
 #include "tests/process/support/real_node.hpp"
 #include "tests/process/support/user_namespace.hpp"
 

@@ -4,7 +4,7 @@
 #include "tests/process/trials/world.hpp"
 
 #include "runtime/duration.hpp"
-#include "runtime/log.hpp"
+#include "runtime/os/log.hpp"
 
 #include <spdlog/sinks/basic_file_sink.h>
 

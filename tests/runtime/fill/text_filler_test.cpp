@@ -5,7 +5,7 @@
 
 #include "runtime/fill/json_syntax.hpp"
 #include "runtime/fill/request_body.hpp"
-#include "runtime/task/split_spec.hpp"
+#include "runtime/spec/split_spec.hpp"
 
 #include <caf/test/unit_test.hpp>
 

@@ -1,0 +1,205 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "runtime/dispatch/explain.hpp"
+
+#include "runtime/duration.hpp"
+#include "runtime/task/task_state.hpp"
+
+#include <algorithm>
+
+namespace coppice {
+
+namespace {
+
+std::string span(int64_t from_ms, int64_t to_ms) {
+  return format_duration(
+    std::chrono::milliseconds{std::max<int64_t>(0, to_ms - from_ms)});
+}
+
+constexpr auto others_go_on
+  = "it waits until another run of its trigger, or of its flow, has ended";
+
+const char* rule_text(proto::RunIf x) {
+  switch (x) {
+    case proto::NONE_FAILED:
+      return "when all jobs before it have ended and none has failed";
+    case proto::ANY_SUCCEEDED:
+      return "as soon as a job before it has succeeded";
+    case proto::ANY_FAILED:
+      return "as soon as a job before it has failed";
+    case proto::ALL_ENDED:
+    case proto::ALWAYS:
+      return "when all jobs before it have ended";
+    default:
+      return "when all jobs before it have succeeded";
+  }
+}
+
+void explain_waiting(const proto::Task& x, int64_t now_ms,
+                     std::vector<std::string>& out) {
+  if (x.reason() == proto::AFTER_OTHERS) {
+    out.push_back(x.after().empty()
+                    ? "its run has not begun: " + std::string{others_go_on}
+                    : std::string{"it runs "} + rule_text(x.run_if()));
+    return;
+  }
+  if (x.reason() == proto::NEEDS_APPROVAL)
+    out.push_back("it waits for approval: 'coppice resume " + x.id()
+                  + "' starts it");
+  else if (x.paused())
+    out.push_back("it is paused; 'coppice resume " + x.id() + "' continues it");
+  else if (x.due_ms() != 0 && x.attempt() == 0)
+    out.push_back("it starts in " + span(now_ms, x.due_ms()));
+  else if (x.due_ms() != 0)
+    out.push_back("its next attempt can start in " + span(now_ms, x.due_ms()));
+  else
+    out.push_back("it has been in the queue for "
+                  + span(x.changed_ms(), now_ms));
+  if (x.attempt() > 0)
+    out.push_back(
+      "attempt " + std::to_string(x.attempt())
+      + " ended: " + describe(x.reason())
+      + (x.error().message().empty() ? "" : ": " + x.error().message()));
+}
+
+/// Rounds down, so that only what is complete is 100; NaN counts as 0.
+std::string percent_text(double x) {
+  return std::to_string(x > 0 ? static_cast<int>(std::min(x, 100.0)) : 0) + "%";
+}
+
+void explain_progress(const proto::Progress& x, int64_t now_ms,
+                      std::vector<std::string>& out) {
+  if (x.changed_ms() == 0)
+    return;
+  out.push_back("it is at " + percent_text(x.percent())
+                + (x.message().empty() ? "" : " (" + x.message() + ")")
+                + ", reported " + span(x.changed_ms(), now_ms) + " ago");
+}
+
+void explain_pieces(const proto::Task& x, std::vector<std::string>& out) {
+  auto& pieces = x.has_jobs() ? x.jobs() : x.pieces();
+  auto parts = std::string{x.has_jobs() ? "jobs" : "pieces"};
+  out.push_back(std::to_string(pieces.running()) + " of its "
+                + std::to_string(pieces.count()) + " " + parts + " run, "
+                + std::to_string(pieces.succeeded()) + " have succeeded");
+  if (pieces.failed() > 0)
+    out.push_back(std::to_string(pieces.failed())
+                  + " failed: 'coppice tasks --of " + x.id()
+                  + " --state failed' lists them");
+  if (x.cancel_requested())
+    out.push_back("it is being cancelled: nodes were asked to stop its "
+                  + parts);
+  else if (x.paused())
+    out.push_back("it is paused: 'coppice resume " + x.id() + "' continues it");
+  else if (pieces.running() == 0)
+    out.push_back("none of them runs at the moment: 'coppice tasks --of "
+                  + x.id() + " --state waiting' lists the next " + parts
+                  + ", and 'coppice"
+                    " explain' says why one of them waits");
+}
+
+void explain_live(const proto::Task& x, int64_t now_ms,
+                  std::vector<std::string>& out) {
+  if (x.has_pieces() || x.has_jobs())
+    return explain_pieces(x, out);
+  auto attempt = "attempt " + std::to_string(x.attempt());
+  auto since = span(x.changed_ms(), now_ms) + " ago";
+  if (x.state() == proto::RUNNING) {
+    out.push_back(attempt + " runs on node " + x.node() + ", which got it "
+                  + since);
+    explain_progress(x.progress(), now_ms, out);
+  } else {
+    out.push_back(attempt + " was given to node " + x.node() + ' ' + since
+                  + "; the node has not said that it started");
+  }
+  if (x.paused())
+    out.push_back(
+      "it is paused: this attempt continues, but no other one follows");
+  if (x.cancel_requested())
+    out.push_back("it is being cancelled: its node was asked to stop it");
+}
+
+} // namespace
+
+const char* describe(proto::Reason x) noexcept {
+  switch (x) {
+    case proto::NEW:
+      return "never tried";
+    case proto::COMPLETED:
+      return "completed";
+    case proto::ATTEMPT_FAILED:
+      return "the attempt failed";
+    case proto::FINAL_ERROR:
+      return "the retry policy calls this error final";
+    case proto::ATTEMPTS_EXHAUSTED:
+      return "the retry policy allows no further attempt";
+    case proto::NODE_GONE:
+      return "the process of its node had ended";
+    case proto::LEASE_EXPIRED:
+      return "its node was silent for too long";
+    case proto::NEVER_STARTED:
+      return "the attempt never reached its node";
+    case proto::TOTAL_TIMEOUT:
+      return "the total timeout passed";
+    case proto::STALLED:
+      return "it made no progress for too long";
+    case proto::CANCEL_REQUESTED:
+      return "it was cancelled";
+    case proto::RETRY_REQUESTED:
+      return "a retry was requested";
+    case proto::REFUSED_BY_NODE:
+      return "its node refused it";
+    case proto::NODE_STOPPED:
+      return "its node was stopped";
+    case proto::NODE_DRAINED:
+      return "its node is drained";
+    case proto::PIECES_FAILED:
+      return "too many pieces failed";
+    case proto::NOT_NEEDED:
+      return "not needed";
+    case proto::FAILED_BEFORE:
+      return "a job before it failed";
+    case proto::LEFT_OUT:
+      return "a user skipped it";
+    case proto::BAD_INPUT:
+      return "one of its values is invalid";
+    case proto::JOB_FAILED:
+      return "a job failed";
+    case proto::NEEDS_APPROVAL:
+      return "it waits for approval";
+    case proto::AFTER_OTHERS:
+      return "jobs before it have not ended";
+    case proto::OVERLAPPED:
+      return "another run of its trigger had not ended, or came later";
+    case proto::RESTORED:
+      return "the cluster was restored from a backup";
+    default:
+      return "unknown reason";
+  }
+}
+
+std::vector<std::string> explain_state(const proto::Task& x, int64_t now_ms) {
+  std::vector<std::string> out;
+  switch (x.state()) {
+    case proto::WAITING:
+      explain_waiting(x, now_ms, out);
+      break;
+    case proto::LEASED:
+    case proto::RUNNING:
+      explain_live(x, now_ms, out);
+      break;
+    default:
+      if (!has_ended(x.state())) {
+        out.push_back("this version of Coppice does not know its state");
+        break;
+      }
+      out.push_back(
+        std::string{"it has ended: "} + describe(x.reason())
+        + (x.error().message().empty() ? "" : ": " + x.error().message()));
+      break;
+  }
+  return out;
+}
+
+} // namespace coppice

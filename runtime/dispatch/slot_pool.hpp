@@ -1,0 +1,68 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "runtime/dispatch/slot_offer.hpp"
+
+#include <cstdint>
+#include <mutex>
+
+namespace coppice {
+
+/// The slots of a worker, which several shards share. Each shard has its own
+/// part of the worker (a user), and each user offers its share of the free
+/// slots to the leader of its shard. Two leaders may use the same offer at the
+/// same time: whoever finds no slot then waits a moment for one, and gives the
+/// task back.
+///
+/// Thread-safe.
+class slot_pool {
+public:
+  explicit slot_pool(uint32_t slots) : total_(slots), free_(slots) {}
+
+  /// Adds a user.
+  void join() {
+    std::lock_guard guard{mutex_};
+    ++users_;
+  }
+
+  /// Removes a user. It must have given back everything that it took.
+  void leave() {
+    std::lock_guard guard{mutex_};
+    --users_;
+  }
+
+  /// Takes *n* slots.
+  /// @returns False if fewer are free; then it takes none.
+  bool take(uint32_t n) {
+    std::lock_guard guard{mutex_};
+    if (free_ < n)
+      return false;
+    free_ -= n;
+    return true;
+  }
+
+  void give_back(uint32_t n) {
+    std::lock_guard guard{mutex_};
+    free_ += n;
+  }
+
+  /// Returns what one user may offer: at least one slot while any is free,
+  /// because the others may have no work.
+  slot_offer share() const {
+    std::lock_guard guard{mutex_};
+    slot_offer out{total_};
+    out.idle = free_;
+    out.free = users_ < 2 ? free_ : (free_ + users_ - 1) / users_;
+    return out;
+  }
+
+private:
+  mutable std::mutex mutex_;
+  uint32_t total_;
+  uint32_t free_;
+  uint32_t users_ = 0;
+};
+
+} // namespace coppice

@@ -1,0 +1,44 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "runtime/dispatch/slot_offer.hpp"
+
+#include <cstdint>
+#include <deque>
+#include <utility>
+
+namespace coppice {
+
+/// What a worker may still be given: the offer of its last pull, less the
+/// assignments that this pull had not seen.
+///
+/// Pulls carry absolute numbers, so a lost, late or repeated one does harm only
+/// until the next one.
+class worker_credit {
+public:
+  // -- modifiers --------------------------------------------------------------
+
+  /// Records a pull: *slots* are left after the assignments up to *seen*.
+  void pulled(const slot_offer& slots, uint64_t seen);
+
+  /// Records that tasks which take *n* slots are sent to the worker.
+  /// @returns The number of the assignment, from 1.
+  uint64_t send(uint32_t n);
+
+  // -- properties -------------------------------------------------------------
+
+  /// Returns the slots that are free, as far as is known.
+  slot_offer available() const;
+
+private:
+  slot_offer pulled_;
+  uint32_t unseen_ = 0;
+  uint64_t last_number_ = 0;
+
+  /// Number and size of each assignment that no pull has seen yet.
+  std::deque<std::pair<uint64_t, uint32_t>> sent_;
+};
+
+} // namespace coppice

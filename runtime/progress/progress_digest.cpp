@@ -1,0 +1,57 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "runtime/progress/progress_digest.hpp"
+
+#include <utility>
+
+namespace coppice {
+
+bool progress_digest::add(const proto::CommandLine& line, int64_t now_ms) {
+  if (line.truncated())
+    return complain("it is too long");
+  auto event = apply_progress_line(tree_, line.text());
+  if (!event)
+    return complain(event.error().message);
+  if (std::holds_alternative<progress_changed>(event.value())) {
+    changed_ms_ = now_ms;
+    return !std::exchange(changed_, true);
+  }
+  if (auto* named = std::get_if<checkpoint_named>(&event.value()))
+    return add_checkpoint(std::move(named->path));
+  if (auto* given = std::get_if<result_given>(&event.value()))
+    result_ = std::move(given->text);
+  return false;
+}
+
+std::optional<proto::Progress> progress_digest::take_progress() {
+  if (!std::exchange(changed_, false))
+    return std::nullopt;
+  return progress();
+}
+
+std::vector<std::string> progress_digest::take_checkpoints() {
+  return std::exchange(checkpoints_, {});
+}
+
+std::optional<std::string> progress_digest::take_complaint() {
+  return std::exchange(complaint_, std::nullopt);
+}
+
+bool progress_digest::add_checkpoint(std::string path) {
+  auto is_first = checkpoints_.empty();
+  std::erase(checkpoints_, path);
+  checkpoints_.insert(checkpoints_.begin(), std::move(path));
+  if (checkpoints_.size() > max_checkpoints)
+    checkpoints_.pop_back();
+  return is_first;
+}
+
+bool progress_digest::complain(const std::string& why) {
+  if (std::exchange(has_complained_, true))
+    return false;
+  complaint_ = why;
+  return true;
+}
+
+} // namespace coppice

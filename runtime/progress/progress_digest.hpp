@@ -1,0 +1,68 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/launcher.pb.h"
+#include "runtime/progress/progress_tree.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace coppice {
+
+/// Folds the progress lines of a command into a state of bounded size, which
+/// its owner collects at its own pace.
+class progress_digest {
+public:
+  // -- constants --------------------------------------------------------------
+
+  /// Maximum number of checkpoint files that wait. The older ones stand in if
+  /// the newest cannot be read.
+  static constexpr size_t max_checkpoints = 16;
+
+  // -- modifiers --------------------------------------------------------------
+
+  /// Applies a line.
+  /// @param now_ms Unix time in milliseconds.
+  /// @returns Whether a `take_` function has something that had nothing before.
+  bool add(const proto::CommandLine& line, int64_t now_ms);
+
+  /// Returns the progress if it has changed since the last call.
+  std::optional<proto::Progress> take_progress();
+
+  /// Returns the checkpoint files named since the last call, newest first.
+  std::vector<std::string> take_checkpoints();
+
+  /// Returns what is wrong with the first invalid line. Only once: a command
+  /// that confuses its outputs would fill the disk.
+  std::optional<std::string> take_complaint();
+
+  // -- properties -------------------------------------------------------------
+
+  proto::Progress progress() const {
+    return tree_.to_proto(changed_ms_);
+  }
+
+  const std::string& result_text() const {
+    return result_;
+  }
+
+private:
+  bool add_checkpoint(std::string path);
+
+  bool complain(const std::string& why);
+
+  progress_tree tree_;
+  int64_t changed_ms_ = 0;
+  bool changed_ = false;
+  std::vector<std::string> checkpoints_;
+  std::string result_;
+  std::optional<std::string> complaint_;
+  bool has_complained_ = false;
+};
+
+} // namespace coppice

@@ -1,0 +1,117 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "runtime/request/request_rules.hpp"
+
+#include "runtime/request/request_table.hpp"
+
+#include <algorithm>
+#include <string>
+
+namespace coppice {
+
+namespace {
+
+constexpr uint32_t default_page_tasks = 100;
+
+int count_tasks(const proto::Request& x) {
+  switch (x.kind_case()) {
+    case proto::Request::kSubmit:
+      return x.submit().specs_size();
+    case proto::Request::kGet:
+      return x.get().ids_size();
+    case proto::Request::kCancel:
+      return x.cancel().ids_size();
+    case proto::Request::kRetry:
+      return x.retry().ids_size();
+    case proto::Request::kHold:
+      return x.hold().ids_size();
+    default: // One, or none.
+      return 1;
+  }
+}
+
+/// Returns the effect of asking *x* again: that of its kind, unless its
+/// contents change that.
+request_effect effect_of(const proto::Request& x) {
+  if (x.journal().has_read())
+    return request_effect::none;
+  if (x.token().change().has_created())
+    return request_effect::confirmed;
+  if (x.part().inspect() || x.part().has_trace())
+    return request_effect::none;
+  // A second move may lead to a third place.
+  if (x.service().has_move())
+    return request_effect::once;
+  // Without a key, the second request starts another run.
+  if ((x.has_start_flow() && x.start_flow().idempotency_key().empty())
+      || (x.has_fire() && x.fire().idempotency_key().empty())
+      || (x.has_emit() && x.emit().idempotency_key().empty()))
+    return request_effect::once;
+  if (x.has_lease_tasks() && x.lease_tasks().request_id().empty())
+    return request_effect::once;
+  return rule_of(x.kind_case()).effect;
+}
+
+/// Returns whether *x*, the error of *request*, may pass in a moment.
+bool is_passing(const proto::Error& x, const proto::Request& request) {
+  auto code = static_cast<ec>(x.code());
+  if (code == ec::not_leader)
+    return true;
+  // A scheduling client that has all the tasks it may have must end some first.
+  if (code == ec::overloaded)
+    return !request.has_lease_tasks();
+  // The log is restarting: nobody knows whether the request took effect, and
+  // asking again finds out.
+  return code == ec::deadline_exceeded
+         && effect_of(request) == request_effect::confirmed;
+}
+
+} // namespace
+
+result<> check_request(const proto::Request& x) {
+  auto n = static_cast<size_t>(count_tasks(x));
+  if (n > max_request_tasks)
+    return error{ec::invalid_argument,
+                 "a request has at most " + std::to_string(max_request_tasks)
+                   + " tasks, this one has " + std::to_string(n)};
+  return ok();
+}
+
+bool changes_nothing(const proto::Request& x) {
+  return effect_of(x) == request_effect::none;
+}
+
+bool is_repeatable(const proto::Request& x) {
+  return effect_of(x) != request_effect::once;
+}
+
+bool is_settled_by_asking(const proto::Request& x) {
+  auto effect = effect_of(x);
+  return effect == request_effect::none || effect == request_effect::confirmed;
+}
+
+std::optional<error> passing_refusal(const proto::Reply& reply,
+                                     const proto::Request& x) {
+  auto found = [](const proto::Error& y) {
+    return error{static_cast<ec>(y.code()), y.message()};
+  };
+  if (reply.has_error() && is_passing(reply.error(), x))
+    return found(reply.error());
+  // Asking again is safe for accepted items: their keys are known.
+  for (auto& item : reply.submit().items())
+    if (item.has_error() && is_passing(item.error(), x))
+      return found(item.error());
+  return std::nullopt;
+}
+
+bool was_untouched(const proto::Request& x, const error& why) {
+  return x.has_regenerate() && why.code == ec::not_leader;
+}
+
+uint32_t page_limit(const proto::ListRequest& x) {
+  return x.limit() == 0 ? default_page_tasks
+                        : std::min(x.limit(), max_page_tasks);
+}
+
+} // namespace coppice

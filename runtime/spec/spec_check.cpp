@@ -1,0 +1,315 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "runtime/spec/spec_check.hpp"
+
+#include "runtime/duration.hpp"
+#include "runtime/message_text.hpp"
+#include "runtime/name_rule.hpp"
+#include "runtime/spec/label_rules.hpp"
+#include "runtime/spec/payload_check.hpp"
+#include "runtime/spec/pool_rule.hpp"
+#include "runtime/spec/split_spec.hpp"
+#include "runtime/spelling.hpp"
+#include "runtime/utf8.hpp"
+
+#include <google/protobuf/io/coded_stream.h>
+#include <google/protobuf/util/time_util.h>
+#include <google/protobuf/wire_format_lite.h>
+
+#include <algorithm>
+#include <optional>
+#include <string>
+
+namespace coppice {
+
+namespace {
+
+constexpr size_t max_product = 128;
+constexpr size_t max_kind = 64;
+constexpr int max_priority = 9;
+constexpr int max_labels = 16;
+constexpr uint32_t max_weight = 1'000;
+constexpr size_t max_key = 256;
+constexpr size_t max_task_name = 128;
+constexpr uint32_t max_attempts = 1'000;
+
+result<> check_product_name(std::string_view product) {
+  if (product.empty() || is_name(product, max_product))
+    return ok();
+  return bad_field("product", "is " + in_quotes(product)
+                                + ", which is not a name; use 1 to 128 "
+                                  "letters, digits and any of ._-, or leave it "
+                                  "out for 'default'");
+}
+
+result<> check_product(const proto::TaskSpec& spec) {
+  return check_product_name(spec.product());
+}
+
+result<> check_kind_name(std::string_view field, const std::string& name) {
+  if (name.empty())
+    return bad_field(field, "is missing; name what is to be run, e.g. 'exec'");
+  if (!is_name(name, max_kind))
+    return bad_field(field, "is " + in_quotes(name)
+                              + ", which is not a name; use 1 to 64 letters, "
+                                "digits and any of ._-");
+  return ok();
+}
+
+result<> check_priority(const proto::TaskSpec& spec) {
+  if (spec.priority() >= -max_priority && spec.priority() <= max_priority)
+    return ok();
+  return bad_field("priority", "is " + std::to_string(spec.priority())
+                                 + "; it must be from -9 to 9");
+}
+
+result<> check_weight(const proto::TaskSpec& spec) {
+  if (spec.weight() <= max_weight)
+    return ok();
+  return bad_field("weight", "is " + std::to_string(spec.weight())
+                               + "; it must be from 1 to 1000, or 0 for 1");
+}
+
+result<> check_labels(const proto::TaskSpec& spec) {
+  if (spec.labels_size() > max_labels)
+    return bad_field("labels", "has " + std::to_string(spec.labels_size())
+                                 + " rules; at most 16 are allowed");
+  for (auto i = 0; i < spec.labels_size(); ++i)
+    if (auto rule = parse_label_rule(spec.labels(i)); !rule)
+      return bad_field("labels[" + std::to_string(i) + "]",
+                       "is " + in_quotes(spec.labels(i))
+                         + ", which is not a rule; " + rule.error().message);
+  return ok();
+}
+
+result<> check_task_name(const proto::TaskSpec& spec) {
+  if (spec.name().size() > max_task_name)
+    return bad_field("name", "has " + std::to_string(spec.name().size())
+                               + " bytes; at most 128 are allowed");
+  return check_text("name", spec.name());
+}
+
+result<> check_key(const proto::TaskSpec& spec) {
+  auto& key = spec.idempotency_key();
+  if (key.size() > max_key)
+    return bad_field("idempotency_key",
+                     "has " + std::to_string(key.size())
+                       + " bytes; at most 256 are allowed, so hash what is "
+                         "longer");
+  return check_text("idempotency_key", key);
+}
+
+// -- parts that specs and kinds share -----------------------------------------
+
+result<> check_timeouts(const std::string& field, const proto::Timeouts& x) {
+  if (auto checked = check_duration(field + ".total", x.total()); !checked)
+    return checked;
+  if (auto checked = check_duration(field + ".no_answer", x.no_answer());
+      !checked)
+    return checked;
+  return check_duration(field + ".stall", x.stall());
+}
+
+result<> check_retry(const std::string& field, const proto::RetryPolicy& x) {
+  if (x.attempts() > max_attempts)
+    return bad_field(field + ".attempts",
+                     "is " + std::to_string(x.attempts())
+                       + "; it must be from 1 to 1000, or 0 for the default "
+                         "of the kind");
+  if (auto checked = check_duration(field + ".backoff", x.backoff()); !checked)
+    return checked;
+  if (auto checked = check_duration(field + ".max_backoff", x.max_backoff());
+      !checked)
+    return checked;
+  for (auto i = 0; i < x.final_errors_size(); ++i) {
+    auto path = field + ".final_errors[" + std::to_string(i) + "]";
+    if (x.final_errors(i).empty())
+      return bad_field(path, "is empty; name an error code, e.g. 'exit_2'");
+    if (auto checked = check_text(path, x.final_errors(i)); !checked)
+      return checked;
+  }
+  return ok();
+}
+
+result<> check_start(const proto::TaskSpec& x) {
+  using google::protobuf::util::TimeUtil;
+  if (x.has_not_before() && x.has_delay())
+    return bad_field("delay", "and not_before cannot both be given");
+  if (x.not_before().seconds() < 0
+      || x.not_before().seconds() > TimeUtil::kTimestampMaxSeconds)
+    return bad_field("not_before", "is not a date from 1970 to 9999");
+  return check_duration("delay", x.delay());
+}
+
+/// Refuses a pause above its own maximum: nobody would notice the mistake.
+result<> check_pauses(const std::string& field, const retry_rule& x) {
+  if (x.backoff <= x.max_backoff)
+    return ok();
+  return bad_field(field + ".backoff",
+                   "is " + format_duration(x.backoff) + ", longer than the "
+                     + format_duration(x.max_backoff) + " of " + field
+                     + ".max_backoff; raise that, or lower this");
+}
+
+/// Returns a text of an encoded spec, or `nullopt` if it is not a spec.
+std::optional<std::string> peek_text(std::string_view encoded, int field) {
+  using google::protobuf::internal::WireFormatLite;
+  google::protobuf::io::CodedInputStream in{
+    reinterpret_cast<const uint8_t*>(encoded.data()),
+    static_cast<int>(encoded.size())};
+  std::string text;
+  // If there are several, the last one counts.
+  while (auto tag = in.ReadTag()) {
+    auto found = WireFormatLite::GetTagFieldNumber(tag) == field;
+    if (found ? !WireFormatLite::ReadString(&in, &text)
+              : !WireFormatLite::SkipField(&in, tag))
+      break;
+  }
+  return in.ConsumedEntireMessage() ? std::optional{text} : std::nullopt;
+}
+
+error unknown_kind(const std::string& name, const kind_table& kinds) {
+  std::string known;
+  for (auto& x : kinds.names())
+    known += (known.empty() ? "" : ", ") + x;
+  return bad_field("kind", "is '" + name
+                             + "', which no worker has registered; "
+                               "known kinds: "
+                             + known
+                             + ". A kind becomes known when a worker that can "
+                               "run it connects");
+}
+
+} // namespace
+
+std::string peek_name(std::string_view encoded) {
+  return peek_text(encoded, proto::TaskSpec::kNameFieldNumber).value_or("");
+}
+
+result<std::string> peek_product(std::string_view encoded) {
+  auto product = peek_text(encoded, proto::TaskSpec::kProductFieldNumber);
+  if (!product)
+    return error{ec::invalid_argument,
+                 "the spec is not a valid coppice.proto.TaskSpec (garbled "
+                 "bytes)"};
+  if (auto checked = check_product_name(*product); !checked)
+    return checked.error();
+  if (product->empty())
+    product = default_product;
+  return *product;
+}
+
+std::string peek_command(std::string_view encoded) {
+  using google::protobuf::internal::WireFormatLite;
+  constexpr size_t enough = 80;
+  google::protobuf::io::CodedInputStream in{
+    reinterpret_cast<const uint8_t*>(encoded.data()),
+    static_cast<int>(encoded.size())};
+  std::string words;
+  // The payload follows all small fields, and its words come first in it.
+  int wanted = proto::TaskSpec::kExecFieldNumber;
+  while (auto tag = in.ReadTag()) {
+    if (WireFormatLite::GetTagFieldNumber(tag) != wanted) {
+      if (wanted != proto::TaskSpec::kExecFieldNumber
+          || !WireFormatLite::SkipField(&in, tag))
+        break;
+      continue;
+    }
+    std::string word;
+    if (wanted == proto::TaskSpec::kExecFieldNumber) {
+      uint32_t ignored = 0;
+      if (!in.ReadVarint32(&ignored))
+        break;
+      wanted = proto::ExecPayload::kArgvFieldNumber;
+    } else if (!WireFormatLite::ReadString(&in, &word)) {
+      break;
+    } else {
+      words += (words.empty() ? "" : " ") + word;
+    }
+    if (words.size() > enough)
+      break;
+  }
+  return clean_utf8(words, enough);
+}
+
+std::optional<proto::TaskSpec> peek_rules(std::string_view encoded) {
+  using google::protobuf::internal::WireFormatLite;
+  google::protobuf::io::CodedInputStream in{
+    reinterpret_cast<const uint8_t*>(encoded.data()),
+    static_cast<int>(encoded.size())};
+  std::string rules;
+  for (auto begin = 0; auto tag = in.ReadTag(); begin = in.CurrentPosition()) {
+    if (!WireFormatLite::SkipField(&in, tag))
+      break;
+    auto field = WireFormatLite::GetTagFieldNumber(tag);
+    if (field == proto::TaskSpec::kKindFieldNumber
+        || field == proto::TaskSpec::kTimeoutsFieldNumber
+        || field == proto::TaskSpec::kRetryFieldNumber)
+      rules
+        += encoded.substr(static_cast<size_t>(begin),
+                          static_cast<size_t>(in.CurrentPosition() - begin));
+  }
+  std::optional<proto::TaskSpec> out{std::in_place};
+  if (!in.ConsumedEntireMessage() || !parse_message(*out, rules))
+    return std::nullopt;
+  return out;
+}
+
+bool starts_later(const proto::TaskSpec& spec) {
+  return spec.has_not_before() || spec.has_delay();
+}
+
+bool may_grow(const proto::TaskSpec& spec) {
+  return spec.exec().limits().memory_growth() > 1;
+}
+
+uint32_t weight_of(const proto::TaskSpec& spec) {
+  return std::max(spec.weight(), 1u);
+}
+
+std::string_view effective_product(const proto::TaskSpec& spec) {
+  return spec.product().empty() ? default_product
+                                : std::string_view{spec.product()};
+}
+
+result<> check_kind(const proto::KindInfo& x) {
+  if (auto checked = check_kind_name("name", x.name()); !checked)
+    return checked;
+  if (auto checked = check_timeouts("timeouts", x.timeouts()); !checked)
+    return checked;
+  if (auto checked = check_retry("retry", x.retry()); !checked)
+    return checked;
+  return check_pauses("retry", effective_retry({}, x));
+}
+
+result<> check_spec(const proto::TaskSpec& spec, size_t encoded_size,
+                    size_t max_payload, const kind_table& kinds) {
+  if (encoded_size > max_payload)
+    return bad_field("spec",
+                     "has " + std::to_string(encoded_size) + " bytes; at most "
+                       + std::to_string(max_payload)
+                       + " are allowed (task.max_payload in the config of the "
+                         "managers); put large data into a file and name it");
+  for (auto* check : {check_product, check_priority, check_weight, check_labels,
+                      check_key, check_task_name, check_pools})
+    if (auto checked = check(spec); !checked)
+      return checked;
+  if (auto checked = check_kind_name("kind", spec.kind()); !checked)
+    return checked;
+  auto* kind = spec.has_flow() ? &kind_of_runs() : kinds.find(spec.kind());
+  if (!kind)
+    return unknown_kind(spec.kind(), kinds);
+  if (auto checked = check_timeouts("timeouts", spec.timeouts()); !checked)
+    return checked;
+  if (auto checked = check_start(spec); !checked)
+    return checked;
+  if (auto checked = check_retry("retry", spec.retry()); !checked)
+    return checked;
+  if (auto checked = check_pauses("retry", effective_retry(spec, *kind));
+      !checked)
+    return checked;
+  return check_split(spec, max_payload);
+}
+
+} // namespace coppice

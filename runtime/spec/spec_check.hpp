@@ -1,0 +1,64 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/task.pb.h"
+#include "runtime/error.hpp"
+#include "runtime/spec/kind_table.hpp"
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace coppice {
+
+/// Product of a spec that names none.
+inline constexpr std::string_view default_product = "default";
+
+/// Returns the product of *spec*.
+std::string_view effective_product(const proto::TaskSpec& spec);
+
+/// Returns the number of slots that *spec* takes.
+uint32_t weight_of(const proto::TaskSpec& spec);
+
+/// Returns the product of an encoded spec, without parsing anything else.
+/// @returns `ec::invalid_argument` if it is visibly not a spec, or the name of
+///          the product is invalid.
+result<std::string> peek_product(std::string_view encoded);
+
+/// Returns the first words of the command of an encoded spec; empty if it has
+/// none. Cheap, however large the spec is.
+std::string peek_command(std::string_view encoded);
+
+/// Returns the name of an encoded spec. Cheap, like `peek_command`.
+std::string peek_name(std::string_view encoded);
+
+/// Returns only the kind of an encoded spec and what to do after a failure:
+/// `kind`, `timeouts` and `retry`; `nullopt` if it is not a spec. Cheap, like
+/// `peek_command`.
+std::optional<proto::TaskSpec> peek_rules(std::string_view encoded);
+
+/// Returns whether the start of a task is delayed.
+bool starts_later(const proto::TaskSpec& spec);
+
+/// Returns whether an attempt that ran out of memory is followed by one with
+/// more.
+bool may_grow(const proto::TaskSpec& spec);
+
+/// Checks a task against every rule in `proto/task.proto` before it is
+/// accepted.
+/// @param encoded_size Size of the spec as received, in bytes.
+/// @param max_payload The option `task.max_payload`, in bytes.
+/// @param kinds Kinds that somebody can run.
+/// @returns `ec::invalid_argument` with the path of the field, what is wrong
+///          with it, and what to do.
+result<> check_spec(const proto::TaskSpec& spec, size_t encoded_size,
+                    size_t max_payload, const kind_table& kinds);
+
+/// Checks a kind before it enters a `kind_table`: its name and its defaults.
+/// @returns `ec::invalid_argument`, as `check_spec` does.
+result<> check_kind(const proto::KindInfo& x);
+
+} // namespace coppice

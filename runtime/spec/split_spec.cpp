@@ -1,0 +1,192 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "runtime/spec/split_spec.hpp"
+
+#include "runtime/fill/text_filler.hpp"
+#include "runtime/spec/payload_check.hpp"
+#include "runtime/spec/payload_texts.hpp"
+#include "runtime/spec/placeholders.hpp"
+#include "runtime/spelling.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <cstdlib>
+#include <optional>
+#include <utility>
+
+namespace coppice {
+
+namespace {
+
+constexpr size_t max_item = size_t{16} << 10;
+
+struct allowance {
+  double number = 0;
+  bool is_share = false;
+};
+
+/// Parses "3" or "0.1%".
+std::optional<allowance> parse_allowance(const std::string& text) {
+  if (text.empty())
+    return allowance{};
+  allowance out;
+  char* end = nullptr;
+  out.number = std::strtod(text.c_str(), &end);
+  auto rest = std::string_view{end};
+  rest.remove_prefix(std::min(rest.find_first_not_of(' '), rest.size()));
+  out.is_share = rest == "%";
+  auto is_digit = text.front() >= '0' && text.front() <= '9';
+  auto most = out.is_share ? 100.0 : double{max_pieces};
+  auto is_whole = std::floor(out.number) == out.number;
+  if (!is_digit || !(rest.empty() || out.is_share) || out.number > most
+      || !(is_whole || out.is_share))
+    return std::nullopt;
+  return out;
+}
+
+result<> check_items(const proto::Split& x) {
+  for (auto i = 0; i < x.items_size(); ++i) {
+    auto field = "split.items[" + std::to_string(i) + "]";
+    if (x.items(i).size() > max_item)
+      return bad_field(field, "is longer than 16 KiB; put large data into a"
+                              " file and name it");
+    if (x.items(i).find('\0') != std::string::npos)
+      return bad_field(field, "has a NUL byte; an item must be text");
+    if (auto checked = check_text(field, x.items(i)); !checked)
+      return checked;
+  }
+  return ok();
+}
+
+/// Checks the placeholders, and that no item alone exceeds the limit of a task.
+result<> check_texts(proto::TaskSpec spec, size_t max_payload) {
+  auto& items = spec.split().items();
+  size_t longest = 0;
+  for (auto& item : items)
+    longest = std::max(longest, item.size());
+  size_t added = 0;
+  auto find = [&](std::string_view name) -> std::optional<std::string_view> {
+    if (name == "item" && !items.empty()) {
+      added += longest;
+      return "";
+    }
+    if (name == "piece" || name == "pieces" || name == "brace")
+      return "";
+    return std::nullopt;
+  };
+  result<> checked = ok();
+  for_each_text(spec, [&](const char* field, std::string& text) {
+    auto filled = fill_in(text, find);
+    if (filled || !checked)
+      return;
+    auto& name = filled.error().message;
+    checked = bad_field(
+      field,
+      "has " + in_quotes("{{" + name + "}}")
+        + (name == "item" ? ", but split has no items"
+                          : ", which is not known; use piece, pieces or item")
+        + ". For two literal braces, write {{{{");
+  });
+  if (checked && added > max_payload)
+    return bad_field("split.items", "would make the task of a piece larger than"
+                                    " task.max_payload");
+  return checked;
+}
+
+/// Makes a request that reaches no service, and carries the reason why not.
+void make_unsendable(proto::RequestPayload& x, const error& why) {
+  x.clear_method();
+  x.set_path("/s/");
+  x.set_body(why.message);
+}
+
+/// Checks what all pieces have in common.
+result<> check_sample_piece(proto::TaskSpec job) {
+  if (!job.has_request())
+    return check_payload(split_spec{std::move(job)}.piece(0));
+  // An item that does not fit fails only its own piece, even the first.
+  text_filler sample{[](auto) { return std::string{"0"}; }, max_filled_bytes};
+  auto filled = sample.fill_payload(job, text_filler::pass::piece);
+  return filled ? check_payload(job) : filled;
+}
+
+} // namespace
+
+uint32_t count_pieces(const proto::Split& x) {
+  return x.items_size() > 0 ? static_cast<uint32_t>(x.items_size()) : x.count();
+}
+
+uint32_t count_may_fail(const proto::Split& x) {
+  auto may = parse_allowance(x.max_failed()).value_or(allowance{});
+  // 29% of 100 must be 29, despite binary fractions.
+  auto share = may.number / 100 * count_pieces(x) + 1e-6;
+  return static_cast<uint32_t>(may.is_share ? share : may.number);
+}
+
+split_spec::split_spec(proto::TaskSpec job) {
+  split_.Swap(job.mutable_split());
+  job.clear_split();
+  job.clear_idempotency_key();
+  job.clear_not_before();
+  job.clear_delay();
+  common_.Swap(&job);
+}
+
+const std::string& split_spec::item(uint32_t number) const {
+  static const std::string none;
+  return number < static_cast<uint32_t>(split_.items_size())
+           ? split_.items(static_cast<int>(number))
+           : none;
+}
+
+proto::TaskSpec split_spec::piece(uint32_t number) const {
+  auto out = common_;
+  auto piece = std::to_string(number);
+  auto pieces = std::to_string(count_pieces(split_));
+  auto& about = item(number);
+  auto find = [&](std::string_view name) {
+    return name == "piece" ? piece : name == "pieces" ? pieces : about;
+  };
+  // Only a request can fail: other texts are plain, and their size is checked.
+  text_filler with{find, max_filled_bytes};
+  if (auto okay = with.fill_payload(out, text_filler::pass::piece); !okay)
+    make_unsendable(*out.mutable_request(), okay.error());
+  if (out.has_exec()) {
+    auto& env = *out.mutable_exec()->mutable_env();
+    env["COPPICE_PIECE"] = std::move(piece);
+    env["COPPICE_PIECES"] = std::move(pieces);
+    if (split_.items_size() > 0)
+      env["COPPICE_ITEM"] = about;
+  }
+  return out;
+}
+
+result<> check_sendable(const proto::RequestPayload& x) {
+  if (x.method().empty() && !x.body().empty())
+    return error{ec::invalid_argument, x.body()};
+  return check_request(x);
+}
+
+result<> check_split(const proto::TaskSpec& spec, size_t max_payload) {
+  if (!spec.has_split())
+    return check_payload(spec);
+  auto& split = spec.split();
+  if (split.count() > 0 && split.items_size() > 0)
+    return bad_field("split.count", "and split.items cannot both be given");
+  if (split.count() > max_pieces)
+    return bad_field("split.count", "is " + std::to_string(split.count())
+                                      + "; at most 10000000 are allowed");
+  if (!parse_allowance(split.max_failed()))
+    return bad_field("split.max_failed",
+                     "is " + in_quotes(split.max_failed())
+                       + "; write how many pieces may fail, e.g. 3, or which"
+                         " share, e.g. 0.1%");
+  if (auto checked = check_items(split); !checked)
+    return checked;
+  if (auto checked = check_texts(spec, max_payload); !checked)
+    return checked;
+  return check_sample_piece(spec);
+}
+
+} // namespace coppice

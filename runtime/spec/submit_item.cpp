@@ -1,0 +1,41 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "runtime/spec/submit_item.hpp"
+
+#include "runtime/duration.hpp"
+#include "runtime/spec/pool_rule.hpp"
+#include "runtime/spec/spec_check.hpp"
+#include "runtime/spec/split_spec.hpp"
+
+#include <google/protobuf/util/time_util.h>
+
+#include <utility>
+
+namespace coppice {
+
+void describe_spec(const proto::TaskSpec& x, proto::SubmitCommand::Item& out) {
+  out.set_kind(x.kind());
+  out.set_priority(x.priority());
+  *out.mutable_labels() = x.labels();
+  if (auto weight = weight_of(x); weight > 1)
+    out.set_weight(weight);
+  out.set_idempotency_key(x.idempotency_key());
+  if (starts_later(x)) {
+    using google::protobuf::util::TimeUtil;
+    out.set_not_before_ms(TimeUtil::TimestampToMilliseconds(x.not_before()));
+    out.set_delay_ms(to_milliseconds(x.delay()).count());
+  }
+  if (x.has_flow())
+    out.set_jobs(static_cast<uint32_t>(x.flow().flow().jobs_size()));
+  if (x.has_split()) {
+    out.set_pieces(count_pieces(x.split()));
+    out.set_may_fail(count_may_fail(x.split()));
+  }
+  for (auto& pool : pools_of(x))
+    *out.add_pools() = std::move(pool);
+  if (may_grow(x))
+    out.set_memory_bytes(x.exec().limits().memory_bytes());
+}
+
+} // namespace coppice
