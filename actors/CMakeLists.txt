@@ -4,5 +4,5 @@
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS "*.cpp")
 coppice_add_layer(actors ${sources})
 target_link_libraries(coppice_actors
-  PUBLIC coppice::storage coppice::config caf::io)
+  PUBLIC coppice::planning coppice::config caf::io)
 target_compile_definitions(coppice_actors PRIVATE COPPICE_VERSION="${PROJECT_VERSION}")

@@ -5,7 +5,7 @@
 
 #include "runtime/dispatch/worker_key.hpp"
 #include "runtime/health/node_entry.hpp"
-#include "storage/state_clock.hpp"
+#include "storage/tables/state_clock.hpp"
 
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/typed_actor.hpp>

@@ -12,7 +12,7 @@
 #include "storage/backup/remains.hpp"
 #include "storage/backup/restore_group.hpp"
 #include "storage/consensus/membership.hpp"
-#include "storage/tables_transfer.hpp"
+#include "storage/tables/tables_transfer.hpp"
 
 #include <sys/stat.h>
 #include <unistd.h>

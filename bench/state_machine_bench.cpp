@@ -2,9 +2,9 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "proto/command.pb.h"
-#include "storage/formats.hpp"
 #include "storage/state_machine/state_machine.hpp"
-#include "storage/tables.hpp"
+#include "storage/tables/formats.hpp"
+#include "storage/tables/tables.hpp"
 
 #include <benchmark/benchmark.h>
 

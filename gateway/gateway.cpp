@@ -17,7 +17,7 @@
 #include "gateway/request_forwarder.hpp"
 #include "proto/http.pb.h"
 #include "runtime/os/log.hpp"
-#include "storage/lmdb_held_store.hpp"
+#include "storage/local/lmdb_held_store.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/scoped_actor.hpp>

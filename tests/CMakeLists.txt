@@ -57,11 +57,11 @@ endfunction()
 coppice_add_tests(runtime_tests LABEL unit TIMEOUT 600
   FOLDERS runtime config LIBRARIES coppice::config)
 coppice_add_tests(storage_tests LABEL unit TIMEOUT 600
-  FOLDERS storage LIBRARIES coppice::storage)
+  FOLDERS storage planning LIBRARIES coppice::planning)
 coppice_add_tests(http_tests LABEL unit TIMEOUT 600
   FOLDERS gateway/http LIBRARIES coppice::http)
 coppice_add_tests(cluster_tests LABEL cluster TIMEOUT 1200
-  FOLDERS cluster LIBRARIES coppice::storage)
+  FOLDERS cluster LIBRARIES coppice::planning)
 if(NOT COPPICE_SANITIZE STREQUAL "thread")
   # It has no threads, and protobuf lays out maps differently for
   # ThreadSanitizer: one that was built without it cannot be used.

@@ -10,7 +10,7 @@
 #include "runtime/request/request_rules.hpp"
 #include "runtime/request/request_table.hpp"
 #include "runtime/request/wish.hpp"
-#include "storage/formats.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <chrono>
 #include <utility>

@@ -11,9 +11,9 @@
 #include "runtime/health/regeneration/regeneration_rules.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/request/wish.hpp"
-#include "storage/node_list_rows.hpp"
-#include "storage/regeneration_tables.hpp"
-#include "storage/task_tables.hpp"
+#include "storage/rows/node_list_rows.hpp"
+#include "storage/rows/regeneration_tables.hpp"
+#include "storage/rows/task_tables.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -5,11 +5,11 @@
 
 #include "actors/directory/directory.hpp"
 #include "actors/replies.hpp"
+#include "planning/definition_rules.hpp"
 #include "runtime/flow/flow_start.hpp"
 #include "runtime/group_name.hpp"
 #include "runtime/spelling.hpp"
-#include "storage/definition_rules.hpp"
-#include "storage/definition_tables.hpp"
+#include "storage/rows/definition_tables.hpp"
 
 #include <algorithm>
 #include <string>

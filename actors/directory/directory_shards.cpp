@@ -9,8 +9,8 @@
 #include "runtime/request/request_rules.hpp"
 #include "runtime/request/request_table.hpp"
 #include "runtime/spelling.hpp"
-#include "storage/task_counts.hpp"
-#include "storage/task_tables.hpp"
+#include "storage/rows/task_counts.hpp"
+#include "storage/rows/task_tables.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -7,7 +7,7 @@
 #include "actors/replies.hpp"
 #include "runtime/group_name.hpp"
 #include "runtime/spec/spec_check.hpp"
-#include "storage/task_tables.hpp"
+#include "storage/rows/task_tables.hpp"
 
 #include <set>
 #include <utility>

@@ -7,7 +7,7 @@
 #include "actors/health/health_messages.hpp"
 #include "actors/services/service_messages.hpp"
 #include "actors/tasks/task_messages.hpp"
-#include "storage/tables.hpp"
+#include "storage/tables/tables.hpp"
 
 #include <cstdint>
 #include <memory>

@@ -7,7 +7,7 @@
 #include "actors/replies.hpp"
 #include "actors/triggers/trigger_scheduler.hpp"
 #include "runtime/os/log.hpp"
-#include "storage/task_tables.hpp"
+#include "storage/rows/task_tables.hpp"
 
 #include <caf/actor_cast.hpp>
 #include <caf/sec.hpp>

@@ -3,7 +3,7 @@
 
 #include "actors/group/group_storage.hpp"
 
-#include "storage/lmdb_log_store.hpp"
+#include "storage/consensus/lmdb_log_store.hpp"
 
 #include <system_error>
 #include <utility>

@@ -3,8 +3,8 @@
 
 #pragma once
 
-#include "storage/log_store.hpp"
-#include "storage/tables_transfer.hpp"
+#include "storage/consensus/log_store.hpp"
+#include "storage/tables/tables_transfer.hpp"
 
 #include <cstddef>
 #include <filesystem>

@@ -8,7 +8,7 @@
 #include "runtime/os/log.hpp"
 #include "storage/consensus/lead_balance.hpp"
 #include "storage/consensus/membership.hpp"
-#include "storage/task_tables.hpp"
+#include "storage/rows/task_tables.hpp"
 
 #include <caf/actor_cast.hpp>
 

@@ -6,8 +6,8 @@
 #include "actors/replies.hpp"
 #include "runtime/message_text.hpp"
 #include "runtime/os/log.hpp"
+#include "storage/rows/task_tables.hpp"
 #include "storage/state_machine/state_machine.hpp"
-#include "storage/task_tables.hpp"
 
 #include <google/protobuf/arena.h>
 

@@ -7,11 +7,11 @@
 #include "actors/observed.hpp"
 #include "runtime/group_name.hpp"
 #include "runtime/health/node_troubles.hpp"
+#include "storage/consensus/log_store.hpp"
 #include "storage/consensus/peer_codec.hpp"
 #include "storage/consensus/replica.hpp"
-#include "storage/log_store.hpp"
-#include "storage/tables.hpp"
-#include "storage/tables_transfer.hpp"
+#include "storage/tables/tables.hpp"
+#include "storage/tables/tables_transfer.hpp"
 
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/response_promise.hpp>

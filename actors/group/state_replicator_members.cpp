@@ -7,7 +7,7 @@
 #include "config/values.hpp"
 #include "runtime/os/log.hpp"
 #include "storage/consensus/membership.hpp"
-#include "storage/task_tables.hpp"
+#include "storage/rows/task_tables.hpp"
 
 #include <algorithm>
 #include <limits>

@@ -10,7 +10,7 @@
 #include "runtime/os/log.hpp"
 #include "runtime/spelling.hpp"
 #include "runtime/task/lease_rules.hpp"
-#include "storage/node_list_rows.hpp"
+#include "storage/rows/node_list_rows.hpp"
 
 #include <pthread.h>
 

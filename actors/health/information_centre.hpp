@@ -8,7 +8,7 @@
 #include "actors/links/node_prober.hpp"
 #include "actors/observed.hpp"
 #include "runtime/health/node_list.hpp"
-#include "storage/tables.hpp"
+#include "storage/tables/tables.hpp"
 
 #include <caf/actor_clock.hpp>
 #include <caf/response_promise.hpp>

@@ -7,10 +7,10 @@
 #include "runtime/health/regeneration/regeneration_rules.hpp"
 #include "runtime/health/regeneration/regeneration_targets.hpp"
 #include "runtime/os/log.hpp"
-#include "storage/node_list_rows.hpp"
-#include "storage/regeneration_tables.hpp"
-#include "storage/service_tables.hpp"
-#include "storage/task_tables.hpp"
+#include "storage/rows/node_list_rows.hpp"
+#include "storage/rows/regeneration_tables.hpp"
+#include "storage/rows/service_tables.hpp"
+#include "storage/rows/task_tables.hpp"
 
 #include <algorithm>
 #include <functional>

@@ -9,7 +9,7 @@
 #include "runtime/health/regeneration/regeneration_planner.hpp"
 #include "runtime/health/regeneration/regeneration_steps.hpp"
 #include "runtime/health/vital_history.hpp"
-#include "storage/tables.hpp"
+#include "storage/tables/tables.hpp"
 
 #include <caf/response_promise.hpp>
 #include <caf/result.hpp>

@@ -12,7 +12,7 @@
 #include "runtime/health/node_cache.hpp"
 #include "runtime/health/node_troubles.hpp"
 #include "runtime/task/search_pauses.hpp"
-#include "storage/cluster_view.hpp"
+#include "storage/local/cluster_view.hpp"
 
 #include <caf/actor_clock.hpp>
 #include <caf/response_promise.hpp>

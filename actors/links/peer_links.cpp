@@ -9,7 +9,7 @@
 #include "runtime/os/log.hpp"
 #include "storage/consensus/founding.hpp"
 #include "storage/consensus/membership.hpp"
-#include "storage/tables.hpp"
+#include "storage/tables/tables.hpp"
 
 #include <caf/actor_cast.hpp>
 #include <caf/actor_system.hpp>

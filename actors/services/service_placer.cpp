@@ -6,9 +6,9 @@
 #include "actors/replies.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/service/service_rules.hpp"
-#include "storage/node_list_rows.hpp"
-#include "storage/service_tables.hpp"
-#include "storage/task_tables.hpp"
+#include "storage/rows/node_list_rows.hpp"
+#include "storage/rows/service_tables.hpp"
+#include "storage/rows/task_tables.hpp"
 
 #include <algorithm>
 #include <iterator>

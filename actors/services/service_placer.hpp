@@ -7,7 +7,7 @@
 #include "actors/observed.hpp"
 #include "actors/services/service_messages.hpp"
 #include "runtime/service/service_planner.hpp"
-#include "storage/tables.hpp"
+#include "storage/tables/tables.hpp"
 
 #include <caf/response_promise.hpp>
 #include <caf/result.hpp>

@@ -4,7 +4,7 @@
 #include "actors/services/service_store.hpp"
 
 #include "actors/replies.hpp"
-#include "storage/service_tables.hpp"
+#include "storage/rows/service_tables.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -6,7 +6,7 @@
 #include "actors/group_messages.hpp"
 #include "actors/observed.hpp"
 #include "actors/services/service_messages.hpp"
-#include "storage/tables.hpp"
+#include "storage/tables/tables.hpp"
 
 #include <caf/result.hpp>
 #include <caf/stateful_actor.hpp>

@@ -6,7 +6,7 @@
 #include "actors/replies.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/task/lease_rules.hpp"
-#include "storage/task_tables.hpp"
+#include "storage/rows/task_tables.hpp"
 
 #include <caf/actor_cast.hpp>
 

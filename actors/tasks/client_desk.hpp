@@ -7,7 +7,7 @@
 #include "actors/tasks/scheduling_client.hpp"
 #include "actors/tasks/task_messages.hpp"
 #include "runtime/task/attempt_key.hpp"
-#include "storage/tables.hpp"
+#include "storage/tables/tables.hpp"
 
 #include <caf/result.hpp>
 #include <caf/stateful_actor.hpp>

@@ -5,8 +5,8 @@
 
 #include "actors/observed.hpp"
 #include "actors/tasks/task_messages.hpp"
-#include "storage/run_planner.hpp"
-#include "storage/tables.hpp"
+#include "planning/run_planner.hpp"
+#include "storage/tables/tables.hpp"
 
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>

@@ -9,8 +9,8 @@
 #include "runtime/health/node_rules.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/spec/spec_check.hpp"
-#include "storage/task_query.hpp"
-#include "storage/task_tables.hpp"
+#include "storage/query/task_query.hpp"
+#include "storage/rows/task_tables.hpp"
 
 #include <algorithm>
 #include <utility>

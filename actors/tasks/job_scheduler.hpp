@@ -11,8 +11,8 @@
 #include "runtime/dispatch/worker_credit.hpp"
 #include "runtime/health/quarantine.hpp"
 #include "runtime/spec/kind_table.hpp"
-#include "storage/spec_reader.hpp"
-#include "storage/tables.hpp"
+#include "storage/rows/spec_reader.hpp"
+#include "storage/tables/tables.hpp"
 
 #include <caf/response_promise.hpp>
 #include <caf/result.hpp>

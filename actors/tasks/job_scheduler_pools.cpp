@@ -6,7 +6,7 @@
 
 #include "actors/replies.hpp"
 #include "actors/tasks/job_scheduler.hpp"
-#include "storage/task_tables.hpp"
+#include "storage/rows/task_tables.hpp"
 
 #include <algorithm>
 

@@ -6,7 +6,7 @@
 #include "actors/replies.hpp"
 #include "actors/tasks/job_scheduler.hpp"
 #include "runtime/os/log.hpp"
-#include "storage/task_tables.hpp"
+#include "storage/rows/task_tables.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -10,7 +10,7 @@
 #include "runtime/spec/pool_rule.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/submit_item.hpp"
-#include "storage/task_tables.hpp"
+#include "storage/rows/task_tables.hpp"
 
 #include <algorithm>
 #include <utility>

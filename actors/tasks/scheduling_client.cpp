@@ -9,8 +9,8 @@
 #include "runtime/spec/kind_table.hpp"
 #include "runtime/task/attempt_ref.hpp"
 #include "runtime/task/lease_rules.hpp"
-#include "storage/task_query.hpp"
-#include "storage/task_tables.hpp"
+#include "storage/query/task_query.hpp"
+#include "storage/rows/task_tables.hpp"
 
 #include <caf/actor_cast.hpp>
 

@@ -7,8 +7,8 @@
 #include "actors/tasks/task_messages.hpp"
 #include "runtime/task/checkpoint_transfer.hpp"
 #include "runtime/task/client_leases.hpp"
-#include "storage/spec_reader.hpp"
-#include "storage/tables.hpp"
+#include "storage/rows/spec_reader.hpp"
+#include "storage/tables/tables.hpp"
 
 #include <caf/response_promise.hpp>
 #include <caf/result.hpp>

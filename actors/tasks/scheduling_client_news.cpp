@@ -10,7 +10,7 @@
 #include "runtime/os/log.hpp"
 #include "runtime/task/attempt_ref.hpp"
 #include "runtime/task/lease_rules.hpp"
-#include "storage/task_tables.hpp"
+#include "storage/rows/task_tables.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -3,7 +3,7 @@
 
 #include "actors/tasks/table_queue_reader.hpp"
 
-#include "storage/task_tables.hpp"
+#include "storage/rows/task_tables.hpp"
 
 #include <algorithm>
 #include <limits>

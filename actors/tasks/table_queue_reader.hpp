@@ -4,7 +4,7 @@
 #pragma once
 
 #include "runtime/dispatch/dispatcher.hpp"
-#include "storage/table_view.hpp"
+#include "storage/tables/table_view.hpp"
 
 #include <cstdint>
 #include <map>

@@ -5,11 +5,11 @@
 
 #include "actors/group_messages.hpp"
 #include "actors/node_news.hpp"
+#include "planning/run_planner.hpp"
 #include "runtime/dispatch/dispatcher.hpp"
 #include "runtime/spec/kind_table.hpp"
 #include "runtime/task/judgement.hpp"
 #include "runtime/task/task_id.hpp"
-#include "storage/run_planner.hpp"
 
 #include <chrono>
 #include <cstdint>

@@ -4,7 +4,7 @@
 #include "actors/tasks/task_reads.hpp"
 
 #include "actors/replies.hpp"
-#include "storage/task_tables.hpp"
+#include "storage/rows/task_tables.hpp"
 
 #include <utility>
 

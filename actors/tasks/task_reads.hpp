@@ -6,9 +6,9 @@
 #include "proto/api.pb.h"
 #include "runtime/error.hpp"
 #include "runtime/task/task_id.hpp"
-#include "storage/formats.hpp"
-#include "storage/tables.hpp"
-#include "storage/task_query.hpp"
+#include "storage/query/task_query.hpp"
+#include "storage/tables/formats.hpp"
+#include "storage/tables/tables.hpp"
 
 #include <functional>
 #include <string>

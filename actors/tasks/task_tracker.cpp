@@ -8,8 +8,8 @@
 #include "runtime/health/node_rules.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/task/judgement.hpp"
-#include "storage/task_query.hpp"
-#include "storage/task_tables.hpp"
+#include "storage/query/task_query.hpp"
+#include "storage/rows/task_tables.hpp"
 
 #include <algorithm>
 #include <limits>

@@ -8,11 +8,11 @@
 #include "runtime/batch.hpp"
 #include "runtime/task/attempt_ref.hpp"
 #include "runtime/task/lease_book.hpp"
-#include "storage/firing_walk.hpp"
-#include "storage/history_walk.hpp"
-#include "storage/tables.hpp"
-#include "storage/task_query.hpp"
-#include "storage/task_tables.hpp"
+#include "storage/query/firing_walk.hpp"
+#include "storage/query/history_walk.hpp"
+#include "storage/query/task_query.hpp"
+#include "storage/rows/task_tables.hpp"
+#include "storage/tables/tables.hpp"
 
 #include <caf/actor_clock.hpp>
 #include <caf/response_promise.hpp>

@@ -10,10 +10,10 @@
 #include "runtime/task/lease_rules.hpp"
 #include "runtime/task/live_task.hpp"
 #include "runtime/task/task_state.hpp"
-#include "storage/run_jobs.hpp"
-#include "storage/spec_reader.hpp"
-#include "storage/task_counts.hpp"
-#include "storage/task_tables.hpp"
+#include "storage/query/run_jobs.hpp"
+#include "storage/rows/spec_reader.hpp"
+#include "storage/rows/task_counts.hpp"
+#include "storage/rows/task_tables.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -7,7 +7,7 @@
 #include "actors/tasks/task_reads.hpp"
 #include "actors/tasks/task_tracker.hpp"
 #include "runtime/os/log.hpp"
-#include "storage/task_tables.hpp"
+#include "storage/rows/task_tables.hpp"
 
 #include <algorithm>
 

@@ -5,7 +5,7 @@
 
 #include "actors/replies.hpp"
 #include "actors/tasks/task_tracker.hpp"
-#include "storage/task_tables.hpp"
+#include "storage/rows/task_tables.hpp"
 
 #include <algorithm>
 #include <cstdlib>

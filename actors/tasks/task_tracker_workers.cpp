@@ -10,8 +10,8 @@
 #include "runtime/task/judgement.hpp"
 #include "runtime/task/lease_rules.hpp"
 #include "runtime/task/reconcile.hpp"
-#include "storage/task_query.hpp"
-#include "storage/task_tables.hpp"
+#include "storage/query/task_query.hpp"
+#include "storage/rows/task_tables.hpp"
 
 #include <set>
 #include <utility>

@@ -9,7 +9,7 @@
 #include "runtime/task/task_state.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "runtime/utf8.hpp"
-#include "storage/definition_tables.hpp"
+#include "storage/rows/definition_tables.hpp"
 
 #include <algorithm>
 #include <memory>

@@ -5,13 +5,13 @@
 
 #include "actors/tasks/task_reads.hpp"
 #include "actors/triggers/trigger_scheduler.hpp"
+#include "planning/cluster_start.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/task/task_state.hpp"
 #include "runtime/trigger/event_data.hpp"
 #include "runtime/utf8.hpp"
-#include "storage/cluster_start.hpp"
-#include "storage/node_list_rows.hpp"
-#include "storage/triggers/event_key_rows.hpp"
+#include "storage/rows/event_key_rows.hpp"
+#include "storage/rows/node_list_rows.hpp"
 
 #include <memory>
 #include <utility>

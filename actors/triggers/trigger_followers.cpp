@@ -5,11 +5,11 @@
 
 #include "actors/tasks/task_reads.hpp"
 #include "actors/triggers/trigger_scheduler.hpp"
+#include "planning/event_relay.hpp"
+#include "planning/node_firings.hpp"
 #include "runtime/trigger/event_data.hpp"
-#include "storage/node_firings.hpp"
-#include "storage/node_list_rows.hpp"
-#include "storage/task_tables.hpp"
-#include "storage/triggers/event_relay.hpp"
+#include "storage/rows/node_list_rows.hpp"
+#include "storage/rows/task_tables.hpp"
 
 #include <algorithm>
 #include <memory>

@@ -5,13 +5,13 @@
 
 #include "actors/tasks/task_reads.hpp"
 #include "actors/triggers/trigger_scheduler.hpp"
+#include "planning/definition_rules.hpp"
+#include "planning/node_firings.hpp"
+#include "planning/unstarted_firings.hpp"
 #include "runtime/flow/flow_start.hpp"
 #include "runtime/trigger/event_data.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "runtime/trigger/trigger_answers.hpp"
-#include "storage/definition_rules.hpp"
-#include "storage/node_firings.hpp"
-#include "storage/triggers/unstarted_firings.hpp"
 
 #include <algorithm>
 #include <utility>

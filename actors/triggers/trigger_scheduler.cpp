@@ -6,7 +6,7 @@
 #include "actors/tasks/task_reads.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/utf8.hpp"
-#include "storage/node_list_rows.hpp"
+#include "storage/rows/node_list_rows.hpp"
 
 #include <algorithm>
 #include <iterator>

@@ -6,11 +6,11 @@
 #include "actors/group_messages.hpp"
 #include "actors/observed.hpp"
 #include "actors/replies.hpp"
+#include "planning/definition_mirror.hpp"
+#include "planning/event_keys.hpp"
+#include "planning/trigger_planner.hpp"
 #include "runtime/dispatch/worker_key.hpp"
-#include "storage/definition_mirror.hpp"
-#include "storage/event_keys.hpp"
-#include "storage/tables.hpp"
-#include "storage/trigger_planner.hpp"
+#include "storage/tables/tables.hpp"
 
 #include <caf/actor_clock.hpp>
 #include <caf/response_promise.hpp>

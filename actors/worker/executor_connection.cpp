@@ -6,7 +6,7 @@
 #include "actors/worker/executor.hpp"
 #include "runtime/group_name.hpp"
 #include "runtime/os/log.hpp"
-#include "storage/tables.hpp"
+#include "storage/tables/tables.hpp"
 
 #include <caf/error.hpp>
 

@@ -3,7 +3,7 @@
 
 #include "bench/support/workload.hpp"
 
-#include "storage/lmdb_env.hpp"
+#include "storage/lmdb/lmdb_env.hpp"
 #include "tests/process/support/real_node.hpp"
 
 #include <sys/statfs.h>

@@ -7,7 +7,7 @@
 #include "gateway/http/companion.hpp"
 #include "gateway/http/message.hpp"
 #include "runtime/service/local_services.hpp"
-#include "storage/held_store.hpp"
+#include "storage/local/held_store.hpp"
 
 #include <array>
 #include <chrono>

@@ -3,7 +3,7 @@
 
 #pragma once
 
-#include "storage/held_store.hpp"
+#include "storage/local/held_store.hpp"
 
 #include <condition_variable>
 #include <cstddef>

@@ -6,7 +6,7 @@
 #include "runtime/key_codec.hpp"
 #include "runtime/os/files.hpp"
 #include "storage/backup/backup_layout.hpp"
-#include "storage/tables.hpp"
+#include "storage/tables/tables.hpp"
 
 #include <fcntl.h>
 #include <sys/stat.h>

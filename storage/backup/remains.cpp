@@ -5,9 +5,9 @@
 
 #include "runtime/group_name.hpp"
 #include "runtime/os/unique_fd.hpp"
-#include "storage/lmdb_log_store.hpp"
+#include "storage/consensus/lmdb_log_store.hpp"
 #include "storage/state_machine/state_machine.hpp"
-#include "storage/tables_transfer.hpp"
+#include "storage/tables/tables_transfer.hpp"
 
 #include <fcntl.h>
 #include <unistd.h>

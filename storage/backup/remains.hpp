@@ -4,7 +4,7 @@
 #pragma once
 
 #include "storage/backup/restore_source.hpp"
-#include "storage/log_store.hpp"
+#include "storage/consensus/log_store.hpp"
 
 #include <cstdint>
 #include <memory>

@@ -5,7 +5,7 @@
 
 #include "runtime/os/files.hpp"
 #include "storage/consensus/configuration.hpp"
-#include "storage/tables_transfer.hpp"
+#include "storage/tables/tables_transfer.hpp"
 
 #include <string>
 #include <utility>

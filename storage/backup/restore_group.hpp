@@ -5,7 +5,7 @@
 
 #include "storage/backup/restore_source.hpp"
 #include "storage/state_machine/restore.hpp"
-#include "storage/tables.hpp"
+#include "storage/tables/tables.hpp"
 
 #include <cstddef>
 #include <cstdint>

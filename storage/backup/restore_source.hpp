@@ -4,7 +4,7 @@
 #pragma once
 
 #include "runtime/error.hpp"
-#include "storage/tables.hpp"
+#include "storage/tables/tables.hpp"
 
 #include <cstddef>
 #include <filesystem>

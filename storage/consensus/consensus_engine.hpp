@@ -5,8 +5,8 @@
 
 #include "runtime/error.hpp"
 #include "storage/consensus/log_entry.hpp"
+#include "storage/consensus/log_store.hpp"
 #include "storage/consensus/peer_message.hpp"
-#include "storage/log_store.hpp"
 
 #include <chrono>
 #include <cstdint>

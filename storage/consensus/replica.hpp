@@ -8,9 +8,9 @@
 #include "storage/consensus/consensus_engine.hpp"
 #include "storage/consensus/freshness.hpp"
 #include "storage/consensus/log_entry.hpp"
+#include "storage/consensus/log_store.hpp"
 #include "storage/consensus/log_tail.hpp"
 #include "storage/consensus/peer_message.hpp"
-#include "storage/log_store.hpp"
 
 #include <chrono>
 #include <cstddef>

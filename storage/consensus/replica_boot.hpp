@@ -4,8 +4,8 @@
 #pragma once
 
 #include "runtime/error.hpp"
+#include "storage/consensus/log_store.hpp"
 #include "storage/consensus/replica.hpp"
-#include "storage/log_store.hpp"
 
 #include <cstdint>
 #include <optional>

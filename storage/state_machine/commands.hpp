@@ -8,9 +8,9 @@
 #include "runtime/health/node_entry.hpp"
 #include "runtime/task/task_id.hpp"
 #include "runtime/task/task_state.hpp"
+#include "storage/rows/task_counts.hpp"
+#include "storage/rows/task_tables.hpp"
 #include "storage/state_machine/state_machine.hpp"
-#include "storage/task_counts.hpp"
-#include "storage/task_tables.hpp"
 
 #include <cstdint>
 #include <map>

@@ -4,11 +4,11 @@
 // Command of the cluster group about flows, triggers and calendars.
 
 #include "runtime/flow/flow_plan.hpp"
-#include "storage/definition_tables.hpp"
-#include "storage/formats.hpp"
-#include "storage/node_list_rows.hpp"
+#include "storage/rows/backlog_rows.hpp"
+#include "storage/rows/definition_tables.hpp"
+#include "storage/rows/node_list_rows.hpp"
 #include "storage/state_machine/commands.hpp"
-#include "storage/triggers/backlog_rows.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <google/protobuf/util/message_differencer.h>
 

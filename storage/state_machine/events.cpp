@@ -4,11 +4,11 @@
 // The events of the cluster group.
 
 #include "runtime/trigger/event_data.hpp"
-#include "storage/definition_tables.hpp"
-#include "storage/formats.hpp"
-#include "storage/node_list_rows.hpp"
+#include "storage/rows/definition_tables.hpp"
+#include "storage/rows/event_key_rows.hpp"
+#include "storage/rows/node_list_rows.hpp"
 #include "storage/state_machine/commands.hpp"
-#include "storage/triggers/event_key_rows.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -4,9 +4,9 @@
 #include "runtime/spec/kind_table.hpp"
 #include "runtime/task/retry_policy.hpp"
 #include "runtime/utf8.hpp"
-#include "storage/formats.hpp"
-#include "storage/spec_reader.hpp"
+#include "storage/rows/spec_reader.hpp"
 #include "storage/state_machine/commands.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "runtime/trigger/firing.hpp"
-#include "storage/spec_reader.hpp"
+#include "storage/rows/spec_reader.hpp"
 #include "storage/state_machine/commands.hpp"
 
 #include <string>

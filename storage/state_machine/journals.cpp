@@ -3,7 +3,7 @@
 
 // Commands of the shards about journals of services.
 
-#include "storage/service_tables.hpp"
+#include "storage/rows/service_tables.hpp"
 #include "storage/state_machine/commands.hpp"
 
 #include <algorithm>

@@ -5,7 +5,7 @@
 
 #include "runtime/health/node_message.hpp"
 #include "runtime/health/node_rules.hpp"
-#include "storage/node_list_rows.hpp"
+#include "storage/rows/node_list_rows.hpp"
 #include "storage/state_machine/commands.hpp"
 
 #include <algorithm>

@@ -4,8 +4,8 @@
 // What distributed jobs and runs of flows have in common: their parts are tasks
 // of their own, and the row of the job or run counts them.
 
-#include "storage/formats.hpp"
 #include "storage/state_machine/commands.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <iterator>
 #include <utility>

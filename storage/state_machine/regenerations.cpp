@@ -8,11 +8,11 @@
 #include "runtime/health/node_rules.hpp"
 #include "runtime/health/regeneration/regeneration_rules.hpp"
 #include "runtime/utf8.hpp"
-#include "storage/formats.hpp"
-#include "storage/node_list_rows.hpp"
-#include "storage/regeneration_tables.hpp"
-#include "storage/service_tables.hpp"
+#include "storage/rows/node_list_rows.hpp"
+#include "storage/rows/regeneration_tables.hpp"
+#include "storage/rows/service_tables.hpp"
 #include "storage/state_machine/commands.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 

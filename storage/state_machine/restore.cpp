@@ -4,14 +4,14 @@
 #include "storage/state_machine/restore.hpp"
 
 #include "runtime/spec/kind_table.hpp"
-#include "storage/definition_tables.hpp"
-#include "storage/formats.hpp"
-#include "storage/node_list_rows.hpp"
-#include "storage/service_tables.hpp"
-#include "storage/spec_reader.hpp"
+#include "storage/rows/backlog_rows.hpp"
+#include "storage/rows/definition_tables.hpp"
+#include "storage/rows/node_list_rows.hpp"
+#include "storage/rows/service_tables.hpp"
+#include "storage/rows/spec_reader.hpp"
 #include "storage/state_machine/commands.hpp"
-#include "storage/tables.hpp"
-#include "storage/triggers/backlog_rows.hpp"
+#include "storage/tables/formats.hpp"
+#include "storage/tables/tables.hpp"
 
 #include <algorithm>
 #include <limits>

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "runtime/task/task_id.hpp"
-#include "storage/table_view.hpp"
+#include "storage/tables/table_view.hpp"
 
 #include <chrono>
 #include <cstddef>

@@ -5,9 +5,9 @@
 
 #include "runtime/service/service_rules.hpp"
 #include "runtime/trigger/event_data.hpp"
-#include "storage/formats.hpp"
-#include "storage/service_tables.hpp"
+#include "storage/rows/service_tables.hpp"
 #include "storage/state_machine/commands.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <google/protobuf/util/message_differencer.h>
 

@@ -2,8 +2,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "runtime/utf8.hpp"
-#include "storage/formats.hpp"
 #include "storage/state_machine/commands.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 

@@ -5,9 +5,9 @@
 
 #include "runtime/key_codec.hpp"
 #include "runtime/message_text.hpp"
+#include "storage/rows/task_tables.hpp"
 #include "storage/state_machine/commands.hpp"
-#include "storage/tables.hpp"
-#include "storage/task_tables.hpp"
+#include "storage/tables/tables.hpp"
 
 #include <algorithm>
 #include <string>

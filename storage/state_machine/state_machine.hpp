@@ -5,7 +5,7 @@
 
 #include "proto/command.pb.h"
 #include "storage/consensus/log_entry.hpp"
-#include "storage/table_view.hpp"
+#include "storage/tables/table_view.hpp"
 
 #include <chrono>
 #include <cstddef>

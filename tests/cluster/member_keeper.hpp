@@ -4,7 +4,7 @@
 #pragma once
 
 #include "storage/consensus/membership.hpp"
-#include "storage/task_tables.hpp"
+#include "storage/rows/task_tables.hpp"
 #include "tests/cluster/simulated_group.hpp"
 
 #include <cstdint>

@@ -7,8 +7,8 @@
 #include "runtime/health/regeneration/regeneration_facts.hpp"
 #include "runtime/health/regeneration/regeneration_rules.hpp"
 #include "runtime/health/regeneration/regeneration_steps.hpp"
-#include "storage/node_list_rows.hpp"
-#include "storage/regeneration_tables.hpp"
+#include "storage/rows/node_list_rows.hpp"
+#include "storage/rows/regeneration_tables.hpp"
 #include "tests/cluster/seed_count.hpp"
 #include "tests/storage/machine.hpp"
 

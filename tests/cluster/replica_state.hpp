@@ -4,9 +4,9 @@
 #pragma once
 
 #include "proto/command.pb.h"
-#include "storage/overlay.hpp"
 #include "storage/state_machine/state_machine.hpp"
-#include "storage/table_view.hpp"
+#include "storage/tables/overlay.hpp"
+#include "storage/tables/table_view.hpp"
 #include "tests/cluster/invariants.hpp"
 #include "tests/cluster/simulated_member.hpp"
 

@@ -3,7 +3,7 @@
 
 #pragma once
 
-#include "storage/log_store.hpp"
+#include "storage/consensus/log_store.hpp"
 
 #include <algorithm>
 #include <string>

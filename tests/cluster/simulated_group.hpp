@@ -4,8 +4,8 @@
 #pragma once
 
 #include "runtime/task/product_route.hpp"
-#include "storage/state_clock.hpp"
-#include "storage/task_tables.hpp"
+#include "storage/rows/task_tables.hpp"
+#include "storage/tables/state_clock.hpp"
 #include "tests/cluster/letter.hpp"
 #include "tests/cluster/replica_state.hpp"
 #include "tests/cluster/task_ledger.hpp"

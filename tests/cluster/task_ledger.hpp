@@ -5,7 +5,7 @@
 
 #include "proto/command.pb.h"
 #include "runtime/task/product_route.hpp"
-#include "storage/task_tables.hpp"
+#include "storage/rows/task_tables.hpp"
 #include "tests/cluster/invariants.hpp"
 #include "tests/cluster/replica_state.hpp"
 

@@ -5,9 +5,9 @@
 
 #include "proto/command.pb.h"
 #include "runtime/task/task_state.hpp"
+#include "storage/rows/task_tables.hpp"
 #include "storage/state_machine/state_machine.hpp"
-#include "storage/tables.hpp"
-#include "storage/task_tables.hpp"
+#include "storage/tables/tables.hpp"
 #include "tests/storage/table_dump.hpp"
 #include "tests/support/temp_folder.hpp"
 

@@ -3,7 +3,7 @@
 
 #pragma once
 
-#include "storage/service_tables.hpp"
+#include "storage/rows/service_tables.hpp"
 #include "tests/storage/machine.hpp"
 
 #include <cstdint>

@@ -3,7 +3,7 @@
 
 #pragma once
 
-#include "storage/table_view.hpp"
+#include "storage/tables/table_view.hpp"
 
 #include <map>
 #include <string>

@@ -4,8 +4,8 @@
 #pragma once
 
 #include "runtime/key_codec.hpp"
-#include "storage/formats.hpp"
-#include "storage/service_tables.hpp"
+#include "storage/rows/service_tables.hpp"
+#include "storage/tables/formats.hpp"
 #include "tests/storage/machine.hpp"
 
 #include <algorithm>

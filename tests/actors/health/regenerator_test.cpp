@@ -4,7 +4,7 @@
 #include "actors/health/regenerator.hpp"
 
 #include "actors/replies.hpp"
-#include "storage/regeneration_tables.hpp"
+#include "storage/rows/regeneration_tables.hpp"
 #include "tests/actors/later_answer.hpp"
 #include "tests/storage/machine.hpp"
 

@@ -3,8 +3,8 @@
 
 #include "actors/tasks/job_scheduler.hpp"
 
+#include "planning/due_run.hpp"
 #include "runtime/trigger/firing.hpp"
-#include "storage/due_run.hpp"
 #include "tests/actors/manager_fixture.hpp"
 
 #include <map>

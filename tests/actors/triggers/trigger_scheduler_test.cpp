@@ -3,9 +3,9 @@
 
 #include "actors/triggers/trigger_scheduler.hpp"
 
-#include "storage/definition_tables.hpp"
-#include "storage/formats.hpp"
-#include "storage/node_list_rows.hpp"
+#include "storage/rows/definition_tables.hpp"
+#include "storage/rows/node_list_rows.hpp"
+#include "storage/tables/formats.hpp"
 #include "tests/storage/machine.hpp"
 
 #include <caf/event_based_actor.hpp>

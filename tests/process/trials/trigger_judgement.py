@@ -11,7 +11,7 @@ import math
 import time
 import zoneinfo
 
-# See storage/trigger_planner.cpp.
+# See planning/trigger_planner.cpp.
 FRESH = 60
 MAX_LATE = 100
 

@@ -1,0 +1,139 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "planning/run_proposals.hpp"
+
+#include "runtime/utf8.hpp"
+
+#include <optional>
+#include <utility>
+
+namespace coppice {
+
+namespace {
+
+constexpr size_t max_result_bytes = size_t{16} << 10;
+
+constexpr size_t max_message = size_t{4} << 10;
+
+job_end_reader end_reader(const table_view& view, const id_range& jobs) {
+  return [&view, jobs](uint32_t place) -> job_end {
+    auto id = jobs.at(place);
+    auto row = get_task(view, id);
+    if (!row)
+      return {};
+    auto last = row->state() == proto::SUCCEEDED
+                  ? get_attempt(view, id, row->attempt())
+                  : std::nullopt;
+    return {row->state(), last ? last->result() : ""};
+  };
+}
+
+/// Returns the error code of a task's last attempt, to append to a sentence.
+std::string error_of(const table_view& view, const task_id& id) {
+  auto row = get_task(view, id);
+  auto last = row ? get_attempt(view, id, row->attempt()) : std::nullopt;
+  auto code = last ? last->error().code() : "";
+  return code.empty() ? "" : ": " + code;
+}
+
+} // namespace
+
+void refuse(proto::JobTurn& x, const std::string& why) {
+  x.set_skipped(proto::BAD_INPUT);
+  x.mutable_error()->set_code("bad_input");
+  x.mutable_error()->set_message(clean_utf8(why, max_message));
+}
+
+job_turn run_proposals::make_turn(const job_decision& x, size_t& work) const {
+  job_turn out{id, {}, {}};
+  auto& turn = out.turn;
+  turn.set_run(id.sequence);
+  turn.set_round(run.attempt());
+  turn.set_job(x.job);
+  turn.set_skipped(x.skipped);
+  if (x.skipped != proto::REASON_UNSPECIFIED)
+    return out;
+  auto spec = maker.make(x.job, end_reader(view, parts_of(id, run)), work);
+  if (!spec) {
+    refuse(turn, spec.error().message);
+  } else if (!spec.value()) {
+    turn.set_skipped(proto::NOT_NEEDED);
+  } else {
+    auto& job = maker.job(x.job);
+    turn.set_anew(x.anew);
+    turn.set_always(job.run_if() == proto::ALWAYS);
+    turn.set_approve(job.approve());
+    out.spec = spec.value()->SerializeAsString();
+  }
+  return out;
+}
+
+proto::FinishCommand::Item
+run_proposals::make_end(uint32_t attempts,
+                        const std::vector<uint32_t>& failed) const {
+  if (run.cancel_requested()) {
+    auto late = run.reason() == proto::TOTAL_TIMEOUT;
+    return end_as(late ? proto::TIMED_OUT : proto::CANCELLED, run.reason());
+  }
+  auto jobs = parts_of(id, run);
+  if (!failed.empty()) {
+    auto others = failed.size() - 1;
+    auto rest = others == 0
+                  ? " failed" + error_of(view, jobs.at(failed.front()))
+                  : " and " + std::to_string(others) + " more jobs failed";
+    auto out = fail(proto::JOB_FAILED, "job_failed",
+                    maker.job(failed.front()).name() + rest);
+    out.set_again(run.tries() + 1 < attempts);
+    return out;
+  }
+  auto text = maker.result_of_run(end_reader(view, jobs));
+  if (!text)
+    return fail(proto::BAD_INPUT, "bad_input",
+                "result: " + text.error().message);
+  if (text.value().size() > max_result_bytes)
+    return fail(proto::BAD_INPUT, "result_too_long",
+                "the result of the flow has more than 16 KiB");
+  auto out = end_as(proto::SUCCEEDED, proto::COMPLETED);
+  out.set_result(std::move(text.value()));
+  return out;
+}
+
+proto::FinishCommand::Item run_proposals::end_as(proto::TaskState state,
+                                                 proto::Reason why) const {
+  proto::FinishCommand::Item out;
+  out.mutable_id()->set_product(id.product);
+  out.mutable_id()->set_binding(id.binding);
+  out.mutable_id()->set_sequence(id.sequence);
+  out.set_attempt(run.attempt());
+  out.set_outcome(state);
+  out.set_reason(why);
+  return out;
+}
+
+proto::FinishCommand::Item
+run_proposals::fail(proto::Reason why, const char* code,
+                    const std::string& message) const {
+  auto out = end_as(proto::FAILED, why);
+  out.mutable_error()->set_code(code);
+  out.mutable_error()->set_message(clean_utf8(message, max_message));
+  return out;
+}
+
+proto::RunEnd
+run_proposals::describe(const proto::FinishCommand::Item& end) const {
+  auto& spec = maker.run();
+  proto::RunEnd out;
+  out.set_id(to_string(id));
+  out.set_round(end.attempt());
+  out.set_flow(spec.flow().name());
+  out.set_trigger(spec.trigger());
+  out.set_key(maker.key());
+  out.set_scheduled_ms(spec.scheduled().seconds() * 1'000);
+  out.set_state(end.outcome());
+  out.set_result(end.result());
+  *out.mutable_error() = end.error();
+  return out;
+}
+
+} // namespace coppice

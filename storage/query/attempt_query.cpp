@@ -1,0 +1,120 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// Task queries about attempts and nodes.
+
+#include "runtime/spec/kind_table.hpp"
+#include "storage/query/task_query.hpp"
+#include "storage/rows/spec_reader.hpp"
+#include "storage/rows/task_tables.hpp"
+
+#include <utility>
+
+namespace coppice {
+
+namespace {
+
+lease_view to_lease(const table_view& view, const live_attempt& x) {
+  lease_view out;
+  out.task = x.id;
+  out.attempt = x.attempt;
+  if (auto node = get_node(view, x.node))
+    out.worker.node = node->name();
+  auto row = get_task(view, x.id);
+  if (!row)
+    return out;
+  out.worker.incarnation = row->incarnation();
+  out.first_leased_ms = row->first_leased_ms();
+  out.cancel_requested = row->cancel_requested();
+  if (auto job = is_piece(*row) ? get_parent(view, x.id, *row) : std::nullopt)
+    out.cancel_requested |= job->cancel_requested();
+  auto spec = read_rules(view, x.id, *row);
+  auto built_in = built_in_kinds();
+  auto* known = built_in.find(spec.kind());
+  auto registered = get_kind(view, spec.kind());
+  if (registered || known)
+    out.limits = effective_clocks(spec, registered ? *registered : *known);
+  return out;
+}
+
+} // namespace
+
+std::vector<lease_view> get_leases(const table_view& view) {
+  std::vector<lease_view> out;
+  for (auto& x : get_all_live(view))
+    out.push_back(to_lease(view, x));
+  return out;
+}
+
+std::vector<lease_view> get_leases_of(const table_view& view,
+                                      std::string_view node) {
+  std::vector<lease_view> out;
+  if (auto found = find_node(view, node))
+    for (auto& x : get_live(view, found->number))
+      out.push_back(to_lease(view, x));
+  return out;
+}
+
+result<std::pair<uint32_t, std::string>>
+locate_attempt(const table_view& view, const task_id& id, uint32_t attempt) {
+  auto row = get_task(view, id);
+  if (run_memo memo; !row && run_jobs::find_unreached(view, id, memo))
+    return error{ec::not_found, "task " + to_string(id)
+                                  + " is a job that has not started yet"};
+  if (!row)
+    return no_such_task(id);
+  if (row->has_job())
+    return error{ec::not_found,
+                 "task " + to_string(id)
+                   + (row->job().flow()
+                        ? " is a run of a flow: each of its jobs"
+                        : " is a distributed job: each of its pieces")
+                   + " has an output of its own; 'coppice tasks --of "
+                   + to_string(id) + "' lists them"};
+  auto number = attempt == 0 ? row->attempt() : attempt;
+  if (number == 0)
+    return error{ec::not_found,
+                 "task " + to_string(id) + " has not started yet"};
+  if (number == row->attempt() && row->state() == proto::LEASED) {
+    if (auto node = get_node(view, row->node()))
+      return std::pair{number, node->name()};
+  }
+  if (auto ended = get_attempt(view, id, number))
+    return std::pair{number, ended->node()};
+  return error{ec::not_found, "task " + to_string(id) + " has no attempt "
+                                + std::to_string(number)};
+}
+
+std::vector<proto::Attempt> attempts_before(const table_view& view,
+                                            const task_id& id, uint32_t attempt,
+                                            size_t limit) {
+  std::vector<proto::Attempt> out;
+  while (attempt > 1 && out.size() < limit) {
+    auto ended = get_attempt(view, id, --attempt);
+    if (!ended)
+      break;
+    out.push_back(std::move(*ended));
+  }
+  return out;
+}
+
+bool is_exclusive(const table_view& view, const task_id& id) {
+  auto row = get_task(view, id);
+  auto task_class = row ? get_class(view, row->task_class()) : std::nullopt;
+  auto kind = task_class ? get_kind(view, task_class->kind()) : std::nullopt;
+  return kind && kind->exclusive();
+}
+
+void describe_node(const proto::NodeRow& row, proto::Node& out) {
+  out.set_name(row.name());
+  out.set_incarnation(row.incarnation());
+  out.set_slots(row.slots());
+  *out.mutable_kinds() = row.kinds();
+  *out.mutable_labels() = row.labels();
+  out.set_host(row.host());
+  out.set_pid(row.pid());
+  out.set_registered_ms(row.registered_ms());
+  out.set_fenced(row.fenced());
+}
+
+} // namespace coppice

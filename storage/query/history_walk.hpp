@@ -1,0 +1,86 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "runtime/task/task_id.hpp"
+#include "storage/tables/table_view.hpp"
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+namespace coppice {
+
+/// Limits for the search for tasks to remove.
+struct history_limits {
+  /// How long a task is kept after its end.
+  std::chrono::milliseconds keep{std::chrono::hours{7 * 24}};
+
+  /// Maximum number of rows that one step reads: readers must be short.
+  size_t max_rows = 1'000;
+
+  /// Maximum number of tasks that one step returns, for a single command.
+  size_t max_ids = 500;
+
+  /// How long the key of a run that a schedule started is kept.
+  std::chrono::milliseconds firings{std::chrono::hours{400 * 24}};
+};
+
+/// Result of a step.
+struct history_step {
+  /// Tasks that ended at least `keep` ago, ordered by id.
+  std::vector<task_id> due;
+
+  /// The walk is complete; the next step starts over.
+  bool finished = false;
+};
+
+/// Walks in steps over the tasks of a shard to find those that ended long
+/// enough ago to be removed. Needs no index: within one binding of a product,
+/// ids are in order of submission, and a task ends after it was submitted. So
+/// once a task was submitted too recently, none after it can be due.
+///
+/// Old tasks that have not ended are skipped, and read again by each walk.
+class history_walk {
+public:
+  // -- constructors, destructors, and assignment operators --------------------
+
+  explicit history_walk(const history_limits& xs) : limits_(xs) {
+    // nop
+  }
+
+  // -- modifiers --------------------------------------------------------------
+
+  /// Continues where the last step ended.
+  /// @param now_ms State time, Unix time in milliseconds.
+  history_step step(const table_view& view, int64_t now_ms);
+
+  /// Makes the next step start over.
+  void restart() noexcept {
+    after_ = {};
+  }
+
+private:
+  // -- modifiers --------------------------------------------------------------
+
+  /// Continues until it finds a task submitted after *last_ms*, and then skips
+  /// the rest of its binding; or until a limit or the end is reached.
+  /// @returns Whether there was a task.
+  bool walk_on(const table_view& view, int64_t last_ms, size_t& rows,
+               history_step& out);
+
+  // -- member variables -------------------------------------------------------
+
+  history_limits limits_;
+
+  /// Position at which the last step ended.
+  task_id after_;
+};
+
+/// Returns the pause between two walks: a small part of the time that tasks are
+/// kept anyway.
+std::chrono::milliseconds history_pause(std::chrono::milliseconds keep);
+
+} // namespace coppice

@@ -1,0 +1,45 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/command.pb.h"
+#include "storage/tables/table_view.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <vector>
+
+// The backlog of a trigger names each event for which it has yet to start. So a
+// trigger that waits holds up no other, and loses no event. All backlogs share
+// one copy of an event.
+
+namespace coppice {
+
+/// A backup copies the shards first, so it may lack a run that the cluster
+/// group knows as started. A restore repeats the starts of this long a time.
+inline constexpr int64_t longest_backup_ms = 3'600'000;
+
+/// Applies a change. Repeating it has no effect.
+/// @param now_ms State time.
+void change_backlog(table_view& view, const proto::BacklogChange& x,
+                    int64_t now_ms);
+
+/// Forgets up to *most* events that left their backlogs too long ago to matter
+/// for a restore.
+void expire_started(table_view& view, int64_t now_ms, size_t most);
+
+/// Puts the events that have started lately back into their backlogs.
+void rewind_backlogs(table_view& view, int64_t now_ms);
+
+uint64_t get_backlog_size(const table_view& view, const std::string& trigger);
+
+/// Returns the triggers that have a backlog.
+std::vector<std::string> get_backlogged(const table_view& view);
+
+/// Calls *fun* for the events in a backlog, in order, until it returns false.
+void for_each_in_backlog(const table_view& view, const std::string& trigger,
+                         const std::function<bool(const proto::Event&)>& fun);
+
+} // namespace coppice

@@ -1,0 +1,91 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "storage/rows/spec_reader.hpp"
+
+#include "runtime/spec/spec_check.hpp"
+#include "storage/rows/codec.hpp"
+#include "storage/rows/task_tables.hpp"
+
+#include <utility>
+
+namespace coppice {
+
+using namespace row_codec;
+
+namespace {
+
+/// Total size of specs beyond which the cache is cleared.
+constexpr size_t max_bytes = size_t{16} << 20;
+
+/// Returns a spec as it was submitted. A damaged one is a failure of the view.
+std::optional<proto::TaskSpec> read_submitted(const table_view& view,
+                                              const task_id& id) {
+  return get_message<proto::TaskSpec>(view, table::spec, to_bytes(id));
+}
+
+} // namespace
+
+std::optional<proto::TaskSpec> spec_reader::read(const table_view& view,
+                                                 const task_id& id) {
+  if (auto spec = read_submitted(view, id))
+    return spec;
+  auto piece = find_piece(view, id);
+  return piece.job ? std::optional{piece.job->piece(piece.number)}
+                   : std::nullopt;
+}
+
+void spec_reader::describe_piece(const table_view& view, const task_id& id,
+                                 proto::TaskLease& out) {
+  auto piece = find_piece(view, id);
+  if (!piece.job)
+    return;
+  out.set_piece(piece.number);
+  out.set_item(piece.job->item(piece.number));
+}
+
+spec_reader::found_piece spec_reader::find_piece(const table_view& view,
+                                                 const task_id& id) {
+  auto row = get_task(view, id);
+  auto parent
+    = row && is_piece(*row) ? get_parent(view, id, *row) : std::nullopt;
+  if (!parent)
+    return {};
+  auto job = job_of(id, *row);
+  // A job of a run that starts from scratch gets a new spec and new pieces.
+  auto first = parts_of(job, *parent).first;
+  found_piece out{nullptr, static_cast<uint32_t>(id.sequence - first.sequence)};
+  auto known = jobs_.find(first);
+  if (known == jobs_.end()) {
+    auto spec = read_submitted(view, job);
+    if (!spec)
+      return {};
+    bytes_ += spec->ByteSizeLong();
+    if (bytes_ > max_bytes) {
+      jobs_.clear();
+      bytes_ = spec->ByteSizeLong();
+    }
+    known = jobs_.emplace(first, std::move(*spec)).first;
+  }
+  out.job = &known->second;
+  return out;
+}
+
+proto::TaskSpec read_rules(const table_view& view, const task_id& id,
+                           const proto::TaskRow& row) {
+  auto job = is_piece(row) ? job_of(id, row) : id;
+  auto encoded = get_spec(view, job);
+  if (!encoded)
+    return {};
+  auto rules = peek_rules(*encoded);
+  if (!rules)
+    fail_row(view, table::spec, to_bytes(job));
+  return rules.value_or(proto::TaskSpec{});
+}
+
+void limit_memory(proto::TaskSpec& spec, uint64_t bytes) {
+  if (bytes > 0 && spec.has_exec())
+    spec.mutable_exec()->mutable_limits()->set_memory_bytes(bytes);
+}
+
+} // namespace coppice

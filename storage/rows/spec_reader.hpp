@@ -1,0 +1,55 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/api.pb.h"
+#include "runtime/spec/split_spec.hpp"
+#include "runtime/task/task_id.hpp"
+#include "storage/tables/table_view.hpp"
+
+#include <cstddef>
+#include <map>
+#include <optional>
+
+namespace coppice {
+
+/// Reads the specs of tasks. Caches those of some distributed jobs, so that a
+/// long list of items is not parsed again for each piece.
+class spec_reader {
+public:
+  /// Returns the spec of a task as its attempts get it; `nullopt` if it is
+  /// missing or damaged.
+  std::optional<proto::TaskSpec> read(const table_view& view,
+                                      const task_id& id);
+
+  /// Adds to a lease which piece of a distributed job it is for, if any.
+  void describe_piece(const table_view& view, const task_id& id,
+                      proto::TaskLease& out);
+
+private:
+  struct found_piece {
+    /// Null if the task is not a piece.
+    const split_spec* job = nullptr;
+    uint32_t number = 0;
+  };
+
+  found_piece find_piece(const table_view& view, const task_id& id);
+
+  /// Distributed jobs by their first pieces.
+  std::map<task_id, split_spec> jobs_;
+
+  /// Total size of their specs.
+  size_t bytes_ = 0;
+};
+
+/// Returns only the kind, timeouts and retry policy from the spec of a task, or
+/// of the distributed job that it is a piece of: see `peek_rules`.
+proto::TaskSpec read_rules(const table_view& view, const task_id& id,
+                           const proto::TaskRow& row);
+
+/// Overrides the memory limit of a spec for one attempt.
+/// @param bytes 0 keeps the limit of the spec.
+void limit_memory(proto::TaskSpec& spec, uint64_t bytes);
+
+} // namespace coppice

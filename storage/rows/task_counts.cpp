@@ -1,0 +1,232 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "storage/rows/task_counts.hpp"
+
+#include "storage/rows/codec.hpp"
+#include "storage/rows/task_tables.hpp"
+
+#include <algorithm>
+#include <string>
+#include <tuple>
+#include <vector>
+
+namespace coppice {
+
+using namespace row_codec;
+
+namespace {
+
+using ended_hour = proto::CountsReply::Hour;
+
+constexpr int64_t hour_ms = 3'600'000;
+
+constexpr uint32_t hours_kept = 24;
+
+/// Limit for counting a queue, and for counting sleeping tasks.
+constexpr size_t most_counted = 10'000;
+
+constexpr int most_first = 10;
+
+constexpr size_t ended_key_size = 3 * sizeof(uint32_t);
+
+constexpr size_t ended_row_size = 3 * sizeof(uint64_t);
+
+uint32_t hour_of(int64_t date_ms) {
+  return static_cast<uint32_t>(date_ms / hour_ms);
+}
+
+/// Returns how many keys begin with *prefix*, or *most* if there are more.
+size_t count_rows(const table_view& view, table where, std::string_view prefix,
+                  size_t most) {
+  size_t n = 0;
+  for_each_row(view, where, prefix, [&](auto, auto) { return ++n < most; });
+  return n;
+}
+
+ended_work decode_ended(std::string_view row) {
+  return {read_big_endian<uint64_t>(row, 0), read_big_endian<uint64_t>(row, 8),
+          read_big_endian<uint64_t>(row, 16)};
+}
+
+std::string encode_ended(const ended_work& x) {
+  auto out = to_bytes(x.succeeded);
+  append_big_endian(out, x.failed);
+  append_big_endian(out, x.cancelled);
+  return out;
+}
+
+/// Erases the counts before *hour*, a bounded number of rows at a time.
+void forget_before(table_view& view, uint32_t hour) {
+  std::vector<std::string> old;
+  for_each_row(view, table::ended, {}, [&](auto key, auto) {
+    if (key.size() != ended_key_size)
+      return fail_row(view, table::ended, key), false;
+    if (read_big_endian<uint32_t>(key, 0) >= hour || old.size() == 1'000)
+      return false;
+    old.emplace_back(key);
+    return true;
+  });
+  for (auto& key : old)
+    view.erase(table::ended, key);
+}
+
+void add_hour(ended_hour& to, uint64_t succeeded, uint64_t failed,
+              uint64_t cancelled) {
+  to.set_succeeded(to.succeeded() + succeeded);
+  to.set_failed(to.failed() + failed);
+  to.set_cancelled(to.cancelled() + cancelled);
+}
+
+/// Combines the counts of classes by product and kind.
+class work_table {
+public:
+  explicit work_table(const table_view& view) : view_(view) {}
+
+  proto::CountsReply::Item& at(uint32_t product, uint32_t task_class) {
+    auto& place = known_[{product, task_class}];
+    if (place == nullptr)
+      place = &find(product, task_class);
+    return *place;
+  }
+
+  void write(proto::CountsReply& out) {
+    for (auto& [name, x] : items_)
+      *out.add_items() = std::move(x);
+  }
+
+private:
+  proto::CountsReply::Item& find(uint32_t product, uint32_t task_class) {
+    auto name = get_product(view_, product);
+    auto row = get_class(view_, task_class);
+    proto::CountsReply::Item x;
+    x.set_product(name ? name->name() : "");
+    x.set_kind(row ? row->kind() : "");
+    return items_.try_emplace({x.product(), x.kind()}, std::move(x))
+      .first->second;
+  }
+
+  const table_view& view_;
+  std::map<std::pair<uint32_t, uint32_t>, proto::CountsReply::Item*> known_;
+  std::map<std::pair<std::string, std::string>, proto::CountsReply::Item>
+    items_;
+};
+
+void count_waiting(const table_view& view, work_table& all) {
+  for (auto& name : get_queues(view)) {
+    auto& x = all.at(name.product, name.task_class);
+    auto first = first_queued(view, name);
+    if (x.first_size() < most_first && first)
+      x.add_first(to_string(first->id));
+    auto queue = to_bytes(name.product) + to_bytes(name.task_class);
+    auto n = count_rows(view, table::queue, queue, most_counted + 1);
+    x.set_waiting(x.waiting() + std::min(n, most_counted));
+    x.set_more_wait(x.more_wait() || n > most_counted);
+  }
+}
+
+} // namespace
+
+void ended_work::add(proto::TaskState x) {
+  succeeded += x == proto::SUCCEEDED ? 1 : 0;
+  failed += x == proto::FAILED || x == proto::TIMED_OUT ? 1 : 0;
+  cancelled += x == proto::CANCELLED ? 1 : 0;
+}
+
+ended_work& ended_work::operator+=(const ended_work& x) {
+  succeeded += x.succeeded;
+  failed += x.failed;
+  cancelled += x.cancelled;
+  return *this;
+}
+
+void count_ended(table_view& view, int64_t date_ms, const ended_works& more) {
+  auto hour = hour_of(date_ms);
+  for (auto& [name, x] : more) {
+    auto key = to_bytes(hour);
+    append_big_endian(key, name.first);
+    append_big_endian(key, name.second);
+    auto row = view.get(table::ended, key);
+    auto sum = x;
+    if (row && row->size() != ended_row_size)
+      return fail_row(view, table::ended, key);
+    if (row)
+      sum += decode_ended(*row);
+    else if (hour > hours_kept)
+      forget_before(view, hour - hours_kept);
+    view.put(table::ended, key, encode_ended(sum));
+  }
+}
+
+proto::CountsReply count_work(const table_view& view, int64_t now_ms) {
+  proto::CountsReply out;
+  work_table all{view};
+  count_waiting(view, all);
+  for (auto& x : get_all_live(view))
+    if (auto row = get_task(view, x.id)) {
+      auto& item = all.at(x.id.product, row->task_class());
+      item.set_running(item.running() + 1);
+    }
+  auto now = hour_of(now_ms);
+  for_each_row(view, table::ended, {}, [&](auto key, auto value) {
+    if (key.size() != ended_key_size || value.size() != ended_row_size)
+      return fail_row(view, table::ended, key), false;
+    auto when = read_big_endian<uint32_t>(key, 0);
+    if (when > now || when + hours_kept <= now)
+      return true;
+    auto& item = all.at(read_big_endian<uint32_t>(key, 4),
+                        read_big_endian<uint32_t>(key, 8));
+    auto x = decode_ended(value);
+    item.set_succeeded(item.succeeded() + x.succeeded);
+    item.set_failed(item.failed() + x.failed);
+    item.set_cancelled(item.cancelled() + x.cancelled);
+    auto at = int64_t{when} * hour_ms;
+    if (out.hours().empty() || out.hours().rbegin()->at_ms() != at)
+      out.add_hours()->set_at_ms(at);
+    add_hour(*out.mutable_hours()->rbegin(), x.succeeded, x.failed,
+             x.cancelled);
+    return true;
+  });
+  all.write(out);
+  out.set_sleeping(count_rows(view, table::due, {}, most_counted));
+  return out;
+}
+
+void merge_counts(proto::CountsReply& to, const proto::CountsReply& more) {
+  to.set_sleeping(to.sleeping() + more.sleeping());
+  for (auto& x : more.hours()) {
+    auto& hours = *to.mutable_hours();
+    auto i = std::ranges::find(hours, x.at_ms(), &ended_hour::at_ms);
+    if (i == hours.end())
+      *to.add_hours() = x;
+    else
+      add_hour(*i, x.succeeded(), x.failed(), x.cancelled());
+  }
+  std::ranges::sort(*to.mutable_hours(), {}, &ended_hour::at_ms);
+  for (auto& x : more.items()) {
+    auto& items = *to.mutable_items();
+    auto i = std::find_if(items.begin(), items.end(), [&](auto& y) {
+      return std::tie(y.product(), y.kind()) == std::tie(x.product(), x.kind());
+    });
+    if (i == items.end()) {
+      *to.add_items() = x;
+      continue;
+    }
+    i->set_running(i->running() + x.running());
+    i->set_waiting(i->waiting() + x.waiting());
+    i->set_more_wait(i->more_wait() || x.more_wait());
+    for (auto& id : x.first())
+      if (i->first_size() < most_first)
+        i->add_first(id);
+    i->set_succeeded(i->succeeded() + x.succeeded());
+    i->set_failed(i->failed() + x.failed());
+    i->set_cancelled(i->cancelled() + x.cancelled());
+  }
+  std::sort(to.mutable_items()->begin(), to.mutable_items()->end(),
+            [](auto& x, auto& y) {
+              return std::tie(x.product(), x.kind())
+                     < std::tie(y.product(), y.kind());
+            });
+}
+
+} // namespace coppice

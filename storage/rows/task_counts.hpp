@@ -1,0 +1,45 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/api.pb.h"
+#include "storage/tables/table_view.hpp"
+
+#include <cstdint>
+#include <map>
+#include <utility>
+
+// Counts work without reading each task: the list of running tasks is short,
+// waiting tasks are counted up to a limit, and the table `ended` counts ended
+// ones by the hour.
+
+namespace coppice {
+
+/// Ended tasks of one product and class.
+struct ended_work {
+  uint64_t succeeded = 0;
+  /// Includes tasks that timed out.
+  uint64_t failed = 0;
+  uint64_t cancelled = 0;
+
+  /// Counts a task that ended as *x*; other states are ignored.
+  void add(proto::TaskState x);
+
+  ended_work& operator+=(const ended_work& x);
+};
+
+/// Ended tasks by product and class.
+using ended_works = std::map<std::pair<uint32_t, uint32_t>, ended_work>;
+
+/// Adds *more* to the hour of *date_ms*, and erases counts older than a day.
+void count_ended(table_view& view, int64_t date_ms, const ended_works& more);
+
+/// Counts the work of a shard.
+/// @param now_ms Unix time in milliseconds.
+proto::CountsReply count_work(const table_view& view, int64_t now_ms);
+
+/// Adds the counts of another shard.
+void merge_counts(proto::CountsReply& to, const proto::CountsReply& more);
+
+} // namespace coppice

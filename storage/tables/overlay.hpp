@@ -1,0 +1,99 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "storage/tables/table.hpp"
+
+#include <array>
+#include <cstddef>
+#include <map>
+#include <memory_resource>
+#include <string_view>
+
+namespace coppice {
+
+/// In-memory layer over the tables, with changes that are not in LMDB yet.
+///
+/// Keys and values live in an arena and are never moved or overwritten: what
+/// `find` returned stays valid as long as the overlay, whatever changes later.
+/// The price is that old values take memory, which `bytes` counts, until the
+/// whole overlay is dropped.
+class overlay {
+public:
+  // -- member types -----------------------------------------------------------
+
+  /// What the layer knows about a key.
+  struct entry {
+    std::string_view value;
+    /// The key has been erased, which hides any value in the layers below.
+    bool erased = false;
+    /// No layer below has a value, so erasing the key needs no tombstone.
+    bool fresh = false;
+  };
+
+  using map_type = std::pmr::map<std::string_view, entry, std::less<>>;
+
+  // -- constructors, destructors, and assignment operators --------------------
+
+  overlay();
+
+  overlay(const overlay&) = delete;
+
+  overlay& operator=(const overlay&) = delete;
+
+  // -- modifiers --------------------------------------------------------------
+
+  /// Writes a row, replacing any existing one.
+  void put(table where, std::string_view key, std::string_view value);
+
+  /// Writes a row whose key has no value in the layers below.
+  void insert_new(table where, std::string_view key, std::string_view value);
+
+  void erase(table where, std::string_view key);
+
+  // -- properties -------------------------------------------------------------
+
+  /// Returns what this layer knows about *key*, or null if it knows nothing.
+  const entry* find(table where, std::string_view key) const;
+
+  /// Returns all entries of a table, ordered by key.
+  const map_type& rows(table where) const noexcept {
+    return maps_[to_index(where)];
+  }
+
+  /// Returns the number of keys.
+  size_t keys() const noexcept {
+    return keys_;
+  }
+
+  /// Returns the memory taken by keys and values, in bytes, including old ones.
+  size_t bytes() const noexcept {
+    return bytes_;
+  }
+
+private:
+  // -- modifiers --------------------------------------------------------------
+
+  std::string_view store(std::string_view x);
+
+  entry& at(table where, std::string_view key, bool fresh);
+
+  // -- member variables -------------------------------------------------------
+
+  std::pmr::monotonic_buffer_resource arena_;
+
+  /// In the arena and never destroyed, because that would visit every row.
+  std::array<map_type, table_count>& maps_;
+
+  /// The row of each table that was changed last, or the one after it if that
+  /// was erased. Most changes come in the order of their keys, so the next key
+  /// is nearby.
+  std::array<map_type::iterator, table_count> latest_;
+
+  size_t keys_ = 0;
+
+  size_t bytes_ = 0;
+};
+
+} // namespace coppice

@@ -1,0 +1,223 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// Events that have to wait, their keys, and what users learn of trouble.
+
+#include "planning/definition_mirror.hpp"
+#include "planning/event_relay.hpp"
+#include "runtime/trigger/firing.hpp"
+#include "storage/state_machine/commands.hpp"
+#include "tests/planning/trigger_fixture.hpp"
+
+#include <caf/test/unit_test.hpp>
+
+using namespace coppice;
+using namespace coppice::test;
+
+namespace {
+
+/// An event waits for a node.
+struct waiting : trigger_fixture {
+  explicit waiting(uint32_t format = tables_format)
+    : trigger_fixture({}, format) {
+    define(trigger("p/t", "e", true));
+    set_worker(false);
+    first = emit("e", "k");
+    work();
+  }
+
+  /// Sends more events than the cluster keeps.
+  void flood() {
+    for (auto i = 0; i < 10'010; ++i)
+      emit("other");
+  }
+
+  size_t started_with_node() {
+    set_worker(true);
+    work();
+    return started.size();
+  }
+
+  std::string trouble(const std::string& name = "p/t") const {
+    return leader.troubles().describe(name, now);
+  }
+
+  uint64_t first = 0;
+};
+
+} // namespace
+
+CAF_TEST(an event and its key outlast any number of others) {
+  waiting f;
+  CAF_CHECK_EQUAL(f.leader.events().handled(), f.first);
+  CAF_CHECK_EQUAL(f.trouble(),
+                  "waits: too few of its nodes are healthy for 'needs'");
+  std::string long_key(1'000, 'k');
+  auto unseen = f.emit("e", long_key);
+  f.flood();
+  f.new_leader();
+  CAF_CHECK_EQUAL(f.started_with_node(), 2u);
+  CAF_CHECK_EQUAL(f.trouble(), "");
+  for (auto i = 0; i < 20; ++i)
+    f.emit("other", long_key + std::to_string(i));
+  auto kept
+    = f.cluster.read([](auto& view) { return get_events(view, 0, 20'000); });
+  CAF_CHECK_EQUAL(kept.size(), 10'000u);
+  CAF_CHECK_EQUAL(f.emit("e", "k"), f.first);
+  CAF_CHECK_EQUAL(f.emit("e", long_key), unseen);
+  CAF_MESSAGE("after the window, a key lasts as long as its event");
+  f.pass(waiting::window_s);
+  auto last = f.emit("other", "next");
+  CAF_CHECK_EQUAL(f.emit("e", "k"), last + 1);
+  CAF_CHECK(f.emit("other", long_key + "0") < last);
+}
+
+CAF_TEST(an upgrade keeps what waits and all keys) {
+  waiting f{counts_format};
+  CAF_CHECK_EQUAL(f.backlog("p/t"), 0u);
+  f.write(
+    [](auto& view) { state_machine::raise_format(view, backlog_format); });
+  f.work();
+  CAF_CHECK_EQUAL(f.backlog("p/t"), 1u);
+  CAF_CHECK_EQUAL(f.emit("e", "k"), f.first);
+  CAF_CHECK_EQUAL(f.started_with_node(), 1u);
+}
+
+CAF_TEST(a restore keeps events that have started nothing) {
+  for (auto format : {counts_format, tables_format}) {
+    waiting f{format};
+    f.pass(2 * longest_backup_ms / 1'000);
+    f.emit("e");
+    f.restore();
+    for (auto i = 0; i < 10; ++i)
+      f.emit("other");
+    CAF_CHECK_EQUAL(f.started_with_node(), 2u);
+  }
+}
+
+CAF_TEST(a restore repeats what started while the backup was made) {
+  waiting f;
+  f.pass(2 * longest_backup_ms / 1'000);
+  CAF_CHECK_EQUAL(f.started_with_node(), 1u);
+  f.emit("e");
+  f.work();
+  auto all = std::exchange(f.started, {});
+  f.restore();
+  f.work();
+  CAF_CHECK_EQUAL(f.started, all);
+  f.pass(2 * longest_backup_ms / 1'000);
+  f.work();
+  f.started.clear();
+  f.restore();
+  CAF_CHECK_EQUAL(f.started_with_node(), 0u);
+}
+
+CAF_TEST(an event that is not wanted any more leaves a note) {
+  waiting paused;
+  proto::DefinitionCommand pause;
+  pause.add_pause("p/t");
+  paused.commit(pause);
+  waiting late;
+  auto x = waiting::trigger("p/t", "e", true);
+  x.mutable_schedule()->mutable_within()->set_seconds(1);
+  late.define(x);
+  waiting other;
+  other.define(waiting::trigger("p/t", "other"));
+  for (auto* f : {&paused, &late, &other}) {
+    CAF_CHECK_EQUAL(f->started_with_node(), 0u);
+    CAF_CHECK_EQUAL(f->backlog("p/t"), 0u);
+    CAF_CHECK_EQUAL(f->trouble(), "");
+    CAF_CHECK(f->given_up("p/t").at(0).state() == proto::SKIPPED);
+  }
+}
+
+CAF_TEST(a trigger waits for its time zone and names it) {
+  waiting f;
+  auto x = waiting::trigger("p/z", "z");
+  x.mutable_schedule()->add_cron("CRON_TZ=Mars/Olympus 0 0 1 1 *");
+  f.define(x);
+  auto defined = f.now;
+  f.emit("z");
+  f.pass(100);
+  f.work();
+  CAF_CHECK(f.trouble("p/z").starts_with(
+    "waits: the time zone 'Mars/Olympus' is missing on node a"));
+  CAF_CHECK_EQUAL(f.cluster.read(get_handled), defined * 1'000);
+  CAF_CHECK(f.started.empty());
+  f.define(waiting::trigger("p/z", "z"));
+  f.work();
+  CAF_CHECK_EQUAL(f.started.size(), 1u);
+}
+
+CAF_TEST(the next leader knows a failure until a user changes the trigger) {
+  waiting f;
+  f.answer = [](auto&) { return ec::invalid_argument; };
+  CAF_CHECK_EQUAL(f.started_with_node(), 0u);
+  f.new_leader();
+  f.work();
+  CAF_CHECK_EQUAL(f.trouble(), "cannot start: no");
+  f.define(waiting::trigger("p/t", "e"));
+  f.work();
+  CAF_CHECK_EQUAL(f.trouble(), "");
+  CAF_CHECK_EQUAL(f.given_up("p/t").size(), 1u);
+}
+
+CAF_TEST(a restore does not start what was given up) {
+  waiting f;
+  f.answer = [](auto&) { return ec::invalid_argument; };
+  CAF_CHECK_EQUAL(f.started_with_node(), 0u);
+  f.answer = [](auto&) { return ec{}; };
+  f.restore();
+  CAF_CHECK_EQUAL(f.started_with_node(), 0u);
+}
+
+CAF_TEST(a node that lost its data gets the events that waited) {
+  auto x = waiting::trigger("p/t", "e", true);
+  x.mutable_schedule()->set_where("every-node");
+  trigger_fixture f;
+  f.define(x);
+  f.set_worker(false);
+  std::set<std::string> keys;
+  for (auto i = 0; i < 3; ++i)
+    keys.insert(event_key("p/t", f.now, std::to_string(f.emit("e"))));
+  f.work();
+  f.pass(600);
+  f.restore();
+  f.set_worker(true);
+  auto seen = f.emit("other");
+  for (auto i = 0; i < 5; ++i)
+    f.work();
+  CAF_CHECK(f.started.empty() && f.backlog("p/t") == 0);
+  proto::FollowReply news;
+  for (auto& event :
+       f.cluster.read([&](auto& view) { return get_events(view, seen, 10); }))
+    *news.add_events() = event;
+  trigger_fixture node;
+  node.pass(f.now - node.now);
+  node.define(x);
+  node.leader.stand_at({"w", {}, {}, {{"w", {}, true}}});
+  node.commit(
+    node.cluster.read([&](auto& view) { return mirror_command(view, news); }));
+  node.work();
+  CAF_CHECK_EQUAL(node.started, keys);
+}
+
+CAF_TEST(events wait for a service unless a node has dealt with them) {
+  auto x = waiting::trigger("p/t", "e");
+  x.mutable_schedule()->set_where("resource:db");
+  trigger_fixture f;
+  f.define(x);
+  proto::DefinitionCommand claims;
+  for (size_t i = 0; i < max_firings + 20; ++i) {
+    f.pass(1);
+    auto key = event_key("p/t", f.now, std::to_string(f.emit("e")));
+    *claims.add_put_firings()
+      = to_firing({"p/t", {}, key, f.now}, "w", proto::LEASED);
+  }
+  f.commit(claims);
+  f.emit("e");
+  f.work();
+  CAF_CHECK_EQUAL(f.backlog("p/t"), 1u);
+  auto said = f.leader.troubles().describe("p/t", f.now);
+  CAF_CHECK_EQUAL(said, "waits: its service db is not ready on any node");
+}

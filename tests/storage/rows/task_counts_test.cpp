@@ -1,0 +1,118 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "storage/rows/task_counts.hpp"
+
+#include "storage/tables/formats.hpp"
+#include "tests/storage/machine.hpp"
+
+#include <caf/test/unit_test.hpp>
+
+using namespace coppice;
+
+namespace {
+
+constexpr int64_t hour_ms = 3'600'000;
+
+struct counted_machine : test::machine {
+  counted_machine() {
+    test::unwrap(store().apply(
+      [](table_view& view) { put_format(view, counts_format); }, {{1, 1}, {}}));
+    date_ms = 1'000 * hour_ms;
+    enrol("n1", 1);
+  }
+
+  proto::CountsReply count() const {
+    return read(
+      [&](const table_view& view) { return count_work(view, date_ms); });
+  }
+
+  /// Returns the only item of the counts: there is one product and one kind.
+  proto::CountsReply::Item only() const {
+    auto all = count();
+    CAF_REQUIRE_EQUAL(all.items_size(), 1);
+    return all.items(0);
+  }
+
+  void end_one(proto::TaskState how) {
+    auto id = submit().id();
+    lease(id, 1);
+    auto ending = test::machine::ending(id, 1, how);
+    ending.set_outcome(how);
+    if (how == proto::FAILED) {
+      finish(ending);
+      now_ms += hour_ms; // Ends its pause.
+      wake(id);
+      lease(id, 2);
+      finish(id, 2, how);
+    } else {
+      finish(ending);
+    }
+  }
+};
+
+} // namespace
+
+CAF_TEST(what waits and what runs is counted) {
+  counted_machine x;
+  auto first = x.submit().id();
+  auto second = x.submit().id();
+  x.submit();
+  x.lease(first, 1);
+  auto all = x.only();
+  CAF_CHECK_EQUAL(all.product(), "p");
+  CAF_CHECK_EQUAL(all.kind(), "noop");
+  CAF_CHECK_EQUAL(all.running(), 1u);
+  CAF_CHECK_EQUAL(all.waiting(), 2u);
+  CAF_REQUIRE_EQUAL(all.first_size(), 1);
+  CAF_CHECK_EQUAL(all.first(0), to_string(test::machine::key(second)));
+  CAF_CHECK(!all.more_wait());
+}
+
+CAF_TEST(what has ended is counted for a day) {
+  counted_machine x;
+  x.end_one(proto::SUCCEEDED);
+  x.end_one(proto::SUCCEEDED);
+  x.end_one(proto::FAILED);
+  x.cancel(x.submit().id());
+  auto all = x.only();
+  CAF_CHECK_EQUAL(all.succeeded(), 2u);
+  CAF_CHECK_EQUAL(all.failed(), 1u);
+  CAF_CHECK_EQUAL(all.cancelled(), 1u);
+  x.date_ms += 23 * hour_ms;
+  x.end_one(proto::SUCCEEDED);
+  CAF_CHECK_EQUAL(x.only().succeeded(), 3u);
+  auto hours = x.count().hours();
+  CAF_REQUIRE_EQUAL(hours.size(), 2);
+  CAF_CHECK_EQUAL(hours[0].at_ms(), 1'000 * hour_ms);
+  CAF_CHECK_EQUAL(hours[0].failed(), 1u);
+  CAF_CHECK_EQUAL(hours[1].succeeded(), 1u);
+  x.date_ms += 2 * hour_ms;
+  CAF_CHECK_EQUAL(x.only().succeeded(), 1u);
+  x.date_ms += 100 * hour_ms;
+  x.end_one(proto::SUCCEEDED);
+  auto rows = 0;
+  for (auto& [key, value] : test::dump(x.store()))
+    rows += key.starts_with("ended/") ? 1 : 0;
+  CAF_CHECK_EQUAL(rows, 1);
+}
+
+CAF_TEST(the same work of two shards is one row) {
+  proto::CountsReply all;
+  proto::CountsReply more;
+  auto& x = *more.add_items();
+  x.set_product("p");
+  x.set_kind("exec");
+  x.set_waiting(3);
+  x.set_failed(1);
+  merge_counts(all, more);
+  x.add_first("1.1.1");
+  merge_counts(all, more);
+  x.set_product("a");
+  merge_counts(all, more);
+  CAF_REQUIRE_EQUAL(all.items_size(), 2);
+  CAF_CHECK_EQUAL(all.items(0).product(), "a");
+  CAF_CHECK_EQUAL(all.items(1).waiting(), 6u);
+  CAF_CHECK_EQUAL(all.items(1).failed(), 2u);
+  CAF_CHECK_EQUAL(all.items(1).first(0), "1.1.1");
+}
