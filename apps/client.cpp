@@ -4,7 +4,7 @@
 #include "apps/client.hpp"
 
 #include "apps/client_link.hpp"
-#include "config/values.hpp"
+#include "config/node/values.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/send.hpp>

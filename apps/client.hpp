@@ -3,7 +3,7 @@
 
 #pragma once
 
-#include "config/node_config.hpp"
+#include "config/node/node_config.hpp"
 #include "proto/api.pb.h"
 #include "runtime/error.hpp"
 #include "runtime/request/request_rules.hpp"

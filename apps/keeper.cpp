@@ -8,7 +8,7 @@
 #include "apps/launcher.hpp"
 #include "apps/process_tree.hpp"
 #include "apps/signal_watch.hpp"
-#include "config/data_folder.hpp"
+#include "config/node/data_folder.hpp"
 #include "runtime/health/regeneration/regeneration_rules.hpp"
 #include "runtime/os/unique_fd.hpp"
 #include "runtime/printable.hpp"

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "apps/succession.hpp"
-#include "config/node_config.hpp"
+#include "config/node/node_config.hpp"
 #include "runtime/os/unique_fd.hpp"
 
 #include <sys/types.h>

@@ -4,7 +4,7 @@
 #include "apps/keeper_lock.hpp"
 
 #include "apps/process_tree.hpp"
-#include "config/data_folder.hpp"
+#include "config/node/data_folder.hpp"
 
 #include <fcntl.h>
 #include <sys/file.h>

@@ -3,7 +3,7 @@
 
 #pragma once
 
-#include "config/node_config.hpp"
+#include "config/node/node_config.hpp"
 #include "runtime/error.hpp"
 #include "runtime/os/unique_fd.hpp"
 

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "actors/node/node.hpp"
-#include "config/node_config.hpp"
+#include "config/node/node_config.hpp"
 
 #include <memory>
 

@@ -4,7 +4,7 @@
 #include "actors/group/state_replicator.hpp"
 #include "actors/replies.hpp"
 #include "actors/tasks/task_reads.hpp"
-#include "config/values.hpp"
+#include "config/node/values.hpp"
 #include "runtime/os/log.hpp"
 #include "storage/consensus/membership.hpp"
 #include "storage/rows/task_tables.hpp"

@@ -3,7 +3,7 @@
 
 #include "actors/links/node_prober.hpp"
 
-#include "config/values.hpp"
+#include "config/node/values.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/event_based_actor.hpp>

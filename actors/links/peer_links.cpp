@@ -4,7 +4,7 @@
 #include "actors/links/peer_links.hpp"
 
 #include "actors/replies.hpp"
-#include "config/values.hpp"
+#include "config/node/values.hpp"
 #include "runtime/group_name.hpp"
 #include "runtime/os/log.hpp"
 #include "storage/consensus/founding.hpp"

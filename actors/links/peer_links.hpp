@@ -5,7 +5,7 @@
 
 #include "actors/group_messages.hpp"
 #include "actors/observed.hpp"
-#include "config/node_config.hpp"
+#include "config/node/node_config.hpp"
 
 #include <caf/io/middleman_actor.hpp>
 #include <caf/response_promise.hpp>

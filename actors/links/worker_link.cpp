@@ -3,7 +3,7 @@
 
 #include "actors/links/worker_link.hpp"
 
-#include "config/values.hpp"
+#include "config/node/values.hpp"
 #include "runtime/health/node_card.hpp"
 #include "runtime/os/log.hpp"
 

@@ -6,7 +6,7 @@
 #include "actors/group_messages.hpp"
 #include "actors/node_news.hpp"
 #include "actors/observed.hpp"
-#include "config/node_config.hpp"
+#include "config/node/node_config.hpp"
 
 #include <caf/atom.hpp>
 #include <caf/io/middleman_actor.hpp>

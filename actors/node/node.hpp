@@ -7,7 +7,7 @@
 #include "actors/messages.hpp"
 #include "actors/node/node_code.hpp"
 #include "actors/services/service_host.hpp"
-#include "config/node_config.hpp"
+#include "config/node/node_config.hpp"
 #include "runtime/error.hpp"
 #include "runtime/service/local_services.hpp"
 

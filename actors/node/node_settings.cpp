@@ -4,7 +4,7 @@
 #include "actors/node/node_settings.hpp"
 
 #include "actors/node/shared_room.hpp"
-#include "config/values.hpp"
+#include "config/node/values.hpp"
 
 #include <unistd.h>
 

@@ -5,7 +5,7 @@
 
 #include "actors/group/group.hpp"
 #include "actors/worker/executor_options.hpp"
-#include "config/node_config.hpp"
+#include "config/node/node_config.hpp"
 #include "proto/api.pb.h"
 
 #include <cstdint>

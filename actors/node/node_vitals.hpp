@@ -5,7 +5,7 @@
 
 #include "actors/node/process_meter.hpp"
 #include "actors/node/shared_room.hpp"
-#include "config/node_config.hpp"
+#include "config/node/node_config.hpp"
 #include "proto/api.pb.h"
 #include "runtime/health/ageing/ageing_watch.hpp"
 #include "runtime/health/ageing/latency_watch.hpp"

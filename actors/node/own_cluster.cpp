@@ -7,7 +7,7 @@
 #include "actors/group/manager.hpp"
 #include "actors/node/node_settings.hpp"
 #include "actors/worker/worker.hpp"
-#include "config/data_folder.hpp"
+#include "config/node/data_folder.hpp"
 #include "runtime/error.hpp"
 #include "runtime/os/log.hpp"
 #include "storage/consensus/membership.hpp"

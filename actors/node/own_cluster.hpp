@@ -5,7 +5,7 @@
 
 #include "actors/messages.hpp"
 #include "actors/worker/executor_options.hpp"
-#include "config/node_config.hpp"
+#include "config/node/node_config.hpp"
 #include "runtime/health/node_troubles.hpp"
 #include "runtime/trigger/firing_board.hpp"
 

@@ -8,7 +8,7 @@
 #include "actors/services/instance.hpp"
 #include "actors/services/state_keeper.hpp"
 #include "actors/worker/launcher_link.hpp"
-#include "config/node_config.hpp"
+#include "config/node/node_config.hpp"
 #include "runtime/os/output_guard.hpp"
 #include "runtime/service/host_plan.hpp"
 

@@ -3,9 +3,9 @@
 
 #include "apps/commands/command_list.hpp"
 #include "apps/commands/text.hpp"
-#include "config/definition_file.hpp"
-#include "config/toml_limits.hpp"
-#include "config/user_input.hpp"
+#include "config/definitions/definition_file.hpp"
+#include "config/definitions/toml_limits.hpp"
+#include "config/definitions/user_input.hpp"
 #include "runtime/trigger/trigger_circles.hpp"
 
 #include <google/protobuf/util/message_differencer.h>

@@ -4,7 +4,7 @@
 #include "apps/commands/arguments.hpp"
 
 #include "apps/commands/text.hpp"
-#include "config/values.hpp"
+#include "config/node/values.hpp"
 #include "runtime/spelling.hpp"
 #include "runtime/task/task_id.hpp"
 

@@ -5,7 +5,7 @@
 
 #include "apps/commands/command_list.hpp"
 #include "apps/commands/text.hpp"
-#include "config/values.hpp"
+#include "config/node/values.hpp"
 #include "runtime/spelling.hpp"
 
 #include <sys/ioctl.h>

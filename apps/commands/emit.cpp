@@ -4,7 +4,7 @@
 #include "apps/commands/command_list.hpp"
 #include "apps/commands/text.hpp"
 #include "apps/commands/watch.hpp"
-#include "config/user_input.hpp"
+#include "config/definitions/user_input.hpp"
 #include "runtime/text_decoder.hpp"
 #include "runtime/trigger/event_data.hpp"
 

@@ -6,7 +6,7 @@
 #include "apps/commands/point_in_time.hpp"
 #include "apps/commands/split_option.hpp"
 #include "apps/commands/text.hpp"
-#include "config/values.hpp"
+#include "config/node/values.hpp"
 #include "runtime/duration.hpp"
 #include "runtime/utf8.hpp"
 

@@ -4,7 +4,7 @@
 #include "apps/commands/render.hpp"
 
 #include "apps/commands/text.hpp"
-#include "config/values.hpp"
+#include "config/node/values.hpp"
 #include "runtime/access/token_rules.hpp"
 #include "runtime/health/node_entry.hpp"
 

@@ -5,8 +5,8 @@
 #include "apps/commands/json.hpp"
 #include "apps/commands/render.hpp"
 #include "apps/commands/text.hpp"
-#include "config/service_sections.hpp"
-#include "config/user_input.hpp"
+#include "config/definitions/user_input.hpp"
+#include "config/node/service_sections.hpp"
 
 namespace po = boost::program_options;
 

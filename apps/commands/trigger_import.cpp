@@ -4,9 +4,9 @@
 #include "apps/commands/trigger_import.hpp"
 
 #include "apps/commands/text.hpp"
-#include "config/crontab.hpp"
-#include "config/user_input.hpp"
-#include "config/values.hpp"
+#include "config/crontab/crontab.hpp"
+#include "config/definitions/user_input.hpp"
+#include "config/node/values.hpp"
 #include "runtime/name_rule.hpp"
 #include "runtime/trigger/time_zones.hpp"
 

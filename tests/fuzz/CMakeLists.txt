@@ -57,10 +57,10 @@ endfunction()
 
 coppice_add_fuzzer(cron RUNS 10000 SOURCES runtime/trigger/cron*.cpp)
 coppice_add_fuzzer(crontab RUNS 1000
-  SOURCES config/crontab*.cpp config/toml_text.cpp)
+  SOURCES config/crontab/*.cpp)
 coppice_add_fuzzer(definition RUNS 2000
-  SOURCES config/toml_*.cpp config/*_keys.cpp config/definition_file.cpp
-    config/quoting.cpp runtime/text_decoder.cpp)
+  SOURCES config/definitions/*.cpp config/crontab/toml_text.cpp
+    config/node/quoting.cpp runtime/text_decoder.cpp)
 coppice_add_fuzzer(json RUNS 5000
   SOURCES runtime/json_cutter.cpp runtime/json_shape.cpp)
 coppice_add_fuzzer(progress RUNS 10000

@@ -1,9 +1,9 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-#include "config/crontab.hpp"
-#include "config/definition_file.hpp"
-#include "config/toml_value.hpp"
+#include "config/crontab/crontab.hpp"
+#include "config/definitions/definition_file.hpp"
+#include "config/definitions/toml_value.hpp"
 #include "tests/fuzz/property.hpp"
 
 using namespace coppice;

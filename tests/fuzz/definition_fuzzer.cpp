@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-#include "config/definition_file.hpp"
+#include "config/definitions/definition_file.hpp"
 #include "runtime/utf8.hpp"
 #include "tests/fuzz/property.hpp"
 

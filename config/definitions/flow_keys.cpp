@@ -1,0 +1,98 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "config/definitions/flow_keys.hpp"
+
+#include "config/definitions/task_keys.hpp"
+#include "runtime/flow/flow_plan.hpp"
+#include "runtime/proto_json.hpp"
+
+#include <google/protobuf/struct.pb.h>
+
+#include <array>
+#include <string_view>
+
+namespace coppice {
+
+namespace {
+
+constexpr std::array<std::pair<std::string_view, proto::RunIf>, 6> rules{{
+  {"all-succeeded", proto::ALL_SUCCEEDED},
+  {"none-failed", proto::NONE_FAILED},
+  {"any-succeeded", proto::ANY_SUCCEEDED},
+  {"any-failed", proto::ANY_FAILED},
+  {"all-ended", proto::ALL_ENDED},
+  {"always", proto::ALWAYS},
+}};
+
+/// Reads a number, a text, or a list.
+toml_reader::key_reader split(toml_reader& in, proto::FlowJob& job) {
+  return [&in, &job](auto& key, auto& x) {
+    if (!x.is_array())
+      return in.text([&](auto& y) { job.set_split(y); })(key, x);
+    google::protobuf::ListValue list;
+    in.texts([&](auto& y) { list.add_values()->set_string_value(y); })(key, x);
+    job.set_split(to_json(list));
+  };
+}
+
+toml_reader::key_readers job_keys(toml_reader& in, proto::FlowJob& job) {
+  auto& task = *job.mutable_task();
+  auto out = task_options(in, task);
+  auto work = task_work(in, task);
+  out.insert(out.end(), work.begin(), work.end());
+  toml_reader::key_readers own{
+    {"after", in.texts([&](auto x) { job.add_after(x); })},
+    {"run_if",
+     in.word<proto::RunIf>(rules, "rule", [&](auto x) { job.set_run_if(x); })},
+    {"when", in.texts([&](auto x) { job.add_when(x); })},
+    {"split", split(in, job)},
+    {"max_failed",
+     in.text([&](auto x) { task.mutable_split()->set_max_failed(x); })},
+    {"approve", in.flag([&](auto x) { job.set_approve(x); })},
+    {"not_before", in.text([&](auto x) { job.set_not_before(x); })},
+    {"flow", in.text([&](auto x) { job.set_flow(x); })},
+    {"with", in.texts_by_name(*job.mutable_with())},
+  };
+  out.insert(out.end(), own.begin(), own.end());
+  return out;
+}
+
+} // namespace
+
+toml_reader::key_readers flow_reader::keys() {
+  auto& flow = out_;
+  // Each run must end, so the timeout cannot be disabled.
+  constexpr std::chrono::milliseconds shortest{1};
+  return {
+    {"flow", in_.text([&](auto x) { flow.set_name(x); })},
+    {"result", in_.text([&](auto x) { flow.set_result(x); })},
+    {"parameters", in_.texts_by_name(*flow.mutable_parameters())},
+    {"timeout", in_.duration(shortest, [&] { return flow.mutable_timeout(); })},
+    {"attempts", in_.count(1, 1'000, [&](auto x) { flow.set_attempts(x); })},
+    {"priority", priority_key(in_, [&](auto x) { flow.set_priority(x); })},
+    {"runs", in_.count(1, 1'000'000, [&](auto x) { flow.set_runs(x); })},
+    {"defaults", toml_reader::keep(defaults_)},
+    {"jobs", toml_reader::keep(jobs_)},
+  };
+}
+
+void flow_reader::finish() {
+  if (!jobs_)
+    return;
+  if (auto n = jobs_->items.size(); n > size_t{max_jobs})
+    return in_.refuse("jobs", *jobs_,
+                      "there are " + std::to_string(n) + "; at most "
+                        + std::to_string(max_jobs) + " are allowed");
+  in_.each_section(*jobs_, "jobs", [this](auto& name, auto& x) {
+    auto& job = *out_.add_jobs();
+    job.set_name(name);
+    if (defaults_)
+      in_.each(*defaults_, "defaults", task_options(in_, *job.mutable_task()));
+    in_.each(x, "jobs." + name, job_keys(in_, job));
+    if (!has_work(job.task()))
+      job.clear_task();
+  });
+}
+
+} // namespace coppice

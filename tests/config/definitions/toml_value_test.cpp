@@ -1,0 +1,74 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "config/definitions/toml_value.hpp"
+
+#include "config/definitions/toml_limits.hpp"
+
+#include <caf/test/unit_test.hpp>
+
+#include <string>
+
+using namespace coppice;
+
+namespace {
+
+std::string repeated(const std::string& x) {
+  std::string out;
+  for (auto i = 0; i < 50'000; ++i)
+    out += x;
+  return out;
+}
+
+/// Returns the text of the first value, or the error.
+std::string first(const std::string& text) {
+  auto x = parse_toml(text, "f");
+  return x ? x.value().items.at(0).text : x.error().message;
+}
+
+} // namespace
+
+CAF_TEST(scalars become text without loss) {
+  for (std::string x :
+       {"-3", "1.0", "3.14159265", "true", "2026-12-25", "06:00:00",
+        "2026-12-25T06:00:00+01:00", "2026-12-25T06:00:00Z"})
+    CAF_CHECK_EQUAL(first("a = " + x), x);
+  CAF_CHECK_EQUAL(first("a = \"\"\"x\\\n  \u00FC\"\"\""), "x\u00FC");
+}
+
+CAF_TEST(deep nesting of every form is refused) {
+  auto key = repeated("a.") + "a";
+  for (auto& x : {"a = " + repeated("["), "a = " + repeated("{a = "),
+                  key + " = 1", "[" + key + "]", "[[" + key + "]]",
+                  repeated("'a' . ") + "a = 1", "a = {b = [], " + key + " = 1}",
+                  R"(a = ['\', """x"""", {)" + key + " = 1}]"})
+    CAF_CHECK_EQUAL(first("# it's\n" + x),
+                    "f:2: is nested more than 16 levels deep");
+}
+
+CAF_TEST(strings and comments and numbers are not nesting) {
+  auto marks = repeated("[{.");
+  for (std::string quote : {"'", "\"", "'''", "\"\"\""})
+    CAF_CHECK(first("a = " + quote + marks + quote + " #" + marks) == marks);
+  CAF_CHECK(parse_toml("a = [\n" + repeated("1.5, ") + "]", "f"));
+}
+
+CAF_TEST(each limit admits its value and not one more) {
+  auto text = "[a.b]\nc.d = [1.5, 2]\n[[e]]\n";
+  CAF_CHECK(!find_toml_excess(text, {2, 5, 3}));
+  CAF_CHECK(find_toml_excess(text, {1, 5, 3}));
+  CAF_CHECK(find_toml_excess(text, {2, 4, 3}));
+  CAF_CHECK(find_toml_excess(text, {2, 5, 2}));
+}
+
+CAF_TEST(another encoding is named with its line) {
+  for (std::string x : {"a = '\xFC'", "a = \"\xFC\"", "# \xFC", "[\xFC]"})
+    CAF_CHECK_EQUAL(first("\n" + x),
+                    "f:2: is not valid UTF-8; save the file as UTF-8");
+}
+
+CAF_TEST(syntax errors are named with their line) {
+  for (std::string x :
+       {"[=", "a = [}", "\u00FC = 1", "a = 99999999999999999999"})
+    CAF_CHECK(first("\n" + x).starts_with("f:2: is not valid TOML: "));
+}
