@@ -4,8 +4,8 @@
 #include "apps/node_command.hpp"
 
 #include "actors/node/node.hpp"
-#include "apps/keeper.hpp"
-#include "apps/listening.hpp"
+#include "apps/keeper/keeper.hpp"
+#include "apps/keeper/listening.hpp"
 #include "config/node/data_folder.hpp"
 #include "config/node/options.hpp"
 #include "gateway/gateway.hpp"

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "actors/node/node_code.hpp"
-#include "apps/succession.hpp"
+#include "apps/keeper/succession.hpp"
 
 #include <string>
 #include <vector>

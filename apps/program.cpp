@@ -4,10 +4,10 @@
 #include "apps/program.hpp"
 
 #include "apps/commands/commands.hpp"
-#include "apps/init_process.hpp"
+#include "apps/keeper/init_process.hpp"
+#include "apps/keeper/succession.hpp"
 #include "apps/node_command.hpp"
 #include "apps/restore_command.hpp"
-#include "apps/succession.hpp"
 
 #include <fcntl.h>
 #include <google/protobuf/stubs/logging.h>

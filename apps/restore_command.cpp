@@ -3,9 +3,9 @@
 
 #include "apps/restore_command.hpp"
 
-#include "apps/commands/render.hpp"
-#include "apps/commands/text.hpp"
-#include "apps/keeper_lock.hpp"
+#include "apps/keeper/keeper_lock.hpp"
+#include "apps/render/render.hpp"
+#include "apps/render/text.hpp"
 #include "config/node/data_folder.hpp"
 #include "config/node/options.hpp"
 #include "storage/backup/backup_file.hpp"

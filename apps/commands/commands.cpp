@@ -3,8 +3,8 @@
 
 #include "apps/commands/commands.hpp"
 
-#include "apps/commands/command_list.hpp"
-#include "apps/commands/text.hpp"
+#include "apps/cli/command_list.hpp"
+#include "apps/render/text.hpp"
 #include "config/node/values.hpp"
 #include "runtime/spelling.hpp"
 

@@ -3,8 +3,8 @@
 
 #pragma once
 
-#include "apps/client.hpp"
-#include "apps/commands/command.hpp"
+#include "apps/cli/command.hpp"
+#include "apps/client/client.hpp"
 #include "runtime/error.hpp"
 
 #include <string>

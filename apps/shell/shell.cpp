@@ -1,10 +1,10 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-#include "apps/commands/command_list.hpp"
+#include "apps/cli/command_list.hpp"
+#include "apps/cli/part_path.hpp"
 #include "apps/commands/commands.hpp"
-#include "apps/commands/part_path.hpp"
-#include "apps/commands/text.hpp"
+#include "apps/render/text.hpp"
 #include "apps/shell/line_editor.hpp"
 #include "apps/shell/shell_words.hpp"
 

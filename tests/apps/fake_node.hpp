@@ -4,7 +4,7 @@
 #pragma once
 
 #include "actors/messages.hpp"
-#include "apps/client_link.hpp"
+#include "apps/client/client_link.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/io/middleman.hpp>

@@ -3,7 +3,7 @@
 
 #pragma once
 
-#include "apps/client.hpp"
+#include "apps/client/client.hpp"
 #include "tests/process/support/node_place.hpp"
 
 #include <sys/types.h>

@@ -1,0 +1,77 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "apps/cli/command.hpp"
+#include "apps/cli/job_names.hpp"
+#include "apps/render/json.hpp"
+#include "runtime/batch.hpp"
+#include "runtime/request/request_rules.hpp"
+
+#include <string>
+#include <vector>
+
+// Shared by the commands that change tasks by their ids.
+
+namespace coppice {
+
+/// What distinguishes one such command from the others.
+template <class Item>
+struct task_change {
+  template <class T>
+  using list = google::protobuf::RepeatedPtrField<T>;
+
+  /// Returns the field for the ids.
+  list<std::string>& (*ids)(proto::Request&);
+  /// Returns the outcome for each task.
+  const list<Item>& (*items)(const proto::Reply&);
+  /// Describes the outcome, after the id: "1.1.42 waits for another attempt".
+  const char* (*tell)(const Item&);
+  /// The rest of the request.
+  proto::Request request{};
+};
+
+/// Requests the change and prints the outcome for each task.
+template <class Item>
+exit_code change_tasks(context& ctx, const task_change<Item>& what,
+                       const std::vector<std::string>& ids, bool json) {
+  auto code = exit_code::success;
+  for (auto& some : in_batches(ids, max_request_tasks)) {
+    auto request = what.request;
+    what.ids(request).Add(some.begin(), some.end());
+    proto::Reply reply;
+    if (!ctx.ask(std::move(request), reply, code))
+      return code;
+    for (auto& item : what.items(reply)) {
+      if (item.has_error()) {
+        ctx.complain(item.error().message());
+        code = exit_code::refused;
+      }
+      if (json)
+        ctx.out << to_json(item) << "\n";
+      else if (!item.has_error())
+        ctx.out << item.id() << " " << what.tell(item) << "\n";
+    }
+  }
+  return code;
+}
+
+/// Parses the arguments of such a command.
+template <class Item>
+result<action> prepare_change(const arguments& args, task_change<Item> what) {
+  auto ids = task_ids(args, 1);
+  if (!ids)
+    return ids.error();
+  return with_tasks(ids.value(),
+                    [what, json = args.has("json")](context& ctx, auto& found) {
+                      return change_tasks(ctx, what, found, json);
+                    });
+}
+
+/// Declares the options of such a command.
+inline void declare_change(boost::program_options::options_description& x) {
+  x.add_options()("json", "print one JSON object per line");
+}
+
+} // namespace coppice

@@ -1,0 +1,95 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/cli/command.hpp"
+#include "apps/render/text.hpp"
+#include "runtime/duration.hpp"
+
+#include <chrono>
+
+namespace coppice {
+
+namespace {
+
+using clock = std::chrono::steady_clock;
+
+/// Reports, once, that a command is waiting and why.
+class waiting_note {
+public:
+  explicit waiting_note(context& ctx) : ctx_(&ctx) {
+    // nop
+  }
+
+  void operator()(const error& x) {
+    auto now = clock::now();
+    if (now - last_ > std::chrono::seconds{2})
+      since_ = now; // A different problem.
+    last_ = now;
+    if (!said_ && now - since_ > std::chrono::seconds{5}) {
+      said_ = true;
+      ctx_->complain(x.message + "; trying again");
+    }
+  }
+
+private:
+  context* ctx_;
+  clock::time_point since_;
+  clock::time_point last_;
+  bool said_ = false;
+};
+
+} // namespace
+
+client& context::cluster() {
+  if (!client_) {
+    client_ = std::make_unique<client>(how_);
+    client_->on_trouble(waiting_note{*this});
+  }
+  return *client_;
+}
+
+bool context::ask(proto::Request request, proto::Reply& reply,
+                  exit_code& code) {
+  auto answer = cluster().ask(std::move(request));
+  if (!answer) {
+    code = complain_of_silence(answer.error());
+    return false;
+  }
+  if (answer.value().has_error()) {
+    complain(answer.value().error().message());
+    code = exit_code::refused;
+    return false;
+  }
+  reply = std::move(answer.value());
+  return true;
+}
+
+void context::note_age(const proto::Reply& reply) {
+  if (!reply.has_age_ms())
+    return;
+  err << "coppice: ";
+  if (reply.age_ms() == 0)
+    err << "as the leader has it";
+  else if (reply.age_ms() < 0)
+    err << "old: this manager has not heard from a leader since it started";
+  else
+    err << "as of "
+        << format_duration(std::chrono::milliseconds{reply.age_ms()})
+        << " ago, when this manager was last known to be up to date";
+  err << "; without the progress of running tasks" << std::endl;
+}
+
+exit_code context::complain_of_silence(const error& why) {
+  auto hint = why.code == ec::unreachable
+                ? "; is its node running? To use another one, set --connect or "
+                  "COPPICE_ADDRESS"
+                : "";
+  complain(why.message + hint);
+  return exit_code::no_cluster;
+}
+
+void context::complain(const std::string& what) {
+  err << "coppice: " << printable(what) << std::endl;
+}
+
+} // namespace coppice

@@ -1,0 +1,63 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/cli/command_list.hpp"
+#include "apps/render/json.hpp"
+#include "apps/render/render.hpp"
+
+namespace po = boost::program_options;
+
+namespace coppice {
+
+namespace {
+
+void declare_nodes(po::options_description& x) {
+  x.add_options()("json", "print one JSON object per line");
+}
+
+exit_code show(context& ctx, bool json) {
+  proto::Request request;
+  request.mutable_nodes();
+  proto::Reply reply;
+  auto code = exit_code::success;
+  if (!ctx.ask(std::move(request), reply, code))
+    return code;
+  if (json) {
+    for (auto& x : reply.nodes().nodes())
+      ctx.out << to_json(x) << "\n";
+    for (auto& note : reply.nodes().notes())
+      ctx.complain(note);
+  } else {
+    ctx.out << render_nodes(reply.nodes(), now_ms());
+  }
+  return code;
+}
+
+result<action> prepare_nodes(const arguments& args) {
+  if (auto okay = expect_words(args, 0, 0, ""); !okay)
+    return okay.error();
+  return action{
+    [json = args.has("json")](context& ctx) { return show(ctx, json); }};
+}
+
+} // namespace
+
+const command nodes_command_info{
+  .name = "nodes",
+  .brief = "list the nodes of the cluster",
+  .synopsis = "[options]",
+  .text
+  = "STATE is healthy, suspect (silent for longer than usual, or its\n"
+    "connection was lost), down, left, draining or drained (by a user),\n"
+    "regenerating, or quarantined (healthy, but tasks fail fast on it). SINCE\n"
+    "is the time in that state. BUSY shows attempts and slots, FENCED how\n"
+    "many results and checkpoints of old attempts were refused. Remarks on\n"
+    "unhealthy nodes are below the list. If no manager answers, a node shows\n"
+    "its last copy of the list, and how old that is.\n"
+    "\n"
+    "Example: coppice nodes --json\n",
+  .declare = declare_nodes,
+  .prepare = prepare_nodes,
+};
+
+} // namespace coppice

@@ -1,0 +1,49 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/cli/command_list.hpp"
+#include "apps/render/text.hpp"
+
+namespace coppice {
+
+namespace {
+
+exit_code release(context& ctx, const std::string& node) {
+  proto::Request request;
+  request.mutable_release()->set_node(node);
+  proto::Reply reply;
+  auto code = exit_code::success;
+  if (!ctx.ask(std::move(request), reply, code))
+    return code;
+  auto changed = reply.release().quarantined() || reply.release().drained();
+  ctx.out << printable(node)
+          << (changed ? " is released" : " was neither quarantined nor drained")
+          << "\n";
+  return code;
+}
+
+result<action> prepare_release(const arguments& args) {
+  if (auto okay = expect_words(args, 1, 1, "node"); !okay)
+    return okay.error();
+  return action{
+    [node = args.words[0]](context& ctx) { return release(ctx, node); }};
+}
+
+} // namespace
+
+const command release_command_info{
+  .name = "release",
+  .brief = "give tasks to a drained or quarantined node again",
+  .synopsis = "[options] NODE",
+  .text
+  = "A node on which several tasks in a row failed within seconds is\n"
+    "quarantined: it gets only a trial now and then, and 'coppice nodes' says\n"
+    "why. Once the fault is fixed, this command releases it at once. It also\n"
+    "ends 'coppice drain'.\n"
+    "\n"
+    "Example: coppice release worker-3\n",
+  .declare = nullptr,
+  .prepare = prepare_release,
+};
+
+} // namespace coppice

@@ -1,0 +1,76 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/cli/command_list.hpp"
+#include "apps/render/json.hpp"
+#include "apps/render/render.hpp"
+#include "runtime/health/survey.hpp"
+
+namespace po = boost::program_options;
+
+namespace coppice {
+
+namespace {
+
+void declare_status(po::options_description& x) {
+  x.add_options()("json", "print one JSON object");
+}
+
+/// This is what users type first in an outage, so it must not wait for long.
+client_options hasty(client_options x) {
+  x.persistence = x.patience;
+  return x;
+}
+
+exit_code show(context& ctx, bool json) {
+  // Never destroyed: CAF would wait for peers that may hang, and the process is
+  // about to end.
+  auto& asker = *new client{hasty(ctx.connection())};
+  survey all{now_ms()};
+  for (auto open = all.questions(); !open.empty(); open = all.questions()) {
+    for (auto& question : open) {
+      auto reply = asker.ask(question);
+      if (!reply)
+        return ctx.complain_of_silence(reply.error());
+      all.take(question, reply.value());
+    }
+    // The peer is not a manager.
+    if (all.look().shards.shards().empty() && !all.refusals().empty()) {
+      ctx.complain(all.refusals().front());
+      return exit_code::refused;
+    }
+  }
+  auto status = all.status();
+  if (json)
+    ctx.out << to_json(status) << "\n";
+  else
+    ctx.out << render_status(status, now_ms(), ctx.out_screen().columns);
+  return exit_code::success;
+}
+
+result<action> prepare_status(const arguments& args) {
+  if (auto okay = expect_words(args, 0, 0, ""); !okay)
+    return okay.error();
+  return action{
+    [json = args.has("json")](context& ctx) { return show(ctx, json); }};
+}
+
+} // namespace
+
+const command status_command_info{
+  .name = "status",
+  .brief = "show problems, running work, and what is due next",
+  .synopsis = "[options]",
+  .text
+  = "Problems and remarks come first, the worst at the top, each with a\n"
+    "command that tells more. Then, for each product and kind, what runs and\n"
+    "waits now, and what ended in the last 24 hours. Then the triggers that\n"
+    "are due next.\n"
+    "\n"
+    "Example: coppice status\n"
+    "         coppice status --json\n",
+  .declare = declare_status,
+  .prepare = prepare_status,
+};
+
+} // namespace coppice

@@ -1,0 +1,184 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/cli/command_list.hpp"
+#include "apps/render/json.hpp"
+#include "apps/render/render.hpp"
+#include "apps/render/text.hpp"
+#include "runtime/access/token_rules.hpp"
+
+#include <sys/random.h>
+
+#include <cerrno>
+
+namespace po = boost::program_options;
+
+namespace coppice {
+
+namespace {
+
+constexpr auto longest_validity = std::chrono::hours{24 * 3'650};
+
+void declare_token(po::options_description& x) {
+  x.add_options()("role", text_value("ROLE"),
+                  "create: viewer, operator or admin")(
+    "expires", text_value("TIME"),
+    "create: how long it is valid, e.g. 30d (default: until revoked)")(
+    "json", "list: print one JSON object per line");
+}
+
+// -- create -------------------------------------------------------------------
+
+result<std::string> draw_secret() {
+  std::string secret(token_secret_bytes, '\0');
+  // getrandom never returns so few bytes partially.
+  ssize_t n = 0;
+  do
+    n = getrandom(secret.data(), secret.size(), 0);
+  while (n < 0 && errno == EINTR);
+  if (n != static_cast<ssize_t>(secret.size()))
+    return error{ec::system_failure, "the system provides no random numbers"};
+  return secret;
+}
+
+exit_code change(context& ctx, const proto::TokenCommand& x) {
+  proto::Request request;
+  *request.mutable_token()->mutable_change() = x;
+  proto::Reply reply;
+  auto code = exit_code::success;
+  ctx.ask(std::move(request), reply, code);
+  return code;
+}
+
+exit_code create(context& ctx, proto::TokenRow row,
+                 std::chrono::milliseconds validity) {
+  auto secret = draw_secret();
+  if (!secret) {
+    ctx.complain(secret.error().message);
+    return exit_code::usage;
+  }
+  auto token = render_token(secret.value());
+  row.set_hash(hash_token(token));
+  if (validity.count() > 0)
+    row.set_expires_ms(now_ms() + validity.count());
+  proto::TokenCommand x;
+  *x.mutable_created() = row;
+  auto code = change(ctx, x);
+  // Nobody has the secret. The token may exist all the same; it can be revoked.
+  if (code != exit_code::success)
+    return code;
+  ctx.out << token << "\n";
+  ctx.err << "coppice: keep it safe: it is shown only once\n";
+  return code;
+}
+
+result<action> prepare_create(const arguments& args) {
+  if (!args.has("role"))
+    return usage_error("--role is missing: viewer, operator or admin");
+  auto role = parse_role(args.text("role"));
+  if (!role)
+    return usage_error("--role: " + role.error().message);
+  auto validity = args.duration("expires", std::chrono::milliseconds{1'000},
+                                longest_validity);
+  if (!validity)
+    return validity.error();
+  proto::TokenRow row;
+  row.set_name(args.words[1]);
+  row.set_role(role.value());
+  // The hash does not exist yet, but everything else can be checked.
+  proto::TokenCommand x;
+  *x.mutable_created() = row;
+  x.mutable_created()->set_hash(std::string(token_hash_bytes, '\0'));
+  if (auto okay = check_token_change(x); !okay)
+    return usage_error(okay.error().message);
+  auto time = validity.value().value_or(std::chrono::milliseconds{0});
+  return action{[row, time](context& ctx) { return create(ctx, row, time); }};
+}
+
+// -- list ---------------------------------------------------------------------
+
+exit_code list_tokens(context& ctx, bool json) {
+  proto::Request request;
+  request.mutable_tokens();
+  proto::Reply reply;
+  auto code = exit_code::success;
+  if (!ctx.ask(std::move(request), reply, code))
+    return code;
+  for (auto& x : *reply.mutable_tokens()->mutable_tokens()) {
+    x.clear_hash();
+    if (json)
+      ctx.out << to_json(x) << "\n";
+  }
+  if (!json)
+    ctx.out << render_tokens(reply.tokens(), now_ms());
+  return code;
+}
+
+// -- revoke -------------------------------------------------------------------
+
+exit_code revoke(context& ctx, const std::string& name) {
+  proto::TokenCommand x;
+  x.set_revoked(name);
+  auto code = change(ctx, x);
+  if (code == exit_code::success)
+    ctx.out << "token " << printable(name) << " is revoked; gateways know it "
+            << "in a few seconds\n";
+  return code;
+}
+
+// -- token --------------------------------------------------------------------
+
+result<> expect_options(const arguments& args, const std::string& verb) {
+  for (auto* option : {"role", "expires"})
+    if (args.has(option) && verb != "create")
+      return usage_error("--" + std::string{option}
+                         + " only works with create");
+  if (args.has("json") && verb != "list")
+    return usage_error("--json only works with list");
+  return ok();
+}
+
+result<action> prepare_token(const arguments& args) {
+  if (auto okay = expect_words(args, 1, 2, "action and name"); !okay)
+    return okay.error();
+  auto& verb = args.words[0];
+  if (verb != "create" && verb != "list" && verb != "revoke")
+    return usage_error(quote(verb) + " is not create, list or revoke");
+  if (auto okay = expect_options(args, verb); !okay)
+    return okay.error();
+  if (verb == "list") {
+    if (auto okay = expect_words(args, 1, 1, "action"); !okay)
+      return okay.error();
+    return action{[json = args.has("json")](context& ctx) {
+      return list_tokens(ctx, json);
+    }};
+  }
+  if (auto okay = expect_words(args, 2, 2, "action and name"); !okay)
+    return okay.error();
+  if (verb == "create")
+    return prepare_create(args);
+  return action{
+    [name = args.words[1]](context& ctx) { return revoke(ctx, name); }};
+}
+
+} // namespace
+
+const command token_command_info{
+  .name = "token",
+  .brief = "create, list or revoke tokens for the HTTP API",
+  .synopsis = "[options] create NAME --role ROLE | list | revoke NAME",
+  .text
+  = "Once there is a token, every request to a gateway needs one:\n"
+    "'Authorization: Bearer TOKEN'. A viewer can read everything. An operator\n"
+    "can also change tasks, drain and release nodes, and use services. An\n"
+    "admin can do everything. A token is printed only once; the cluster\n"
+    "stores only its hash.\n"
+    "\n"
+    "Example: coppice token create ci --role operator --expires 30d\n"
+    "         coppice token list\n"
+    "         coppice token revoke ci\n",
+  .declare = declare_token,
+  .prepare = prepare_token,
+};
+
+} // namespace coppice

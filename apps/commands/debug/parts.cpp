@@ -1,0 +1,265 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// Commands for one part of a node.
+
+#include "apps/cli/command_list.hpp"
+#include "apps/cli/part_path.hpp"
+#include "apps/render/json.hpp"
+#include "apps/render/text.hpp"
+#include "runtime/duration.hpp"
+
+#include <utility>
+
+namespace po = boost::program_options;
+
+namespace coppice {
+
+namespace {
+
+constexpr auto part_words = "a PART such as NODE/worker/executor-0";
+
+proto::Request request_for(const part_path& x) {
+  proto::Request out;
+  out.mutable_part()->set_node(x.node);
+  out.mutable_part()->mutable_path()->Add(x.parts.begin(), x.parts.end());
+  return out;
+}
+
+/// Explains that *x* cannot be replaced while its node runs.
+std::string irreplaceable(const part_path& x) {
+  auto node = x.node.empty() ? "its node" : x.node;
+  return "'" + x.parts.back()
+         + "' cannot restart without its whole node. Use 'coppice regenerate "
+         + node + "', or 'coppice kill --yes /" + to_string(x) + "'";
+}
+
+/// Requests an action on a part.
+bool ask_part(context& ctx, const part_path& x, proto::Request request,
+              proto::PartReply& out, exit_code& code) {
+  auto answer = ctx.cluster().ask(std::move(request));
+  if (!answer) {
+    code = ctx.complain_of_silence(answer.error());
+    return false;
+  }
+  auto& reply = answer.value();
+  if (reply.has_error()) {
+    auto is_conflict
+      = reply.error().code() == static_cast<uint32_t>(ec::conflict);
+    ctx.complain(is_conflict && !x.parts.empty() ? irreplaceable(x)
+                                                 : reply.error().message());
+    code = exit_code::refused;
+    return false;
+  }
+  out = std::move(*reply.mutable_part());
+  return true;
+}
+
+result<part_path> one_part(const arguments& args) {
+  if (auto okay = expect_words(args, 1, 1, part_words); !okay)
+    return okay.error();
+  auto path = resolve(args.words.front());
+  if (path.parts.empty())
+    return usage_error(quote(args.words.front()) + " is a node: name "
+                       + std::string{part_words});
+  return path;
+}
+
+// -- inspect ------------------------------------------------------------------
+
+void declare_inspect(po::options_description& x) {
+  x.add_options()("json", "print one JSON object");
+}
+
+result<action> prepare_inspect(const arguments& args) {
+  auto path = one_part(args);
+  if (!path)
+    return path.error();
+  return action{[x = path.value(), json = args.has("json")](context& ctx) {
+    auto request = request_for(x);
+    request.mutable_part()->set_inspect(true);
+    proto::PartReply reply;
+    auto code = exit_code::success;
+    if (!ask_part(ctx, x, std::move(request), reply, code))
+      return code;
+    if (json)
+      ctx.out << to_json(reply) << "\n";
+    else
+      for (auto& line : reply.lines())
+        ctx.out << printable(line) << "\n";
+    return code;
+  }};
+}
+
+// -- restart, kill ------------------------------------------------------------
+
+/// Changes a part and prints the outcome: "executor-0 is started again."
+exit_code change_part(context& ctx, const part_path& x,
+                      proto::Request request) {
+  proto::PartReply reply;
+  auto code = exit_code::success;
+  if (!ask_part(ctx, x, std::move(request), reply, code))
+    return code;
+  if (!reply.would_stop().empty()) {
+    ctx.complain(reply.would_stop() + ". Use 'coppice restart --yes /"
+                 + to_string(x) + "', or 'coppice drain' first");
+    return exit_code::refused;
+  }
+  for (auto& line : reply.lines())
+    ctx.out << printable(x.parts.back() + " " + line) << ".\n";
+  return code;
+}
+
+void declare_restart(po::options_description& x) {
+  x.add_options()("yes", "even if running tasks stop with it, and are retried");
+}
+
+result<action> prepare_restart(const arguments& args) {
+  auto path = one_part(args);
+  if (!path)
+    return path.error();
+  return action{[x = path.value(), force = args.has("yes")](context& ctx) {
+    auto request = request_for(x);
+    request.mutable_part()->set_restart(true);
+    request.mutable_part()->set_force(force);
+    return change_part(ctx, x, std::move(request));
+  }};
+}
+
+void declare_kill(po::options_description& x) {
+  x.add_options()("yes", "even if its whole node has to restart");
+}
+
+result<action> prepare_kill(const arguments& args) {
+  auto path = one_part(args);
+  if (!path)
+    return path.error();
+  return action{[x = path.value(), force = args.has("yes")](context& ctx) {
+    auto request = request_for(x);
+    request.mutable_part()->mutable_kill()->set_force(force);
+    return change_part(ctx, x, std::move(request));
+  }};
+}
+
+// -- send ---------------------------------------------------------------------
+
+result<action> prepare_send(const arguments& args) {
+  if (auto okay = expect_words(args, 2, 2, "a PART and a request"); !okay)
+    return okay.error();
+  auto path = resolve(args.words[0]);
+  proto::Request inner;
+  if (auto okay = from_json(args.words[1], inner); !okay)
+    return usage_error("the request: " + okay.error().message);
+  if (inner.kind_case() == proto::Request::KIND_NOT_SET)
+    return usage_error("the request is empty; an example is '{\"shards\":{}}'");
+  return action{[path, inner](context& ctx) {
+    auto request = request_for(path);
+    *request.mutable_part()->mutable_send() = inner;
+    proto::PartReply reply;
+    auto code = exit_code::success;
+    if (!ask_part(ctx, path, std::move(request), reply, code))
+      return code;
+    ctx.out << to_json(reply.reply()) << "\n";
+    return reply.reply().has_error() ? exit_code::refused : code;
+  }};
+}
+
+// -- log ----------------------------------------------------------------------
+
+result<action> prepare_log(const arguments& args) {
+  if (auto okay = expect_words(args, 2, 4, "level LEVEL [TIME] [NODE]"); !okay)
+    return okay.error();
+  auto words = args.words;
+  if (words[0] != "level")
+    return usage_error("there is no 'log " + printable(words[0])
+                       + "'; 'coppice logs ID' shows the output of tasks");
+  proto::LogLevel level;
+  level.set_level(words[1]);
+  size_t next = 2;
+  if (words.size() > next)
+    if (auto time = parse_duration(words[next])) {
+      level.set_for_ms(static_cast<uint64_t>(time.value().count()));
+      ++next;
+    }
+  if (words.size() > next + 1)
+    return usage_error(quote(words[next]) + " is not a time such as 5m");
+  auto path = resolve(words.size() > next ? "/" + words[next] : "");
+  path.parts.clear();
+  return action{[path, level](context& ctx) {
+    auto request = request_for(path);
+    *request.mutable_part()->mutable_log_level() = level;
+    proto::PartReply reply;
+    auto code = exit_code::success;
+    if (!ask_part(ctx, path, std::move(request), reply, code))
+      return code;
+    for (auto& line : reply.lines())
+      ctx.out << printable(reply.node() + " " + line) << ".\n";
+    return code;
+  }};
+}
+
+} // namespace
+
+const command inspect_command_info{
+  .name = "inspect",
+  .brief = "show the state of a part",
+  .synopsis = "[options] PART",
+  .text = "PART is a path from the node down: worker-1/worker/executor-0. In\n"
+          "'coppice shell', paths start at the current part.\n"
+          "\n"
+          "Example: coppice inspect worker-1/worker/executor-0\n",
+  .declare = declare_inspect,
+  .prepare = prepare_inspect,
+};
+
+const command restart_command_info{
+  .name = "restart",
+  .brief = "restart a part of a node",
+  .synopsis = "[options] PART",
+  .text
+  = "A part that others depend on cannot restart alone. 'coppice regenerate'\n"
+    "restarts its whole node instead, without anybody noticing.\n"
+    "\n"
+    "Example: coppice restart worker-1/worker/executor-0\n",
+  .declare = declare_restart,
+  .prepare = prepare_restart,
+};
+
+const command kill_command_info{
+  .name = "kill",
+  .brief = "make a part of a node fail, for tests",
+  .synopsis = "[options] PART",
+  .text = "Shows how the node copes: the part restarts as after any fault.\n"
+          "\n"
+          "Example: coppice kill worker-1/worker/executor-0\n",
+  .declare = declare_kill,
+  .prepare = prepare_kill,
+};
+
+const command send_command_info{
+  .name = "send",
+  .brief = "send a request to a part of a node",
+  .synopsis = "PART JSON",
+  .text
+  = "For debugging. The requests are those of proto/api.proto, in protobuf\n"
+    "JSON. The reply is printed unchanged.\n"
+    "\n"
+    "Example: coppice send worker-1/directory '{\"shards\":{}}'\n",
+  .declare = nullptr,
+  .prepare = prepare_send,
+};
+
+const command log_command_info{
+  .name = "log",
+  .brief = "change how much a node logs",
+  .synopsis = "level LEVEL [TIME] [NODE]",
+  .text
+  = "LEVEL is debug, info, warn or error. The level applies for TIME, or\n"
+    "until the node restarts.\n"
+    "\n"
+    "Example: coppice log level debug 5m worker-1\n",
+  .declare = nullptr,
+  .prepare = prepare_log,
+};
+
+} // namespace coppice

@@ -1,0 +1,61 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/cli/command_list.hpp"
+#include "apps/cli/part_path.hpp"
+#include "apps/render/json.hpp"
+#include "apps/render/render.hpp"
+
+namespace po = boost::program_options;
+
+namespace coppice {
+
+namespace {
+
+void declare_tree(po::options_description& x) {
+  x.add_options()("json", "print one JSON object");
+}
+
+exit_code show(context& ctx, const std::string& node, bool json) {
+  proto::Request request;
+  request.mutable_tree()->set_node(node);
+  proto::Reply reply;
+  auto code = exit_code::success;
+  if (!ctx.ask(std::move(request), reply, code))
+    return code;
+  if (json)
+    ctx.out << to_json(reply.tree()) << "\n";
+  else
+    ctx.out << render_tree(reply.tree(), now_ms());
+  return code;
+}
+
+result<action> prepare_tree(const arguments& args) {
+  if (auto okay = expect_words(args, 0, 1, "at most one NODE"); !okay)
+    return okay.error();
+  auto node = args.words.empty() ? resolve("").node : args.words.front();
+  return action{[node, json = args.has("json")](context& ctx) {
+    return show(ctx, node, json);
+  }};
+}
+
+} // namespace
+
+const command tree_command_info{
+  .name = "tree",
+  .brief = "show the parts (actors) of a node as a tree",
+  .synopsis = "[options] [NODE]",
+  .text
+  = "Shows the parts of NODE, or of the node that answers: who supervises\n"
+    "whom, how often a part was restarted, how long it has been running, and\n"
+    "how long a message to it just waited for its answer, behind others in\n"
+    "its mailbox. A part that fails restarts with what it has on disk. If\n"
+    "that is impossible or does not help, the whole node restarts. Below the\n"
+    "tree are the reasons why parts ended.\n"
+    "\n"
+    "Example: coppice tree worker-1\n",
+  .declare = declare_tree,
+  .prepare = prepare_tree,
+};
+
+} // namespace coppice

@@ -1,0 +1,228 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/cli/command_list.hpp"
+#include "apps/render/text.hpp"
+#include "config/definitions/definition_file.hpp"
+#include "config/definitions/toml_limits.hpp"
+#include "config/definitions/user_input.hpp"
+#include "runtime/trigger/trigger_circles.hpp"
+
+#include <google/protobuf/util/message_differencer.h>
+
+#include <map>
+#include <set>
+#include <utility>
+
+namespace po = boost::program_options;
+
+namespace coppice {
+
+namespace {
+
+void declare_apply(po::options_description& x) {
+  x.add_options()("check", "only check the files; needs no cluster");
+}
+
+result<proto::DefinitionCommand> read_definitions(const std::string& file) {
+  auto text = read_user_input(file, max_toml_bytes);
+  if (!text)
+    return text.error();
+  auto parsed
+    = parse_definition_file(text.value(), file == "-" ? "(input)" : file);
+  if (!parsed && text.value().find("[service.") != std::string::npos)
+    return usage_error(quote(file)
+                       + " defines services: use 'coppice service apply'");
+  if (!parsed)
+    return parsed.error();
+  if (auto okay = parsed.value().check(); !okay)
+    return okay.error();
+  return std::move(parsed.value().change);
+}
+
+std::string jobs_text(const proto::Flow& x) {
+  return ", with " + std::to_string(x.jobs_size())
+         + (x.jobs_size() == 1 ? " job" : " jobs");
+}
+
+std::string jobs_text(const proto::Trigger&) {
+  return "";
+}
+
+std::string jobs_text(const proto::Calendar& x) {
+  return ", with " + std::to_string(x.dates_size())
+         + (x.dates_size() == 1 ? " day" : " days");
+}
+
+/// Existing definitions with the same names as those in a file.
+struct known_definitions {
+  std::map<std::string, proto::Flow> flows;
+  std::map<std::string, proto::Trigger> triggers;
+  std::map<std::string, proto::Calendar> calendars;
+};
+
+bool ask_known(context& ctx, const proto::DefinitionCommand& x,
+               known_definitions& out, exit_code& code) {
+  proto::Reply reply;
+  if (x.put_size() > 0) {
+    proto::Request request;
+    for (auto& y : x.put())
+      request.mutable_flows()->add_names(y.name());
+    if (!ctx.ask(std::move(request), reply, code))
+      return false;
+    for (auto& y : reply.flows().flows())
+      out.flows[y.definition().flow().name()] = y.definition().flow();
+  }
+  if (x.put_triggers_size() + x.put_calendars_size() == 0)
+    return true;
+  proto::Request request;
+  for (auto& y : x.put_triggers())
+    request.mutable_triggers()->add_names(y.name());
+  for (auto& y : x.put_calendars())
+    request.mutable_triggers()->add_names(y.name());
+  if (!ctx.ask(std::move(request), reply, code))
+    return false;
+  for (auto& y : reply.triggers().triggers())
+    if (y.definition().has_trigger())
+      out.triggers[y.definition().trigger().name()] = y.definition().trigger();
+  for (auto& y : reply.triggers().calendars())
+    out.calendars[y.name()] = y;
+  return true;
+}
+
+/// Moves the definitions in *from* that differ from the known ones to *to*, and
+/// describes each change.
+template <class T>
+void take_changes(google::protobuf::RepeatedPtrField<T>& from,
+                  const std::map<std::string, T>& known,
+                  google::protobuf::RepeatedPtrField<T>& to,
+                  std::string& said) {
+  using google::protobuf::util::MessageDifferencer;
+  for (auto& x : from) {
+    auto old = known.find(x.name());
+    auto is_new = old == known.end();
+    auto same = !is_new && MessageDifferencer::Equals(old->second, x);
+    said += printable(x.name())
+            + (same     ? std::string{" is as it was"}
+               : is_new ? " is new" + jobs_text(x)
+                        : " is changed" + jobs_text(x))
+            + "\n";
+    if (!same)
+      to.Add(std::move(x));
+  }
+}
+
+template <class Texts>
+void warn_of(context& ctx, const Texts& warnings) {
+  for (auto& x : warnings)
+    ctx.complain("warning: " + x);
+}
+
+exit_code apply_all(context& ctx, proto::DefinitionCommand all) {
+  known_definitions known;
+  auto code = exit_code::success;
+  if (!ask_known(ctx, all, known, code))
+    return code;
+  proto::Request request;
+  auto& change = *request.mutable_change_flows()->mutable_change();
+  auto warnings = trigger_circles{all}.warnings();
+  std::string said;
+  take_changes(*all.mutable_put(), known.flows, *change.mutable_put(), said);
+  take_changes(*all.mutable_put_triggers(), known.triggers,
+               *change.mutable_put_triggers(), said);
+  take_changes(*all.mutable_put_calendars(), known.calendars,
+               *change.mutable_put_calendars(), said);
+  proto::Reply reply;
+  if (change.ByteSizeLong() > 0 && !ctx.ask(std::move(request), reply, code))
+    return code;
+  ctx.out << said;
+  // The cluster knows the other definitions, but sees only what has changed.
+  std::set<std::string> all_warnings{warnings.begin(), warnings.end()};
+  for (auto& x : reply.change_flows().warnings())
+    all_warnings.insert(x);
+  warn_of(ctx, all_warnings);
+  return code;
+}
+
+/// Adds the names in a file, which must be unique across files.
+template <class T>
+result<> add_names(const google::protobuf::RepeatedPtrField<T>& xs,
+                   const std::string& file,
+                   std::map<std::string, std::string>& files) {
+  for (auto& x : xs)
+    if (auto [other, is_new] = files.emplace(x.name(), file); !is_new)
+      return usage_error(quote(x.name()) + " is in " + quote(other->second)
+                         + " and in " + quote(file));
+  return ok();
+}
+
+/// Returns the flows that the definitions start but do not contain.
+std::set<std::string> flows_elsewhere(const proto::DefinitionCommand& all) {
+  std::set<std::string> out;
+  for (auto& x : all.put())
+    for (auto& job : x.jobs())
+      out.insert(job.flow());
+  for (auto& x : all.put_triggers())
+    out.insert(x.flow());
+  for (auto& x : all.put())
+    out.erase(x.name());
+  out.erase("");
+  return out;
+}
+
+exit_code say_all_right(context& ctx, const proto::DefinitionCommand& all) {
+  for (auto& x : all.put())
+    ctx.out << printable(x.name()) << " is right" << jobs_text(x) << "\n";
+  for (auto& x : all.put_triggers())
+    ctx.out << printable(x.name()) << " is right\n";
+  for (auto& x : all.put_calendars())
+    ctx.out << printable(x.name()) << " is right" << jobs_text(x) << "\n";
+  for (auto& x : flows_elsewhere(all))
+    ctx.out << "the cluster must have the flow " << printable(x)
+            << ", which is not in these files\n";
+  warn_of(ctx, trigger_circles{all}.warnings());
+  return exit_code::success;
+}
+
+result<action> prepare_apply(const arguments& args) {
+  if (auto okay = expect_words(args, 1, 1'000,
+                               "the file (- is the standard"
+                               " input)");
+      !okay)
+    return okay.error();
+  proto::DefinitionCommand all;
+  std::map<std::string, std::string> flows;
+  std::map<std::string, std::string> others;
+  for (auto& file : args.words) {
+    auto found = read_definitions(file);
+    if (!found)
+      return found.error();
+    for (auto& okay : {add_names(found.value().put(), file, flows),
+                       add_names(found.value().put_triggers(), file, others),
+                       add_names(found.value().put_calendars(), file, others)})
+      if (!okay)
+        return okay.error();
+    all.MergeFrom(found.value());
+  }
+  if (args.has("check"))
+    return action{[all](context& ctx) { return say_all_right(ctx, all); }};
+  return action{[all](context& ctx) { return apply_all(ctx, all); }};
+}
+
+} // namespace
+
+const command apply_command_info{
+  .name = "apply",
+  .brief = "define flows, triggers and calendars",
+  .synopsis = "[options] FILE...",
+  .text
+  = "Files are in TOML (docs/flows.md, docs/triggers.md). A definition\n"
+    "replaces an older one of the same name; runs in progress keep theirs.\n"
+    "All files are applied, or none.\n"
+    "\n"
+    "Example: coppice apply --check nightly.toml\n",
+  .declare = declare_apply,
+  .prepare = prepare_apply,
+};
+
+} // namespace coppice

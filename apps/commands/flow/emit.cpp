@@ -1,0 +1,79 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/cli/command_list.hpp"
+#include "apps/commands/task/watch.hpp"
+#include "apps/render/text.hpp"
+#include "config/definitions/user_input.hpp"
+#include "runtime/text_decoder.hpp"
+#include "runtime/trigger/event_data.hpp"
+
+namespace po = boost::program_options;
+
+namespace coppice {
+
+namespace {
+
+void declare_emit(po::options_description& x) {
+  x.add_options()(
+    "data", text_value("JSON"),
+    "details of the event, as a JSON object; - reads standard input")(
+    "key", text_value("KEY"),
+    "idempotency key: repeating the event has no further effect");
+}
+
+exit_code emit(context& ctx, const proto::EmitRequest& what) {
+  proto::Request request;
+  auto& x = *request.mutable_emit();
+  x = what;
+  if (x.data() == "-") {
+    // More than an event may have: UTF-16 shrinks when it is decoded.
+    auto text = read_user_input("-", size_t{1} << 20);
+    if (!text) {
+      ctx.complain(text.error().message
+                   + "; the data of an event has at most 16 KiB");
+      return exit_code::usage;
+    }
+    x.set_data(decode_text(text.value()));
+  }
+  auto okay = x.data().empty() ? ok() : check_event_data(x.data());
+  if (!okay) {
+    ctx.complain(okay.error().message);
+    return exit_code::usage;
+  }
+  if (x.idempotency_key().empty())
+    x.set_idempotency_key(make_idempotency_key());
+  proto::Reply reply;
+  auto code = exit_code::success;
+  if (ctx.ask(std::move(request), reply, code) && !reply.emit().awaited())
+    ctx.err << "coppice: no trigger waits for " << printable(what.name())
+            << "\n";
+  return code;
+}
+
+result<action> prepare_emit(const arguments& args) {
+  if (auto okay = expect_words(args, 1, 1, "the name of the event"); !okay)
+    return okay.error();
+  proto::EmitRequest x;
+  x.set_name(args.words[0]);
+  x.set_data(args.text("data"));
+  x.set_idempotency_key(args.text("key"));
+  if (auto okay = check_own_event(x.name()); !okay)
+    return usage_error(okay.error().message);
+  return action{[x](context& ctx) { return emit(ctx, x); }};
+}
+
+} // namespace
+
+const command emit_command_info{
+  .name = "emit",
+  .brief = "send an event to triggers",
+  .synopsis = "[options] NAME",
+  .text = "Starts the triggers that wait for this event (docs/triggers.md).\n"
+          "\n"
+          "Example: coppice emit order-paid --data '{\"order\": 17}'\n",
+  .declare = declare_emit,
+  .prepare = prepare_emit,
+};
+
+} // namespace coppice

@@ -1,0 +1,252 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/cli/command_list.hpp"
+#include "apps/commands/flow/trigger_import.hpp"
+#include "apps/commands/flow/trigger_next.hpp"
+#include "apps/commands/task/watch.hpp"
+#include "apps/render/json.hpp"
+#include "apps/render/render_trigger.hpp"
+#include "apps/render/text.hpp"
+
+#include <functional>
+#include <map>
+#include <utility>
+
+namespace po = boost::program_options;
+
+namespace coppice {
+
+namespace {
+
+using names = std::vector<std::string>;
+
+constexpr size_t most_names = 100'000;
+
+void declare_trigger(po::options_description& x) {
+  x.add_options()(
+    "zone", text_value("ZONE"),
+    "next: time zone, e.g. Europe/Berlin (default: the trigger's, or UTC); "
+    "import: that of the crontab (default: this machine's)")(
+    "after", text_value("TIME"),
+    "next: only times after this one (default: now)")(
+    "count,n", text_value("N"), "next: number of times (default 5)")(
+    "wait,w", "fire: show progress until the run has ended")(
+    "limit", text_value("N"), "history: at most N times (default 20)")(
+    "product", text_value("NAME"),
+    "import: first part of the triggers' names (default cron)")(
+    "users", text_value("yes|no"),
+    "import: whether the sixth column is a user (default: detected)")(
+    "json", "print one JSON object per line");
+}
+
+exit_code list_triggers(context& ctx, bool json) {
+  proto::TriggersReply all;
+  auto code = exit_code::success;
+  do {
+    proto::Request request;
+    request.mutable_triggers()->set_after(all.next());
+    proto::Reply reply;
+    if (!ctx.ask(std::move(request), reply, code))
+      return code;
+    all.clear_next();
+    all.MergeFrom(reply.triggers());
+  } while (!all.next().empty());
+  if (json)
+    for (auto& x : all.triggers())
+      ctx.out << to_json(x) << "\n";
+  else
+    ctx.out << render_triggers(all, now_ms());
+  return code;
+}
+
+exit_code show_trigger(context& ctx, const std::string& trigger, bool json) {
+  proto::TriggersReply found;
+  auto code = exit_code::success;
+  if (!ask_trigger(ctx, trigger, found, code))
+    return code;
+  for (auto& x : found.triggers())
+    ctx.out << (json ? to_json(x) + "\n" : render_trigger(x, now_ms()));
+  if (found.triggers().empty())
+    for (auto& x : found.calendars())
+      ctx.out << to_json(x) << "\n";
+  return code;
+}
+
+exit_code fire(context& ctx, const std::string& trigger, bool wait, bool json) {
+  proto::Request request;
+  request.mutable_fire()->set_name(trigger);
+  request.mutable_fire()->set_idempotency_key(make_idempotency_key());
+  proto::SubmitReply::Item item;
+  auto code = exit_code::success;
+  if (!start_task(ctx, std::move(request), item, code))
+    return code;
+  if (item.id().empty()) {
+    ctx.out << (json ? to_json(item)
+                     : "its nodes start it: 'coppice trigger history "
+                         + printable(trigger) + "' says what comes of it")
+            << std::endl;
+    return code;
+  }
+  ctx.out << (json ? to_json(item) : item.id()) << std::endl;
+  return wait ? watch_tasks(ctx, {item.id()}, ctx.err, ctx.err_screen) : code;
+}
+
+exit_code show_history(context& ctx, const std::string& trigger, uint32_t limit,
+                       bool json) {
+  proto::Request request;
+  request.mutable_firings()->set_name(trigger);
+  request.mutable_firings()->set_limit(limit);
+  proto::Reply reply;
+  auto code = exit_code::success;
+  if (!ctx.ask(std::move(request), reply, code))
+    return code;
+  if (json)
+    for (auto& x : reply.firings().firings())
+      ctx.out << to_json(x) << "\n";
+  else
+    ctx.out << render_firings(reply.firings(), now_ms());
+  return code;
+}
+
+exit_code change(context& ctx, proto::DefinitionCommand x, const names& of,
+                 const char* said) {
+  proto::Request request;
+  *request.mutable_change_flows()->mutable_change() = std::move(x);
+  proto::Reply reply;
+  auto code = exit_code::success;
+  if (!ctx.ask(std::move(request), reply, code))
+    return code;
+  for (auto& y : of)
+    ctx.out << printable(y) << said << "\n";
+  return code;
+}
+
+// -- arguments ----------------------------------------------------------------
+
+names rest(const arguments& x) {
+  return {x.words.begin() + 1, x.words.end()};
+}
+
+/// Creates a command that changes each trigger that it names.
+/// @param add Adds one name to the change.
+template <class Add>
+result<action>
+prepare_change(const arguments& args, const char* said, Add add) {
+  proto::DefinitionCommand x;
+  for (auto& trigger : rest(args))
+    add(x, trigger);
+  return action{[x, said, of = rest(args)](context& ctx) {
+    return change(ctx, x, of, said);
+  }};
+}
+
+result<action> prepare_history(const arguments& args) {
+  auto limit = args.number("limit", 20, 1, 1'000);
+  if (!limit)
+    return limit.error();
+  return action{[of = args.words[1], n = static_cast<uint32_t>(limit.value()),
+                 json = args.has("json")](context& ctx) {
+    return show_history(ctx, of, n, json);
+  }};
+}
+
+/// Arguments of a verb, and how many of them.
+struct rule {
+  const char* what;
+  size_t most;
+  std::function<result<action>(const arguments&)> prepare;
+};
+
+const std::map<std::string, rule>& verbs() {
+  static const std::map<std::string, rule> table{
+    {"list",
+     {"", 0,
+      [](const arguments& x) {
+        return action{[json = x.has("json")](context& ctx) {
+          return list_triggers(ctx, json);
+        }};
+      }}},
+    {"show",
+     {"the name of the trigger", 1,
+      [](const arguments& x) {
+        return action{[of = x.words[1], json = x.has("json")](context& ctx) {
+          return show_trigger(ctx, of, json);
+        }};
+      }}},
+    {"next",
+     {"the name of a trigger, or a cron expression", 999, prepare_next}},
+    {"fire",
+     {"the name of the trigger", 1,
+      [](const arguments& x) {
+        return action{[of = x.words[1], wait = x.has("wait"),
+                       json = x.has("json")](context& ctx) {
+          return fire(ctx, of, wait, json);
+        }};
+      }}},
+    {"pause",
+     {"the name of the trigger", most_names,
+      [](const arguments& x) {
+        return prepare_change(x, " is paused",
+                              [](auto& to, auto& y) { to.add_pause(y); });
+      }}},
+    {"resume",
+     {"the name of the trigger", most_names,
+      [](const arguments& x) {
+        return prepare_change(x, " goes on",
+                              [](auto& to, auto& y) { to.add_resume(y); });
+      }}},
+    {"history", {"the name of the trigger", 1, prepare_history}},
+    {"remove",
+     {"the name of the trigger", most_names,
+      [](const arguments& x) {
+        return prepare_change(x, " is removed", [](auto& to, auto& y) {
+          auto is_calendar = y.find('/') == std::string::npos;
+          *(is_calendar ? to.add_remove_calendars() : to.add_remove_triggers())
+            = y;
+        });
+      }}},
+    {"import", {"the crontab (- is the standard input)", 1, prepare_import}},
+  };
+  return table;
+}
+
+result<action> prepare_trigger(const arguments& args) {
+  if (auto okay = expect_words(args, 1, 1 + most_names, "the action"); !okay)
+    return okay.error();
+  auto found = verbs().find(args.words[0]);
+  if (found == verbs().end()) {
+    std::string known;
+    for (auto& [verb, unused] : verbs())
+      known += (known.empty() ? "" : ", ") + verb;
+    return usage_error(quote(args.words[0]) + " is not one of " + known);
+  }
+  auto& x = found->second;
+  if (auto okay = expect_words(args, x.most == 0 ? 1 : 2, 1 + x.most, x.what);
+      !okay)
+    return okay.error();
+  return x.prepare(args);
+}
+
+} // namespace
+
+const command trigger_command_info{
+  .name = "trigger",
+  .brief = "manage schedules and event triggers",
+  .synopsis = "[options] list | show NAME | next NAME | next EXPRESSION | "
+              "fire NAME | pause NAME... | resume NAME... | history NAME | "
+              "remove NAME... | import CRONTAB",
+  .text
+  = "'coppice apply' defines triggers (docs/triggers.md). 'next' shows when\n"
+    "one is due; for a cron expression, it needs no cluster. 'fire' starts\n"
+    "the trigger's work now. 'import' prints a trigger file equivalent to a\n"
+    "crontab.\n"
+    "\n"
+    "Example: coppice trigger next --zone Europe/Berlin '30 2 * * MON-FRI'\n"
+    "         coppice trigger history ops/backup\n"
+    "         crontab -l | coppice trigger import - > triggers.toml\n",
+  .declare = declare_trigger,
+  .prepare = prepare_trigger,
+};
+
+} // namespace coppice

@@ -1,0 +1,102 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/cli/command_list.hpp"
+#include "apps/commands/task/exec_spec.hpp"
+#include "apps/commands/task/watch.hpp"
+#include "apps/render/json.hpp"
+
+#include <algorithm>
+
+namespace coppice {
+
+namespace {
+
+struct run_order {
+  proto::TaskSpec spec;
+  bool wait = false;
+  bool json = false;
+  bool quiet = false;
+};
+
+/// Prints the ended task, for programs.
+exit_code print_task(context& ctx, const std::string& id, exit_code outcome) {
+  proto::Request request;
+  request.mutable_get()->add_ids(id);
+  request.mutable_get()->set_full(true);
+  proto::Reply reply;
+  if (!ctx.ask(std::move(request), reply, outcome))
+    return outcome;
+  for (auto& item : reply.get().items())
+    ctx.out << to_json(item.task()) << "\n";
+  return outcome;
+}
+
+/// Warns if the memory limit of a task is above what any node has.
+void doubt_memory(context& ctx, uint64_t limit) {
+  proto::Request request;
+  request.mutable_nodes();
+  auto reply = ctx.cluster().ask(std::move(request));
+  uint64_t most = 0;
+  if (reply)
+    for (auto& x : reply.value().nodes().nodes())
+      most = std::max(most, x.memory_bytes());
+  if (most > 0 && limit > most)
+    ctx.complain("--memory: no node has more than " + std::to_string(most >> 20)
+                 + "MiB, so this limit has no effect");
+}
+
+exit_code run(context& ctx, run_order what) {
+  if (what.spec.idempotency_key().empty())
+    what.spec.set_idempotency_key(make_idempotency_key());
+  proto::Request request;
+  what.spec.SerializeToString(request.mutable_submit()->add_specs());
+  proto::SubmitReply::Item item;
+  auto code = exit_code::success;
+  if (!start_task(ctx, std::move(request), item, code))
+    return code;
+  if (!what.quiet)
+    ctx.out << (what.json ? to_json(item) : item.id()) << std::endl;
+  if (auto limit = what.spec.exec().limits().memory_bytes(); limit > 0)
+    doubt_memory(ctx, limit);
+  if (!what.wait)
+    return code;
+  // Programs only want to read the id.
+  code = what.quiet ? watch_quietly(ctx, {item.id()})
+                    : watch_tasks(ctx, {item.id()}, ctx.err, ctx.err_screen);
+  auto known = code == exit_code::success || code == exit_code::work_failed;
+  return what.json && known ? print_task(ctx, item.id(), code) : code;
+}
+
+result<action> prepare_run(const arguments& args) {
+  auto spec = exec_spec(args);
+  if (!spec)
+    return spec.error();
+  run_order what{spec.value(), args.has("wait"), args.has("json"),
+                 args.has("quiet")};
+  if (what.quiet && what.json)
+    return usage_error("--quiet and --json contradict each other");
+  return action{[what](context& ctx) { return run(ctx, what); }};
+}
+
+} // namespace
+
+const command run_command_info{
+  .name = "run",
+  .brief = "run a command as a task",
+  .synopsis = "[options] -- COMMAND [ARGUMENT...]",
+  .text
+  = "Prints the id of the task. With --wait, it shows progress on standard\n"
+    "error, and exits with 0 if the task succeeded, or 1 if not. Ctrl-C stops\n"
+    "watching, not the task. There is no shell unless you start one:\n"
+    "\n"
+    "  coppice run -- sh -c 'ls | wc -l'\n"
+    "\n"
+    "Example: coppice run --wait --attempts=3 --timeout=1h -- make -C /src "
+    "all\n",
+  .declare = declare_run_options,
+  .prepare = prepare_run,
+  .takes_command = true,
+};
+
+} // namespace coppice

@@ -1,0 +1,112 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/commands/task/split_option.hpp"
+
+#include "apps/render/text.hpp"
+#include "runtime/os/unique_fd.hpp"
+#include "runtime/spec/split_spec.hpp"
+#include "runtime/text_decoder.hpp"
+#include "runtime/utf8.hpp"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <array>
+#include <cerrno>
+#include <cstring>
+#include <string_view>
+
+namespace coppice {
+
+namespace {
+
+/// Nodes have a lower limit by default; this one only keeps a mistake from
+/// filling the memory.
+constexpr size_t most_input = 64 << 20;
+
+/// Adds an item for each line that is not empty.
+result<> add_items(std::string_view text, proto::Split& out) {
+  while (!text.empty()) {
+    auto end = text.find('\n');
+    auto line = text.substr(0, end);
+    text.remove_prefix(end == std::string_view::npos ? text.size() : end + 1);
+    if (line.ends_with('\r'))
+      line.remove_suffix(1);
+    if (line.empty())
+      continue;
+    if (!is_valid_utf8(line))
+      return usage_error("--split: the item " + quote(std::string{line})
+                         + " is not valid UTF-8");
+    out.add_items(std::string{line});
+  }
+  return ok();
+}
+
+} // namespace
+
+void declare_split_options(boost::program_options::options_description& x) {
+  x.add_options()("split", text_value("N|@FILE"),
+                  "run once for each of N pieces, or for each line of a file; "
+                  "{{piece}} is the number, from 0, and {{item}} the line")(
+    "max-failed", text_value("N|N%"),
+    "with --split: how many pieces may fail (default 0)");
+}
+
+result<> set_split(const arguments& args, proto::TaskSpec& spec) {
+  if (!args.has("split")) {
+    if (args.has("max-failed"))
+      return usage_error("--max-failed only works with --split");
+    return ok();
+  }
+  auto& split = *spec.mutable_split();
+  auto max_failed = args.text("max-failed");
+  if (!is_valid_utf8(max_failed))
+    return usage_error("--max-failed: " + quote(max_failed)
+                       + " is not valid UTF-8");
+  split.set_max_failed(max_failed);
+  auto what = args.text("split");
+  if (!what.starts_with('@')) {
+    auto count = args.number("split", 0, 0, max_pieces);
+    if (!count)
+      return usage_error(count.error().message
+                         + "; for a file with one item per line, write @FILE");
+    split.set_count(static_cast<uint32_t>(count.value()));
+    return ok();
+  }
+  auto text = read_input("--split", what.substr(1));
+  return text ? add_items(decode_text(text.value()), split)
+              : result<>{text.error()};
+}
+
+result<std::string> read_input(const std::string& option,
+                               const std::string& name) {
+  auto failed = [&] {
+    return error{ec::system_failure, option + ": cannot read " + quote(name)
+                                       + ": " + strerror(errno)};
+  };
+  unique_fd file;
+  if (name != "-") {
+    file = unique_fd{open(name.c_str(), O_RDONLY | O_CLOEXEC)};
+    if (file.get() < 0)
+      return failed();
+  }
+  auto fd = name == "-" ? STDIN_FILENO : file.get();
+  std::string result;
+  std::array<char, 1 << 16> buffer;
+  for (;;) {
+    auto n = read(fd, buffer.data(), buffer.size());
+    if (n < 0 && errno == EINTR)
+      continue;
+    if (n < 0)
+      return failed();
+    if (n == 0)
+      return result;
+    result.append(buffer.data(), static_cast<size_t>(n));
+    if (result.size() > most_input)
+      return usage_error(option + ": " + quote(name)
+                         + " is too large to be a part of a task");
+  }
+}
+
+} // namespace coppice

@@ -1,0 +1,137 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/cli/command_list.hpp"
+#include "apps/render/json.hpp"
+#include "apps/render/render.hpp"
+#include "runtime/duration.hpp"
+
+namespace po = boost::program_options;
+
+namespace coppice {
+
+namespace {
+
+struct list_order {
+  proto::ListRequest request;
+  bool all = false;
+  bool stale = false;
+  bool json = false;
+};
+
+void declare_tasks(po::options_description& x) {
+  x.add_options()("product", text_value("NAME"), "only tasks of this product")(
+    "state", texts_value("STATE"),
+    "only tasks in this state: waiting, leased, running, succeeded, failed, "
+    "cancelled or timed-out; may be repeated")("after", text_value("ID"),
+                                               "start after this task")(
+    "limit", text_value("N"), "show at most N tasks, 1 to 1000 (default 100)")(
+    "of", text_value("ID"),
+    "the pieces of this distributed job, or the jobs of this run")(
+    "all", "show all tasks")("newest", "show the newest first")(
+    "since", text_value("TIME"),
+    "only tasks submitted within this time, e.g. 24h, the newest first")(
+    "json", "print one JSON object per line")("stale", stale_help);
+}
+
+void print(context& ctx, const list_order& what, const proto::ListReply& page) {
+  if (what.json) {
+    for (auto& x : page.tasks())
+      ctx.out << to_json(x) << "\n";
+  } else {
+    ctx.out << render_tasks({page.tasks().begin(), page.tasks().end()},
+                            now_ms());
+  }
+  ctx.out.flush();
+}
+
+exit_code list(context& ctx, list_order what) {
+  for (auto first = true;; first = false) {
+    proto::Request request;
+    *request.mutable_list() = what.request;
+    request.set_stale(what.stale);
+    proto::Reply reply;
+    auto code = exit_code::success;
+    if (!ctx.ask(std::move(request), reply, code))
+      return code;
+    if (reply.list().newest_first() != what.request.newest_first()) {
+      ctx.complain("a manager runs an earlier version, which supports neither "
+                   "--newest nor --since");
+      return exit_code::refused;
+    }
+    if (first)
+      ctx.note_age(reply);
+    print(ctx, what, reply.list());
+    // A heading without rows would look as if something was missing.
+    if (reply.list().tasks().empty() && !what.json)
+      ctx.err << "no tasks" << std::endl;
+    if (reply.list().next().empty())
+      return exit_code::success;
+    if (!what.all) {
+      ctx.complain(what.request.newest_first()
+                     ? "there are more: --all, or a higher --limit"
+                     : "there are more: --after=" + reply.list().next()
+                         + ", or --all");
+      return exit_code::success;
+    }
+    what.request.set_after(reply.list().next());
+    what.request.set_after_ms(reply.list().next_ms());
+  }
+}
+
+result<action> prepare_tasks(const arguments& args) {
+  if (auto okay = expect_words(args, 0, 0, ""); !okay)
+    return okay.error();
+  list_order what;
+  what.all = args.has("all");
+  what.json = args.has("json");
+  what.stale = args.has("stale");
+  auto limit = args.number("limit", what.all ? 1'000 : 100, 1, 1'000);
+  if (!limit)
+    return limit.error();
+  what.request.set_limit(static_cast<uint32_t>(limit.value()));
+  what.request.set_product(args.text("product"));
+  what.request.set_after(args.text("after"));
+  for (auto* option : {"after", "of"})
+    if (args.has(option))
+      if (auto okay = expect_task_id(args.text(option)); !okay)
+        return usage_error("--" + std::string{option} + ": "
+                           + okay.error().message);
+  what.request.set_of(args.text("of"));
+  auto since
+    = args.duration("since", std::chrono::milliseconds{1}, max_stated_duration);
+  if (!since)
+    return since.error();
+  if (since.value())
+    what.request.set_max_age_ms(since.value()->count());
+  what.request.set_newest_first(since.value() || args.has("newest"));
+  if (what.request.newest_first() && args.has("of"))
+    return usage_error("--of lists pieces in their own order, so it cannot be "
+                       "combined with --newest or --since");
+  if (what.request.newest_first() && args.has("after"))
+    return usage_error("--after continues in the order of the ids, so it "
+                       "cannot be combined with --newest or --since");
+  for (auto& text : args.texts("state")) {
+    auto state = parse_state(text);
+    if (!state)
+      return usage_error("--state: " + state.error().message);
+    what.request.add_states(state.value());
+  }
+  return action{[what](context& ctx) { return list(ctx, what); }};
+}
+
+} // namespace
+
+const command tasks_command_info{
+  .name = "tasks",
+  .brief = "list tasks",
+  .synopsis = "[options]",
+  .text = "Lists tasks in the order in which they were accepted.\n"
+          "\n"
+          "Example: coppice tasks --product=reports --state=running\n"
+          "         coppice tasks --since 24h --state=failed\n",
+  .declare = declare_tasks,
+  .prepare = prepare_tasks,
+};
+
+} // namespace coppice

@@ -1,0 +1,216 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/keeper/succession.hpp"
+
+#include "runtime/os/unique_fd.hpp"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <charconv>
+#include <chrono>
+#include <csignal>
+#include <cstdlib>
+#include <cstring>
+#include <filesystem>
+#include <sstream>
+#include <string_view>
+
+namespace coppice {
+
+namespace {
+
+constexpr auto estate_variable = "COPPICE_KEEPER_ESTATE";
+
+/// How long a program may take to say whether it can run.
+constexpr auto check_patience = std::chrono::seconds{10};
+
+/// Sets whether *fd* stays open for the next program.
+void keep_open(int fd, bool open) {
+  if (fd >= 0)
+    fcntl(fd, F_SETFD, open ? 0 : FD_CLOEXEC);
+}
+
+void keep_open(const keeper_estate& x, bool open) {
+  keep_open(x.lock, open);
+  keep_open(x.http, open);
+}
+
+std::vector<char*> to_argv(std::vector<std::string>& words) {
+  std::vector<char*> out;
+  for (auto& x : words)
+    out.push_back(x.data());
+  out.push_back(nullptr);
+  return out;
+}
+
+/// Reads until the end of file, or for as long as a check may take.
+std::string read_answer(int fd) {
+  std::string out;
+  std::array<char, 4096> part{};
+  auto deadline = std::chrono::steady_clock::now() + check_patience;
+  for (;;) {
+    auto left = std::chrono::duration_cast<std::chrono::milliseconds>(
+      deadline - std::chrono::steady_clock::now());
+    pollfd x{fd, POLLIN, 0};
+    if (left.count() <= 0 || poll(&x, 1, static_cast<int>(left.count())) <= 0)
+      return out;
+    auto n = read(fd, part.data(), part.size());
+    if (n <= 0)
+      return out;
+    out.append(part.data(), static_cast<size_t>(n));
+  }
+}
+
+/// Asks the program whether it can run a node like this one.
+std::optional<error> check(const program_call& x) {
+  int ends[2];
+  if (pipe2(ends, O_CLOEXEC) != 0)
+    return error{ec::system_failure, std::strerror(errno)};
+  unique_fd from{ends[0]};
+  unique_fd to{ends[1]};
+  auto words = x.args;
+  words.insert(words.begin(), {x.path, "node", "--check"});
+  auto argv = to_argv(words);
+  auto child = fork();
+  if (child == 0) {
+    dup2(to.get(), STDERR_FILENO);
+    execv(x.path.c_str(), argv.data());
+    _exit(127);
+  }
+  to.reset();
+  if (child < 0)
+    return error{ec::system_failure, std::strerror(errno)};
+  auto said = read_answer(from.get());
+  kill(child, SIGKILL); // It has ended, or takes too long.
+  auto status = 0;
+  while (waitpid(child, &status, 0) < 0 && errno == EINTR)
+    ;
+  if (WIFEXITED(status) && WEXITSTATUS(status) == 0)
+    return std::nullopt;
+  // The last line is the reason; earlier lines are only warnings.
+  while (said.ends_with('\n'))
+    said.pop_back();
+  said = said.substr(said.rfind('\n') + 1);
+  if (std::string_view who = "coppice node: "; said.starts_with(who))
+    said.erase(0, who.size());
+  return error{ec::invalid_argument,
+               said.empty() ? x.path + " does not run here" : said};
+}
+
+std::string write(const keeper_estate& x) {
+  std::ostringstream out;
+  out << "lock " << x.lock << "\nhttp " << x.http << "\nrestarts " << x.restarts
+      << "\nlast_end " << x.last_end << "\nversion " << x.version << '\n';
+  for (auto& [key, value] : x.settings)
+    out << key << ' ' << value << '\n';
+  return out.str();
+}
+
+template <class T>
+void read_number(const std::string& text, T& out) {
+  std::from_chars(text.data(), text.data() + text.size(), out);
+}
+
+keeper_estate read_estate(const std::string& text) {
+  keeper_estate out;
+  std::istringstream in{text};
+  for (std::string line; std::getline(in, line);) {
+    auto blank = std::min(line.find(' '), line.size());
+    auto key = line.substr(0, blank);
+    auto value = line.substr(std::min(blank + 1, line.size()));
+    if (key == "lock")
+      read_number(value, out.lock);
+    else if (key == "http")
+      read_number(value, out.http);
+    else if (key == "restarts")
+      read_number(value, out.restarts);
+    else if (key == "last_end")
+      out.last_end = value;
+    else if (key == "version")
+      out.version = value;
+    else
+      out.settings[key] = value;
+  }
+  return out;
+}
+
+} // namespace
+
+std::string find_program(const std::string& name) {
+  std::error_code code;
+  if (name.find('/') != std::string::npos)
+    return std::filesystem::absolute(name, code).string();
+  auto* path = std::getenv("PATH");
+  std::istringstream folders{path ? path : ""};
+  for (std::string folder; std::getline(folders, folder, ':');)
+    if (auto file = std::filesystem::path{folder} / name;
+        access(file.c_str(), X_OK) == 0)
+      return std::filesystem::absolute(file, code).string();
+  return std::filesystem::read_symlink("/proc/self/exe", code).string();
+}
+
+error hand_over(const program_call& x, const keeper_estate& estate) {
+  setenv(estate_variable, write(estate).c_str(), 1);
+  keep_open(estate, true);
+  auto why = check(x);
+  if (!why) {
+    auto words = x.args;
+    words.insert(words.begin(), {x.path, "node"});
+    execv(x.path.c_str(), to_argv(words).data());
+    why = error{ec::system_failure, x.path + ": " + std::strerror(errno)};
+  }
+  keep_open(estate, false);
+  unsetenv(estate_variable);
+  return *why;
+}
+
+std::optional<keeper_estate> inherit() {
+  auto* text = std::getenv(estate_variable);
+  if (!text)
+    return std::nullopt;
+  auto out = read_estate(text);
+  unsetenv(estate_variable);
+  for (auto* fd : {&out.lock, &out.http}) {
+    // Ignores invalid descriptors, in case somebody else set the variable.
+    if (*fd <= STDERR_FILENO || fcntl(*fd, F_GETFD) < 0)
+      *fd = -1;
+    keep_open(*fd, false);
+  }
+  return out;
+}
+
+std::optional<std::string> obstacle(const keeper_estate& before,
+                                    const keeper_estate& now) {
+  // The cluster expects the node that it knows, with its data.
+  for (auto* key : {"node.id", "cluster.name", "data.dir"}) {
+    auto was = before.settings.find(key);
+    auto is = now.settings.find(key);
+    if (was != before.settings.end() && is != now.settings.end()
+        && was->second != is->second)
+      return key;
+  }
+  return std::nullopt;
+}
+
+std::vector<std::string> news_since(const keeper_estate& before,
+                                    const keeper_estate& now) {
+  std::vector<std::string> out;
+  if (now.version != before.version)
+    out.push_back("version " + now.version + " (was " + before.version + ")");
+  for (auto& [key, value] : now.settings) {
+    auto known = before.settings.find(key);
+    auto was = known == before.settings.end() ? "unknown" : known->second;
+    if (was != value)
+      out.push_back(key + " = " + value + " (was " + was + ")");
+  }
+  return out;
+}
+
+} // namespace coppice

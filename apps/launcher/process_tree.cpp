@@ -1,0 +1,134 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/launcher/process_tree.hpp"
+
+#include "runtime/os/files.hpp"
+
+#include <signal.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <charconv>
+#include <filesystem>
+#include <sstream>
+#include <string_view>
+#include <utility>
+
+namespace coppice {
+
+namespace fs = std::filesystem;
+
+namespace {
+
+std::string proc_folder(pid_t pid) {
+  return "/proc/" + std::to_string(pid);
+}
+
+/// Returns the content of a file in /proc; empty if its process is gone.
+std::string read_all(const std::string& file) {
+  auto text = read_file(file);
+  return text ? std::move(text).value() : std::string{};
+}
+
+/// Returns the names in a folder; empty if it is gone.
+std::vector<std::string> names_in(const std::string& folder) {
+  std::vector<std::string> result;
+  std::error_code err;
+  for (fs::directory_iterator i{folder, err}, end; !err && i != end;
+       i.increment(err))
+    result.push_back(i->path().filename().string());
+  return result;
+}
+
+} // namespace
+
+std::vector<pid_t> children_of(pid_t pid) {
+  std::vector<pid_t> result;
+  auto tasks = proc_folder(pid) + "/task/";
+  for (auto& task : names_in(tasks)) {
+    std::istringstream in{read_all(tasks + task + "/children")};
+    for (pid_t child = 0; in >> child;)
+      result.push_back(child);
+  }
+  return result;
+}
+
+bool kill_tree(pid_t pid) {
+  // Listed before the kill, which makes them children of the subreaper.
+  auto children = children_of(pid);
+  auto may = kill(pid, SIGKILL) == 0 || errno != EPERM;
+  for (auto child : children)
+    kill_tree(child);
+  return may;
+}
+
+survivors kill_descendants() {
+  for (;;) {
+    pid_t reaped = 0;
+    do {
+      reaped = waitpid(-1, nullptr, WNOHANG);
+    } while (reaped > 0);
+    survivors result;
+    if (reaped < 0)
+      return result; // There is no child.
+    for (auto child : children_of(getpid()))
+      (kill_tree(child) ? result.dying : result.foreign).push_back(child);
+    // The kernel may omit a child while others are ending (proc(5)).
+    if (!result.dying.empty()
+        || (!result.foreign.empty()
+            && children_of(getpid()).size() == result.foreign.size()))
+      return result;
+  }
+}
+
+std::string environment_of(pid_t pid, const std::string& name) {
+  auto text = read_all(proc_folder(pid) + "/environ");
+  auto rest = std::string_view{text};
+  while (!rest.empty()) {
+    auto entry = rest.substr(0, rest.find('\0'));
+    if (entry.size() > name.size() && entry.starts_with(name)
+        && entry[name.size()] == '=')
+      return std::string{entry.substr(name.size() + 1)};
+    rest.remove_prefix(std::min(rest.size(), entry.size() + 1));
+  }
+  return {};
+}
+
+std::string process_name(pid_t pid) {
+  auto text = read_all(proc_folder(pid) + "/comm");
+  return text.substr(0, text.find('\n'));
+}
+
+unsigned long long start_time(pid_t pid) {
+  // Field 22 of proc(5); the second one, in parentheses, may contain anything.
+  auto text = read_all(proc_folder(pid) + "/stat");
+  auto name_end = text.rfind(')');
+  if (name_end == std::string::npos)
+    return 0;
+  std::istringstream in{text.substr(name_end + 1)};
+  std::string state;
+  in >> state;
+  if (state == "Z" || state == "X")
+    return 0;
+  std::string skipped;
+  for (auto field = 4; field < 22; ++field)
+    in >> skipped;
+  unsigned long long result = 0;
+  in >> result;
+  return result;
+}
+
+void close_descriptors_but(std::initializer_list<int> kept) {
+  for (auto& name : names_in("/proc/self/fd")) {
+    auto fd = -1;
+    std::from_chars(name.data(), name.data() + name.size(), fd);
+    auto is_kept = std::find(kept.begin(), kept.end(), fd) != kept.end();
+    if (fd > STDERR_FILENO && !is_kept)
+      close(fd);
+  }
+}
+
+} // namespace coppice

@@ -1,0 +1,24 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/render/render_flow.hpp"
+
+#include <caf/test/unit_test.hpp>
+
+#include <string>
+
+using namespace coppice;
+
+CAF_TEST(a long chain continues at the left margin) {
+  proto::DefinitionRow x;
+  for (auto i = 0; i < 1'000; ++i) {
+    auto& job = *x.mutable_flow()->add_jobs();
+    job.set_name("j" + std::to_string(i));
+    if (i > 0)
+      job.add_after("j" + std::to_string(i - 1));
+  }
+  auto text = render_flow(x, 0);
+  CAF_CHECK(text.size() < 200'000);
+  for (auto* part : {"+- j40", "\nj41 ", "after j40\n", "j999"})
+    CAF_CHECK(text.find(part) != std::string::npos);
+}
