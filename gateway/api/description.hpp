@@ -7,7 +7,8 @@
 
 namespace coppice::api {
 
-/// Returns `openapi.json`: the whole API in OpenAPI 3.1.
+/// Returns the whole API in OpenAPI 3.1, as JSON. The build generates it from
+/// gateway/openapi/operations.toml and proto/.
 std::string_view description();
 
 } // namespace coppice::api

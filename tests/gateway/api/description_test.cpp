@@ -1,12 +1,11 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// Compares openapi.json with the routes and the schema.
+// Compares the operations of gateway/openapi/operations.toml with the routes.
 
 #include "gateway/api/description.hpp"
 
 #include "gateway/api/routes.hpp"
-#include "proto/http.pb.h"
 #include "runtime/access/token_rules.hpp"
 #include "runtime/proto_json.hpp"
 
@@ -31,7 +30,7 @@ const Struct& description() {
   static const auto parsed = [] {
     Struct x;
     if (!from_json(api::description(), x))
-      CAF_FAIL("openapi.json is no JSON");
+      CAF_FAIL("the description is not JSON");
     return x;
   }();
   return parsed;
@@ -64,42 +63,6 @@ std::string lowered(std::string_view x) {
   std::string result{x};
   std::transform(result.begin(), result.end(), result.begin(), ::tolower);
   return result;
-}
-
-/// Returns the message that a schema is named after: `SubmitReplyItem` is the
-/// Item of SubmitReply.
-const google::protobuf::Descriptor* find_message(const std::string& name) {
-  auto* pool = google::protobuf::DescriptorPool::generated_pool();
-  if (auto* x = pool->FindMessageTypeByName("coppice.proto." + name))
-    return x;
-  for (size_t i = 1; i < name.size(); ++i)
-    if (auto* x = pool->FindMessageTypeByName(
-          "coppice.proto." + name.substr(0, i) + "." + name.substr(i)))
-      return x;
-  return nullptr;
-}
-
-const google::protobuf::EnumDescriptor* find_enum(const std::string& name) {
-  auto* pool = google::protobuf::DescriptorPool::generated_pool();
-  if (auto* x = pool->FindEnumTypeByName("coppice.proto." + name))
-    return x;
-  for (size_t i = 1; i < name.size(); ++i)
-    if (auto* x = pool->FindEnumTypeByName("coppice.proto." + name.substr(0, i)
-                                           + "." + name.substr(i)))
-      return x;
-  return nullptr;
-}
-
-/// Calls *f* with the name of each schema that *x* refers to.
-template <class F>
-void for_each_reference(const Value& x, F f) {
-  for (auto& item : x.list_value().values())
-    for_each_reference(item, f);
-  for (auto& [name, value] : x.struct_value().fields()) {
-    if (name == "$ref")
-      f(value.string_value());
-    for_each_reference(value, f);
-  }
 }
 
 } // namespace
@@ -168,43 +131,4 @@ CAF_TEST(the roles are those of the routes) {
   auto& scheme = object(
     object(object(description(), "components"), "securitySchemes"), "bearer");
   CAF_CHECK_EQUAL(text(scheme, "scheme"), "bearer");
-}
-
-CAF_TEST(schemas have the fields of the messages) {
-  // Makes sure that the type is linked in, even if nothing else uses it.
-  proto::SubmitTasks::descriptor();
-  auto& schemas = object(object(description(), "components"), "schemas");
-  for (auto& [name, value] : schemas.fields()) {
-    CAF_MESSAGE(name);
-    strings described;
-    strings declared;
-    auto& schema = value.struct_value();
-    if (auto* x = find_enum(name)) {
-      for (auto i = 0; i < x->value_count(); ++i)
-        declared.insert(x->value(i)->name());
-      for (auto& y : member(schema, "enum").list_value().values())
-        described.insert(y.string_value());
-    } else if (auto* message = find_message(name)) {
-      for (auto i = 0; i < message->field_count(); ++i)
-        declared.insert(message->field(i)->json_name());
-      for (auto& [field, y] : object(schema, "properties").fields())
-        described.insert(field);
-    } else {
-      CAF_ERROR("it is named after no message");
-    }
-    CAF_CHECK_EQUAL(described, declared);
-  }
-}
-
-CAF_TEST(what is referred to is there) {
-  Value all;
-  *all.mutable_struct_value() = description();
-  for_each_reference(all, [](const std::string& path) {
-    const std::string start = "#/components/";
-    CAF_REQUIRE(path.starts_with(start));
-    auto slash = path.find('/', start.size());
-    auto& kind = object(object(description(), "components"),
-                        path.substr(start.size(), slash - start.size()));
-    CAF_CHECK(kind.fields().contains(path.substr(slash + 1)));
-  });
 }

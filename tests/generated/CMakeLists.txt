@@ -1,0 +1,10 @@
+# SPDX-FileCopyrightText: 2026 The Coppice contributors
+# SPDX-License-Identifier: BSD-3-Clause
+
+# Checks of what is generated from the sources.
+add_test(NAME process.openapi
+  COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/lint-openapi"
+    "${PROJECT_BINARY_DIR}/gateway/openapi.json" "${PROJECT_SOURCE_DIR}/build/browser")
+set_tests_properties(process.openapi PROPERTIES LABELS process TIMEOUT 300
+  SKIP_RETURN_CODE 77)
+add_dependencies(coppice_process_tests coppice_openapi)
