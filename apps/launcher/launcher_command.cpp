@@ -40,7 +40,7 @@ struct exec_failure {
   int number;
 };
 
-std::string describe(stage x, const launcher_command& command) {
+std::string describe_stage(stage x, const launcher_command& command) {
   switch (x) {
     case stage::set_up:
       return "cannot set up the process";
@@ -323,7 +323,7 @@ void read_exec_status(launcher_command& x) {
   if (n == sizeof(failure))
     x.failure = failure.at == stage::execute
                   ? describe_exec_failure(x.program, x.folder, failure.number)
-                  : with_reason(describe(failure.at, x), failure.number);
+                  : with_reason(describe_stage(failure.at, x), failure.number);
   x.exec_status.reset();
 }
 

@@ -9,7 +9,7 @@ namespace coppice {
 
 namespace {
 
-constexpr size_t max_key = 64;
+constexpr size_t max_label_key = 64;
 constexpr size_t max_value = 128;
 
 bool is_label_text(std::string_view x, size_t max_size) {
@@ -56,7 +56,7 @@ result<label_rule> parse_label_rule(std::string_view text) {
     auto wanted = at == 0 || text[at - 1] != '!';
     auto key = text.substr(0, wanted ? at : at - 1);
     auto value = text.substr(at + 1);
-    if (is_label_text(key, max_key) && is_label_text(value, max_value))
+    if (is_label_text(key, max_label_key) && is_label_text(value, max_value))
       return label_rule{std::string{key}, std::string{value}, wanted};
   }
   return error{ec::invalid_argument,
@@ -66,7 +66,8 @@ result<label_rule> parse_label_rule(std::string_view text) {
 
 result<> check_node_label(std::string_view text) {
   auto at = text.find('=');
-  if (at != std::string_view::npos && is_label_text(text.substr(0, at), max_key)
+  if (at != std::string_view::npos
+      && is_label_text(text.substr(0, at), max_label_key)
       && is_label_text(text.substr(at + 1), max_value))
     return ok();
   return error{ec::invalid_argument,

@@ -18,7 +18,7 @@ constexpr uint32_t view_format = 1;
 
 constexpr auto head_key = std::string_view{"head"};
 
-constexpr size_t map_size_bytes = size_t{16} << 20;
+constexpr size_t view_map_bytes = size_t{16} << 20;
 
 error damaged(const std::filesystem::path& dir) {
   return {ec::corrupt_store,
@@ -36,7 +36,7 @@ cluster_view::cluster_view(lmdb_env env, MDB_dbi nodes)
 result<std::unique_ptr<cluster_view>>
 cluster_view::open(const std::filesystem::path& dir) {
   lmdb_options options;
-  options.map_size_bytes = map_size_bytes;
+  options.map_size_bytes = view_map_bytes;
   options.max_dbs = 4;
   options.max_readers = 8;
   options.format = view_format;

@@ -54,25 +54,25 @@ result<action> prepare_list(const arguments& args) {
 // -- manager ------------------------------------------------------------------
 
 /// A change, and the message to print once it is accepted.
-struct change {
+struct manager_change {
   proto::ManagerRequest request;
   std::string done;
 };
 
-result<change> parse_add(const std::string& word) {
+result<manager_change> parse_add(const std::string& word) {
   auto at = word.find('=');
   if (at == std::string::npos || at == 0 || at + 1 == word.size())
     return usage_error(quote(word) + " is not NAME=HOST:PORT");
-  change x;
+  manager_change x;
   x.request.mutable_add()->set_name(word.substr(0, at));
   x.request.mutable_add()->set_address(word.substr(at + 1));
   x.done = word.substr(0, at) + " is to become a manager";
   return x;
 }
 
-result<change> parse_change(const std::vector<std::string>& words) {
+result<manager_change> parse_change(const std::vector<std::string>& words) {
   auto& verb = words[0];
-  change x;
+  manager_change x;
   if (verb == "add")
     return parse_add(words[1]);
   if (verb == "remove") {
@@ -87,7 +87,7 @@ result<change> parse_change(const std::vector<std::string>& words) {
   return x;
 }
 
-exit_code carry_out(context& ctx, const change& x) {
+exit_code carry_out(context& ctx, const manager_change& x) {
   proto::Request request;
   *request.mutable_manager() = x.request;
   proto::Reply reply;

@@ -22,7 +22,7 @@ client_options hasty(client_options x) {
   return x;
 }
 
-exit_code show(context& ctx, bool json) {
+exit_code show_status(context& ctx, bool json) {
   // Never destroyed: CAF would wait for peers that may hang, and the process is
   // about to end.
   auto& asker = *new client{hasty(ctx.connection())};
@@ -52,7 +52,7 @@ result<action> prepare_status(const arguments& args) {
   if (auto okay = expect_words(args, 0, 0, ""); !okay)
     return okay.error();
   return action{
-    [json = args.has("json")](context& ctx) { return show(ctx, json); }};
+    [json = args.has("json")](context& ctx) { return show_status(ctx, json); }};
 }
 
 } // namespace

@@ -191,7 +191,7 @@ result<action> prepare_start(const arguments& args) {
                   context& ctx) { return start_run(ctx, what, wait, json); }};
 }
 
-result<action> prepare_history(const arguments& args) {
+result<action> prepare_runs(const arguments& args) {
   auto limit = args.number("limit", 20, 1, 1'000);
   if (!limit)
     return limit.error();
@@ -247,7 +247,7 @@ result<action> prepare_flow(const arguments& args) {
       }}},
     {"start", {"the name of the flow", 1, prepare_start}},
     {"status", {"the id of the run", 1, prepare_status}},
-    {"history", {"the name of the flow", 1, prepare_history}},
+    {"history", {"the name of the flow", 1, prepare_runs}},
     {"backfill", {"the name of the flow", 1, prepare_backfill}},
     {"skip", {"the id of the run", 999, prepare_skip}},
     {"remove",

@@ -141,7 +141,7 @@ prepare_change(const arguments& args, const char* said, Add add) {
   }};
 }
 
-result<action> prepare_history(const arguments& args) {
+result<action> prepare_firings(const arguments& args) {
   auto limit = args.number("limit", 20, 1, 1'000);
   if (!limit)
     return limit.error();
@@ -196,7 +196,7 @@ const std::map<std::string, rule>& verbs() {
         return prepare_change(x, " goes on",
                               [](auto& to, auto& y) { to.add_resume(y); });
       }}},
-    {"history", {"the name of the trigger", 1, prepare_history}},
+    {"history", {"the name of the trigger", 1, prepare_firings}},
     {"remove",
      {"the name of the trigger", most_names,
       [](const arguments& x) {

@@ -8,7 +8,7 @@ namespace coppice {
 
 namespace {
 
-using item = proto::HoldReply::Item;
+using hold_item = proto::HoldReply::Item;
 
 auto& ids_to_pause(proto::Request& x) {
   return *x.mutable_hold()->mutable_ids();
@@ -23,22 +23,22 @@ auto& items(const proto::Reply& x) {
   return x.hold().items();
 }
 
-const char* tell_paused(const item& x) {
+const char* tell_paused(const hold_item& x) {
   return x.state() == proto::WAITING
            ? "is paused"
            : "is paused: what runs goes on, and nothing else begins";
 }
 
-const char* tell_resumed(const item&) {
+const char* tell_resumed(const hold_item&) {
   return "goes on";
 }
 
 result<action> prepare_pause(const arguments& args) {
-  return prepare_change<item>(args, {ids_to_pause, items, tell_paused});
+  return prepare_change<hold_item>(args, {ids_to_pause, items, tell_paused});
 }
 
 result<action> prepare_resume(const arguments& args) {
-  return prepare_change<item>(args, {ids_to_resume, items, tell_resumed});
+  return prepare_change<hold_item>(args, {ids_to_resume, items, tell_resumed});
 }
 
 } // namespace
