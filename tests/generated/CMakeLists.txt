@@ -8,3 +8,8 @@ add_test(NAME process.openapi
 set_tests_properties(process.openapi PROPERTIES LABELS process TIMEOUT 300
   SKIP_RETURN_CODE 77)
 add_dependencies(coppice_process_tests coppice_openapi)
+
+add_test(NAME process.options_page
+  COMMAND "${PROJECT_SOURCE_DIR}/config/node/options_page.py" --check $<TARGET_FILE:coppice>)
+set_tests_properties(process.options_page PROPERTIES LABELS process TIMEOUT 300)
+add_dependencies(coppice_process_tests coppice)
