@@ -1,0 +1,125 @@
+# SPDX-FileCopyrightText: 2026 The Coppice contributors
+# SPDX-License-Identifier: BSD-3-Clause
+"""Lints C++: compiles each file by itself, which finds missing includes, and runs clang-tidy.
+
+clang-tidy spends nearly all its time in the headers of libraries, so it gets many files as one.
+"""
+
+import concurrent.futures
+import os
+import re
+import subprocess
+import tempfile
+from collections.abc import Iterator
+
+import clang_units
+from changes import Change
+from clang_units import Unit, inputs_of, text_of
+
+FILES_AT_ONCE = 30
+FINDING = re.compile(r"^(.+?):(\d+):(\d+: (?:fatal )?error: .*)$", re.MULTILINE)
+# clang does not know all of GCC's flags.
+LENIENT = ["-Wno-unknown-warning-option", "-Wno-unused-command-line-argument", "-fno-caret-diagnostics"]
+
+Finding = tuple[str, str]  # The file that it is in, if any, and the line to print.
+Line = tuple[str, str, int]  # A text, the file that it comes from, and its number there.
+
+
+def is_cpp(path: str) -> bool:
+    return path.endswith((".cpp", ".hpp", ".c", ".h"))
+
+
+def has_other_code(change: Change) -> bool:
+    """Returns whether more has changed than comments, and the folders and the order of included files."""
+    def code(lines: list[str]) -> tuple[list[str], list[str]]:
+        includes = sorted(x.rpartition("/")[2] for x in lines if x.startswith('#include "'))
+        rest = [x for x in lines if not re.match(r'#include "|\s*(//|$)', x) or "NOLINT" in x]
+        return includes, rest
+    return code(change.before) != code(change.after)
+
+
+def join(units: list[Unit]) -> list[Line]:
+    """Returns the lines of one file with all units."""
+    includes: list[Line] = []
+    lines: list[Line] = []
+    for unit in units:
+        own = [(x, unit.path, number) for number, x in enumerate(text_of(unit.path).split("\n"), 1)]
+        if unit.path.endswith((".hpp", ".h")):
+            includes.append((f'#include "{unit.path}"', unit.path, 1))
+        elif unit.path.endswith("_test.cpp"):
+            # As in cmake/TestSuites.cmake: a namespace for each suite, and the headers outside.
+            includes += [x for x in own if x[0].startswith("#include ")]
+            lines += [(f"namespace suite_{len(lines)} {{", unit.path, 1), *own, ("}", unit.path, 1)]
+        else:
+            lines += own
+    return includes + lines
+
+
+def run(tool: list[str], units: list[Unit]) -> list[Finding]:
+    """Runs a tool on some units as one file, whose path replaces {} in the command."""
+    lines = join(units)
+    suffix = ".c" if units[0].path.endswith(".c") else ".cpp"
+    with tempfile.NamedTemporaryFile("w", dir=clang_units.BUILD, suffix=suffix) as file:
+        print(*(text for text, _, _ in lines), sep="\n", file=file, flush=True)
+        folders = {"-iquote" + (os.path.dirname(x.path) or ".") for x in units}
+        command = [file.name if x == "{}" else x for x in tool] + [*units[0].flags, *LENIENT, *folders]
+        done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors="replace")
+    found = []
+    for path, number, message in FINDING.findall(done.stdout):
+        if os.path.basename(path) == os.path.basename(file.name):
+            _, path, number = lines[min(int(number), len(lines)) - 1]
+        path = os.path.relpath(os.path.realpath(path))
+        found.append((path, f"{path}:{number}:{message}"))
+    if done.returncode != 0 and not found:
+        return [("", f"{units[0].path}: {tool[0]} failed:\n{done.stdout}")]
+    return found
+
+
+def tidy(units: list[Unit], checked: set[str]) -> list[Finding]:
+    found = run(["clang-tidy", "--quiet", "--config-file=.clang-tidy", "{}", "--", "-w"], units)
+    if all(path and "[clang-diagnostic-" not in text for path, text in found):
+        return [x for x in found if x[0] in checked]
+    if len(units) == 1:
+        return found
+    # Each of them compiles, so their names clash.
+    half = len(units) // 2
+    return tidy(units[:half], checked) + tidy(units[half:], checked)
+
+
+def check(units: list[Unit], checked: set[str]) -> list[Finding]:
+    """Checks units of one target, and records those that pass."""
+    errors = {x: run(["clang", "-fsyntax-only", "{}"], [x]) for x in units}
+    compiled = [x for x in units if not errors[x]]
+    found = tidy(compiled, checked) if compiled else []
+    for unit in compiled:
+        if not any(path in inputs_of(unit.path) or path not in checked for path, _ in found):
+            clang_units.receipt(unit, checked).touch()
+    return found + [x for unit in units for x in errors[unit]]
+
+
+def units_for(checked: set[str]) -> list[Unit]:
+    """Returns the sources among some files, and the headers that none of these sources includes."""
+    built = clang_units.configure()
+    sources = {x for x in checked if x.endswith((".cpp", ".c"))}
+    covered = {x for source in sources for x in inputs_of(source)}
+    return [clang_units.unit_of(x, built) for x in sorted(sources | (checked - covered))]
+
+
+def findings(checked: set[str]) -> Iterator[str]:
+    if not checked:
+        return
+    units = units_for(checked)
+    due = [x for x in units if not clang_units.receipt(x, checked).exists()]
+    print(f"lint: {len(checked)} C++ files in {len(units)} units, {len(units) - len(due)} of them cached", flush=True)
+    clang_units.CACHE.mkdir(parents=True, exist_ok=True)
+    targets: dict[tuple[str, bool], list[Unit]] = {}
+    for unit in due:
+        targets.setdefault((unit.target, unit.path.endswith(".c")), []).append(unit)
+    batches = [xs[i:i + FILES_AT_ONCE] for xs in targets.values() for i in range(0, len(xs), FILES_AT_ONCE)]
+    seen: set[str] = set()
+    with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
+        for found in pool.map(lambda xs: check(xs, checked), sorted(batches, key=len, reverse=True)):
+            for _, text in found:
+                if text not in seen:  # Several units may include a header.
+                    seen.add(text)
+                    yield text

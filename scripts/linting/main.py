@@ -1,0 +1,36 @@
+# SPDX-FileCopyrightText: 2026 The Coppice contributors
+# SPDX-License-Identifier: BSD-3-Clause
+"""Runs every linter on the checkout in the working directory. `scripts/lint` describes the arguments."""
+
+import argparse
+import sys
+
+import changes
+import clang
+import other_languages
+
+# The last commit before the checks. Code that it has already is left alone.
+BASE = "94719fecfdc3932ce7ab10fc2200221b9a7eab6c"
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(prog="scripts/lint")
+    parser.add_argument("commit", nargs="?", default=BASE)
+    parser.add_argument("--all", action="store_true")
+    given = parser.parse_args()
+    changed = changes.since(given.commit)
+    files = changes.all_files()
+    count = 0
+    for finding in other_languages.findings(changed, files):
+        print(finding, flush=True)
+        count += 1
+    cpp = files if given.all else [path for path, x in changed.items() if clang.has_other_code(x)]
+    for finding in clang.findings({path for path in cpp if clang.is_cpp(path)}):
+        print(finding, flush=True)
+        count += 1
+    print(f"lint: {count} findings")
+    return 1 if count else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,69 @@
+# SPDX-FileCopyrightText: 2026 The Coppice contributors
+# SPDX-License-Identifier: BSD-3-Clause
+"""Lints shell, Python and JavaScript: new lines with the linters, and new sources with the type checkers."""
+
+import os
+import re
+import shutil
+import subprocess
+from collections.abc import Iterator
+
+from changes import Change
+
+MODULES = "build/browser"
+PLACE = re.compile(r"(.+?)[:(](\d+)[:,]")
+
+SHELLCHECK = ["shellcheck", "--format=gcc", "--external-sources"]
+FLAKE8 = ["flake8", "--max-line-length=120"]
+MYPY = ["mypy", "--strict", "--scripts-are-modules", "--follow-imports=silent", "--cache-dir=build/mypy"]
+ESLINT = [MODULES + "/node_modules/.bin/eslint", "--config", MODULES + "/eslint.config.mjs", "--max-warnings=0"]
+TSC = [MODULES + "/node_modules/.bin/tsc", "--allowJs", "--checkJs", "--noEmit", "--strict", "--pretty", "false",
+       "--target", "es2022", "--module", "es2022", "--moduleResolution", "bundler"]
+
+
+def language_of(path: str) -> str | None:
+    with open(path, "rb") as file:
+        first = file.readline(200)
+    if path.endswith(".py") or re.match(rb"#!.*\bpython", first):
+        return "python"
+    if path.endswith((".sh", ".bash")) or re.match(rb"#!.*\b(ba|da)?sh\b", first):
+        return "shell"
+    if path.endswith((".js", ".mjs", ".cjs")) or re.match(rb"#!.*\bnode\b", first):
+        return "javascript"
+    return None
+
+
+def run(tool: list[str], paths: list[str], changed: dict[str, Change]) -> list[str]:
+    """Returns what a tool says about new lines. If it fails without naming any line, returns all that it says."""
+    if not paths:
+        return []
+    if not shutil.which(tool[0]):
+        return [f"{tool[0]} is missing: run scripts/install-dependencies"]
+    done = subprocess.run(tool + paths, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+    if done.returncode == 0:
+        return []
+    places = [x for x in map(PLACE.match, done.stdout.splitlines()) if x and os.path.isfile(x[1])]
+    if not places:
+        return [f"{os.path.basename(tool[0])} failed:\n{done.stdout.strip()}"]
+    return [x.string for x in places
+            if (change := changed.get(x[1])) and (change.is_new or int(x[2]) in change.added)]
+
+
+def findings(changed: dict[str, Change], files: list[str]) -> Iterator[str]:
+    languages = {path: language_of(path) for path in files}
+
+    def edited(language: str) -> list[str]:
+        return [path for path in changed if languages.get(path) == language]
+
+    def new_sources(language: str) -> list[str]:
+        return [path for path in edited(language) if changed[path].is_new and not path.startswith("tests/")]
+
+    yield from run(SHELLCHECK, edited("shell"), changed)
+    yield from run(FLAKE8, edited("python"), changed)
+    # Folders may have modules of the same name.
+    for folder in sorted({os.path.dirname(path) for path in new_sources("python")}):
+        yield from run(MYPY, [path for path in new_sources("python") if os.path.dirname(path) == folder], changed)
+    # ESLint looks for its own modules beside its configuration.
+    shutil.copy("tests/browser/eslint.config.mjs", MODULES)
+    yield from run(ESLINT, edited("javascript"), changed)
+    yield from run(TSC, new_sources("javascript"), changed)
