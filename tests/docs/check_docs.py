@@ -40,7 +40,7 @@ CAT = re.compile(r"\$ cat (\S+)")
 CODE_SPAN = re.compile(r"(`+)(.+?)\1", re.DOTALL)
 LINK = re.compile(r"\]\(([^)\s]+)[^)]*\)|^\[[^\]]+\]: +(\S+)", re.MULTILINE)
 SOURCE_PATH = re.compile(rf"(?<![\w/.-])(?:\./)?((?:{'|'.join(SOURCE_FOLDERS)})/[\w./*-]*)")
-PLACEHOLDER = re.compile(r"\b(NAME|FOLDER)")
+PLACEHOLDER = re.compile(r"\b(NAME|FOLDER|SUBJECT)")
 
 
 @dataclasses.dataclass
