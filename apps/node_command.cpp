@@ -12,6 +12,7 @@
 #include "gateway/request_sender.hpp"
 #include "gateway/service_listener.hpp"
 #include "runtime/os/unique_fd.hpp"
+#include "runtime/spec/spec_check.hpp"
 
 #include <sys/resource.h>
 #include <unistd.h>
@@ -118,6 +119,18 @@ result<> take_ports(const node_config& x, unique_fd& http) {
   return ok();
 }
 
+result<> check_kinds(const node_code& code,
+                     std::vector<std::string>& warnings) {
+  for (auto& kind : code.kinds) {
+    auto warning = check_own_kind(kind.info);
+    if (!warning)
+      return warning.error();
+    if (!warning.value().empty())
+      warnings.push_back(warning.value());
+  }
+  return ok();
+}
+
 void print_help() {
   std::printf("Starts a node and keeps it running.\n\n"
               "Usage: coppice node --config FILE [--SECTION.KEY=VALUE ...]\n\n"
@@ -151,6 +164,8 @@ int run_node_command(const program_call& call, node_code code) {
   auto config = load(parsed.value().config_file, parsed.value().overrides);
   if (!config)
     return complain(config.error());
+  if (auto checked = check_kinds(code, config.value().doubts); !checked)
+    return complain(checked.error());
   for (auto& doubt : config.value().doubts)
     std::fprintf(stderr, "coppice node: %s\n", doubt.c_str());
   auto only_looks = parsed.value().check;

@@ -283,6 +283,17 @@ result<> check_kind(const proto::KindInfo& x) {
   return check_pauses("retry", effective_retry({}, x));
 }
 
+result<std::string> check_own_kind(const proto::KindInfo& x) {
+  auto checked = check_kind(x);
+  if (checked)
+    return std::string{};
+  auto text = "the task kind " + in_quotes(x.name())
+              + " of this program: " + checked.error().message;
+  if (!check_kind_name("name", x.name()))
+    return error{ec::invalid_argument, text};
+  return text;
+}
+
 result<> check_spec(const proto::TaskSpec& spec, size_t encoded_size,
                     size_t max_payload, const kind_table& kinds) {
   if (encoded_size > max_payload)

@@ -61,4 +61,9 @@ result<> check_spec(const proto::TaskSpec& spec, size_t encoded_size,
 /// @returns `ec::invalid_argument`, as `check_spec` does.
 result<> check_kind(const proto::KindInfo& x);
 
+/// Checks a kind that a program adds with the SDK. No task can name a kind with
+/// an invalid name, but a spec can override invalid defaults.
+/// @returns An error for the name; a warning for the defaults, or no text.
+result<std::string> check_own_kind(const proto::KindInfo& x);
+
 } // namespace coppice
