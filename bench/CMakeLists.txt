@@ -71,5 +71,5 @@ if(COPPICE_TESTS)
   set_tests_properties(bench.task_throughput bench.waiting_tasks
     bench.distributed_jobs bench.flows bench.triggers bench.failover
     bench.detection bench.node_list_scale bench.forwarder bench.regeneration
-    PROPERTIES LABELS bench TIMEOUT 400 RUN_SERIAL ON)
+    PROPERTIES LABELS bench TIMEOUT 400 RUN_SERIAL ON SKIP_RETURN_CODE 77)
 endif()

@@ -19,6 +19,7 @@
 #include "runtime/duration.hpp"
 #include "tests/process/support/network.hpp"
 #include "tests/process/support/real_node.hpp"
+#include "tests/support/skip.hpp"
 
 #include <signal.h>
 
@@ -337,13 +338,13 @@ std::vector<std::string> split(const std::string& text) {
 int run(int rounds, const std::vector<std::string>& limits) {
   auto why = allow_networks();
   if (!why.empty())
-    std::printf("nobody is cut off here: %s\n", why.c_str());
+    skip_part("nobody is cut off here: " + why);
   std::printf("each list is looked at every %lld ms and the time that a look "
               "takes; all figures are at most that much too large\n",
               static_cast<long long>(pause_of_looks.count()));
   for (auto& limit : limits)
     run_limit(limit, rounds, why.empty());
-  return 0;
+  return verdict(true);
 }
 
 } // namespace

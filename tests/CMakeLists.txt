@@ -26,18 +26,6 @@ function(coppice_add_tests program)
     file(GLOB_RECURSE found CONFIGURE_DEPENDS "${folder}/*_test.cpp")
     list(APPEND suites ${found})
   endforeach()
-  if(COPPICE_SANITIZE STREQUAL "thread")
-    # ThreadSanitizer has nothing to find in the others.
-    foreach(source IN LISTS suites)
-      file(STRINGS "${source}" threads REGEX "#include <thread>")
-      if(NOT threads)
-        list(REMOVE_ITEM suites "${source}")
-      endif()
-    endforeach()
-    if(NOT suites)
-      return()
-    endif()
-  endif()
   coppice_suite_sources(sources ${program} ${suites})
   add_executable(${program} ${sources})
   # `coppice_suite_sources` has combined them already.
@@ -50,9 +38,27 @@ function(coppice_add_tests program)
     add_test(NAME ${arg_LABEL}.${name}
       COMMAND ${program} -s "^${name}$" -n -v4 -r 0)
     set_tests_properties(${arg_LABEL}.${name} PROPERTIES LABELS ${arg_LABEL}
-      TIMEOUT ${arg_TIMEOUT} FAIL_REGULAR_EXPRESSION "suites:  0")
+      TIMEOUT ${arg_TIMEOUT} FAIL_REGULAR_EXPRESSION "suites:  0"
+      SKIP_RETURN_CODE 77)
   endforeach()
 endfunction()
+
+if(COPPICE_SANITIZE STREQUAL "thread")
+  # The suites that start threads, in the layers without CAF. Not those of
+  # gateway/api and gateway/forward: protobuf lays out maps differently for
+  # ThreadSanitizer, so a library that was built without it cannot be used.
+  set(threaded
+    gateway/http/server_stop_test.cpp
+    gateway/http/server_test.cpp
+    runtime/dispatch/slot_pool_test.cpp
+    runtime/os/files_test.cpp
+    storage/lmdb/lmdb_env_test.cpp
+    storage/tables/tables_test.cpp)
+  list(TRANSFORM threaded PREPEND "${CMAKE_CURRENT_SOURCE_DIR}/")
+  coppice_add_tests(thread_tests LABEL unit TIMEOUT 600
+    SUITES ${threaded} LIBRARIES coppice::http)
+  return()
+endif()
 
 coppice_add_tests(runtime_tests LABEL unit TIMEOUT 600
   FOLDERS runtime config LIBRARIES coppice::config)
@@ -62,33 +68,40 @@ coppice_add_tests(http_tests LABEL unit TIMEOUT 600
   FOLDERS gateway/http LIBRARIES coppice::http)
 coppice_add_tests(cluster_tests LABEL cluster TIMEOUT 1200
   FOLDERS cluster LIBRARIES coppice::planning)
-if(NOT COPPICE_SANITIZE STREQUAL "thread")
-  # It has no threads, and protobuf lays out maps differently for
-  # ThreadSanitizer: one that was built without it cannot be used.
-  coppice_add_tests(gateway_tests LABEL unit TIMEOUT 600
-    FOLDERS gateway/api gateway/forward LIBRARIES coppice::http)
-  # It is shorter by default, and longer with `scripts/soak http_fuzz`.
-  set_tests_properties(unit.hostile_clients_test PROPERTIES
-    ENVIRONMENT "COPPICE_FUZZ_SECONDS=60")
-  file(GLOB fixtures CONFIGURE_DEPENDS "actors/*_fixture.cpp")
-  add_library(coppice_actor_fixtures STATIC ${fixtures})
-  target_link_libraries(coppice_actor_fixtures
-    PUBLIC coppice_test_main coppice::actors)
-  coppice_add_tests(actor_tests LABEL actor TIMEOUT 600
-    FOLDERS actors gateway/actors
-    LIBRARIES coppice_actor_fixtures coppice::gateway)
-  coppice_add_tests(apps_tests LABEL unit TIMEOUT 600
-    FOLDERS apps examples LIBRARIES coppice::apps seat-desk-service)
-  coppice_compile_quickly(coppice_actors coppice_gateway coppice_apps
-    coppice_actor_fixtures actor_tests apps_tests)
-  # These connect by TCP. On a busy machine an actor system of CAF 0.17 may end
-  # before its broker: memory that is lost at exit says nothing there.
-  set_tests_properties(actor.worker_link_test actor.middleman_test unit.client_test
-    unit.client_commands_test unit.logs_command_test unit.submit_command_test
-    unit.watch_command_test
-    PROPERTIES ENVIRONMENT "ASAN_OPTIONS=detect_leaks=0")
-  add_subdirectory(process)
-endif()
+coppice_add_tests(gateway_tests LABEL unit TIMEOUT 600
+  FOLDERS gateway/api gateway/forward LIBRARIES coppice::http)
+# It is shorter by default, and longer with `scripts/soak http_fuzz`.
+set_tests_properties(unit.hostile_clients_test PROPERTIES
+  ENVIRONMENT "COPPICE_FUZZ_SECONDS=60")
+file(GLOB fixtures CONFIGURE_DEPENDS "actors/*_fixture.cpp")
+add_library(coppice_actor_fixtures STATIC ${fixtures})
+target_link_libraries(coppice_actor_fixtures
+  PUBLIC coppice_test_main coppice::actors)
+coppice_add_tests(actor_tests LABEL actor TIMEOUT 600
+  FOLDERS actors gateway/actors
+  LIBRARIES coppice_actor_fixtures coppice::gateway)
+coppice_add_tests(apps_tests LABEL unit TIMEOUT 600
+  FOLDERS apps examples LIBRARIES coppice::apps seat-desk-service)
+coppice_compile_quickly(coppice_actors coppice_gateway coppice_apps
+  coppice_actor_fixtures actor_tests apps_tests)
+# These connect by TCP. On a busy machine an actor system of CAF 0.17 may end
+# before its broker: memory that is lost at exit says nothing there.
+set_tests_properties(actor.worker_link_test actor.middleman_test unit.client_test
+  unit.client_commands_test unit.logs_command_test unit.submit_command_test
+  unit.watch_command_test
+  PROPERTIES ENVIRONMENT "ASAN_OPTIONS=detect_leaks=0")
+add_subdirectory(process)
+add_subdirectory(docs)
+add_subdirectory(generated)
+
+add_test(NAME unit.released_fields
+  COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/proto/check_released.py")
+set_tests_properties(unit.released_fields PROPERTIES LABELS unit TIMEOUT 300)
+add_test(NAME process.lint_test
+  COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/scripts/lint_test.py")
+set_tests_properties(process.lint_test PROPERTIES LABELS process TIMEOUT 600
+  SKIP_RETURN_CODE 77)
+
 if(NOT COPPICE_SANITIZE)
   add_subdirectory(fuzz)
 endif()

@@ -35,11 +35,6 @@ set_tests_properties(process.exclusive_test process.nodes_test
   process.observer_test process.partition_test process.regeneration_test
   PROPERTIES RUN_SERIAL ON)
 
-# Exit with this where they may not mount a disk, have a network of their own, or
-# become another user and root again.
-set_tests_properties(process.disk_full_test process.partition_test
-  process.sudo_test PROPERTIES SKIP_RETURN_CODE 77)
-
 # A trial is a program of its own: scripts/soak runs its full form.
 add_library(coppice_trial STATIC
   trials/fault_plan.cpp trials/faults.cpp trials/history.cpp trials/journal.cpp
@@ -96,7 +91,7 @@ set_tests_properties(process.task_trial process.cluster_trial
   process.split_trial process.flow_trial
   process.busy_trial process.autonomy_trial process.service_trial
   process.regeneration_trial process.regeneration_latency PROPERTIES
-  LABELS process TIMEOUT 600 RUN_SERIAL ON)
+  LABELS process TIMEOUT 600 RUN_SERIAL ON SKIP_RETURN_CODE 77)
 
 add_executable(schedule_probe
   "${PROJECT_SOURCE_DIR}/tests/runtime/trigger/schedule_probe.cpp")

@@ -5,6 +5,7 @@
 
 #include "tests/process/support/real_node.hpp"
 #include "tests/process/support/small_disk.hpp"
+#include "tests/support/skip.hpp"
 
 #include <caf/test/unit_test.hpp>
 
@@ -25,18 +26,8 @@ namespace {
 
 constexpr uint64_t MiB = uint64_t{1} << 20;
 
-/// Exit code that CTest takes for "skipped".
-constexpr int skipped = 77;
-
 /// Runs before the test engine starts threads: namespaces need a single thread.
-const auto may_mount = [] {
-  auto why = allow_mounts();
-  if (why.empty())
-    return true;
-  std::fprintf(stderr, "SKIPPED: cannot mount a small disk here: %s\n",
-               why.c_str());
-  ::_exit(skipped);
-}();
+const auto why_no_disk = allow_mounts();
 
 bool contains(const std::string& text, const std::string& part) {
   return text.find(part) != std::string::npos;
@@ -122,6 +113,8 @@ private:
 };
 
 struct fixture {
+  requirement needs{"a small disk", why_no_disk};
+
   /// Starts a node on the small disk.
   void start(std::map<std::string, std::string> settings) {
     settings["data.dir"] = (disk.path() / "data").string();

@@ -7,6 +7,7 @@
 
 #include "tests/process/support/network.hpp"
 #include "tests/process/support/real_node.hpp"
+#include "tests/support/skip.hpp"
 
 #include <caf/test/unit_test.hpp>
 
@@ -156,10 +157,8 @@ CAF_TEST(an exclusive task on a node that freezes does not go on with it) {
 }
 
 CAF_TEST(an exclusive task on a node that is cut off ends before its lease) {
-  if (!net) {
-    CAF_MESSAGE("left out: " << why_no_network);
-    return;
-  }
+  if (!net)
+    return skip_part("no node is cut off: " + why_no_network);
   net->cut(workers[0]->host(), manager->host());
   CAF_REQUIRE(eventually([&] { return seen().count(2) != 0; }));
   net->heal();

@@ -5,6 +5,7 @@
 
 #include "tests/process/support/network.hpp"
 #include "tests/process/support/real_cluster.hpp"
+#include "tests/support/skip.hpp"
 
 #include <caf/test/unit_test.hpp>
 
@@ -28,20 +29,12 @@ using clock_type = std::chrono::steady_clock;
 /// Long enough for requests that succeed, and short for those that are cut off.
 constexpr auto soon = 3s;
 
-/// Exit code that CTest takes for "skipped".
-constexpr int skipped = 77;
-
 /// Runs before the test engine starts threads: namespaces need a single thread.
-const auto may_cut = [] {
-  auto why = allow_networks();
-  if (why.empty())
-    return true;
-  std::fprintf(stderr, "SKIPPED: cannot have a network here: %s\n",
-               why.c_str());
-  ::_exit(skipped);
-}();
+const auto why_no_network = allow_networks();
 
 struct fixture {
+  requirement needs{"a network of its own", why_no_network};
+
   fixture() {
     for (auto name : {"w1", "w2"})
       workers.push_back(

@@ -4,6 +4,7 @@
 // Tasks that become root, on a node that is not root.
 
 #include "tests/process/support/real_cluster.hpp"
+#include "tests/support/skip.hpp"
 
 #include <caf/test/unit_test.hpp>
 
@@ -41,9 +42,8 @@ const auto& place() {
         && does("install -g 65534 -m 4750 /usr/bin/setpriv " + tool)
         && does(as_nobody + tool + " --reuid 0 --regid 0 --clear-groups true");
     if (!works) {
-      std::fprintf(stderr, "SKIPPED: no program becomes root here\n");
       folder.reset();
-      ::_exit(77); // CTest takes this for "skipped".
+      skip_all("no program becomes root here");
     }
     return folder;
   }();

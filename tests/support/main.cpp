@@ -2,6 +2,9 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #define CAF_TEST_NO_MAIN
+#include "runtime/invariant.hpp"
+#include "tests/support/skip.hpp"
+
 #include <caf/test/unit_test_impl.hpp>
 
 #include <iostream>
@@ -57,5 +60,6 @@ int main(int argc, char** argv) {
   // CAF uses it until the process ends.
   static failures_only output{std::cerr.rdbuf()};
   std::cerr.rdbuf(&output);
-  return caf::test::main(argc, argv);
+  coppice::checks_invariants = true;
+  return coppice::test::verdict(caf::test::main(argc, argv) == 0);
 }

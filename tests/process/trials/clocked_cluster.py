@@ -193,7 +193,7 @@ class Cluster:
 def try_out(run, given, prefix):
     """Runs a trial in a new folder, which is kept after a failure. Returns the exit code."""
     if not find_faketime():
-        print("skipped: the package faketime is missing")
+        print("SKIPPED: the package faketime is missing")
         return SKIPPED
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1)) # Lets the trial stop what it has started.
     folder = pathlib.Path(tempfile.mkdtemp(prefix=prefix))

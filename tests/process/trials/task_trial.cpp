@@ -13,6 +13,7 @@
 #include "tests/process/trials/load.hpp"
 #include "tests/process/trials/trial_options.hpp"
 #include "tests/process/trials/world.hpp"
+#include "tests/support/skip.hpp"
 
 #include <chrono>
 #include <cstdio>
@@ -94,10 +95,10 @@ int main(int argc, char** argv) {
     auto options = parse({argv + 1, argv + argc});
     if (options.partitions > 0)
       if (auto why = test::allow_networks(); !why.empty()) {
-        std::printf("partitions are left out: %s\n", why.c_str());
+        test::skip_part("partitions are left out: " + why);
         options.partitions = 0;
       }
-    return run(options) ? 0 : 1;
+    return test::verdict(run(options));
   } catch (const std::exception& x) {
     std::printf("FAILED: %s\n", x.what());
     return 1;
