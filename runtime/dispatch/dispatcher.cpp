@@ -3,6 +3,8 @@
 
 #include "runtime/dispatch/dispatcher.hpp"
 
+#include "runtime/invariant.hpp"
+
 #include <algorithm>
 #include <limits>
 #include <tuple>
@@ -118,6 +120,7 @@ void dispatcher::add_product(class_state& x, uint32_t product,
 }
 
 uint32_t dispatcher::next_product(class_state& x) {
+  COPPICE_ASSERT(!x.order.empty() && x.order.size() == x.ready.size());
   for (;;) {
     auto [served, product] = *x.order.begin();
     auto last = served_[product];
@@ -138,13 +141,16 @@ void dispatcher::take_turn(class_state& x) {
 
 void dispatcher::drop_product(class_state& x, uint32_t product) {
   auto place = x.ready.find(product);
+  COPPICE_ASSERT(place != x.ready.end());
   x.order.erase({place->second.served, product});
   x.ready.erase(place);
   if (!x.ready.empty())
     return;
   turns_.erase(x.at);
-  for (auto* what : x.matching)
+  for (auto* what : x.matching) {
+    COPPICE_ASSERT(what->ready_classes > 0);
     --what->ready_classes;
+  }
 }
 
 void dispatcher::count_served(class_state& x, uint32_t product) {
@@ -261,6 +267,7 @@ dispatcher::worker_to_save(const class_state& x) const {
 }
 
 void dispatcher::reserve(worker_state& x, uint32_t weight) {
+  COPPICE_ASSERT(x.what && x.left().fits(weight));
   update(x, [&] {
     x.reserved += weight;
     x.chosen = ++choices_;
@@ -344,6 +351,7 @@ dispatcher::pick_one(queue_reader& queue, uint32_t task_class, class_state& x) {
     count_picked(x, *product, true);
     reserve(*worker, x.weight);
     task_id id{*product, found->binding, found->sequence};
+    COPPICE_ASSERT(!in_flight(id));
     flights_.emplace(id, flight{task_class, *found, worker->key});
     return pick{id, task_class, worker->key};
   }
@@ -384,6 +392,8 @@ bool dispatcher::settled(const task_id& id, bool granted) {
     return false;
   auto& x = node.mapped();
   auto& task_class = classes_.at(x.task_class);
+  COPPICE_ASSERT(workers_.contains(x.worker)
+                 && workers_.at(x.worker).reserved >= task_class.weight);
   release(x.worker, task_class.weight, granted);
   count_picked(task_class, id.product, false);
   if (!granted)

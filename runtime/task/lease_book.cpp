@@ -3,6 +3,8 @@
 
 #include "runtime/task/lease_book.hpp"
 
+#include "runtime/invariant.hpp"
+
 #include <algorithm>
 #include <limits>
 
@@ -40,7 +42,7 @@ bool same_progress(const proto::Progress& x, const proto::Progress& y) {
 } // namespace
 
 lease_book::lease_book(lease_limits limits) : limits_(limits) {
-  // nop
+  COPPICE_ASSERT(limits.lease.count() > 0 && limits.tick.count() > 0);
 }
 
 // -- modifiers ----------------------------------------------------------------
@@ -76,6 +78,7 @@ bool lease_book::erase(const attempt_key& key) {
   if (i == entries_.end())
     return false;
   auto& x = i->second;
+  COPPICE_ASSERT(x.node->second.attempts.contains(key));
   wakes_.erase({x.wake, key});
   x.node->second.attempts.erase(key);
   if (x.node->second.attempts.empty())
@@ -140,6 +143,8 @@ std::vector<attempt_key> lease_book::node_gone(const worker_key& worker) {
 }
 
 std::vector<lease_book::expiry> lease_book::tick(time_point now) {
+  COPPICE_ASSERT(wakes_.size() <= entries_.size()
+                 && nodes_.size() <= entries_.size());
   now_ = to_book(now);
   ticked_ = std::max(ticked_.value_or(now), now);
   std::vector<expiry> result;
@@ -226,6 +231,8 @@ lease_book::deadline lease_book::next_deadline(const entry& x) const {
 }
 
 void lease_book::schedule(const attempt_key& key, entry& x) {
+  // Each attempt that has not ended has a wake, or it would never expire.
+  COPPICE_ASSERT(x.facts.ended || wakes_.contains({x.wake, key}));
   wakes_.erase({x.wake, key});
   x.wake = next_deadline(x).at;
   if (!x.facts.ended)
@@ -235,6 +242,7 @@ void lease_book::schedule(const attempt_key& key, entry& x) {
 lease_book::expiry lease_book::expire(const attempt_key& key, entry& x,
                                       proto::Reason reason) {
   auto& facts = x.facts;
+  COPPICE_ASSERT(!facts.ended);
   facts.ended = facts.stopping || reason == proto::LEASE_EXPIRED;
   if (!facts.ended) {
     facts.stopping = reason;

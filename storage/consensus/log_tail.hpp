@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "runtime/invariant.hpp"
 #include "storage/consensus/log_entry.hpp"
 
 #include <cstddef>
@@ -51,6 +52,7 @@ public:
   /// Returns the entries in [*from*, *to*), valid until the next modifier.
   /// @pre `first() <= from && from <= to && to <= last() + 1`
   std::span<const log_entry> range(uint64_t from, uint64_t to) const {
+    COPPICE_ASSERT(first() <= from && from <= to && to <= last() + 1);
     return std::span{entries_}.subspan(gone_ + (from - first_), to - from);
   }
 

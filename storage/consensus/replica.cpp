@@ -3,6 +3,7 @@
 
 #include "storage/consensus/replica.hpp"
 
+#include "runtime/invariant.hpp"
 #include "runtime/key_codec.hpp"
 #include "storage/consensus/replica_boot.hpp"
 
@@ -238,10 +239,12 @@ result<> replica::carry_out(engine_update x,
 }
 
 void replica::append(uint64_t first, std::span<const log_entry> xs) {
+  COPPICE_ASSERT(first <= tail_.last() + 1);
   if (first <= tail_.last())
     cut(first);
   auto index = first;
   for (auto& x : xs) {
+    COPPICE_ASSERT(x.term >= term_of(index - 1));
     if (x.type == entry_type::configuration)
       configurations_.push_back({index, std::string{x.bytes()}});
     heads_.push_back({x.term, x.type, static_cast<uint32_t>(x.bytes().size())});
@@ -251,6 +254,8 @@ void replica::append(uint64_t first, std::span<const log_entry> xs) {
 }
 
 void replica::cut(uint64_t index) {
+  // What is committed stays.
+  COPPICE_ASSERT(index > commit_);
   tail_.truncate(index);
   heads_.resize(index - base_.position.index - 1);
   while (configurations_.back().index >= index)
@@ -323,6 +328,7 @@ result<> replica::note_role(const engine_update& x) {
 result<> replica::note_commit() {
   // libraft may go back: a late message with few entries makes it forget.
   auto commit = std::max(commit_, engine_.commit_index());
+  COPPICE_ASSERT(commit <= tail_.last());
   auto before = std::exchange(commit_, commit);
   if (configurations_.back().index <= before)
     return ok();
@@ -395,6 +401,7 @@ result<std::vector<log_entry>> replica::read(uint64_t from, uint64_t to,
 }
 
 uint64_t replica::term_of(uint64_t index) const {
+  COPPICE_ASSERT(index >= base_.position.index && index <= tail_.last());
   if (index == base_.position.index)
     return base_.position.term;
   return heads_[index - base_.position.index - 1].term;

@@ -1,6 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
+#include "runtime/invariant.hpp"
 #include "storage/consensus/replica.hpp"
 
 #include <algorithm>
@@ -26,6 +27,7 @@ result<std::vector<committed_entry>> replica::next_committed(size_t max_bytes) {
 }
 
 void replica::applied(uint64_t index) {
+  COPPICE_ASSERT(index <= delivered_);
   applied_ = std::max(applied_, index);
   freshness_.applied(applied_);
 }
@@ -80,6 +82,7 @@ void replica::note_offer(const peer_message& x) {
 }
 
 log_base replica::position_at(uint64_t index) const {
+  COPPICE_ASSERT(index <= delivered_);
   return {{index, term_of(index)}, configuration_at(index)};
 }
 

@@ -4,6 +4,7 @@
 // The end of a replica's turn: writes to disk, sends messages, and reports to
 // the caller.
 
+#include "runtime/invariant.hpp"
 #include "storage/consensus/replica.hpp"
 
 #include <algorithm>
@@ -64,6 +65,12 @@ bool replica::dirty() const {
 result<> replica::persist() {
   auto state = engine_.state();
   auto last = tail_.last();
+  COPPICE_ASSERT(base_.position.index + heads_.size() == last);
+  COPPICE_ASSERT(state.term >= durable_state_.term);
+  // One vote in each term.
+  COPPICE_ASSERT(state.term > durable_state_.term
+                 || durable_state_.voted_for == 0
+                 || state.voted_for == durable_state_.voted_for);
   log_write x;
   if (state != durable_state_)
     x.state = state;

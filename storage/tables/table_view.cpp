@@ -3,6 +3,8 @@
 
 #include "storage/tables/table_view.hpp"
 
+#include "runtime/invariant.hpp"
+
 #include <string>
 #include <utility>
 
@@ -41,6 +43,7 @@ void table_view::insert_new(table where, std::string_view key,
                             std::string_view value) {
   if (!is_key(key))
     return fail(bad_key(where, key));
+  COPPICE_ASSERT(!get(where, key));
   layers_.active->insert_new(where, key, value);
 }
 

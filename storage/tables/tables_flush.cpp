@@ -1,6 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
+#include "runtime/invariant.hpp"
 #include "runtime/key_codec.hpp"
 #include "storage/tables/tables_impl.hpp"
 
@@ -14,6 +15,7 @@ void tables::impl::freeze() {
   auto next = std::make_unique<overlay>();
   {
     auto guard = lock.alone();
+    COPPICE_ASSERT(!frozen);
     frozen = std::move(active);
     active = std::move(next);
     frozen_end = end;
@@ -84,6 +86,8 @@ bool tables::impl::flush_once() {
   std::unique_ptr<overlay> dropped;
   if (written) {
     auto guard = lock.alone();
+    COPPICE_ASSERT(durable <= frozen_end.position.index);
+    COPPICE_ASSERT(frozen_end.position.index <= applied);
     dropped = std::move(frozen);
     durable = frozen_end.position.index;
   }
