@@ -27,9 +27,8 @@ int64_t seconds_of(const proto::Event& x) {
   return x.at_ms() / 1'000;
 }
 
-/// Returns the events for which a trigger starts. If the node was away or
-/// lacked the service, the trigger's rule for missed firings decides on late
-/// ones.
+/// Returns the events for which a trigger starts. On a node, the rule for
+/// missed firings decides on late ones, unless they have waited in the backlog.
 std::vector<event_queue::event_ptr>
 choose(const proto::Schedule& rules, const firing_place& here,
        std::vector<event_queue::event_ptr> xs, int64_t now) {
@@ -40,8 +39,7 @@ choose(const proto::Schedule& rules, const firing_place& here,
   std::vector<event_queue::event_ptr> late;
   std::vector<event_queue::event_ptr> out;
   for (auto& x : xs) {
-    auto has_waited = rules.needs() != proto::NODES_UNSPECIFIED
-                      && x->name().starts_with(again_prefix);
+    auto has_waited = x->name().starts_with(again_prefix);
     (now - seconds_of(*x) > fresh_s && !has_waited ? late : out).push_back(x);
   }
   auto most = rules.missed() == proto::MISSED_ALL    ? max_late

@@ -8,6 +8,8 @@
 #include "runtime/utf8.hpp"
 #include "storage/rows/node_list_rows.hpp"
 
+#include <algorithm>
+
 namespace coppice {
 
 namespace {
@@ -16,6 +18,16 @@ constexpr size_t longest_reason = 1'000;
 
 /// Refusals for less than this are normal, for example during an election.
 constexpr int64_t refusal_grace_s = 3;
+
+/// Returns whether a trigger has nodes, and all are down or stopped.
+bool are_all_away(const table_view& view, const proto::Trigger& x) {
+  auto rows = get_list_rows(view);
+  for (auto& row : rows)
+    if (row.state == node_state::left)
+      row.state = node_state::down;
+  auto own = workers_for(x, workers_in(rows));
+  return !own.empty() && std::ranges::none_of(own, &known_worker::healthy);
+}
 
 } // namespace
 
@@ -28,7 +40,9 @@ std::string firing_desk::find_obstacle(const table_view& view,
   if (auto okay = expect_zones(x.schedule(), "node " + node); is_here && !okay)
     return okay.error().message;
   if (x.schedule().needs() == proto::NODES_UNSPECIFIED)
-    return {};
+    return !is_here && service_of(x).empty() && are_all_away(view, x)
+             ? "none of its nodes is healthy"
+             : "";
   auto workers
     = here.node.empty() ? workers_in(get_list_rows(view)) : here.workers;
   return has_needed(x, workers)

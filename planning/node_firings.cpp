@@ -58,7 +58,12 @@ std::optional<proto::RunEnd> find_end(const table_view& view,
   auto trigger = trigger_in(*row);
   size_t succeeded = 0;
   size_t failed = 0;
-  for (auto& y : get_firings(view, x.trigger(), x.key())) {
+  auto reports = get_firings(view, x.trigger(), x.key());
+  // After a burst, the history is too short to have this one.
+  if (std::ranges::none_of(reports,
+                           [&](auto& y) { return y.node() == x.node(); }))
+    reports.push_back(x);
+  for (auto& y : reports) {
     succeeded += y.state() == proto::SUCCEEDED ? 1 : 0;
     failed += has_ended(y.state()) && y.state() != proto::SUCCEEDED ? 1 : 0;
   }

@@ -144,9 +144,7 @@ void trigger_planner::set(const table_view& view,
   if (!is_here && !desk_.here.node.empty() && !service_of(trigger).empty())
     absent_.insert(trigger.name());
   // The cluster keeps the events for which nodes may have to wait.
-  auto may_wait = !service_of(trigger).empty()
-                  || trigger.schedule().needs() != proto::NODES_UNSPECIFIED;
-  if (!row.paused() && (is_here || (desk_.here.node.empty() && may_wait)))
+  if (!row.paused() && (is_here || desk_.here.node.empty()))
     events_.set(trigger, row.since_event(), desk_.here);
   if (row.paused() || !is_here)
     return triggers_.set(trigger.name(), {});

@@ -12,6 +12,7 @@
 #include "runtime/trigger/event_data.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "runtime/trigger/trigger_answers.hpp"
+#include "storage/rows/node_list_rows.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -42,6 +43,7 @@ void describe(proto::DefinitionRow row, const due_list::entry* known,
 /// Adds what is wrong with a trigger, and when nodes start it next.
 /// @param node Name of this node.
 void add_outlook(const table_view& view, const trigger_troubles& troubles,
+                 const std::vector<known_worker>& workers,
                  const std::string& node, int64_t now,
                  proto::TriggersReply::Item& x) {
   if (x.definition().paused())
@@ -55,6 +57,9 @@ void add_outlook(const table_view& view, const trigger_troubles& troubles,
       x.clear_next_ms();
     return;
   }
+  if (x.trouble().empty() && service_of(trigger).empty()
+      && workers_for(trigger, workers).empty())
+    x.set_trouble("has no node: no worker has its labels");
   auto delay = delay_of(trigger);
   auto times = schedule_of(view, trigger, node);
   if (!times && x.trouble().empty())
@@ -162,6 +167,7 @@ trigger_scheduler_state::list(const proto::TriggersRequest& x) const {
     *store, [&](const table_view& view, proto::Reply& reply) -> result<> {
       auto& out = *reply.mutable_triggers();
       auto& all = planner.triggers();
+      auto workers = workers_in(get_list_rows(view));
       auto add_calendar = [&](const std::string& calendar) {
         if (auto row
             = get_definition(view, definition_kind::calendar, calendar))
@@ -178,8 +184,8 @@ trigger_scheduler_state::list(const proto::TriggersRequest& x) const {
         }
       if (!x.names().empty()) {
         for (auto& found : *out.mutable_triggers())
-          add_outlook(view, planner.troubles(), options.self.node, now(),
-                      found);
+          add_outlook(view, planner.troubles(), workers, options.self.node,
+                      now(), found);
         return ok();
       }
       auto limit
@@ -198,7 +204,8 @@ trigger_scheduler_state::list(const proto::TriggersRequest& x) const {
       if (next == all.all().end())
         out.clear_next();
       for (auto& found : *out.mutable_triggers())
-        add_outlook(view, planner.troubles(), options.self.node, now(), found);
+        add_outlook(view, planner.troubles(), workers, options.self.node, now(),
+                    found);
       return ok();
     });
 }

@@ -5,6 +5,7 @@
 
 #include "planning/definition_mirror.hpp"
 #include "planning/event_relay.hpp"
+#include "planning/node_firings.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "storage/state_machine/commands.hpp"
 #include "tests/planning/trigger_fixture.hpp"
@@ -171,8 +172,10 @@ CAF_TEST(a restore does not start what was given up) {
   CAF_CHECK_EQUAL(f.started_with_node(), 0u);
 }
 
-CAF_TEST(a node that lost its data gets the events that waited) {
-  auto x = waiting::trigger("p/t", "e", true);
+namespace {
+
+void check_relay(bool needs_all) {
+  auto x = waiting::trigger("p/t", "e", needs_all);
   x.mutable_schedule()->set_where("every-node");
   trigger_fixture f;
   f.define(x);
@@ -200,6 +203,35 @@ CAF_TEST(a node that lost its data gets the events that waited) {
     node.cluster.read([&](auto& view) { return mirror_command(view, news); }));
   node.work();
   CAF_CHECK_EQUAL(node.started, keys);
+}
+
+} // namespace
+
+CAF_TEST(a node that lost its data gets the events that waited) {
+  check_relay(true);
+}
+
+CAF_TEST(events wait while all nodes of a trigger are away) {
+  check_relay(false);
+}
+
+CAF_TEST(an end counts even if later claims have pushed out its row) {
+  auto x = waiting::trigger("p/t", "e");
+  x.mutable_schedule()->set_where("resource:db");
+  trigger_fixture f;
+  f.define(x);
+  proto::DefinitionCommand reports;
+  for (size_t i = 0; i < 2 * max_firings; ++i) {
+    f.pass(1);
+    *reports.add_put_firings() = to_firing(
+      {"p/t", {}, event_key("p/t", f.now, "1"), f.now}, "w", proto::LEASED);
+  }
+  auto first = reports.put_firings(0);
+  first.set_state(proto::SUCCEEDED);
+  *reports.add_put_firings() = first;
+  f.commit(reports);
+  auto end = f.cluster.read([&](auto& view) { return find_end(view, first); });
+  CAF_CHECK(end && end->state() == proto::SUCCEEDED);
 }
 
 CAF_TEST(events wait for a service unless a node has dealt with them) {
