@@ -27,7 +27,7 @@ CAF_TEST(the newest format has a frozen data folder) {
                 + "' -C '" + folder.path().string() + "'";
   CAF_REQUIRE(std::system(unpack.c_str()) == 0);
   auto store = test::unwrap(open_tables(
-    folder.path() / "coppice/groups/cluster/tables", test::quick_tables()));
+    folder.path() / "coppice/groups/cluster", test::quick_tables()));
   auto format = test::unwrap(store->read(
     [](const table_view& view, uint64_t) { return get_format(view); }));
   CAF_CHECK_EQUAL(format, tables_format);
