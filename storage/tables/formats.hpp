@@ -35,8 +35,12 @@ inline constexpr uint32_t counts_format = 8;
 /// Adds the backlogs of triggers, and keys that outlast their events.
 inline constexpr uint32_t backlog_format = 9;
 
+/// Adds scripts, tasks for one node, lost results, and runs that wait for their
+/// turn.
+inline constexpr uint32_t scripts_format = 10;
+
 /// Newest format that this version knows. An entry of the log raises the tables
 /// of a group to it once all managers know it.
-inline constexpr uint32_t tables_format = backlog_format;
+inline constexpr uint32_t tables_format = scripts_format;
 
 } // namespace coppice
