@@ -3,18 +3,20 @@
 
 #include "runtime/flow/condition.hpp"
 
+#include "runtime/flow/decimal.hpp"
 #include "runtime/spec/placeholders.hpp"
 #include "runtime/spelling.hpp"
 
+#include <algorithm>
 #include <array>
-#include <charconv>
-#include <compare>
 #include <optional>
 #include <utility>
 
 namespace coppice {
 
 namespace {
+
+// -- parsing ------------------------------------------------------------------
 
 /// Longer ones come first, so that `<=` is not taken for `<`.
 constexpr std::array<std::pair<std::string_view, comparison>, 6> signs{{
@@ -26,44 +28,163 @@ constexpr std::array<std::pair<std::string_view, comparison>, 6> signs{{
   {">", comparison::greater},
 }};
 
-std::optional<double> to_number(const std::string& x) {
-  auto value = 0.0;
-  auto* end = x.data() + x.size();
-  auto [stop, err] = std::from_chars(x.data(), end, value);
-  return err == std::errc{} && stop == end ? std::optional{value}
-                                           : std::nullopt;
+/// Word processors replace the first two by the last two.
+constexpr std::array<std::pair<std::string_view, std::string_view>, 4>
+  quote_marks{{{"\"", "\""}, {"'", "'"}, {"“", "”"}, {"‘", "’"}}};
+
+constexpr std::array<std::string_view, 3> and_marks{"&&", " and ", " AND "};
+
+constexpr std::array<std::string_view, 3> or_marks{"||", " or ", " OR "};
+
+std::string_view without_space(std::string_view x) {
+  constexpr auto space = " \t\r\n";
+  x.remove_prefix(std::min(x.find_first_not_of(space), x.size()));
+  return x.substr(0, x.find_last_not_of(space) + 1);
 }
 
-} // namespace
-
-result<condition> parse_condition(std::string_view text) {
-  // The leftmost one counts, whichever it is.
-  auto at = text.size();
-  const std::pair<std::string_view, comparison>* found = nullptr;
-  for (auto& sign : signs)
-    if (auto i = text.find(sign.first); i < at) {
-      at = i;
-      found = &sign;
+/// Returns *text* with everything between quotes blanked out, so that no
+/// operator is found there. A quote within a word is an apostrophe.
+std::string without_quoted(std::string_view text) {
+  std::string out{text};
+  for (size_t i = 0; i < text.size(); ++i) {
+    if (i > 0
+        && std::string_view{" \t\r\n=<>&|"}.find(text[i - 1]) == text.npos)
+      continue;
+    for (auto [open, close] : quote_marks) {
+      if (!text.substr(i).starts_with(open))
+        continue;
+      auto end = text.find(close, i + open.size());
+      if (end == text.npos)
+        return out;
+      std::fill_n(out.begin() + static_cast<ptrdiff_t>(i), end - i, '_');
+      i = end;
+      break;
     }
-  if (!found)
-    return error{ec::invalid_argument,
-                 in_quotes(text)
-                   + " is not a comparison; write A == B, or use != < <= > >="};
-  return condition{
-    std::string{without_blanks(text.substr(0, at))}, found->second,
-    std::string{without_blanks(text.substr(at + found->first.size()))}};
+  }
+  return out;
 }
 
-bool is_number(const std::string& x) {
-  return to_number(x).has_value();
+/// Cuts *text* at each of some marks that is outside of quotes.
+std::vector<std::string_view>
+cut_at(std::string_view text, const std::array<std::string_view, 3>& marks) {
+  auto plain = without_quoted(text);
+  std::ranges::replace(plain, '\n', ' ');
+  std::vector<std::string_view> out;
+  size_t begin = 0;
+  for (size_t i = 0; i < plain.size(); ++i)
+    for (auto mark : marks)
+      if (i >= begin && std::string_view{plain}.substr(i).starts_with(mark)) {
+        out.push_back(text.substr(begin, i - begin));
+        begin = i + mark.size();
+      }
+  out.push_back(text.substr(begin));
+  return out;
 }
 
-bool holds(const condition& x) {
-  auto left = to_number(x.left);
-  auto right = to_number(x.right);
-  auto order = left && right ? *left <=> *right
-                             : std::partial_ordering{x.left <=> x.right};
-  switch (x.how) {
+operand to_operand(std::string_view text) {
+  text = without_space(text);
+  for (auto [open, close] : quote_marks)
+    if (text.size() >= open.size() + close.size() && text.starts_with(open)
+        && text.find(close, open.size()) == text.size() - close.size())
+      return {std::string{text.substr(open.size(), text.size() - open.size()
+                                                     - close.size())},
+              true};
+  return {std::string{text}};
+}
+
+/// Parses one comparison. The leftmost operator counts.
+/// @param plain The same text, without what cannot be an operator.
+std::optional<condition> to_condition(std::string_view text,
+                                      std::string_view plain) {
+  for (size_t at = 0; at < plain.size(); ++at)
+    for (auto [sign, how] : signs)
+      if (plain.substr(at).starts_with(sign))
+        return condition{to_operand(text.substr(0, at)), how,
+                         to_operand(text.substr(at + sign.size()))};
+  return std::nullopt;
+}
+
+/// Returns `nullopt` unless each part is a comparison.
+std::optional<condition_lists> to_lists(std::string_view text) {
+  condition_lists out;
+  for (auto alternative : cut_at(text, or_marks)) {
+    auto& all = out.emplace_back();
+    for (auto part : cut_at(alternative, and_marks)) {
+      auto found = to_condition(part, without_quoted(part));
+      if (!found)
+        return std::nullopt;
+      all.push_back(std::move(*found));
+    }
+  }
+  return out;
+}
+
+// -- checking -----------------------------------------------------------------
+
+bool has_placeholder(const operand& x) {
+  return std::ranges::any_of(cut_at_placeholders(x.text), &text_part::is_name);
+}
+
+bool is_order(const condition& x) {
+  return x.how != comparison::equal && x.how != comparison::unequal;
+}
+
+/// Returns what is wrong with the text around an operator; empty if nothing is.
+std::string_view fault_of(const operand& x, bool is_left) {
+  std::string_view text = x.text;
+  auto has
+    = [&](std::string_view part) { return text.find(part) != text.npos; };
+  if (x.is_quoted || text.empty())
+    return {};
+  if (std::string_view{"=<>"}.find(is_left ? text.back() : text.front())
+        != text.npos
+      || (!is_left && text.front() == '~'))
+    return "has an unknown operator; use == != < <= > >=";
+  if (has("&&") || has("||") || has("}} or ") || has("}} and ") || has(" or {{")
+      || has(" and {{"))
+    return "needs a whole comparison on each side of && or ||";
+  if (has("==") || has("!=") || has("<=") || has(">=") || has(" < ")
+      || has(" > ") || has("}}<") || has("}}>"))
+    return "has two operators in one comparison; join comparisons with &&";
+  if (is_left && text.starts_with('(') && !text.ends_with(')'))
+    return "has parentheses, which are not supported; && binds tighter than ||";
+  if (is_left
+      && (text.starts_with("!{{") || text.starts_with("! ")
+          || text.starts_with("!(") || text.starts_with("not ")))
+    return "has a negation, which is not supported; turn the operator around";
+  if (text.starts_with("${{"))
+    return "has a $ before a placeholder; write {{NAME}}";
+  for (auto [open, close] : quote_marks)
+    if (text.starts_with(open))
+      return "has a quote that does not enclose a whole side";
+  for (auto sum : {"}} + ", "}} * ", "}} / ", "}} % ", "}} - "})
+    if (has(sum))
+      return "seems to calculate, which is not supported; if it is text, put "
+             "it in quotes";
+  return {};
+}
+
+std::string_view fault_of(const condition& x) {
+  for (auto fault : {fault_of(x.left, true), fault_of(x.right, false)})
+    if (!fault.empty())
+      return fault;
+  if (is_order(x) && (x.left.text.empty() || x.right.text.empty()))
+    return "lacks one side";
+  // `false == true` is a way to turn a job off.
+  auto is_constant = [](const operand& y) {
+    return y.is_quoted || y.text == "true" || y.text == "false"
+           || decimal::parse(y.text);
+  };
+  if (!has_placeholder(x.left) && !has_placeholder(x.right)
+      && !(is_constant(x.left) && is_constant(x.right)))
+    return "compares two fixed texts; a value needs braces, as in {{NAME}}";
+  return {};
+}
+
+// -- evaluating ---------------------------------------------------------------
+
+bool matches(comparison how, std::strong_ordering order) {
+  switch (how) {
     case comparison::equal:
       return order == 0;
     case comparison::unequal:
@@ -76,6 +197,70 @@ bool holds(const condition& x) {
       return order > 0;
     case comparison::at_least:
       return order >= 0;
+  }
+  return false;
+}
+
+result<bool> evaluate(const condition& x, text_filler& with, mixed_order rule) {
+  auto left = with.fill(x.left.text);
+  auto right = left ? with.fill(x.right.text) : left;
+  if (!right)
+    return right.error();
+  // Programs such as wc print numbers with blanks around them.
+  auto a = decimal::parse(without_space(left.value()));
+  auto b = decimal::parse(without_space(right.value()));
+  if (a && b && (is_order(x) || (!x.left.is_quoted && !x.right.is_quoted)))
+    return matches(x.how, *a <=> *b);
+  auto is_missing
+    = [](auto& y) { return y.value().empty() || y.value() == "null"; };
+  if (is_order(x) && rule == mixed_order::is_false
+      && (a || b || is_missing(left) || is_missing(right)))
+    return false;
+  if (is_order(x) && (a || b))
+    return error{ec::invalid_argument,
+                 "when: " + in_quotes((a ? right : left).value())
+                   + " is not a number, so it is neither less nor more than "
+                   + in_quotes((a ? left : right).value())};
+  return matches(x.how, left.value() <=> right.value());
+}
+
+} // namespace
+
+result<condition_lists> parse_condition(std::string_view text) {
+  if (auto lists = to_lists(text))
+    return std::move(*lists);
+  // As in `{{dish}} == fish and chips`.
+  for (auto& plain : {without_quoted(text), std::string{text}})
+    if (auto single = to_condition(text, plain))
+      return condition_lists{{std::move(*single)}};
+  return error{ec::invalid_argument,
+               in_quotes(text)
+                 + " is not a comparison; write A == B, or use != < <= > >="};
+}
+
+result<> check_condition(std::string_view text) {
+  auto lists = parse_condition(text);
+  if (!lists)
+    return lists.error();
+  for (auto& all : lists.value())
+    for (auto& x : all)
+      if (auto fault = fault_of(x); !fault.empty())
+        return error{ec::invalid_argument,
+                     in_quotes(text) + " " + std::string{fault}};
+  return ok();
+}
+
+result<bool> evaluate_condition(std::string_view text, text_filler& with,
+                                mixed_order rule) {
+  auto lists = parse_condition(text);
+  if (!lists)
+    return lists.error();
+  for (auto& all : lists.value()) {
+    result<bool> found = true;
+    for (auto x = all.begin(); x != all.end() && found && found.value(); ++x)
+      found = evaluate(*x, with, rule);
+    if (!found || found.value())
+      return found;
   }
   return false;
 }

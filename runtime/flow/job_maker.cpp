@@ -7,6 +7,7 @@
 #include "runtime/flow/condition.hpp"
 #include "runtime/flow/flow_plan.hpp"
 #include "runtime/flow/flow_start.hpp"
+#include "runtime/flow/job_options.hpp"
 #include "runtime/flow/nested_flows.hpp"
 #include "runtime/json_shape.hpp"
 #include "runtime/spec/placeholders.hpp"
@@ -181,19 +182,9 @@ job_maker::make_job(const proto::FlowJob& x, text_filler& with) const {
 
 result<bool> job_maker::is_needed(const proto::FlowJob& x,
                                   text_filler& with) const {
-  for (auto& text : x.when()) {
-    auto parsed = parse_condition(text);
-    if (!parsed)
-      return parsed.error();
-    for (auto* side : {&parsed.value().left, &parsed.value().right}) {
-      auto filled = with.fill(*side);
-      if (!filled)
-        return filled.error();
-      *side = std::move(filled.value());
-    }
-    if (!holds(parsed.value()))
-      return false;
-  }
+  for (auto& text : x.when())
+    if (auto found = evaluate_condition(text, with); !found || !found.value())
+      return found;
   return true;
 }
 
@@ -215,6 +206,8 @@ result<proto::TaskSpec> job_maker::make_run(const proto::FlowJob& x,
     made.value().set_priority(priority_);
   if (made && x.run_if() == proto::ALWAYS && !flow->has_timeout())
     made.value().mutable_timeouts()->clear_total();
+  if (made)
+    apply_run_options(x.options(), made.value());
   return made;
 }
 
@@ -225,6 +218,7 @@ result<proto::TaskSpec> job_maker::make_task(const proto::FlowJob& x,
   if (out.priority() == 0)
     out.set_priority(priority_);
   out.clear_split();
+  add_script_variables(run_.flow(), out);
   if (!x.split().empty()) {
     auto text = with.fill(x.split());
     auto split = text ? parse_split(text.value()) : text.error();

@@ -23,39 +23,14 @@ bool is_of_event(std::string_view name) {
   return name == "event" || name.starts_with(value_prefix);
 }
 
-bool is_quoted(const std::string& x) {
-  return x.size() > 1 && x.front() == x.back()
-         && (x.front() == '\'' || x.front() == '"');
-}
-
-/// Returns whether part of an operator was left over, as in `=>` or `===`.
-bool has_rest_of_sign(const condition& x) {
-  constexpr std::string_view signs = "=<>";
-  return (!x.left.empty() && signs.find(x.left.back()) != std::string::npos)
-         || (!x.right.empty()
-             && signs.find(x.right.front()) != std::string::npos);
-}
-
-bool has_order(const condition& x) {
-  if (is_number(x.left) || is_number(x.right))
-    return is_number(x.left) && is_number(x.right);
-  auto is_nothing = [](auto& y) { return y.empty() || y == "null"; };
-  return !is_nothing(x.left) && !is_nothing(x.right);
-}
-
 } // namespace
 
 result<> check_event_condition(const std::string& text) {
   auto refuse = [&](const std::string& what) {
     return error{ec::invalid_argument, in_quotes(text) + " " + what};
   };
-  auto parsed = parse_condition(text);
-  if (!parsed)
+  if (auto parsed = parse_condition(text); !parsed)
     return parsed.error();
-  if (has_rest_of_sign(parsed.value()))
-    return refuse("has an unknown operator; use == != < <= > >=");
-  if (is_quoted(parsed.value().left) || is_quoted(parsed.value().right))
-    return refuse("has quotes, which would be compared as well; remove them");
   size_t asked = 0;
   auto find = [&](std::string_view name) -> std::optional<std::string_view> {
     ++asked;
@@ -82,17 +57,8 @@ bool holds_for_event(const std::string& text, const std::string& data) {
              : event_value(data, name.substr(value_prefix.size()));
   };
   text_filler with{find, max_filled_bytes};
-  auto x = parse_condition(text);
-  if (!x)
-    return false;
-  for (auto* side : {&x.value().left, &x.value().right})
-    if (auto filled = with.fill(*side))
-      *side = std::move(filled.value());
-  if (with.is_exhausted())
-    return false;
-  auto how = x.value().how;
-  auto is_order = how != comparison::equal && how != comparison::unequal;
-  return (!is_order || has_order(x.value())) && holds(x.value());
+  auto found = evaluate_condition(text, with, mixed_order::is_false);
+  return found && found.value();
 }
 
 } // namespace coppice

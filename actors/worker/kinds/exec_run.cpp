@@ -7,6 +7,7 @@
 #include "actors/worker/kinds/oom_kills.hpp"
 #include "actors/worker/kinds/small_file.hpp"
 #include "runtime/os/files.hpp"
+#include "runtime/spec/script.hpp"
 #include "runtime/task/attempt_end.hpp"
 #include "runtime/utf8.hpp"
 
@@ -28,6 +29,9 @@ constexpr auto progress_interval = 50ms;
 
 /// After this many notes on unsaved checkpoints, the log gets one a minute.
 constexpr uint64_t max_unsaved_notes = 10;
+
+/// Hidden, because the command may work in the same folder.
+constexpr auto script_file = ".script";
 
 /// The EXECUTOR's control of an EXEC_RUN.
 class exec_control : public run_control {
@@ -102,9 +106,12 @@ void exec_run_state::init(exec_settings xs, run_observer to, run_start what) {
 result<> exec_run_state::prepare() {
   // The worker may be removing the folder of an earlier attempt, and then that
   // of the task if it is empty.
-  if (auto made = make_folders(start.folder); !made || !start.checkpoint)
-    return made;
-  return write_small_file(start.folder / "checkpoint", *start.checkpoint);
+  auto done = make_folders(start.folder);
+  if (auto& script = start.spec->exec().script(); done && !script.empty())
+    done = write_small_file(start.folder / script_file, script);
+  if (done && start.checkpoint)
+    done = write_small_file(start.folder / "checkpoint", *start.checkpoint);
+  return done;
 }
 
 proto::StartCommand exec_run_state::command() const {
@@ -112,6 +119,11 @@ proto::StartCommand exec_run_state::command() const {
   proto::StartCommand x;
   x.set_id(id);
   x.set_steps_back(true);
+  if (!exec.script().empty()) {
+    for (auto& word : interpreter_of(exec.script()))
+      x.add_argv(word);
+    x.add_argv((start.folder / script_file).string());
+  }
   for (auto& argument : exec.argv())
     x.add_argv(argument);
   for (auto& [key, value] : exec.env())

@@ -1,0 +1,16 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace coppice {
+
+/// Returns the words in front of a script's path that run it: those of its `#!`
+/// line as Linux reads them, or `sh -e`. So the file need not be executable.
+std::vector<std::string> interpreter_of(std::string_view script);
+
+} // namespace coppice
