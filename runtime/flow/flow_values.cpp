@@ -187,4 +187,16 @@ result<> check_values(const proto::Flow& x, const flow_plan& plan) {
   return value_check{x, plan}.run();
 }
 
+result<> check_new_values(const proto::Flow& x) {
+  for (auto& job : x.jobs())
+    if (auto split = without_blanks(job.split());
+        split.starts_with('@') && split.find('\n') == split.npos)
+      return error{ec::invalid_argument,
+                   "jobs." + job.name()
+                     + ".split: a flow cannot read a file; let an earlier job "
+                       "run 'coppice result \"$(cat FILE)\"', and write "
+                       "split = \"{{JOB.result}}\""};
+  return ok();
+}
+
 } // namespace coppice

@@ -55,6 +55,8 @@ function(coppice_add_fuzzer name)
   set_tests_properties(soak.${name} PROPERTIES LABELS soak TIMEOUT 600)
 endfunction()
 
+coppice_add_fuzzer(condition RUNS 10000
+  SOURCES runtime/flow/condition.cpp runtime/flow/decimal.cpp)
 coppice_add_fuzzer(cron RUNS 10000 SOURCES runtime/trigger/cron*.cpp)
 coppice_add_fuzzer(crontab RUNS 1000
   SOURCES config/crontab/*.cpp)
@@ -65,6 +67,7 @@ coppice_add_fuzzer(json RUNS 5000
   SOURCES runtime/json_cutter.cpp runtime/json_shape.cpp)
 coppice_add_fuzzer(progress RUNS 10000
   SOURCES runtime/progress/progress_*.cpp runtime/os/line_cutter.cpp)
+coppice_add_fuzzer(words RUNS 10000 SOURCES config/node/quoting.cpp)
 
 # Never built: it gives scripts/lint the compile commands.
 file(GLOB fuzzers CONFIGURE_DEPENDS "*_fuzzer.cpp")
