@@ -26,6 +26,7 @@ constexpr request_rule table[] = {
   {R::kGet,           S::tasks,      A::nobody,             A::task_tracker,  barrier, E::none},
   {R::kCancel,        S::tasks,      A::nobody,             A::task_tracker,  at_once, E::confirmed},
   {R::kRetry,         S::tasks,      A::nobody,             A::task_tracker,  at_once, E::once},
+  {R::kRetryLatest,   S::tasks,      A::nobody,             A::task_tracker,  at_once, E::once},
   {R::kHold,          S::tasks,      A::nobody,             A::task_tracker,  at_once, E::confirmed},
   {R::kExplain,       S::tasks,      A::nobody,             A::job_scheduler, barrier, E::none},
   {R::kLog,           S::tasks,      A::nobody,             A::task_tracker,  barrier, E::none},

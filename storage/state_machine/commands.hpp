@@ -81,6 +81,9 @@ void apply_hold(context ctx, const proto::HoldCommand& command,
 void apply_wake(context ctx, const proto::WakeCommand& command,
                 proto::WakeOutcome& outcome);
 
+void apply_queue(context ctx, const proto::QueueCommand& command,
+                 proto::QueueOutcome& outcome);
+
 void apply_checkpoint(context ctx, const proto::CheckpointCommand& command,
                       proto::CheckpointOutcome& outcome);
 
@@ -183,11 +186,14 @@ std::vector<task_id> waiting_pieces(context ctx, const task_id& id,
 /// Takes the next step of a job whose pieces run.
 void continue_job(context ctx, const task_id& id, proto::TaskRow& row);
 
-// -- runs of flows: runs.cpp and run_rounds.cpp -------------------------------
+// -- runs of flows: runs.cpp, run_queue.cpp and run_rounds.cpp ----------------
 
 /// Records that a run has something to decide.
 /// @param job Its job that has ended; 0 if the run itself has changed.
 void tell_run(context ctx, const task_id& run, uint64_t job = 0);
+
+/// Ends the wait of a run for other runs: its timeout passes again.
+void end_wait(context ctx, proto::TaskRow& run);
 
 /// A job of a run on which a decision was made.
 struct decided_job {

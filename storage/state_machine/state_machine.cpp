@@ -63,6 +63,8 @@ void apply_command(context ctx, const proto::Command& command,
     case proto::Command::kDefinition:
       return apply_definition(ctx, command.definition(),
                               *out.mutable_definition());
+    case proto::Command::kQueue:
+      return apply_queue(ctx, command.queue(), *out.mutable_queue());
     case proto::Command::KIND_NOT_SET:
       return;
   }
