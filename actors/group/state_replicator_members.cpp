@@ -124,6 +124,7 @@ proto::Reply state_replicator_state::show_managers() const {
   out.set_node(options.node);
   out.set_term(member->term());
   out.set_commit_index(member->commit_index());
+  out.set_format(format);
   for (auto& row : roster()) {
     auto& x = *out.add_managers();
     x.set_name(row.name());

@@ -62,6 +62,11 @@ public:
   /// @returns Whether *reply* is set.
   bool ask(proto::Request request, proto::Reply& reply, exit_code& code);
 
+  /// Checks that the cluster has a table format, as `ask` does: older managers
+  /// ignore the fields that they do not know.
+  /// @param what Names the feature that needs it.
+  bool expect_format(uint32_t format, const std::string& what, exit_code& code);
+
   /// Reports that nobody answered, and what can be done.
   /// @returns `exit_code::no_cluster`.
   exit_code complain_of_silence(const error& why);

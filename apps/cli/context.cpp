@@ -4,8 +4,10 @@
 #include "apps/cli/command.hpp"
 #include "apps/render/text.hpp"
 #include "runtime/duration.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <chrono>
+#include <thread>
 
 namespace coppice {
 
@@ -62,6 +64,28 @@ bool context::ask(proto::Request request, proto::Reply& reply,
   }
   reply = std::move(answer.value());
   return true;
+}
+
+bool context::expect_format(uint32_t format, const std::string& what,
+                            exit_code& code) {
+  proto::Request request;
+  request.mutable_managers();
+  proto::Reply reply;
+  // A new cluster has the first format for a moment.
+  for (auto tries = 50; tries > 0; --tries) {
+    if (!ask(request, reply, code))
+      return false;
+    if (reply.managers().format() != first_tables_format)
+      break;
+    std::this_thread::sleep_for(std::chrono::milliseconds{100});
+  }
+  if (reply.managers().format() >= format)
+    return true;
+  complain("the cluster does not support " + what
+           + " yet: all managers must run this version for "
+             "cluster.upgrade_after (1 hour) first");
+  code = exit_code::refused;
+  return false;
 }
 
 void context::note_age(const proto::Reply& reply) {
