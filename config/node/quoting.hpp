@@ -33,10 +33,20 @@ std::string plain_value(std::string_view written);
 /// Returns *path* with the home folder for `~/` in front.
 std::string expand_home(std::string path);
 
-/// Splits a command line as a shell does: into words between blanks. Single
-/// quotes keep everything, double quotes all but `\"` and `\\`, and a backslash
-/// the character after it. Only `~/` at the beginning of a word is expanded.
+struct command_line {
+  std::vector<std::string> words;
+  /// The first operator without quotes, such as `&&`, or a line feed between
+  /// words. A shell would act on it; here it has no effect. Empty if none.
+  std::string shell_operator;
+};
+
+/// Splits a command line into words, with the quotes and backslashes of a POSIX
+/// shell. A line end is a blank, and a placeholder is never split. Only `~/` at
+/// the beginning of a word is expanded.
 /// @returns `invalid_argument` if a quote is not closed.
+result<command_line> parse_command_line(std::string_view text);
+
+/// Returns only the words of `parse_command_line`.
 result<std::vector<std::string>> parse_words(std::string_view text);
 
 /// Returns a command line that `parse_words` splits into *words*.

@@ -95,7 +95,7 @@ CAF_TEST(words that were joined come apart again) {
   using list = std::vector<std::string>;
   CAF_CHECK_EQUAL(join_words({"a", "b c", "don't", "~/d", ""}),
                   "a 'b c' \"don't\" '~/d' ''");
-  constexpr std::string_view characters = "'\"\\ a~\n“";
+  constexpr std::string_view characters = "'\"\\ a~\n$`{“";
   std::minstd_rand rng{1};
   for (auto i = 0; i < 5'000; ++i) {
     list words(rng() % 4);
