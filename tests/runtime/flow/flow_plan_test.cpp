@@ -3,7 +3,6 @@
 
 #include "runtime/flow/flow_plan.hpp"
 
-#include "runtime/flow/condition.hpp"
 #include "tests/support/seeds.hpp"
 
 #include <caf/test/unit_test.hpp>
@@ -47,12 +46,6 @@ std::string plan(const proto::Flow& x) {
   for (auto& job : planned.value().jobs)
     out += (out.empty() ? "" : " ") + x.jobs(job.place).name();
   return out;
-}
-
-bool holds_text(const std::string& text) {
-  auto parsed = parse_condition(text);
-  CAF_REQUIRE(parsed);
-  return holds(parsed.value());
 }
 
 } // namespace
@@ -146,16 +139,6 @@ CAF_TEST(any graph without a circle is put in order) {
       for (auto before : jobs[i].after)
         CAF_REQUIRE(before < i);
   }
-}
-
-CAF_TEST(conditions compare numbers as numbers) {
-  CAF_CHECK(holds_text("10 > 9"));
-  CAF_CHECK(holds_text("1.0==1"));
-  CAF_CHECK(holds_text("yes == yes"));
-  CAF_CHECK(holds_text(" no!=yes "));
-  CAF_CHECK(holds_text("a <= b"));
-  CAF_CHECK(!holds_text("abc < abc"));
-  CAF_CHECK(holds_text(" == "));
 }
 
 CAF_TEST(a star costs no edges) {

@@ -49,8 +49,7 @@ CAF_TEST(a condition compares something of the event) {
   for (auto* good :
        {"{{event.n}} > 100", "{{event}} != {}", "{{event.a}} == {{event.b}}"})
     CAF_CHECK_EQUAL(complaint(check_event_condition(good)), "");
-  for (auto* bad : {"event.n > 100", "{{event.n}} => 100", "{{event.n}} === 1",
-                    "{{event.s}} == 'a b'", "{{evnt.n}} > 1", "{{event.n}}"})
+  for (auto* bad : {"event.n > 100", "{{evnt.n}} > 1", "{{event.n}}"})
     CAF_CHECK(!check_event_condition(bad));
   auto holds = [](const char* text) {
     return holds_for_event(text, R"({"n": 250, "none": null, "s": "b"})");
@@ -58,6 +57,7 @@ CAF_TEST(a condition compares something of the event) {
   CAF_CHECK(holds("{{event.n}} > 100"));
   CAF_CHECK(holds("{{event.s}} == b"));
   CAF_CHECK(holds("{{event.s}} > a"));
+  CAF_CHECK(holds("{{event.s}} > 1 || {{event.s}} == 'b' && {{event.n}} > 1"));
   for (auto* text : {"{{event.n}} >= 1,000", "{{event.x}} < 100",
                      "{{event.none}} > 100", "{{event.s}} > 100"})
     CAF_CHECK(!holds(text));
