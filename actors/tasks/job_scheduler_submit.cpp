@@ -20,8 +20,8 @@ namespace coppice {
 namespace {
 
 job_scheduler_state::class_needs needs_of(const proto::TaskSpec& x) {
-  job_scheduler_state::class_needs out{
-    x.kind(), {x.labels().begin(), x.labels().end()}, weight_of(x)};
+  job_scheduler_state::class_needs out{x.kind(), label_rules_of(x),
+                                       weight_of(x)};
   std::sort(out.labels.begin(), out.labels.end());
   for (auto& pool : pools_of(x))
     out.pools.push_back({pool.name(), pool.places()});
@@ -31,6 +31,8 @@ job_scheduler_state::class_needs needs_of(const proto::TaskSpec& x) {
 /// Returns the minimum format of the tables that the spec needs; 0 if any will
 /// do.
 uint32_t format_for(const proto::TaskSpec& x) {
+  if (has_script_or_node(x))
+    return scripts_format;
   if (x.has_flow())
     return flows_format;
   if (x.has_split() || x.pools_size() > 0 || may_grow(x))

@@ -6,6 +6,7 @@
 #include "actors/worker/executor.hpp"
 #include "runtime/group_name.hpp"
 #include "runtime/os/log.hpp"
+#include "runtime/spec/label_rules.hpp"
 #include "storage/tables/tables.hpp"
 
 #include <caf/error.hpp>
@@ -326,6 +327,7 @@ void executor_state::send_pull() {
     x.add_kinds(kind);
   for (auto& label : options.labels)
     x.add_labels(label);
+  x.add_labels(std::string{runs_scripts_label});
   link.pulled.emplace(slots, x.seen());
   pulled_at = self->clock().now();
   self->send(link.scheduler, std::move(x), caf::actor_cast<worker_actor>(self));

@@ -78,7 +78,7 @@ void dispatcher::define_class(uint32_t task_class, const std::string& kind,
   x.weight = std::max(weight, 1u);
   x.pools = pools;
   for (auto& label : labels) {
-    if (auto rule = parse_label_rule(label); rule)
+    if (auto rule = parse_class_rule(label); rule)
       x.rules.push_back(std::move(rule.value()));
     else
       x.bad_rule = label.empty() ? "''" : label;
@@ -86,6 +86,19 @@ void dispatcher::define_class(uint32_t task_class, const std::string& kind,
   for (auto& [key, what] : profiles_)
     if (x.matches(what.kinds, what.labels))
       x.matching.insert(&what);
+  for (auto& label : labels)
+    if (label.starts_with(node_label_prefix))
+      single_out(label.substr(node_label_prefix.size()));
+}
+
+void dispatcher::single_out(const std::string& node) {
+  if (!named_.insert(node).second)
+    return;
+  auto i = workers_.lower_bound({node, 0});
+  for (; i != workers_.end() && i->first.node == node; ++i)
+    if (auto* what = i->second.what)
+      offer(i->first, std::vector{what->kinds}, std::vector{what->labels},
+            slot_offer{i->second.offered});
 }
 
 void dispatcher::mark_ready(uint32_t product, uint32_t task_class,
@@ -211,6 +224,8 @@ void dispatcher::offer(const worker_key& worker,
   if (added)
     x.key = worker;
   auto key = profile_key{kinds, labels};
+  if (named_.contains(worker.node))
+    key.second.push_back(std::string{node_label_prefix} + worker.node);
   sort_unique(key.first);
   sort_unique(key.second);
   if (!x.what || x.what->kinds != key.first || x.what->labels != key.second) {

@@ -343,6 +343,9 @@ private:
   profile* join_profile(std::vector<std::string> kinds,
                         std::vector<std::string> labels);
 
+  /// Gives the workers of a node a label with its name.
+  void single_out(const std::string& node);
+
   void leave_profile(worker_state& x);
 
   /// Applies *change* to the numbers of *x* and moves it to its new place.
@@ -409,6 +412,9 @@ private:
   std::map<profile_key, profile> profiles_;
 
   std::map<worker_key, worker_state> workers_;
+
+  /// Nodes that tasks ask for by name. Only they need a profile of their own.
+  std::set<std::string> named_;
 
   std::unordered_map<task_id, flight> flights_;
 

@@ -44,6 +44,13 @@ std::string to_string(const why_waiting& x) {
                : "none of the " + workers_text(x.workers, "connected")
                    + " runs " + kind;
     case why_waiting::cause::no_such_labels:
+      if (x.rule == runs_scripts_label)
+        return "no connected worker runs scripts; upgrade the workers";
+      if (x.rule.starts_with(node_label_prefix)
+          && x.rule.find(',') == std::string::npos)
+        return "it is for the node " + x.rule.substr(node_label_prefix.size())
+               + ", which is not connected, takes no tasks, or does not run "
+               + kind;
       return "no connected worker that runs " + kind
              + " has the labels it asks for: " + x.rule;
     case why_waiting::cause::too_heavy:

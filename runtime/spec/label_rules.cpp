@@ -64,6 +64,14 @@ result<label_rule> parse_label_rule(std::string_view text) {
                "and a value of 1 to 128 letters, digits and any of ._/-"};
 }
 
+result<label_rule> parse_class_rule(std::string_view text) {
+  auto mark = text.substr(0, text.starts_with('@') ? 1 : 0);
+  auto rule = parse_label_rule(text.substr(mark.size()));
+  if (rule)
+    rule.value().key.insert(0, mark);
+  return rule;
+}
+
 result<> check_node_label(std::string_view text) {
   auto at = text.find('=');
   if (at != std::string_view::npos

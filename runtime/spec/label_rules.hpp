@@ -33,6 +33,16 @@ std::string to_string(const label_rule& x);
 /// @relates label_rule
 result<label_rule> parse_label_rule(std::string_view text);
 
+/// Like `parse_label_rule`, but the key may begin with `@`, as those of the
+/// labels below. Users can write no such label.
+result<label_rule> parse_class_rule(std::string_view text);
+
+/// Label of the workers that can run scripts.
+inline constexpr std::string_view runs_scripts_label = "@runs=scripts";
+
+/// Begins the label by which the dispatcher finds a node; its name follows.
+inline constexpr std::string_view node_label_prefix = "@node=";
+
 /// Checks the label of a node: `key=value`, with the same characters.
 /// @returns `ec::invalid_argument` if *text* is anything else.
 result<> check_node_label(std::string_view text);

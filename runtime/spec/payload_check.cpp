@@ -88,10 +88,12 @@ result<> check_memory(const proto::ExecLimits& x) {
 }
 
 result<> check_exec(const proto::ExecPayload& x) {
-  if (x.argv_size() == 0)
+  if (auto checked = check_system_text("exec.script", x.script()); !checked)
+    return checked;
+  if (x.script().empty() && x.argv_size() == 0)
     return bad_field("exec.argv", "is empty; name the program to run and its "
                                   "arguments");
-  if (x.argv(0).empty())
+  if (x.script().empty() && x.argv(0).empty())
     return bad_field("exec.argv[0]", "is empty; name the program to run");
   for (auto i = 0; i < x.argv_size(); ++i) {
     auto field = "exec.argv[" + std::to_string(i) + "]";

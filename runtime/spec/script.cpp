@@ -25,4 +25,16 @@ std::vector<std::string> interpreter_of(std::string_view script) {
   return out;
 }
 
+std::string first_line_of_script(std::string_view script) {
+  while (!script.empty()) {
+    auto line = without_blanks(script.substr(0, script.find('\n')));
+    script.remove_prefix(std::min(script.find('\n'), script.size() - 1) + 1);
+    if (line.empty() || line.starts_with('#'))
+      continue;
+    auto is_last = script.find_first_not_of(" \t\n") == script.npos;
+    return std::string{line} + (is_last ? "" : " ...");
+  }
+  return {};
+}
+
 } // namespace coppice

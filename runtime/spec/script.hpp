@@ -13,4 +13,8 @@ namespace coppice {
 /// line as Linux reads them, or `sh -e`. So the file need not be executable.
 std::vector<std::string> interpreter_of(std::string_view script);
 
+/// Returns the first line that is neither empty nor a comment, for lists. "..."
+/// follows if there are more.
+std::string first_line_of_script(std::string_view script);
+
 } // namespace coppice

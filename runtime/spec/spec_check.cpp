@@ -9,6 +9,7 @@
 #include "runtime/spec/label_rules.hpp"
 #include "runtime/spec/payload_check.hpp"
 #include "runtime/spec/pool_rule.hpp"
+#include "runtime/spec/script.hpp"
 #include "runtime/spec/split_spec.hpp"
 #include "runtime/spelling.hpp"
 #include "runtime/utf8.hpp"
@@ -31,6 +32,7 @@ constexpr int max_priority = 9;
 constexpr int max_labels = 16;
 constexpr uint32_t max_weight = 1'000;
 constexpr size_t max_key = 256;
+constexpr size_t max_node_name = 64;
 constexpr size_t max_task_name = 128;
 constexpr uint32_t max_attempts = 1'000;
 
@@ -72,9 +74,17 @@ result<> check_weight(const proto::TaskSpec& spec) {
 }
 
 result<> check_labels(const proto::TaskSpec& spec) {
-  if (spec.labels_size() > max_labels)
-    return bad_field("labels", "has " + std::to_string(spec.labels_size())
-                                 + " rules; at most 16 are allowed");
+  auto own = spec.labels_size();
+  auto others
+    = (spec.node().empty() ? 0 : 1) + (spec.exec().script().empty() ? 0 : 1);
+  if (own + others > max_labels)
+    return bad_field(
+      "labels",
+      "has " + std::to_string(own) + " rules; at most 16 are allowed"
+        + (others > 0 ? ", and a script or a node counts as one" : ""));
+  if (!spec.node().empty() && !is_name(spec.node(), max_node_name))
+    return bad_field("node", "is " + in_quotes(spec.node())
+                               + ", which is not the name of a node");
   for (auto i = 0; i < spec.labels_size(); ++i)
     if (auto rule = parse_label_rule(spec.labels(i)); !rule)
       return bad_field("labels[" + std::to_string(i) + "]",
@@ -230,6 +240,10 @@ std::string peek_command(std::string_view encoded) {
     if (words.size() > enough)
       break;
   }
+  if (proto::TaskSpec all; words.empty()
+                           && wanted != proto::TaskSpec::kExecFieldNumber
+                           && parse_message(all, encoded))
+    words = first_line_of_script(all.exec().script());
   return clean_utf8(words, enough);
 }
 
@@ -258,6 +272,29 @@ std::optional<proto::TaskSpec> peek_rules(std::string_view encoded) {
 
 bool starts_later(const proto::TaskSpec& spec) {
   return spec.has_not_before() || spec.has_delay();
+}
+
+std::vector<std::string> label_rules_of(const proto::TaskSpec& spec) {
+  std::vector<std::string> out{spec.labels().begin(), spec.labels().end()};
+  if (!spec.node().empty())
+    out.push_back(std::string{node_label_prefix} + spec.node());
+  if (!spec.exec().script().empty())
+    out.emplace_back(runs_scripts_label);
+  return out;
+}
+
+bool has_script_or_node(const proto::TaskSpec& spec) {
+  if (!spec.has_flow())
+    return !spec.node().empty() || !spec.exec().script().empty();
+  return has_script_or_node(spec.flow().flow())
+         || std::any_of(spec.flow().flows().begin(), spec.flow().flows().end(),
+                        [](auto& x) { return has_script_or_node(x); });
+}
+
+bool has_script_or_node(const proto::Flow& flow) {
+  return std::any_of(flow.jobs().begin(), flow.jobs().end(), [](auto& job) {
+    return job.has_options() || has_script_or_node(job.task());
+  });
 }
 
 bool may_grow(const proto::TaskSpec& spec) {

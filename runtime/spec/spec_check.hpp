@@ -11,6 +11,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace coppice {
 
@@ -42,6 +43,16 @@ std::optional<proto::TaskSpec> peek_rules(std::string_view encoded);
 
 /// Returns whether the start of a task is delayed.
 bool starts_later(const proto::TaskSpec& spec);
+
+/// Returns the rules for the labels of its node: its own, and those that stand
+/// for `node` and a script.
+std::vector<std::string> label_rules_of(const proto::TaskSpec& spec);
+
+/// Returns whether it, or any job in it, has a script, a node, or options for a
+/// nested flow. Older managers would ignore these.
+bool has_script_or_node(const proto::TaskSpec& spec);
+
+bool has_script_or_node(const proto::Flow& flow);
 
 /// Returns whether an attempt that ran out of memory is followed by one with
 /// more.

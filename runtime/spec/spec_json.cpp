@@ -48,7 +48,7 @@ std::string_view skip_blanks(std::string_view x) {
 /// Returns whether the command is one text with blanks. Protobuf takes that for
 /// a list of one, so a command line would become the name of a program.
 bool has_one_text(const proto::TaskSpec& x) {
-  return x.exec().argv_size() == 1
+  return x.exec().script().empty() && x.exec().argv_size() == 1
          && x.exec().argv(0).find_first_of(json_blanks) != std::string::npos;
 }
 

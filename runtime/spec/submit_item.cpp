@@ -17,7 +17,8 @@ namespace coppice {
 void describe_spec(const proto::TaskSpec& x, proto::SubmitCommand::Item& out) {
   out.set_kind(x.kind());
   out.set_priority(x.priority());
-  *out.mutable_labels() = x.labels();
+  for (auto& rule : label_rules_of(x))
+    out.add_labels(std::move(rule));
   if (auto weight = weight_of(x); weight > 1)
     out.set_weight(weight);
   out.set_idempotency_key(x.idempotency_key());

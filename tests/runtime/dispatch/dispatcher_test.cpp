@@ -52,6 +52,34 @@ struct fixture {
 
 CAF_TEST_FIXTURE_SCOPE(dispatcher_tests, fixture)
 
+CAF_TEST(a task for one node waits for it) {
+  aut.offer({"a", 1}, exec, {}, slot_offer{5});
+  aut.offer({"b", 1}, exec, {}, slot_offer{1});
+  aut.define_class(2, "exec", {"@node=b"});
+  aut.define_class(3, "exec", {"@node=c"});
+  add(1, 2, 2);
+  add(1, 3, 1);
+  auto picks = aut.pick_all(queue, 10);
+  CAF_REQUIRE(picks.size() == 1);
+  CAF_CHECK(picks[0].worker.node == "b");
+  CAF_CHECK(to_string(aut.explain(3)).starts_with("it is for the node c,"));
+  aut.offer({"c", 7}, exec, {}, slot_offer{5});
+  picks = aut.pick_all(queue, 10);
+  CAF_REQUIRE(picks.size() == 1);
+  CAF_CHECK(picks[0].worker.node == "c" && picks[0].task_class == 3);
+}
+
+CAF_TEST(a script waits for a worker that runs scripts) {
+  aut.offer({"old", 1}, exec, {}, slot_offer{5});
+  aut.define_class(2, "exec", {std::string{runs_scripts_label}});
+  add(1, 2, 1);
+  CAF_CHECK(aut.pick_all(queue, 10).empty());
+  CAF_CHECK(to_string(aut.explain(2)).find("runs scripts")
+            != std::string::npos);
+  aut.offer({"new", 1}, exec, {std::string{runs_scripts_label}}, slot_offer{1});
+  CAF_CHECK(aut.pick_all(queue, 10).size() == 1);
+}
+
 CAF_TEST(the queue orders by priority and then by age) {
   using position = queue_position;
   CAF_CHECK((position{5, 9, 9} < position{4, 1, 1}));
