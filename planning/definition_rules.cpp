@@ -3,8 +3,10 @@
 
 #include "planning/definition_rules.hpp"
 
+#include "runtime/flow/definition_review.hpp"
 #include "runtime/flow/flow_plan.hpp"
 #include "runtime/flow/flow_start.hpp"
+#include "runtime/spec/spec_check.hpp"
 #include "runtime/spelling.hpp"
 #include "runtime/trigger/event_data.hpp"
 #include "runtime/trigger/firing.hpp"
@@ -87,6 +89,8 @@ private:
     auto plan = plan_flow(x);
     take(plan ? ok() : result<>{plan.error()}, where);
     take(check_flows_below(x, finder()), "");
+    if (okay_)
+      take(check_new_definition(x, finder()), where);
     if (!x.has_trigger() || !okay_)
       return;
     if (get_definition(view_, definition_kind::trigger, x.name())
@@ -116,6 +120,7 @@ private:
     take(check_schedule(x), where);
     take(check_names(x), where);
     take(check_trigger(x, finder()), where);
+    take(check_new_definition(x), where);
   }
 
   result<> check_schedule(const proto::Trigger& x) const {
@@ -322,6 +327,12 @@ error no_such_definition(const table_view& view, const std::string& name,
 }
 
 uint32_t format_of(const proto::DefinitionCommand& x) {
+  for (auto& flow : x.put())
+    if (has_script_or_node(flow))
+      return scripts_format;
+  for (auto& trigger : x.put_triggers())
+    if (has_script_or_node(trigger.task()))
+      return scripts_format;
   auto has_trigger = [](const proto::Flow& flow) { return flow.has_trigger(); };
   auto is_old = x.put_triggers_size() + x.remove_triggers_size()
                     + x.put_calendars_size() + x.remove_calendars_size()

@@ -73,7 +73,7 @@ void add_outlook(const table_view& view, const trigger_troubles& troubles,
 caf::result<proto::Reply>
 trigger_scheduler_state::on_request(const proto::Request& x) {
   if (x.has_change_flows())
-    return change(x.change_flows().change());
+    return change(x.change_flows());
   if (x.has_triggers()) {
     if (planner.is_loaded())
       return list(x.triggers());
@@ -100,7 +100,8 @@ trigger_scheduler_state::on_request(const proto::Request& x) {
 // -- definitions --------------------------------------------------------------
 
 caf::result<proto::Reply>
-trigger_scheduler_state::change(const proto::DefinitionCommand& x) {
+trigger_scheduler_state::change(const proto::ChangeFlowsRequest& request) {
+  auto& x = request.change();
   auto okay = expect_format(*store, format_of(x));
   proto::Reply done;
   auto& warnings = *done.mutable_change_flows()->mutable_warnings();
@@ -113,6 +114,8 @@ trigger_scheduler_state::change(const proto::DefinitionCommand& x) {
     if (!read)
       okay = read.error();
   }
+  if (okay && request.strict() && !warnings.empty())
+    okay = error{ec::invalid_argument, warnings.Get(0)};
   if (!okay)
     return refusal(okay.error());
   proto::Command command;

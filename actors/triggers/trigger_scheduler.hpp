@@ -127,7 +127,7 @@ struct trigger_scheduler_state {
   /// Ends this actor, whose planner may have skipped what it could not read.
   void fail(const error& why);
 
-  caf::result<proto::Reply> change(const proto::DefinitionCommand& x);
+  caf::result<proto::Reply> change(const proto::ChangeFlowsRequest& request);
 
   /// Reads again what a change affects.
   void on_changed(const proto::DefinitionCommand& x);

@@ -110,4 +110,7 @@ std::string render_error(const proto::TaskError& x);
 /// Quotes *words* so that a shell reads them unchanged.
 std::string shell_quoted(const std::vector<std::string>& words);
 
+/// Returns a command, or the beginning of a script, on one line.
+std::string exec_text(const proto::ExecPayload& x);
+
 } // namespace coppice

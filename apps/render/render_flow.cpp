@@ -193,9 +193,7 @@ std::string what_it_runs(const proto::FlowJob& x) {
   if (!x.flow().empty())
     return "flow " + x.flow();
   auto& task = x.task();
-  return task.has_exec() ? shell_quoted(
-           {task.exec().argv().begin(), task.exec().argv().end()})
-                         : task.kind();
+  return task.has_exec() ? exec_text(task.exec()) : task.kind();
 }
 
 } // namespace

@@ -4,6 +4,7 @@
 #include "apps/render/json.hpp"
 #include "apps/render/render.hpp"
 #include "apps/render/text.hpp"
+#include "runtime/spec/script.hpp"
 
 // The page of `coppice task`.
 
@@ -62,8 +63,7 @@ void add_outcome(page& out, const proto::Task& x) {
 
 void add_spec(page& out, const proto::TaskSpec& x) {
   if (x.has_exec())
-    out.add("command", printable(shell_quoted(
-                         {x.exec().argv().begin(), x.exec().argv().end()})));
+    out.add("command", printable(exec_text(x.exec())));
   out.add("key", printable(x.idempotency_key()));
   // In a form that can be submitted again.
   out.add("spec", printable(to_json(x)));
@@ -132,6 +132,12 @@ std::string render_task(const proto::Task& x, unix_ms now) {
   if (!x.attempts().empty())
     out.add_block("\n" + attempts_table(x, now));
   return out.text();
+}
+
+std::string exec_text(const proto::ExecPayload& x) {
+  if (!x.script().empty())
+    return "script: " + first_line_of_script(x.script());
+  return shell_quoted({x.argv().begin(), x.argv().end()});
 }
 
 } // namespace coppice

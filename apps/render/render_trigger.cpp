@@ -26,9 +26,7 @@ std::string action_text(const proto::Trigger& x) {
   auto& task = x.task();
   if (task.has_request())
     return task.request().method() + " " + task.request().path();
-  return task.has_exec() ? shell_quoted(
-           {task.exec().argv().begin(), task.exec().argv().end()})
-                         : task.kind();
+  return task.has_exec() ? exec_text(task.exec()) : task.kind();
 }
 
 std::string next_text(const proto::TriggersReply::Item& x, unix_ms now) {
@@ -139,6 +137,8 @@ std::string render_trigger(const proto::TriggersReply::Item& x, unix_ms now) {
          + line("next   ", next_text(x, now)) + line("trouble", x.trouble())
          + line("if     ", joined(rules.when()))
          + line("starts ", action_text(trigger))
+         + line("source ", trigger.source())
+         + line("node   ", trigger.task().node())
          + line("where  ", rules.where())
          + line("label  ", joined(rules.labels()))
          + line("needs  ", word(shares, rules.needs()))

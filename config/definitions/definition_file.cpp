@@ -5,6 +5,7 @@
 
 #include "config/definitions/flow_keys.hpp"
 #include "config/definitions/trigger_keys.hpp"
+#include "runtime/flow/definition_review.hpp"
 #include "runtime/flow/flow_plan.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "runtime/trigger/schedule.hpp"
@@ -50,6 +51,17 @@ error on_one_line(error x) {
   return x;
 }
 
+void add_warnings(definition_file& file) {
+  auto add = [&](const std::string& text) {
+    file.warnings.push_back(file.locate({ec::invalid_argument, text}).message);
+  };
+  for (auto& x : file.change.put())
+    std::ranges::for_each(warnings_of(x), add);
+  for (auto& x : file.change.put_triggers())
+    for (auto& text : warnings_of(x))
+      add("trigger." + x.name() + "." + text);
+}
+
 } // namespace
 
 error definition_file::locate(const error& x) const {
@@ -84,10 +96,15 @@ result<> definition_file::check() const {
       return locate(plan.error());
     if (auto okay = check_times(x.trigger(), find); x.has_trigger() && !okay)
       return refuse("trigger.", okay.error());
+    if (auto okay = check_new_definition(x, [](auto&) { return nullptr; });
+        !okay)
+      return locate(okay.error());
   }
   for (auto& x : change.put_triggers()) {
     auto path = "trigger." + x.name() + ".";
     if (auto okay = check_times(x.schedule(), find); !okay)
+      return refuse(path, okay.error());
+    if (auto okay = check_new_definition(x); !okay)
       return refuse(path, okay.error());
     // Only the cluster knows whether a flow exists.
     if (auto okay = check_trigger(x, [](auto&) { return nullptr; });
@@ -103,13 +120,15 @@ result<definition_file> parse_definition_file(std::string_view text,
   auto root = parse_toml(text, name);
   if (!root)
     return on_one_line(root.error());
-  definition_file out{name, {}, {}};
+  definition_file out{name, {}, {}, {}};
   read_root(in, root.value(), out.change);
   if (!in.okay())
     return on_one_line(in.okay().error());
   if (root.value().items.empty())
     return error{ec::invalid_argument, name + ": defines nothing"};
   out.lines = std::move(in.lines());
+  out.warnings = std::move(in.warnings());
+  add_warnings(out);
   return out;
 }
 

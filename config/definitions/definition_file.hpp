@@ -10,6 +10,7 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace coppice {
 
@@ -21,6 +22,9 @@ struct definition_file {
   proto::DefinitionCommand change;
   /// Lines by key, such as `jobs.post.after`.
   std::map<std::string, uint32_t> lines;
+
+  /// What is probably a mistake, each with file, line and key.
+  std::vector<std::string> warnings;
 
   /// Returns *x* with file and line in front, if its text begins with a key.
   error locate(const error& x) const;

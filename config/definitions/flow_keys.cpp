@@ -4,12 +4,16 @@
 #include "config/definitions/flow_keys.hpp"
 
 #include "config/definitions/task_keys.hpp"
+#include "config/definitions/task_options.hpp"
 #include "runtime/flow/flow_plan.hpp"
 #include "runtime/proto_json.hpp"
+#include "runtime/spec/split_spec.hpp"
 
 #include <google/protobuf/struct.pb.h>
 
+#include <algorithm>
 #include <array>
+#include <iterator>
 #include <string_view>
 
 namespace coppice {
@@ -38,10 +42,7 @@ toml_reader::key_reader split(toml_reader& in, proto::FlowJob& job) {
 
 toml_reader::key_readers job_keys(toml_reader& in, proto::FlowJob& job) {
   auto& task = *job.mutable_task();
-  auto out = task_options(in, task);
-  auto work = task_work(in, task);
-  out.insert(out.end(), work.begin(), work.end());
-  toml_reader::key_readers own{
+  return {
     {"after", in.texts([&](auto x) { job.add_after(x); })},
     {"run_if",
      in.word<proto::RunIf>(rules, "rule", [&](auto x) { job.set_run_if(x); })},
@@ -54,8 +55,42 @@ toml_reader::key_readers job_keys(toml_reader& in, proto::FlowJob& job) {
     {"flow", in.text([&](auto x) { job.set_flow(x); })},
     {"with", in.texts_by_name(*job.mutable_with())},
   };
-  out.insert(out.end(), own.begin(), own.end());
-  return out;
+}
+
+/// Makes the keys that a nested flow cannot use give a warning.
+void keep_flow_options(toml_reader& in, toml_reader::key_readers& keys) {
+  constexpr std::array<std::string_view, 6> usable{
+    "attempts", "label", "node", "pool", "priority", "timeout"};
+  for (auto& option : task_option_table())
+    if (std::ranges::find(usable, option.key) == usable.end())
+      std::ranges::find(keys, option.key, [](auto& x) { return x.first; })
+        ->second
+        = in.ignore(
+          "a job that runs a flow does not have it; set it in that flow");
+}
+
+void read_job(toml_reader& in, const toml_value& x, const toml_value* defaults,
+              proto::FlowJob& job) {
+  auto path = "jobs." + job.name();
+  auto runs_flow = find_key(x, "flow") != nullptr;
+  task_reader task{in, x, *job.mutable_task()};
+  // A nested flow has defaults of its own.
+  if (defaults && !runs_flow)
+    task.read_defaults(*defaults);
+  auto keys = task.keys();
+  if (runs_flow)
+    keep_flow_options(in, keys);
+  std::ranges::move(job_keys(in, job), std::back_inserter(keys));
+  in.each(x, path, keys);
+  task.finish(path);
+  if (has_work(job.task()))
+    return;
+  job.mutable_task()->mutable_split()->set_count(1);
+  job.set_may_fail(count_may_fail(job.task().split()) > 0);
+  job.mutable_task()->clear_split();
+  if (job.task().ByteSizeLong() > 0)
+    *job.mutable_options() = job.task();
+  job.clear_task();
 }
 
 } // namespace
@@ -84,14 +119,13 @@ void flow_reader::finish() {
     return in_.refuse("jobs", *jobs_,
                       "there are " + std::to_string(n) + "; at most "
                         + std::to_string(max_jobs) + " are allowed");
+  // Mistakes in it count even if no job reads it.
+  if (proto::TaskSpec unused; defaults_)
+    task_reader{in_, *defaults_, unused}.read_defaults(*defaults_);
   in_.each_section(*jobs_, "jobs", [this](auto& name, auto& x) {
     auto& job = *out_.add_jobs();
     job.set_name(name);
-    if (defaults_)
-      in_.each(*defaults_, "defaults", task_options(in_, *job.mutable_task()));
-    in_.each(x, "jobs." + name, job_keys(in_, job));
-    if (!has_work(job.task()))
-      job.clear_task();
+    read_job(in_, x, defaults_, job);
   });
 }
 

@@ -3,136 +3,141 @@
 
 #include "config/definitions/task_keys.hpp"
 
+#include "config/definitions/task_options.hpp"
 #include "config/node/quoting.hpp"
-#include "config/node/values.hpp"
-#include "runtime/spec/payload_check.hpp"
+#include "runtime/flow/task_warnings.hpp"
 #include "runtime/spelling.hpp"
 
-#include <charconv>
-#include <cmath>
-#include <string>
 #include <utility>
 
 namespace coppice {
 
 namespace {
 
-using key_reader = toml_reader::key_reader;
-
-using std::chrono::milliseconds;
-
-/// More than any machine has.
-constexpr uint64_t most_memory = uint64_t{1024} << 40;
-
-key_reader command(toml_reader& in, proto::TaskSpec& to) {
-  return in.parsed<std::vector<std::string>>(
-    [](auto& x) { return parse_words(x); },
-    [&to](auto words) {
-      to.set_kind("exec");
-      for (auto& word : words)
-        to.mutable_exec()->add_argv(word);
-    });
-}
-
-/// Reads a request, such as "POST /s/NAME/path".
-key_reader request(toml_reader& in, proto::TaskSpec& to) {
-  return [&in, &to](auto& key, auto& x) {
-    in.text([&](auto& written) {
-      auto blank = written.find(' ');
-      if (blank == std::string::npos)
-        return in.refuse(
-          key, x,
-          in_quotes(written)
-            + " is not a method and a path, such as POST /s/cache/warm");
-      if (to.kind() == "exec")
-        return in.refuse(
-          key, x, "cannot be used together with 'command'; remove one of them");
-      to.set_kind("request");
-      auto& out = *to.mutable_request();
-      out.set_method(written.substr(0, blank));
-      out.set_path(written.substr(blank + 1));
-      if (auto okay = check_request(out); !okay)
+toml_reader::key_reader option_key(toml_reader& in, const task_option& option,
+                                   proto::TaskSpec& to) {
+  return [&in, &option, &to](const std::string& key, const toml_value& x) {
+    auto assign = [&](const std::string& text) {
+      if (auto okay = option.assign(to, text); !okay)
         in.refuse(key, x, okay.error().message);
-    })(key, x);
-  };
-}
-
-key_reader memory(toml_reader& in, std::function<void(uint64_t)> set) {
-  return in.parsed<uint64_t>(
-    [](auto& x) {
-      return parse_size(x, {1, most_memory});
-    },
-    std::move(set));
-}
-
-key_reader memory_growth(toml_reader& in, proto::TaskSpec& to) {
-  return [&in, &to](auto& key, auto& x) {
-    auto growth = 0.0;
-    if (x.what == toml_value::kind::number)
-      std::from_chars(x.text.data(), x.text.data() + x.text.size(), growth);
-    if (std::isnan(growth) || growth < 1 || growth > 100)
-      return in.refuse(key, x, "must be a number from 1 to 100");
-    to.mutable_exec()->mutable_limits()->set_memory_growth(growth);
+    };
+    if (option.form == task_option::shape::single)
+      return in.text(assign)(key, x);
+    if (option.form == task_option::shape::list)
+      return in.texts(assign)(key, x);
+    toml_reader::text_map all;
+    in.texts_by_name(all)(key, x);
+    for (auto& [name, text] : all)
+      if (name.empty() || name.find('=') != std::string::npos)
+        in.refuse(key, x, in_quotes(name) + " is not the name of a variable");
+      else
+        assign(name + "=" + text);
   };
 }
 
 } // namespace
 
-key_reader priority_key(toml_reader& in, std::function<void(int32_t)> set) {
-  return [&in, set = std::move(set)](auto& key, auto& x) {
-    in.text([&](auto& written) {
-      auto is_negative = written.starts_with('-');
-      auto found = parse_count(written.substr(is_negative ? 1 : 0), {0, 9});
-      if (!found)
-        return in.refuse(key, x, in_quotes(written) + " is not from -9 to 9");
-      auto n = static_cast<int32_t>(found.value());
-      set(is_negative ? -n : n);
-    })(key, x);
+task_reader::task_reader(toml_reader& in, const toml_value& section,
+                         proto::TaskSpec& out)
+  : in_(in),
+    section_(section),
+    out_(out) {
+  // nop
+}
+
+void task_reader::read_defaults(const toml_value& defaults) {
+  proto::TaskSpec unused;
+  toml_reader::key_readers keys;
+  for (auto& option : task_option_table())
+    keys.emplace_back(
+      option.key,
+      option_key(in_, option,
+                 option.is_for_commands && !is_command() ? unused : out_));
+  in_.each(defaults, "defaults", keys);
+  *defaults_.mutable_labels() = out_.labels();
+  *defaults_.mutable_pools() = out_.pools();
+}
+
+toml_reader::key_readers task_reader::keys() {
+  auto out = work_keys();
+  for (auto& option : task_option_table())
+    out.emplace_back(option.key,
+                     option.is_for_commands && !is_command()
+                       ? in_.ignore("only a command or a script has it")
+                       : option_key(in_, option, out_));
+  return out;
+}
+
+toml_reader::key_readers task_reader::work_keys() {
+  auto set_script = [this](auto& text) {
+    out_.set_kind("exec");
+    out_.mutable_exec()->set_script(text);
+  };
+  auto set_body
+    = [this](auto& text) { out_.mutable_request()->set_body(text); };
+  return {
+    {"command", std::bind_front(&task_reader::read_command, this)},
+    {"script", in_.text(set_script)},
+    {"request", std::bind_front(&task_reader::read_request, this)},
+    {"body", find_key(section_, "request")
+               ? in_.text(set_body)
+               : in_.ignore("only a request has it")},
+    {"kind", in_.text([this](auto& x) { out_.set_kind(x); })},
+    {"text", in_.text([this](auto& x) { out_.set_text(x); })},
   };
 }
 
-toml_reader::key_readers task_options(toml_reader& in, proto::TaskSpec& to) {
-  constexpr milliseconds zero{0};
-  return {
-    {"label", in.texts([&](auto x) { to.add_labels(x); })},
-    {"weight", in.count(1, 1'000, [&](auto x) { to.set_weight(x); })},
-    {"priority", priority_key(in, [&](auto x) { to.set_priority(x); })},
-    {"pool", in.texts([&](auto x) { to.add_pools(x); })},
-    {"attempts",
-     in.count(1, 1'000, [&](auto x) { to.mutable_retry()->set_attempts(x); })},
-    {"backoff",
-     in.duration(zero, [&] { return to.mutable_retry()->mutable_backoff(); })},
-    {"timeout",
-     in.duration(zero, [&] { return to.mutable_timeouts()->mutable_total(); })},
-    {"stall_timeout",
-     in.duration(zero, [&] { return to.mutable_timeouts()->mutable_stall(); })},
-  };
+void task_reader::read_command(const std::string& key, const toml_value& x) {
+  out_.set_kind("exec");
+  auto& exec = *out_.mutable_exec();
+  if (x.is_array())
+    return in_.texts([&](auto& word) { exec.add_argv(word); })(key, x);
+  in_.parsed<command_line>(parse_command_line, [&](const command_line& line) {
+    for (auto& word : line.words)
+      exec.add_argv(word);
+    if (!line.shell_operator.empty())
+      in_.warn(key, x, operator_warning(line.shell_operator));
+  })(key, x);
 }
 
-toml_reader::key_readers task_work(toml_reader& in, proto::TaskSpec& to) {
-  return {
-    {"command", command(in, to)},
-    {"request", request(in, to)},
-    {"body", in.text([&](auto x) { to.mutable_request()->set_body(x); })},
-    {"env",
-     [&](auto& key, auto& x) {
-       in.texts_by_name (*to.mutable_exec()->mutable_env())(key, x);
-     }},
-    {"folder", in.text([&](auto x) { to.mutable_exec()->set_folder(x); })},
-    {"memory", memory(in,
-                      [&](auto x) {
-                        to.mutable_exec()->mutable_limits()->set_memory_bytes(
-                          x);
-                      })},
-    {"memory_growth", memory_growth(in, to)},
-    {"memory_max",
-     memory(in,
-            [&](auto x) {
-              to.mutable_exec()->mutable_limits()->set_memory_max_bytes(x);
-            })},
-    {"kind", in.text([&](auto x) { to.set_kind(x); })},
-    {"text", in.text([&](auto x) { to.set_text(x); })},
-  };
+/// Reads a request, such as "POST /s/NAME/path".
+void task_reader::read_request(const std::string& key, const toml_value& x) {
+  in_.text([&](const std::string& written) {
+    auto blank = written.find(' ');
+    if (blank == std::string::npos)
+      return in_.refuse(
+        key, x,
+        in_quotes(written)
+          + " is not a method and a path, such as POST /s/cache/warm");
+    out_.set_kind("request");
+    out_.mutable_request()->set_method(written.substr(0, blank));
+    out_.mutable_request()->set_path(written.substr(blank + 1));
+  })(key, x);
+}
+
+void task_reader::finish(const std::string& path) {
+  for (auto [one, other] : {std::pair{"command", "script"},
+                            {"command", "request"},
+                            {"script", "request"},
+                            {"script", "kind"},
+                            {"script", "text"}})
+    if (auto* x = find_key(section_, other); x && find_key(section_, one))
+      in_.refuse(path + "." + other, *x,
+                 "cannot be used together with " + in_quotes(one)
+                   + "; remove one of them");
+  if (auto* x = find_key(section_, "script"); x && out_.exec().script().empty())
+    in_.refuse(path + ".script", *x, "is empty");
+  drop_overruled(defaults_, out_);
+  complete_options(out_);
+}
+
+bool task_reader::is_command() const {
+  return find_key(section_, "command") || find_key(section_, "script");
+}
+
+toml_reader::key_reader priority_key(toml_reader& in,
+                                     std::function<void(int32_t)> set) {
+  return in.parsed<int32_t>(parse_priority, std::move(set));
 }
 
 bool has_work(const proto::TaskSpec& x) {

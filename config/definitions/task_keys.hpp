@@ -6,21 +6,52 @@
 #include "config/definitions/toml_reader.hpp"
 #include "proto/task.pb.h"
 
+#include <functional>
+#include <string>
+
 namespace coppice {
 
-/// Returns the keys that say how a task runs: the options of `coppice run`.
-/// @param to Must outlive them.
-toml_reader::key_readers task_options(toml_reader& in, proto::TaskSpec& to);
+/// Reads the keys of a task from the section of a job or a trigger.
+class task_reader {
+public:
+  /// @param in Must outlive this object, and so must *section* and *out*.
+  task_reader(toml_reader& in, const toml_value& section, proto::TaskSpec& out);
 
-/// Returns the keys that say what a task runs.
-/// @param to Must outlive them.
-toml_reader::key_readers task_work(toml_reader& in, proto::TaskSpec& to);
+  /// Reads `[defaults]`, without what only commands have unless this is one.
+  /// Call it before any other key is read.
+  void read_defaults(const toml_value& defaults);
+
+  /// Returns the keys that say what the task runs, and how.
+  toml_reader::key_readers keys();
+
+  /// Completes the task. Call it after all keys were read.
+  /// @param path Key of the section.
+  void finish(const std::string& path);
+
+  /// Returns whether the section has a command or a script.
+  bool is_command() const;
+
+private:
+  toml_reader::key_readers work_keys();
+
+  void read_command(const std::string& key, const toml_value& x);
+
+  void read_request(const std::string& key, const toml_value& x);
+
+  toml_reader& in_;
+
+  const toml_value& section_;
+
+  proto::TaskSpec& out_;
+
+  proto::TaskSpec defaults_;
+};
 
 /// Returns a key for a priority.
 toml_reader::key_reader priority_key(toml_reader& in,
                                      std::function<void(int32_t)> set);
 
-/// Returns whether any of the keys of `task_work` was set.
+/// Returns whether a key was set that says what the task runs.
 bool has_work(const proto::TaskSpec& x);
 
 } // namespace coppice

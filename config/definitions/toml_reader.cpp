@@ -21,6 +21,11 @@ constexpr size_t max_text_bytes = size_t{128} << 20;
 
 } // namespace
 
+const toml_value* find_key(const toml_value& table, std::string_view name) {
+  auto found = std::ranges::find(table.items, name, &toml_value::name);
+  return found == table.items.end() ? nullptr : &*found;
+}
+
 // -- tables -------------------------------------------------------------------
 
 void toml_reader::each(const toml_value& table, const std::string& path,
@@ -89,10 +94,22 @@ void toml_reader::refuse(const std::string& key, const toml_value& x,
                                           + ": " + key + ": " + what};
 }
 
+void toml_reader::warn(const std::string& key, const toml_value& x,
+                       const std::string& what) {
+  warnings_.push_back(file_ + ":" + std::to_string(x.line) + ": " + key + ": "
+                      + what);
+}
+
 // -- values -------------------------------------------------------------------
 
 toml_reader::key_reader toml_reader::keep(const toml_value*& out) {
   return [&out](auto&, auto& x) { out = &x; };
+}
+
+toml_reader::key_reader toml_reader::ignore(const char* why) {
+  return [this, why](auto& key, auto& x) {
+    warn(key, x, std::string{"has no effect: "} + why);
+  };
 }
 
 toml_reader::key_reader

@@ -20,6 +20,9 @@
 
 namespace coppice {
 
+/// Returns the value of a key in a table; null if there is none.
+const toml_value* find_key(const toml_value& table, std::string_view name);
+
 /// Reads TOML that users wrote into messages. Reports only the first error.
 /// Scalars may be written with or without quotes.
 class toml_reader {
@@ -59,9 +62,16 @@ public:
   void refuse(const std::string& key, const toml_value& x,
               const std::string& what);
 
+  /// Records what is probably a mistake.
+  void warn(const std::string& key, const toml_value& x,
+            const std::string& what);
+
   // -- values -----------------------------------------------------------------
 
   static key_reader keep(const toml_value*& out);
+
+  /// Warns that the key has no effect.
+  key_reader ignore(const char* why);
 
   key_reader text(std::function<void(const std::string&)> set);
 
@@ -120,6 +130,11 @@ public:
     return lines_;
   }
 
+  /// Returns the warnings, each with file, line and key.
+  std::vector<std::string>& warnings() {
+    return warnings_;
+  }
+
 private:
   void refuse_key(const std::string& key, const std::string& name,
                   const toml_value& x, const key_readers& readers);
@@ -134,6 +149,8 @@ private:
   size_t text_bytes_ = 0;
 
   std::map<std::string, uint32_t> lines_;
+
+  std::vector<std::string> warnings_;
 
   result<> okay_ = ok();
 };

@@ -5,7 +5,9 @@
 
 #include "config/definitions/task_keys.hpp"
 
+#include <algorithm>
 #include <array>
+#include <iterator>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -65,11 +67,13 @@ void read_trigger(toml_reader& in, const std::string& name, const toml_value& x,
   out.set_name(name);
   auto& task = *out.mutable_task();
   auto keys = schedule_keys(in, *out.mutable_schedule());
-  for (auto& more : {task_options(in, task), task_work(in, task)})
-    keys.insert(keys.end(), more.begin(), more.end());
+  task_reader reader{in, x, task};
+  std::ranges::move(reader.keys(), std::back_inserter(keys));
+  keys.emplace_back("source", in.text([&](auto y) { out.set_source(y); }));
   keys.emplace_back("flow", in.text([&](auto y) { out.set_flow(y); }));
   keys.emplace_back("with", in.texts_by_name(*out.mutable_with()));
   in.each(x, "trigger." + name, keys);
+  reader.finish("trigger." + name);
   if (!has_work(task)) {
     // The jobs of a flow have labels of their own.
     out.mutable_schedule()->mutable_labels()->Swap(task.mutable_labels());

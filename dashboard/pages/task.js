@@ -50,7 +50,7 @@ function Output({ id, attempt, running }) {
 const quoted = (x) => (/^[\w@%+=:,./-]+$/.test(x) ? x : `'${x.replaceAll("'", "'\\''")}'`);
 
 /// Returns the title used in lists, without the folder of the program, which says little.
-const titleOf = ({ spec, kind }) => spec?.name
+const titleOf = ({ spec, kind }) => spec?.name || (spec?.exec?.script && 'script')
   || spec?.exec?.argv?.map(quoted).join(' ').replace(/^\S*\//, '') || kind;
 
 const Stages = ({ stages }) => html`<div class="stages">${stages.map((x) => html`

@@ -18,7 +18,8 @@ function whenOf({ cron = [], every, at = [], on = [], zone }) {
   return { text: [clockwise, events].filter(Boolean).join('; '), zone: clockwise && zone !== 'UTC' ? zone : '' };
 }
 
-const doesOf = (x) => (x.flow ? `flow ${x.flow}` : x.task?.exec?.argv?.join(' ') ?? x.task?.kind);
+const doesOf = (x) => (x.flow ? `flow ${x.flow}` : x.task?.exec?.script ?? x.task?.exec?.argv?.join(' ')
+  ?? x.task?.kind);
 
 /// Returns the outcome of a firing: of its run, of one run per node, or that it was missed.
 function outcomeOf(x) {

@@ -104,6 +104,57 @@ CAF_TEST(a run goes on from its failure although the node was killed) {
   CAF_CHECK(status.find("+- refund  skipped") != std::string::npos);
 }
 
+CAF_TEST(scripts get their values whole and run again after a kill) {
+  apply(R"(
+flow = "p/scripts"
+[parameters]
+who = ""
+[defaults]
+node = "n1"
+backoff = "10ms"
+folder = ")"
+        + path("") + R"("
+[jobs.first]
+script = '''
+  test "$COPPICE_ATTEMPT" != 1 || { touch started && sleep 60; }
+  false || echo "$who" >who
+'''
+[jobs.each]
+after = "first"
+split = ["Côte d'Ivoire", "$HOME *"]
+script = '''
+#!/usr/bin/env python3
+import os
+open("item" + os.environ["COPPICE_PIECE"], "w").write(os.environ["COPPICE_ITEM"])
+'''
+)");
+  auto id = start({"p/scripts", "-p", "who=it's `me`"});
+  CAF_REQUIRE(
+    eventually([&] { return std::filesystem::exists(path("started")); }));
+  node.kill_both();
+  node.start();
+  CAF_CHECK_EQUAL(run({"watch", id}).code, 0);
+  using texts = std::vector<std::string>;
+  CAF_CHECK(lines("who") == texts{"it's `me`"});
+  CAF_CHECK(lines("item0") == texts{"Côte d'Ivoire"});
+  CAF_CHECK(lines("item1") == texts{"$HOME *"});
+  std::ofstream{path("stops")}
+    << "test \"$1\" = 'a b' || exit 0\r\nfalse\r\ntrue\r\n";
+  CAF_CHECK_EQUAL(run({"run", "-w", "--final-errors=1", "--script",
+                       path("stops"), "--", "a b"})
+                    .code,
+                  1);
+}
+
+CAF_TEST(strict applies nothing that has a warning) {
+  std::ofstream{path("f.toml")} << "flow = 'p/f'\n[jobs.a]\ncommand = 'a > b'";
+  CAF_CHECK_EQUAL(run({"apply", "--strict", path("f.toml")}).code, 2);
+  CAF_CHECK_EQUAL(run({"flow", "show", "p/f"}).code, 4);
+  CAF_CHECK_EQUAL(run({"apply", path("f.toml")}).code, 0);
+  CAF_CHECK(run({"flow", "show", "p/f"}).err.find("'>' is passed")
+            != std::string::npos);
+}
+
 CAF_TEST(people let a job begin or leave it out) {
   apply(R"(
 flow = "p/ask"

@@ -6,10 +6,14 @@
 #include "config/definitions/definition_file.hpp"
 #include "config/definitions/toml_limits.hpp"
 #include "config/definitions/user_input.hpp"
+#include "planning/definition_rules.hpp"
 #include "runtime/trigger/trigger_circles.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <google/protobuf/util/message_differencer.h>
 
+#include <algorithm>
+#include <iterator>
 #include <map>
 #include <set>
 #include <utility>
@@ -21,10 +25,18 @@ namespace coppice {
 namespace {
 
 void declare_apply(po::options_description& x) {
-  x.add_options()("check", "only check the files; needs no cluster");
+  x.add_options()("check", "only check the files; needs no cluster")(
+    "strict", "treat warnings as errors: apply nothing if there is one");
 }
 
-result<proto::DefinitionCommand> read_definitions(const std::string& file) {
+/// What the files say.
+struct apply_order {
+  proto::DefinitionCommand all;
+  std::vector<std::string> warnings;
+  bool is_strict = false;
+};
+
+result<definition_file> read_definitions(const std::string& file) {
   auto text = read_user_input(file, max_toml_bytes);
   if (!text)
     return text.error();
@@ -37,7 +49,7 @@ result<proto::DefinitionCommand> read_definitions(const std::string& file) {
     return parsed.error();
   if (auto okay = parsed.value().check(); !okay)
     return okay.error();
-  return std::move(parsed.value().change);
+  return parsed;
 }
 
 std::string jobs_text(const proto::Flow& x) {
@@ -112,20 +124,49 @@ void take_changes(google::protobuf::RepeatedPtrField<T>& from,
   }
 }
 
-template <class Texts>
-void warn_of(context& ctx, const Texts& warnings) {
+/// Prints warnings.
+/// @returns Whether to go on.
+bool warn_of(context& ctx, const std::vector<std::string>& warnings,
+             bool is_strict) {
   for (auto& x : warnings)
-    ctx.complain("warning: " + x);
+    ctx.complain((is_strict ? "" : "warning: ") + x);
+  return warnings.empty() || !is_strict;
 }
 
-exit_code apply_all(context& ctx, proto::DefinitionCommand all) {
+/// Returns warnings for triggers that replace those of another crontab.
+std::vector<std::string> find_other_sources(const proto::DefinitionCommand& x,
+                                            const known_definitions& known) {
+  std::vector<std::string> out;
+  for (auto& trigger : x.put_triggers()) {
+    auto old = known.triggers.find(trigger.name());
+    if (old != known.triggers.end() && !old->second.source().empty()
+        && !trigger.source().empty()
+        && old->second.source() != trigger.source())
+      out.push_back(
+        trigger.name() + " from " + trigger.source()
+        + " replaces the trigger from " + old->second.source()
+        + "; to keep both, import each crontab with a --product of its own");
+  }
+  return out;
+}
+
+exit_code apply_all(context& ctx, apply_order order) {
+  auto& all = order.all;
+  if (!warn_of(ctx, order.warnings, order.is_strict))
+    return exit_code::usage;
   known_definitions known;
   auto code = exit_code::success;
+  if (format_of(all) == scripts_format
+      && !ctx.expect_format(
+        scripts_format, "'script', 'node' or options for a nested flow", code))
+    return code;
   if (!ask_known(ctx, all, known, code))
     return code;
+  if (!warn_of(ctx, find_other_sources(all, known), order.is_strict))
+    return exit_code::refused;
   proto::Request request;
+  request.mutable_change_flows()->set_strict(order.is_strict);
   auto& change = *request.mutable_change_flows()->mutable_change();
-  auto warnings = trigger_circles{all}.warnings();
   std::string said;
   take_changes(*all.mutable_put(), known.flows, *change.mutable_put(), said);
   take_changes(*all.mutable_put_triggers(), known.triggers,
@@ -137,10 +178,9 @@ exit_code apply_all(context& ctx, proto::DefinitionCommand all) {
     return code;
   ctx.out << said;
   // The cluster knows the other definitions, but sees only what has changed.
-  std::set<std::string> all_warnings{warnings.begin(), warnings.end()};
   for (auto& x : reply.change_flows().warnings())
-    all_warnings.insert(x);
-  warn_of(ctx, all_warnings);
+    if (std::ranges::count(order.warnings, x) == 0)
+      ctx.complain("warning: " + x);
   return code;
 }
 
@@ -170,7 +210,10 @@ std::set<std::string> flows_elsewhere(const proto::DefinitionCommand& all) {
   return out;
 }
 
-exit_code say_all_right(context& ctx, const proto::DefinitionCommand& all) {
+exit_code say_all_right(context& ctx, const apply_order& order) {
+  auto& all = order.all;
+  if (!warn_of(ctx, order.warnings, order.is_strict))
+    return exit_code::usage;
   for (auto& x : all.put())
     ctx.out << printable(x.name()) << " is right" << jobs_text(x) << "\n";
   for (auto& x : all.put_triggers())
@@ -180,7 +223,6 @@ exit_code say_all_right(context& ctx, const proto::DefinitionCommand& all) {
   for (auto& x : flows_elsewhere(all))
     ctx.out << "the cluster must have the flow " << printable(x)
             << ", which is not in these files\n";
-  warn_of(ctx, trigger_circles{all}.warnings());
   return exit_code::success;
 }
 
@@ -190,23 +232,29 @@ result<action> prepare_apply(const arguments& args) {
                                " input)");
       !okay)
     return okay.error();
-  proto::DefinitionCommand all;
+  apply_order order;
+  order.is_strict = args.has("strict");
   std::map<std::string, std::string> flows;
   std::map<std::string, std::string> others;
   for (auto& file : args.words) {
     auto found = read_definitions(file);
     if (!found)
       return found.error();
-    for (auto& okay : {add_names(found.value().put(), file, flows),
-                       add_names(found.value().put_triggers(), file, others),
-                       add_names(found.value().put_calendars(), file, others)})
+    auto& change = found.value().change;
+    for (auto& okay : {add_names(change.put(), file, flows),
+                       add_names(change.put_triggers(), file, others),
+                       add_names(change.put_calendars(), file, others)})
       if (!okay)
         return okay.error();
-    all.MergeFrom(found.value());
+    order.all.MergeFrom(change);
+    std::ranges::move(found.value().warnings,
+                      std::back_inserter(order.warnings));
   }
+  std::ranges::move(trigger_circles{order.all}.warnings(),
+                    std::back_inserter(order.warnings));
   if (args.has("check"))
-    return action{[all](context& ctx) { return say_all_right(ctx, all); }};
-  return action{[all](context& ctx) { return apply_all(ctx, all); }};
+    return action{[order](context& ctx) { return say_all_right(ctx, order); }};
+  return action{[order](context& ctx) { return apply_all(ctx, order); }};
 }
 
 } // namespace

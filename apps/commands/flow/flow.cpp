@@ -8,6 +8,7 @@
 #include "apps/render/json.hpp"
 #include "apps/render/render_flow.hpp"
 #include "apps/render/text.hpp"
+#include "runtime/flow/definition_review.hpp"
 #include "runtime/flow/flow_start.hpp"
 
 #include <algorithm>
@@ -65,6 +66,14 @@ exit_code show_flow(context& ctx, const std::string& flow, bool json) {
       ctx.out << to_json(x.definition()) << "\n";
     else
       ctx.out << render_flow(x.definition(), now_ms());
+    auto find = [&](const std::string& name) -> const proto::Flow* {
+      for (auto& other : reply.flows().flows())
+        if (other.definition().flow().name() == name)
+          return &other.definition().flow();
+      return nullptr;
+    };
+    for (auto& text : warnings_of_stored(x.definition().flow(), find))
+      ctx.complain("warning: " + text);
     return code;
   }
   ctx.complain("there is no flow " + quote(flow)

@@ -8,6 +8,8 @@
 #include "apps/render/json.hpp"
 #include "apps/render/render_trigger.hpp"
 #include "apps/render/text.hpp"
+#include "runtime/flow/definition_review.hpp"
+#include "runtime/trigger/firing.hpp"
 
 #include <functional>
 #include <map>
@@ -65,8 +67,11 @@ exit_code show_trigger(context& ctx, const std::string& trigger, bool json) {
   auto code = exit_code::success;
   if (!ask_trigger(ctx, trigger, found, code))
     return code;
-  for (auto& x : found.triggers())
+  for (auto& x : found.triggers()) {
     ctx.out << (json ? to_json(x) + "\n" : render_trigger(x, now_ms()));
+    for (auto& text : warnings_of_stored(trigger_in(x.definition())))
+      ctx.complain("warning: " + text);
+  }
   if (found.triggers().empty())
     for (auto& x : found.calendars())
       ctx.out << to_json(x) << "\n";

@@ -5,7 +5,9 @@
 
 #include "apps/render/json.hpp"
 #include "runtime/json_cutter.hpp"
+#include "runtime/spec/spec_check.hpp"
 #include "runtime/text_decoder.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -77,6 +79,15 @@ void bulk_submit::add(size_t line, const std::string& text) {
     ++refused_;
     ctx_.complain(line_range(line, line) + spec.error().message);
     return;
+  }
+  if (auto code = exit_code::success;
+      !knows_scripts_ && has_script_or_node(spec.value())) {
+    knows_scripts_
+      = ctx_.expect_format(scripts_format, "'script' or 'node'", code);
+    if (!knows_scripts_) {
+      ++refused_;
+      return;
+    }
   }
   if (spec.value().idempotency_key().empty())
     spec.value().set_idempotency_key(make_idempotency_key());

@@ -93,6 +93,9 @@ private:
   size_t duplicates_ = 0;
   size_t refused_ = 0;
   size_t unanswered_ = 0;
+
+  /// The cluster has said that it supports scripts and tasks for one node.
+  bool knows_scripts_ = false;
 };
 
 } // namespace coppice

@@ -5,6 +5,9 @@
 #include "apps/commands/task/exec_spec.hpp"
 #include "apps/commands/task/watch.hpp"
 #include "apps/render/json.hpp"
+#include "runtime/flow/task_warnings.hpp"
+#include "runtime/spec/spec_check.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 
@@ -46,13 +49,27 @@ void doubt_memory(context& ctx, uint64_t limit) {
                  + "MiB, so this limit has no effect");
 }
 
+void warn_of_placeholders(context& ctx, const proto::TaskSpec& x) {
+  auto is_of_piece = [&](std::string_view name) {
+    return x.has_split()
+           && (name == "item" || name == "piece" || name == "pieces");
+  };
+  for (auto& text : placeholder_warnings(x.exec(), is_of_piece))
+    ctx.complain("warning: " + text);
+}
+
 exit_code run(context& ctx, run_order what) {
   if (what.spec.idempotency_key().empty())
     what.spec.set_idempotency_key(make_idempotency_key());
+  if (!what.quiet)
+    warn_of_placeholders(ctx, what.spec);
+  auto code = exit_code::success;
+  if (has_script_or_node(what.spec)
+      && !ctx.expect_format(scripts_format, "--script or --node", code))
+    return code;
   proto::Request request;
   what.spec.SerializeToString(request.mutable_submit()->add_specs());
   proto::SubmitReply::Item item;
-  auto code = exit_code::success;
   if (!start_task(ctx, std::move(request), item, code))
     return code;
   if (!what.quiet)
@@ -91,6 +108,7 @@ const command run_command_info{
     "watching, not the task. There is no shell unless you start one:\n"
     "\n"
     "  coppice run -- sh -c 'ls | wc -l'\n"
+    "  coppice run --script backup.sh -- ARGUMENT\n"
     "\n"
     "Example: coppice run --wait --attempts=3 --timeout=1h -- make -C /src "
     "all\n",

@@ -1,0 +1,273 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "config/definitions/task_options.hpp"
+
+#include "config/node/quoting.hpp"
+#include "config/node/values.hpp"
+#include "runtime/duration.hpp"
+#include "runtime/spec/kind_table.hpp"
+#include "runtime/spec/label_rules.hpp"
+
+#include <algorithm>
+#include <cstdlib>
+#include <sstream>
+
+namespace coppice {
+
+namespace {
+
+using spec = proto::TaskSpec;
+
+using option_value = const std::string&;
+
+/// More than any machine has.
+constexpr uint64_t most_memory = uint64_t{1024} << 40;
+
+/// Passes a value to *set*, or returns why there is none.
+template <class T, class Set>
+result<> set_parsed(const result<T>& value, Set set) {
+  if (!value)
+    return value.error();
+  set(value.value());
+  return ok();
+}
+
+result<> set_text(std::string* to, option_value text) {
+  *to = text;
+  return ok();
+}
+
+result<> set_span(google::protobuf::Duration* to, option_value text) {
+  return set_parsed(parse_duration(text, {{}, max_stated_duration}),
+                    [&](auto x) { *to = to_proto(x); });
+}
+
+result<uint32_t> parse_up_to_1000(option_value text) {
+  auto count = parse_count(text, {1, 1'000});
+  if (!count)
+    return count.error();
+  return static_cast<uint32_t>(count.value());
+}
+
+result<double> parse_growth(option_value text) {
+  char* end = nullptr;
+  auto growth = std::strtod(text.c_str(), &end);
+  if (*end != '\0' || !(growth >= 1 && growth <= 100))
+    return refuse_value(text, "is not a number from 1 to 100");
+  return growth;
+}
+
+result<> add_variable(spec& to, option_value text) {
+  auto equals = text.find('=');
+  if (equals == 0 || equals == std::string::npos)
+    return refuse_value(text, "is not KEY=VALUE");
+  (*to.mutable_exec()->mutable_env())[text.substr(0, equals)]
+    = text.substr(equals + 1);
+  return ok();
+}
+
+/// Adds codes that are separated by commas.
+result<> add_final_errors(spec& to, option_value text) {
+  std::istringstream in{text + ","};
+  for (std::string part; std::getline(in, part, ',');) {
+    std::string code{trim(part)};
+    if (code.empty())
+      return refuse_value(text, "lacks an error code, such as exit_2");
+    to.mutable_retry()->add_final_errors(
+      parse_count(code, {1, 255}) ? "exit_" + code : code);
+  }
+  return ok();
+}
+
+proto::ExecLimits& limits_in(spec& x) {
+  return *x.mutable_exec()->mutable_limits();
+}
+
+std::vector<task_option> placement_options() {
+  using enum task_option::shape;
+  return {
+    {"priority", "N",
+     "-9 to 9; higher runs first within the product (default 0)",
+     [](spec& to, option_value x) {
+       return set_parsed(parse_priority(x),
+                         [&](auto n) { to.set_priority(n); });
+     }},
+    {"label", "RULE", "required label of the node, e.g. gpu=yes or zone!=a",
+     [](spec& to, option_value x) { return set_text(to.add_labels(), x); },
+     list},
+    {"node", "NAME",
+     "run only on the node of this name, and wait while it is away",
+     [](spec& to, option_value x) {
+       return set_parsed(parse_name(x), [&](auto& name) { to.set_node(name); });
+     }},
+    {"weight", "N", "slots that it takes on its node, 1 to 1000 (default 1)",
+     [](spec& to, option_value x) {
+       return set_parsed(parse_up_to_1000(x),
+                         [&](auto n) { to.set_weight(n); });
+     }},
+    {"pool", "NAME:N",
+     "start only while fewer than N tasks of the product run in this pool, "
+     "e.g. db:5",
+     [](spec& to, option_value x) { return set_text(to.add_pools(), x); },
+     list},
+  };
+}
+
+std::vector<task_option> retry_options() {
+  using enum task_option::shape;
+  return {
+    {"attempts", "N", "maximum number of attempts, 1 to 1000",
+     [](spec& to, option_value x) {
+       return set_parsed(parse_up_to_1000(x),
+                         [&](auto n) { to.mutable_retry()->set_attempts(n); });
+     }},
+    {"backoff", "TIME",
+     "pause before the second attempt (default 1s); doubles for each further "
+     "one, with jitter",
+     [](spec& to, option_value x) {
+       return set_span(to.mutable_retry()->mutable_backoff(), x);
+     }},
+    {"max_backoff", "TIME",
+     "longest pause between attempts (default 1m, or the backoff if that is "
+     "longer)",
+     [](spec& to, option_value x) {
+       return set_span(to.mutable_retry()->mutable_max_backoff(), x);
+     }},
+    {"final_errors", "CODE",
+     "error after which no attempt follows, e.g. exit_2, signal_9 or stalled; "
+     "2 means exit_2",
+     add_final_errors, list},
+    {"timeout", "TIME",
+     "time limit from the first start to the end, over all attempts; 0s is "
+     "none",
+     [](spec& to, option_value x) {
+       return set_span(to.mutable_timeouts()->mutable_total(), x);
+     }},
+    {"stall_timeout", "TIME",
+     "stop an attempt after this long without progress; 0s is none",
+     [](spec& to, option_value x) {
+       return set_span(to.mutable_timeouts()->mutable_stall(), x);
+     }},
+  };
+}
+
+std::vector<task_option> command_options() {
+  std::vector<task_option> out{
+    {"env", "KEY=VALUE", "set an environment variable", add_variable,
+     task_option::shape::table},
+    {"folder", "DIR",
+     "working folder on the node (default: a new one for each attempt)",
+     [](spec& to, option_value x) {
+       return set_text(to.mutable_exec()->mutable_folder(), x);
+     }},
+    {"stdin", "FILE",
+     "standard input: the name of a file on the command line (- is your own), "
+     "the text itself in a definition",
+     [](spec& to, option_value x) {
+       return set_text(to.mutable_exec()->mutable_stdin(), x);
+     }},
+    {"memory", "SIZE",
+     "address space limit for each process, e.g. 512MiB or 4G",
+     [](spec& to, option_value x) {
+       return set_parsed(parse_size(x, {1, most_memory}),
+                         [&](auto n) { limits_in(to).set_memory_bytes(n); });
+     }},
+    {"memory_growth", "X",
+     "after an attempt that ran out of memory, give the next one X times as "
+     "much",
+     [](spec& to, option_value x) {
+       return set_parsed(parse_growth(x),
+                         [&](auto n) { limits_in(to).set_memory_growth(n); });
+     }},
+    {"memory_max", "SIZE",
+     "limit for that growth; alone, it implies a growth of 2",
+     [](spec& to, option_value x) {
+       return set_parsed(parse_size(x, {1, most_memory}), [&](auto n) {
+         limits_in(to).set_memory_max_bytes(n);
+       });
+     }},
+  };
+  for (auto& x : out)
+    x.is_for_commands = true;
+  return out;
+}
+
+bool labels_contradict(const std::string& x, const std::string& y) {
+  auto a = parse_label_rule(x);
+  auto b = parse_label_rule(y);
+  if (!a || !b || a.value().key != b.value().key)
+    return false;
+  return a.value().value == b.value().value
+           ? a.value().wanted != b.value().wanted
+           : a.value().wanted && b.value().wanted;
+}
+
+bool pools_contradict(const std::string& x, const std::string& y) {
+  return x.substr(0, x.rfind(':')) == y.substr(0, y.rfind(':'));
+}
+
+void drop_contradicted(int defaults,
+                       google::protobuf::RepeatedPtrField<std::string>& xs,
+                       bool (*contradict)(const std::string&,
+                                          const std::string&)) {
+  // No task may have that many; it is refused later.
+  constexpr auto too_many = 100;
+  if (xs.size() > too_many)
+    return;
+  for (auto i = defaults - 1; i >= 0; --i)
+    if (std::any_of(xs.begin() + defaults, xs.end(),
+                    [&](auto& own) { return contradict(xs.Get(i), own); })) {
+      xs.erase(xs.begin() + i);
+      --defaults;
+    }
+}
+
+} // namespace
+
+std::string task_option::flag() const {
+  std::string out = key;
+  std::ranges::replace(out, '_', '-');
+  return out;
+}
+
+const std::vector<task_option>& task_option_table() {
+  static const auto all = [] {
+    std::vector<task_option> out;
+    for (auto& some : {placement_options(), retry_options(), command_options()})
+      out.insert(out.end(), some.begin(), some.end());
+    return out;
+  }();
+  return all;
+}
+
+void complete_options(proto::TaskSpec& x) {
+  if (auto& limits = x.exec().limits();
+      limits.memory_max_bytes() > 0 && limits.memory_growth() == 0)
+    limits_in(x).set_memory_growth(2);
+  // Other kinds have a maximum of their own.
+  static const auto built_in = built_in_kinds();
+  auto* kind = built_in.find(x.kind());
+  if (!kind || x.retry().has_max_backoff())
+    return;
+  if (auto rule = effective_retry(x, *kind); rule.backoff > rule.max_backoff)
+    *x.mutable_retry()->mutable_max_backoff() = x.retry().backoff();
+}
+
+void drop_overruled(const proto::TaskSpec& defaults, proto::TaskSpec& x) {
+  drop_contradicted(defaults.labels_size(), *x.mutable_labels(),
+                    labels_contradict);
+  drop_contradicted(defaults.pools_size(), *x.mutable_pools(),
+                    pools_contradict);
+}
+
+result<int32_t> parse_priority(std::string_view text) {
+  auto is_negative = text.starts_with('-');
+  auto found = parse_count(text.substr(is_negative ? 1 : 0), {0, 9});
+  if (!found)
+    return refuse_value(text, "is not a whole number from -9 to 9");
+  auto n = static_cast<int32_t>(found.value());
+  return is_negative ? -n : n;
+}
+
+} // namespace coppice

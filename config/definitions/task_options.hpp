@@ -1,0 +1,57 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/task.pb.h"
+#include "runtime/error.hpp"
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace coppice {
+
+/// One option of a task: the only place where it is declared, for `coppice
+/// run`, jobs, `[defaults]` and triggers.
+struct task_option {
+  enum class shape : uint8_t {
+    single,
+    /// A list in a file; repeated on the command line.
+    list,
+    /// A table in a file; repeated as NAME=VALUE on the command line.
+    table,
+  };
+
+  /// As in files. The command line has `-` for `_`.
+  const char* key;
+  /// Placeholder for the value in the help text: `TIME`.
+  const char* value_name;
+  const char* brief;
+  /// Parses one value and sets it, or adds it.
+  /// @returns `invalid_argument` with a clause that begins with the value.
+  result<> (*assign)(proto::TaskSpec&, const std::string& value);
+  shape form = shape::single;
+  /// Only commands and scripts have it.
+  bool is_for_commands = false;
+
+  /// Returns its name on the command line, without dashes in front.
+  std::string flag() const;
+};
+
+const std::vector<task_option>& task_option_table();
+
+/// Sets the defaults that depend on other options. Call it after all options
+/// and the kind are set.
+void complete_options(proto::TaskSpec& x);
+
+/// Removes the labels and pools from *defaults* that the later ones in *x*
+/// contradict.
+/// @pre The labels and pools of *x* begin with those of *defaults*.
+void drop_overruled(const proto::TaskSpec& defaults, proto::TaskSpec& x);
+
+/// Parses a priority, -9 to 9.
+result<int32_t> parse_priority(std::string_view text);
+
+} // namespace coppice

@@ -1,0 +1,242 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "runtime/flow/definition_review.hpp"
+
+#include "runtime/duration.hpp"
+#include "runtime/flow/condition.hpp"
+#include "runtime/flow/flow_values.hpp"
+#include "runtime/flow/task_warnings.hpp"
+#include "runtime/spec/kind_table.hpp"
+#include "runtime/spec/payload_texts.hpp"
+#include "runtime/spec/placeholders.hpp"
+#include "runtime/spec/spec_check.hpp"
+#include "runtime/spelling.hpp"
+#include "runtime/trigger/firing_place.hpp"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+namespace coppice {
+
+namespace {
+
+using warning_list = std::vector<std::string>;
+
+error mistake(const std::string& key, const std::string& what) {
+  return {ec::invalid_argument, key + ": " + what};
+}
+
+// -- refusals -----------------------------------------------------------------
+
+/// Says with the keys of a file what `check_spec` says with the fields of a
+/// spec.
+error in_words_of_file(const error& x) {
+  constexpr std::array<std::pair<std::string_view, const char*>, 13> keys{{
+    {"labels", "label"},
+    {"pools", "pool"},
+    {"node", "node"},
+    {"kind", "kind"},
+    {"retry.backoff", "backoff"},
+    {"exec.argv", "command"},
+    {"exec.script", "script"},
+    {"exec.env", "env"},
+    {"exec.folder", "folder"},
+    {"exec.limits.memory_bytes", "memory"},
+    {"exec.limits.memory_max_bytes", "memory_max"},
+    {"request.", "request"},
+    {"split.max_failed", "max_failed"},
+  }};
+  for (auto [field, key] : keys)
+    if (x.message.starts_with(field))
+      return mistake(key, field == "request."
+                            ? x.message
+                            : x.message.substr(x.message.find(' ') + 1));
+  return mistake("kind", x.message);
+}
+
+/// Runs the checks of a submit, with a harmless value for each placeholder.
+result<> check_sample_task(proto::TaskSpec x, bool is_split) {
+  for_each_text(x, [](std::string_view field, std::string& text) {
+    auto sample = field.starts_with("checksum.") ? "/0" : "0";
+    text
+      = fill_in(text, [&](auto) { return std::string_view{sample}; }).value();
+    // Only `{{{{` can have left these.
+    std::ranges::replace(text, '{', '(');
+  });
+  if (is_split)
+    x.mutable_split()->set_count(1);
+  else
+    x.clear_split();
+  static const auto built_in = built_in_kinds();
+  if (built_in.find(x.kind())) {
+    auto okay = check_spec(x, 0, max_filled_bytes, built_in);
+    return okay ? okay : in_words_of_file(okay.error());
+  }
+  // A worker may bring the kind later, with any defaults.
+  proto::KindInfo any;
+  any.set_name(x.kind());
+  any.mutable_retry()->mutable_backoff();
+  *any.mutable_retry()->mutable_max_backoff() = to_proto(max_stated_duration);
+  kind_table kinds;
+  kinds.add(any);
+  auto okay = check_spec(x, 0, max_filled_bytes, kinds);
+  return okay ? okay : in_words_of_file(okay.error());
+}
+
+result<> check_arguments(const proto::FlowJob& x, const proto::Flow& inner) {
+  std::vector<std::string> names;
+  for (auto& [name, fallback] : inner.parameters())
+    names.push_back(name);
+  for (auto& [name, ignored] : x.with())
+    if (!inner.parameters().contains(name)) {
+      auto meant = nearest(name, names);
+      return mistake(
+        "with",
+        inner.name() + " has no parameter " + in_quotes(name)
+          + (meant.empty() ? "" : "; did you mean " + in_quotes(meant) + "?"));
+    }
+  for (auto& [name, fallback] : inner.parameters())
+    if (fallback.empty() && !x.with().contains(name))
+      return mistake("with",
+                     inner.name() + " needs the parameter " + in_quotes(name));
+  return ok();
+}
+
+result<>
+check_conditions(const google::protobuf::RepeatedPtrField<std::string>& xs) {
+  for (auto& text : xs)
+    if (auto okay = check_condition(text); !okay)
+      return mistake("when", okay.error().message);
+  return ok();
+}
+
+result<> check_new_job(const proto::FlowJob& x, const flow_finder& find) {
+  if (auto okay = check_conditions(x.when()); !okay)
+    return okay;
+  if (x.has_task())
+    return check_sample_task(x.task(), !x.split().empty());
+  if (auto* inner = find(x.flow()))
+    if (auto okay = check_arguments(x, *inner); !okay)
+      return okay;
+  auto options = x.options();
+  options.set_kind("noop");
+  return check_sample_task(std::move(options), false);
+}
+
+constexpr auto node_is_chosen
+  = "cannot be used with 'where', which chooses the nodes itself; use 'label'";
+
+bool is_started_by_nodes(const proto::Schedule& x) {
+  proto::Trigger trigger;
+  *trigger.mutable_schedule() = x;
+  return is_for_nodes(trigger);
+}
+
+// -- warnings -----------------------------------------------------------------
+
+bool is_value_of_run(std::string_view name) {
+  return name == "date" || name == "time" || name == "run" || name == "event"
+         || name.starts_with("event.");
+}
+
+warning_list task_warnings(const proto::TaskSpec& x,
+                           const name_test& is_known) {
+  auto out = placeholder_warnings(x.exec(), is_known);
+  auto& retry = x.retry();
+  if (!retry.has_max_backoff()
+      && to_milliseconds(retry.backoff()) > retry_rule{}.max_backoff)
+    out.emplace_back("backoff: is refused if it is longer than the maximum of "
+                     "its kind; set 'max_backoff'");
+  return out;
+}
+
+warning_list job_warnings(const proto::Flow& flow, const proto::FlowJob& x) {
+  auto out = task_warnings(x.task(), [&](std::string_view name) {
+    auto is_of_piece = name == "item" || name == "piece" || name == "pieces";
+    return is_value_of_run(name)
+           || flow.parameters().contains(std::string{name})
+           || name.ends_with(".result") || name.ends_with(".state")
+           || (is_of_piece && !x.split().empty());
+  });
+  if (x.has_task() && !x.with().empty())
+    out.emplace_back("with: has no effect: only a job that runs a flow has it");
+  auto& task = x.has_task() ? x.task() : x.options();
+  auto limit = to_milliseconds(
+    flow.has_timeout() ? flow.timeout() : kind_of_runs().timeouts().total());
+  if (x.run_if() != proto::ALWAYS
+      && to_milliseconds(task.timeouts().total()) > limit)
+    out.push_back("timeout: the whole run times out earlier, after "
+                  + format_duration(limit)
+                  + "; set 'timeout' at the top of the file");
+  return out;
+}
+
+void add_operator_word(const std::string& path, const proto::TaskSpec& x,
+                       warning_list& out) {
+  if (auto text = find_operator_word(x.exec()); !text.empty())
+    out.push_back(path + "command: " + text);
+}
+
+} // namespace
+
+result<> check_new_definition(const proto::Flow& x, const flow_finder& find) {
+  auto has_own_nodes = is_started_by_nodes(x.trigger());
+  for (auto& job : x.jobs()) {
+    auto okay = check_new_job(job, find);
+    if (okay && has_own_nodes
+        && !(job.task().node() + job.options().node()).empty())
+      okay = mistake("node", node_is_chosen);
+    if (!okay)
+      return error{okay.error().code,
+                   "jobs." + job.name() + "." + okay.error().message};
+  }
+  if (auto okay = check_conditions(x.trigger().when()); !okay)
+    return error{okay.error().code, "trigger." + okay.error().message};
+  return check_new_values(x);
+}
+
+result<> check_new_definition(const proto::Trigger& x) {
+  if (auto okay = check_conditions(x.schedule().when()); !okay || !x.has_task())
+    return okay;
+  if (is_for_nodes(x) && !x.task().node().empty())
+    return mistake("node", node_is_chosen);
+  return check_sample_task(x.task(), false);
+}
+
+std::vector<std::string> warnings_of(const proto::Flow& x) {
+  warning_list out;
+  for (auto& job : x.jobs())
+    for (auto& text : job_warnings(x, job))
+      out.push_back("jobs." + job.name() + "." + text);
+  return out;
+}
+
+std::vector<std::string> warnings_of(const proto::Trigger& x) {
+  auto out = task_warnings(x.task(), is_value_of_run);
+  if (x.has_task() && !x.with().empty())
+    out.emplace_back(
+      "with: has no effect: only a trigger that starts a flow has it");
+  return out;
+}
+
+std::vector<std::string> warnings_of_stored(const proto::Flow& x,
+                                            const flow_finder& find) {
+  auto out = warnings_of(x);
+  for (auto& job : x.jobs())
+    add_operator_word("jobs." + job.name() + ".", job.task(), out);
+  if (auto okay = check_new_definition(x, find); !okay)
+    out.push_back(okay.error().message);
+  return out;
+}
+
+std::vector<std::string> warnings_of_stored(const proto::Trigger& x) {
+  auto out = warnings_of(x);
+  add_operator_word("", x.task(), out);
+  if (auto okay = check_new_definition(x); !okay)
+    out.push_back(okay.error().message);
+  return out;
+}
+
+} // namespace coppice

@@ -1,0 +1,38 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/task.pb.h"
+#include "runtime/error.hpp"
+#include "runtime/flow/flow_start.hpp"
+
+#include <string>
+#include <vector>
+
+// What `apply` says about a definition beyond its structure. Stored definitions
+// are never held to these rules. Each text begins with its key, as in
+// `jobs.post.pool: …`.
+
+namespace coppice {
+
+/// Refuses a flow with a job that can never start, or a condition that does not
+/// mean what it says.
+/// @param find Flows that it does not find are not looked at.
+/// @pre `plan_flow` accepts *x*.
+result<> check_new_definition(const proto::Flow& x, const flow_finder& find);
+
+result<> check_new_definition(const proto::Trigger& x);
+
+/// Returns what is probably a mistake.
+std::vector<std::string> warnings_of(const proto::Flow& x);
+
+std::vector<std::string> warnings_of(const proto::Trigger& x);
+
+/// Returns those warnings, and what `apply` would say about the file.
+std::vector<std::string> warnings_of_stored(const proto::Flow& x,
+                                            const flow_finder& find);
+
+std::vector<std::string> warnings_of_stored(const proto::Trigger& x);
+
+} // namespace coppice

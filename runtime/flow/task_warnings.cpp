@@ -1,0 +1,129 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "runtime/flow/task_warnings.hpp"
+
+#include "runtime/spec/placeholders.hpp"
+#include "runtime/spelling.hpp"
+
+#include <algorithm>
+#include <array>
+#include <optional>
+#include <utility>
+
+namespace coppice {
+
+namespace {
+
+bool is_shell(std::string_view word) {
+  constexpr std::array<std::string_view, 7> shells{"sh",  "bash", "dash", "ash",
+                                                   "ksh", "zsh",  "su"};
+  return std::ranges::count(shells, word.substr(word.rfind('/') + 1)) > 0;
+}
+
+/// Returns the text that a shell gets with `-c`; empty if there is none.
+std::string_view shell_text_of(const proto::ExecPayload& x) {
+  auto end = x.argv().end();
+  auto is_c = [](auto& word) {
+    return word.starts_with('-') && !word.starts_with("--")
+           && word.find('c') != std::string::npos;
+  };
+  auto option
+    = std::find_if(std::find_if(x.argv().begin(), end, is_shell), end, is_c);
+  auto text = std::find_if(option, end,
+                           [](auto& word) { return !word.starts_with('-'); });
+  return text == end ? std::string_view{} : *text;
+}
+
+/// Returns the name in a placeholder without the shift or format of a date.
+std::string_view bare_name(std::string_view name) {
+  auto word = name.substr(0, name.find_first_of(" \t:+"));
+  return word == "date" || word == "time" ? word : name;
+}
+
+/// The values that Coppice makes itself, and their variables in a script.
+constexpr std::array<std::pair<std::string_view, std::string_view>, 5>
+  harmless_values{{{"date", "COPPICE_DATE"},
+                   {"time", "COPPICE_TIME"},
+                   {"run", "COPPICE_RUN"},
+                   {"piece", "COPPICE_PIECE"},
+                   {"pieces", "COPPICE_PIECES"}}};
+
+bool can_hold_any_text(std::string_view name) {
+  auto is_state = name.ends_with(".state") && !name.starts_with("event.");
+  return !is_state && std::ranges::none_of(harmless_values, [&](auto& x) {
+    return x.first == bare_name(name);
+  });
+}
+
+/// Returns what to write in a script in place of a placeholder.
+std::string advice_for(const text_part& x) {
+  std::string variable;
+  if (x.text == "item")
+    variable = "COPPICE_ITEM";
+  else if (x.text != "event" && x.text.find_first_of(".-+: ") == x.text.npos)
+    variable = x.text;
+  for (auto [name, own] : harmless_values)
+    if (x.text == name)
+      variable = own;
+  if (!variable.empty())
+    return "write \"$" + variable + "\"";
+  return "set env = { VALUE = \"" + std::string{x.source}
+         + "\" } and write \"$VALUE\"";
+}
+
+std::optional<text_part> find_placeholder(std::string_view text,
+                                          const name_test& counts) {
+  for (auto& part : cut_at_placeholders(text))
+    if (part.is_name && counts(part.text))
+      return part;
+  return std::nullopt;
+}
+
+} // namespace
+
+std::string operator_warning(std::string_view shell_operator) {
+  if (shell_operator == "\n")
+    return "its lines are one command, and each further line adds arguments; "
+           "use 'script' for several commands, or end the line with \\";
+  return in_quotes(shell_operator)
+         + " is passed to the program, because no shell runs a command; use "
+           "'script', or put it in quotes";
+}
+
+std::string find_operator_word(const proto::ExecPayload& x) {
+  constexpr std::array<std::string_view, 8> operators{"&&", "||", "|",    ">",
+                                                      ">>", "<",  "2>&1", "&"};
+  auto found = std::find_first_of(x.argv().begin(), x.argv().end(),
+                                  operators.begin(), operators.end());
+  return found == x.argv().end() || !x.script().empty()
+           ? ""
+           : operator_warning(*found);
+}
+
+std::vector<std::string> placeholder_warnings(const proto::ExecPayload& x,
+                                              const name_test& is_known) {
+  std::vector<std::string> out;
+  auto counts
+    = [&](std::string_view name) { return is_known(bare_name(name)); };
+  auto is_risky = [&](std::string_view name) {
+    return counts(name) && can_hold_any_text(name);
+  };
+  if (auto found = find_placeholder(shell_text_of(x), is_risky))
+    out.push_back("command: the shell reads the value of "
+                  + in_quotes(found->source)
+                  + " as code, so quotes, blanks or $ in it change the "
+                    "command; use a script, and "
+                  + advice_for(*found));
+  if (auto found = find_placeholder(x.script(), counts))
+    out.push_back("script: nothing is filled into a script, so "
+                  + in_quotes(found->source) + " stays as it is; "
+                  + advice_for(*found));
+  if (auto found = find_placeholder(x.stdin(), counts))
+    out.push_back("stdin: nothing is filled into the standard input, so "
+                  + in_quotes(found->source)
+                  + " stays as it is; pass the value in 'env'");
+  return out;
+}
+
+} // namespace coppice

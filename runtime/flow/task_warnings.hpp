@@ -1,0 +1,32 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/task.pb.h"
+
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+// What is probably a mistake in a command or a script.
+
+namespace coppice {
+
+/// Returns whether a placeholder of this name has a value.
+using name_test = std::function<bool(std::string_view)>;
+
+/// Returns the warning for an operator of the shell in a command.
+std::string operator_warning(std::string_view shell_operator);
+
+/// Returns that warning if a word of *x* is an operator; otherwise nothing. It
+/// is for stored commands, whose quotes are gone.
+std::string find_operator_word(const proto::ExecPayload& x);
+
+/// Returns the warnings for placeholders in the wrong place. Each begins with
+/// its key, as in `command: …`.
+std::vector<std::string> placeholder_warnings(const proto::ExecPayload& x,
+                                              const name_test& is_known);
+
+} // namespace coppice

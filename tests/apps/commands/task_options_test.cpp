@@ -1,0 +1,115 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "config/definitions/task_options.hpp"
+
+#include "apps/commands/task/exec_spec.hpp"
+#include "config/definitions/definition_file.hpp"
+#include "runtime/proto_json.hpp"
+#include "runtime/spec/kind_table.hpp"
+#include "runtime/spec/spec_check.hpp"
+#include "tests/support/temp_folder.hpp"
+
+#include <caf/test/unit_test.hpp>
+
+#include <fstream>
+#include <map>
+#include <sstream>
+#include <string>
+#include <vector>
+
+using namespace coppice;
+
+namespace {
+
+const std::map<std::string, std::string> samples{{"priority", "-3"},
+                                                 {"label", "gpu=yes"},
+                                                 {"node", "w1"},
+                                                 {"weight", "2"},
+                                                 {"pool", "db:5"},
+                                                 {"attempts", "7"},
+                                                 {"backoff", "5m"},
+                                                 {"max_backoff", "1h"},
+                                                 {"final_errors", "2, stalled"},
+                                                 {"timeout", "30d"},
+                                                 {"stall_timeout", "0s"},
+                                                 {"env", "A=b=c"},
+                                                 {"folder", "/srv"},
+                                                 {"stdin", "text"},
+                                                 {"memory", "4G"},
+                                                 {"memory_growth", "1.5"},
+                                                 {"memory_max", "8GB"}};
+
+/// The options for its growth need a limit.
+bool needs_memory(const task_option& x) {
+  return std::string_view{x.key}.starts_with("memory_");
+}
+
+proto::TaskSpec from_command_line(const task_option& x, std::string value) {
+  test::temp_folder folder;
+  if (x.flag() == "stdin") {
+    std::ofstream{folder.path() / "in"} << value;
+    value = folder.path() / "in";
+  }
+  std::vector<std::string> words{"--" + x.flag() + "=" + value, "--", "true"};
+  if (needs_memory(x))
+    words.insert(words.begin(), "--memory=1GiB");
+  boost::program_options::options_description known;
+  declare_run_options(known);
+  return exec_spec(parse_arguments(words, known, true).value()).value();
+}
+
+std::string line_of(const task_option& x, std::string value) {
+  auto equals = value.find('=');
+  value = x.form == task_option::shape::table
+            ? "{ " + value.substr(0, equals) + " = '" + value.substr(equals + 1)
+                + "' }"
+            : "'" + value + "'";
+  return x.key + (" = " + value)
+         + (needs_memory(x) ? "\nmemory = '1GiB'\n" : "\n");
+}
+
+proto::TaskSpec from_file(const std::string& text) {
+  auto file = parse_definition_file(text, "f");
+  auto okay = file ? file.value().check() : file.error();
+  CAF_REQUIRE_EQUAL(okay ? "" : okay.error().message, "");
+  auto& all = file.value().change;
+  return all.put().empty() ? all.put_triggers(0).task()
+                           : all.put(0).jobs(0).task();
+}
+
+} // namespace
+
+CAF_TEST(each option gives the same spec in all four places) {
+  CAF_REQUIRE(samples.size() == task_option_table().size());
+  const std::string job = "[jobs.a]\ncommand = 'true'\n";
+  auto without = to_json(from_file("flow = 'p/f'\n" + job));
+  for (auto& x : task_option_table()) {
+    auto spec = from_command_line(x, samples.at(x.key));
+    CAF_CHECK(check_spec(spec, 0, 1'000, built_in_kinds()).has_value());
+    auto wanted = to_json(spec);
+    CAF_CHECK(wanted != without);
+    auto line = line_of(x, samples.at(x.key));
+    for (auto& text :
+         {"flow = 'p/f'\n" + job + line,
+          "flow = 'p/f'\n[defaults]\n" + line + job,
+          "[trigger.'p/t']\nevery = '1h'\ncommand = 'true'\n" + line}) {
+      auto found = to_json(from_file(text));
+      CAF_CHECK_EQUAL(found, wanted);
+    }
+  }
+}
+
+CAF_TEST(the docs have the table of the options) {
+  std::string table
+    = "| on the command line | in a file | meaning |\n| --- | --- | --- |\n";
+  for (auto& x : task_option_table()) {
+    constexpr const char* shapes[] = {"", ", or a list", ", a table"};
+    table += "| `--" + x.flag() + " " + x.value_name + "` | `" + x.key + "`"
+             + shapes[static_cast<size_t>(x.form)] + " | " + x.brief + " |\n";
+  }
+  std::ostringstream page;
+  page << std::ifstream{COPPICE_SOURCE_DIR "/docs/tasks.md"}.rdbuf();
+  if (page.str().find(table + "\n") == std::string::npos)
+    CAF_ERROR("docs/tasks.md must have this table:\n" << table);
+}
