@@ -12,7 +12,7 @@ const shapes = {
   wait: 'M6 3.5V6l1.8 1.2', off: 'M3.5 6h5', warn: 'M6 3v3.6M6 8.7v.1', note: 'M6 5.4V9M6 3.2v.1',
 };
 const looks = {
-  SUCCEEDED: 'ok', FAILED: 'bad', TIMED_OUT: 'bad', RUNNING: 'run', LEASED: 'run', WAITING: 'wait',
+  SUCCEEDED: 'ok', FAILED: 'bad', TIMED_OUT: 'bad', RUNNING: 'run', LEASED: 'run', WAITING: 'wait', QUEUED: 'wait',
   CANCELLED: 'off', SKIPPED: 'off',
   TROUBLE: 'bad', WARNING: 'warn', NOTICE: 'note',
   healthy: 'ok', down: 'bad', left: 'off', unknown: 'off', drained: 'off', suspect: 'warn', quarantined: 'bad',

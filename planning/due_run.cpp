@@ -3,10 +3,20 @@
 
 #include "planning/due_run.hpp"
 
+#include "runtime/duration.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "storage/rows/definition_tables.hpp"
 
+#include <algorithm>
+#include <chrono>
+
 namespace coppice {
+
+namespace {
+
+constexpr auto min_within = std::chrono::milliseconds{1'000};
+
+} // namespace
 
 run_fate fate_in(const proto::Reply& reply, size_t place) {
   auto& items = reply.submit().items();
@@ -51,8 +61,12 @@ result<> make_run(const proto::Trigger& x, flow_reader& flows,
   auto& run = *spec.value().mutable_flow();
   run.set_trigger(x.name());
   run.set_overlap(x.schedule().overlap());
-  if (x.schedule().has_within())
-    *run.mutable_within() = x.schedule().within();
+  // The run gets the time that is left, but enough to reach a free node.
+  if (auto within = to_milliseconds(x.schedule().within());
+      within.count() > 0) {
+    auto late = std::chrono::seconds{std::max<int64_t>(out.late_s, 0)};
+    *run.mutable_within() = to_proto(std::max(within - late, min_within));
+  }
   spec.value().set_idempotency_key(out.key);
   out.spec = spec.value().SerializeAsString();
   out.is_of_service = !service_of(x).empty();

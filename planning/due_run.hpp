@@ -47,6 +47,8 @@ struct due_run {
   bool is_of_service = false;
   /// Its event is in the backlog of the trigger.
   bool is_backlogged = false;
+  /// Seconds since it should have started.
+  int64_t late_s = 0;
 };
 
 /// What became of a try to start a run.

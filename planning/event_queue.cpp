@@ -131,6 +131,7 @@ bool event_queue::take(turn& x, const proto::Event& event, bool is_backlogged) {
   due_run run{
     trigger_, {}, event_key(trigger_, due, which), due, event.number()};
   run.is_backlogged = is_backlogged;
+  run.late_s = x.now - due;
   if (x.is_void()) {
     // There is nothing to add to the history.
   } else if (!starts_at(x.desk.here, *x.trigger)) {

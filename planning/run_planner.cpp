@@ -3,10 +3,12 @@
 
 #include "planning/run_planner.hpp"
 
+#include "planning/run_retries.hpp"
 #include "runtime/duration.hpp"
 #include "runtime/spec/kind_table.hpp"
 #include "runtime/task/task_state.hpp"
 #include "storage/rows/spec_reader.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -21,9 +23,6 @@ constexpr size_t turns_at_a_time = 200;
 
 /// Approximate rows and bytes that one call handles: readers must be short.
 constexpr batch_limit max_work{10'000, size_t{1} << 20};
-
-/// Maximum number of runs of a trigger that wait for each other.
-constexpr size_t max_queued = 100;
 
 job_record to_record(const std::optional<proto::TaskRow>& x) {
   return x ? job_record{x->state(), x->reason(), x->round(), x->wish()}
@@ -44,6 +43,13 @@ bool is_held_above(const table_view& view, task_id id, proto::TaskRow row) {
     row = std::move(*above);
   }
   return false;
+}
+
+proto::FinishCommand::Item end_as_late(const run_proposals& of) {
+  // A node that starts triggers itself reports the error, not the reason.
+  auto out = of.fail(proto::TOO_LATE, "too_late", "no job started in time");
+  out.set_outcome(proto::SKIPPED);
+  return out;
 }
 
 } // namespace
@@ -82,21 +88,28 @@ void run_planner::changed(const task_id& run, uint64_t job) {
 run_plan run_planner::next(const table_view& view) {
   run_plan out;
   work_ = {};
+  records_waits_ = get_format(view) >= scripts_format;
   for (auto n = limits_.batch.items;
        n > 0 && !postponed_.empty() && !ends_.is_full(); --n) {
     if (auto run = runs_.find(postponed_.back()); run != runs_.end())
       enqueue(run->first, run->second);
     postponed_.pop_back();
   }
-  while (has_room() && !view.failure()) {
+  auto waits = [&out] {
+    return out.late.size() + static_cast<size_t>(out.queued.items_size());
+  };
+  while (has_room() && waits() < limits_.batch.items && !view.failure()) {
     auto id = take_next();
     if (!id)
       break;
     plan(view, *id, out);
     if (view.failure()) {
       out.unreadable = id;
-      runs_[*id].graph.reset();
+      auto& run = runs_[*id];
+      run.graph.reset();
       makers_.erase(*id);
+      if (!has_places(*id, run))
+        step_aside(*id, run);
     }
   }
   out.turns = turns_.take(out.turns_size);
@@ -117,6 +130,9 @@ run_planner::turns_answered(const std::vector<job_turn>& turns,
   auto& items = reply.submit().items();
   auto item = items.begin();
   for (auto& x : turns) {
+    if (auto run = runs_.find(x.run);
+        run != runs_.end() && run->second.unanswered > 0)
+      --run->second.unanswered;
     if (item == items.end()) {
       again.emplace_back(x.run, job_of_turn(x));
       continue;
@@ -140,22 +156,19 @@ run_planner::turns_answered(const std::vector<job_turn>& turns,
 }
 
 std::vector<task_id> run_planner::overdue(const table_view& view,
-                                          int64_t now_ms) {
+                                          const group_time& now) {
   std::vector<task_id> out;
+  records_waits_ = get_format(view) >= scripts_format;
   for (auto& [id, run] : runs_) {
-    if (!run.graph || run.is_held)
+    if (!run.graph)
       continue;
+    check_wait(view, id, run, now);
     auto& row = run.row;
-    // The request to cancel the run before it may have been lost.
-    if (run.overlap == proto::OVERLAP_REPLACE && !run.places.front().taken)
-      enqueue(id, run);
-    if (run.within_ms > 0 && !run.places.front().taken && !run.is_late
-        && now_ms - row.submitted_ms() >= run.within_ms) {
-      run.is_late = true;
-      enqueue(id, run);
-    }
+    if (run.is_held || row.job().queued_ms() != 0
+        || (records_waits_ && !has_places(id, run)))
+      continue;
     if (run.timeout_ms > 0 && !row.cancel_requested()
-        && now_ms - row.first_leased_ms() >= run.timeout_ms)
+        && now.state_ms - row.first_leased_ms() >= run.timeout_ms)
       out.push_back(id);
     for (auto place : run.always) {
       auto state = run.graph->record(place).state;
@@ -166,7 +179,7 @@ std::vector<task_id> run_planner::overdue(const table_view& view,
         continue;
       auto spec = read_rules(view, run.jobs.at(place), *job);
       auto total = to_milliseconds(spec.timeouts().total()).count();
-      if (total > 0 && now_ms - job->first_leased_ms() >= total)
+      if (total > 0 && now.state_ms - job->first_leased_ms() >= total)
         out.push_back(run.jobs.at(place));
     }
   }
@@ -194,16 +207,6 @@ uint64_t run_planner::job_of_turn(const job_turn& x) const {
 }
 
 // -- one run ------------------------------------------------------------------
-
-void run_planner::set_places(const proto::FlowRun& x, live_run& run) {
-  run.overlap = x.trigger().empty() ? proto::OVERLAP_ALLOW : x.overlap();
-  if (run.overlap != proto::OVERLAP_ALLOW) {
-    run.places.push_back({"@" + x.trigger(), 1});
-    run.within_ms = to_milliseconds(x.within()).count();
-  }
-  if (x.flow().runs() > 0)
-    run.places.push_back({x.flow().name(), x.flow().runs()});
-}
 
 std::vector<run_graph::rule> run_planner::rules_of(const task_id& id,
                                                    const job_maker& maker,
@@ -257,50 +260,26 @@ void run_planner::load(const table_view& view, const task_id& id,
 }
 
 void run_planner::refresh(const table_view& view, const task_id& id,
-                          live_run& run) {
+                          proto::TaskRow row, live_run& run) {
+  auto before = std::exchange(run.row, std::move(row));
+  if (run.row.job().renewed() != before.job().renewed())
+    leave_places(id, run);
+  if (run.row.attempt() != before.attempt())
+    run.is_dropped = false;
+  if (run.row.attempt() != 1 || run.row.cancel_requested())
+    run.start = punctuality::settled;
+  // The tables may be ahead of the news, and a round may have another spec.
+  if (run.row.attempt() != before.attempt()
+      || run.row.cancel_requested() != before.cancel_requested()) {
+    run.graph.reset();
+    makers_.erase(id);
+  }
   run.is_held = run.row.paused() || is_held_above(view, id, run.row);
   if (!run.graph)
     return load(view, id, run);
   for (auto place : std::exchange(run.touched, {}))
     if (place < run.graph->size())
       run.graph->change(place, to_record(get_task(view, run.jobs.at(place))));
-}
-
-bool run_planner::may_go_on(const task_id& id, live_run& run) {
-  if (run.is_held)
-    return false;
-  for (auto& x : run.places) {
-    auto& going = going_[x.of];
-    // Which runs have started is known only once all have been read.
-    if (!x.taken && !run.graph->has_begun()
-        && (!unread_.empty() || going.size() >= x.most)) {
-      queued_[x.of].insert(id);
-      return run.row.cancel_requested();
-    }
-    x.taken = true;
-    going.insert(id);
-    queued_[x.of].erase(id);
-  }
-  return true;
-}
-
-void run_planner::overlap(const table_view& view, const task_id& id,
-                          const live_run& run, run_plan& out) {
-  // A run that is tried again waits.
-  if (run.overlap == proto::OVERLAP_ALLOW || run.places.front().taken
-      || run.is_held || !unread_.empty() || run.row.attempt() > 1)
-    return;
-  auto& queued = queued_[run.places.front().of];
-  if (run.overlap == proto::OVERLAP_SKIP || run.is_late
-      || (queued.size() > max_queued && *queued.rbegin() == id)) {
-    plan_end(view, id, run, true);
-  } else if (run.overlap == proto::OVERLAP_REPLACE) {
-    for (auto* others : {&going_[run.places.front().of], &queued})
-      for (auto& other : *others)
-        if (other < id && !runs_[other].row.cancel_requested()
-            && out.replaced.size() < limits_.batch.items)
-          out.replaced.push_back(other);
-  }
 }
 
 void run_planner::plan(const table_view& view, const task_id& id,
@@ -314,16 +293,21 @@ void run_planner::plan(const table_view& view, const task_id& id,
   auto row = get_task(view, id);
   if (!row || !row->job().flow() || row->state() != proto::LEASED)
     return forget(found);
-  run.row = std::move(*row);
-  refresh(view, id, run);
+  refresh(view, id, std::move(*row), run);
+  if (run.within_ms > 0)
+    check_within(view, id, run, get_time(view));
   if (view.failure())
     return;
-  if (!may_go_on(id, run))
-    return overlap(view, id, run, out);
+  if (!take_places(id, run))
+    return plan_wait(view, id, run, out);
+  if (run.start == punctuality::late && records_waits_)
+    return out.late.push_back(id);
+  if (run.is_held)
+    return;
   plan_turns(view, id, run);
   auto live = run.row.job().waiting() + run.row.job().leased();
   if (run.fault ? live == 0 : run.graph && run.graph->has_ended())
-    plan_end(view, id, run, false);
+    plan_end(view, id, run);
 }
 
 void run_planner::plan_turns(const table_view& view, const task_id& id,
@@ -334,9 +318,14 @@ void run_planner::plan_turns(const table_view& view, const task_id& id,
     auto decided = run.graph->decide(1);
     if (decided.empty())
       return;
+    if (run.row.reason() == proto::TOO_LATE)
+      decided.front().skipped = proto::TOO_LATE;
     auto maker = makers_.get(view, id, work_.bytes);
     auto turn = run_proposals{view, id, run.row, *maker}.make_turn(
       decided.front(), work_.bytes);
+    if (!turn.turn.anew() && !turn.spec.empty())
+      turn.turn.set_anew(
+        is_outdated(view, run.jobs.at(turn.turn.job()), turn.spec));
     if (view.failure())
       return;
     push(std::move(turn));
@@ -348,15 +337,18 @@ void run_planner::plan_turns(const table_view& view, const task_id& id,
 }
 
 void run_planner::plan_end(const table_view& view, const task_id& id,
-                           const live_run& run, bool is_skipped) {
+                           const live_run& run) {
   if (ends_.is_full())
     return postponed_.push_back(id);
   auto maker = makers_.get(view, id, work_.bytes);
   run_proposals of{view, id, run.row, *maker};
   planned_end x;
-  if (is_skipped)
+  auto is_cancelled = run.row.cancel_requested();
+  if (is_cancelled && run.row.reason() == proto::TOO_LATE && !run.row.in_run())
+    x.item = end_as_late(of);
+  else if (run.is_dropped && !is_cancelled)
     x.item = of.end_as(proto::SKIPPED, proto::OVERLAPPED);
-  else if (run.fault && !run.row.cancel_requested())
+  else if (run.fault && !is_cancelled)
     x.item = of.fail(proto::BAD_INPUT, "bad_input", *run.fault);
   else if (run.graph)
     x.item = of.make_end(run.attempts, run.graph->failed());
@@ -367,6 +359,8 @@ void run_planner::plan_end(const table_view& view, const task_id& id,
 }
 
 void run_planner::push(job_turn x) {
+  if (auto run = runs_.find(x.run); run != runs_.end())
+    ++run->second.unanswered;
   auto bytes = x.spec.size() + x.turn.ByteSizeLong();
   turns_.push(std::move(x), bytes);
 }
@@ -379,29 +373,17 @@ void run_planner::enqueue(const task_id& id, live_run& run) {
 void run_planner::was_read(const task_id& id) {
   if (unread_.erase(id) == 0 || !unread_.empty())
     return;
-  for (auto& [flow, runs] : queued_)
-    for (auto& run : runs)
-      enqueue(run, runs_[run]);
+  for (auto& [other, run] : runs_)
+    if (!has_places(other, run) || run.row.job().queued_ms() != 0)
+      enqueue(other, run);
 }
 
 void run_planner::forget(run_map::iterator run) {
   auto id = run->first;
-  auto places = std::move(run->second.places);
+  leave_places(id, run->second);
   makers_.erase(id);
   runs_.erase(run);
   was_read(id);
-  for (auto& x : places) {
-    auto& going = going_[x.of];
-    auto& others = queued_[x.of];
-    going.erase(id);
-    others.erase(id);
-    if (!others.empty()) {
-      enqueue(*others.begin(), runs_[*others.begin()]);
-    } else if (going.empty()) {
-      going_.erase(x.of);
-      queued_.erase(x.of);
-    }
-  }
 }
 
 std::optional<task_id> run_planner::take_next() {

@@ -9,6 +9,7 @@
 #include "runtime/flow/batch_queue.hpp"
 #include "runtime/flow/job_maker.hpp"
 #include "runtime/flow/run_graph.hpp"
+#include "runtime/flow/run_places.hpp"
 #include "runtime/task/task_id.hpp"
 #include "storage/rows/task_tables.hpp"
 #include "storage/tables/table_view.hpp"
@@ -46,6 +47,10 @@ struct run_plan {
   std::vector<proto::RunEnd> ended;
   /// Runs that must make way for a later one of the same trigger.
   std::vector<task_id> replaced;
+  /// Runs that have not started within the time that their trigger allows.
+  std::vector<task_id> late;
+  /// Runs that wait for other runs, and whose rows do not say so yet.
+  proto::QueueCommand queued;
   /// The run at which the view failed. The rest of the plan is valid.
   std::optional<task_id> unreadable;
   /// Sizes to report to the planner once the proposals are answered.
@@ -91,9 +96,9 @@ public:
   }
 
   /// Returns the runs that have timed out, and the jobs that always run and
-  /// timed out while they waited; one batch at most.
-  /// @param now_ms State time.
-  std::vector<task_id> overdue(const table_view& view, int64_t now_ms);
+  /// timed out while they waited; one batch at most. Also finds the runs that
+  /// are too late, and repeats what may have been lost: call `next` afterwards.
+  std::vector<task_id> overdue(const table_view& view, const group_time& now);
 
   // -- properties -------------------------------------------------------------
 
@@ -105,13 +110,7 @@ public:
   bool has_more() const;
 
 private:
-  /// A place among the runs that a flow or trigger may have at a time.
-  struct limited_place {
-    std::string of;
-    size_t most = 0;
-    /// The run has the place.
-    bool taken = false;
-  };
+  enum class punctuality : uint8_t { open, late, settled };
 
   struct live_run {
     /// `nullopt` if it must be read.
@@ -120,6 +119,8 @@ private:
     std::shared_ptr<const std::string> fault;
     /// Number of turns since the graph was read.
     size_t turns = 0;
+    /// Number of its turns that are not answered yet.
+    size_t unanswered = 0;
     id_range jobs;
     /// Row of the run, as last read.
     proto::TaskRow row;
@@ -131,13 +132,15 @@ private:
     int64_t timeout_ms = 0;
     uint32_t attempts = 1;
     /// Places that the run needs, taken in this order.
-    std::vector<limited_place> places;
+    std::vector<run_places::limit> places;
     /// Rule for overlapping runs, if the first place is that of a trigger.
     proto::Overlap overlap = proto::OVERLAP_ALLOW;
-    /// Maximum wait for that place; 0 means no limit.
+    /// Time in which a job must start; 0 means no limit.
     int64_t within_ms = 0;
-    /// The run has waited longer than that.
-    bool is_late = false;
+    /// What has become of that limit.
+    punctuality start = punctuality::open;
+    /// The round ends without a turn.
+    bool is_dropped = false;
     /// The run, or something that it is part of, is paused.
     bool is_held = false;
     /// The run is in `waiting_`.
@@ -151,7 +154,7 @@ private:
 
   using run_map = std::map<task_id, live_run>;
 
-  static void set_places(const proto::FlowRun& x, live_run& run);
+  // -- jobs and ends (run_planner.cpp) ----------------------------------------
 
   /// Returns the sequence number of a turn's job, for `changed`.
   uint64_t job_of_turn(const job_turn& x) const;
@@ -162,14 +165,9 @@ private:
 
   void load(const table_view& view, const task_id& id, live_run& run);
 
-  void refresh(const table_view& view, const task_id& id, live_run& run);
-
-  /// Returns whether the run may start or continue.
-  bool may_go_on(const task_id& id, live_run& run);
-
-  /// Decides what to do with a run that may not start.
-  void overlap(const table_view& view, const task_id& id, const live_run& run,
-               run_plan& out);
+  /// @param row Current row of the run.
+  void refresh(const table_view& view, const task_id& id, proto::TaskRow row,
+               live_run& run);
 
   /// Decides on jobs of one run.
   void plan(const table_view& view, const task_id& id, run_plan& out);
@@ -177,9 +175,7 @@ private:
   void plan_turns(const table_view& view, const task_id& id, live_run& run);
 
   /// Ends a run, or postpones that while too many ends are waiting.
-  /// @param is_skipped It does not start, because it overlaps with another.
-  void plan_end(const table_view& view, const task_id& id, const live_run& run,
-                bool is_skipped);
+  void plan_end(const table_view& view, const task_id& id, const live_run& run);
 
   void push(job_turn x);
 
@@ -197,7 +193,45 @@ private:
   /// Returns the next run that has something to decide.
   std::optional<task_id> take_next();
 
+  // -- runs that have not begun (run_planner_waits.cpp) -----------------------
+
+  static void set_places(const proto::FlowRun& x, live_run& run);
+
+  bool has_places(const task_id& id, const live_run& run) const;
+
+  /// Takes the places that are the run's due, or gives up those it cannot use.
+  /// @returns whether it has all of them.
+  bool take_places(const task_id& id, live_run& run);
+
+  /// Lets other runs pass.
+  void step_aside(const task_id& id, const live_run& run);
+
+  void leave_places(const task_id& id, live_run& run);
+
+  /// Gives a turn to the runs that may take a place of this one's kind.
+  void wake_next(const live_run& run);
+
+  /// Decides what to do with a run that lacks a place.
+  void plan_wait(const table_view& view, const task_id& id, live_run& run,
+                 run_plan& out);
+
+  /// Applies the trigger's rule to a run that other runs of it keep waiting.
+  void overlap(const task_id& id, live_run& run, run_plan& out);
+
+  /// Finds out whether a run is too late.
+  static void check_within(const table_view& view, const task_id& id,
+                           live_run& run, const group_time& now);
+
+  /// Checks `within`, and repeats what was proposed for a waiting run.
+  void check_wait(const table_view& view, const task_id& id, live_run& run,
+                  const group_time& now);
+
+  // -- member variables -------------------------------------------------------
+
   run_limits limits_;
+
+  /// The tables can record that runs wait, and cancel those that are late.
+  bool records_waits_ = false;
 
   run_map runs_;
 
@@ -210,11 +244,7 @@ private:
   /// Runs that were under way at the start and have not been read yet.
   std::set<task_id> unread_;
 
-  /// Runs that wait for a place, by what limits them.
-  std::map<std::string, std::set<task_id>> queued_;
-
-  /// Runs that have a place, by what limits them.
-  std::map<std::string, std::set<task_id>> going_;
+  run_places places_;
 
   job_makers makers_;
 

@@ -226,19 +226,20 @@ void trigger_planner::plan(const table_view& view, const std::string& name,
     x.after
       = entry_for(times.value().next(std::max(until, x.first - 1)), x.delay);
   }
-  add_runs(view, trigger, times.value().zone(), x, out);
+  add_runs(view, trigger, times.value().zone(), now, x, out);
   if (x.open.empty())
     land(name, now);
 }
 
 void trigger_planner::add_runs(const table_view& view,
                                const proto::Trigger& trigger,
-                               const time_zone& zone, flight& x,
+                               const time_zone& zone, int64_t now, flight& x,
                                trigger_plan& out) {
   flow_reader flows{view};
   for (; !x.rest.empty() && !out.is_full(); x.rest.pop_back()) {
     auto due = x.rest.back();
     due_run run{trigger.name(), {}, firing_key(trigger.name(), due, zone), due};
+    run.late_s = now - x.delay - due;
     if (auto made = make_run(trigger, flows, {}, run); !made) {
       desk_.give_up(run, proto::FAILED, made.error().message);
       out.count_step();

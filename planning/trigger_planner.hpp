@@ -143,7 +143,8 @@ private:
 
   /// Adds runs for the next times of a flight.
   void add_runs(const table_view& view, const proto::Trigger& trigger,
-                const time_zone& zone, flight& x, trigger_plan& out);
+                const time_zone& zone, int64_t now, flight& x,
+                trigger_plan& out);
 
   void plan(const table_view& view, const std::string& name, int64_t now,
             trigger_plan& out);

@@ -177,6 +177,20 @@ struct directory_state {
   void bind(const lead_info& to, const proto::BindRequest& x,
             const reply_handler& f);
 
+  // -- parts: retries (directory_retries.cpp) ---------------------------------
+
+  /// Retries tasks, and warns of those whose flows have changed since.
+  void retry(proto::Request& x, const reply_handler& f);
+
+  /// Sends the current definitions of a run's flow to its shard.
+  void retry_latest(const proto::Request& x, const reply_handler& f);
+
+  /// Asks the leader for flows, with those that they run, and for triggers. The
+  /// reply lists all of them as flows.
+  void ask_definitions(const std::set<std::string>& flow_names,
+                       std::set<std::string> trigger_names,
+                       const reply_handler& f);
+
   // -- parts: flows (directory_flows.cpp) -------------------------------------
 
   proto::Reply flows(const proto::FlowsRequest& x) const;

@@ -66,7 +66,9 @@ void directory_state::route(proto::Request& x, const reply_handler& f) {
     case request_scope::shard:
       return ask_shard(x, f);
     case request_scope::tasks:
-      return route_ids(x, f);
+      return x.has_retry()          ? retry(x, f)
+             : x.has_retry_latest() ? retry_latest(x, f)
+                                    : route_ids(x, f);
     case request_scope::submit:
       return submit(*x.mutable_submit(), f);
     case request_scope::flow:

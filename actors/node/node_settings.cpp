@@ -82,6 +82,7 @@ group_options group_options_of(const node_config& x, uint64_t member,
   options.place.hosts = host_limits(x.lease.duration);
   options.place.configured = x.services;
   options.accept.max_payload_bytes = x.task.max_payload_bytes;
+  options.follow.max_payload_bytes = x.task.max_payload_bytes;
   auto& bad = options.accept.bad_nodes;
   bad.failures = x.quarantine.failures;
   bad.fast = x.quarantine.fast;

@@ -95,24 +95,31 @@ void flow_scheduler_state::on_review() {
     schedule_review();
   propose(std::move(plan.turns), plan.turns_size);
   end(plan);
-  if (!plan.replaced.empty())
-    self->send(tracker,
-               overdue_tasks{std::move(plan.replaced), proto::OVERLAPPED});
+  propose(std::move(plan.queued));
+  cancel(std::move(plan.replaced), proto::OVERLAPPED);
+  cancel(std::move(plan.late), proto::TOO_LATE);
+  // Runs that became late without a leader must end before nodes get them.
+  if (!plan.more && !std::exchange(clocks_checked, true))
+    check_clocks();
 }
 
 void flow_scheduler_state::on_tick() {
   self->delayed_send(self, clock_interval, atom::tick::value);
+  check_clocks();
+}
+
+void flow_scheduler_state::check_clocks() {
   if (planner.size() == 0)
     return;
-  auto now = store->clock().at(self->clock().now());
+  group_time now{store->clock().at(self->clock().now()), wall_clock_ms()};
   auto late = store->read([&](const table_view& view, uint64_t) {
     return planner.overdue(view, now);
   });
   if (!late)
     log::error("{} cannot check the timeouts of its runs: {}", group,
                to_string(late.error()));
-  else if (!late.value().empty())
-    self->send(tracker, overdue_tasks{std::move(late.value())});
+  else
+    cancel(std::move(late.value()), proto::TOTAL_TIMEOUT);
   schedule_review();
 }
 
@@ -179,6 +186,21 @@ void flow_scheduler_state::propose(proto::FinishCommand ends, batch_size size) {
       [this, asked, size](const caf::error&) {
         ends_settled(size, std::move(*asked));
       });
+}
+
+void flow_scheduler_state::propose(proto::QueueCommand waits) {
+  if (waits.items_size() == 0)
+    return;
+  proto::Command command;
+  *command.mutable_queue() = std::move(waits);
+  // If this is refused, the planner repeats it after the next tick.
+  self->request(replicator, caf::infinite, std::move(command))
+    .then([](const proto::Outcome&) {}, [](const caf::error&) {});
+}
+
+void flow_scheduler_state::cancel(std::vector<task_id> ids, proto::Reason why) {
+  if (!ids.empty())
+    self->send(tracker, overdue_tasks{std::move(ids), why});
 }
 
 void flow_scheduler_state::ends_settled(batch_size size, run_news refused) {

@@ -48,6 +48,9 @@ struct flow_scheduler_state {
 
   void schedule_review();
 
+  /// Ends what has timed out, and has the planner look for late runs.
+  void check_clocks();
+
   /// Asks the JOB_SCHEDULER to accept or skip jobs.
   void propose(std::vector<job_turn> turns, batch_size size);
 
@@ -60,6 +63,11 @@ struct flow_scheduler_state {
   void end(run_plan& plan);
 
   void propose(proto::FinishCommand ends, batch_size size);
+
+  void propose(proto::QueueCommand waits);
+
+  /// Asks the TASK_TRACKER to cancel tasks.
+  void cancel(std::vector<task_id> ids, proto::Reason why);
 
   /// Handles the reply to proposed ends.
   /// @param refused Runs to review after a pause.
@@ -93,6 +101,9 @@ struct flow_scheduler_state {
   bool begun = false;
 
   bool review_scheduled = false;
+
+  /// Whether it has checked the clocks of the runs that it took over.
+  bool clocks_checked = false;
 };
 
 /// Decides which jobs of flows start.

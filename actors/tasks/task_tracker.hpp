@@ -53,6 +53,8 @@ struct task_tracker_options {
   history_limits history;
   /// Limit for each command that ends or cancels tasks on its own accord.
   batch_limit batch{};
+  /// The option `task.max_payload`.
+  size_t max_payload_bytes = size_t{1} << 20;
 };
 
 /// State of the TASK_TRACKER of one shard: follows leased attempts by the
@@ -153,6 +155,8 @@ struct task_tracker_state {
   void on_overdue(const overdue_tasks& xs);
 
   caf::result<proto::Reply> retry(const proto::RetryRequest& x);
+
+  caf::result<proto::Reply> retry(const proto::RetryLatestRequest& x);
 
   caf::result<proto::Reply> hold(const proto::HoldRequest& x);
 
@@ -268,9 +272,8 @@ struct task_tracker_state {
   void stop_cancelled(const task_id& id, const proto::CancelOutcome::Item& said,
                       proto::Reason why);
 
-  /// Finds the jobs of a run that a request names.
-  result<proto::RetryCommand> find_jobs(const task_id& run,
-                                        const proto::RetryRequest& x) const;
+  /// Proposes a retry, and answers for each of its tasks.
+  caf::result<proto::Reply> propose_retry(result<proto::RetryCommand> x);
 
   /// Proposes *x* and answers with what *f* makes of the outcome, or with its
   /// error.

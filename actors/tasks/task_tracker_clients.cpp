@@ -6,7 +6,9 @@
 #include "actors/replies.hpp"
 #include "actors/tasks/task_reads.hpp"
 #include "actors/tasks/task_tracker.hpp"
+#include "planning/run_retries.hpp"
 #include "runtime/dispatch/explain.hpp"
+#include "runtime/os/log.hpp"
 #include "runtime/task/lease_rules.hpp"
 #include "runtime/task/live_task.hpp"
 #include "runtime/task/task_state.hpp"
@@ -61,13 +63,21 @@ std::vector<std::string> explain_run(const table_view& view,
       out.push_back(before.value().name() + " (" + text + ") is "
                     + state_name(before.value().state()));
   }
-  if (!x.has_jobs() || x.jobs().running() > 0 || has_ended(x.state()))
-    return out;
+  // Earlier formats do not record which runs wait.
+  auto may_wait = get_format(view) < scripts_format && x.has_jobs()
+                  && x.jobs().running() == 0 && !has_ended(x.state());
   auto id = parse_task_id(x.id());
-  auto spec = id ? spec_reader{}.read(view, id.value()) : std::nullopt;
-  if (auto most = spec ? spec->flow().flow().runs() : 0; most > 0)
-    out.push_back("only " + std::to_string(most)
-                  + " runs of its flow may run at a time");
+  auto spec = id && (x.queued() || may_wait)
+                ? spec_reader{}.read(view, id.value())
+                : std::nullopt;
+  if (!spec)
+    return out;
+  auto& run = spec->flow();
+  if (x.queued() && !run.trigger().empty()
+      && run.overlap() != proto::OVERLAP_ALLOW)
+    out.push_back("its trigger " + run.trigger() + " has one run at a time");
+  if (run.flow().runs() > 0)
+    out.push_back("its flow has runs = " + std::to_string(run.flow().runs()));
   return out;
 }
 
@@ -90,6 +100,8 @@ caf::result<proto::Reply> task_tracker_state::on_request(proto::Request& x) {
       return cancel(x.cancel());
     case proto::Request::kRetry:
       return retry(x.retry());
+    case proto::Request::kRetryLatest:
+      return retry(x.retry_latest());
     case proto::Request::kHold:
       return hold(x.hold());
     case proto::Request::kExplain:
@@ -298,55 +310,54 @@ task_tracker_state::hold(const proto::HoldRequest& x) {
 
 caf::result<proto::Reply>
 task_tracker_state::retry(const proto::RetryRequest& x) {
-  auto ids = parse_ids(x.ids());
-  if (!ids)
-    return refusal(ids.error());
+  auto planned = store->read(
+    [&](const table_view& view, uint64_t) { return plan_retry(view, x); });
+  if (!planned)
+    return refusal(planned.error());
+  return propose_retry(std::move(planned.value()));
+}
+
+caf::result<proto::Reply>
+task_tracker_state::retry(const proto::RetryLatestRequest& x) {
+  if (auto known = expect_format(*store, scripts_format); !known)
+    return refusal(known.error());
+  auto planned = store->read([&](const table_view& view, uint64_t) {
+    return plan_retry(view, x, options.max_payload_bytes);
+  });
+  if (!planned)
+    return refusal(planned.error());
+  return propose_retry(std::move(planned.value()));
+}
+
+caf::result<proto::Reply>
+task_tracker_state::propose_retry(result<proto::RetryCommand> x) {
+  if (!x)
+    return refusal(x.error());
+  std::vector<task_id> ids;
+  for (auto& id : x.value().ids())
+    ids.push_back(from_ref(id));
+  auto keeps_specs = x.value().spec().empty();
   proto::Command command;
-  add_refs(*command.mutable_retry()->mutable_ids(), ids.value());
-  if (x.jobs_size() > 0) {
-    if (ids.value().size() != 1)
-      return refusal(ec::invalid_argument,
-                     "jobs can only be named for a single run");
-    auto found = find_jobs(ids.value().front(), x);
-    if (!found)
-      return refusal(found.error());
-    command.mutable_retry()->MergeFrom(found.value());
-  }
+  *command.mutable_retry() = std::move(x.value());
   return change(
     std::move(command),
-    [this, ids = ids.value()](proto::Outcome& outcome, proto::Reply& reply) {
+    [this, ids, keeps_specs](proto::Outcome& outcome, proto::Reply& reply) {
       std::vector<ready_queue> ready;
-      answer_items(ids, outcome.retry().items(),
-                   *reply.mutable_retry()->mutable_items(),
+      auto& out = *reply.mutable_retry();
+      answer_items(ids, outcome.retry().items(), *out.mutable_items(),
                    [&](const task_id& id, const auto& said, auto&) {
                      if (!said.has_error())
                        ready.push_back({id.product, said.task_class()});
                    });
       mark_ready(ready);
+      if (!keeps_specs)
+        return;
+      auto read = store->read(
+        [&](const table_view& view, uint64_t) { add_origins(view, out); });
+      if (!read)
+        log::error("{} cannot read the runs that were retried: {}",
+                   options.group, to_string(read.error()));
     });
-}
-
-result<proto::RetryCommand>
-task_tracker_state::find_jobs(const task_id& run,
-                              const proto::RetryRequest& x) const {
-  auto found = store->read(
-    [&](const table_view& view, uint64_t) -> result<proto::RetryCommand> {
-      auto row = get_task(view, run);
-      auto jobs = row ? run_jobs::read(view, run, *row) : std::nullopt;
-      if (!jobs)
-        return error{ec::not_found,
-                     "task " + to_string(run) + " is not a run of a flow"};
-      proto::RetryCommand out;
-      out.set_how(x.how());
-      for (auto& job : x.jobs()) {
-        auto place = jobs->find(job);
-        if (!place)
-          return place.error();
-        out.add_jobs(place.value());
-      }
-      return out;
-    });
-  return found ? std::move(found.value()) : found.error();
 }
 
 } // namespace coppice

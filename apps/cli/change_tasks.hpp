@@ -32,6 +32,29 @@ struct task_change {
   proto::Request request{};
 };
 
+/// Prints the outcome for each task in a reply.
+/// @returns whether all were changed.
+template <class Item>
+bool print_changes(context& ctx, const task_change<Item>& what,
+                   const proto::Reply& reply, bool json) {
+  auto all = true;
+  std::string warned;
+  for (auto& item : what.items(reply)) {
+    if (item.has_error()) {
+      ctx.complain(item.error().message());
+      all = false;
+    }
+    if (json)
+      ctx.out << to_json(item) << "\n";
+    else if (!item.has_error())
+      ctx.out << item.id() << " " << what.tell(item) << "\n";
+    if constexpr (requires { item.warning(); })
+      if (!item.warning().empty() && item.warning() != warned)
+        ctx.complain(warned = item.warning());
+  }
+  return all;
+}
+
 /// Requests the change and prints the outcome for each task.
 template <class Item>
 exit_code change_tasks(context& ctx, const task_change<Item>& what,
@@ -43,16 +66,8 @@ exit_code change_tasks(context& ctx, const task_change<Item>& what,
     proto::Reply reply;
     if (!ctx.ask(std::move(request), reply, code))
       return code;
-    for (auto& item : what.items(reply)) {
-      if (item.has_error()) {
-        ctx.complain(item.error().message());
-        code = exit_code::refused;
-      }
-      if (json)
-        ctx.out << to_json(item) << "\n";
-      else if (!item.has_error())
-        ctx.out << item.id() << " " << what.tell(item) << "\n";
-    }
+    if (!print_changes(ctx, what, reply, json))
+      code = exit_code::refused;
   }
   return code;
 }

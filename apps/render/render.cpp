@@ -108,6 +108,8 @@ std::string reason_text(proto::Reason x) {
       return "after other jobs";
     case proto::OVERLAPPED:
       return "another run of its trigger";
+    case proto::TOO_LATE:
+      return "later than 'within' allows";
     default: // The state already says it.
       return {};
   }
@@ -195,8 +197,12 @@ double percent_of(const proto::Task& x) {
   return x.state() == proto::SUCCEEDED ? 100 : sane(x.progress().percent());
 }
 
+const char* shown_state(const proto::Task& x) {
+  return x.queued() ? "queued" : state_name(x.state());
+}
+
 std::string render_standing(const proto::Task& x, unix_ms now) {
-  std::string result = state_name(x.state());
+  std::string result = shown_state(x);
   if (!has_ended(x.state()) && !x.node().empty())
     result
       += (x.state() == proto::LEASED ? " to " : " on ") + printable(x.node());
@@ -219,8 +225,9 @@ std::string render_tasks(const std::vector<proto::Task>& xs, unix_ms now) {
   for (auto& x : xs)
     rows.push_back(
       {x.id(), x.product(), x.kind(),
-       x.paused() && x.state() == proto::WAITING ? "paused"
-                                                 : state_name(x.state()),
+       x.paused() && (x.state() == proto::WAITING || x.queued())
+         ? "paused"
+         : shown_state(x),
        std::to_string(x.attempt()), render_percent(percent_of(x)),
        render_age(x.submitted_ms(), now), x.node(),
        clip(printable(x.progress().message()), 40),

@@ -101,6 +101,9 @@ std::string render_event(const proto::Event& x);
 /// Renders everything known about a task, including attempts and spec.
 std::string render_task(const proto::Task& x, unix_ms now);
 
+/// Returns the state of a task; "queued" for a run that waits for other runs.
+const char* shown_state(const proto::Task& x);
+
 /// Renders the state of a task as a phrase: "running on n1, attempt 2".
 std::string render_standing(const proto::Task& x, unix_ms now);
 

@@ -164,11 +164,12 @@ std::string render_firings(const proto::FiringsReply& x, unix_ms now) {
     auto& run = item.run();
     auto is_known = run.state() != proto::TASK_STATE_UNSPECIFIED;
     auto state = !item.has_run() ? std::string{"missed"}
-                 : is_known      ? std::string{state_name(run.state())}
+                 : is_known      ? std::string{shown_state(run)}
                                  : std::string{"forgotten"};
-    auto has_run = is_known && run.state() != proto::SKIPPED;
+    auto has_run = is_known && run.state() != proto::SKIPPED && !run.queued();
     auto end = has_ended(run.state()) ? run.changed_ms() : now;
     auto note = run.has_error()                   ? render_error(run.error())
+                : run.queued()                    ? run.progress().message()
                 : run.state() == proto::SUCCEEDED ? run.result()
                                                   : reason_text(run.reason());
     rows.push_back({item.due(), state,

@@ -5,7 +5,7 @@
 import { html } from '../base.js';
 import { usePolled } from '../api.js';
 import { Done, Empty, Section, State, Trouble, look } from '../parts.js';
-import { date, hasEnded, plural, stateWord, took, until } from '../words.js';
+import { date, hasEnded, plural, shownState, stateWord, took, until } from '../words.js';
 
 const shown = 30;
 
@@ -14,17 +14,17 @@ const durationOf = (x) => (hasEnded(x.state) ? Number(x.changedMs) : Date.now())
 /// The last runs of a flow as bars; the height shows the duration.
 const Runs = ({ runs }) => {
   const longest = Math.max(...runs.map(durationOf), 1);
-  return html`<span class="runs">${runs.map((x) => html`<a key=${x.id} class=${look(x.state)} href="#/flows/${x.id}"
-    title="${date(x.submittedMs)}: ${stateWord(x.state)} after ${took(durationOf(x))}"
+  return html`<span class="runs">${runs.map((x) => html`<a key=${x.id} class=${look(shownState(x))}
+    href="#/flows/${x.id}" title="${date(x.submittedMs)}: ${stateWord(shownState(x))} after ${took(durationOf(x))}"
     style=${{ height: `${3 + (21 * durationOf(x)) / longest}px` }}></a>`)}</span>`;
 };
 
 function Row({ name, runs, due }) {
   const last = runs.at(-1);
   const ended = runs.filter((x) => x.state === 'SUCCEEDED').map(durationOf).sort((a, b) => a - b);
-  const isOpen = last && !hasEnded(last.state);
+  const isOpen = last && !hasEnded(last.state) && !last.queued;
   return html`<tr><td>${last ? html`<a href="#/flows/${last.id}"><b>${name}</b></a>` : html`<b>${name}</b>`}</td>
-    <td>${last ? html`<${State} state=${last.state} />` : html`<span class="soft">never ran</span>`}</td>
+    <td>${last ? html`<${State} state=${shownState(last)} />` : html`<span class="soft">never ran</span>`}</td>
     <td>${isOpen && html`<${Done} percent=${last.progress?.percent} width="130px" />`}</td>
     <td><${Runs} runs=${runs} /></td>
     <td class="num">${ended.length > 0 && took(ended[ended.length >> 1])}</td>

@@ -117,7 +117,9 @@ const Actions = ({ id, run, person }) => {
   const path = `v1/tasks/${id}`;
   if (hasEnded(run.state)) {
     return run.state !== 'SUCCEEDED' && html`<${Action} name="Try again" path="${path}/retry"
-      what="Jobs that succeeded are kept. Those that failed run again, and all that depend on them." />`;
+      what="Jobs that succeeded are kept. Those that failed run again, and all that depend on them." />
+      <${Action} name="Use latest flow" path="${path}/retry?latest=true"
+        what="Jobs that succeeded are kept. The others run again, as the flow defines them now." />`;
   }
   return html`${person && html`<${Action} name="Approve ${person.name}" path="v1/tasks/${person.id}/resume"
       what="The run continues after '${person.name}'." />`}
@@ -125,7 +127,7 @@ const Actions = ({ id, run, person }) => {
     ? html`<${Action} name="Resume" path="${path}/resume" what="Its jobs start again when they are due." />`
     : html`<${Action} name="Pause" path="${path}/pause" what="No further jobs start; running ones continue." />`}
     <${Action} name="Cancel" danger path="${path}/cancel"
-      what="Its jobs are stopped. Those that always run still do." />`;
+      what=${run.queued ? 'None of its jobs runs.' : 'Its jobs are stopped. Those that always run still do.'} />`;
 };
 
 /// Describes what is holding up the run, and when it may end.
@@ -136,6 +138,8 @@ function Story({ run, jobs, way, endMs }) {
   const holds = jobs.find((x) => way.has(x.name) && x.state === 'RUNNING') ?? jobs.find((x) => x.state === 'RUNNING');
   let text = `The run has ${stateWord(run.state)}`;
   if (run.paused) text = 'It is paused';
+  else if (run.queued) text = 'It has not begun: it waits for other runs of its flow or trigger';
+  else if (run.reason === 'TOO_LATE') text = 'No job started within the time that its trigger allows';
   else if (!hasEnded(run.state)) text = `${ended} of ${plural(jobs.length, 'job')} have ended`;
   if (failed) text += `; '${failed.name}' failed: ${failed.error?.message ?? 'see its page'}`;
   else if (person) text += `; '${person.name}' waits for approval`;
@@ -157,7 +161,7 @@ export function Run({ name: id }) {
   const { way, sum } = longestWay(jobs);
   const begin = Number(run.submittedMs);
   const isOpen = !hasEnded(run.state);
-  const endMs = isOpen && usual.size ? begin + sum : 0;
+  const endMs = isOpen && usual.size && !run.queued ? begin + sum : 0;
   const end = isOpen ? Math.max(endMs, Date.now()) : Number(run.changedMs);
   const parameters = Object.entries(flow?.parameters ?? {}).map(([k, v]) => `${k}=${v}`).join(' ');
   return html`<main>

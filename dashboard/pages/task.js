@@ -5,7 +5,7 @@
 import { html, useEffect, useRef, useState } from '../base.js';
 import { stream, useLive, usePolled } from '../api.js';
 import { Action, Ago, Bar, Section, State, Title, Trouble } from '../parts.js';
-import { bytes, count, date, hasEnded, took, visible } from '../words.js';
+import { bytes, count, date, hasEnded, shownState, took, visible } from '../words.js';
 
 // Maximum length of the output on a page.
 const most = 200_000;
@@ -86,10 +86,11 @@ function Story({ task, reasons }) {
   const percent = task.state === 'SUCCEEDED' ? 100 : task.progress?.percent ?? 0;
   const stages = task.progress?.stages ?? [];
   return html`<section><div class="why">
-      <p><${State} state=${task.state} />${task.node && html` on <a href="#/nodes/${task.node}">${task.node}</a>`}
+      <p><${State} state=${shownState(task)} />${task.node
+        && html` on <a href="#/nodes/${task.node}">${task.node}</a>`}
         ${percent > 0 && `, ${Math.floor(percent)}%`}${task.progress?.message && html`, ${task.progress.message}`}</p>
       ${task.error && html`<p>${task.error.message}</p>`}
-      ${task.state === 'WAITING' && reasons?.lines?.map((x) => html`<p class="soft">${x}</p>`)}
+      ${(task.state === 'WAITING' || task.queued) && reasons?.lines?.map((x) => html`<p class="soft">${x}</p>`)}
       ${task.result && html`<p>Result: ${task.result}</p>`}
       ${task.parent && html`<p>It is part of <a href="#/tasks/${task.parent}">${task.parent}</a>.</p>`}
       ${task.jobs && html`<p><a href="#/flows/${task.id}">Show its jobs as a graph</a></p>`}</div>
@@ -99,7 +100,7 @@ function Story({ task, reasons }) {
 
 export function Task({ name: id }) {
   const [task, why, again] = usePolled(`v1/tasks/${id}`, 1000);
-  const [reasons] = usePolled(task?.state === 'WAITING' ? `v1/tasks/${id}/explain` : null, 2000);
+  const [reasons] = usePolled(task?.state === 'WAITING' || task?.queued ? `v1/tasks/${id}/explain` : null, 2000);
   const [chosen, choose] = useState(0);
   if (!task) return html`<main><${Trouble} why=${why} /></main>`;
   const attempts = task.attempts ?? [];

@@ -6,7 +6,7 @@ import { html, useCallback, useEffect, useRef, useState } from '../base.js';
 import { ask, useLive } from '../api.js';
 import { Action, Ago, Done, Empty, State, Trouble } from '../parts.js';
 import { LongList } from '../table.js';
-import { count, hasEnded, plural, titleOf, took } from '../words.js';
+import { count, hasEnded, plural, shownState, titleOf, took } from '../words.js';
 
 // The filter of each tab, its label, its states, and their names in the counts.
 const tabs = [
@@ -17,7 +17,7 @@ const tabs = [
 const page = 500;
 const columns = ['State', 'Id', 'Task', 'Product', 'Done', 'Message', 'Node', 'Took'];
 
-const Row = (x) => html`<${State} state=${x.state} /><span class="mono soft" role="cell">${x.id}</span>
+const Row = (x) => html`<${State} state=${shownState(x)} /><span class="mono soft" role="cell">${x.id}</span>
   <span role="cell">${titleOf(x)}</span><span class="soft" role="cell">${x.product}</span>
   ${hasEnded(x.state) && x.state !== 'FAILED' ? html`<span role="cell"></span>`
     : html`<${Done} percent=${x.progress?.percent} state=${x.state} />`}

@@ -5,7 +5,7 @@
 import { html } from '../base.js';
 import { usePolled } from '../api.js';
 import { Action, Empty, Mark, Section, Trouble, look } from '../parts.js';
-import { date, spanOf, stateWord, took, until } from '../words.js';
+import { date, shownState, spanOf, stateWord, took, until } from '../words.js';
 
 const most = 200;
 
@@ -23,7 +23,7 @@ const doesOf = (x) => (x.flow ? `flow ${x.flow}` : x.task?.exec?.script ?? x.tas
 
 /// Returns the outcome of a firing: of its run, of one run per node, or that it was missed.
 function outcomeOf(x) {
-  if (x.run) return x.run.state ?? 'SUCCEEDED';
+  if (x.run) return shownState(x.run) ?? 'SUCCEEDED';
   if (x.state) return x.state;
   const states = (x.nodes ?? []).map((y) => y.state);
   if (!states.length) return 'MISSED';

@@ -254,10 +254,14 @@ result<proto::Request> ask_retry(const call& x) {
   auto id = task(x);
   if (!id)
     return id.error();
-  proto::Request request;
-  auto& retry = *request.mutable_retry();
+  auto latest = flag(x, "latest");
+  if (!latest)
+    return latest.error();
+  proto::RetryRequest retry;
   retry.add_ids(id.value());
   for (auto& [name, value] : x.query) {
+    if (name == "latest")
+      continue;
     auto how = name == "only"   ? proto::ONLY_THESE
                : name == "skip" ? proto::LEAVE_OUT
                                 : proto::AND_BEHIND;
@@ -266,6 +270,15 @@ result<proto::Request> ask_retry(const call& x) {
                    "'from', 'only' and 'skip' contradict each other"};
     retry.set_how(how);
     retry.add_jobs(value);
+  }
+  proto::Request request;
+  if (latest.value()) {
+    auto& renewed = *request.mutable_retry_latest();
+    renewed.set_id(id.value());
+    *renewed.mutable_jobs() = retry.jobs();
+    renewed.set_how(retry.how());
+  } else {
+    *request.mutable_retry() = retry;
   }
   return request;
 }
@@ -343,7 +356,7 @@ void add_task_routes(std::vector<route>& xs) {
   add("POST", "/v1/tasks/{id}/retry", "retryTask",
       question{ask_retry, answer_retry})
     .parameters
-    = {{"from", true}, {"only", true}, {"skip", true}};
+    = {{"from", true}, {"only", true}, {"skip", true}, {"latest"}};
   add("POST", "/v1/tasks/{id}/pause", "pauseTask",
       question{ask_hold<false>, answer_hold});
   add("POST", "/v1/tasks/{id}/resume", "resumeTask",

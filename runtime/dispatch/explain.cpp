@@ -99,8 +99,21 @@ void explain_pieces(const proto::Task& x, std::vector<std::string>& out) {
                     " explain' says why one of them waits");
 }
 
+void explain_queued_run(const proto::Task& x, std::vector<std::string>& out) {
+  out.emplace_back("it has not begun, and its timeout stands still");
+  if (x.cancel_requested())
+    out.emplace_back("it is being cancelled: none of its jobs will run");
+  else if (x.paused())
+    out.push_back("it is paused, and other runs pass it: 'coppice resume "
+                  + x.id() + "' continues it");
+  else
+    out.emplace_back(others_go_on);
+}
+
 void explain_live(const proto::Task& x, int64_t now_ms,
                   std::vector<std::string>& out) {
+  if (x.queued())
+    return explain_queued_run(x, out);
   if (x.has_pieces() || x.has_jobs())
     return explain_pieces(x, out);
   auto attempt = "attempt " + std::to_string(x.attempt());
@@ -172,6 +185,8 @@ const char* describe(proto::Reason x) noexcept {
       return "jobs before it have not ended";
     case proto::OVERLAPPED:
       return "another run of its trigger had not ended, or came later";
+    case proto::TOO_LATE:
+      return "no job started within the time that its trigger allows";
     case proto::RESTORED:
       return "the cluster was restored from a backup";
     default:

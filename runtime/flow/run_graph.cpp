@@ -149,7 +149,7 @@ bool run_graph::follows(const node& x, standing what) const {
 }
 
 bool run_graph::is_begun(const job_record& x) const {
-  return x.state != proto::TASK_STATE_UNSPECIFIED
+  return x.state != proto::TASK_STATE_UNSPECIFIED && x.reason != proto::LEFT_OUT
          && (!coppice::has_ended(x.state) || x.round == run_.round);
 }
 

@@ -91,7 +91,7 @@ public:
     return open_ == 0;
   }
 
-  /// Returns whether any job runs, waits, or was decided on in this round.
+  /// Returns whether any job runs, waits, or has had its turn in this round.
   bool has_begun() const {
     return begun_ > 0;
   }

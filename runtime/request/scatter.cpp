@@ -132,6 +132,8 @@ std::vector<std::string> ids_of(const proto::Request& x) {
       return strings(x.retry().ids());
     case proto::Request::kHold:
       return strings(x.hold().ids());
+    case proto::Request::kRetryLatest:
+      return {x.retry_latest().id()};
     case proto::Request::kExplain:
       return {x.explain().id()};
     case proto::Request::kLog:

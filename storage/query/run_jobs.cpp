@@ -101,7 +101,9 @@ proto::Task run_jobs::unreached(const proto::TaskRow& run) {
   proto::Task out;
   auto is_over = has_ended(run.state());
   out.set_state(is_over ? proto::SKIPPED : proto::WAITING);
-  out.set_reason(is_over ? proto::CANCEL_REQUESTED : proto::AFTER_OTHERS);
+  auto why
+    = run.state() == proto::SKIPPED ? run.reason() : proto::CANCEL_REQUESTED;
+  out.set_reason(is_over ? why : proto::AFTER_OTHERS);
   return out;
 }
 

@@ -56,7 +56,8 @@ void copy_row(const table_view& view, const proto::TaskRow& row,
   out.set_changed_ms(row.changed_ms() + row.changed_shift_ms());
   // Also if anything that the task is part of is paused.
   out.set_paused(row.paused() || row.due_ms() == never_due_ms);
-  if (row.leased_ms() != 0)
+  out.set_queued(row.job().queued_ms() != 0);
+  if (row.leased_ms() != 0 && !out.queued())
     out.set_began_ms(to_date(view, row.leased_ms()));
   if (row.due_ms() != 0 && !out.paused())
     out.set_due_ms(to_date(view, row.due_ms()));
@@ -65,6 +66,13 @@ void copy_row(const table_view& view, const proto::TaskRow& row,
 
 std::string count_text(uint32_t n, const char* what) {
   return n == 0 ? "" : ", " + std::to_string(n) + what;
+}
+
+std::string parts_text(const proto::JobRow& job, const proto::Pieces& parts) {
+  return std::to_string(job.succeeded()) + " of " + std::to_string(job.pieces())
+         + (job.flow() ? " jobs, " : " pieces, ") + std::to_string(job.leased())
+         + " running, " + std::to_string(job.failed()) + " failed"
+         + count_text(parts.skipped(), " skipped");
 }
 
 /// Adds the progress of a distributed job or a run.
@@ -87,11 +95,8 @@ void add_parts(const table_view& view, const task_id& id,
     return;
   // Leased by the group itself, so it is always running.
   out.set_state(proto::RUNNING);
-  progress.set_message(
-    std::to_string(job.succeeded()) + " of " + std::to_string(job.pieces())
-    + (job.flow() ? " jobs, " : " pieces, ") + std::to_string(job.leased())
-    + " running, " + std::to_string(job.failed()) + " failed"
-    + count_text(parts.skipped(), " skipped"));
+  progress.set_message(out.queued() ? "waits for other runs"
+                                    : parts_text(job, parts));
   progress.set_changed_ms(get_time(view).date_ms);
 }
 

@@ -1,7 +1,10 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
+#include "runtime/spec/spec_check.hpp"
+#include "storage/rows/run_progress.hpp"
 #include "storage/state_machine/commands.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <optional>
 #include <utility>
@@ -62,6 +65,17 @@ void cancel(context ctx, const task_id& id, bool now, proto::Reason why,
   out.set_state(row->state());
 }
 
+/// Cancels a run that is too late, unless a node has got a job of it since the
+/// leader looked.
+void cancel_late(context ctx, const task_id& id,
+                 proto::CancelOutcome::Item& out) {
+  auto row = load_task(ctx, id);
+  if (!row || !has_yet_to_start(ctx.view, id, *row))
+    return set_error(*out.mutable_error(), ec::conflict,
+                     "task " + to_string(id) + " does not wait for its start");
+  cancel(ctx, id, true, proto::TOO_LATE, out);
+}
+
 /// Suggests what a user can do with a task that has succeeded.
 const char* hint_for(const proto::TaskRow& row) {
   if (row.job().flow() || row.in_run())
@@ -106,6 +120,31 @@ void retry(context ctx, const task_id& id, proto::RetryOutcome::Item& out) {
   }
   queue_again(ctx, id, *row);
   out.set_task_class(row->task_class());
+}
+
+/// Retries a run that has ended, and replaces its spec if that succeeds.
+void renew(context ctx, const proto::RetryCommand& command,
+           proto::RetryOutcome::Item& out) {
+  auto id = to_id(command.ids(0));
+  auto row = load_task(ctx, id);
+  if (!row)
+    return set_unknown(*out.mutable_error(), id);
+  if (!row->job().flow() || row->parent() != 0
+      || command.spec().size() > max_spec_bytes)
+    return set_error(*out.mutable_error(), ec::invalid_argument,
+                     "task " + to_string(id) + " cannot get this spec");
+  if (!has_ended(row->state()) || row->attempt() != command.round())
+    return set_error(*out.mutable_error(), ec::conflict,
+                     "task " + to_string(id) + " has been retried already");
+  if (command.jobs_size() > 0)
+    retry_jobs(ctx, command, out);
+  else
+    retry(ctx, id, out);
+  if (out.has_error())
+    return;
+  put_spec(ctx.view, id, command.spec());
+  auto& run = ctx.effects.jobs.at(id);
+  run.mutable_job()->set_renewed(run.attempt());
 }
 
 /// Explains why a task cannot be paused or resumed.
@@ -172,6 +211,12 @@ void wake(context ctx, const task_id& id, proto::WakeOutcome::Item& out) {
 
 void apply_cancel(context ctx, const proto::CancelCommand& command,
                   proto::CancelOutcome& outcome) {
+  if (command.reason() == proto::TOO_LATE
+      && get_format(ctx.view) >= scripts_format) {
+    for (auto& id : command.ids())
+      cancel_late(ctx, to_id(id), *outcome.add_items());
+    return;
+  }
   auto why = command.reason() == proto::TOTAL_TIMEOUT
                  || command.reason() == proto::OVERLAPPED
                ? command.reason()
@@ -182,6 +227,8 @@ void apply_cancel(context ctx, const proto::CancelCommand& command,
 
 void apply_retry(context ctx, const proto::RetryCommand& command,
                  proto::RetryOutcome& outcome) {
+  if (!command.spec().empty() && command.ids_size() == 1)
+    return renew(ctx, command, *outcome.add_items());
   if (command.jobs_size() > 0 && command.ids_size() == 1)
     return retry_jobs(ctx, command, *outcome.add_items());
   for (auto& id : command.ids())

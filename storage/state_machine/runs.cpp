@@ -20,6 +20,9 @@ bool is_open(context ctx, const task_id& run, const proto::TaskRow& row,
       || row.attempt() != turn.round() || turn.job() >= job.pieces()
       || row.paused() || is_held(ctx, run, row))
     return false;
+  // A run that is cancelled while it waits has nothing to clean up.
+  if (row.cancel_requested() && job.queued_ms() != 0)
+    return false;
   auto begins = turn.skipped() == proto::REASON_UNSPECIFIED;
   return !begins || !row.cancel_requested()
          || (turn.always() && !job.cancel_now());
@@ -71,6 +74,10 @@ std::optional<decided_job> begin_turn(context ctx, const task_id& run,
   row.set_cancel_requested(false);
   row.clear_wish();
   touch(ctx, row);
+  if (above->job().queued_ms() != 0) {
+    end_wait(ctx, *find_whole(ctx, out.id, row));
+    tell_run(ctx, run, out.id.sequence);
+  }
   return out;
 }
 
@@ -106,6 +113,7 @@ bool end_run(context ctx, const task_id& id, proto::TaskRow& row,
   x.set_result(item.result());
   put_attempt(ctx.view, id, x);
   row.set_tries(row.tries() + 1);
+  row.mutable_job()->clear_queued_ms();
   if (item.again() && !row.cancel_requested())
     begin_round(ctx, id, row, true);
   else
@@ -128,7 +136,8 @@ void cancel_part(context ctx, const task_id& id, proto::TaskRow row, bool now,
                  proto::Reason why, proto::CancelOutcome::Item& out) {
   if (row.state() == proto::WAITING) {
     leave_waiting(ctx, id, row);
-    end_task(ctx, id, row, proto::CANCELLED, proto::CANCEL_REQUESTED);
+    end_task(ctx, id, row, proto::CANCELLED,
+             why == proto::TOO_LATE ? why : proto::CANCEL_REQUESTED);
     return store_task(ctx, id, row);
   }
   if (row.job().flow()) {

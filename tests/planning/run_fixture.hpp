@@ -4,13 +4,16 @@
 #pragma once
 
 #include "planning/run_planner.hpp"
+#include "planning/run_retries.hpp"
 #include "runtime/flow/flow_start.hpp"
 #include "runtime/spec/submit_item.hpp"
 #include "storage/rows/spec_reader.hpp"
+#include "storage/tables/formats.hpp"
 #include "tests/storage/machine.hpp"
 
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -18,8 +21,15 @@ namespace coppice::test {
 
 /// Runs flows on a state machine. It plays the leader of a shard and its nodes.
 struct run_fixture {
-  run_fixture() {
+  explicit run_fixture(uint32_t format = tables_format) {
+    raise_format(format);
     aut.enrol("n1", 1);
+  }
+
+  void raise_format(uint32_t format) {
+    unwrap(
+      aut.store().apply([=](table_view& view) { put_format(view, format); },
+                        {{aut.store().applied() + 1, 1}, {}}));
   }
 
   static proto::FlowJob& add(proto::Flow& to, const std::string& name,
@@ -153,15 +163,78 @@ struct run_fixture {
       *ends.mutable_finish() = plan.ends;
       run(ends);
     }
-    if (!plan.replaced.empty()) {
-      proto::Command cancels;
-      cancels.mutable_cancel()->set_reason(proto::OVERLAPPED);
-      for (auto& x : plan.replaced)
-        *cancels.mutable_cancel()->add_ids() = machine::ref(x);
-      run(cancels);
+    if (plan.queued.items_size() > 0) {
+      proto::Command waits;
+      *waits.mutable_queue() = plan.queued;
+      run(waits);
     }
+    cancel_all(plan.replaced, proto::OVERLAPPED);
+    cancel_all(plan.late, proto::TOO_LATE);
     return plan.more || !plan.turns.empty() || plan.ends.items_size() > 0
-           || !plan.replaced.empty();
+           || plan.queued.items_size() > 0 || !plan.replaced.empty()
+           || !plan.late.empty();
+  }
+
+  void cancel_all(const std::vector<task_id>& ids, proto::Reason why) {
+    proto::Command x;
+    x.mutable_cancel()->set_reason(why);
+    for (auto& id : ids)
+      *x.mutable_cancel()->add_ids() = machine::ref(id);
+    if (!ids.empty())
+      run(x);
+  }
+
+  /// Checks the clocks, and cancels what has timed out.
+  /// @returns how many tasks that are.
+  size_t tick() {
+    auto ids = aut.read([&](const table_view& view) {
+      return planner.overdue(
+        view, {aut.now_ms, aut.date_ms == 0 ? aut.now_ms : aut.date_ms});
+    });
+    cancel_all(ids, proto::TOTAL_TIMEOUT);
+    return ids.size();
+  }
+
+  /// Lets time pass, and does what follows from that.
+  void pass(int64_t ms) {
+    aut.now_ms += ms;
+    tick();
+    settle();
+  }
+
+  /// Returns the command that retries a run with other definitions.
+  result<proto::RetryCommand>
+  plan_latest(const proto::TaskRef& id,
+              const std::vector<proto::Flow>& flows) const {
+    proto::RetryLatestRequest request;
+    request.set_id(to_string(machine::key(id)));
+    for (auto& x : flows)
+      *request.add_definitions()->mutable_flow() = x;
+    std::optional<result<proto::RetryCommand>> out;
+    aut.read([&](const table_view& view) {
+      out = plan_retry(view, request, limits.max_payload_bytes);
+      return 0;
+    });
+    return std::move(*out);
+  }
+
+  /// Applies a retry, and returns whether it was accepted.
+  bool apply_retry(const proto::RetryCommand& x) {
+    proto::Command command;
+    *command.mutable_retry() = x;
+    return !run(command).retry().items(0).has_error();
+  }
+
+  proto::TaskSpec spec_of(const proto::TaskRef& id) const {
+    return aut.read([&](const table_view& view) {
+      return spec_reader{}
+        .read(view, machine::key(id))
+        .value_or(proto::TaskSpec{});
+    });
+  }
+
+  bool is_queued(const proto::TaskRef& id) const {
+    return aut.row(id).job().queued_ms() != 0;
   }
 
   void settle() {

@@ -228,16 +228,9 @@ CAF_TEST(a run that takes too long is ended) {
   end.set_run_if(proto::ALWAYS);
   auto run = start(x);
   auto overdue = [&] {
-    proto::Command late;
-    late.mutable_cancel()->set_reason(proto::TOTAL_TIMEOUT);
-    aut.read([&](const table_view& view) {
-      for (auto& id : planner.overdue(view, aut.now_ms))
-        *late.mutable_cancel()->add_ids() = test::machine::ref(id);
-      return 0;
-    });
-    this->run(late);
+    auto n = static_cast<int>(tick());
     settle();
-    return late.cancel().ids_size();
+    return n;
   };
   CAF_CHECK_EQUAL(overdue(), 0);
   aut.now_ms += 10'000;
@@ -296,16 +289,9 @@ CAF_TEST(runs of a trigger wait for each other but not for ever) {
   work(job(first, 0), proto::FAILED);
   CAF_CHECK_EQUAL(states(second), "waiting");
   CAF_CHECK_EQUAL(states(third), "-");
-  auto look = [this](int64_t later_ms) {
-    aut.now_ms += later_ms;
-    aut.read([&](const table_view& view) {
-      return planner.overdue(view, aut.now_ms).size();
-    });
-    settle();
-  };
-  look(59'000);
+  pass(59'000);
   CAF_CHECK(state(third) == proto::LEASED);
-  look(1'000);
+  pass(1'000);
   CAF_CHECK(state(third) == proto::SKIPPED);
   work(job(second, 0), proto::SUCCEEDED);
   CAF_CHECK(state(second) == proto::SUCCEEDED);
@@ -342,9 +328,7 @@ CAF_TEST(a run is replaced although the first cancel was lost) {
   };
   CAF_CHECK_EQUAL(replaced().size(), 1u);
   CAF_CHECK_EQUAL(replaced().size(), 0u);
-  aut.read([&](const table_view& view) {
-    return planner.overdue(view, aut.now_ms).size();
-  });
+  tick();
   CAF_CHECK_EQUAL(replaced().size(), 1u);
 }
 

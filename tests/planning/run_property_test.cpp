@@ -6,6 +6,7 @@
 #include "planning/run_planner.hpp"
 #include "runtime/flow/flow_plan.hpp"
 #include "tests/planning/run_fixture.hpp"
+#include "tests/storage/run_laws.hpp"
 #include "tests/support/seeds.hpp"
 
 #include <caf/test/unit_test.hpp>
@@ -176,6 +177,7 @@ private:
   /// the live ones.
   void check_counts() const {
     aut.read([&](const table_view& view) {
+      test::check_run_laws(view);
       std::map<task_id, proto::TaskRow> rows;
       for_each_task(view, {}, 0, [&](const task_id& id, auto& row) {
         rows.emplace(id, row);
@@ -246,6 +248,8 @@ private:
 
   void begin(const task_id& id) {
     demand(lease(test::machine::ref(id)), "what is queued can be leased");
+    demand(spec_of(test::machine::ref(id)).text() == text_,
+           "only the latest text runs");
     aut.read([&](const table_view& view) {
       auto at = id;
       auto row = get_task(view, at);
@@ -284,7 +288,11 @@ private:
     auto one
       = test::machine::ref(all[below(static_cast<uint32_t>(all.size()))]);
     proto::Command x;
-    switch (below(10)) {
+    switch (below(12)) {
+      case 10:
+        return renew();
+      case 11:
+        return cancel_all({test::machine::key(run_)}, proto::TOO_LATE);
       case 0:
         *x.mutable_cancel()->add_ids() = one;
         x.mutable_cancel()->set_now(below(4) == 0);
@@ -321,6 +329,24 @@ private:
         return propose_late();
     }
     run(x);
+  }
+
+  /// Retries the run with other texts, and other numbers of pieces.
+  void renew() {
+    auto flows = std::vector{outer_, inner_};
+    auto text = std::to_string(below(1'000));
+    for (auto& flow : flows)
+      for (auto& x : *flow.mutable_jobs()) {
+        if (x.has_task())
+          x.mutable_task()->set_text(text);
+        if (x.has_task() && below(3) == 0)
+          x.set_split(below(2) == 0 ? "" : std::to_string(below(6)));
+      }
+    auto planned = plan_latest(run_, flows);
+    demand(static_cast<bool>(planned) == is_over(),
+           "what has ended can be renewed");
+    if (planned && apply_retry(planned.value()))
+      text_ = text;
   }
 
   /// Applies a late proposal of a former leader.
@@ -371,6 +397,8 @@ private:
   proto::TaskRef run_;
   uint64_t incarnation_ = 1;
   bool healed_ = false;
+  /// Text of the tasks in the run's current definition.
+  std::string text_;
   run_plan late_;
   std::deque<run_plan> unanswered_;
   std::vector<task_id> paused_;

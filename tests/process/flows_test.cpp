@@ -186,6 +186,24 @@ command = "true"
   CAF_CHECK_EQUAL(run({"watch", id}).code, 1);
 }
 
+CAF_TEST(a retry warns of a changed flow and can use it) {
+  auto define = [this](const std::string& command) {
+    apply("flow = \"p/f\"\n[jobs.a]\nattempts = 1\ncommand = \"" + command
+          + "\"\n");
+  };
+  define("false");
+  auto id = start({"p/f"});
+  CAF_CHECK_EQUAL(run({"watch", id}).code, 1);
+  CAF_CHECK(run({"retry", id}).err.empty());
+  CAF_CHECK_EQUAL(run({"watch", id}).code, 1);
+  define("true");
+  CAF_CHECK(run({"retry", id}).err.find("p/f has changed")
+            != std::string::npos);
+  CAF_CHECK_EQUAL(run({"watch", id}).code, 1);
+  CAF_CHECK_EQUAL(run({"retry", "--latest", id}).code, 0);
+  CAF_CHECK_EQUAL(run({"watch", id}).code, 0);
+}
+
 CAF_TEST(a mistake is one line that says where it is) {
   std::ofstream{path("bad.toml")}
     << "flow = \"p/bad\"\n[jobs.extract]\ncommand ="

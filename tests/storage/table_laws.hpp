@@ -7,6 +7,7 @@
 #include "storage/rows/service_tables.hpp"
 #include "storage/tables/formats.hpp"
 #include "tests/storage/machine.hpp"
+#include "tests/storage/run_laws.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -39,6 +40,7 @@ public:
       demand(queue_.empty() && due_.empty() && live_.empty(),
              "a row of a task that is not in that state");
       check_jobs(view, now);
+      check_run_laws(view);
       check_lists(view, now);
       check_pools(view, now);
       check_changes(now, entry);

@@ -4,10 +4,13 @@
 #include "apps/cli/change_tasks.hpp"
 #include "apps/cli/command_list.hpp"
 #include "runtime/spec/placeholders.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 namespace po = boost::program_options;
 
@@ -29,7 +32,8 @@ void declare_retry(po::options_description& x) {
   declare_change(x);
   x.add_options()("from", text_value("JOB[,...]"),
                   "of a run: rerun these jobs, and all that depend on them")(
-    "only", text_value("JOB[,...]"), "of a run: rerun only these jobs");
+    "only", text_value("JOB[,...]"), "of a run: rerun only these jobs")(
+    "latest", "of a run: use the current definition of its flow");
 }
 
 void add_names(std::string_view text, proto::RetryRequest& out) {
@@ -40,6 +44,28 @@ void add_names(std::string_view text, proto::RetryRequest& out) {
       out.add_jobs(std::string{name});
     at = end + 1;
   }
+}
+
+/// Retries one run after the other; a refusal does not stop the rest.
+exit_code retry_with_latest(context& ctx, const task_change<retried_item>& what,
+                            const std::vector<std::string>& ids, bool json) {
+  auto code = exit_code::success;
+  if (!ctx.expect_format(scripts_format, "--latest", code))
+    return code;
+  for (auto& id : ids) {
+    proto::Request request;
+    auto& x = *request.mutable_retry_latest();
+    x.set_id(id);
+    *x.mutable_jobs() = what.request.retry().jobs();
+    x.set_how(what.request.retry().how());
+    proto::Reply reply;
+    auto own = exit_code::success;
+    if (!ctx.ask(std::move(request), reply, own) && own != exit_code::refused)
+      return own;
+    if (own == exit_code::refused || !print_changes(ctx, what, reply, json))
+      code = exit_code::refused;
+  }
+  return code;
 }
 
 result<action> prepare_retry(const arguments& args) {
@@ -60,7 +86,15 @@ result<action> prepare_retry(const arguments& args) {
     }
   if (args.has("only"))
     request.set_how(proto::ONLY_THESE);
-  return prepare_change<retried_item>(args, what);
+  if (!args.has("latest"))
+    return prepare_change<retried_item>(args, what);
+  auto ids = task_ids(args, 1);
+  if (!ids)
+    return ids.error();
+  return with_tasks(ids.value(),
+                    [what, json = args.has("json")](context& ctx, auto& found) {
+                      return retry_with_latest(ctx, what, found, json);
+                    });
 }
 
 } // namespace
@@ -72,10 +106,12 @@ const command retry_command_info{
   .text
   = "A task keeps its id, attempts and checkpoint, and its retry policy\n"
     "counts from zero again. In a run of a flow, only jobs that are not up to\n"
-    "date run again, as in make.\n"
+    "date run again, as in make. The run keeps the definition that it was\n"
+    "made from, unless you add --latest.\n"
     "\n"
     "Example: coppice retry 1.1.42\n"
-    "         coppice retry --from post 1.1.5000\n",
+    "         coppice retry --from post 1.1.5000\n"
+    "         coppice retry --latest 1.1.5000\n",
   .declare = declare_retry,
   .prepare = prepare_retry,
 };

@@ -88,6 +88,13 @@ CAF_TEST(what becomes of each task is told) {
   CAF_CHECK_EQUAL(out.str(), "{\"id\":\"1.1.2\"}\n");
 }
 
+CAF_TEST(a cluster that does not know the latest flow retries nothing) {
+  store.born = proto::CANCELLED;
+  CAF_REQUIRE(submit(noop_line(1)) == exit_code::success);
+  CAF_CHECK(run({"retry", "--latest", "1.1.1"}) != exit_code::success);
+  CAF_CHECK(out.str().empty());
+}
+
 CAF_TEST(a node is released by name) {
   CAF_CHECK(run({"release", "bad"}) == exit_code::success);
   CAF_CHECK_EQUAL(out.str(), "bad is released\n");

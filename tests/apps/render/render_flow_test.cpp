@@ -22,3 +22,12 @@ CAF_TEST(a long chain continues at the left margin) {
   for (auto* part : {"+- j40", "\nj41 ", "after j40\n", "j999"})
     CAF_CHECK(text.find(part) != std::string::npos);
 }
+
+CAF_TEST(a run that waits for other runs is not shown as running) {
+  proto::Task run;
+  run.set_state(proto::RUNNING);
+  run.set_queued(true);
+  run.set_submitted_ms(1'000);
+  auto text = render_run(run, {}, 4'000);
+  CAF_CHECK(text.find("queued for 3.0s") != std::string::npos);
+}

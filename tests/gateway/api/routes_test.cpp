@@ -265,6 +265,17 @@ CAF_TEST(one task is asked for by its id) {
   CAF_CHECK_EQUAL(y.status, 404u);
 }
 
+CAF_TEST(a retry with the latest flow is a request of its own) {
+  auto x = ask(make("POST", "/v1/tasks/1.1.5/retry?only=a&latest=true"));
+  CAF_REQUIRE(x);
+  auto& latest = x.value().retry_latest();
+  CAF_CHECK(latest.id() == "1.1.5" && latest.how() == proto::ONLY_THESE);
+  CAF_CHECK(latest.jobs_size() == 1);
+  x = ask(make("POST", "/v1/tasks/1.1.5/retry?latest=false"));
+  CAF_REQUIRE(x);
+  CAF_CHECK(x.value().has_retry() && x.value().retry().jobs().empty());
+}
+
 CAF_TEST(a node is drained with or without a deadline) {
   auto x = ask(make("POST", "/v1/nodes/n1/drain"));
   CAF_REQUIRE(x);

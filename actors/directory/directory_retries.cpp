@@ -1,0 +1,116 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// The part of the DIRECTORY that retries runs: their shards have the flows that
+// they were made from, and the cluster group has the current ones.
+
+#include "actors/directory/directory.hpp"
+#include "runtime/flow/run_renewal.hpp"
+#include "runtime/group_name.hpp"
+
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+
+namespace coppice {
+
+namespace {
+
+definition_list definitions_in(const proto::Reply& x) {
+  definition_list out;
+  for (auto& item : x.flows().flows())
+    *out.Add() = item.definition();
+  return out;
+}
+
+/// Replaces the origins in a reply with warnings.
+/// @param found Reply of `ask_definitions`.
+void warn_of_changes(const proto::Reply& found, proto::RetryReply& out) {
+  auto latest = definitions_in(found);
+  std::map<std::string, std::string> by_run;
+  for (auto& item : *out.mutable_items()) {
+    if (!item.has_origin())
+      continue;
+    auto& origin = item.origin();
+    auto [known, is_new] = by_run.try_emplace(origin.run());
+    if (is_new)
+      known->second = found.has_error()
+                        ? "cannot tell whether " + origin.flow()
+                            + " has changed: " + found.error().message()
+                        : warn_of_change(origin, latest);
+    item.set_warning(known->second);
+    item.clear_origin();
+  }
+}
+
+} // namespace
+
+void directory_state::retry(proto::Request& x, const reply_handler& f) {
+  route_ids(x, [this, f](proto::Reply& reply) {
+    std::set<std::string> names;
+    for (auto& item : reply.retry().items())
+      if (item.has_origin())
+        names.insert(item.origin().flow());
+    if (names.empty())
+      return f(reply);
+    ask_definitions(names, names, [reply, f](proto::Reply& found) mutable {
+      warn_of_changes(found, *reply.mutable_retry());
+      f(reply);
+    });
+  });
+}
+
+void directory_state::retry_latest(const proto::Request& x,
+                                   const reply_handler& f) {
+  auto forward = [this, request = x, f](proto::Reply& found) mutable {
+    if (found.has_error())
+      return f(found);
+    *request.mutable_retry_latest()->mutable_definitions()
+      = definitions_in(found);
+    route_ids(request, f);
+  };
+  proto::Request get;
+  get.mutable_get()->add_ids(x.retry_latest().id());
+  get.mutable_get()->set_full(true);
+  route_ids(get, [this, forward, f](proto::Reply& reply) mutable {
+    if (reply.has_error())
+      return f(reply);
+    auto& items = reply.get().items();
+    if (items.empty() || !items[0].task().spec().has_flow())
+      return forward(reply); // Its shard says what is wrong.
+    auto& run = items[0].task().spec().flow();
+    auto& flow = run.flow().name();
+    ask_definitions({flow}, {run.trigger().empty() ? flow : run.trigger()},
+                    forward);
+  });
+}
+
+void directory_state::ask_definitions(const std::set<std::string>& flow_names,
+                                      std::set<std::string> trigger_names,
+                                      const reply_handler& f) {
+  proto::Request wanted;
+  wanted.mutable_flows()->mutable_names()->Add(flow_names.begin(),
+                                               flow_names.end());
+  ask(cluster_group, std::move(wanted),
+      [this, rest = std::move(trigger_names), f](proto::Reply& reply) mutable {
+        for (auto& item : reply.flows().flows())
+          rest.erase(item.definition().flow().name());
+        if (reply.has_error() || rest.empty())
+          return f(reply);
+        proto::Request more;
+        more.mutable_triggers()->mutable_names()->Add(rest.begin(), rest.end());
+        ask(cluster_group, std::move(more),
+            [reply, f](proto::Reply& found) mutable {
+              if (found.has_error())
+                return f(found);
+              for (auto& item : found.triggers().triggers())
+                if (item.definition().has_trigger())
+                  *reply.mutable_flows()->add_flows()->mutable_definition()
+                    = item.definition();
+              f(reply);
+            });
+      });
+}
+
+} // namespace coppice

@@ -1,0 +1,70 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "runtime/task/task_id.hpp"
+
+#include <cstddef>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+namespace coppice {
+
+/// Limits how many runs of a flow or trigger are active at a time. A free place
+/// goes to the oldest run that waits for it.
+class run_places {
+public:
+  /// A run's own limit: the definition may change between two runs.
+  struct limit {
+    /// Names the flow or trigger.
+    std::string of;
+    size_t most = 0;
+  };
+
+  // -- modifiers --------------------------------------------------------------
+
+  /// Makes a run wait for a place, unless it has one.
+  void line_up(const limit& x, const task_id& run);
+
+  /// Gives a run a place, even if none is free.
+  void take(const limit& x, const task_id& run);
+
+  /// Frees the place of a run, or lets others pass it until it lines up again.
+  void step_aside(const limit& x, const task_id& run);
+
+  /// Forgets a run.
+  void leave(const limit& x, const task_id& run);
+
+  // -- properties -------------------------------------------------------------
+
+  bool has_place(const limit& x, const task_id& run) const;
+
+  /// Returns the run that may take a place now, if there is one.
+  std::optional<task_id> next(const limit& x) const;
+
+  /// Returns all runs, with or without a place.
+  const std::set<task_id>& runs(const limit& x) const {
+    return line_of(x).all;
+  }
+
+  size_t count_without_place(const limit& x) const {
+    return line_of(x).all.size() - line_of(x).active.size();
+  }
+
+private:
+  struct line {
+    std::set<task_id> all;
+    std::set<task_id> active;
+    /// Runs that have lined up, by their limits; without empty sets.
+    std::map<size_t, std::set<task_id>> waiting;
+  };
+
+  const line& line_of(const limit& x) const;
+
+  std::map<std::string, line> lines_;
+};
+
+} // namespace coppice

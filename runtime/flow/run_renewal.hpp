@@ -1,0 +1,39 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/api.pb.h"
+#include "runtime/error.hpp"
+
+#include <cstdint>
+#include <string>
+
+// Compares a run with the current definition of its flow, and moves it there.
+
+namespace coppice {
+
+/// Flows with their jobs, and triggers.
+using definition_list
+  = google::protobuf::RepeatedPtrField<proto::DefinitionRow>;
+
+/// Returns a hash of the flows in a run. The order of jobs does not count.
+uint64_t digest_of(const proto::FlowRun& x);
+
+/// Tells a user who retries a run that its flow has changed; empty if it has
+/// not.
+std::string warn_of_change(const proto::RunOrigin& x,
+                           const definition_list& latest);
+
+/// Returns the spec of a run with the latest definitions. The run keeps its
+/// key, time, event and parameters, and each job keeps its position, which is
+/// its id.
+/// @returns `conflict` if that is impossible; the text says what to do.
+result<proto::TaskSpec> renew_run(const proto::TaskSpec& run,
+                                  const definition_list& latest);
+
+/// Returns whether a job may keep its checkpoint, pieces or nested jobs,
+/// although its spec changes.
+bool may_keep_progress(proto::TaskSpec before, proto::TaskSpec now);
+
+} // namespace coppice

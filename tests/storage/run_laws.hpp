@@ -1,0 +1,27 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "tests/storage/machine.hpp"
+
+namespace coppice::test {
+
+/// Checks what the tables promise about runs that wait or were too late.
+inline void check_run_laws(const table_view& view) {
+  for_each_task(view, {}, 0, [&](const task_id& id, const proto::TaskRow& row) {
+    auto& job = row.job();
+    if (job.queued_ms() != 0)
+      demand(job.flow() && row.state() == proto::LEASED
+               && job.waiting() + job.leased() == 0,
+             "only an active run without active jobs is queued");
+    demand(job.renewed() <= row.attempt(), "a spec is renewed for a round");
+    demand(row.ByteSizeLong() <= 128, "a row is small");
+    auto run = row.in_run() ? get_parent(view, id, row) : std::nullopt;
+    if (run && run->reason() == proto::TOO_LATE && run->attempt() == 1)
+      demand(row.has_job() || row.tries() == 0, "no job of a late run has run");
+    return true;
+  });
+}
+
+} // namespace coppice::test
