@@ -328,10 +328,11 @@ error no_such_definition(const table_view& view, const std::string& name,
 
 uint32_t format_of(const proto::DefinitionCommand& x) {
   for (auto& flow : x.put())
-    if (has_script_or_node(flow))
+    if (has_script_or_node(flow) || has_extended_dates(flow.trigger()))
       return scripts_format;
   for (auto& trigger : x.put_triggers())
-    if (has_script_or_node(trigger.task()))
+    if (has_script_or_node(trigger.task())
+        || has_extended_dates(trigger.schedule()))
       return scripts_format;
   auto has_trigger = [](const proto::Flow& flow) { return flow.has_trigger(); };
   auto is_old = x.put_triggers_size() + x.remove_triggers_size()

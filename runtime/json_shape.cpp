@@ -7,6 +7,7 @@
 
 #include <google/protobuf/duration.pb.h>
 #include <google/protobuf/struct.pb.h>
+#include <google/protobuf/timestamp.pb.h>
 #include <google/protobuf/util/json_util.h>
 
 #include <algorithm>
@@ -19,7 +20,9 @@ namespace coppice {
 namespace {
 
 using google::protobuf::Descriptor;
+using google::protobuf::Duration;
 using google::protobuf::FieldDescriptor;
+using google::protobuf::Timestamp;
 
 bool is_json_string(std::string_view token) {
   return token.starts_with('"') || token.starts_with('\'');
@@ -82,13 +85,14 @@ public:
       open_.pop_back();
     else if (token == ",")
       ++in.index;
-    else if (previous == ":" && is_json_string(token) && in.is_at_duration())
-      durations_.push_back({token, json_token_text(token)});
+    else if (previous == ":" && is_json_string(token)
+             && (in.is_at<Duration>() || in.is_at<Timestamp>()))
+      times_.push_back({token, json_token_text(token), in.is_at<Timestamp>()});
     return ok();
   }
 
-  std::vector<json_duration> take_durations() {
-    return std::move(durations_);
+  std::vector<json_time> take_times() {
+    return std::move(times_);
   }
 
 private:
@@ -104,10 +108,9 @@ private:
     /// The lists that the object has had.
     std::vector<const FieldDescriptor*> lists;
 
-    bool is_at_duration() const {
-      return field
-             && field->message_type()
-                  == google::protobuf::Duration::descriptor();
+    template <class Message>
+    bool is_at() const {
+      return field && field->message_type() == Message::descriptor();
     }
 
     bool is_map() const {
@@ -167,7 +170,7 @@ private:
   const Descriptor& root_;
   std::vector<level> open_;
   size_t objects_ = 1;
-  std::vector<json_duration> durations_;
+  std::vector<json_time> times_;
 };
 
 } // namespace
@@ -188,19 +191,19 @@ result<> check_json_depth(std::string_view json) {
   return ok();
 }
 
-result<std::vector<json_duration>> check_json_shape(std::string_view json,
-                                                    const Descriptor& type) {
+result<std::vector<json_time>> check_json_shape(std::string_view json,
+                                                const Descriptor& type) {
   if (auto okay = check_json_depth(json); !okay)
     return okay.error();
   if (type.file() == google::protobuf::Value::descriptor()->file())
-    return std::vector<json_duration>{};
+    return std::vector<json_time>{};
   json_walker walker{type};
   for (std::string_view previous; !json.empty();) {
     auto token = take_json_token(json);
     if (auto okay = walker.add(token, std::exchange(previous, token)); !okay)
       return okay.error();
   }
-  return walker.take_durations();
+  return walker.take_times();
 }
 
 } // namespace coppice

@@ -24,11 +24,12 @@ inline constexpr size_t max_json_depth = 100;
 /// memory.
 inline constexpr size_t max_json_objects = 250'000;
 
-/// A string in a field of the type `Duration`.
-struct json_duration {
+/// A string in a field of the type `Duration` or `Timestamp`.
+struct json_time {
   /// Points into the JSON, quotes included.
   std::string_view token;
   std::string text;
+  bool is_date = false;
 };
 
 /// Refuses JSON that is deeper than `max_json_depth`: protobuf's parser needs
@@ -38,8 +39,8 @@ result<> check_json_depth(std::string_view json);
 /// Does the same, and refuses what protobuf would silently change in a message
 /// of *type*: null in a list or map, a list in a list, and a list that is given
 /// twice. `Struct`, `ListValue` and `Value` may hold any JSON.
-/// @returns The durations in *json*, in order.
-result<std::vector<json_duration>>
+/// @returns The durations and dates in *json*, in order.
+result<std::vector<json_time>>
 check_json_shape(std::string_view json,
                  const google::protobuf::Descriptor& type);
 

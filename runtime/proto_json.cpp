@@ -6,9 +6,11 @@
 #include "runtime/duration.hpp"
 #include "runtime/json_shape.hpp"
 #include "runtime/text_decoder.hpp"
+#include "runtime/trigger/date_time.hpp"
 #include "runtime/utf8.hpp"
 
 #include <google/protobuf/util/json_util.h>
+#include <google/protobuf/util/time_util.h>
 
 namespace coppice {
 
@@ -31,17 +33,33 @@ std::string to_seconds(std::chrono::milliseconds x) {
   return std::to_string(x.count() / 1'000) + "." + ms.substr(1) + "s";
 }
 
-/// Rewrites the *durations* in *json*: protobuf accepts "5400s", not "1h30m".
-std::string spell_durations(std::string_view json,
-                            const std::vector<json_duration>& durations) {
+/// Returns *x* as protobuf reads it; empty if it should stay as it is. Protobuf
+/// accepts "5400s", but not "1h30m", and only some dates of RFC 3339.
+std::string protobuf_spelling(const json_time& x) {
+  if (!x.is_date) {
+    auto time = parse_duration(x.text);
+    return time ? to_seconds(time.value()) : "";
+  }
+  google::protobuf::Timestamp known;
+  auto date = read_date_time(x.text);
+  if (!date || !date->offset || pb::TimeUtil::FromString(x.text, &known))
+    return {};
+  known.Clear();
+  known.set_seconds(date->local - *date->offset + (date->has_fraction ? 1 : 0));
+  return pb::TimeUtil::ToString(known);
+}
+
+/// Rewrites the durations and dates in *json* for protobuf.
+std::string spell_times(std::string_view json,
+                        const std::vector<json_time>& times) {
   std::string out;
-  for (auto& [token, text] : durations) {
-    auto time = parse_duration(text);
-    if (!time)
+  for (auto& x : times) {
+    auto text = protobuf_spelling(x);
+    if (text.empty())
       continue;
-    auto at = static_cast<size_t>(token.data() - json.data());
-    out.append(json.substr(0, at)).append('"' + to_seconds(time.value()) + '"');
-    json.remove_prefix(at + token.size());
+    auto at = static_cast<size_t>(x.token.data() - json.data());
+    out.append(json.substr(0, at)).append('"' + text + '"');
+    json.remove_prefix(at + x.token.size());
   }
   return out.append(json);
 }
@@ -60,11 +78,10 @@ result<> from_json(std::string_view json, google::protobuf::Message& x) {
   if (auto valid = first_invalid_utf8(text); valid != text.size())
     return error{ec::invalid_argument,
                  "invalid UTF-8 at byte " + std::to_string(valid + 1)};
-  auto durations = check_json_shape(text, *x.GetDescriptor());
-  if (!durations)
-    return durations.error();
-  auto status
-    = pb::JsonStringToMessage(spell_durations(text, durations.value()), &x);
+  auto times = check_json_shape(text, *x.GetDescriptor());
+  if (!times)
+    return times.error();
+  auto status = pb::JsonStringToMessage(spell_times(text, times.value()), &x);
   if (status.ok())
     return ok();
   return error{ec::invalid_argument, first_line(status.message().ToString())};

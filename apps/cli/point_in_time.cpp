@@ -37,23 +37,25 @@ result<int64_t> parse_point_in_time(const std::string& text, int64_t now_s) {
   tm today{};
   ::localtime_r(&now, &today);
   today.tm_sec = 0;
+  auto whole = text;
+  auto round_up = take_fraction(whole) ? 1 : 0;
   for (auto* format : {"%H:%M", "%H:%M:%S"})
-    if (auto x = read(text, format, today)) {
-      if (auto at = to_unix(*x); at && *at > now_s)
-        return *at;
+    if (auto x = read(whole, format, today)) {
+      if (auto at = to_unix(*x); at && *at + round_up > now_s)
+        return *at + round_up;
       ++x->tm_mday;
       // mktime moves a day that the month does not have to the next month.
       x->tm_isdst = -1;
-      return int64_t{::mktime(&*x)};
+      return int64_t{::mktime(&*x)} + round_up;
     }
   if (auto x = read_date_time(text); x && x->has_time) {
     if (x->offset)
-      return x->local - *x->offset;
+      return x->local - *x->offset + round_up;
     time_t written = x->local;
     tm local{};
     ::gmtime_r(&written, &local);
     if (auto at = to_unix(local))
-      return *at;
+      return *at + round_up;
   }
   return usage_error(quote(text)
                      + " is not a date with a time, such as '2026-12-24 18:00' "

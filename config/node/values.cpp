@@ -6,6 +6,7 @@
 #include "config/node/quoting.hpp"
 #include "runtime/duration.hpp"
 #include "runtime/name_rule.hpp"
+#include "runtime/spec/label_rules.hpp"
 #include "runtime/spelling.hpp"
 
 #include <array>
@@ -53,13 +54,22 @@ std::optional<uint64_t> parse_digits(std::string_view text) {
   return x;
 }
 
+// Returns whether *text* is a spelling of *x*: GiB, Gi, GB or G, in any case.
+bool names_unit(std::string_view text, const unit& x) {
+  auto is = [text](std::string_view name) {
+    return text.size() == name.size() && mentions(text, name);
+  };
+  return is(x.name) || is(x.name.substr(0, 1)) || is(x.name.substr(0, 2))
+         || (x.factor > 1 && is(std::string{x.name.front(), 'B'}));
+}
+
 std::optional<uint64_t> parse_bytes(std::string_view text) {
   auto digits = text.find_first_not_of("0123456789");
   if (digits == std::string_view::npos)
     return std::nullopt;
   auto x = parse_digits(text.substr(0, digits));
   for (auto& y : size_units) {
-    if (y.name != text.substr(digits))
+    if (!names_unit(text.substr(digits), y))
       continue;
     if (!x || *x > std::numeric_limits<uint64_t>::max() / y.factor)
       return std::nullopt;
@@ -186,10 +196,12 @@ result<std::map<std::string, std::string>> parse_labels(std::string_view text) {
   for (auto x : split(text)) {
     auto equals = x.find('=');
     auto key = trim(x.substr(0, equals));
-    if (equals == std::string_view::npos || !is_name(key, 64)
-        || !is_name(trim(x.substr(equals + 1)), 64))
+    if (equals == std::string_view::npos)
       return refuse_value(x, "is not a label of the form key=value");
-    if (!result.emplace(key, trim(x.substr(equals + 1))).second)
+    std::string value{trim(x.substr(equals + 1))};
+    if (auto okay = check_node_label(std::string{key} + '=' + value); !okay)
+      return refuse_value(x, "is not valid: " + okay.error().message);
+    if (!result.emplace(key, value).second)
       return refuse_value(key, "is the key of two labels");
   }
   return result;

@@ -38,6 +38,7 @@ error refuse_value(std::string_view text, const std::string& why);
 result<uint64_t> parse_count(std::string_view text, count_range allowed);
 
 /// Parses a size in bytes with its unit: `64KiB`; B, KiB, MiB, GiB or TiB.
+/// `G`, `GB` and `Gi` mean GiB, and likewise for the others, in any case.
 result<uint64_t> parse_size(std::string_view text, size_range allowed);
 
 /// Parses a duration as `parse_duration` of runtime/duration.hpp does.
@@ -71,7 +72,7 @@ result<node_roles> parse_roles(std::string_view text);
 /// Parses `debug`, `info`, `warn` or `error`.
 result<log_level> parse_log_level(std::string_view text);
 
-/// Parses labels of the form `key=value`, separated by commas.
+/// Parses labels as `check_node_label` allows them, separated by commas.
 result<std::map<std::string, std::string>> parse_labels(std::string_view text);
 
 /// Renders *bytes* as `parse_size` reads it, in the largest unit that fits.

@@ -139,8 +139,8 @@ http::response answer_next(const call& x, const proto::Reply& reply) {
   if (!times || !count)
     return http::problem(times ? count.error() : times.error());
   auto& zone = times.value().zone();
-  auto from
-    = after.empty() ? result<int64_t>{std::time(nullptr)} : zone.parse(after);
+  auto from = after.empty() ? result<int64_t>{std::time(nullptr)}
+                            : zone.parse(after, rounding::down);
   if (!from)
     return http::problem(from.error());
   auto delay = delay_of(trigger);

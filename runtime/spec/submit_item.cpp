@@ -24,7 +24,9 @@ void describe_spec(const proto::TaskSpec& x, proto::SubmitCommand::Item& out) {
   out.set_idempotency_key(x.idempotency_key());
   if (starts_later(x)) {
     using google::protobuf::util::TimeUtil;
-    out.set_not_before_ms(TimeUtil::TimestampToMilliseconds(x.not_before()));
+    auto round_up = x.not_before().nanos() % 1'000'000 > 0 ? 1 : 0;
+    out.set_not_before_ms(TimeUtil::TimestampToMilliseconds(x.not_before())
+                          + round_up);
     out.set_delay_ms(to_milliseconds(x.delay()).count());
   }
   if (x.has_flow())

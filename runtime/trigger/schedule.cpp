@@ -162,6 +162,13 @@ std::string show_time(const time_zone& zone, int64_t seconds) {
   return out + " " + zone.abbreviation(seconds);
 }
 
+bool has_extended_dates(const proto::Schedule& x) {
+  return std::any_of(x.at().begin(), x.at().end(), [](auto& text) {
+    auto date = read_date_time(text);
+    return date && date->is_extended;
+  });
+}
+
 result<> check_calendar(const proto::Calendar& x) {
   if (!is_name(x.name(), max_calendar_bytes))
     return error{

@@ -209,7 +209,7 @@ bool time_zone::is_repeated(int64_t seconds) const {
 
 // -- conversions --------------------------------------------------------------
 
-result<int64_t> time_zone::parse(std::string_view text) const {
+result<int64_t> time_zone::parse(std::string_view text, rounding how) const {
   auto x = read_date_time(std::string{text});
   if (!x)
     return error{
@@ -217,7 +217,8 @@ result<int64_t> time_zone::parse(std::string_view text) const {
       in_quotes(text)
         + " is not a date or time, such as '2026-12-24', '2026-12-24 "
           "18:00' or '2026-12-24T18:00+01:00'"};
-  return x->offset ? x->local - *x->offset : from_local(x->local);
+  auto seconds = x->offset ? x->local - *x->offset : from_local(x->local);
+  return x->has_fraction && how == rounding::up ? seconds + 1 : seconds;
 }
 
 int64_t time_zone::to_local(int64_t seconds) const {

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "runtime/error.hpp"
+#include "runtime/trigger/date_time.hpp"
 
 #include <cstdint>
 #include <memory>
@@ -57,7 +58,8 @@ public:
   /// offset it is a local time, see `from_local`; without a time it is
   /// midnight.
   /// @returns Unix time in seconds, or `invalid_argument`.
-  result<int64_t> parse(std::string_view text) const;
+  result<int64_t> parse(std::string_view text,
+                        rounding how = rounding::up) const;
 
   /// Returns the local time of a moment.
   int64_t to_local(int64_t seconds) const;

@@ -141,6 +141,11 @@ CAF_TEST(older managers are spared what they do not know) {
   CAF_CHECK_EQUAL(format_of(x), flows_format);
   x.mutable_put(0)->mutable_trigger();
   CAF_CHECK_EQUAL(format_of(x), triggers_format);
+  auto& schedule = *x.add_put_triggers()->mutable_schedule();
+  schedule.add_at("2036-05-01T10:00:00Z");
+  CAF_CHECK_EQUAL(format_of(x), triggers_format);
+  schedule.add_at("2036-05-01T10:00:00.000Z");
+  CAF_CHECK_EQUAL(format_of(x), scripts_format);
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

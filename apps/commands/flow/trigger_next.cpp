@@ -50,7 +50,7 @@ exit_code show_times(context& ctx, const schedule& x, int64_t delay,
   auto now = now_ms() / 1'000;
   result<int64_t> after = now;
   if (!how.after.empty())
-    after = zone.value().parse(how.after);
+    after = zone.value().parse(how.after, rounding::down);
   if (!after) {
     ctx.complain("--after: " + after.error().message);
     return exit_code::usage;

@@ -49,6 +49,13 @@ CAF_TEST(a date is local or has its offset) {
   CAF_CHECK_EQUAL(read("11:00"), 22 * hour);
 }
 
+CAF_TEST(a fraction of a second is rounded up) {
+  CAF_CHECK_EQUAL(read("2026-03-28T13:00:00.000+01:00"), hour);
+  CAF_CHECK_EQUAL(read("2026-03-28t12:00:00.25z"), hour + 1);
+  CAF_CHECK_EQUAL(read("2026-03-28 13:00:00.25"), hour + 1);
+  CAF_CHECK_EQUAL(read("13:00:00.25"), hour + 1);
+}
+
 CAF_TEST(what is no date is refused) {
   for (auto text : {"", "tomorrow", "25:00", "2026-02-30 12:00", "2026-03-28",
                     "2026-03-28 13:00 ", "13:00 x", "28.03.2026 13:00"})

@@ -42,8 +42,11 @@ CAF_TEST(a size is a whole number with a binary unit) {
   CAF_CHECK_EQUAL(unbox(parse_size("512B", any_size)), 512u);
   CAF_CHECK_EQUAL(unbox(parse_size("64KiB", any_size)), 65536u);
   CAF_CHECK_EQUAL(unbox(parse_size("1MiB", any_size)), 1048576u);
-  for (auto x : {"", "1", "1MB", "1mib", "MiB", "1 MiB", "-1MiB",
-                 "18446744073709551615TiB"})
+  for (auto x : {"4G", "4g", "4GB", "4gb", "4Gi", "4gib", "4096M", "4194304k"})
+    CAF_CHECK(parse_size(x, {uint64_t{4} << 30, uint64_t{4} << 30}));
+  CAF_CHECK(parse_size("1T", {uint64_t{1} << 40, uint64_t{1} << 40}));
+  for (auto x : {"", "1", "1BB", "1iB", "1MM", "1Mbit", "1.5M", "MiB", "1 MiB",
+                 "-1MiB", "18446744073709551615TiB"})
     CAF_CHECK(!parse_size(x, any_size));
 }
 
@@ -120,7 +123,11 @@ CAF_TEST(lists refuse empty items and doubles) {
   auto labels = unbox(parse_labels("gpu=yes, zone=a"));
   CAF_CHECK_EQUAL(labels.size(), 2u);
   CAF_CHECK_EQUAL(labels["zone"], "a");
-  for (auto x : {"", "gpu", "=yes", "gpu=", "gpu=yes,", "a=1,a=2", "a=b=c"})
+  CAF_CHECK(parse_labels("arch=linux/amd64, example.org/a = b"));
+  CAF_CHECK(parse_labels("a=" + std::string(128, 'b')));
+  CAF_CHECK(!parse_labels("a=" + std::string(129, 'b')));
+  for (auto x :
+       {"", "gpu", "a!=b", "=yes", "gpu=", "gpu=yes,", "a=1,a=2", "a=b=c"})
     CAF_CHECK(!parse_labels(x));
   CAF_CHECK_EQUAL(unbox(parse_host_ports("a:1,b:2")).size(), 2u);
   for (auto x : {"", "a:1,", "a:0"})
