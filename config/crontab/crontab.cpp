@@ -9,6 +9,7 @@
 #include "config/crontab/toml_text.hpp"
 #include "config/node/quoting.hpp"
 #include "config/node/values.hpp"
+#include "runtime/printable.hpp"
 #include "runtime/spelling.hpp"
 #include "runtime/text_decoder.hpp"
 #include "runtime/trigger/cron.hpp"
@@ -70,6 +71,7 @@ public:
   }
 
   void add(const crontab_line& x) {
+    ++line_;
     switch (x.what) {
       case kind::blank:
         return begin_block();
@@ -94,6 +96,9 @@ private:
   void write_head() {
     comment("Triggers from " + in_quotes(options_.file)
             + ", made by 'coppice trigger import'.");
+    comment("Each command runs on any one node. To choose it, add node = "
+            "\"NAME\" or a label;");
+    comment("to run it on all nodes, add where = \"every-node\".");
     comment("Commands run as the user of their node; their output is in the "
             "task logs.");
     if (out_.has_users) {
@@ -132,13 +137,9 @@ private:
       return comment("This has no effect: it is not UTF-8.");
     if (x.name == "LOGNAME")
       return comment("This has no effect, as in cron.");
-    if (x.name == "CRON_TZ") {
-      zone_ = x.value.empty() ? options_.zone : x.value;
-      auto found = time_zone::find(zone_);
-      return comment(found
-                       ? "The times below are in this zone."
-                       : "Correct the zone below: " + found.error().message);
-    }
+    if (x.name == "CRON_TZ")
+      return change_zone(x.value.empty() ? options_.zone
+                                         : std::string{x.value});
     variables_[std::string{x.name}] = x.value;
     if (x.name == "TZ")
       comment("This applies to the commands only; 'zone' applies to their "
@@ -148,6 +149,22 @@ private:
     if (x.name == "PATH" && x.value.find('$') != std::string_view::npos)
       comment(
         "Cron does not expand variables here: write all folders in full.");
+  }
+
+  void change_zone(std::string zone) {
+    zone_ = std::move(zone);
+    auto found = time_zone::find(zone_);
+    comment(found ? "The times below are in this zone."
+                  : "Correct the zone below: " + found.error().message);
+    auto own = time_zone::find(options_.zone);
+    if (!own || (found && found.value().name() == own.value().name()))
+      return;
+    auto text = "Debian's cron ignores CRON_TZ; if this crontab ran there, its "
+                "times move unless you change 'zone' from "
+                + in_quotes(zone_) + " to " + in_quotes(own.value().name());
+    comment(text + ".");
+    out_.warnings.push_back(options_.file + ":" + std::to_string(line_) + ": "
+                            + text);
   }
 
   // -- entries ----------------------------------------------------------------
@@ -171,6 +188,8 @@ private:
 
   std::string why_not(const crontab_line& x, std::string_view user,
                       std::string_view command) const {
+    if (!x.why.empty())
+      return x.why;
     auto schedule = cron_expression::parse(x.schedule);
     if (!schedule)
       return schedule.error().message;
@@ -220,6 +239,8 @@ private:
     // Cron never retries.
     line("attempts = 1");
     line("missed = \"skip\"");
+    if (!options_.source.empty())
+      line("source = " + toml_string(printable(options_.source)));
     ends_block_ = true;
   }
 
@@ -236,6 +257,9 @@ private:
   unique_names names_;
 
   imported_crontab out_;
+
+  /// Number of the current line.
+  size_t line_ = 0;
 
   /// Whether the next line starts a new block.
   bool ends_block_ = false;
@@ -285,6 +309,19 @@ std::string encoding_warning(const std::vector<crontab_line>& lines,
          + ": is not valid UTF-8 and is left out; save the file as UTF-8";
 }
 
+/// Adds what differs from cron for every entry.
+void warn_of_place(imported_crontab& out) {
+  out.warnings.emplace_back(
+    "unlike with cron, each command runs on any one node; add node = \"NAME\", "
+    "a label, or where = \"every-node\"");
+  out.warnings.emplace_back(
+    out.has_users
+      ? "root's commands run as the user of their node, which may not be root; "
+        "those of other users need sudo without a password"
+      : "commands run as the user of their node, not as the owner of the "
+        "crontab; check that this user may use their folder and files");
+}
+
 } // namespace
 
 result<imported_crontab> import_crontab(std::string_view text,
@@ -308,7 +345,10 @@ result<imported_crontab> import_crontab(std::string_view text,
                                     + ": its variables are too long");
   }
   auto out = writer.get();
-  out.warning = encoding_warning(lines, options.file);
+  if (auto bad = encoding_warning(lines, options.file); !bad.empty())
+    out.warnings.insert(out.warnings.begin(), std::move(bad));
+  if (out.triggers > 0)
+    warn_of_place(out);
   return out;
 }
 

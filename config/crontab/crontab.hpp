@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace coppice {
 
@@ -25,6 +26,8 @@ struct crontab_options {
   std::optional<bool> has_users;
   /// Name of the file in comments and messages.
   std::string file;
+  /// Tells this crontab from others, whatever it contains; may be empty.
+  std::string source;
 };
 
 struct imported_crontab {
@@ -35,8 +38,8 @@ struct imported_crontab {
   size_t left_out = 0;
   /// Whether the sixth column was read as a user.
   bool has_users = false;
-  /// Names the first entry or variable that is not UTF-8; empty if none.
-  std::string warning;
+  /// Lines that are not UTF-8, and what differs from cron.
+  std::vector<std::string> warnings;
 };
 
 /// Converts a crontab into a trigger file that does the same, as Debian's cron

@@ -6,6 +6,7 @@
 #include "config/crontab/crontab_names.hpp"
 #include "config/node/quoting.hpp"
 #include "runtime/name_rule.hpp"
+#include "runtime/spelling.hpp"
 
 #include <algorithm>
 #include <array>
@@ -78,19 +79,52 @@ void read_variable(std::string_view rest, crontab_line& out) {
               : "cron allows nothing after the closing quote";
 }
 
-/// Returns whether *x* can only be a field of a schedule.
+/// Returns whether *x* has only the numbers and signs of a schedule's field.
 bool is_field(std::string_view x) {
-  return x.find_first_not_of("0123456789*,/-?") == std::string_view::npos;
+  return x.find_first_of("0123456789*?") == 0
+         && x.find_first_not_of("0123456789*,/-?L#") == std::string_view::npos;
 }
 
+bool is_weekday(std::string_view x) {
+  return x.size() == 3 && is_plain_letter(x[0]) && is_name(x, 3)
+         && mentions("sun mon tue wed thu fri sat", x);
+}
+
+/// Returns whether *x* names days of the week, as `MON-FRI` and `FRI#2` do. A
+/// single name in lower case, such as `sat`, may be a program.
+/// @param may_be_program Whether cron accepts the fields before *x*.
+bool is_weekday_field(std::string_view x, bool may_be_program) {
+  if (x.size() == 3 && may_be_program
+      && std::any_of(x.begin(), x.end(), [](char c) { return c >= 'a'; }))
+    return false;
+  while (is_weekday(x.substr(0, 3))) {
+    x.remove_prefix(3);
+    if (!x.starts_with('-') && !x.starts_with(','))
+      return x.empty() || x == "L" || (x[0] == '#' && is_field(x.substr(1)));
+    x.remove_prefix(1);
+  }
+  return false;
+}
+
+bool is_year_field(std::string_view x) {
+  return is_field(x)
+         && (x[0] == '*' || x[0] == '?'
+             || std::min(x.find_first_not_of("0123456789"), x.size()) == 4);
+}
+
+/// Other crons have seconds in front, and some of them also years at the end.
 size_t count_fields(std::string_view rest) {
   if (rest.starts_with('@'))
     return rest.starts_with("@every ") ? 2 : 1;
+  auto is_for_cron = true;
   for (auto i = 0; i < 5; ++i)
-    take_word(rest);
-  // Other crons have seconds in front.
-  auto next = take_word(rest);
-  return is_field(next) && !rest.empty() ? 6 : 5;
+    if (take_word(rest) == "?")
+      is_for_cron = false;
+  auto sixth = take_word(rest);
+  if (rest.empty()
+      || !(is_field(sixth) || is_weekday_field(sixth, is_for_cron)))
+    return 5;
+  return is_year_field(take_word(rest)) ? 7 : 6;
 }
 
 void read_entry(std::string_view rest, crontab_line& out) {
@@ -102,12 +136,15 @@ void read_entry(std::string_view rest, crontab_line& out) {
     out.why = "it is neither a schedule with a command nor NAME=VALUE";
     return;
   }
-  for (auto n = count_fields(rest); n > 0; --n) {
+  auto fields = count_fields(rest);
+  if (fields == 7)
+    out.why = "it has seven fields; remove the last one, the year";
+  for (auto n = fields; n > 0; --n) {
     out.schedule += out.schedule.empty() ? "" : " ";
     out.schedule += take_word(rest);
   }
   out.command = rest;
-  if (rest.empty())
+  if (rest.empty() && out.why.empty())
     out.why = "a schedule has five fields, and a command after them";
   else
     out.what = kind::entry;

@@ -26,7 +26,7 @@ struct crontab_line {
   /// Command of an entry, with the user in front if there is a column for
   /// users.
   std::string_view command;
-  /// Why it is unknown, as a clause.
+  /// Why it is unknown, or why an entry cannot be used, as a clause.
   std::string why;
 };
 

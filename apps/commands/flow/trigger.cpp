@@ -39,6 +39,8 @@ void declare_trigger(po::options_description& x) {
     "import: first part of the triggers' names (default cron)")(
     "users", text_value("yes|no"),
     "import: whether the sixth column is a user (default: detected)")(
+    "source", text_value("TEXT"),
+    "import: tells this crontab from others (default USER@HOST:FILE)")(
     "json", "print one JSON object per line");
 }
 

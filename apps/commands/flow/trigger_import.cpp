@@ -3,8 +3,10 @@
 
 #include "apps/commands/flow/trigger_import.hpp"
 
+#include "apps/client/client.hpp"
 #include "apps/render/text.hpp"
 #include "config/crontab/crontab.hpp"
+#include "config/crontab/crontab_source.hpp"
 #include "config/definitions/user_input.hpp"
 #include "config/node/values.hpp"
 #include "runtime/name_rule.hpp"
@@ -58,6 +60,9 @@ result<crontab_options> read_options(const arguments& args) {
     out.has_users = has_users.value();
   }
   out.home = variable("HOME");
+  out.source = args.has("source")
+                 ? args.text("source")
+                 : crontab_source(args.words[1], user_at_host());
   return out;
 }
 
@@ -80,8 +85,8 @@ result<action> prepare_import(const arguments& args) {
     return usage_error(made.error().message);
   return action{[x = std::move(made.value())](context& ctx) {
     ctx.out << x.text;
-    if (!x.warning.empty())
-      ctx.complain(x.warning);
+    for (auto& warning : x.warnings)
+      ctx.complain(warning);
     ctx.err << "coppice: " << x.triggers << " triggers, " << x.left_out
             << " lines left out: comments say why\n";
     return exit_code::success;

@@ -126,6 +126,8 @@ CAF_TEST(a crontab becomes a trigger file that people can read) {
   CAF_CHECK_EQUAL(out.left_out, 1u);
   constexpr auto expected
     = R"(# Triggers from 'crontab', made by 'coppice trigger import'.
+# Each command runs on any one node. To choose it, add node = "NAME" or a label;
+# to run it on all nodes, add where = "every-node".
 # Commands run as the user of their node; their output is in the task logs.
 
 # SHELL=/bin/sh
@@ -160,7 +162,8 @@ CAF_TEST(a command comes to the shell as it was written) {
         "echo {{name}} {{{{x}} {{.Id}} {{{", "echo '''", "'a' && \"b\"",
         "echo \\\\ '\"'\"'", "x # not a comment", "don't", "echo \xC2\xA0 “a”",
         "~/bin/x", "a='b' c", "\"\"\" ''' \\n", "cd", "a;b",
-        "sed 's/a\\.b/\\n/'", "x \x1B[1m \x7F"}) {
+        "sed 's/a\\.b/\\n/'", "echo 'a' \"\\$x \\`y\\`\"", "echo '{{ date }}'",
+        "x \x1B[1m \x7F"}) {
     auto words = words_for(command);
     CAF_REQUIRE_EQUAL(words.size(), 3u);
     CAF_CHECK_EQUAL(words[0], "/bin/sh");
@@ -366,5 +369,49 @@ CAF_TEST(a line that is left out for its encoding is named) {
   from.file = "tab";
   auto x = import_crontab("# Gr\xFCn\nA=Gr\xFCn\n@daily true\n", from);
   CAF_REQUIRE(x);
-  CAF_CHECK(x.value().warning.starts_with("tab:2: is not valid UTF-8"));
+  CAF_CHECK(x.value().warnings.at(0).starts_with("tab:2: is not valid UTF-8"));
+}
+
+CAF_TEST(an entry with seven fields is left out) {
+  for (std::string fields :
+       {"0 */5 * * * * *", "0 0 12 * * ? 2030", "0 0 12 ? * mon 2030-2035",
+        "0 0 12 * * MON-FRI *", "0 0 12 ? * 6#3 2030,2031", "0 0 1 ? * 5L *"}) {
+    CAF_CHECK(has(complaint(fields + " true\n"), "seven fields"));
+    auto alone = imported(fields + " true\n");
+    CAF_CHECK(alone.triggers == 0 && alone.left_out == 1);
+  }
+}
+
+CAF_TEST(a command that resembles a field stays a command) {
+  for (std::string command : {"7z a x", "sat 2030 x", "/1/2 2030", "sleep 2030",
+                              "mon-report 2030", "sun * x", "L 2030"})
+    CAF_CHECK_EQUAL(import_one("5 4 * * * " + command + "\n").cron,
+                    "5 4 * * *");
+  CAF_CHECK(import_one("0 5 4 * * * 7z 2030\n").words == (list{"7z", "2030"}));
+  CAF_CHECK_EQUAL(import_one("0 5 4 * * MON-FRI a\n").cron,
+                  "0 5 4 * * MON-FRI");
+}
+
+CAF_TEST(each trigger names its source) {
+  auto options = options_for("c");
+  options.source = "anna@h:/srv/\xE9";
+  auto out = import_crontab("@daily a\n@daily b\n", options);
+  CAF_REQUIRE(out);
+  auto root = parse_toml(out.value().text, "t.toml");
+  CAF_REQUIRE(root);
+  for (auto& table : member(root.value(), "trigger").items)
+    CAF_CHECK_EQUAL(member(table, "source").text, "anna@h:/srv/\\xE9");
+}
+
+CAF_TEST(what differs from cron is a warning) {
+  CAF_CHECK(imported("# nothing\n").warnings.empty());
+  auto plain = imported("CRON_TZ=europe/berlin\n@daily a\n").warnings;
+  CAF_REQUIRE_EQUAL(plain.size(), 2u);
+  CAF_CHECK(has(plain[0], "any one node"));
+  CAF_CHECK(has(plain[1], "user of their node"));
+  CAF_CHECK(has(imported("@daily root a\n").warnings.at(1), "sudo"));
+  auto moved = imported("\nCRON_TZ=Asia/Tokyo\n@daily a\n");
+  CAF_CHECK(
+    moved.warnings.at(0).starts_with("crontab:2: Debian's cron ignores"));
+  CAF_CHECK(has(moved.text, "from 'Asia/Tokyo' to 'Europe/Berlin'"));
 }
