@@ -85,8 +85,10 @@ directory_state::make_run(const proto::StartFlowRequest& x,
     return why;
   }
   auto when = x.scheduled_ms() > 0 ? x.scheduled_ms() : wall_clock_ms();
-  auto spec = start_flow(*flow, x.parameters(),
-                         {when / 1'000, flow->trigger().zone()}, find);
+  if (auto found = time_zone::find(x.zone()); !found)
+    return error{ec::invalid_argument, "zone: " + found.error().message};
+  auto& zone = x.zone().empty() ? flow->trigger().zone() : x.zone();
+  auto spec = start_flow(*flow, x.parameters(), {when / 1'000, zone}, find);
   if (spec)
     spec.value().set_idempotency_key(x.idempotency_key());
   return spec;

@@ -206,8 +206,10 @@ void directory_state::route_list(proto::Request& x, const reply_handler& f) {
   auto limit = page_limit(x.list());
   x.mutable_list()->set_limit(limit);
   auto newest_first = x.list().newest_first();
+  auto by_keys = x.list().has_keys();
   auto merge = [=](std::vector<proto::Reply> answers) {
-    return merge_lists(std::move(answers), limit, newest_first);
+    return by_keys ? merge_keyed_runs(std::move(answers))
+                   : merge_lists(std::move(answers), limit, newest_first);
   };
   if (x.list().product().empty())
     return ask_all(all_shards(), x, merge, f);

@@ -4,6 +4,7 @@
 #include "actors/tasks/task_reads.hpp"
 
 #include "actors/replies.hpp"
+#include "storage/query/keyed_runs.hpp"
 #include "storage/rows/task_tables.hpp"
 
 #include <utility>
@@ -64,7 +65,9 @@ proto::Reply list_reply(const tables& from, const proto::ListRequest& x,
   auto oldest = x.max_age_ms() > 0 ? wall_clock_ms() - x.max_age_ms() : 0;
   return read_tables(from, [&](const table_view& view, proto::Reply& reply) {
     auto& out = *reply.mutable_list();
-    if (x.newest_first())
+    if (x.has_keys())
+      *out.mutable_keyed() = list_keyed_runs(view, x.product(), x.keys());
+    else if (x.newest_first())
       list_newest_tasks(view, x, {x.after_ms(), after}, oldest, amend, out);
     else
       list_tasks(view, x, after, amend, out);

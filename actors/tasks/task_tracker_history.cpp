@@ -61,6 +61,7 @@ void task_tracker_state::forget(const history_step& found) {
   auto& out = *command.mutable_forget();
   out.set_keep_ms(options.history.keep.count());
   out.set_keep_firings(expect_format(*store, triggers_format).has_value());
+  out.set_keep_summaries(expect_format(*store, scripts_format).has_value());
   for (auto& id : found.due)
     *out.add_ids() = to_ref(id);
   auto more = sweep_firings(out) || !found.finished;

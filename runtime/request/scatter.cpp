@@ -251,6 +251,31 @@ proto::Reply merge_lists(std::vector<proto::Reply> answers, uint32_t limit,
   return result;
 }
 
+proto::Reply merge_keyed_runs(std::vector<proto::Reply> answers) {
+  if (auto refused = first_refusal(answers))
+    return *refused;
+  proto::Reply result;
+  auto& out = *result.mutable_list()->mutable_keyed();
+  for (auto& x : answers) {
+    if (!x.list().has_keyed()) {
+      result.mutable_list()->clear_keyed();
+      return result;
+    }
+    note_age(result, x);
+    // End where the first page ends: nobody knows what follows there.
+    auto& next = x.list().keyed().next();
+    if (!next.empty() && (out.next().empty() || next < out.next()))
+      out.set_next(next);
+  }
+  for (auto& x : answers)
+    for (auto& run : x.list().keyed().runs())
+      if (out.next().empty() || run.key() < out.next())
+        *out.add_runs() = run;
+  std::sort(out.mutable_runs()->begin(), out.mutable_runs()->end(),
+            [](auto& x, auto& y) { return x.key() < y.key(); });
+  return result;
+}
+
 proto::Reply merge_nodes(std::vector<proto::Reply> answers) {
   if (auto refused = first_refusal(answers))
     return *refused;

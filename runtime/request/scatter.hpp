@@ -49,6 +49,10 @@ void gather(const shard_request& part, proto::Reply&& answer,
 proto::Reply merge_lists(std::vector<proto::Reply> answers, uint32_t limit,
                          bool newest_first = false);
 
+/// Merges the answers of shards to a list with `keys`. The result has no
+/// `keyed` if a shard does not know that field.
+proto::Reply merge_keyed_runs(std::vector<proto::Reply> answers);
+
 /// Merges the nodes, as several shards see them, into one list.
 proto::Reply merge_nodes(std::vector<proto::Reply> answers);
 

@@ -31,6 +31,9 @@ constexpr size_t day_bytes = 10;
 /// Separates the time in a key from the event.
 constexpr char event_mark = '!';
 
+/// Takes the place of the event in the key of a repetition.
+constexpr std::string_view again_mark = "!again-";
+
 std::string prefix_of(const std::string& trigger) {
   return "@" + trigger + "/";
 }
@@ -82,6 +85,19 @@ std::string firing_key(const std::string& trigger, int64_t seconds,
   return prefix_of(trigger) + text;
 }
 
+std::string repeated_firing_key(const std::string& first, uint32_t n) {
+  return first + std::string{again_mark} + std::to_string(n);
+}
+
+std::string firing_keys_of_day(const std::string& trigger, int64_t seconds,
+                               const time_zone& zone) {
+  return prefix_of(trigger) + zone.local_text(seconds).substr(0, day_bytes);
+}
+
+bool is_key_of_trigger(std::string_view key, const std::string& trigger) {
+  return key.starts_with(prefix_of(trigger));
+}
+
 std::string event_key(const std::string& trigger, int64_t seconds,
                       const std::string& event) {
   return prefix_of(trigger) + time_zone{}.local_text(seconds) + event_mark
@@ -121,6 +137,14 @@ std::optional<int64_t> time_of_firing(const std::string& key) {
   }
   auto out = zone.parse(text);
   return out ? std::optional{out.value()} : std::nullopt;
+}
+
+std::optional<date_time> local_time_of_firing(std::string_view key) {
+  auto text = time_in(key);
+  text = text.substr(0, text.find(again_mark));
+  if (text.find(event_mark) != std::string_view::npos)
+    return std::nullopt;
+  return read_date_time(std::string{text.substr(0, text.find('['))});
 }
 
 proto::Trigger trigger_in(const proto::DefinitionRow& x) {

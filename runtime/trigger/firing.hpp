@@ -6,6 +6,7 @@
 #include "proto/command.pb.h"
 #include "runtime/error.hpp"
 #include "runtime/flow/flow_start.hpp"
+#include "runtime/trigger/date_time.hpp"
 #include "runtime/trigger/time_zones.hpp"
 
 #include <cstdint>
@@ -24,6 +25,16 @@ namespace coppice {
 /// @param seconds Unix time in seconds.
 std::string firing_key(const std::string& trigger, int64_t seconds,
                        const time_zone& zone);
+
+/// Returns the key of the *n*th repetition of the firing with the key *first*.
+std::string repeated_firing_key(const std::string& first, uint32_t n);
+
+/// Returns the prefix of the keys of all firings on the day of *seconds*.
+std::string firing_keys_of_day(const std::string& trigger, int64_t seconds,
+                               const time_zone& zone);
+
+/// Returns whether *key* names *trigger*.
+bool is_key_of_trigger(std::string_view key, const std::string& trigger);
 
 /// Returns the key of a firing for an event.
 /// @param seconds When it happened, Unix time in seconds.
@@ -45,6 +56,10 @@ std::string_view day_of_firing(std::string_view key);
 
 /// Returns the time of a firing, unless a user started it.
 std::optional<int64_t> time_of_firing(const std::string& key);
+
+/// Returns the time of a firing by a schedule, as the clock of its zone showed
+/// it. It has an offset only if the clock showed it for the second time.
+std::optional<date_time> local_time_of_firing(std::string_view key);
 
 /// Returns the trigger in a row; that of a flow starts the flow.
 /// @pre The row has one.

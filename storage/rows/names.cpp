@@ -168,7 +168,7 @@ std::optional<task_id> find_key(const table_view& view, uint32_t product,
   auto x = view.get(table::key, row_key);
   if (!x)
     return std::nullopt;
-  if (x->size() == task_key_size)
+  if (x->size() >= task_key_size)
     return task_id_from_key(*x);
   fail_row(view, table::key, row_key);
   return std::nullopt;
@@ -177,6 +177,23 @@ std::optional<task_id> find_key(const table_view& view, uint32_t product,
 void put_key(table_view& view, uint32_t product, std::string_view key,
              const task_id& id) {
   view.put(table::key, idempotency_row_key(product, key), to_bytes(id));
+}
+
+void put_key(table_view& view, uint32_t product, std::string_view key,
+             const task_id& id, const proto::RunSummary& run) {
+  view.put(table::key, idempotency_row_key(product, key),
+           to_bytes(id) + run.SerializeAsString());
+}
+
+std::optional<proto::RunSummary> get_run_summary(const table_view& view,
+                                                 uint32_t product,
+                                                 std::string_view key) {
+  auto row_key = idempotency_row_key(product, key);
+  auto x = view.get(table::key, row_key);
+  if (!x || x->size() <= task_key_size)
+    return std::nullopt;
+  return decode<proto::RunSummary>(view, table::key, row_key,
+                                   x->substr(task_key_size));
 }
 
 void erase_key(table_view& view, uint32_t product, std::string_view key) {
@@ -191,7 +208,7 @@ void for_each_key(
   table_cursor cursor{view, table::key};
   auto row = cursor.seek(idempotency_row_key(product, first));
   for (; row && row->first.starts_with(begin); row = cursor.next()) {
-    if (row->second.size() != task_key_size)
+    if (row->second.size() < task_key_size)
       return fail_row(view, table::key, row->first);
     if (!fun(row->first.substr(sizeof(product)), task_id_from_key(row->second)))
       return;

@@ -333,6 +333,15 @@ std::optional<task_id> find_key(const table_view& view, uint32_t product,
 void put_key(table_view& view, uint32_t product, std::string_view key,
              const task_id& id);
 
+/// Stores the key of a run that is gone, with what is remembered of the run.
+/// @pre The tables have `scripts_format`.
+void put_key(table_view& view, uint32_t product, std::string_view key,
+             const task_id& id, const proto::RunSummary& run);
+
+/// Returns the summary that is stored with a key.
+std::optional<proto::RunSummary>
+get_run_summary(const table_view& view, uint32_t product, std::string_view key);
+
 void erase_key(table_view& view, uint32_t product, std::string_view key);
 
 /// Calls *fun* for the keys of a product that begin with *prefix*, from *first*

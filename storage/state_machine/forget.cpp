@@ -1,10 +1,12 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
+#include "runtime/backfill/run_summary.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "storage/rows/spec_reader.hpp"
 #include "storage/state_machine/commands.hpp"
 
+#include <optional>
 #include <string>
 
 namespace coppice::state_machine {
@@ -22,16 +24,21 @@ bool is_due(context ctx, const task_id& id, int64_t keep_ms) {
          && ctx.now_ms - row->changed_ms() >= keep_ms;
 }
 
-/// Returns the key that a schedule gave to a run; empty if none did. It must
-/// stay, so that the same run does not start again.
-std::string firing_key_of(context ctx, const task_id& id) {
+/// What stays of a run that a trigger started, so that it does not start again.
+struct firing_mark {
+  std::string key;
+  proto::RunSummary run;
+};
+
+std::optional<firing_mark> firing_mark_of(context ctx, const task_id& id) {
   auto row = get_task(ctx.view, id);
   if (!row || !row->job().flow() || row->parent() != 0)
-    return {};
+    return std::nullopt;
   auto spec = spec_reader{}.read(ctx.view, id);
-  return spec && !day_of_firing(spec->idempotency_key()).empty()
-           ? spec->idempotency_key()
-           : "";
+  if (!spec || day_of_firing(spec->idempotency_key()).empty())
+    return std::nullopt;
+  return firing_mark{spec->idempotency_key(),
+                     summarize_run(*spec, row->state())};
 }
 
 } // namespace
@@ -44,10 +51,12 @@ void apply_forget(context ctx, const proto::ForgetCommand& command,
       outcome.set_kept(outcome.kept() + 1);
       continue;
     }
-    auto key = command.keep_firings() ? firing_key_of(ctx, id) : "";
+    auto mark = command.keep_firings() ? firing_mark_of(ctx, id) : std::nullopt;
     erase_task(ctx.view, id);
-    if (!key.empty())
-      put_key(ctx.view, id.product, key, id);
+    if (mark && command.keep_summaries())
+      put_key(ctx.view, id.product, mark->key, id, mark->run);
+    else if (mark)
+      put_key(ctx.view, id.product, mark->key, id);
     outcome.set_forgotten(outcome.forgotten() + 1);
   }
   for (auto& x : command.keys()) {

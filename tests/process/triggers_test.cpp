@@ -81,6 +81,29 @@ CAF_TEST(a flow runs for earlier days once) {
   CAF_CHECK(history.find("2026-03-29 03:00 CEST") != std::string::npos);
 }
 
+CAF_TEST(a backfill follows a separate trigger and compares parameters) {
+  apply("flow = \"t/report\"\n[parameters]\nregion = \"eu\"\n[jobs.a]\n"
+        "command = \"sh -c 'echo {{date}} $R >> "
+        + path("mondays")
+        + "'\"\nenv = { R = \"{{region}}\" }\n[trigger.\"t/mondays\"]\n"
+          "cron = \"0 6 * * MON\"\nzone = \"Asia/Tokyo\"\nflow = \"t/report\"\n"
+          "with = { region = \"jp\" }\n");
+  std::vector<std::string> backfill{"flow",      "backfill",   "t/report",
+                                    "--from",    "2026-03-01", "--to",
+                                    "2026-03-07"};
+  auto first = run(backfill);
+  CAF_CHECK_EQUAL(first.code, 0);
+  CAF_CHECK(first.err.find("1 run to start") != std::string::npos);
+  CAF_CHECK(lines("mondays") == std::vector<std::string>{"2026-03-02 jp"});
+  backfill.insert(backfill.end(), {"-p", "region=us"});
+  CAF_CHECK_EQUAL(run(backfill).code, 1);
+  backfill.emplace_back("--again");
+  CAF_CHECK_EQUAL(run(backfill).code, 0);
+  backfill.pop_back();
+  CAF_CHECK_EQUAL(run(backfill).code, 0);
+  CAF_CHECK_EQUAL(lines("mondays").size(), 2u);
+}
+
 CAF_TEST(a crontab becomes triggers that start what it started) {
   std::ofstream{path("crontab")} << "GREETING=it's\n* * * * * echo \"$GREETING "
                                     "me\" >> "

@@ -3,156 +3,201 @@
 
 #include "apps/commands/flow/backfill.hpp"
 
-#include "apps/commands/task/watch.hpp"
-#include "apps/render/render_trigger.hpp"
+#include "apps/commands/flow/backfill_runs.hpp"
+#include "apps/commands/flow/trigger_next.hpp"
+#include "apps/render/render.hpp"
 #include "apps/render/text.hpp"
-#include "runtime/spec/idempotency_key.hpp"
-#include "runtime/task/task_state.hpp"
 #include "runtime/trigger/firing.hpp"
+#include "runtime/trigger/firing_place.hpp"
 #include "runtime/trigger/trigger_answers.hpp"
 
 #include <algorithm>
-#include <chrono>
-#include <map>
-#include <thread>
 #include <utility>
 
 namespace coppice {
 
 namespace {
 
-/// Interval between checks of the runs in progress.
-constexpr auto look_pause = std::chrono::milliseconds{500};
-
 constexpr int64_t day_s = 86'400;
 
-struct backfill_plan {
+struct backfill_options {
+  /// Has the name of the flow, and the values of `-p`.
   proto::StartFlowRequest start;
+  std::string trigger;
   std::string from;
   std::string to;
   size_t parallel = 1;
   bool again = false;
 };
 
-/// Runs a flow for one due time after another.
+/// Gathers what the plan of a backfill needs, announces it, and carries it out.
 class backfill {
 public:
-  backfill(context& ctx, const backfill_plan& plan) : ctx_(ctx), plan_(plan) {
+  backfill(context& ctx, const backfill_options& options)
+    : ctx_(ctx),
+      options_(options),
+      flow_(options.start.name()) {
     // nop
   }
 
   exit_code run() {
-    auto times = read_schedule();
-    if (!times)
+    if (!read_flows() || !read_trigger() || !read_schedule() || !read_days())
       return code_;
-    auto& zone = times->zone();
-    auto begin = zone.parse(plan_.from);
-    auto end = zone.parse(plan_.to);
-    if (!begin || !end) {
-      ctx_.complain(begin ? "--to: " + end.error().message
-                          : "--from: " + begin.error().message);
-      return exit_code::usage;
-    }
-    if (end.value() < begin.value()) {
-      ctx_.complain("--to is before --from");
-      return exit_code::usage;
-    }
-    // Include all of the last day, but nothing in the future.
-    auto last = zone.from_local(zone.to_local(end.value()) + day_s) - 1;
-    last = std::min(last, now_ms() / 1'000);
-    for (auto at = times->next(begin.value() - 1); at && *at <= last;
-         at = times->next(*at))
-      if (!start(zone, *at) || !wait_for(plan_.parallel - 1))
-        return code_;
-    if (!wait_for(0))
+    backfill_plan plan{followed_, times_, request_,
+                       [this](auto& name) { return find_flow(name); }};
+    if (!read_runs(plan) || !announce(plan))
       return code_;
-    ctx_.out << succeeded_ << " succeeded, " << failed_ << " did not, "
-             << known_ << " had run before\n";
-    if (succeeded_ + known_ + failed_ == 0)
-      ctx_.complain("it was not due in these days");
-    if (failed_ == 0)
-      return exit_code::success;
-    ctx_.complain("'coppice retry RUN' retries a failed run, and --again "
-                  "repeats all of these days");
-    return exit_code::work_failed;
+    return run_backfill(
+      ctx_, plan, {flow_, options_.parallel, options_.again && is_older_});
   }
 
 private:
-  /// Returns the schedule of the flow; daily if it has none.
-  std::optional<schedule> read_schedule() {
+  bool fail(exit_code code, const std::string& why) {
+    ctx_.complain(why);
+    code_ = code;
+    return false;
+  }
+
+  const proto::Flow* find_flow(const std::string& name) const {
+    for (auto& x : flows_.flows())
+      if (x.definition().flow().name() == name)
+        return &x.definition().flow();
+    return nullptr;
+  }
+
+  bool read_flows() {
     proto::Request request;
-    request.mutable_triggers()->add_names(plan_.start.name());
+    request.mutable_flows()->add_names(flow_);
     proto::Reply reply;
     if (!ctx_.ask(std::move(request), reply, code_))
-      return std::nullopt;
-    proto::Schedule rules;
-    rules.add_cron("@daily");
-    for (auto& x : reply.triggers().triggers())
-      rules = trigger_in(x.definition()).schedule();
-    auto times = schedule_in(reply.triggers(), rules);
-    if (times)
-      return std::move(times.value());
-    ctx_.complain(times.error().message);
-    code_ = exit_code::refused;
-    return std::nullopt;
-  }
-
-  bool start(const time_zone& zone, int64_t at) {
-    proto::Request request;
-    auto& x = *request.mutable_start_flow() = plan_.start;
-    x.set_scheduled_ms(at * 1'000);
-    x.set_idempotency_key(plan_.again ? make_idempotency_key()
-                                      : firing_key(x.name(), at, zone));
-    proto::SubmitReply::Item item;
-    if (!start_task(ctx_, std::move(request), item, code_))
       return false;
-    auto what = show_time(zone, at) + "  " + item.id();
-    open_[item.id()] = {std::move(what), item.duplicate()};
-    return true;
+    flows_ = std::move(*reply.mutable_flows());
+    return find_flow(flow_) != nullptr
+           || fail(exit_code::refused, "there is no flow " + quote(flow_)
+                                         + "; 'coppice flow list' lists them");
   }
 
-  /// Waits until at most *most* runs are in progress.
-  bool wait_for(size_t most) {
-    while (open_.size() > most) {
+  bool read_trigger() {
+    std::vector<proto::Trigger> starters;
+    std::string after;
+    do {
       proto::Request request;
-      for (auto& [id, what] : open_)
-        request.mutable_get()->add_ids(id);
-      auto ids = request.get().ids();
+      request.mutable_triggers()->set_after(after);
       proto::Reply reply;
       if (!ctx_.ask(std::move(request), reply, code_))
         return false;
-      for (auto i = 0; i < std::min(ids.size(), reply.get().items_size()); ++i)
-        if (auto& x = reply.get().items(i);
-            x.has_error() || has_ended(x.task().state()))
-          settle(ids[i], x);
-      if (open_.size() > most)
-        std::this_thread::sleep_for(look_pause);
+      for (auto& x : reply.triggers().triggers())
+        if (auto trigger = trigger_in(x.definition()); trigger.flow() == flow_)
+          starters.push_back(std::move(trigger));
+      after = reply.triggers().next();
+    } while (!after.empty());
+    auto chosen = choose_trigger(flow_, starters, options_.trigger);
+    if (!chosen)
+      return fail(exit_code::usage, chosen.error().message);
+    followed_ = std::move(chosen.value());
+    return true;
+  }
+
+  bool read_schedule() {
+    auto& trigger = followed_.trigger;
+    proto::TriggersReply calendars;
+    if (!trigger.schedule().except().empty()
+        && !ask_trigger(ctx_, trigger.name(), calendars, code_))
+      return false;
+    auto times = schedule_in(calendars, trigger.schedule());
+    if (!times)
+      return fail(exit_code::refused, times.error().message);
+    times_ = std::move(times.value());
+    return true;
+  }
+
+  bool read_days() {
+    auto& zone = times_.zone();
+    auto begin = zone.parse(options_.from, rounding::up);
+    auto end = zone.parse(options_.to, rounding::down);
+    if (!begin || !end)
+      return fail(exit_code::usage, begin ? "--to: " + end.error().message
+                                          : "--from: " + begin.error().message);
+    if (end.value() < zone.parse(options_.from, rounding::down).value())
+      return fail(exit_code::usage, "--to is before --from");
+    // Include all of the last day, but nothing in the future.
+    auto last = zone.from_local(zone.to_local(end.value()) + day_s) - 1;
+    request_ = {options_.start.parameters(), begin.value(),
+                std::min(last, now_ms() / 1'000), options_.again};
+    return true;
+  }
+
+  bool read_runs(backfill_plan& plan) {
+    for (auto& keys : plan.key_ranges()) {
+      std::optional<std::vector<keyed_run>> runs;
+      if (!ask_keyed_runs(ctx_, flow_, keys, runs, code_))
+        return false;
+      if (!runs)
+        return accept_older_cluster();
+      for (auto& x : *runs)
+        if (auto okay = plan.add(x); !okay)
+          return fail(exit_code::refused, okay.error().message);
     }
     return true;
   }
 
-  void settle(const std::string& id, const proto::GetReply::Item& x) {
-    auto run = open_.extract(id);
-    auto& [what, is_known] = run.mapped();
-    // A forgotten run counts as done, whatever its outcome.
-    auto failed = !x.has_error() && x.task().state() != proto::SUCCEEDED;
-    auto state = x.has_error() ? "" : state_name(x.task().state());
-    ctx_.out << what << "  " << state << (is_known ? " before" : "")
-             << std::endl;
-    ++(failed ? failed_ : is_known ? known_ : succeeded_);
+  bool accept_older_cluster() {
+    is_older_ = true;
+    if (followed_.trigger.name() != flow_)
+      return fail(exit_code::refused,
+                  "the cluster cannot backfill for the trigger "
+                    + quote(followed_.trigger.name())
+                    + " yet; upgrade its managers first");
+    ctx_.complain("until the managers are upgraded, only runs for exactly the "
+                  "same times are left out, whatever their parameters");
+    return true;
+  }
+
+  /// Says how many runs there will be, and which trigger they follow.
+  bool announce(const backfill_plan& plan) {
+    if (auto start = plan.start(request_.first); !start)
+      return fail(exit_code::refused, start.error().message);
+    size_t fresh = 0;
+    size_t earlier = 0;
+    plan.for_each_step([&](const backfill_step& x) {
+      ++(x.earlier ? earlier : fresh);
+      return true;
+    });
+    auto& name = followed_.trigger.name();
+    ctx_.complain(std::to_string(fresh) + (fresh == 1 ? " run" : " runs")
+                  + " to start, " + std::to_string(earlier)
+                  + " started before; "
+                  + (followed_.is_made_up ? "one a day, as no trigger has a "
+                                            "schedule for the flow"
+                                          : "following the trigger " + name));
+    if (options_.trigger.empty())
+      for (auto& other : followed_.others)
+        ctx_.complain("the trigger " + other
+                      + " starts the flow, too; --trigger chooses it");
+    if (is_for_nodes(followed_.trigger))
+      ctx_.complain("nodes start " + name
+                    + " themselves; their runs are not left out, and each "
+                      "time runs once, on any node");
+    return true;
   }
 
   context& ctx_;
 
-  const backfill_plan& plan_;
+  const backfill_options& options_;
 
-  /// Runs in progress, by id: how to show them, and whether they had started
-  /// before.
-  std::map<std::string, std::pair<std::string, bool>> open_;
+  const std::string& flow_;
 
-  size_t succeeded_ = 0;
-  size_t known_ = 0;
-  size_t failed_ = 0;
+  /// The flow, and those that its jobs run.
+  proto::FlowsReply flows_;
+
+  followed_trigger followed_;
+
+  schedule times_;
+
+  backfill_request request_;
+
+  /// The cluster cannot list runs by their keys.
+  bool is_older_ = false;
 
   exit_code code_ = exit_code::success;
 };
@@ -170,9 +215,9 @@ result<> read_parameters(const arguments& args, proto::StartFlowRequest& out) {
 }
 
 result<action> prepare_backfill(const arguments& args) {
-  backfill_plan plan;
-  plan.start.set_name(args.words[1]);
-  if (auto okay = read_parameters(args, plan.start); !okay)
+  backfill_options options;
+  options.start.set_name(args.words[1]);
+  if (auto okay = read_parameters(args, options.start); !okay)
     return okay.error();
   for (auto* option : {"from", "to"})
     if (!args.has(option))
@@ -181,11 +226,14 @@ result<action> prepare_backfill(const arguments& args) {
   auto parallel = args.number("parallel", 1, 1, 1'000);
   if (!parallel)
     return parallel.error();
-  plan.from = args.text("from");
-  plan.to = args.text("to");
-  plan.parallel = static_cast<size_t>(parallel.value());
-  plan.again = args.has("again");
-  return action{[plan](context& ctx) { return backfill{ctx, plan}.run(); }};
+  options.trigger = args.text("trigger");
+  options.from = args.text("from");
+  options.to = args.text("to");
+  options.parallel = static_cast<size_t>(parallel.value());
+  options.again = args.has("again");
+  return action{[options](context& ctx) {
+    return backfill{ctx, options}.run();
+  }};
 }
 
 } // namespace coppice

@@ -7,7 +7,7 @@
 
 namespace coppice {
 
-/// Runs a flow for each due time of its schedule in a range of days.
+/// Runs a flow for each due time of its trigger in a range of days.
 result<action> prepare_backfill(const arguments& args);
 
 /// Reads the parameters of a run from the command line.

@@ -23,7 +23,7 @@ namespace {
 
 void declare_flow(po::options_description& x) {
   x.add_options()("parameter,p", texts_value("NAME=VALUE"),
-                  "start: parameter of the run; may be repeated")(
+                  "start, backfill: parameter of the run; may be repeated")(
     "key", text_value("KEY"), "start: the same key names the same run")(
     "wait,w", "start: show progress until the run has ended")(
     "limit", text_value("N"), "history: at most N runs (default 20)")(
@@ -31,6 +31,8 @@ void declare_flow(po::options_description& x) {
     "to", text_value("DAY"),
     "backfill: last day")("parallel", text_value("N"),
                           "backfill: number of runs at a time (default 1)")(
+    "trigger", text_value("NAME"),
+    "backfill: the trigger to follow, if several start the flow")(
     "again", "backfill: repeat what has already run")(
     "json", "print one JSON object per line");
 }
@@ -292,7 +294,7 @@ const command flow_command_info{
     "'resume', 'retry', 'watch' and 'explain' take its id, or RUN/JOB for one\n"
     "of its jobs. 'skip' lets a run continue as if jobs had succeeded that\n"
     "failed or have not started. 'backfill' runs a flow for the times of its\n"
-    "schedule in a range of days, except those it has already run for.\n"
+    "trigger in a range of days, except those it has already run for.\n"
     "\n"
     "Example: coppice flow start bank/nightly -p day=2026-11-20 --wait\n"
     "         coppice flow status 1.1.5000\n",

@@ -299,3 +299,21 @@ CAF_TEST(what is put together is as old as its oldest part) {
   gather(parts[0], std::move(answer), whole);
   CAF_CHECK_EQUAL(whole.age_ms(), 7);
 }
+
+CAF_TEST(pages of keys end where the first one ends) {
+  auto keyed = [](const std::string& keys, const std::string& next) {
+    proto::Reply x;
+    x.mutable_list()->mutable_keyed()->set_next(next);
+    for (auto key : keys)
+      x.mutable_list()->mutable_keyed()->add_runs()->set_key(
+        std::string(1, key));
+    return x;
+  };
+  auto merged = merge_keyed_runs({keyed("bf", ""), keyed("ac", "e")});
+  CAF_CHECK(merged.SerializeAsString()
+            == keyed("abc", "e").SerializeAsString());
+  CAF_CHECK(merge_keyed_runs({}).list().has_keyed());
+  proto::Reply older;
+  older.mutable_list();
+  CAF_CHECK(!merge_keyed_runs({keyed("a", ""), older}).list().has_keyed());
+}

@@ -1,0 +1,242 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/commands/flow/backfill_runs.hpp"
+
+#include "apps/commands/task/watch.hpp"
+#include "apps/render/text.hpp"
+#include "runtime/spec/idempotency_key.hpp"
+#include "runtime/task/task_state.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <thread>
+#include <utility>
+
+namespace coppice {
+
+namespace {
+
+/// Interval between checks of the runs in progress.
+constexpr auto look_pause = std::chrono::milliseconds{500};
+
+/// Returns whether a run will not change any more by itself.
+bool is_settled_run(const keyed_run& x) {
+  return x.forgotten() || has_ended(x.summary().state());
+}
+
+class backfill_runner {
+public:
+  backfill_runner(context& ctx, const backfill_plan& plan,
+                  const backfill_pace& pace)
+    : ctx_(ctx),
+      plan_(plan),
+      pace_(pace) {
+    // nop
+  }
+
+  exit_code run() {
+    auto okay = true;
+    plan_.for_each_step([&](backfill_step x) {
+      okay = take(std::move(x)) && wait_for(pace_.parallel - 1);
+      return okay;
+    });
+    return okay && wait_for(0) ? conclude() : code_;
+  }
+
+private:
+  /// The run of a due time.
+  struct tracked_run {
+    int64_t due = 0;
+    keyed_run run;
+    /// It had started before this backfill.
+    bool is_earlier = false;
+  };
+
+  bool take(backfill_step x) {
+    if (x.earlier)
+      return adopt(x.due, *x.earlier);
+    auto start = plan_.start(x.due);
+    if (!start)
+      return refuse(start.error());
+    if (pace_.has_random_keys)
+      start.value().set_idempotency_key(make_idempotency_key());
+    keyed_run run;
+    run.set_key(start.value().idempotency_key());
+    proto::Request request;
+    *request.mutable_start_flow() = std::move(start.value());
+    proto::SubmitReply::Item item;
+    if (!start_task(ctx_, std::move(request), item, code_))
+      return false;
+    run.set_id(item.id());
+    if (!item.duplicate()) {
+      open_[item.id()] = {x.due, std::move(run), false};
+      return true;
+    }
+    // The trigger or another backfill has started it since the plan was made.
+    if (!look_up(run))
+      return false;
+    auto earlier = plan_.compare(run, x.due);
+    return earlier ? adopt(x.due, earlier.value()) : refuse(earlier.error());
+  }
+
+  bool adopt(int64_t due, const earlier_run& x) {
+    tracked_run tracked{due, x.run, true};
+    if (!x.other_parameter.empty()) {
+      print(tracked,
+            "ran before with another value of " + quote(x.other_parameter));
+      ++different_;
+    } else if (is_settled_run(x.run)) {
+      settle(tracked);
+    } else {
+      open_[x.run.id()] = std::move(tracked);
+    }
+    return true;
+  }
+
+  /// Updates *x* with what the cluster remembers under its key, if anything.
+  bool look_up(keyed_run& x) {
+    proto::KeyRange keys;
+    keys.set_first(x.key());
+    keys.set_end(x.key() + ' ');
+    std::optional<std::vector<keyed_run>> found;
+    if (!ask_keyed_runs(ctx_, pace_.flow, std::move(keys), found, code_))
+      return false;
+    if (found && !found->empty())
+      x = std::move(found->front());
+    return true;
+  }
+
+  /// Waits until at most *most* runs are in progress.
+  bool wait_for(size_t most) {
+    while (open_.size() > most) {
+      proto::Request request;
+      for (auto& [id, what] : open_)
+        request.mutable_get()->add_ids(id);
+      auto ids = request.get().ids();
+      proto::Reply reply;
+      if (!ctx_.ask(std::move(request), reply, code_))
+        return false;
+      for (auto i = 0; i < std::min(ids.size(), reply.get().items_size()); ++i)
+        if (!update(ids[i], reply.get().items(i)))
+          return false;
+      if (open_.size() > most)
+        std::this_thread::sleep_for(look_pause);
+    }
+    return true;
+  }
+
+  bool update(const std::string& id, const proto::GetReply::Item& x) {
+    auto& run = open_[id].run;
+    if (x.has_error()) {
+      // It has left the history since the last check.
+      run.clear_summary();
+      run.set_forgotten(true);
+      if (!look_up(run))
+        return false;
+    } else {
+      run.mutable_summary()->set_state(x.task().state());
+    }
+    if (is_settled_run(run))
+      settle(open_.extract(id).mapped());
+    return true;
+  }
+
+  void settle(const tracked_run& x) {
+    if (!x.run.has_summary()) {
+      print(x,
+            x.is_earlier ? "ran before, outcome unknown" : "outcome unknown");
+      ++unknown_;
+      ++(x.is_earlier ? known_ : failed_);
+      return;
+    }
+    auto state = x.run.summary().state();
+    print(x, std::string{state_name(state)} + (x.is_earlier ? " before" : ""));
+    ++(state != proto::SUCCEEDED ? failed_
+       : x.is_earlier            ? known_
+                                 : succeeded_);
+  }
+
+  void print(const tracked_run& x, const std::string& outcome) {
+    ctx_.out << show_time(plan_.zone(), x.due) << "  " << x.run.id() << "  "
+             << outcome << std::endl;
+  }
+
+  bool refuse(const error& why) {
+    ctx_.complain(why.message);
+    code_ = exit_code::refused;
+    return false;
+  }
+
+  exit_code conclude() {
+    auto bad = failed_ + different_;
+    ctx_.out << succeeded_ << " succeeded, " << bad << " did not, " << known_
+             << " had run before\n";
+    if (succeeded_ + known_ + bad == 0)
+      ctx_.complain("it was not due in these days");
+    if (unknown_ > 0)
+      ctx_.complain(std::to_string(unknown_)
+                    + " may have failed or had other parameters: that was not "
+                      "recorded when they left the history; --again repeats "
+                      "all of these days");
+    if (different_ > 0)
+      ctx_.complain(std::to_string(different_)
+                    + " had run with other parameters and did not run now; "
+                      "--again runs all of these days with the new ones");
+    if (failed_ > 0)
+      ctx_.complain("'coppice retry RUN' retries a failed run while it is in "
+                    "the history, and --again repeats all of these days");
+    return bad == 0 ? exit_code::success : exit_code::work_failed;
+  }
+
+  context& ctx_;
+
+  const backfill_plan& plan_;
+
+  const backfill_pace& pace_;
+
+  /// Runs in progress, by id.
+  std::map<std::string, tracked_run> open_;
+
+  size_t succeeded_ = 0;
+  size_t known_ = 0;
+  size_t failed_ = 0;
+  size_t different_ = 0;
+
+  /// Runs without an outcome; they also count as known or failed.
+  size_t unknown_ = 0;
+
+  exit_code code_ = exit_code::success;
+};
+
+} // namespace
+
+bool ask_keyed_runs(context& ctx, const std::string& flow, proto::KeyRange keys,
+                    std::optional<std::vector<keyed_run>>& out,
+                    exit_code& code) {
+  out.emplace();
+  while (!keys.first().empty()) {
+    proto::Request request;
+    request.mutable_list()->set_product(product_of_flow(flow));
+    *request.mutable_list()->mutable_keys() = keys;
+    proto::Reply reply;
+    if (!ctx.ask(std::move(request), reply, code))
+      return false;
+    if (!reply.list().has_keyed()) {
+      out.reset();
+      break;
+    }
+    auto& page = reply.list().keyed();
+    out->insert(out->end(), page.runs().begin(), page.runs().end());
+    keys.set_first(page.next());
+  }
+  return true;
+}
+
+exit_code run_backfill(context& ctx, const backfill_plan& plan,
+                       const backfill_pace& pace) {
+  return backfill_runner{ctx, plan, pace}.run();
+}
+
+} // namespace coppice

@@ -1,0 +1,38 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "apps/cli/command.hpp"
+#include "runtime/backfill/backfill_plan.hpp"
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace coppice {
+
+/// Asks for the runs of *flow*'s product whose keys are in a range.
+/// @param out Gets them all; `nullopt` if the cluster is too old to say.
+/// @returns Whether there was an answer; otherwise *code* is set.
+bool ask_keyed_runs(context& ctx, const std::string& flow, proto::KeyRange keys,
+                    std::optional<std::vector<keyed_run>>& out,
+                    exit_code& code);
+
+/// How a backfill starts its runs.
+struct backfill_pace {
+  std::string flow;
+  /// Maximum number of runs in progress.
+  size_t parallel = 1;
+  /// Gives each run a random key. Only so can a cluster that does not list its
+  /// keys repeat a run.
+  bool has_random_keys = false;
+};
+
+/// Carries out a plan: starts its runs, waits for them, and prints a line for
+/// each due time.
+exit_code run_backfill(context& ctx, const backfill_plan& plan,
+                       const backfill_pace& pace);
+
+} // namespace coppice
