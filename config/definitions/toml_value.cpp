@@ -8,11 +8,9 @@
 #include "runtime/text_decoder.hpp"
 #include "runtime/utf8.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
-#include <sstream>
 #include <utility>
+#include <vector>
 
 namespace coppice {
 
@@ -20,49 +18,69 @@ namespace {
 
 // -- values -------------------------------------------------------------------
 
-/// Returns a text that has all digits of *x*, and a point or an exponent.
-std::string float_text(double x) {
-  auto out = fmt::format("{}", x);
-  return out.find_first_not_of("-0123456789") == out.npos ? out + ".0" : out;
-}
-
-std::string scalar_text(toml::node& x) {
-  if (auto* text = x.as_string())
-    return std::move(text->get());
-  if (auto* integer = x.as_integer())
-    return std::to_string(integer->get());
-  if (auto* real = x.as_floating_point())
-    return float_text(real->get());
-  if (auto* flag = x.as_boolean())
-    return flag->get() ? "true" : "false";
-  std::ostringstream out;
-  if (auto* date = x.as_date())
-    out << date->get();
-  else if (auto* time = x.as_time())
-    out << time->get();
-  else if (auto* both = x.as_date_time())
-    out << both->get();
-  return out.str();
-}
-
-toml_value take_value(toml::node& x) {
-  toml_value out;
+/// @param unread Gets the floats, dates and times, whose text is still missing.
+void take_value(toml::node& x, toml_value& out,
+                std::vector<toml_value*>& unread) {
   out.line = x.source().begin.line;
   out.column = x.source().begin.column;
   if (auto* table = x.as_table()) {
     out.items.reserve(table->size());
-    for (auto&& [key, y] : *table)
-      out.items.emplace_back(take_value(y)).name = key.str();
-  } else if (auto* array = x.as_array()) {
+    for (auto&& [key, y] : *table) {
+      out.items.emplace_back().name = key.str();
+      take_value(y, out.items.back(), unread);
+    }
+    return;
+  }
+  if (auto* array = x.as_array()) {
     out.what = toml_value::kind::array;
     out.items.reserve(array->size());
     for (auto& y : *array)
-      out.items.push_back(take_value(y));
-  } else {
-    out.what
-      = x.is_number() ? toml_value::kind::number : toml_value::kind::text;
-    out.text = scalar_text(x);
+      take_value(y, out.items.emplace_back(), unread);
+    return;
   }
+  out.what = x.is_number() ? toml_value::kind::number : toml_value::kind::text;
+  if (auto* text = x.as_string())
+    out.text = std::move(text->get());
+  else if (auto* integer = x.as_integer())
+    out.text = std::to_string(integer->get());
+  else if (auto* flag = x.as_boolean())
+    out.text = flag->get() ? "true" : "false";
+  else
+    unread.push_back(&out);
+}
+
+/// Returns the float, date or time that *text* begins with.
+std::string written_scalar(std::string_view text) {
+  text = text.substr(0, text.find_first_of(",]}#\r\n"));
+  std::string out{text.substr(0, text.find_last_not_of(" \t") + 1)};
+  std::erase(out, '_');
+  return out.starts_with('+') ? out.substr(1) : out;
+}
+
+/// Copies values from the file, in one pass: toml++ keeps only their meaning.
+void read_as_written(std::string_view text, std::vector<toml_value*> unread) {
+  auto place = [](auto* x) { return std::pair{x->line, x->column}; };
+  std::ranges::sort(unread, {}, place);
+  std::pair<uint32_t, uint32_t> at{1, 1};
+  for (auto* x : unread) {
+    // Columns count characters, not bytes.
+    for (; at < place(x) && !text.empty();
+         text.remove_prefix(first_utf8(text).size))
+      at = text.front() == '\n' ? std::pair{at.first + 1, 1u}
+                                : std::pair{at.first, at.second + 1};
+    x->text = written_scalar(text);
+  }
+}
+
+toml_value parse_values(std::string_view text) {
+  // toml++ does not count a byte order mark as a column.
+  constexpr std::string_view mark = "\uFEFF";
+  auto root = toml::parse(text);
+  toml_value out;
+  std::vector<toml_value*> unread;
+  take_value(root, out, unread);
+  read_as_written(text.substr(text.starts_with(mark) ? mark.size() : 0),
+                  std::move(unread));
   return out;
 }
 
@@ -122,8 +140,7 @@ result<toml_value> parse_toml(std::string_view bytes, const std::string& file) {
   if (auto excess = find_toml_excess(text))
     return refuse(line_number_at(text, excess->offset), excess->what);
   try {
-    auto root = toml::parse(text);
-    return take_value(root);
+    return parse_values(text);
   } catch (const toml::parse_error& x) {
     auto line = x.source().begin.line;
     return refuse(line, "is not valid TOML: " + reason_of(x)

@@ -23,7 +23,8 @@ struct toml_value {
   uint32_t column = 1;
   /// Its key, if it is in a table.
   std::string name;
-  /// The text of a scalar: users write 3 or "3".
+  /// The text of a scalar: users write 3 or "3". Numbers, dates and times are
+  /// as written, but a number has no `_` or leading `+`, and is decimal.
   std::string text;
   /// The items of an array, or the values of a table, sorted by name.
   std::vector<toml_value> items;

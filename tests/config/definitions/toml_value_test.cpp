@@ -36,6 +36,26 @@ CAF_TEST(scalars become text without loss) {
   CAF_CHECK_EQUAL(first("a = \"\"\"x\\\n  \u00FC\"\"\""), "x\u00FC");
 }
 
+CAF_TEST(numbers and dates stay as written wherever they stand) {
+  for (std::string x : {"12345.67", "3.10", "1e3", "-0.0", "6.02E+23", "inf",
+                        "0.1234567890123456789012", "06:00:00.50",
+                        "2026-12-25 06:00:00+00:00"}) {
+    CAF_CHECK_EQUAL(first("a = " + x + " # b\r\n"), x);
+    CAF_CHECK_EQUAL(first("\uFEFF\uFEFFa=" + x), x);
+    auto all = parse_toml(
+      "z = 1.5\n\t\"\u00FC\" = ['\U0001F600', " + x + " ,{b=" + x + "}]", "f");
+    auto& list = all.value().items.at(1).items;
+    CAF_CHECK_EQUAL(list.at(1).text, x);
+    CAF_CHECK_EQUAL(list.at(2).items.at(0).text, x);
+  }
+}
+
+CAF_TEST(a number is decimal and has no separators) {
+  for (auto* x : {"a = 1_000", "a = 0x3E8", "a = 0o1750", "a = +1000"})
+    CAF_CHECK_EQUAL(first(x), "1000");
+  CAF_CHECK_EQUAL(first("a = +1_000.50"), "1000.50");
+}
+
 CAF_TEST(deep nesting of every form is refused) {
   auto key = repeated("a.") + "a";
   for (auto& x : {"a = " + repeated("["), "a = " + repeated("{a = "),
