@@ -61,7 +61,7 @@ public:
   }
 
   void send(std::string part, listener done) override {
-    // A body that is too long for a result is left out as a whole.
+    // A body that is too long for a result is lost as a whole.
     if (head_.body.size() <= max_result_bytes)
       head_.body += part;
     if (done)
@@ -168,8 +168,7 @@ private:
     if (x.status >= 400)
       throw task_failure{"http_" + std::to_string(x.status),
                          clean_utf8(x.body, longest_complaint)};
-    auto fits = x.body.size() <= max_result_bytes && is_valid_utf8(x.body);
-    return fits ? std::move(x.body) : std::string{};
+    return std::move(x.body);
   }
 
   std::filesystem::path file_;

@@ -6,6 +6,7 @@
 #include "runtime/flow/definition_review.hpp"
 #include "runtime/flow/flow_plan.hpp"
 #include "runtime/flow/flow_start.hpp"
+#include "runtime/flow/flow_values.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spelling.hpp"
 #include "runtime/trigger/event_data.hpp"
@@ -328,11 +329,13 @@ error no_such_definition(const table_view& view, const std::string& name,
 
 uint32_t format_of(const proto::DefinitionCommand& x) {
   for (auto& flow : x.put())
-    if (has_script_or_node(flow) || has_extended_dates(flow.trigger()))
+    if (has_script_or_node(flow) || has_extended_dates(flow.trigger())
+        || has_date_arithmetic(flow))
       return scripts_format;
   for (auto& trigger : x.put_triggers())
     if (has_script_or_node(trigger.task())
-        || has_extended_dates(trigger.schedule()))
+        || has_extended_dates(trigger.schedule())
+        || has_date_arithmetic(trigger))
       return scripts_format;
   auto has_trigger = [](const proto::Flow& flow) { return flow.has_trigger(); };
   auto is_old = x.put_triggers_size() + x.remove_triggers_size()

@@ -3,6 +3,7 @@
 
 #include "planning/node_firings.hpp"
 
+#include "planning/run_ends.hpp"
 #include "runtime/task/task_state.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "runtime/trigger/schedule.hpp"
@@ -77,7 +78,7 @@ std::optional<proto::RunEnd> find_end(const table_view& view,
   out.set_flow(x.trigger());
   out.set_state(end == joint_end::succeeded ? proto::SUCCEEDED : proto::FAILED);
   if (end == joint_end::succeeded)
-    out.set_result(x.note());
+    set_result_from_note(out, x.note());
   else
     out.mutable_error()->set_message(x.note());
   return out;

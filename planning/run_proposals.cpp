@@ -3,7 +3,12 @@
 
 #include "planning/run_proposals.hpp"
 
+#include "planning/job_ends.hpp"
+#include "planning/run_ends.hpp"
+#include "runtime/progress/result_text.hpp"
+#include "runtime/trigger/firing.hpp"
 #include "runtime/utf8.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <optional>
 #include <utility>
@@ -12,22 +17,7 @@ namespace coppice {
 
 namespace {
 
-constexpr size_t max_result_bytes = size_t{16} << 10;
-
 constexpr size_t max_message = size_t{4} << 10;
-
-job_end_reader end_reader(const table_view& view, const id_range& jobs) {
-  return [&view, jobs](uint32_t place) -> job_end {
-    auto id = jobs.at(place);
-    auto row = get_task(view, id);
-    if (!row)
-      return {};
-    auto last = row->state() == proto::SUCCEEDED
-                  ? get_attempt(view, id, row->attempt())
-                  : std::nullopt;
-    return {row->state(), last ? last->result() : ""};
-  };
-}
 
 /// Returns the error code of a task's last attempt, to append to a sentence.
 std::string error_of(const table_view& view, const task_id& id) {
@@ -87,14 +77,23 @@ run_proposals::make_end(uint32_t attempts,
     out.set_again(run.tries() + 1 < attempts);
     return out;
   }
-  auto text = maker.result_of_run(end_reader(view, jobs));
+  auto read = end_reader(view, jobs);
+  auto out = end_as(proto::SUCCEEDED, proto::COMPLETED);
+  // Nobody asked for the result of a trigger's task, so its loss is passed on.
+  if (is_flow_of_task(maker.run().flow())) {
+    auto end = read(0, true);
+    out.set_result(std::move(end.result));
+    if (get_format(view) >= scripts_format)
+      out.set_result_lost(std::move(end.result_lost));
+    return out;
+  }
+  auto text = maker.result_of_run(read);
   if (!text)
     return fail(proto::BAD_INPUT, "bad_input",
                 "result: " + text.error().message);
-  if (text.value().size() > max_result_bytes)
+  if (text.value().size() > max_result)
     return fail(proto::BAD_INPUT, "result_too_long",
                 "the result of the flow has more than 16 KiB");
-  auto out = end_as(proto::SUCCEEDED, proto::COMPLETED);
   out.set_result(std::move(text.value()));
   return out;
 }
@@ -133,6 +132,8 @@ run_proposals::describe(const proto::FinishCommand::Item& end) const {
   out.set_state(end.outcome());
   out.set_result(end.result());
   *out.mutable_error() = end.error();
+  if (!end.result_lost().empty())
+    lose_result(out, end.result_lost());
   return out;
 }
 

@@ -3,12 +3,12 @@
 
 #include "runtime/json_shape.hpp"
 
+#include "runtime/json_tokens.hpp"
 #include "runtime/spelling.hpp"
 
 #include <google/protobuf/duration.pb.h>
 #include <google/protobuf/struct.pb.h>
 #include <google/protobuf/timestamp.pb.h>
-#include <google/protobuf/util/json_util.h>
 
 #include <algorithm>
 #include <string>
@@ -23,40 +23,6 @@ using google::protobuf::Descriptor;
 using google::protobuf::Duration;
 using google::protobuf::FieldDescriptor;
 using google::protobuf::Timestamp;
-
-bool is_json_string(std::string_view token) {
-  return token.starts_with('"') || token.starts_with('\'');
-}
-
-/// Removes the first string, word or punctuation mark from *rest*, and returns
-/// it; empty at the end.
-std::string_view take_json_token(std::string_view& rest) {
-  rest.remove_prefix(
-    std::min(rest.find_first_not_of(" \t\r\n\v\f"), rest.size()));
-  size_t size = 1;
-  if (is_json_string(rest)) {
-    while (size < rest.size() && rest[size] != rest[0])
-      size += rest[size] == '\\' ? 2 : 1;
-    ++size;
-  } else {
-    size = std::max(size, rest.find_first_of(" \t\r\n\v\f[]{}:,\"'"));
-  }
-  auto token = rest.substr(0, size);
-  rest.remove_prefix(token.size());
-  return token;
-}
-
-/// Returns a token without its quotes and escapes.
-std::string json_token_text(std::string_view token) {
-  if (!is_json_string(token))
-    return std::string{token};
-  if (token.find('\\') == token.npos && token.back() == token.front())
-    return std::string{token.substr(1, token.size() - 2)};
-  google::protobuf::Value x;
-  auto read
-    = google::protobuf::util::JsonStringToMessage(std::string{token}, &x);
-  return read.ok() ? x.string_value() : std::string{};
-}
 
 /// Follows the tokens of a text through the fields of a message.
 class json_walker {

@@ -4,12 +4,14 @@
 #include "actors/tasks/task_tracker.hpp"
 
 #include "actors/replies.hpp"
+#include "actors/tasks/task_reads.hpp"
 #include "runtime/dispatch/explain.hpp"
 #include "runtime/health/node_rules.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/task/judgement.hpp"
 #include "storage/query/task_query.hpp"
 #include "storage/rows/task_tables.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -79,7 +81,9 @@ void task_tracker_state::propose_ends(proto::FinishCommand items,
                                       outcome_handler f) {
   // Shared, because CAF and std::function copy what a handler holds.
   auto ends = std::make_shared<std::vector<proposed_end>>();
-  for (auto& item : items.items()) {
+  for (auto& item : *items.mutable_items()) {
+    if (!item.result_lost().empty() && !expect_format(*store, scripts_format))
+      item.clear_result_lost();
     auto says = evidence_of(item);
     ends->push_back({to_attempt_key(item.id(), item.attempt()), says,
                      item.reporter(),

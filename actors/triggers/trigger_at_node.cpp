@@ -4,11 +4,11 @@
 // The part of the TRIGGER_SCHEDULER for triggers that a node starts by itself.
 
 #include "actors/triggers/trigger_scheduler.hpp"
+#include "planning/run_ends.hpp"
 #include "runtime/flow/flow_start.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/task/task_state.hpp"
 #include "runtime/trigger/firing.hpp"
-#include "runtime/utf8.hpp"
 #include "storage/rows/definition_tables.hpp"
 
 #include <algorithm>
@@ -21,8 +21,6 @@ namespace {
 
 /// Time without an answer after which a node considers itself cut off.
 constexpr auto claim_patience = std::chrono::seconds{2};
-
-constexpr size_t longest_note = 1'000;
 
 /// Maximum number of runs of a trigger that are checked.
 constexpr uint32_t recent_runs = 100;
@@ -171,9 +169,7 @@ trigger_scheduler_state::note_ends(const proto::EndedRequest& x) {
     out.set_due_ms(run.scheduled_ms());
     out.set_run(run.id());
     out.set_state(run.state());
-    auto& error = run.error();
-    out.set_note(clean_utf8(
-      error.code().empty() ? run.result() : error.message(), longest_note));
+    out.set_note(note_of_end(run));
   }
   proto::Reply done;
   done.mutable_ended();

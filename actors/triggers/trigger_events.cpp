@@ -6,6 +6,7 @@
 #include "actors/tasks/task_reads.hpp"
 #include "actors/triggers/trigger_scheduler.hpp"
 #include "planning/cluster_start.hpp"
+#include "planning/run_ends.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/task/task_state.hpp"
 #include "runtime/trigger/event_data.hpp"
@@ -30,25 +31,12 @@ constexpr size_t longest_key = 256;
 
 /// Returns the event that tells triggers about the end of a run.
 proto::NoteCommand to_note(const proto::RunEnd& x, const std::string& of) {
-  auto data = [&](const std::string& result, const std::string& error) {
-    return make_event_data({{"name", std::string{ended_prefix} + of},
-                            {"run", x.id()},
-                            {"key", x.key()},
-                            {"state", std::string{state_name(x.state())}},
-                            {"result", result},
-                            {"error", error}});
-  };
   proto::NoteCommand out;
   out.set_name(std::string{ended_prefix} + of);
   auto& which = x.id().empty() ? x.key() : x.id();
   out.set_text(of + " " + which
                + " has ended: " + std::string{state_name(x.state())});
-  out.set_data(data(x.result(), x.error().message()));
-  if (out.data().size() > max_event_data)
-    out.set_data(data("", x.error().message()));
-  // Escapes make a text up to six times as long.
-  if (out.data().size() > max_event_data)
-    out.set_data(data("", clean_utf8(x.error().message(), longest_text)));
+  out.set_data(data_of_end(x, of));
   out.set_key(of + " " + which + "/" + std::to_string(x.round()));
   return out;
 }

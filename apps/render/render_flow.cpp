@@ -148,7 +148,8 @@ std::string note_of(const proto::Task& x, const job_tree& tree, size_t at) {
   if (x.has_error())
     return render_error(x.error());
   if (x.state() == proto::SUCCEEDED)
-    return x.result();
+    return x.result_lost().empty() ? x.result()
+                                   : "result lost: " + x.result_lost();
   if (is_live(x))
     return x.progress().message();
   if (x.reason() == proto::AFTER_OTHERS)

@@ -59,6 +59,8 @@ void add_outcome(page& out, const proto::Task& x) {
   if (x.exit_status() != 0)
     out.add("exit", std::to_string(x.exit_status()));
   out.add("result", printable(x.result()));
+  if (!x.result_lost().empty())
+    out.add("result", "lost: " + x.result_lost());
 }
 
 void add_spec(page& out, const proto::TaskSpec& x) {

@@ -92,6 +92,7 @@ function Story({ task, reasons }) {
       ${task.error && html`<p>${task.error.message}</p>`}
       ${(task.state === 'WAITING' || task.queued) && reasons?.lines?.map((x) => html`<p class="soft">${x}</p>`)}
       ${task.result && html`<p>Result: ${task.result}</p>`}
+      ${task.resultLost && html`<p>The result is lost: ${task.resultLost}</p>`}
       ${task.parent && html`<p>It is part of <a href="#/tasks/${task.parent}">${task.parent}</a>.</p>`}
       ${task.jobs && html`<p><a href="#/flows/${task.id}">Show its jobs as a graph</a></p>`}</div>
     ${stages.length ? html`<${Stages} stages=${stages} />`

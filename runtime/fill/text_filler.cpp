@@ -8,10 +8,26 @@
 #include "runtime/spec/payload_texts.hpp"
 #include "runtime/spelling.hpp"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
 namespace coppice {
+
+namespace {
+
+bool is_piece_value(std::string_view name) {
+  return name == "piece" || name == "pieces" || name == "item";
+}
+
+/// Turns each placeholder that is not of a piece into text. The first pass has
+/// encoded `{{brace}}` already, and a stored job may have a date form as text.
+void keep_for_piece(text_part& x) {
+  if (x.is_name && !is_piece_value(x.text))
+    x = {x.source, x.text == "brace" ? "{" : x.source};
+}
+
+} // namespace
 
 text_filler::text_filler(source values, size_t max_bytes)
   : source_(std::move(values)),
@@ -21,6 +37,10 @@ text_filler::text_filler(source values, size_t max_bytes)
 
 result<std::string> text_filler::fill(std::string_view text) {
   return fill_field({}, text, pass::only);
+}
+
+result<std::string> text_filler::fill_json(std::string_view text) {
+  return fill_field("request.body", text, pass::only);
 }
 
 result<> text_filler::fill_payload(proto::TaskSpec& x, pass which) {
@@ -39,10 +59,8 @@ result<> text_filler::fill_payload(proto::TaskSpec& x, pass which) {
 result<std::string> text_filler::fill_field(std::string_view field,
                                             std::string_view text, pass which) {
   auto parts = cut_at_placeholders(text);
-  // The first pass has encoded these already: see `quote_braces`.
-  for (auto& x : parts)
-    if (which == pass::piece && x.is_name && x.text == "brace")
-      x = {x.source, "{"};
+  if (which == pass::piece)
+    std::ranges::for_each(parts, keep_for_piece);
   auto is_path = field == "request.path";
   auto where = field == "request.body"
                  ? destinations_in_body(parts)
@@ -64,7 +82,7 @@ result<std::string> text_filler::fill_field(std::string_view field,
       values.push_back(out.size());
     out += next.value();
   }
-  if (is_path && which != pass::empty_job)
+  if (is_path)
     if (auto okay = check_dot_segments(out, values); !okay)
       return okay.error();
   return out;
@@ -72,12 +90,10 @@ result<std::string> text_filler::fill_field(std::string_view field,
 
 result<std::string> text_filler::expand(const text_part& x, destination where,
                                         pass which) {
-  auto is_first = which == pass::job || which == pass::empty_job;
+  auto is_first = which == pass::job;
   if (!x.is_name)
     return std::string{is_first ? x.source : x.text};
-  if (which == pass::empty_job && x.text == "item")
-    return std::string{};
-  if (is_first && (x.text == "piece" || x.text == "pieces" || x.text == "item"))
+  if (is_first && is_piece_value(x.text))
     return "{{" + std::string{x.text} + "}}";
   auto value = known_.find(x.text);
   if (value == known_.end()) {

@@ -33,8 +33,6 @@ public:
     only,
     /// Leaves `{{piece}}`, `{{pieces}}` and `{{item}}` for the second pass.
     job,
-    /// Like `job`, but there will be no piece, so `{{item}}` is dropped.
-    empty_job,
     piece,
   };
 
@@ -43,6 +41,9 @@ public:
   /// Fills in a plain text.
   /// @returns The error of the source, or `invalid_argument`.
   result<std::string> fill(std::string_view text);
+
+  /// Fills in a text that is JSON, so that no value can end its string.
+  result<std::string> fill_json(std::string_view text);
 
   /// Fills in all texts of a payload. After an error, *x* is of no use.
   result<> fill_payload(proto::TaskSpec& x, pass which);

@@ -12,6 +12,7 @@
 #include "runtime/spec/placeholders.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spelling.hpp"
+#include "runtime/trigger/firing.hpp"
 #include "runtime/trigger/firing_place.hpp"
 
 #include <algorithm>
@@ -198,6 +199,8 @@ result<> check_new_definition(const proto::Flow& x, const flow_finder& find) {
 }
 
 result<> check_new_definition(const proto::Trigger& x) {
+  if (auto okay = check_trigger_values(x); !okay)
+    return okay;
   if (auto okay = check_conditions(x.schedule().when()); !okay || !x.has_task())
     return okay;
   if (is_for_nodes(x) && !x.task().node().empty())

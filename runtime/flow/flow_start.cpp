@@ -5,8 +5,11 @@
 
 #include "runtime/fill/text_filler.hpp"
 #include "runtime/flow/flow_plan.hpp"
+#include "runtime/flow/flow_texts.hpp"
 #include "runtime/flow/nested_flows.hpp"
+#include "runtime/flow/run_dates.hpp"
 #include "runtime/spec/payload_check.hpp"
+#include "runtime/spec/placeholders.hpp"
 #include "runtime/spelling.hpp"
 
 #include <algorithm>
@@ -55,15 +58,6 @@ result<> add_nested(const flow_finder& find, proto::FlowRun& out) {
   return ok();
 }
 
-/// Returns a part of the local time for which a run is scheduled.
-result<std::string> scheduled_text(const proto::FlowRun& x, size_t begin,
-                                   size_t size) {
-  auto zone = zone_of(x);
-  if (!zone)
-    return zone.error();
-  return zone.value().local_text(x.scheduled().seconds()).substr(begin, size);
-}
-
 /// Gives each parameter its value.
 result<> set_parameters(const flow_parameters& given, proto::FlowRun& out) {
   auto& name = out.flow().name();
@@ -80,8 +74,8 @@ result<> set_parameters(const flow_parameters& given, proto::FlowRun& out) {
           + (meant.empty() ? "" : "; did you mean " + in_quotes(meant) + "?")};
     }
   auto find = [&](std::string_view x) -> result<std::string> {
-    if (x == "date" || x == "time")
-      return x == "date" ? date_text(out) : time_text(out);
+    if (auto form = parse_date_form(x))
+      return date_value(out, *form);
     return error{ec::invalid_argument,
                  "only {{date}} and {{time}} can be used here"};
   };
@@ -101,11 +95,17 @@ result<> set_parameters(const flow_parameters& given, proto::FlowRun& out) {
   return ok();
 }
 
-/// Returns whether an encoded message may have {{date}} or {{time}} in a text.
-bool names_date_or_time(std::string bytes) {
-  std::erase_if(bytes, [](char c) { return c == ' ' || c == '\t'; });
-  return bytes.find("{{date}}") != std::string::npos
-         || bytes.find("{{time}}") != std::string::npos;
+bool flow_needs_zone(const proto::Flow& x) {
+  // Each script has the date in its environment.
+  auto found = std::ranges::any_of(x.jobs(), [](auto& job) {
+    return !job.task().exec().script().empty()
+           || job.not_before().find(':') != std::string::npos;
+  });
+  visit_flow_texts(x, [&](auto&, auto& text, bool) {
+    for (auto& part : cut_at_placeholders(text))
+      found = found || (part.is_name && parse_date_form(part.text));
+  });
+  return found;
 }
 
 } // namespace
@@ -123,14 +123,6 @@ result<time_zone> zone_of(const proto::FlowRun& x) {
     ec::invalid_argument,
     "the time zone " + in_quotes(x.zone())
       + " is missing on the node that plans this run; install it there"};
-}
-
-result<std::string> date_text(const proto::FlowRun& x) {
-  return scheduled_text(x, 0, 10);
-}
-
-result<std::string> time_text(const proto::FlowRun& x) {
-  return scheduled_text(x, 11, 5);
 }
 
 result<proto::TaskSpec>
@@ -184,15 +176,8 @@ result<> check_run(const proto::TaskSpec& x) {
 }
 
 bool needs_zone(const proto::FlowRun& x) {
-  auto needs = [](const proto::Flow& flow) {
-    return names_date_or_time(flow.SerializeAsString())
-           || std::any_of(
-             flow.jobs().begin(), flow.jobs().end(), [](auto& job) {
-               return job.not_before().find(':') != std::string::npos;
-             });
-  };
-  return needs(x.flow())
-         || std::any_of(x.flows().begin(), x.flows().end(), needs);
+  return flow_needs_zone(x.flow())
+         || std::ranges::any_of(x.flows(), flow_needs_zone);
 }
 
 } // namespace coppice

@@ -53,10 +53,6 @@ result<> check_flows_below(const proto::Flow& x, const flow_finder& find);
 /// @returns `invalid_argument` if this machine does not know it.
 result<time_zone> zone_of(const proto::FlowRun& x);
 
-/// Returns the value of `{{date}}` or `{{time}}`, or the error of `zone_of`.
-result<std::string> date_text(const proto::FlowRun& x);
-result<std::string> time_text(const proto::FlowRun& x);
-
 /// Checks the payload of a run that was created elsewhere.
 result<> check_run(const proto::TaskSpec& x);
 

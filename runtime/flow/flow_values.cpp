@@ -3,7 +3,8 @@
 
 #include "runtime/flow/flow_values.hpp"
 
-#include "runtime/spec/payload_texts.hpp"
+#include "runtime/flow/flow_texts.hpp"
+#include "runtime/spec/date_form.hpp"
 #include "runtime/spec/placeholders.hpp"
 #include "runtime/spelling.hpp"
 
@@ -18,6 +19,7 @@
 #include <string_view>
 #include <tuple>
 #include <utility>
+#include <vector>
 
 namespace coppice {
 
@@ -31,6 +33,17 @@ constexpr std::array<std::string_view, 3> of_piece{"piece", "pieces", "item"};
 
 bool contains(const auto& xs, std::string_view x) {
   return std::find(xs.begin(), xs.end(), x) != xs.end();
+}
+
+std::string mistaken_date(std::string_view inside) {
+  return in_quotes("{{" + std::string{inside} + "}}")
+         + " is not a date form; write it like {{date - 1d:%Y%m%d}}, with y, "
+           "mo, w, d or h, or write {{{{ for literal braces";
+}
+
+bool names_file(std::string_view split) {
+  return without_blanks(split).starts_with('@')
+         && split.find('\n') == split.npos;
 }
 
 /// Set of those jobs whose values are used.
@@ -72,21 +85,8 @@ private:
     });
   }
 
-  using text_visitor = std::function<void(
-    const std::string& key, const std::string& text, bool has_pieces)>;
-
-  void visit_texts(uint32_t at, const text_visitor& visit) const {
-    auto& job = flow_.jobs(plan_.jobs[at].place);
-    auto key = "jobs." + job.name();
-    for (auto& text : job.when())
-      visit(key + ".when", text, false);
-    visit(key + ".split", job.split(), false);
-    for (auto& [name, text] : job.with())
-      visit(key + ".with." + name, text, false);
-    auto task = job.task();
-    for_each_text(task, [&](const char*, std::string& text) {
-      visit(key, text, !job.split().empty());
-    });
+  void visit_texts(uint32_t at, const flow_text_visitor& visit) const {
+    visit_job_texts(flow_.jobs(plan_.jobs[at].place), visit);
   }
 
   /// Returns the jobs that must have ended when the one at *at* begins.
@@ -125,7 +125,7 @@ private:
 
   bool has_value(std::string_view name, bool has_pieces) const {
     if (flow_.parameters().contains(std::string{name}) || contains(of_run, name)
-        || (has_pieces && contains(of_piece, name)))
+        || parse_date_form(name) || (has_pieces && contains(of_piece, name)))
       return true;
     auto job = find_job(name);
     return job ? ended_.test(bits_.at(*job)) : name.starts_with("event.");
@@ -147,6 +147,8 @@ private:
       return braces
              + " may have no value yet: this job can start before that one has "
                "ended";
+    if (is_mistaken_date_form(name))
+      return mistaken_date(name);
     std::vector<std::string> names{of_run.begin(), of_run.end()};
     for (auto& [parameter, value] : flow_.parameters())
       names.push_back(parameter);
@@ -187,16 +189,56 @@ result<> check_values(const proto::Flow& x, const flow_plan& plan) {
   return value_check{x, plan}.run();
 }
 
+result<> check_new_text(const std::string& key, std::string_view text) {
+  auto parts = cut_at_placeholders(text);
+  for (size_t i = 0; i + 1 < parts.size(); ++i) {
+    auto rest = parts[i + 1].source;
+    auto end = rest.find("}}");
+    auto inside = without_blanks(rest.substr(0, end));
+    if (parts[i].source == "{{" && end != rest.npos
+        && is_mistaken_date_form(inside))
+      return error{ec::invalid_argument, key + ": " + mistaken_date(inside)};
+  }
+  return ok();
+}
+
 result<> check_new_values(const proto::Flow& x) {
-  for (auto& job : x.jobs())
-    if (auto split = without_blanks(job.split());
-        split.starts_with('@') && split.find('\n') == split.npos)
+  result<> okay = ok();
+  auto check = [&](const std::string& key, const std::string& text, bool) {
+    if (okay)
+      okay = check_new_text(key, text);
+  };
+  visit_flow_texts(x, check);
+  for (auto& job : x.jobs()) {
+    auto key = "jobs." + job.name();
+    if (names_file(job.split()))
       return error{ec::invalid_argument,
-                   "jobs." + job.name()
+                   key
                      + ".split: a flow cannot read a file; let an earlier job "
                        "run 'coppice result \"$(cat FILE)\"', and write "
                        "split = \"{{JOB.result}}\""};
-  return ok();
+    // What is no placeholder has been split at its blanks.
+    std::string command;
+    for (auto& word : job.task().exec().argv())
+      command += word + ' ';
+    check(key, command, false);
+  }
+  return okay;
+}
+
+bool has_date_arithmetic(std::string_view text) {
+  return std::ranges::any_of(cut_at_placeholders(text), [](auto& x) {
+    return x.is_name && x.text != "date" && x.text != "time"
+           && parse_date_form(x.text);
+  });
+}
+
+bool has_date_arithmetic(const proto::Flow& x) {
+  auto found = false;
+  visit_flow_texts(x, [&](auto&, auto& text, bool) {
+    found = found || has_date_arithmetic(text);
+  });
+  return found;
 }
 
 } // namespace coppice

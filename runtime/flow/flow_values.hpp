@@ -5,6 +5,9 @@
 
 #include "runtime/flow/flow_plan.hpp"
 
+#include <string>
+#include <string_view>
+
 namespace coppice {
 
 /// Checks that each `{{NAME}}` in a flow has a value when it is needed: a
@@ -16,5 +19,13 @@ result<> check_values(const proto::Flow& x, const flow_plan& plan);
 /// flows are not held to these rules.
 /// @returns `invalid_argument`; the text begins with the key that is wrong.
 result<> check_new_values(const proto::Flow& x);
+
+/// Does the same for one text, which is written at *key*.
+result<> check_new_text(const std::string& key, std::string_view text);
+
+/// Returns whether a date or time is shifted or formatted. Managers that do not
+/// know `scripts_format` would pass such a placeholder on as text.
+bool has_date_arithmetic(std::string_view text);
+bool has_date_arithmetic(const proto::Flow& x);
 
 } // namespace coppice

@@ -4,23 +4,20 @@
 #include "runtime/flow/job_maker.hpp"
 
 #include "runtime/duration.hpp"
+#include "runtime/fill/json_syntax.hpp"
 #include "runtime/flow/condition.hpp"
 #include "runtime/flow/flow_plan.hpp"
 #include "runtime/flow/flow_start.hpp"
 #include "runtime/flow/job_options.hpp"
 #include "runtime/flow/nested_flows.hpp"
-#include "runtime/json_shape.hpp"
-#include "runtime/spec/placeholders.hpp"
+#include "runtime/flow/run_dates.hpp"
+#include "runtime/spec/item_list.hpp"
 #include "runtime/spec/split_spec.hpp"
 #include "runtime/spelling.hpp"
 #include "runtime/task/task_state.hpp"
 #include "runtime/trigger/event_data.hpp"
 
-#include <google/protobuf/struct.pb.h>
-#include <google/protobuf/util/json_util.h>
-
 #include <algorithm>
-#include <charconv>
 #include <cstdio>
 #include <utility>
 
@@ -53,12 +50,10 @@ std::optional<int64_t> parse_time_of_day(const std::string& text) {
   return int64_t{hours} * 3'600 + int64_t{minutes} * 60;
 }
 
-std::string item_text(const google::protobuf::Value& x) {
-  if (x.kind_case() == google::protobuf::Value::kStringValue)
-    return x.string_value();
-  std::string out;
-  google::protobuf::util::MessageToJsonString(x, &out);
-  return out;
+result<proto::Split> make_split(const std::string& text, text_filler& with) {
+  auto is_list = trim_json(text).starts_with('[') && is_json_value(text);
+  auto filled = is_list ? with.fill_json(text) : with.fill(text);
+  return filled ? parse_split(filled.value()) : filled.error();
 }
 
 } // namespace
@@ -77,37 +72,29 @@ public:
     auto& parameters = of_.run_.parameters();
     if (auto own = parameters.find(std::string{name}); own != parameters.end())
       return own->second;
-    if (name == "date")
-      return date_text(of_.run_);
-    if (name == "time")
-      return time_text(of_.run_);
+    if (auto form = parse_date_form(name))
+      return date_value_in_job(of_.run_, *form);
     if (name == "run")
       return of_.id_;
-    if (name == "event")
-      return of_.run_.event();
     auto dot = std::min(name.find('.'), name.size());
     auto what = name.substr(dot);
     auto job = of_.places_.find(name.substr(0, dot));
     if (job == of_.places_.end() || (what != ".state" && what != ".result"))
-      return name.starts_with("event.")
-               ? event_value(of_.run_.event(), what.substr(1))
-               : missing(name, "");
-    auto end = read_(job->second);
+      return event_placeholder(of_.run_.event(), name);
+    auto end = read_(job->second, what == ".result");
     if (what == ".state")
       return std::string{state_name(end.state)};
-    if (end.state == proto::SUCCEEDED)
-      return std::move(end.result);
-    return missing(name, ": that job " + std::string{state_verb(end.state)}
-                           + " " + state_name(end.state));
+    auto braces = in_quotes("{{" + std::string{name} + "}}");
+    if (end.state != proto::SUCCEEDED)
+      return error{ec::not_found, braces + " has no value: that job "
+                                    + std::string{state_verb(end.state)} + " "
+                                    + state_name(end.state)};
+    if (!end.result_lost.empty())
+      return bad_input(braces + " is lost: " + end.result_lost);
+    return std::move(end.result);
   }
 
 private:
-  static result<std::string> missing(std::string_view name,
-                                     const std::string& why) {
-    return error{ec::not_found, in_quotes("{{" + std::string{name} + "}}")
-                                  + " has no value" + why};
-  }
-
   const job_maker& of_;
 
   const job_end_reader& read_;
@@ -202,6 +189,8 @@ result<proto::TaskSpec> job_maker::make_run(const proto::FlowJob& x,
   }
   auto made = start_flow(*flow, given,
                          {run_.scheduled().seconds(), run_.zone()}, find_);
+  if (made)
+    made.value().mutable_flow()->set_event(run_.event());
   if (made && made.value().priority() == 0)
     made.value().set_priority(priority_);
   if (made && x.run_if() == proto::ALWAYS && !flow->has_timeout())
@@ -220,16 +209,15 @@ result<proto::TaskSpec> job_maker::make_task(const proto::FlowJob& x,
   out.clear_split();
   add_script_variables(run_.flow(), out);
   if (!x.split().empty()) {
-    auto text = with.fill(x.split());
-    auto split = text ? parse_split(text.value()) : text.error();
+    auto split = make_split(x.split(), with);
     if (!split)
       return split.error();
     *out.mutable_split() = std::move(split.value());
     out.mutable_split()->set_max_failed(x.task().split().max_failed());
   }
   using pass = text_filler::pass;
-  auto first = count_pieces(out.split()) > 0 ? pass::job : pass::empty_job;
-  if (auto okay = with.fill_payload(out, out.has_split() ? first : pass::only);
+  if (auto okay
+      = with.fill_payload(out, out.has_split() ? pass::job : pass::only);
       !okay)
     return okay.error();
   return out;
@@ -270,45 +258,6 @@ result<std::string> job_maker::result_of_run(const job_end_reader& read) const {
 }
 
 // -- texts --------------------------------------------------------------------
-
-result<proto::Split> parse_split(const std::string& text) {
-  proto::Split out;
-  auto x = without_blanks(text);
-  while (x.ends_with('\n') || x.ends_with('\r'))
-    x.remove_suffix(1);
-  if (x.empty())
-    return bad_input("split: the text is empty; write 0 for no pieces");
-  uint32_t count = 0;
-  auto [end, code] = std::from_chars(x.data(), x.data() + x.size(), count);
-  if (end == x.data() + x.size()) {
-    if (code != std::errc{} || count > max_pieces)
-      return bad_input("split: at most 10000000 pieces are allowed");
-    out.set_count(count);
-    return out;
-  }
-  if (x.starts_with('[')) {
-    if (auto okay = check_json_depth(x); !okay)
-      return bad_input("split: " + okay.error().message);
-    google::protobuf::ListValue list;
-    auto read = google::protobuf::util::JsonStringToMessage(
-      google::protobuf::StringPiece{x.data(), x.size()}, &list);
-    if (!read.ok())
-      return bad_input("split: " + in_quotes(x.substr(0, 80))
-                       + " is not a JSON list");
-    for (auto& item : list.values())
-      out.add_items(item_text(item));
-    return out;
-  }
-  while (!x.empty()) {
-    auto line = x.substr(0, x.find('\n'));
-    x.remove_prefix(std::min(x.size(), line.size() + 1));
-    if (line.ends_with('\r'))
-      line.remove_suffix(1);
-    if (!line.empty())
-      out.add_items(std::string{line});
-  }
-  return out;
-}
 
 result<> check_not_before(const std::string& text) {
   if (text.empty() || parse_time_of_day(text))

@@ -23,11 +23,13 @@ namespace coppice {
 /// Outcome of a job.
 struct job_end {
   proto::TaskState state = proto::TASK_STATE_UNSPECIFIED;
-  std::string result;
+  std::string result{};
+  /// Why *result* is empty although the job reported one.
+  std::string result_lost{};
 };
 
 /// Returns the outcome of a job by its index in the flow.
-using job_end_reader = std::function<job_end(uint32_t)>;
+using job_end_reader = std::function<job_end(uint32_t, bool with_result)>;
 
 /// Turns the jobs of a run into tasks when their turn comes.
 class job_maker {
@@ -66,6 +68,7 @@ public:
 
   /// Returns the result of the run; empty if it needs that of a job which has
   /// not succeeded.
+  /// @returns `invalid_argument` if it needs a value that is lost.
   result<std::string> result_of_run(const job_end_reader& read) const;
 
 private:
@@ -106,9 +109,6 @@ private:
   /// Indexes of the jobs by name.
   std::map<std::string_view, uint32_t> places_;
 };
-
-/// Parses what a job is split by: a number of pieces, a JSON list, or lines.
-result<proto::Split> parse_split(const std::string& text);
 
 /// Checks when a job may begin: "10m" after the jobs before it, or at "06:00".
 result<> check_not_before(const std::string& text);

@@ -9,7 +9,7 @@ namespace coppice {
 
 bool progress_digest::add(const proto::CommandLine& line, int64_t now_ms) {
   if (line.truncated())
-    return complain("it is too long");
+    return add_truncated(line.text());
   auto event = apply_progress_line(tree_, line.text());
   if (!event)
     return complain(event.error().message);
@@ -19,9 +19,12 @@ bool progress_digest::add(const proto::CommandLine& line, int64_t now_ms) {
   }
   if (auto* named = std::get_if<checkpoint_named>(&event.value()))
     return add_checkpoint(std::move(named->path));
-  if (auto* given = std::get_if<result_given>(&event.value()))
-    result_ = std::move(given->text);
-  return false;
+  auto* given = std::get_if<result_given>(&event.value());
+  if (!given)
+    return false;
+  result_ = std::move(*given);
+  return !result_.lost.empty()
+         && complain("the result is lost: " + result_.lost);
 }
 
 std::optional<proto::Progress> progress_digest::take_progress() {
@@ -45,6 +48,14 @@ bool progress_digest::add_checkpoint(std::string path) {
   if (checkpoints_.size() > max_checkpoints)
     checkpoints_.pop_back();
   return is_first;
+}
+
+bool progress_digest::add_truncated(const std::string& text) {
+  progress_tree scratch;
+  auto event = apply_progress_line(scratch, text);
+  if (event && std::holds_alternative<result_given>(event.value()))
+    result_ = {"", std::string{result_too_large}};
+  return complain("it is too long");
 }
 
 bool progress_digest::complain(const std::string& why) {

@@ -47,12 +47,15 @@ public:
     return tree_.to_proto(changed_ms_);
   }
 
-  const std::string& result_text() const {
+  /// Returns the result that the command gave last.
+  const result_given& last_result() const {
     return result_;
   }
 
 private:
   bool add_checkpoint(std::string path);
+
+  bool add_truncated(const std::string& text);
 
   bool complain(const std::string& why);
 
@@ -60,7 +63,7 @@ private:
   int64_t changed_ms_ = 0;
   bool changed_ = false;
   std::vector<std::string> checkpoints_;
-  std::string result_;
+  result_given result_;
   std::optional<std::string> complaint_;
   bool has_complained_ = false;
 };

@@ -3,7 +3,6 @@
 
 #include "runtime/progress/progress_tree.hpp"
 #include "runtime/spelling.hpp"
-#include "runtime/utf8.hpp"
 
 #include <algorithm>
 #include <array>
@@ -106,13 +105,20 @@ result<progress_event> checkpoint_line(progress_tree&, std::string_view line,
   return checkpoint_named{std::string{rest}};
 }
 
-result<progress_event> result_line(progress_tree&, std::string_view line,
+result<progress_event> result_line(progress_tree&, std::string_view,
                                    std::string_view rest) {
-  auto text = to_valid_utf8(rest);
-  if (text.size() > max_result)
-    return bad_line(line, "a result has at most 16384 bytes; write a file and "
-                          "give its name");
-  return result_given{std::move(text)};
+  auto fault = result_fault(rest);
+  return result_given{std::string{fault.empty() ? rest : ""},
+                      std::string{fault}};
+}
+
+result<progress_event> result_lines_line(progress_tree& tree,
+                                         std::string_view line,
+                                         std::string_view rest) {
+  if (auto text = unescape_result(rest))
+    return result_line(tree, line, *text);
+  return result_given{"",
+                      R"(result-lines has an escape other than \n, \r and \\)"};
 }
 
 struct command {
@@ -121,11 +127,13 @@ struct command {
                                 std::string_view rest);
 };
 
-constexpr std::array<command, 5> commands{{{"progress", progress_line},
-                                           {"stage", stage_line},
-                                           {"message", message_line},
-                                           {"checkpoint", checkpoint_line},
-                                           {"result", result_line}}};
+constexpr std::array<command, 6> commands{
+  {{"progress", progress_line},
+   {"stage", stage_line},
+   {"message", message_line},
+   {"checkpoint", checkpoint_line},
+   {"result", result_line},
+   {"result-lines", result_lines_line}}};
 
 } // namespace
 
@@ -140,8 +148,8 @@ result<progress_event> apply_progress_line(progress_tree& tree,
   for (auto& x : commands)
     if (x.name == name)
       return x.run(tree, line, rest);
-  return bad_line(
-    line, "it must begin with progress, stage, message, checkpoint or result");
+  return bad_line(line, "it must begin with progress, stage, message, "
+                        "checkpoint, result or result-lines");
 }
 
 } // namespace coppice

@@ -5,6 +5,7 @@
 
 #include "proto/task.pb.h"
 #include "runtime/error.hpp"
+#include "runtime/progress/result_text.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -119,6 +120,8 @@ struct checkpoint_named {
 /// A line that gave the result of the attempt.
 struct result_given {
   std::string text;
+  /// Why the result cannot be kept; *text* is empty then.
+  std::string lost{};
 
   bool operator==(const result_given&) const = default;
 };
@@ -127,9 +130,6 @@ struct result_given {
 /// empty or changed nothing.
 using progress_event = std::variant<std::monostate, progress_changed,
                                     checkpoint_named, result_given>;
-
-/// Maximum size of a command's result in bytes.
-inline constexpr size_t max_result = 16'384;
 
 /// Carries out one line that a command wrote to its progress descriptor. Words
 /// are separated by spaces or tabs; TEXT, and the PATH of a checkpoint, are the
@@ -141,6 +141,7 @@ inline constexpr size_t max_result = 16'384;
 /// message TEXT                                 message waiting for the disk
 /// checkpoint PATH                              checkpoint state.bin
 /// result TEXT                                  result 42 rows
+/// result-lines TEXT                            result-lines a.csv\nb.csv
 /// ```
 ///
 /// A percentage is a decimal number with an optional '%', clamped to 0 to 100.

@@ -20,7 +20,7 @@ constexpr size_t max_name_bytes = 64;
 /// Bounded because whoever follows the services gets all of them.
 constexpr size_t max_spec_bytes = size_t{16} << 10;
 
-constexpr int max_labels = 16;
+constexpr int max_service_labels = 16;
 
 /// 10 years.
 constexpr int64_t max_span_ms = int64_t{3'653} * 24 * 60 * 60 * 1'000;
@@ -95,7 +95,7 @@ result<> check_spans(const proto::ServiceSpec& x) {
   return ok();
 }
 
-result<> check_environment(const proto::ServiceSpec& x) {
+result<> check_service_environment(const proto::ServiceSpec& x) {
   for (auto& [key, value] : x.environment())
     if (key.empty() || key.find_first_of(std::string_view{"=\0", 2}) != key.npos
         || value.find('\0') != value.npos)
@@ -126,8 +126,8 @@ result<> check_service(const proto::ServiceSpec& x) {
     return error{ec::invalid_argument,
                  "it is larger than " + std::to_string(max_spec_bytes)
                    + " bytes; put long texts into a file"};
-  if (x.labels_size() > max_labels)
-    return wrong("labels", "at most " + std::to_string(max_labels));
+  if (x.labels_size() > max_service_labels)
+    return wrong("labels", "at most " + std::to_string(max_service_labels));
   for (auto& label : x.labels())
     if (auto rule = parse_label_rule(label); !rule)
       return wrong("labels", rule.error().message);
@@ -135,7 +135,7 @@ result<> check_service(const proto::ServiceSpec& x) {
       && (x.health_path().front() != '/'
           || x.health_path().find_first_of(" \r\n") != std::string::npos))
     return wrong("health_path", "must begin with '/' and have no spaces");
-  for (auto check : {check_form, check_spans, check_environment})
+  for (auto check : {check_form, check_spans, check_service_environment})
     if (auto checked = check(x); !checked)
       return checked;
   return ok();

@@ -4,6 +4,7 @@
 #include "runtime/spec/placeholders.hpp"
 
 #include "runtime/name_rule.hpp"
+#include "runtime/spec/date_form.hpp"
 
 #include <algorithm>
 
@@ -16,7 +17,8 @@ constexpr std::string_view closing = "}}";
 
 /// Excludes placeholders of other programs, such as `{{.Id}}`.
 bool is_value_name(std::string_view x) {
-  return is_name(x, x.size()) && is_plain_letter(x.front());
+  return (is_name(x, x.size()) && is_plain_letter(x.front()))
+         || parse_date_form(x);
 }
 
 text_part first_part(std::string_view text) {

@@ -28,7 +28,8 @@ std::string quote_braces(std::string_view text);
 struct text_part {
   /// The part as it is written.
   std::string_view source;
-  /// The name of the placeholder, or the text that *source* stands for.
+  /// The name of the placeholder, which may be a `date_form`, or the text that
+  /// *source* stands for.
   std::string_view text;
   bool is_name = false;
 };

@@ -67,7 +67,7 @@ result<> check_texts(proto::TaskSpec spec, size_t max_payload) {
     longest = std::max(longest, item.size());
   size_t added = 0;
   auto find = [&](std::string_view name) -> std::optional<std::string_view> {
-    if (name == "item" && !items.empty()) {
+    if (name == "item" && spec.split().count() == 0) {
       added += longest;
       return "";
     }
@@ -103,6 +103,9 @@ void make_unsendable(proto::RequestPayload& x, const error& why) {
 
 /// Checks what all pieces have in common.
 result<> check_sample_piece(proto::TaskSpec job) {
+  // An empty list has no sample. This one fits as a program and as a folder.
+  if (count_pieces(job.split()) == 0)
+    job.mutable_split()->add_items("/item");
   if (!job.has_request())
     return check_payload(split_spec{std::move(job)}.piece(0));
   // An item that does not fit fails only its own piece, even the first.

@@ -3,7 +3,7 @@
 
 #include "runtime/task/attempt_end.hpp"
 
-#include "runtime/progress/progress_tree.hpp"
+#include "runtime/progress/result_text.hpp"
 #include "runtime/utf8.hpp"
 
 namespace coppice {
@@ -50,8 +50,10 @@ int rank(proto::Reason why) {
 
 finish_item succeeded(std::string_view text) {
   auto x = make_end(proto::SUCCEEDED, proto::COMPLETED);
-  if (!text.empty())
-    x.set_result(clean_utf8(text, max_result));
+  if (auto fault = result_fault(text); !fault.empty())
+    x.set_result_lost(std::string{fault});
+  else if (!text.empty())
+    x.set_result(std::string{text});
   return x;
 }
 

@@ -13,7 +13,8 @@
 
 namespace coppice {
 
-/// Returns the end of an attempt that succeeded.
+/// Returns the end of an attempt that succeeded. A result that cannot be kept
+/// as it is gets lost, never changed.
 proto::FinishCommand::Item succeeded(std::string_view text);
 
 /// Returns the end of an attempt that failed. Truncates and cleans the message

@@ -9,6 +9,10 @@
 
 namespace coppice {
 
+/// Why a list of results is lost. Replicas write it, too.
+inline constexpr std::string_view results_too_large
+  = "the results of all pieces together have more than 16 KiB";
+
 /// The results of the pieces of a distributed job, as a JSON list of strings.
 ///
 /// Replicas write it, so it must be the same in every version.
@@ -24,6 +28,11 @@ public:
   /// Returns whether the list is too long, so further results do not matter.
   bool is_full() const {
     return text_.size() + 1 > max_bytes_;
+  }
+
+  /// Returns whether the list is too long, and has a result that is not empty.
+  bool is_lost() const {
+    return is_full() && says_something_;
   }
 
   /// Returns the list, or an empty string if it is too long or all results are

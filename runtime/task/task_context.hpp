@@ -32,7 +32,8 @@ struct task_result {
   task_result(std::string x) : text(std::move(x)) {} // NOLINT
   task_result(const char* x) : text(x) {}            // NOLINT
 
-  /// At most 16 KiB of UTF-8.
+  /// At most 16 KiB of UTF-8. Any other text is lost, which fails a job that
+  /// uses it.
   std::string text;
 };
 

@@ -3,20 +3,17 @@
 
 #include "runtime/trigger/event_data.hpp"
 
-#include "runtime/json_shape.hpp"
+#include "runtime/fill/json_members.hpp"
+#include "runtime/fill/json_syntax.hpp"
 #include "runtime/name_rule.hpp"
 #include "runtime/proto_json.hpp"
 #include "runtime/spelling.hpp"
 #include "runtime/utf8.hpp"
 
-#include <boost/property_tree/json_parser.hpp>
-#include <boost/property_tree/ptree.hpp>
 #include <google/protobuf/struct.pb.h>
 
 #include <algorithm>
-#include <map>
 #include <optional>
-#include <sstream>
 #include <vector>
 
 namespace coppice {
@@ -49,74 +46,46 @@ error no_such_event(const std::string& name) {
                              : "; did you mean " + in_quotes(meant) + "?")};
 }
 
-/// Parses JSON. Values stay as written, so a large number keeps its digits.
-std::optional<boost::property_tree::ptree> read(const std::string& data) {
-  if (!check_json_depth(data))
-    return std::nullopt;
-  std::istringstream in{data};
-  boost::property_tree::ptree out;
-  try {
-    boost::property_tree::read_json(in, out);
-  } catch (const boost::property_tree::json_parser_error&) {
-    return std::nullopt;
-  }
-  return out;
-}
-
-/// Returns a nested list or object as JSON.
-std::string nested_value(const google::protobuf::Value& all,
-                         std::string_view path) {
-  auto* at = &all;
-  while (!path.empty()) {
-    auto name = path.substr(0, path.find('.'));
-    path.remove_prefix(std::min(name.size() + 1, path.size()));
-    auto& fields = at->struct_value().fields();
-    auto found = fields.find(std::string{name});
-    if (found == fields.end())
-      return {};
-    at = &found->second;
-  }
-  return to_json(*at);
-}
-
 /// The data of an event, each part of which is parsed only once.
 class parsed_event {
 public:
-  explicit parsed_event(const std::string& text)
-    : data_(text),
-      texts_(read(text)) {
+  explicit parsed_event(const std::string& text) : root_{text} {
     // nop
   }
 
   const std::string& data() const {
-    return data_;
+    return root_.json;
   }
 
-  std::string get(const std::string& path) {
-    auto found = texts_ ? texts_->get_child_optional(path) : boost::none;
-    if (!found)
-      return {};
-    if (found->empty())
-      return found->data();
-    if (!all_.has_struct_value()
-        && !from_json(data_, *all_.mutable_struct_value()))
-      return {};
-    auto [known, is_new] = nested_.try_emplace(path);
-    if (is_new)
-      known->second = nested_value(all_, path);
-    return known->second;
+  std::string get(std::string_view path) {
+    auto* at = &root_;
+    for (size_t begin = 0; at && begin <= path.size();) {
+      auto name = path.substr(begin, path.find('.', begin) - begin);
+      at = find_field(*at, name);
+      begin += name.size() + 1;
+    }
+    return at ? json_value_text(at->json).value_or("") : "";
   }
 
 private:
-  std::string data_;
+  struct value {
+    std::string json;
+    std::string name{};
+    /// Sorted by name, once they are needed.
+    std::vector<value> fields{};
+  };
 
-  std::optional<boost::property_tree::ptree> texts_;
+  static value* find_field(value& x, std::string_view name) {
+    if (x.fields.empty() && trim_json(x.json).starts_with('{')) {
+      for (auto& member : json_members(x.json))
+        x.fields.push_back({std::move(member.json), std::move(member.name)});
+      std::ranges::stable_sort(x.fields, {}, &value::name);
+    }
+    auto found = std::ranges::lower_bound(x.fields, name, {}, &value::name);
+    return found != x.fields.end() && found->name == name ? &*found : nullptr;
+  }
 
-  /// Read when the first list or object is needed.
-  google::protobuf::Value all_;
-
-  /// Lists and objects as JSON, by path.
-  std::map<std::string, std::string> nested_;
+  value root_;
 };
 
 } // namespace
@@ -159,7 +128,22 @@ std::string event_value(const std::string& data, std::string_view path) {
   thread_local std::optional<parsed_event> last;
   if (!last || last->data() != data)
     last.emplace(data);
-  return last->get(std::string{path});
+  return last->get(path);
+}
+
+result<std::string> event_placeholder(const std::string& data,
+                                      std::string_view name) {
+  constexpr std::string_view prefix = "event.";
+  if (name == "event")
+    return data;
+  if (!name.starts_with(prefix))
+    return error{ec::not_found,
+                 in_quotes("{{" + std::string{name} + "}}") + " has no value"};
+  if (name == "event.result"
+      && event_value(data, "name").starts_with(ended_prefix))
+    if (auto why = event_value(data, "result_lost"); !why.empty())
+      return error{ec::invalid_argument, "'{{event.result}}' is lost: " + why};
+  return event_value(data, name.substr(prefix.size()));
 }
 
 result<> check_event_data(const std::string& x) {
@@ -179,7 +163,7 @@ result<> check_event_data(const std::string& x) {
                  "the data of an event must be a JSON object, such as"
                  " {\"order\": 17}: "
                    + okay.error().message};
-  if (!read(x))
+  if (!is_json_value(x))
     return error{ec::invalid_argument,
                  "the data of an event is not valid JSON: names and texts need "
                  "double quotes, and no comma may follow the last value"};

@@ -36,9 +36,16 @@ std::string event_name(const proto::Event& x);
 /// Returns the data of an event, as a JSON object.
 std::string event_data(const proto::Event& x);
 
-/// Returns a value from the data of an event; empty if there is none.
+/// Returns a value from the data of an event; empty if there is none. Numbers
+/// stay as written, also in lists and objects, which lose their white space.
 /// @param path Names separated by dots: "order.id".
 std::string event_value(const std::string& data, std::string_view path);
+
+/// Returns the value of `{{event}}` or `{{event.PATH}}`.
+/// @returns `not_found` for any other name, and `invalid_argument` for the
+///          result of a run if it is lost.
+result<std::string> event_placeholder(const std::string& data,
+                                      std::string_view name);
 
 /// Checks the data that a user sends with an event.
 /// @returns `invalid_argument`

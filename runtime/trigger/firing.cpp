@@ -6,14 +6,18 @@
 #include "runtime/duration.hpp"
 #include "runtime/fill/text_filler.hpp"
 #include "runtime/flow/flow_plan.hpp"
+#include "runtime/flow/flow_values.hpp"
+#include "runtime/flow/run_dates.hpp"
 #include "runtime/name_rule.hpp"
 #include "runtime/spec/payload_check.hpp"
+#include "runtime/spec/placeholders.hpp"
 #include "runtime/spelling.hpp"
 #include "runtime/stable_hash.hpp"
 #include "runtime/trigger/event_data.hpp"
 #include "runtime/trigger/firing_place.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 namespace coppice {
@@ -51,24 +55,57 @@ std::string_view time_in(std::string_view key) {
            : std::string_view{};
 }
 
-/// Fills values into the parameters; what has none stays as it is.
+std::string result_of_only_job() {
+  return std::string{"{{"} + only_job + ".result}}";
+}
+
+/// Returns the value of a placeholder in `with`, or `not_found`.
+result<std::string> firing_value(const proto::FlowRun& run,
+                                 std::string_view name) {
+  auto form = parse_date_form(name);
+  return form ? date_value(run, *form) : event_placeholder(run.event(), name);
+}
+
+/// Fills values into the parameters. A stored trigger may have a name without a
+/// value, which stays as it is.
 result<> fill_parameters(const proto::FlowRun& run, flow_parameters& xs) {
-  auto find = [&](std::string_view name) -> result<std::string> {
-    if (name == "date" || name == "time")
-      return name == "date" ? date_text(run) : time_text(run);
-    if (name == "event")
-      return run.event();
-    if (name.starts_with("event."))
-      return event_value(run.event(), name.substr(6));
-    return error{ec::not_found, std::string{name}};
-  };
-  text_filler with{find, max_filled_bytes};
-  for (auto& [name, text] : xs)
-    if (auto filled = with.fill(text))
-      text = std::move(filled.value());
-    else if (filled.error().code != ec::not_found)
-      return filled.error();
+  text_filler with{[&](auto name) { return firing_value(run, name); },
+                   max_filled_bytes};
+  for (auto& [name, text] : xs) {
+    std::string out;
+    for (auto& part : cut_at_placeholders(text)) {
+      auto filled = with.fill(part.source);
+      if (!filled && filled.error().code != ec::not_found)
+        return filled.error();
+      out += filled ? filled.value() : part.source;
+    }
+    text = std::move(out);
+  }
   return ok();
+}
+
+result<> check_with_text(const std::string& key, const std::string& text) {
+  for (auto& part : cut_at_placeholders(text))
+    if (part.is_name && !firing_value({}, part.text))
+      return error{ec::invalid_argument,
+                   key + ": " + in_quotes(part.source)
+                     + " has no value here; use {{date}}, {{time}} or "
+                       "{{event.NAME}}, or write {{{{ for literal braces"};
+  return check_new_text(key, text);
+}
+
+/// Keeps the default timeout of a run from cutting its only task short.
+void make_room_for(const proto::TaskSpec& task, proto::TaskSpec& run) {
+  // The time of a task counts from its first lease, that of its run earlier.
+  constexpr std::chrono::hours room_to_wait{24};
+  if (!task.timeouts().has_total())
+    return;
+  auto own = to_milliseconds(task.timeouts().total());
+  auto& total = *run.mutable_timeouts()->mutable_total();
+  if (own.count() == 0)
+    total = to_proto(max_stated_duration);
+  else if (own + room_to_wait > to_milliseconds(total))
+    total = to_proto(std::min(own + room_to_wait, max_stated_duration));
 }
 
 } // namespace
@@ -165,8 +202,13 @@ const proto::Flow* flow_of(const proto::Trigger& x, const flow_finder& find,
   auto& job = *made.add_jobs();
   job.set_name(only_job);
   *job.mutable_task() = x.task();
-  made.set_result(std::string{"{{"} + only_job + ".result}}");
+  made.set_result(result_of_only_job());
   return &made;
+}
+
+bool is_flow_of_task(const proto::Flow& x) {
+  return x.jobs_size() == 1 && x.jobs(0).name() == only_job
+         && x.result() == result_of_only_job();
 }
 
 result<proto::TaskSpec> make_firing(const proto::Trigger& x, int64_t seconds,
@@ -184,8 +226,10 @@ result<proto::TaskSpec> make_firing(const proto::Trigger& x, int64_t seconds,
   if (auto okay = fill_parameters(now, with); !okay)
     return okay.error();
   auto out = start_flow(*flow, with, {seconds, now.zone()}, find);
-  if (out)
-    out.value().mutable_flow()->set_event(event);
+  if (!out)
+    return out;
+  out.value().mutable_flow()->set_event(event);
+  make_room_for(x.task(), out.value());
   return out;
 }
 
@@ -232,6 +276,27 @@ result<> check_trigger(const proto::Trigger& x, const flow_finder& find) {
     return refuse(text.starts_with("command: ") ? text : "with: " + text);
   }
   return ok();
+}
+
+result<> check_trigger_values(const proto::Trigger& x) {
+  for (auto& [name, text] : x.with())
+    if (auto okay = check_with_text("with." + name, text); !okay)
+      return okay;
+  proto::Flow made;
+  if (x.has_task())
+    flow_of(x, nullptr, made);
+  auto okay = check_new_values(made);
+  if (!okay)
+    okay.error().message.replace(0, okay.error().message.find(':'), "command");
+  return okay;
+}
+
+bool has_date_arithmetic(const proto::Trigger& x) {
+  proto::Flow made;
+  if (x.has_task())
+    return has_date_arithmetic(*flow_of(x, nullptr, made));
+  return std::any_of(x.with().begin(), x.with().end(),
+                     [](auto& y) { return has_date_arithmetic(y.second); });
 }
 
 } // namespace coppice

@@ -71,6 +71,9 @@ proto::Trigger trigger_in(const proto::DefinitionRow& x);
 const proto::Flow* flow_of(const proto::Trigger& x, const flow_finder& find,
                            proto::Flow& made);
 
+/// Returns whether *x* is what `flow_of` makes of a task.
+bool is_flow_of_task(const proto::Flow& x);
+
 /// Creates the run that a trigger starts.
 /// @param event Data of the event that it starts for.
 /// @returns `invalid_argument`, or `not_found` if there is no such flow.
@@ -84,5 +87,12 @@ int64_t delay_of(const proto::Trigger& x);
 /// Checks everything in a trigger except its schedule.
 /// @returns `invalid_argument`; the text begins with the key that is wrong.
 result<> check_trigger(const proto::Trigger& x, const flow_finder& find);
+
+/// Does for a trigger what `check_new_values` does for a flow, and checks that
+/// each placeholder in `with` has a value.
+result<> check_trigger_values(const proto::Trigger& x);
+
+/// Returns whether the task or `with` shifts or formats a date or time.
+bool has_date_arithmetic(const proto::Trigger& x);
 
 } // namespace coppice

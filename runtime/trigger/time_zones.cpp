@@ -195,6 +195,11 @@ std::string time_zone::format(int64_t seconds) const {
                       rules_->zone);
 }
 
+std::string time_zone::format(int64_t seconds,
+                              const std::string& pattern) const {
+  return cctz::format(pattern, to_moment(seconds), rules_->zone);
+}
+
 std::string time_zone::local_text(int64_t seconds) const {
   return cctz::format("%E4Y-%m-%dT%H:%M:%S", to_moment(seconds), rules_->zone);
 }

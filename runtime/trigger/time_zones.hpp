@@ -42,6 +42,9 @@ public:
   /// Renders a moment with its offset, e.g. "2026-10-25T02:30:00+01:00".
   std::string format(int64_t seconds) const;
 
+  /// Renders a moment by a pattern, as `strftime` does.
+  std::string format(int64_t seconds, const std::string& pattern) const;
+
   /// Renders the local time of a moment, e.g. "2026-10-25T02:30:00".
   std::string local_text(int64_t seconds) const;
 

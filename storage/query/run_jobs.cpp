@@ -50,6 +50,7 @@ void run_jobs::reopen(const proto::TaskRow& run, const proto::TaskRow& row,
   out.set_reason(proto::AFTER_OTHERS);
   out.clear_error();
   out.clear_result();
+  out.clear_result_lost();
   out.clear_progress();
 }
 

@@ -123,6 +123,7 @@ void add_latest(const table_view& view, const task_id& id,
     *out.mutable_error() = last->error();
   out.set_exit_status(last->exit_status());
   out.set_result(last->result());
+  out.set_result_lost(last->result_lost());
 }
 
 proto::Task assemble(const table_view& view, const task_id& id,

@@ -94,6 +94,9 @@ proto::Attempt to_attempt(context ctx, const proto::TaskRow& row,
   }
   x.set_exit_status(item.exit_status());
   x.set_result(std::string{utf8_prefix(item.result(), max_result_bytes)});
+  if (!item.result_lost().empty() && get_format(ctx.view) >= scripts_format)
+    x.set_result_lost(
+      std::string{utf8_prefix(item.result_lost(), max_message_bytes)});
   if (item.has_progress())
     *x.mutable_progress() = bounded(item.progress());
   x.set_resumed_bytes(item.resumed_bytes());

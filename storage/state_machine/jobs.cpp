@@ -6,6 +6,7 @@
 
 #include "runtime/task/result_list.hpp"
 #include "storage/state_machine/commands.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -114,18 +115,26 @@ private:
   bool told_ = false;
 };
 
-/// Returns the results of all pieces as a list; empty if it is too long, or no
-/// piece has one.
-std::string all_results(context ctx, const id_range& pieces) {
+/// Sets the results of all pieces as a list, unless it is too long, or no piece
+/// has one. Replicas store these texts, so they must be the same in every
+/// version.
+void collect_results(context ctx, const id_range& pieces, proto::Attempt& out) {
+  auto records_loss = get_format(ctx.view) >= scripts_format;
   result_list list{max_result_bytes};
   for (uint32_t i = 0; i < pieces.count && !list.is_full(); ++i) {
     auto piece = pieces.at(i);
     auto row = get_task(ctx.view, piece);
     auto last
       = row ? get_attempt(ctx.view, piece, row->attempt()) : std::nullopt;
+    if (records_loss && last && last->outcome() == proto::SUCCEEDED
+        && !last->result_lost().empty())
+      return out.set_result_lost("piece " + std::to_string(i) + ": "
+                                 + last->result_lost());
     list.add(last ? last->result() : "");
   }
-  return list.text();
+  out.set_result(list.text());
+  if (records_loss && list.is_lost())
+    out.set_result_lost(std::string{results_too_large});
 }
 
 /// Replicas store this text, so it must be the same in every version.
@@ -147,7 +156,7 @@ void end_job(context ctx, const task_id& id, proto::TaskRow& row) {
   } else if (job.pieces() - job.succeeded() <= job.may_fail()) {
     x.set_outcome(proto::SUCCEEDED);
     x.set_reason(proto::COMPLETED);
-    x.set_result(all_results(ctx, parts_of(id, row)));
+    collect_results(ctx, parts_of(id, row), x);
   } else {
     x.set_outcome(proto::FAILED);
     x.set_reason(proto::PIECES_FAILED);

@@ -5,6 +5,7 @@
 // whatever it proposes, even if that arrives twice or late.
 
 #include "storage/state_machine/commands.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <utility>
 
@@ -111,6 +112,8 @@ bool end_run(context ctx, const task_id& id, proto::TaskRow& row,
   if (item.has_error())
     *x.mutable_error() = item.error();
   x.set_result(item.result());
+  if (get_format(ctx.view) >= scripts_format)
+    x.set_result_lost(item.result_lost());
   put_attempt(ctx.view, id, x);
   row.set_tries(row.tries() + 1);
   row.mutable_job()->clear_queued_ms();

@@ -65,8 +65,12 @@ coppice_add_fuzzer(definition RUNS 2000
     config/node/quoting.cpp runtime/text_decoder.cpp)
 coppice_add_fuzzer(json RUNS 5000
   SOURCES runtime/json_cutter.cpp runtime/json_shape.cpp)
+coppice_add_fuzzer(placeholders RUNS 10000
+  SOURCES runtime/spec/placeholders.cpp runtime/spec/date_form.cpp
+    runtime/spec/item_list.cpp runtime/fill/text_filler.cpp
+    runtime/fill/json_members.cpp runtime/flow/run_dates.cpp)
 coppice_add_fuzzer(progress RUNS 10000
-  SOURCES runtime/progress/progress_*.cpp runtime/os/line_cutter.cpp)
+  SOURCES runtime/progress/*.cpp runtime/os/line_cutter.cpp)
 coppice_add_fuzzer(words RUNS 10000 SOURCES config/node/quoting.cpp)
 
 # Never built: it gives scripts/lint the compile commands.

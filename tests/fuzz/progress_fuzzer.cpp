@@ -46,7 +46,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   progress_digest digest;
   for (auto& x : whole)
     check_line(digest, x);
-  auto& last = digest.result_text();
+  auto& last = digest.last_result().text;
   require(last.size() <= max_result && is_valid_utf8(last),
           "a result is short UTF-8");
   return 0;

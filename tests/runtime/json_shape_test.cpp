@@ -4,8 +4,8 @@
 #include "runtime/json_shape.hpp"
 
 #include "proto/http.pb.h"
-#include "runtime/flow/job_maker.hpp"
 #include "runtime/proto_json.hpp"
+#include "runtime/spec/item_list.hpp"
 
 #include <caf/test/unit_test.hpp>
 

@@ -217,7 +217,7 @@ void exec_run_state::on_exited(const proto::CommandExited& x) {
     note("process " + std::to_string(x.outlived_by())
          + " is still running: it belongs to another user, as after sudo, and "
            "this node may not stop it");
-  auto result_text = digest->with(&progress_digest::result_text);
+  auto given = digest->with(&progress_digest::last_result);
   proto::FinishCommand::Item end;
   if (x.stopped()) {
     end = failed("node_stopping", "the node was stopped");
@@ -227,7 +227,7 @@ void exec_run_state::on_exited(const proto::CommandExited& x) {
     end = failed("signal_" + number, "signal " + number + " ended the command");
     end.set_exit_status(128 + x.signal());
   } else if (x.code() == 0) {
-    end = succeeded(result_text);
+    end = succeeded("");
   } else {
     auto number = std::to_string(x.code());
     end = failed("exit_" + number,
@@ -238,8 +238,8 @@ void exec_run_state::on_exited(const proto::CommandExited& x) {
   // Either the command itself was killed, or a process it waited for.
   auto killed = end.exit_status() == 128 + SIGKILL;
   end.set_out_of_memory(killed && count_oom_kills() > oom_kills);
-  if (end.outcome() != proto::SUCCEEDED && !result_text.empty())
-    end.set_result(clean_utf8(result_text, max_result));
+  end.set_result(std::move(given.text));
+  end.set_result_lost(std::move(given.lost));
   say_ended(std::move(end));
 }
 

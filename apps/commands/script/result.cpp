@@ -3,15 +3,33 @@
 
 #include "apps/cli/command_list.hpp"
 #include "apps/commands/script/progress_line.hpp"
+#include "runtime/progress/result_text.hpp"
+
+#include <cstddef>
+#include <string>
 
 namespace coppice {
 
 namespace {
 
+exit_code report_result(context& ctx, const std::string& text) {
+  // Even of a text that is too large: the node must know that it is lost.
+  for (auto& line : result_protocol_lines(text))
+    if (auto code = write_protocol_line(ctx, line); code != exit_code::success)
+      return code;
+  if (text.size() <= max_result)
+    return exit_code::success;
+  ctx.complain("the result is lost: " + std::string{result_too_large});
+  return exit_code::usage;
+}
+
 result<action> prepare_result(const arguments& args) {
   if (args.words.empty())
     return usage_error("the text is missing");
-  return protocol_action("result " + protocol_text(args.words));
+  auto text = args.words.front();
+  for (size_t i = 1; i < args.words.size(); ++i)
+    text += " " + args.words[i];
+  return action{[text](context& ctx) { return report_result(ctx, text); }};
 }
 
 } // namespace
@@ -20,7 +38,8 @@ const command result_command_info{
   .name = "result",
   .brief = "report the task's result",
   .synopsis = "TEXT...",
-  .text = "The result is kept with the task; the last one counts.\n"
+  .text = "The result is kept with the task; the last one counts. It may\n"
+          "have several lines, and at most 16 KiB.\n"
           "\n"
           "Example: coppice result 42 rows in /srv/out.csv\n",
   .declare = nullptr,

@@ -5,8 +5,8 @@
 
 #include "apps/render/text.hpp"
 #include "runtime/os/unique_fd.hpp"
+#include "runtime/spec/item_list.hpp"
 #include "runtime/spec/split_spec.hpp"
-#include "runtime/text_decoder.hpp"
 #include "runtime/utf8.hpp"
 
 #include <fcntl.h>
@@ -15,7 +15,6 @@
 #include <array>
 #include <cerrno>
 #include <cstring>
-#include <string_view>
 
 namespace coppice {
 
@@ -24,24 +23,6 @@ namespace {
 /// Nodes have a lower limit by default; this one only keeps a mistake from
 /// filling the memory.
 constexpr size_t most_input = 64 << 20;
-
-/// Adds an item for each line that is not empty.
-result<> add_items(std::string_view text, proto::Split& out) {
-  while (!text.empty()) {
-    auto end = text.find('\n');
-    auto line = text.substr(0, end);
-    text.remove_prefix(end == std::string_view::npos ? text.size() : end + 1);
-    if (line.ends_with('\r'))
-      line.remove_suffix(1);
-    if (line.empty())
-      continue;
-    if (!is_valid_utf8(line))
-      return usage_error("--split: the item " + quote(std::string{line})
-                         + " is not valid UTF-8");
-    out.add_items(std::string{line});
-  }
-  return ok();
-}
 
 } // namespace
 
@@ -75,8 +56,11 @@ result<> set_split(const arguments& args, proto::TaskSpec& spec) {
     return ok();
   }
   auto text = read_input("--split", what.substr(1));
-  return text ? add_items(decode_text(text.value()), split)
-              : result<>{text.error()};
+  if (!text)
+    return text.error();
+  if (auto okay = read_items(text.value(), split); !okay)
+    return usage_error("--split: " + okay.error().message);
+  return ok();
 }
 
 result<std::string> read_input(const std::string& option,

@@ -186,6 +186,14 @@ CAF_TEST(exit status 0 is success and the result is what was said) {
   CAF_CHECK_EQUAL(x.result(), "42 rows");
 }
 
+CAF_TEST(a result that is too large is lost and the command succeeds) {
+  launch();
+  line("result " + std::string(max_result + 1, 'x'));
+  auto x = exit_with(0);
+  CAF_CHECK_EQUAL(x.outcome(), proto::SUCCEEDED);
+  CAF_CHECK(x.result().empty() && x.result_lost() == result_too_large);
+}
+
 CAF_TEST(any other exit status fails with its own code) {
   launch();
   auto x = exit_with(2);

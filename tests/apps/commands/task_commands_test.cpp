@@ -117,6 +117,16 @@ CAF_TEST(scripts speak to the descriptor that the node gave them) {
   CAF_CHECK(complains("cannot write to descriptor"));
 }
 
+CAF_TEST(a result keeps its lines and one that is too large is reported) {
+  task_environment task;
+  auto large = std::string(16'385, 'x');
+  CAF_CHECK(run({"result", "a\nb"}) == exit_code::success);
+  CAF_CHECK(run({"result", large + "yz"}) == exit_code::usage);
+  CAF_CHECK(complains("more than 16 KiB"));
+  CAF_CHECK(task.written()
+            == "result a b\nresult-lines a\\nb\nresult " + large + "\n");
+}
+
 CAF_TEST(a checkpoint is copied into the folder of the attempt) {
   task_environment task;
   auto state = task.files.path() / "state";

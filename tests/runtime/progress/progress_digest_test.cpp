@@ -6,6 +6,7 @@
 #include <caf/test/unit_test.hpp>
 
 #include <string>
+#include <vector>
 
 using namespace coppice;
 
@@ -23,7 +24,7 @@ CAF_TEST(a flood wakes the owner once for each kind of news and keeps the last) 
   CAF_CHECK_EQUAL(wakes, 3);
   CAF_CHECK(digest.take_progress().value().percent() == 99);
   CAF_CHECK(!digest.take_progress());
-  CAF_CHECK_EQUAL(digest.result_text(), "99");
+  CAF_CHECK_EQUAL(digest.last_result().text, "99");
   auto files = digest.take_checkpoints();
   CAF_REQUIRE_EQUAL(files.size(), progress_digest::max_checkpoints);
   CAF_CHECK_EQUAL(files.front(), "99");
@@ -31,4 +32,33 @@ CAF_TEST(a flood wakes the owner once for each kind of news and keeps the last) 
   CAF_CHECK(!digest.add(line, 100));
   line.set_text("checkpoint next");
   CAF_CHECK(digest.add(line, 100));
+}
+
+CAF_TEST(a result that cannot be kept replaces the one before it) {
+  for (auto& text :
+       {"result " + std::string(max_result + 1, 'x'),
+        std::string{"result \xFF"}, std::string{"result-lines a\\"},
+        std::string{"result cut"}}) {
+    progress_digest digest;
+    proto::CommandLine line;
+    line.set_text("result first");
+    digest.add(line, 0);
+    line.set_text(text);
+    line.set_truncated(text == "result cut");
+    CAF_CHECK(digest.add(line, 0));
+    CAF_CHECK(digest.take_complaint());
+    CAF_CHECK(digest.last_result().text.empty());
+    CAF_CHECK(!digest.last_result().lost.empty());
+    line.set_text("result last");
+    line.set_truncated(false);
+    digest.add(line, 0);
+    CAF_CHECK(digest.last_result() == result_given{"last"});
+  }
+}
+
+CAF_TEST(older nodes understand the first line of every result) {
+  using lines = std::vector<std::string>;
+  CAF_CHECK(result_protocol_lines("a\\n") == lines{"result a\\n"});
+  lines both{"result a  \\", "result-lines a\\r\\n\\\\"};
+  CAF_CHECK(result_protocol_lines("a\r\n\\") == both);
 }

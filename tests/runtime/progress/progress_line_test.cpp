@@ -95,8 +95,8 @@ CAF_TEST(message checkpoint and result take the rest of the line) {
   CAF_CHECK(apply("checkpoint /tmp/\xFF")
             == progress_event{checkpoint_named{"/tmp/\xFF"}});
   CAF_CHECK(apply("result 42 rows") == progress_event{result_given{"42 rows"}});
-  CAF_CHECK(apply("result \xFF")
-            == progress_event{result_given{"\xEF\xBF\xBD"}});
+  CAF_CHECK(apply("result a\\n") == progress_event{result_given{"a\\n"}});
+  CAF_CHECK(apply("result-lines a\\n") == progress_event{result_given{"a\n"}});
   CAF_CHECK(apply("result") == progress_event{result_given{""}});
 }
 
@@ -112,7 +112,7 @@ CAF_TEST(an error shows the line and what to write) {
                   "indexing'");
   CAF_CHECK_EQUAL(error_of("Progress 40"),
                   "progress line 'Progress 40': it must begin with progress, "
-                  "stage, message, checkpoint or result");
+                  "stage, message, checkpoint, result or result-lines");
   CAF_CHECK_EQUAL(error_of("checkpoint"),
                   "progress line 'checkpoint': a file is missing; write "
                   "'checkpoint PATH'");
@@ -149,8 +149,11 @@ CAF_TEST(lines that are wrong change nothing) {
                     "progressive 4"sv,
                     "\0"sv})
     CAF_CHECK(!error_of(line).empty());
-  CAF_CHECK(!error_of("result " + std::string(max_result + 1, 'x')).empty());
-  apply("result " + std::string(max_result, 'x'));
+  auto longest = std::string(max_result, 'x');
+  CAF_CHECK(apply("result " + longest)
+            == progress_event{result_given{longest}});
+  progress_event lost = result_given{"", std::string{result_too_large}};
+  CAF_CHECK(apply("result x" + longest) == lost);
 }
 
 CAF_TEST(garbage never crashes and never leaves the bounds) {

@@ -49,6 +49,21 @@ uint32_t may_fail(const std::string& text, uint32_t pieces) {
 
 } // namespace
 
+CAF_TEST(an empty list may use its items anywhere) {
+  proto::TaskSpec x;
+  x.set_kind("exec");
+  x.mutable_exec()->add_argv("{{item}}");
+  x.mutable_split();
+  CAF_CHECK(check_split(x, 1'000));
+}
+
+CAF_TEST(a piece keeps a date form that was stored as text) {
+  proto::TaskSpec x;
+  x.set_text("{{ date:%Y }} {{item}}");
+  x.mutable_split()->add_items("a");
+  CAF_CHECK(split_spec{x}.piece(0).text() == "{{ date:%Y }} a");
+}
+
 CAF_TEST(a piece has a spec like any other task) {
   auto x = split_spec{job()}.piece(1);
   CAF_CHECK(!x.has_split() && !x.has_delay() && x.idempotency_key().empty());

@@ -38,9 +38,11 @@ CAF_TEST(the reason that says most about the task wins) {
 }
 
 CAF_TEST(what an attempt says can be sent) {
-  auto odd = succeeded("a\xFF");
-  CAF_CHECK_EQUAL(odd.result(), "a\xEF\xBF\xBD");
-  CAF_CHECK(succeeded(std::string(100'000, 'x')).result().size() <= 16'384);
+  for (auto& text : {std::string{"a\xFF"}, std::string(16'385, 'x')}) {
+    auto odd = succeeded(text);
+    CAF_CHECK(odd.outcome() == proto::SUCCEEDED && odd.result().empty());
+    CAF_CHECK(!odd.result_lost().empty());
+  }
   auto x = failed("exit_1", std::string(10'000, 'x'));
   CAF_CHECK_EQUAL(x.error().code(), "exit_1");
   CAF_CHECK_EQUAL(x.error().message().size(), 4'096u);

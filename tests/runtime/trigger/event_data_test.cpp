@@ -34,6 +34,17 @@ CAF_TEST(a value of an event is what was written) {
   CAF_CHECK_EQUAL(event_value("", "x"), "");
 }
 
+CAF_TEST(numbers in lists and objects keep their digits) {
+  auto data = R"({"a": {"z": 3.10, "b": [9007199254740993, 1e3, " ]"]},
+                  "no": [], "\u0041": null})";
+  CAF_CHECK_EQUAL(event_value(data, "a"),
+                  R"({"z":3.10,"b":[9007199254740993,1e3," ]"]})");
+  CAF_CHECK_EQUAL(event_value(data, "no"), "[]");
+  CAF_CHECK_EQUAL(event_value(data, "A"), "null");
+  for (auto* half : {R"({"a": "\uD800"})", R"({"a": "\uDC00"})"})
+    CAF_CHECK(!check_event_data(half));
+}
+
 CAF_TEST(what is no JSON object is refused) {
   auto deep = std::string(8'000, '[');
   for (auto& bad : {std::string{""}, std::string{"[]"}, std::string{"17"},

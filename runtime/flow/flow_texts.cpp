@@ -1,0 +1,31 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "runtime/flow/flow_texts.hpp"
+
+#include "runtime/spec/payload_texts.hpp"
+
+namespace coppice {
+
+void visit_job_texts(const proto::FlowJob& x, const flow_text_visitor& visit) {
+  auto key = "jobs." + x.name();
+  for (auto& text : x.when())
+    visit(key + ".when", text, false);
+  visit(key + ".split", x.split(), false);
+  for (auto& [name, text] : x.with())
+    visit(key + ".with." + name, text, false);
+  auto task = x.task();
+  for_each_text(task, [&](const char*, std::string& text) {
+    visit(key, text, !x.split().empty());
+  });
+}
+
+void visit_flow_texts(const proto::Flow& x, const flow_text_visitor& visit) {
+  for (auto& [name, text] : x.parameters())
+    visit("parameters." + name, text, false);
+  for (auto& job : x.jobs())
+    visit_job_texts(job, visit);
+  visit("result", x.result(), false);
+}
+
+} // namespace coppice
