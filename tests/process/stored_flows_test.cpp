@@ -89,7 +89,35 @@ struct fixture : stored_data {
     CAF_CHECK_EQUAL(firings_of("ops/deploy"), 2);
     CAF_CHECK_EQUAL(node.stop(), 0);
   }
+
+  /// The run 1.1.8 is queued behind 1.1.5, and a result of 1.1.11 is lost.
+  void check_format_10() {
+    start();
+    check_tasks(formats / "10/tasks.json", 5);
+    CAF_CHECK(says({"task", "1.1.8", "--json"}, R"("queued":true)"));
+    for (std::string run : {"1.1.5", "1.1.8"}) {
+      CAF_CHECK(eventually([&] {
+        return says({"flow", "status", run}, "resume");
+      }));
+      CAF_CHECK_EQUAL(coppice({"resume", run + "/gate"}).code, 0);
+      CAF_CHECK(has_result(run, "year 2026"));
+    }
+    CAF_CHECK_EQUAL(coppice({"resume", "1.1.11/use"}).code, 0);
+    CAF_CHECK(eventually([&] {
+      return says({"task", "1.1.11/read"}, "16 KiB");
+    }));
+    CAF_CHECK(says({"trigger", "show", "shop/late"}, "web1"));
+    CAF_CHECK(says({"task", "1.1.17"}, "false"));
+    CAF_CHECK(
+      says({"flow", "start", "shop/typo", "--key", "first"}, "1.1.17\n"));
+    CAF_CHECK(says({"flow", "backfill", "shop/daily", "--from", "2026-12-02",
+                    "--to", "2026-12-02"},
+                   "failed before"));
+    CAF_CHECK_EQUAL(node.stop(), 0);
+  }
 };
+
+constexpr int64_t format_10_at = 1'798'227'300;
 
 constexpr int64_t format_9_at = 1'798'203'400;
 
@@ -121,6 +149,18 @@ CAF_TEST(a backup of format 9 opens whole) {
   set_date(format_9_at);
   restore(formats / "9/backup.coppice.zst");
   check_format_9();
+}
+
+CAF_TEST(a data folder of format 10 opens whole) {
+  set_date(format_10_at);
+  unpack(formats / "10/data.tar.zst");
+  check_format_10();
+}
+
+CAF_TEST(a backup of format 10 opens whole) {
+  set_date(format_10_at);
+  restore(formats / "10/backup.coppice.zst");
+  check_format_10();
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()
