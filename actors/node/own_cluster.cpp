@@ -67,8 +67,10 @@ result<api_actor> start(caf::actor_system& sys, own_cluster_options options) {
   part.groups.replicate.troubles = options.troubles;
   // The node can be downgraded for as long as the real cluster can.
   part.groups.replicate.newest_format = [board = options.board] {
-    return std::max(counts_format, board->format());
+    return std::max(events_format, board->format());
   };
+  // The real cluster has waited already, and its triggers may need the format.
+  part.groups.replicate.upgrade_after = {};
   auto& raft = part.groups.replicate.raft;
   raft.max_entry_bytes = max_own_entry_bytes;
   raft.max_inflight_bytes = raft.max_inflight_entries * max_own_entry_bytes;
