@@ -181,6 +181,26 @@ std::string_view fault_of(const condition& x) {
   return {};
 }
 
+/// Returns what is odd about the side *x*, which is compared with *other*.
+std::string doubt_about(const operand& x, const operand& other) {
+  for (std::string word : {" or ", " and ", " #"})
+    if (!x.is_quoted && x.text.find(word) != std::string::npos)
+      return "compares with all of " + in_quotes(x.text)
+             + "; put that in quotes, or write a whole comparison on each side "
+               "of && or ||";
+  constexpr std::array<std::string_view, 5> states{
+    "succeeded", "failed", "skipped", "cancelled", "timed out"};
+  auto parts = cut_at_placeholders(other.text);
+  auto is_state = parts.size() == 1 && parts[0].is_name
+                  && parts[0].text.ends_with(".state")
+                  && !parts[0].text.starts_with("event.");
+  if (is_state && !has_placeholder(x)
+      && std::ranges::count(states, x.text) == 0)
+    return "names no state of a job; use succeeded, failed, skipped, cancelled "
+           "or 'timed out'";
+  return {};
+}
+
 // -- evaluating ---------------------------------------------------------------
 
 bool matches(comparison how, std::strong_ordering order) {
@@ -248,6 +268,17 @@ result<> check_condition(std::string_view text) {
         return error{ec::invalid_argument,
                      in_quotes(text) + " " + std::string{fault}};
   return ok();
+}
+
+std::string condition_warning(std::string_view text) {
+  auto lists = parse_condition(text);
+  for (auto& all : lists ? lists.value() : condition_lists{})
+    for (auto& x : all)
+      for (auto& doubt :
+           {doubt_about(x.left, x.right), doubt_about(x.right, x.left)})
+        if (!doubt.empty())
+          return in_quotes(text) + " " + doubt;
+  return {};
 }
 
 result<bool> evaluate_condition(std::string_view text, text_filler& with,

@@ -46,6 +46,9 @@ result<condition_lists> parse_condition(std::string_view text);
 /// @returns `invalid_argument` that says what to write.
 result<> check_condition(std::string_view text);
 
+/// Returns what is probably a mistake in a condition; empty if nothing is.
+std::string condition_warning(std::string_view text);
+
 /// What follows from `<`, `<=`, `>` or `>=` between a number and a text.
 enum class mixed_order { is_error, is_false };
 

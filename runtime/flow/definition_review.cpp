@@ -6,6 +6,7 @@
 #include "runtime/duration.hpp"
 #include "runtime/flow/condition.hpp"
 #include "runtime/flow/flow_values.hpp"
+#include "runtime/flow/job_options.hpp"
 #include "runtime/flow/task_warnings.hpp"
 #include "runtime/spec/kind_table.hpp"
 #include "runtime/spec/payload_texts.hpp"
@@ -153,6 +154,35 @@ warning_list task_warnings(const proto::TaskSpec& x,
   return out;
 }
 
+void warn_of_conditions(
+  const std::string& key,
+  const google::protobuf::RepeatedPtrField<std::string>& xs,
+  warning_list& out) {
+  for (auto& text : xs)
+    if (auto warning = condition_warning(text); !warning.empty())
+      out.push_back(key + ": " + warning);
+}
+
+/// Warns of parameters that cannot be used as they seem.
+void warn_of_parameters(const proto::Flow& x, warning_list& out) {
+  auto has_script
+    = std::any_of(x.jobs().begin(), x.jobs().end(), [](auto& job) {
+        return !job.task().exec().script().empty();
+      });
+  for (auto& [name, fallback] : x.parameters()) {
+    if (has_script && variable_for(x, name).empty())
+      out.push_back("parameters." + name
+                    + ": scripts do not get a variable for it; rename it, or "
+                      "pass it in 'env'");
+    for (auto& part : cut_at_placeholders(fallback))
+      if (part.is_name && !part.text.starts_with("date")
+          && !part.text.starts_with("time"))
+        out.push_back("parameters." + name
+                      + ": a default can use only the date and the time, so "
+                        "each run must give this parameter");
+  }
+}
+
 warning_list job_warnings(const proto::Flow& flow, const proto::FlowJob& x) {
   auto out = task_warnings(x.task(), [&](std::string_view name) {
     auto is_of_piece = name == "item" || name == "piece" || name == "pieces";
@@ -161,6 +191,12 @@ warning_list job_warnings(const proto::Flow& flow, const proto::FlowJob& x) {
            || name.ends_with(".result") || name.ends_with(".state")
            || (is_of_piece && !x.split().empty());
   });
+  warn_of_conditions("when", x.when(), out);
+  for (auto& [name, text] : x.task().exec().env())
+    if (!x.task().exec().script().empty() && flow.parameters().contains(name)
+        && text.find("{{") == text.npos)
+      out.push_back("env: " + in_quotes(name)
+                    + " hides the parameter of that name from the script");
   if (x.has_task() && !x.with().empty())
     out.emplace_back("with: has no effect: only a job that runs a flow has it");
   auto& task = x.has_task() ? x.task() : x.options();
@@ -210,6 +246,8 @@ result<> check_new_definition(const proto::Trigger& x) {
 
 std::vector<std::string> warnings_of(const proto::Flow& x) {
   warning_list out;
+  warn_of_parameters(x, out);
+  warn_of_conditions("trigger.when", x.trigger().when(), out);
   for (auto& job : x.jobs())
     for (auto& text : job_warnings(x, job))
       out.push_back("jobs." + job.name() + "." + text);
@@ -218,6 +256,7 @@ std::vector<std::string> warnings_of(const proto::Flow& x) {
 
 std::vector<std::string> warnings_of(const proto::Trigger& x) {
   auto out = task_warnings(x.task(), is_value_of_run);
+  warn_of_conditions("when", x.schedule().when(), out);
   if (x.has_task() && !x.with().empty())
     out.emplace_back(
       "with: has no effect: only a trigger that starts a flow has it");

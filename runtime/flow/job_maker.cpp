@@ -212,6 +212,11 @@ result<proto::TaskSpec> job_maker::make_task(const proto::FlowJob& x,
     auto split = make_split(x.split(), with);
     if (!split)
       return split.error();
+    if (split.value().count() > 0
+        && out.exec().script().find("COPPICE_ITEM") != std::string::npos)
+      return error{ec::invalid_argument,
+                   "split: is a number of pieces, so the script gets no "
+                   "COPPICE_ITEM; give a JSON list"};
     *out.mutable_split() = std::move(split.value());
     out.mutable_split()->set_max_failed(x.task().split().max_failed());
   }

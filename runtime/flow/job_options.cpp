@@ -21,6 +21,19 @@ void add_rules(const google::protobuf::RepeatedPtrField<std::string>& from,
 
 } // namespace
 
+std::string variable_for(const proto::Flow& flow,
+                         const std::string& parameter) {
+  if (!is_name(parameter, parameter.size()) || !is_plain_letter(parameter[0]))
+    return {};
+  auto name = parameter;
+  std::ranges::replace_if(
+    name, [](char c) { return c == '-' || c == '.'; }, '_');
+  auto is_taken = name == "PATH" || name == "IFS" || name == "PWD"
+                  || name.starts_with("COPPICE_")
+                  || (name != parameter && flow.parameters().contains(name));
+  return is_taken ? "" : name;
+}
+
 void add_script_variables(const proto::Flow& flow, proto::TaskSpec& task) {
   if (task.exec().script().empty())
     return;
@@ -28,16 +41,9 @@ void add_script_variables(const proto::Flow& flow, proto::TaskSpec& task) {
   env.insert({"COPPICE_DATE", "{{date}}"});
   env.insert({"COPPICE_TIME", "{{time}}"});
   env.insert({"COPPICE_RUN", "{{run}}"});
-  for (auto& [parameter, ignored] : flow.parameters()) {
-    if (!is_name(parameter, parameter.size()) || !is_plain_letter(parameter[0]))
-      continue; // No placeholder can name it.
-    // A shell cannot read other names.
-    auto name = parameter;
-    std::ranges::replace_if(
-      name, [](char c) { return c == '-' || c == '.'; }, '_');
-    if (name == parameter || !flow.parameters().contains(name))
+  for (auto& [parameter, ignored] : flow.parameters())
+    if (auto name = variable_for(flow, parameter); !name.empty())
       env.insert({name, "{{" + parameter + "}}"});
-  }
 }
 
 void apply_run_options(const proto::TaskSpec& options, proto::TaskSpec& run) {

@@ -5,9 +5,15 @@
 
 #include "proto/task.pb.h"
 
+#include <string>
+
 // What a job's task or nested run gets beyond its own definition.
 
 namespace coppice {
+
+/// Returns the variable in which a script gets a parameter; empty if the name
+/// is not one for a variable, or the shell or Coppice needs it.
+std::string variable_for(const proto::Flow& flow, const std::string& parameter);
 
 /// Adds the parameters of a flow, and the date, time and id of its run, to the
 /// environment of a script, as placeholders. Variables of the job itself stay.

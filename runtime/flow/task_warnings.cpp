@@ -3,12 +3,14 @@
 
 #include "runtime/flow/task_warnings.hpp"
 
+#include "runtime/name_rule.hpp"
 #include "runtime/spec/placeholders.hpp"
 #include "runtime/spelling.hpp"
 
 #include <algorithm>
 #include <array>
 #include <optional>
+#include <tuple>
 #include <utility>
 
 namespace coppice {
@@ -80,6 +82,44 @@ std::optional<text_part> find_placeholder(std::string_view text,
   return std::nullopt;
 }
 
+/// Returns a known name after `{{` that does not become a placeholder, as in
+/// `{{day - 1d}}` or `{{day|upper}}`; empty if there is none.
+std::string_view find_near_miss(std::string_view text,
+                                const name_test& is_known) {
+  auto is_opened = false;
+  for (auto& part : cut_at_placeholders(text)) {
+    auto rest = without_blanks(part.source);
+    auto name = rest.substr(0, rest.find_first_of(" \t:|[(+"));
+    if (is_opened && !part.is_name
+        && (is_known(name) || is_known(name.substr(0, name.find('.')))))
+      return name;
+    is_opened = part.source == "{{";
+  }
+  return {};
+}
+
+void warn_of_words(const proto::ExecPayload& x, const name_test& is_known,
+                   std::vector<std::string>& out) {
+  auto check = [&](const std::string& key, std::string_view text) {
+    auto name = find_near_miss(text, is_known);
+    if (!name.empty())
+      out.push_back(key + ": the braces around " + in_quotes(name)
+                    + " stay as text, because there is more than a name in "
+                      "them; only date and time can be shifted or formatted");
+    return !name.empty();
+  };
+  std::ignore = std::any_of(x.argv().begin(), x.argv().end(),
+                            std::bind_front(check, "command"));
+  std::ignore = std::any_of(x.env().begin(), x.env().end(),
+                            [&](auto& y) { return check("env", y.second); });
+  check("folder", x.folder());
+  if (auto first = x.argv().empty() ? "" : x.argv(0);
+      x.script().empty() && is_name(first.substr(0, first.find('=')), 64, "_")
+      && first.find('=') != first.npos)
+    out.push_back("command: " + in_quotes(first)
+                  + " is taken for the program; set variables in 'env'");
+}
+
 } // namespace
 
 std::string operator_warning(std::string_view shell_operator) {
@@ -115,6 +155,7 @@ std::vector<std::string> placeholder_warnings(const proto::ExecPayload& x,
                   + " as code, so quotes, blanks or $ in it change the "
                     "command; use a script, and "
                   + advice_for(*found));
+  warn_of_words(x, is_known, out);
   if (auto found = find_placeholder(x.script(), counts))
     out.push_back("script: nothing is filled into a script, so "
                   + in_quotes(found->source) + " stays as it is; "

@@ -56,7 +56,9 @@ result<> cut_items(std::string_view text, std::string_view separators,
     text.remove_prefix(std::min(item.size() + 1, text.size()));
     if (!is_valid_utf8(item))
       return bad_list("the item " + in_quotes(item) + " is not valid UTF-8");
-    if (!item.empty())
+    // Nobody can tell a line of blanks from an empty one.
+    auto blanks = separators == item_line_ends ? " \t" : "";
+    if (item.find_first_not_of(blanks) != item.npos)
       out.add_items(std::string{item});
   }
   return ok();

@@ -128,6 +128,8 @@ import os
 open("item" + os.environ["COPPICE_PIECE"], "w").write(os.environ["COPPICE_ITEM"])
 '''
 )");
+  for (std::string word : {"-pwho=K\xF6ln", "--key=K\xF6ln"})
+    CAF_CHECK_EQUAL(run({"flow", "start", "p/scripts", word}).code, 2);
   auto id = start({"p/scripts", "-p", "who=it's `me`"});
   CAF_REQUIRE(
     eventually([&] { return std::filesystem::exists(path("started")); }));

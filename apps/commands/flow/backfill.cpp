@@ -10,6 +10,7 @@
 #include "runtime/trigger/firing.hpp"
 #include "runtime/trigger/firing_place.hpp"
 #include "runtime/trigger/trigger_answers.hpp"
+#include "runtime/utf8.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -209,6 +210,8 @@ result<> read_parameters(const arguments& args, proto::StartFlowRequest& out) {
     auto sign = text.find('=');
     if (sign == std::string::npos || sign == 0)
       return usage_error("-p: " + quote(text) + " is not NAME=VALUE");
+    if (!is_valid_utf8(text))
+      return usage_error("-p: " + quote(text) + " is not valid UTF-8");
     (*out.mutable_parameters())[text.substr(0, sign)] = text.substr(sign + 1);
   }
   return ok();

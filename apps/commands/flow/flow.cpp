@@ -10,6 +10,7 @@
 #include "apps/render/text.hpp"
 #include "runtime/flow/definition_review.hpp"
 #include "runtime/flow/flow_start.hpp"
+#include "runtime/utf8.hpp"
 
 #include <algorithm>
 #include <map>
@@ -196,6 +197,9 @@ result<action> prepare_start(const arguments& args) {
   what.set_name(args.words[1]);
   if (auto okay = read_parameters(args, what); !okay)
     return okay.error();
+  if (!is_valid_utf8(args.text("key")))
+    return usage_error("--key: " + quote(args.text("key"))
+                       + " is not valid UTF-8");
   what.set_idempotency_key(args.has("key") ? args.text("key")
                                            : make_idempotency_key());
   return action{[what, wait = args.has("wait"), json = args.has("json")](

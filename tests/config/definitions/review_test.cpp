@@ -116,6 +116,37 @@ CAF_TEST(probable mistakes get a warning with their line) {
   check_job("flow = 'p/g'\nweight = 2", "f:6: jobs.a.weight: has no effect");
 }
 
+CAF_TEST(what is read differently than it looks gets a warning) {
+  check_job("command = 'x {{bank-day - 1d}}'",
+            "f:5: jobs.a.command: the braces around 'bank-day' stay");
+  check_job("command = 'x'\nenv = { A = '{{event.a[0]}}' }",
+            "f:6: jobs.a.env: the braces around 'event.a' stay");
+  check_job("command = 'A=1 x'",
+            "f:5: jobs.a.command: 'A=1' is taken for the program");
+  check_job("command = 'x'\nwhen = '{{bank-day}} == a or b'",
+            "f:6: jobs.a.when: '{{bank-day}} == a or b' compares with all of");
+  check_job("command = 'x'\n[jobs.b]\nafter = 'a'\ncommand = 'x'\nwhen = "
+            "'{{a.state}} == SUCCEEDED'",
+            "f:9: jobs.b.when: '{{a.state}} == SUCCEEDED' names no state");
+  auto with_parameter = [](const std::string& line) {
+    return said_of("flow = 'p/f'\n[parameters]\n" + line
+                   + "\n[jobs.a]\nscript = 'x'\nenv = { own = '1' }");
+  };
+  CAF_CHECK(with_parameter("PATH = '/data'").find("scripts do not get")
+            != std::string::npos);
+  CAF_CHECK(with_parameter("b = '{{a}}'").find("each run must give")
+            != std::string::npos);
+  CAF_CHECK(with_parameter("own = '2'").find("hides the parameter")
+            != std::string::npos);
+}
+
+CAF_TEST(a script that needs an item fails without one) {
+  auto flow = flow_in(head + "script = 'rm -r a/$COPPICE_ITEM'\nsplit = 2");
+  size_t work = 0;
+  job_maker maker{start_flow(flow, {}, {}, {}).value(), "1.1.1", 1'000'000};
+  CAF_CHECK(!maker.make(0, {}, work));
+}
+
 CAF_TEST(a stored flow starts whatever apply would say about it) {
   auto flow = flow_in(head + "command = 'a && b'\nwhen = 'stage != prod'");
   auto nothing = [](auto&) { return nullptr; };

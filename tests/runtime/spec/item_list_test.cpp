@@ -38,7 +38,7 @@ CAF_TEST(files and jobs read lists alike) {
           "a\0b\0"s, "a\0b"s, "a\0b\0\n"s, "\uFEFFa\0b\0"s, "a\0\n\0b\0"s,
           "\0a\0\r\0b"s, "\xFF\xFE"s + "a\0\0\0b\0"s})
       CAF_CHECK_EQUAL(read(x), "a|b|");
-    CAF_CHECK_EQUAL(read(" a\n\tb "), " a|\tb |");
+    CAF_CHECK_EQUAL(read(" a\n \t\n\tb "), " a|\tb |");
     CAF_CHECK_EQUAL(read("a\nb\0c\n\0"s), "a\nb|c\n|");
     for (auto& x : {""s, "\r\n"s, "\0"s, "\uFEFF"s})
       CAF_CHECK_EQUAL(read(x), "");
