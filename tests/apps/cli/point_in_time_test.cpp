@@ -50,10 +50,10 @@ CAF_TEST(a date is local or has its offset) {
 }
 
 CAF_TEST(a fraction of a second is rounded up) {
-  CAF_CHECK_EQUAL(read("2026-03-28T13:00:00.000+01:00"), hour);
-  CAF_CHECK_EQUAL(read("2026-03-28t12:00:00.25z"), hour + 1);
-  CAF_CHECK_EQUAL(read("2026-03-28 13:00:00.25"), hour + 1);
-  CAF_CHECK_EQUAL(read("13:00:00.25"), hour + 1);
+  CAF_CHECK_EQUAL(read("2026-03-28T13:00:00.000+01:00"), 3'600);
+  CAF_CHECK_EQUAL(read("2026-03-28t12:00:00.25z"), 3'600 + 1);
+  CAF_CHECK_EQUAL(read("2026-03-28 13:00:00.25"), 3'600 + 1);
+  CAF_CHECK_EQUAL(read("13:00:00.25"), 3'600 + 1);
 }
 
 CAF_TEST(what is no date is refused) {
