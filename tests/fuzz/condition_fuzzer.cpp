@@ -28,8 +28,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   auto of_trigger = evaluate_with(text, "7", mixed_order::is_false);
   require(is_parsed == of_trigger.has_value(),
           "a trigger always gets an answer");
-  require(!of_job || of_job.value() == of_trigger.value(),
-          "jobs and triggers agree");
+  // Only in a trigger does an empty value have no order with a text.
+  require(!of_job || of_job.value() || !of_trigger.value(),
+          "what holds for a trigger holds for a job");
   auto same = evaluate_with("{{a}} == {{a}} && {{a}} <= {{a}}", text,
                             mixed_order::is_error);
   require(same && same.value(), "no value changes a condition");
