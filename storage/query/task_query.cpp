@@ -57,8 +57,12 @@ void copy_row(const table_view& view, const proto::TaskRow& row,
   // Also if anything that the task is part of is paused.
   out.set_paused(row.paused() || row.due_ms() == never_due_ms);
   out.set_queued(row.job().queued_ms() != 0);
+  // Today's difference to the date would move it with each outage.
   if (row.leased_ms() != 0 && !out.queued())
-    out.set_began_ms(to_date(view, row.leased_ms()));
+    out.set_began_ms(row.leased_ms()
+                     + (row.leased_ms() == row.submitted_ms()
+                          ? row.submitted_shift_ms()
+                          : row.changed_shift_ms()));
   if (row.due_ms() != 0 && !out.paused())
     out.set_due_ms(to_date(view, row.due_ms()));
   out.set_cancel_requested(row.cancel_requested());

@@ -80,6 +80,9 @@ struct stored_data {
                        && line.find("\"RUNNING\"") == std::string::npos;
       // Later versions may add fields.
       auto part = line.substr(0, has_ended ? line.rfind('}') : line.find(','));
+      // That is derived, and may differ by a millisecond.
+      if (auto began = part.find("\"beganMs\""); began != std::string::npos)
+        part.resize(part.find_first_of("0123456789", began) + 9);
       CAF_MESSAGE(part);
       CAF_CHECK(said.find(part) != std::string::npos);
     }
