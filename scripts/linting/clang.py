@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: 2026 The Coppice contributors
 # SPDX-License-Identifier: BSD-3-Clause
-"""Lints C++: compiles each file by itself, which finds missing includes, and runs clang-tidy.
+"""Lints C++ with clang-tidy. On request it also compiles each file alone, which finds missing includes.
 
 clang-tidy spends nearly all its time in the headers of libraries, so it gets many files as one.
 """
@@ -81,19 +81,19 @@ def tidy(units: list[Unit], checked: set[str]) -> list[Finding]:
         return [x for x in found if x[0] in checked]
     if len(units) == 1:
         return found
-    # Each of them compiles, so their names clash.
+    # One of them does not compile, or their names clash.
     half = len(units) // 2
     return tidy(units[:half], checked) + tidy(units[half:], checked)
 
 
-def check(units: list[Unit], checked: set[str]) -> list[Finding]:
+def check(units: list[Unit], checked: set[str], alone: bool) -> list[Finding]:
     """Checks units of one target, and records those that pass."""
-    errors = {x: run(["clang", "-fsyntax-only", "{}"], [x]) for x in units}
+    errors = {x: run(["clang", "-fsyntax-only", "{}"], [x]) if alone else [] for x in units}
     compiled = [x for x in units if not errors[x]]
     found = tidy(compiled, checked) if compiled else []
     for unit in compiled:
         if not any(path in inputs_of(unit.path) or path not in checked for path, _ in found):
-            clang_units.receipt(unit, checked).touch()
+            clang_units.receipt(unit, checked, alone).touch()
     return found + [x for unit in units for x in errors[unit]]
 
 
@@ -105,11 +105,11 @@ def units_for(checked: set[str]) -> list[Unit]:
     return [clang_units.unit_of(x, built) for x in sorted(sources | (checked - covered))]
 
 
-def findings(checked: set[str]) -> Iterator[str]:
+def findings(checked: set[str], alone: bool) -> Iterator[str]:
     if not checked:
         return
     units = units_for(checked)
-    due = [x for x in units if not clang_units.receipt(x, checked).exists()]
+    due = [x for x in units if not clang_units.receipt(x, checked, alone).exists()]
     print(f"lint: {len(checked)} C++ files in {len(units)} units, {len(units) - len(due)} of them cached", flush=True)
     clang_units.CACHE.mkdir(parents=True, exist_ok=True)
     targets: dict[tuple[str, bool], list[Unit]] = {}
@@ -118,7 +118,7 @@ def findings(checked: set[str]) -> Iterator[str]:
     batches = [xs[i:i + FILES_AT_ONCE] for xs in targets.values() for i in range(0, len(xs), FILES_AT_ONCE)]
     seen: set[str] = set()
     with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
-        for found in pool.map(lambda xs: check(xs, checked), sorted(batches, key=len, reverse=True)):
+        for found in pool.map(lambda xs: check(xs, checked, alone), sorted(batches, key=len, reverse=True)):
             for _, text in found:
                 if text not in seen:  # Several units may include a header.
                     seen.add(text)

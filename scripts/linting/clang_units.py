@@ -90,8 +90,8 @@ def tools() -> list[str]:
     return [packages.stdout.decode(), version.stdout.decode(), *(digest_of(str(x)) for x in [".clang-tidy", *own])]
 
 
-def receipt(unit: Unit, checked: set[str]) -> pathlib.Path:
+def receipt(unit: Unit, checked: set[str], alone: bool) -> pathlib.Path:
     """Returns the file that exists once a unit has passed with its present inputs. Clones share these files."""
     flags = [x.replace(os.getcwd(), "") for x in unit.flags]
     inputs = [(x, digest_of(x), x in checked) for x in sorted(inputs_of(unit.path))]
-    return CACHE / hashlib.sha256(json.dumps([tools(), unit.path, flags, inputs]).encode()).hexdigest()
+    return CACHE / hashlib.sha256(json.dumps([tools(), unit.path, flags, inputs, alone]).encode()).hexdigest()

@@ -17,6 +17,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(prog="scripts/lint")
     parser.add_argument("commit", nargs="?", default=BASE)
     parser.add_argument("--all", action="store_true")
+    parser.add_argument("--alone", action="store_true")
     given = parser.parse_args()
     changed = changes.since(given.commit)
     files = changes.all_files()
@@ -25,7 +26,7 @@ def main() -> int:
         print(finding, flush=True)
         count += 1
     cpp = files if given.all else [path for path, x in changed.items() if clang.has_other_code(x)]
-    for finding in clang.findings({path for path in cpp if clang.is_cpp(path)}):
+    for finding in clang.findings({path for path in cpp if clang.is_cpp(path)}, given.alone):
         print(finding, flush=True)
         count += 1
     print(f"lint: {count} findings")

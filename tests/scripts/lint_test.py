@@ -65,10 +65,10 @@ class LintTest(unittest.TestCase):
         self.git("add", "--all")
         self.git("commit", "--allow-empty", "--message", day, GIT_COMMITTER_DATE=day + "T00:00:00Z")
 
-    def expect(self, *places):
+    def expect(self, *places, options=()):
         """Checks that the findings are in exactly these files, and returns the output."""
-        done = subprocess.run([sys.executable, ROOT / "scripts/linting/main.py", "base"], cwd=self.root, text=True,
-                              env={**os.environ, "XDG_CACHE_HOME": str(self.folder)}, capture_output=True)
+        done = subprocess.run([sys.executable, ROOT / "scripts/linting/main.py", "base", *options], cwd=self.root,
+                              text=True, env={**os.environ, "XDG_CACHE_HOME": str(self.folder)}, capture_output=True)
         said = done.stdout + done.stderr
         found = set(re.findall(r"^(?:/\S+/project/)?([\w./]+)(?:[:(]\d|$)", said, re.MULTILINE))
         self.assertEqual(found, set(places), said)
@@ -88,13 +88,16 @@ class LintTest(unittest.TestCase):
             "a/inner.hpp": HALF("inner"),
             "b/edited.cpp": HALF("edited"),
             "a/untracked.cpp": '#include "b/old.hpp"\n' + HALF("untracked"),
-            "a/without_include.cpp": "double y = half_old(1);\n",
             "not_built/x.cpp": HALF("not_built"),
             "tests/x_test.cpp": HALF("test"),
         })
-        said = self.expect("a/early.cpp", "a/inner.hpp", "b/edited.cpp", "a/untracked.cpp", "a/without_include.cpp",
-                           "not_built/x.cpp", "tests/x_test.cpp")
+        said = self.expect("a/early.cpp", "a/inner.hpp", "b/edited.cpp", "a/untracked.cpp", "not_built/x.cpp",
+                           "tests/x_test.cpp")
         self.assertIn("b/edited.cpp:21:", said)
+
+    def test_a_missing_include_is_found_on_request(self):
+        self.write({"a/x.cpp": '#include "a/old.hpp"\n', "a/y.cpp": "double y = half_old(1);\n"})
+        self.expect("a/y.cpp", options=["--alone"])
 
     def test_a_result_lasts_while_its_inputs_stay(self):
         same_name = "static int f() { return 1; }\n"
