@@ -33,7 +33,7 @@ public:
     add(flow_, "work");
     add(flow_, "clean", {"work"}).set_run_if(proto::ALWAYS);
     overlap_ = static_cast<proto::Overlap>(below(proto::Overlap_ARRAYSIZE));
-    within_s_ = below(2) * 5;
+    within_s_ = int64_t{5} * below(2);
     limits.batch.items = 1 + below(4);
     change_leader();
   }

@@ -157,7 +157,7 @@ CAF_TEST(a checkpoint that cannot be saved says why and changes nothing) {
     CAF_CHECK_EQUAL(entries(task.attempt.path()), 0);
   };
   says("No such file or directory");
-  std::ofstream{file};
+  std::ofstream{file}.close();
   says("is empty");
   fs::resize_file(file, (16 << 20) + 1);
   says("more than 16777216 bytes");

@@ -4,6 +4,7 @@
 #include "storage/tables/formats.hpp"
 
 #include "storage/rows/task_tables.hpp"
+#include "storage/tables/tables_transfer.hpp"
 #include "tests/storage/machine.hpp"
 #include "tests/support/temp_folder.hpp"
 
