@@ -136,10 +136,6 @@ std::string_view fault_of(const operand& x, bool is_left) {
     = [&](std::string_view part) { return text.find(part) != text.npos; };
   if (x.is_quoted || text.empty())
     return {};
-  if (std::string_view{"=<>"}.find(is_left ? text.back() : text.front())
-        != text.npos
-      || (!is_left && text.front() == '~'))
-    return "has an unknown operator; use == != < <= > >=";
   if (has("&&") || has("||") || has("}} or ") || has("}} and ") || has(" or {{")
       || has(" and {{"))
     return "needs a whole comparison on each side of && or ||";
@@ -157,14 +153,31 @@ std::string_view fault_of(const operand& x, bool is_left) {
   for (auto [open, close] : quote_marks)
     if (text.starts_with(open))
       return "has a quote that does not enclose a whole side";
-  for (auto sum : {"}} + ", "}} * ", "}} / ", "}} % ", "}} - "})
-    if (has(sum))
-      return "seems to calculate, which is not supported; if it is text, put "
-             "it in quotes";
   return {};
 }
 
+/// Returns whether part of an operator was left over, as in `=>` or `<>`.
+bool has_rest_of_sign(const condition& x) {
+  std::string_view rest = is_order(x) ? "=<>" : "=";
+  return (!x.left.is_quoted && x.left.text.ends_with('='))
+         || (!x.right.is_quoted && x.right.text.find_first_of(rest) == 0);
+}
+
+/// Returns whether *x* has a sum or the like, and *other* is a number.
+bool is_calculation(const operand& x, const operand& other) {
+  constexpr std::array signs_of_sums{"}} + ", "}} * ", "}} / ", "}} % ",
+                                     "}} - "};
+  return !x.is_quoted && decimal::parse(other.text)
+         && std::ranges::any_of(signs_of_sums, [&](auto sign) {
+              return x.text.find(sign) != std::string::npos;
+            });
+}
+
 std::string_view fault_of(const condition& x) {
+  if (has_rest_of_sign(x))
+    return "has an unknown operator; use == != < <= > >=";
+  if (is_calculation(x.left, x.right) || is_calculation(x.right, x.left))
+    return "seems to calculate, which is not supported";
   for (auto fault : {fault_of(x.left, true), fault_of(x.right, false)})
     if (!fault.empty())
       return fault;

@@ -104,6 +104,11 @@ CAF_TEST(other habits are refused) {
   expect("lacks one side", {"{{n}} >"});
 }
 
+CAF_TEST(text may look like an operator or a sum) {
+  expect("yes", {"{{stage}} != <none>", "{{stage}} != ~user",
+                 "{{stage}} != {{day}} - {{n}}"});
+}
+
 CAF_TEST(a stored condition with any operator can be evaluated) {
   for (auto* text : {"a != b", " == ", "1 => 2", "'a > b'", "a == b ||"})
     CAF_CHECK(parse_condition(text).has_value());
