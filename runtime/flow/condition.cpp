@@ -173,6 +173,14 @@ bool is_calculation(const operand& x, const operand& other) {
             });
 }
 
+/// People turn a job off with `false == true` or `yes == no`.
+bool is_constant(const operand& x) {
+  constexpr std::array<std::string_view, 8> words{
+    "true", "false", "True", "False", "yes", "no", "on", "off"};
+  return x.is_quoted || std::ranges::count(words, x.text) > 0
+         || decimal::parse(x.text);
+}
+
 std::string_view fault_of(const condition& x) {
   if (has_rest_of_sign(x))
     return "has an unknown operator; use == != < <= > >=";
@@ -183,11 +191,6 @@ std::string_view fault_of(const condition& x) {
       return fault;
   if (is_order(x) && (x.left.text.empty() || x.right.text.empty()))
     return "lacks one side";
-  // `false == true` is a way to turn a job off.
-  auto is_constant = [](const operand& y) {
-    return y.is_quoted || y.text == "true" || y.text == "false"
-           || decimal::parse(y.text);
-  };
   if (!has_placeholder(x.left) && !has_placeholder(x.right)
       && !(is_constant(x.left) && is_constant(x.right)))
     return "compares two fixed texts; a value needs braces, as in {{NAME}}";

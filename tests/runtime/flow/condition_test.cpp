@@ -109,6 +109,10 @@ CAF_TEST(text may look like an operator or a sum) {
                  "{{stage}} != {{day}} - {{n}}"});
 }
 
+CAF_TEST(a fixed comparison turns a job off) {
+  expect("no", {"false == true", "yes == no", "on == off", "'a' == 'b'"});
+}
+
 CAF_TEST(a stored condition with any operator can be evaluated) {
   for (auto* text : {"a != b", " == ", "1 => 2", "'a > b'", "a == b ||"})
     CAF_CHECK(parse_condition(text).has_value());
