@@ -65,9 +65,12 @@ void add_warnings(definition_file& file) {
 } // namespace
 
 error definition_file::locate(const error& x) const {
-  // A missing key has no line, but the section that lacks it does.
+  // A missing key has no line, but the default for it does, or else the section
+  // that lacks it.
   auto key = x.message.substr(0, x.message.find(": "));
   auto found = lines.find(key);
+  if (found == lines.end() && key.starts_with("jobs."))
+    found = lines.find("defaults" + key.substr(key.rfind('.')));
   for (; found == lines.end() && !key.empty(); found = lines.find(key))
     key.resize(key.rfind('.') == std::string::npos ? 0 : key.rfind('.'));
   auto line = found == lines.end() ? "" : std::to_string(found->second) + ": ";

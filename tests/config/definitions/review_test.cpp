@@ -61,6 +61,8 @@ list to_list(const google::protobuf::RepeatedPtrField<std::string>& xs) {
 CAF_TEST(a job that can never start is refused) {
   check_job("command = 'x'\npool = 'db'",
             "error f:6: jobs.a.pool: is 'db'; write NAME:N");
+  check_job("command = 'x'\n[defaults]\npool = 'db'",
+            "error f:7: jobs.a.pool: is 'db'");
   check_job("command = 'x'\nlabel = 'gpu'",
             "error f:6: jobs.a.label: is 'gpu'");
   check_job("flow = 'p/g'\nlabel = 'gpu'", "error f:6: jobs.a.label: is 'gpu'");
