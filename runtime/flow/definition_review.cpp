@@ -88,17 +88,8 @@ result<> check_sample_task(proto::TaskSpec x, bool is_split) {
 }
 
 result<> check_arguments(const proto::FlowJob& x, const proto::Flow& inner) {
-  std::vector<std::string> names;
-  for (auto& [name, fallback] : inner.parameters())
-    names.push_back(name);
-  for (auto& [name, ignored] : x.with())
-    if (!inner.parameters().contains(name)) {
-      auto meant = nearest(name, names);
-      return mistake(
-        "with",
-        inner.name() + " has no parameter " + in_quotes(name)
-          + (meant.empty() ? "" : "; did you mean " + in_quotes(meant) + "?"));
-    }
+  if (auto okay = check_parameter_names(inner, x.with()); !okay)
+    return mistake("with", okay.error().message);
   for (auto& [name, fallback] : inner.parameters())
     if (fallback.empty() && !x.with().contains(name))
       return mistake("with",

@@ -62,17 +62,8 @@ result<> add_nested(const flow_finder& find, proto::FlowRun& out) {
 result<> set_parameters(const flow_parameters& given, proto::FlowRun& out) {
   auto& name = out.flow().name();
   auto& known = out.flow().parameters();
-  for (auto& [parameter, value] : given)
-    if (!known.contains(parameter)) {
-      std::vector<std::string> names;
-      for (auto& [other, ignored] : known)
-        names.push_back(other);
-      auto meant = nearest(parameter, names);
-      return error{
-        ec::invalid_argument,
-        name + " has no parameter " + in_quotes(parameter)
-          + (meant.empty() ? "" : "; did you mean " + in_quotes(meant) + "?")};
-    }
+  if (auto okay = check_parameter_names(out.flow(), given); !okay)
+    return okay;
   auto find = [&](std::string_view x) -> result<std::string> {
     if (auto form = parse_date_form(x))
       return date_value(out, *form);
@@ -112,6 +103,23 @@ bool flow_needs_zone(const proto::Flow& x) {
 
 std::string product_of_flow(const std::string& name) {
   return name.substr(0, name.find('/'));
+}
+
+result<> check_parameter_names(const proto::Flow& x,
+                               const flow_parameters& given) {
+  for (auto& [parameter, value] : given) {
+    if (x.parameters().contains(parameter))
+      continue;
+    std::vector<std::string> names;
+    for (auto& [other, ignored] : x.parameters())
+      names.push_back(other);
+    auto meant = nearest(parameter, names);
+    return error{
+      ec::invalid_argument,
+      x.name() + " has no parameter " + in_quotes(parameter)
+        + (meant.empty() ? "" : "; did you mean " + in_quotes(meant) + "?")};
+  }
+  return ok();
 }
 
 result<time_zone> zone_of(const proto::FlowRun& x) {

@@ -36,6 +36,11 @@ struct run_time {
 /// Returns the part before the slash.
 std::string product_of_flow(const std::string& name);
 
+/// Checks that a flow has all parameters that are given.
+/// @returns `invalid_argument`
+result<> check_parameter_names(const proto::Flow& x,
+                               const flow_parameters& given);
+
 /// Creates the task for a run of a flow, with all the flows that its jobs run.
 /// @param given Parameters; missing ones get their defaults.
 /// @returns `invalid_argument` that says which parameter is missing, or what is
