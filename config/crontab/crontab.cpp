@@ -7,7 +7,7 @@
 #include "config/crontab/crontab_line.hpp"
 #include "config/crontab/crontab_names.hpp"
 #include "config/crontab/toml_text.hpp"
-#include "config/node/quoting.hpp"
+#include "config/node/command_words.hpp"
 #include "config/node/values.hpp"
 #include "runtime/printable.hpp"
 #include "runtime/spelling.hpp"

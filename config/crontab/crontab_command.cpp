@@ -3,7 +3,7 @@
 
 #include "config/crontab/crontab_command.hpp"
 
-#include "config/node/quoting.hpp"
+#include "config/node/command_words.hpp"
 #include "runtime/name_rule.hpp"
 
 #include <algorithm>

@@ -4,7 +4,7 @@
 #include "config/definitions/task_keys.hpp"
 
 #include "config/definitions/task_options.hpp"
-#include "config/node/quoting.hpp"
+#include "config/node/command_words.hpp"
 #include "runtime/flow/task_warnings.hpp"
 #include "runtime/spelling.hpp"
 

@@ -3,12 +3,10 @@
 
 #pragma once
 
-#include "runtime/error.hpp"
-
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 // Blanks, quotes and comments in the values of config files.
 
@@ -22,6 +20,27 @@ size_t blank_at_front(std::string_view text);
 /// Returns *text* without the blanks at both ends.
 std::string_view trim(std::string_view text);
 
+struct quote_pair {
+  std::string_view open;
+  std::string_view close;
+};
+
+/// Text between quotes.
+struct quoted_text {
+  std::string text;
+  /// Size with both quotes.
+  size_t size = 0;
+};
+
+/// Returns the quotes that *text* begins with, or null.
+const quote_pair* quote_at_front(std::string_view text);
+
+/// Reads up to the closing quote; `nullopt` if there is none.
+/// @param escapes What a backslash escapes in double quotes.
+std::optional<quoted_text> read_quoted(std::string_view text,
+                                       const quote_pair& x,
+                                       std::string_view escapes);
+
 /// Returns where the comment in *line* begins, or its size: at a `#` at the
 /// start or after a blank, but not within quotes at the start of a word.
 size_t find_comment(std::string_view line);
@@ -32,24 +51,5 @@ std::string plain_value(std::string_view written);
 
 /// Returns *path* with the home folder for `~/` in front.
 std::string expand_home(std::string path);
-
-struct command_line {
-  std::vector<std::string> words;
-  /// The first operator without quotes, such as `&&`, or a line feed between
-  /// words. A shell would act on it; here it has no effect. Empty if none.
-  std::string shell_operator;
-};
-
-/// Splits a command line into words, with the quotes and backslashes of a POSIX
-/// shell. A line end is a blank, and a placeholder is never split. Only `~/` at
-/// the beginning of a word is expanded.
-/// @returns `invalid_argument` if a quote is not closed.
-result<command_line> parse_command_line(std::string_view text);
-
-/// Returns only the words of `parse_command_line`.
-result<std::vector<std::string>> parse_words(std::string_view text);
-
-/// Returns a command line that `parse_words` splits into *words*.
-std::string join_words(const std::vector<std::string>& words);
 
 } // namespace coppice

@@ -3,6 +3,7 @@
 
 #include "config/node/service_sections.hpp"
 
+#include "config/node/command_words.hpp"
 #include "config/node/quoting.hpp"
 #include "config/node/values.hpp"
 #include "runtime/service/service_rules.hpp"

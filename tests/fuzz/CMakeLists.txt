@@ -62,7 +62,7 @@ coppice_add_fuzzer(crontab RUNS 1000
   SOURCES config/crontab/*.cpp)
 coppice_add_fuzzer(definition RUNS 2000
   SOURCES config/definitions/*.cpp config/crontab/toml_text.cpp
-    config/node/quoting.cpp runtime/text_decoder.cpp)
+    config/node/command_words.cpp config/node/quoting.cpp runtime/text_decoder.cpp)
 coppice_add_fuzzer(json RUNS 5000
   SOURCES runtime/json_cutter.cpp runtime/json_shape.cpp)
 coppice_add_fuzzer(placeholders RUNS 10000
@@ -71,7 +71,8 @@ coppice_add_fuzzer(placeholders RUNS 10000
     runtime/fill/json_members.cpp runtime/flow/run_dates.cpp)
 coppice_add_fuzzer(progress RUNS 10000
   SOURCES runtime/progress/*.cpp runtime/os/line_cutter.cpp)
-coppice_add_fuzzer(words RUNS 10000 SOURCES config/node/quoting.cpp)
+coppice_add_fuzzer(words RUNS 10000
+  SOURCES config/node/command_words.cpp config/node/quoting.cpp)
 
 # Never built: it gives scripts/lint the compile commands.
 file(GLOB fuzzers CONFIGURE_DEPENDS "*_fuzzer.cpp")

@@ -6,7 +6,7 @@
 #include "config/crontab/crontab_line.hpp"
 #include "config/crontab/toml_text.hpp"
 #include "config/definitions/toml_value.hpp"
-#include "config/node/quoting.hpp"
+#include "config/node/command_words.hpp"
 #include "runtime/spec/placeholders.hpp"
 #include "tests/support/seeds.hpp"
 

@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-#include "config/node/quoting.hpp"
+#include "config/node/command_words.hpp"
 #include "tests/support/temp_folder.hpp"
 
 #include <caf/test/unit_test.hpp>

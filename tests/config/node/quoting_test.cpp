@@ -3,6 +3,7 @@
 
 #include "config/node/quoting.hpp"
 
+#include "config/node/command_words.hpp"
 #include "config/node/settings.hpp"
 
 #include <caf/test/dsl.hpp>
