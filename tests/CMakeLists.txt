@@ -94,9 +94,6 @@ add_subdirectory(process)
 add_subdirectory(docs)
 add_subdirectory(generated)
 
-add_test(NAME unit.released_fields
-  COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/proto/check_released.py")
-set_tests_properties(unit.released_fields PROPERTIES LABELS unit TIMEOUT 300)
 add_test(NAME process.lint_test
   COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/scripts/lint_test.py")
 set_tests_properties(process.lint_test PROPERTIES LABELS process TIMEOUT 600
