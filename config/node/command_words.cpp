@@ -95,7 +95,7 @@ private:
       note("\n");
     out_.words.emplace_back();
     if (rest_.starts_with("~/"))
-      take(expand_home("~/"), 2);
+      take(home_folder(), 1);
   }
 
   void take_unquoted() {

@@ -22,13 +22,6 @@ constexpr std::array<quote_pair, 4> quotes{
 /// What a backslash escapes in the double quotes of a value.
 constexpr std::string_view value_escapes = "\"\\";
 
-std::string home_folder() {
-  if (auto* home = std::getenv("HOME"); home && *home)
-    return home;
-  auto* user = ::getpwuid(::getuid());
-  return user ? user->pw_dir : "";
-}
-
 } // namespace
 
 // -- blanks -------------------------------------------------------------------
@@ -114,6 +107,13 @@ std::string plain_value(std::string_view written) {
   return expand_home(found && found->size == written.size()
                        ? found->text
                        : std::string{written});
+}
+
+std::string home_folder() {
+  if (auto* home = std::getenv("HOME"); home && *home)
+    return home;
+  auto* user = ::getpwuid(::getuid());
+  return user ? user->pw_dir : "";
 }
 
 std::string expand_home(std::string path) {

@@ -49,6 +49,8 @@ size_t find_comment(std::string_view line);
 /// the home folder for `~/` in front.
 std::string plain_value(std::string_view written);
 
+std::string home_folder();
+
 /// Returns *path* with the home folder for `~/` in front.
 std::string expand_home(std::string path);
 
