@@ -6,6 +6,7 @@
 #include "actors/node/node.hpp"
 #include "apps/keeper/keeper.hpp"
 #include "apps/keeper/listening.hpp"
+#include "apps/launcher/launcher.hpp"
 #include "config/node/data_folder.hpp"
 #include "config/node/options.hpp"
 #include "gateway/gateway.hpp"
@@ -19,6 +20,7 @@
 
 #include <csignal>
 #include <cstdio>
+#include <cstdlib>
 #include <filesystem>
 #include <utility>
 
@@ -45,9 +47,10 @@ void raise_file_limit() {
 
 /// The node process: serves until its keeper stops it.
 int serve(const node_config& config, const node_environment& environment,
-          const node_code& code) {
+          const node_code& code, std::function<bool()> next_adopts) {
   raise_file_limit();
   node_start start;
+  start.next_adopts = std::move(next_adopts);
   start.incarnation = environment.incarnation;
   start.launcher_fd = environment.launcher;
   start.ready = [fd = environment.ready](uint16_t) {
@@ -87,6 +90,8 @@ keeper_estate estate_of(const node_config& x) {
 void take_over(const keeper_estate& former, const keeper_estate& now,
                keeper_start& out) {
   out.lock = unique_fd{former.lock};
+  out.launcher = former.launcher;
+  out.launcher_line = unique_fd{former.launcher_line};
   out.restarts = former.restarts;
   out.last_end = former.last_end;
   unique_fd http{former.http};
@@ -148,6 +153,20 @@ void print_help() {
 
 } // namespace
 
+int run_launcher_command(const std::vector<std::string>& args) {
+  if (args.size() == 2 && args[0] == resume_flag)
+    return resume_launcher(std::atoi(args[1].c_str()));
+  if (args.empty() || args[0] != adopts_flag) {
+    std::fputs("coppice launcher: only a node calls this\n", stderr);
+    return usage;
+  }
+  auto parsed = parse_node_arguments({args.begin() + 1, args.end()});
+  if (!parsed)
+    return usage;
+  auto config = load(parsed.value().config_file, parsed.value().overrides);
+  return config && config.value().node.roles.worker ? 0 : usage;
+}
+
 int run_node_command(const program_call& call, node_code code) {
   auto former = inherit();
   auto parsed = parse_node_arguments(call.args);
@@ -199,9 +218,11 @@ int run_node_command(const program_call& call, node_code code) {
     estate.settings = now.settings;
     return hand_over(call, estate);
   };
+  auto next_adopts = [&call] { return next_program_adopts(call); };
+  start.next_adopts = next_adopts;
   return run_keeper(x, std::move(start),
                     [&](const node_environment& environment) {
-                      return serve(x, environment, code);
+                      return serve(x, environment, code, next_adopts);
                     });
 }
 

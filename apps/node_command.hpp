@@ -16,4 +16,8 @@ namespace coppice {
 /// @returns The exit code of the process.
 int run_node_command(const program_call& call, node_code code);
 
+/// Runs `coppice launcher`, see `launcher_word`.
+/// @returns The exit code of the process.
+int run_launcher_command(const std::vector<std::string>& args);
+
 } // namespace coppice

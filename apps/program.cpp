@@ -6,6 +6,7 @@
 #include "apps/commands/commands.hpp"
 #include "apps/keeper/init_process.hpp"
 #include "apps/keeper/succession.hpp"
+#include "apps/launcher/launcher.hpp"
 #include "apps/node_command.hpp"
 #include "apps/restore_command.hpp"
 
@@ -44,6 +45,8 @@ int run_program(int argc, char** argv, node_code code) {
       return run_node_command({find_program(argv[0]), {argv + 2, argv + argc}},
                               std::move(code));
     });
+  if (word == launcher_word)
+    return run_launcher_command({argv + 2, argv + argc});
   if (word == "restore")
     return run_restore_command({argv + 2, argv + argc});
   if (word == "--version") {

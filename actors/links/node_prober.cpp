@@ -9,7 +9,7 @@
 #include <caf/event_based_actor.hpp>
 
 #include <chrono>
-#include <utility>
+#include <system_error>
 
 namespace coppice::net {
 
@@ -29,7 +29,12 @@ void dial(caf::event_based_actor*, const std::string& address,
 node_prober thread_prober(caf::actor_system& sys) {
   return
     [&sys](const std::string& address, std::function<void(probe_result)> f) {
-      sys.spawn<caf::detached>(dial, address, std::move(f));
+      try {
+        sys.spawn<caf::detached>(dial, address, f);
+      } catch (const std::system_error&) {
+        // At the limit of processes; this answer proves nothing.
+        f(probe_result::unreachable);
+      }
     };
 }
 

@@ -11,23 +11,22 @@
 #include "actors/links/node_prober.hpp"
 #include "actors/links/peer_links.hpp"
 #include "actors/links/worker_link.hpp"
+#include "actors/node/node_commands.hpp"
 #include "actors/node/node_settings.hpp"
 #include "actors/node/node_tree.hpp"
 #include "actors/node/node_vitals.hpp"
-#include "actors/node/node_watchdog.hpp"
 #include "actors/node/own_cluster.hpp"
 #include "actors/node/regeneration_agent.hpp"
 #include "actors/services/counter.hpp"
 #include "actors/triggers/trigger_host.hpp"
 #include "actors/worker/kinds/checksum.hpp"
-#include "actors/worker/kinds/exec_run.hpp"
-#include "actors/worker/launcher_link.hpp"
 #include "actors/worker/worker.hpp"
 #include "config/node/data_folder.hpp"
 #include "config/node/values.hpp"
 #include "runtime/group_name.hpp"
 #include "runtime/os/boot_time.hpp"
 #include "runtime/os/log.hpp"
+#include "runtime/os/own_thread.hpp"
 #include "runtime/supervise/restart_backoff.hpp"
 #include "storage/consensus/membership.hpp"
 #include "storage/consensus/replica_boot.hpp"
@@ -117,7 +116,8 @@ public:
     listening_ = {config_.node.listen.host, *port};
     start_link();
     self_->send(monitor_, node_place{card_of(config_, listening_), finder_});
-    start_launcher();
+    if (!start_commands())
+      return node_exit::gave_up;
     start_services();
     if (auto code = start_parts())
       return code;
@@ -136,6 +136,7 @@ public:
   /// Stops everything, the worker first, because its results need the rest. The
   /// link to the launcher stays: to the keeper, a node without one has crashed.
   void stop() {
+    commands_.successor->has_begun = failure_ == node_exit::regenerate;
     tree_.close();
     // First the parts that take client requests, then those that serve them.
     for (; !parts_.empty(); parts_.pop_back())
@@ -156,6 +157,7 @@ public:
 private:
   /// Ends the process, which the keeper starts again.
   void give_up() {
+    commands_.successor->has_begun = true;
     failure_ = node_exit::gave_up;
     ::kill(::getpid(), SIGTERM);
   }
@@ -278,11 +280,22 @@ private:
     finder_ = caf::actor_cast<manager_finder>(link);
   }
 
-  void start_launcher() {
+  bool start_commands() {
     if (!config_.node.roles.worker || start_.launcher_fd < 0)
-      return;
-    launcher_ = sys_.spawn<caf::detached>(launcher_link, start_.launcher_fd);
-    tree_.hang("launcher_link", launcher_);
+      return true;
+    auto& managers = config_.worker.managers;
+    auto address = to_string(managers.empty() ? listening_ : managers.front());
+    auto started
+      = commands_.start(sys_, start_.launcher_fd, config_.cluster.name,
+                        {address, config_.task.term_grace});
+    if (!started) {
+      log::error("node {} cannot run commands: {}", config_.node.id,
+                 started.error().message);
+      return false;
+    }
+    tree_.hang("launcher_link", commands_.launcher);
+    tree_.hang("exec_host", commands_.host);
+    return true;
   }
 
   /// Starts CLUSTER_LINK and, on a worker, SERVICE_HOST.
@@ -306,7 +319,7 @@ private:
     options.classes = std::move(code_.services);
     options.classes.try_emplace("counter",
                                 [] { return std::make_unique<counter>(); });
-    options.launcher = launcher_;
+    options.launcher = commands_.launcher;
     options.folder = config_.data.dir / "services";
     options.output = output_limits_of(config_);
     options.term_grace = config_.task.term_grace;
@@ -340,7 +353,7 @@ private:
     auto options = executor_options_of(config_, start_.incarnation);
     options.pool = slots_;
     options.kinds = kinds("");
-    options.starters = starters();
+    commands_.equip(options, false);
     options.finder = finder_;
     options.is_registered = registration();
     worker_ = sys_.spawn(worker_node, std::move(options));
@@ -364,13 +377,6 @@ private:
     return out;
   }
 
-  std::map<std::string, run_starter> starters() const {
-    std::map<std::string, run_starter> out;
-    if (launcher_)
-      out.emplace("exec", exec_starter(sys_, commands()));
-    return out;
-  }
-
   /// Starts TRIGGER_HOST, which lets this node start triggers by itself.
   void start_triggers() {
     trigger_host_options options;
@@ -381,12 +387,14 @@ private:
     options.board
       = std::make_shared<firing_board>(config_.node.id, labels, services_);
     options.has_begun = has_own_cluster(config_);
+    if (!options.has_begun)
+      commands_.settle_own(false);
     options.begin = [this, board = options.board] {
       own_cluster_options own;
       own.config = config_;
       own.incarnation = start_.incarnation;
       own.kinds = kinds(config_.node.id);
-      own.starters = starters();
+      own.equip = [this](auto& x) { commands_.equip(x, true); };
       own.board = board;
       own.cluster = caf::actor_cast<api_actor>(cluster_);
       own.troubles = troubles_;
@@ -397,6 +405,7 @@ private:
       };
       auto started = start_own_cluster(sys_, std::move(own));
       lacks_own_cluster_ = !started;
+      commands_.settle_own(static_cast<bool>(started));
       return started;
     };
     auto host = sys_.spawn<caf::detached>(trigger_host, std::move(options));
@@ -412,6 +421,9 @@ private:
     options.cluster = caf::actor_cast<api_actor>(cluster_);
     options.manager = manager_;
     options.slots = slots_;
+    options.successor = commands_.successor;
+    if (commands_.launcher)
+      options.next_adopts = start_.next_adopts;
     auto vitals = std::make_shared<node_vitals>(vital_limits_of(config_.ageing),
                                                 services_);
     options.trouble = start_.trouble;
@@ -436,20 +448,12 @@ private:
     return [this] { return is_registered_.load(); };
   }
 
-  exec_settings commands() const {
-    exec_settings x;
-    x.launcher = launcher_;
-    auto& managers = config_.worker.managers;
-    x.client_address
-      = managers.empty() ? to_string(listening_) : to_string(managers.front());
-    return x;
-  }
-
   caf::actor_system& sys_;
   caf::scoped_actor self_;
   const node_config& config_;
   node_start start_;
   node_code code_;
+  node_commands commands_;
   node_tree tree_;
   host_port listening_;
   std::atomic<int> failure_ = 0;
@@ -461,7 +465,6 @@ private:
   directory_impl directory_;
   peer_links_actor peers_;
   manager_actor manager_;
-  launcher_actor launcher_;
   manager_finder finder_;
   node_monitor_actor monitor_;
   worker_node_actor worker_;
@@ -504,7 +507,12 @@ int run_node(const node_config& config, node_start start, node_code code) {
   }
   if (*end == node_exit::gave_up)
     std::_Exit(*end); // What is durable is durable; the rest is in doubt.
-  watchdog limit{config.keeper.stop_timeout, node_exit::gave_up};
+  // An actor that does not stop must not keep the node from restarting.
+  run_in_own_thread([patience = config.keeper.stop_timeout] {
+    std::this_thread::sleep_for(patience);
+    log::error("the node did not stop in time, so its process exits now");
+    std::_Exit(node_exit::gave_up);
+  });
   log::info("node {} is stopping", config.node.id);
   parts.stop();
   log::info("node {} has stopped", config.node.id);

@@ -75,6 +75,8 @@ struct node_start {
   /// Socket to the launcher, which starts commands for this process. If there
   /// is none (-1), the kind `exec` is not offered.
   int launcher_fd = -1;
+  /// Tells whether the program on disk can adopt commands; may block.
+  std::function<bool()> next_adopts{};
   /// Called once the node serves, with the port that it listens on.
   std::function<void(uint16_t)> ready;
   /// Stops the node for good, by telling whoever would restart it.

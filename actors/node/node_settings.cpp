@@ -133,6 +133,7 @@ proto::NodeCard card_of(const node_config& x, host_port listening) {
     for (auto& label : label_list(x))
       card.add_labels(label);
     card.set_slots(x.worker.slots);
+    card.set_adopts(true);
   }
   card.set_host(host);
   card.set_pid(static_cast<uint64_t>(::getpid()));

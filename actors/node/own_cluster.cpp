@@ -81,7 +81,7 @@ result<api_actor> start(caf::actor_system& sys, own_cluster_options options) {
                 std::move(opened.value()));
   auto runs = executor_options_of(config, options.incarnation);
   runs.kinds = std::move(options.kinds);
-  runs.starters = std::move(options.starters);
+  options.equip(runs);
   runs.finder = caf::actor_cast<manager_finder>(face);
   auto hands = sys.spawn(worker_node, std::move(runs));
   options.hang("own_directory", caf::actor_cast<caf::actor>(face), false);

@@ -14,7 +14,6 @@
 
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -28,7 +27,8 @@ struct own_cluster_options {
   uint64_t incarnation = 0;
   /// What its worker can run.
   std::vector<task_kind> kinds;
-  std::map<std::string, run_starter> starters;
+  /// Adds what it needs for commands.
+  std::function<void(executor_options&)> equip;
   std::shared_ptr<firing_board> board;
   /// The real cluster.
   api_actor cluster;

@@ -5,6 +5,7 @@
 
 #include "runtime/health/regeneration/regeneration_rules.hpp"
 #include "runtime/os/log.hpp"
+#include "runtime/os/own_thread.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -51,6 +52,7 @@ void regeneration_agent_state::on_tick() {
   }
   if (here.is_closing())
     hand_over();
+  ask_successor();
   count_slots();
   if (options.gate)
     move_gate();
@@ -74,11 +76,35 @@ void regeneration_agent_state::hand_over() {
       [this](const caf::error&) { handing_over = false; });
 }
 
-void regeneration_agent_state::count_slots() {
-  if (!options.slots)
+void regeneration_agent_state::ask_successor() {
+  auto next = options.successor;
+  if (!here.is_closing()) {
+    has_asked_successor = false;
+    next->is_checked = false;
+    next->is_possible = true;
     return;
-  auto offer = options.slots->share();
-  here.taken_slots = offer.total - offer.idle;
+  }
+  if (!options.next_adopts || has_asked_successor)
+    return;
+  auto ask = [next, adopts = options.next_adopts] {
+    next->is_possible = adopts();
+    next->is_checked = true;
+    if (!next->is_possible)
+      log::warn("{}: the next program cannot adopt commands, so they are "
+                "drained",
+                name);
+  };
+  has_asked_successor = run_in_own_thread(ask);
+  here.lacks_processes
+    = !has_asked_successor && options.slots
+      && options.slots->taken(true) > options.slots->taken(false);
+}
+
+void regeneration_agent_state::count_slots() {
+  auto& next = *options.successor;
+  if (options.slots)
+    here.taken_slots
+      = options.slots->taken(!next.is_checked || !next.is_possible);
 }
 
 void regeneration_agent_state::move_gate() {

@@ -8,6 +8,7 @@
 #include "actors/messages.hpp"
 #include "actors/node_news.hpp"
 #include "actors/observed.hpp"
+#include "actors/worker/handover.hpp"
 #include "runtime/dispatch/slot_pool.hpp"
 #include "runtime/health/regeneration/closing_node.hpp"
 
@@ -37,6 +38,11 @@ struct regeneration_agent_options {
   manager_actor manager;
   /// Slots of the worker; null if this node is not one.
   std::shared_ptr<const slot_pool> slots;
+  /// Gets the answer of *next_adopts*.
+  std::shared_ptr<handover> successor = std::make_shared<handover>();
+  /// Tells whether the program on disk can adopt commands, and may block; null:
+  /// nobody is asked, and the regeneration waits for them.
+  std::function<bool()> next_adopts{};
   /// Measures this node and its service instances; may fill in nothing.
   std::function<void(proto::VitalsRequest&)> measure
     = [](proto::VitalsRequest&) {};
@@ -95,6 +101,9 @@ struct regeneration_agent_state {
   /// Reports the state of this node.
   void tell();
 
+  /// Asks once for each regeneration whether commands can stay.
+  void ask_successor();
+
   void count_slots();
 
   // -- member variables -------------------------------------------------------
@@ -106,6 +115,8 @@ struct regeneration_agent_state {
   regeneration_agent_options options;
 
   closing_node here;
+
+  bool has_asked_successor = false;
 
   bool handing_over = false;
 

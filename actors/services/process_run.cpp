@@ -154,6 +154,9 @@ proto::StartCommand process_run_state::command() const {
   add(x, "COPPICE_EPOCH", std::to_string(options.start.epoch));
   x.set_working_folder(spec.working_folder());
   x.set_log_file(log_file.string());
+  // They do not linger: the next instance waits for them.
+  x.mutable_leftovers()->set_grace_ms(
+    static_cast<uint64_t>(options.term_grace.count()));
   if (options.start.lease)
     x.set_ends_at_ns(options.start.lease->at().count());
   return x;
@@ -190,8 +193,7 @@ void process_run_state::on_event(const proto::LaunchEvent& x) {
     case proto::LaunchEvent::kExited:
       on_exited(x.exited());
       break;
-    case proto::LaunchEvent::kLine: // Services report no progress.
-    case proto::LaunchEvent::EVENT_NOT_SET:
+    default: // Services report no progress.
       break;
   }
 }

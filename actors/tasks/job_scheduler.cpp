@@ -5,12 +5,14 @@
 
 #include "actors/replies.hpp"
 #include "actors/tasks/table_queue_reader.hpp"
+#include "actors/tasks/task_reads.hpp"
 #include "runtime/dispatch/explain.hpp"
 #include "runtime/health/node_rules.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "storage/query/task_query.hpp"
 #include "storage/rows/task_tables.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -145,8 +147,11 @@ void job_scheduler_state::on_pull(proto::Pull& x, worker_actor& from) {
     load_kinds();
   }
   slot_offer slots{x.free()};
-  slots.idle = std::max(x.idle(), slots.free);
-  slots.total = std::max(x.slots(), slots.idle);
+  // The oldest workers say only how many slots are free.
+  if (x.slots() > 0) {
+    slots.idle = x.idle();
+    slots.total = x.slots();
+  }
   w.credit.pulled(slots, x.seen());
   refresh_offer(key);
   schedule_dispatch();
@@ -328,6 +333,7 @@ void job_scheduler_state::lease_failed(lease_round& round,
 }
 
 void job_scheduler_state::deliver(deliveries& xs) {
+  can_adopt = can_adopt || expect_format(*store, adoption_format);
   for (auto& [key, x] : xs) {
     auto w = workers.find(key);
     if (w == workers.end() || !w->second.handle) {
@@ -340,6 +346,7 @@ void job_scheduler_state::deliver(deliveries& xs) {
     }
     self->send(tracker, granted_leases{std::move(x.leases)});
     for (auto& [message, slots] : cut_delivery(x, options.max_assignments)) {
+      message.set_can_adopt(can_adopt);
       message.set_number(w->second.credit.send(slots));
       self->send(w->second.handle, std::move(message));
     }

@@ -288,6 +288,9 @@ struct job_scheduler_state {
 
   bool dispatch_scheduled = false;
 
+  /// The tables have `adoption_format`.
+  bool can_adopt = false;
+
   quarantine bad_nodes{quarantine_limits{}};
 
   /// Nodes in quarantine.

@@ -323,6 +323,7 @@ void scheduling_client_state::send_pull() {
   // All are the same, so none are saved up for a task that takes several.
   x.set_free(std::min(wanted, static_cast<uint32_t>(room)));
   x.set_idle(x.free());
+  x.set_idle(x.free());
   x.set_slots(std::max(x.free(), 1u));
   for (auto& kind : kinds)
     x.add_kinds(kind);

@@ -3,6 +3,7 @@
 
 #include "actors/tasks/table_queue_reader.hpp"
 
+#include "storage/query/task_query.hpp"
 #include "storage/rows/task_tables.hpp"
 
 #include <algorithm>
@@ -27,7 +28,18 @@ table_queue_reader::first_after(uint32_t product, uint32_t task_class,
   }
   if (!found)
     return std::nullopt;
+  last_attempt_ = found->attempt;
   return queue_position{found->priority, found->id.binding, found->id.sequence};
+}
+
+std::vector<std::string> table_queue_reader::failed_on(const task_id& id) {
+  constexpr size_t most = 8;
+  std::vector<std::string> out;
+  for (auto& x : attempts_before(view_, id, last_attempt_ + 1, most))
+    if (x.outcome() == proto::FAILED && x.reason() != proto::NODE_STOPPED
+        && x.reason() != proto::NODE_DRAINED)
+      out.push_back(x.node());
+  return out;
 }
 
 uint32_t table_queue_reader::leased_in(uint32_t product,

@@ -11,6 +11,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 namespace coppice {
 
@@ -37,6 +38,8 @@ public:
 
   uint32_t leased_in(uint32_t product, const std::string& pool) override;
 
+  std::vector<std::string> failed_on(const task_id& id) override;
+
   /// Returns the skipped tasks: by product a class, and the highest binding.
   const queue_bindings& unclear() const {
     return unclear_;
@@ -53,6 +56,9 @@ private:
   const std::map<uint32_t, uint32_t>& clear_to_;
 
   queue_bindings unclear_;
+
+  /// Latest attempt of the task that `first_after` has returned last.
+  uint32_t last_attempt_ = 0;
 };
 
 } // namespace coppice

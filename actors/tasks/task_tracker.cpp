@@ -6,6 +6,7 @@
 #include "actors/replies.hpp"
 #include "actors/tasks/task_reads.hpp"
 #include "runtime/dispatch/explain.hpp"
+#include "runtime/health/node_card.hpp"
 #include "runtime/health/node_rules.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/task/judgement.hpp"
@@ -236,14 +237,17 @@ void task_tracker_state::on_nodes(const node_news& x) {
   std::vector<verdict> lost;
   auto read = store->read([&](const table_view& view, uint64_t) {
     for (auto& row : *x.rows) {
-      if (auto hold = task_hold(row))
-        drained[row.start.node] = *hold;
+      if (task_hold(row))
+        drained[row.start.node] = row;
       else
         drained.erase(row.start.node);
+      book.restarting(row.start.node, is_restarting(row), self->clock().now());
       if (!proves_end(row))
         continue;
+      auto adopts = decode_card(row.card).adopts();
       for (auto& key : book.held_by(row.start))
-        if (!is_exclusive(view, key.task))
+        if (!is_exclusive(view, key.task)
+            && !(adopts && may_be_adopted(view, key.task)))
           lost.push_back({key, proto::NODE_GONE});
     }
   });

@@ -132,8 +132,8 @@ struct task_tracker_state {
 
   caf::result<proto::ReportAck> renew(proto::ReportAck ack);
 
-  /// Returns what the node must do if it is being drained.
-  proto::DrainOrder order_for(const std::string& node) const;
+  /// Adds what the node must do if it is being drained.
+  void add_orders(const std::string& node, proto::ReportAck& out) const;
 
   caf::result<proto::CheckpointOutcome> on_save(proto::SaveCheckpoint& x);
 
@@ -230,9 +230,13 @@ struct task_tracker_state {
   /// Takes the ends that older incarnations of the node left to be reported.
   proto::FinishCommand take_last_words(proto::Hello& x);
 
+  /// Moves the attempts that a new incarnation holds to it in the book.
+  /// @returns The command that does the same in the tables.
+  proto::RegisterCommand hand_over(const proto::Hello& x);
+
   /// Registers the node in the tables, then welcomes it.
   void register_node(const std::shared_ptr<proto::Hello>& x,
-                     const worker_actor& from,
+                     proto::RegisterCommand adopted, const worker_actor& from,
                      caf::typed_response_promise<proto::Welcome> promise);
 
   /// Ends what older incarnations of the node held: the new one proves that
@@ -321,7 +325,7 @@ struct task_tracker_state {
   bool alone = false;
 
   /// Nodes that are drained or being regenerated.
-  std::map<std::string, node_hold> drained;
+  std::map<std::string, node_entry> drained;
 
   /// Clock for the deadlines in `drained`.
   std::shared_ptr<const state_clock> cluster_time;

@@ -12,11 +12,35 @@
 #include "runtime/task/reconcile.hpp"
 #include "storage/query/task_query.hpp"
 #include "storage/rows/task_tables.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <set>
 #include <utility>
 
 namespace coppice {
+
+namespace {
+
+/// Tells a node the newest checkpoint of an attempt, if there is one.
+void add_saved(const table_view& view, const attempt_key& key,
+               proto::Welcome& out) {
+  auto last = last_staged(view, key.task);
+  if (last.attempt != key.attempt)
+    return;
+  auto& saved = *out.add_saved();
+  assign_ref(*saved.mutable_ref(), key);
+  saved.set_version(last.version);
+}
+
+/// Returns whether an attempt has ended by a report of its own node.
+bool was_reported(const table_view& view, const attempt_key& key) {
+  auto ended = get_attempt(view, key.task, key.attempt);
+  return ended
+         && (ended->reason() == proto::COMPLETED
+             || ended->reason() == proto::ATTEMPT_FAILED);
+}
+
+} // namespace
 
 // -- connections --------------------------------------------------------------
 
@@ -65,26 +89,52 @@ caf::result<proto::Welcome> task_tracker_state::on_hello(proto::Hello& x,
   // So their last words must be durable first.
   auto words = take_last_words(*hello);
   auto none = words.items_size() == 0;
-  auto told = [this, hello, from, promise](proto::Outcome& outcome) mutable {
-    if (!outcome.has_error())
-      return register_node(hello, from, promise);
-    proto::Welcome refused;
-    *refused.mutable_error() = outcome.error();
-    promise.deliver(std::move(refused));
-  };
+  auto command = hand_over(*hello);
+  auto told
+    = [this, hello, command, from, promise](proto::Outcome& outcome) mutable {
+        if (!outcome.has_error())
+          return register_node(hello, command, from, promise);
+        proto::Welcome refused;
+        *refused.mutable_error() = outcome.error();
+        promise.deliver(std::move(refused));
+      };
   if (!none)
     propose_ends(std::move(words), std::move(told));
   give_up_older({hello->node(), hello->incarnation()});
   if (none)
-    register_node(hello, from, promise);
+    register_node(hello, command, from, promise);
   return promise;
 }
 
+proto::RegisterCommand task_tracker_state::hand_over(const proto::Hello& x) {
+  proto::RegisterCommand out;
+  worker_key who{x.node(), x.incarnation()};
+  auto read = store->read([&](const table_view& view, uint64_t) {
+    auto known = find_node(view, who.node);
+    if (!known || known->incarnation >= who.incarnation
+        || get_format(view) < adoption_format)
+      return;
+    for (auto& ref : x.holds()) {
+      if (!book.hand_over(to_attempt_key(ref), who, self->clock().now()))
+        continue;
+      holders.insert(who);
+      auto& item = *out.add_adopted();
+      *item.mutable_id() = ref.task();
+      item.set_attempt(ref.attempt());
+    }
+  });
+  if (!read)
+    log::error("{} cannot read the attempts that node {} adopts: {}",
+               options.group, who.node, to_string(read.error()));
+  return out;
+}
+
 void task_tracker_state::register_node(
-  const std::shared_ptr<proto::Hello>& x, const worker_actor& from,
+  const std::shared_ptr<proto::Hello>& x, proto::RegisterCommand adopted,
+  const worker_actor& from,
   caf::typed_response_promise<proto::Welcome> promise) {
   proto::Command command;
-  auto& out = *command.mutable_register_();
+  auto& out = *command.mutable_register_() = std::move(adopted);
   out.set_node(x->node());
   out.set_incarnation(x->incarnation());
   *out.mutable_kinds() = x->kinds();
@@ -175,9 +225,16 @@ void task_tracker_state::reconcile(const proto::Hello& x, proto::Welcome& out) {
   for (auto& ref : x.holds())
     held.insert(to_attempt_key(ref));
   leased_attempts leased;
+  // The node has only missed the acknowledgement; that is not counted.
+  std::set<attempt_key> reported;
   auto read = store->read([&](const table_view& view, uint64_t) {
     for (auto& lease : get_leases_of(view, x.node()))
       leased[{lease.task, lease.attempt}] = lease.cancel_requested;
+    for (auto& key : held)
+      if (leased.contains(key))
+        add_saved(view, key, out);
+      else if (was_reported(view, key))
+        reported.insert(key);
   });
   if (!read) {
     set_error(*out.mutable_error(), read.error());
@@ -191,10 +248,16 @@ void task_tracker_state::reconcile(const proto::Hello& x, proto::Welcome& out) {
   }
   for (auto& key : said.obsolete) {
     assign_ref(*out.add_obsolete(), key);
-    *ended.add_items() = judge_obsolete(key, x.node());
+    if (!reported.contains(key))
+      *ended.add_items() = judge_obsolete(key, x.node());
   }
   for (auto& key : said.cancelled)
     assign_ref(*out.add_cancelled(), key);
+  // The order to stop may have gone to a connection or a process that is gone.
+  for (auto& key : held)
+    if (auto* lease = book.find(key);
+        lease && lease->stopping && lease->stopping != proto::CANCEL_REQUESTED)
+      stop_attempt(lease->worker, key, *lease->stopping);
   judge(std::move(ended));
 }
 
@@ -204,7 +267,7 @@ caf::result<proto::ReportAck> task_tracker_state::on_report(proto::Report& x) {
   proto::ReportAck ack;
   ack.set_number(x.number());
   ack.set_shards(shards);
-  ack.set_drain(order_for(x.node()));
+  add_orders(x.node(), ack);
   auto* w = find_worker(x.node(), x.incarnation());
   if (!w) {
     set_error(*ack.mutable_error(),
@@ -241,11 +304,14 @@ caf::result<proto::ReportAck> task_tracker_state::on_report(proto::Report& x) {
   return promise;
 }
 
-proto::DrainOrder task_tracker_state::order_for(const std::string& node) const {
+void task_tracker_state::add_orders(const std::string& node,
+                                    proto::ReportAck& out) const {
   auto i = drained.find(node);
-  return i == drained.end()
-           ? proto::NO_DRAIN
-           : drain_order(i->second, cluster_time->at(self->clock().now()));
+  if (i == drained.end())
+    return;
+  auto now = cluster_time->at(self->clock().now());
+  out.set_drain(drain_order(task_hold(i->second), now));
+  out.set_drain_commands(drain_order(i->second.hold, now));
 }
 
 /// An answer lets a worker continue with what it holds. A leader that was

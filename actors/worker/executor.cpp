@@ -31,14 +31,19 @@ executor_state::~executor_state() {
   for (auto& [key, x] : live) {
     // Its end is not reported: the manager will find that this node does not
     // hold it, and what it still says is fenced.
-    if (x.control)
-      x.control->stop({});
+    if (x.control && !stays(x))
+      x.control->stop({}, proto::NODE_STOPPED);
+    if (x.control && x.adoptable)
+      options.pool->count_adoptable(-int64_t{x.weight});
     if (x.at != held_attempt::phase::wants_slot)
       options.pool->give_back(x.weight);
     exclusive = exclusive || (x.exclusive && x.control);
   }
   if (!live.empty())
     options.on_slots();
+  for (auto& [key, id] : with_folder)
+    if (id != 0 && !options.successor->has_begun)
+      options.forget({id});
   if (!exclusive || stopping)
     return;
   exclusive_end->set({});
@@ -59,7 +64,10 @@ void executor_state::init(executor_options xs) {
   pauses = {options.backoff_min, options.backoff_max};
   rng.seed(options.seed != 0 ? options.seed : std::random_device{}());
   paths.data_dir = options.data_dir;
-  retire_attempt_folders(paths);
+  std::vector<attempt_key> adopted;
+  for (auto& x : options.kept)
+    adopted.push_back(to_attempt_key(x.note.ref()));
+  retire_attempt_folders(paths, adopted);
   inherited = read_last_words(paths.data_dir);
   files = options.threads ? self->spawn<caf::detached>(executor_files, paths)
                           : self->spawn(executor_files, paths);
@@ -76,6 +84,7 @@ void executor_state::init(executor_options xs) {
   for (auto& [kind, starter] : starters)
     if (auto* info = defaults.find(kind); info && !kinds.contains(kind))
       kinds[kind] = *info;
+  adopt_all();
   self->send(self, caf::tick_atom::value);
   self->send(self, caf::connect_atom::value, link.serial);
 }
@@ -108,6 +117,7 @@ void executor_state::on_tick() {
   auto now = self->clock().now();
   abandon_stuck(now);
   stop_unrenewed();
+  begin_slotless();
   give_back_slotless(now);
   if (connected()) {
     auto silent = now - reported_at >= keepalive_interval();
@@ -132,8 +142,9 @@ void executor_state::on_exit(const caf::exit_msg& x) {
   stop_deadline = now + options.term_grace + options.stop_slack;
   log::info("{} is stopping while {} attempts run", label(), live.size());
   std::vector<attempt_key> keys;
-  for (auto& [key, unused] : live)
-    keys.push_back(key);
+  for (auto& [key, held] : live)
+    if (!stays(held))
+      keys.push_back(key);
   for (auto& key : keys)
     stop_attempt(key, proto::NODE_STOPPED);
   if (connected())
@@ -177,13 +188,18 @@ std::string executor_state::label() const {
 void executor_state::quit_if_done(time_point now) {
   if (!stopping)
     return;
-  if (live.empty() && !idle_since)
+  auto is_idle
+    = std::ranges::all_of(live, [this](auto& x) { return stays(x.second); });
+  if (is_idle && !idle_since)
     idle_since = now;
-  auto told = live.empty() && table.finished() == 0;
+  auto told = is_idle && table.finished() == 0;
   auto waited = idle_since && now - *idle_since >= report_patience;
   if (!told && !waited && now < stop_deadline)
     return;
-  if (!live.empty())
+  if (is_idle && !live.empty())
+    log::info("{} leaves {} commands to the next incarnation", label(),
+              live.size());
+  if (!is_idle)
     log::warn("{} ends although {} attempts still run", label(), live.size());
   leave_words();
   if (auto n = table.finished() + inherited.size(); n > 0)

@@ -10,6 +10,7 @@
 #include "actors/worker/executor_options.hpp"
 #include "actors/worker/last_words.hpp"
 #include "actors/worker/task_run.hpp"
+#include "runtime/dispatch/prefetch.hpp"
 #include "runtime/spec/kind_table.hpp"
 #include "runtime/task/attempt_table.hpp"
 #include "runtime/task/checkpoint_transfer.hpp"
@@ -23,13 +24,15 @@
 
 #include <chrono>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
 #include <random>
 #include <string>
-#include <unordered_set>
+#include <unordered_map>
 #include <utility>
+#include <vector>
 
 namespace coppice {
 
@@ -67,13 +70,18 @@ struct held_attempt {
   /// Null until it starts, and for the kind "sleep".
   run_control_ptr control;
   bool exclusive = false;
+  /// The launcher keeps its command for the next incarnation.
+  bool adoptable = false;
   /// Slots that it takes.
   uint32_t weight = 1;
 
   /// When it is given back if it has no slot.
   caf::actor_clock::time_point slot_deadline;
+  caf::actor_clock::time_point got_slot_at;
   /// Checkpoint to load once it has a slot.
   std::optional<proto::CheckpointHead> head;
+  /// Its code has reported that it runs.
+  bool has_started = false;
   /// Whether it was dropped: its end is not reported.
   bool dropped = false;
   /// Why it was told to stop.
@@ -225,7 +233,7 @@ struct executor_state {
   // -- parts: attempts --------------------------------------------------------
 
   /// Runs or refuses an attempt.
-  void assign(const proto::Assignment& x);
+  void assign(const proto::Assignment& x, bool can_adopt);
 
   /// Returns whether an attempt should run. If not, it has been dealt with.
   bool admit(const attempt_key& key);
@@ -233,8 +241,9 @@ struct executor_state {
   /// Ends an attempt that will not run.
   void reject(const attempt_key& key, const std::string& why);
 
-  /// Continues with an attempt if it gets a slot.
-  void begin(attempt_map::iterator i);
+  /// Continues with the attempts that get a slot, in the order of their
+  /// arrival.
+  void begin_slotless();
 
   /// Gives back attempts that found no slot.
   void give_back_slotless(time_point now);
@@ -243,6 +252,9 @@ struct executor_state {
   void ready(attempt_map::iterator i);
 
   void start(attempt_map::iterator i);
+
+  /// Passes an attempt to the starter of its kind.
+  void run(attempt_map::iterator i, run_start what);
 
   void start_sleep(attempt_map::iterator i);
 
@@ -303,10 +315,29 @@ struct executor_state {
   /// Restarts all transfers that the last connection left open.
   void resume_transfers();
 
+  // -- parts: adoption (executor_adoption.cpp) --------------------------------
+
+  /// Continues with the commands that earlier incarnations have left.
+  void adopt_all();
+
+  void adopt(kept_attempt x);
+
+  /// Returns what the next incarnation needs to adopt an attempt.
+  proto::AttemptNote note_of(const attempt_key& key,
+                             const held_attempt& x) const;
+
+  /// Returns whether an attempt is left to the next incarnation.
+  bool stays(const held_attempt& x) const;
+
+  /// Removes the folders of attempts, and what the launcher knows about them.
+  void release(const std::vector<attempt_key>& keys);
+
   // -- parts: the rest --------------------------------------------------------
 
   /// Follows a manager's orders while this node is drained.
-  void follow(proto::DrainOrder x);
+  void follow(const proto::ReportAck& x);
+
+  proto::DrainOrder order_for(const held_attempt& x) const;
 
   /// Ends an attempt that has not started; asks others for a checkpoint.
   void move_attempt(attempt_map::iterator i);
@@ -353,8 +384,13 @@ struct executor_state {
 
   attempt_map live;
 
-  /// Attempts whose folder must be removed.
-  std::unordered_set<attempt_key> with_folder;
+  /// Attempts that want a slot, oldest first; some may have ended since.
+  std::deque<attempt_key> slotless;
+
+  prefetch short_commands;
+
+  /// Attempts to `release`, with their launch ids if the launcher keeps them.
+  std::unordered_map<attempt_key, uint64_t> with_folder;
 
   /// Ends that an earlier incarnation saved, until a manager knows them.
   last_words inherited;
@@ -370,8 +406,9 @@ struct executor_state {
   /// Highest number of shards that a manager has named.
   uint32_t shards = 1;
 
-  /// Last order of a manager.
+  /// Last orders of a manager: in general, and for adoptable commands.
   proto::DrainOrder drain = proto::NO_DRAIN;
+  proto::DrainOrder drain_commands = proto::NO_DRAIN;
 
   /// Pauses in the search for a manager; reset when a report is acknowledged.
   search_pauses pauses{options.backoff_min, options.backoff_max};

@@ -6,6 +6,7 @@
 #include "actors/replies.hpp"
 #include "actors/worker/executor.hpp"
 #include "actors/worker/kinds/sleep.hpp"
+#include "actors/worker/launcher_link.hpp"
 #include "runtime/duration.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/spec/spec_check.hpp"
@@ -37,7 +38,7 @@ void executor_state::on_assignments(const proto::Assignments& x) {
   } else {
     link.seen = x.number();
     for (auto& it : x.items())
-      assign(it);
+      assign(it, x.can_adopt());
   }
   schedule_flush();
 }
@@ -54,7 +55,7 @@ void executor_state::on_run_event(run_event& x) {
   if (i == live.end())
     return;
   if (auto* started = std::get_if<run_started>(&x.what)) {
-
+    i->second.has_started = true;
     table.started(x.key, started->at_ms);
     schedule_flush();
   } else if (auto* further = std::get_if<run_progressed>(&x.what)) {
@@ -62,7 +63,11 @@ void executor_state::on_run_event(run_event& x) {
   } else if (auto* saving = std::get_if<run_checkpoint>(&x.what)) {
     save_checkpoint(i, std::move(*saving));
   } else if (auto* over = std::get_if<run_ended>(&x.what)) {
+    // Only managers that let commands be adopted understand such an offer.
+    if (i->second.adoptable)
+      short_commands.ended(i->second.got_slot_at, self->clock().now());
     ended(i, std::move(over->end));
+    begin_slotless();
   }
 }
 
@@ -76,11 +81,12 @@ void executor_state::on_pause_over(const pause_over& x) {
     ended(i, failed("sleep_failed", "this attempt was meant to fail"));
   else
     ended(i, succeeded(""));
+  begin_slotless();
 }
 
 // -- parts: beginning ---------------------------------------------------------
 
-void executor_state::assign(const proto::Assignment& x) {
+void executor_state::assign(const proto::Assignment& x, bool can_adopt) {
   auto key = to_attempt_key(x.ref());
   auto spec = std::make_shared<proto::TaskSpec>();
   if (!spec->ParseFromString(x.spec())) {
@@ -109,35 +115,41 @@ void executor_state::assign(const proto::Assignment& x) {
   }
   auto i = live.try_emplace(key).first;
   i->second.exclusive = kind->second.exclusive();
+  i->second.adoptable = can_adopt && spec->kind() == "exec"
+                        && !i->second.exclusive
+                        && !spec->exec().ends_with_node();
   i->second.weight = weight_of(*spec);
   i->second.spec = std::move(spec);
   i->second.slot_deadline = self->clock().now() + options.slot_patience;
   if (x.has_checkpoint() && x.checkpoint().chunks() > 0)
     i->second.head = x.checkpoint();
-  begin(i);
+  slotless.push_back(key);
+  begin_slotless();
 }
 
-void executor_state::begin(attempt_map::iterator i) {
-  auto& x = i->second;
-  // The leader of another shard may have used the same offer.
-  if (!options.pool->take(x.weight))
-    return;
-  x.at = attempt_phase::prepares;
-  options.on_slots();
-  if (x.head)
-    load_checkpoint(i, *x.head);
-  else
-    ready(i);
+void executor_state::begin_slotless() {
+  while (!slotless.empty() && !stopping && drain == proto::NO_DRAIN) {
+    auto i = live.find(slotless.front());
+    auto waits = i != live.end() && i->second.at == attempt_phase::wants_slot;
+    // It was asked for ahead, or another shard's leader used the same offer.
+    if (waits && !options.pool->take(i->second.weight))
+      return;
+    slotless.pop_front();
+    if (!waits)
+      continue;
+    auto& x = i->second;
+    x.at = attempt_phase::prepares;
+    x.got_slot_at = self->clock().now();
+    options.on_slots();
+    if (x.head)
+      load_checkpoint(i, *x.head);
+    else
+      ready(i);
+  }
 }
 
 void executor_state::on_slots() {
-  std::vector<attempt_key> waiting;
-  for (auto& [key, x] : live)
-    if (x.at == attempt_phase::wants_slot && !x.dropped)
-      waiting.push_back(key);
-  for (auto& key : waiting)
-    if (auto i = live.find(key); i != live.end())
-      begin(i);
+  begin_slotless();
   schedule_flush(); // The offer has changed.
 }
 
@@ -147,9 +159,7 @@ void executor_state::give_back_slotless(time_point now) {
     if (x.at == attempt_phase::wants_slot && now >= x.slot_deadline)
       late.push_back(key);
   for (auto& key : late) {
-    auto end = failed("refused_by_node", "all slots of the node were taken");
-    end.set_reason(proto::REFUSED_BY_NODE);
-    table.finish(key, std::move(end));
+    table.finish(key, refused_by_node("all slots of the node were taken"));
     erase(live.find(key));
   }
 }
@@ -172,9 +182,7 @@ bool executor_state::admit(const attempt_key& key) {
 }
 
 void executor_state::reject(const attempt_key& key, const std::string& why) {
-  auto end = failed("refused_by_node", why);
-  end.set_reason(proto::REFUSED_BY_NODE);
-  table.reject(key, std::move(end));
+  table.reject(key, refused_by_node(why));
   schedule_flush();
 }
 
@@ -202,19 +210,31 @@ void executor_state::start(attempt_map::iterator i) {
     return;
   }
   run_start what;
+  what.checkpoint = std::exchange(x.checkpoint, std::nullopt);
+  if (x.exclusive)
+    what.lease = exclusive_end;
+  if (x.adoptable) {
+    what.launch_id = next_launch_id();
+    what.note = note_of(key, x);
+  }
+  run(i, std::move(what));
+}
+
+void executor_state::run(attempt_map::iterator i, run_start what) {
+  auto& [key, x] = *i;
   what.key = key;
   what.spec = x.spec;
-  what.checkpoint = std::move(x.checkpoint);
   what.folder = paths.folder(key);
   what.log_file = paths.log_file(key);
   what.output = options.output;
-  if (x.exclusive)
-    what.lease = exclusive_end;
   if (options.starters.contains(x.spec->kind()))
-    with_folder.insert(key);
-  x.checkpoint.reset();
+    with_folder.emplace(key, what.launch_id);
   x.control = starters[x.spec->kind()](caf::actor_cast<run_observer>(self),
                                        std::move(what));
+  if (!x.control)
+    ended(i, refused_by_node("the node has reached its limit of processes"));
+  else if (x.adoptable)
+    options.pool->count_adoptable(x.weight);
 }
 
 void executor_state::start_sleep(attempt_map::iterator i) {
@@ -228,24 +248,33 @@ void executor_state::start_sleep(attempt_map::iterator i) {
 
 // -- parts: stopping ----------------------------------------------------------
 
-void executor_state::follow(proto::DrainOrder x) {
-  if (!proto::DrainOrder_IsValid(x) || std::exchange(drain, x) == x)
+void executor_state::follow(const proto::ReportAck& ack) {
+  auto x = ack.drain();
+  auto for_commands = options.successor->is_possible ? ack.drain_commands() : x;
+  if (!proto::DrainOrder_IsValid(x) || !proto::DrainOrder_IsValid(for_commands)
+      || (x == drain && for_commands == drain_commands))
     return;
-  log::info("{} {}", label(),
-            x == proto::NO_DRAIN ? "is no longer drained"
-            : x == proto::MOVE_ATTEMPTS
-              ? "is drained: its attempts move to other nodes"
-              : "is drained: the time is up, and its attempts are stopped");
-  std::vector<attempt_key> keys;
+  drain_commands = for_commands;
+  if (std::exchange(drain, x) != x)
+    log::info("{} {}", label(),
+              x == proto::NO_DRAIN ? "is no longer drained"
+              : x == proto::MOVE_ATTEMPTS
+                ? "is drained: its attempts move to other nodes"
+                : "is drained: the time is up, and its attempts are stopped");
+  std::vector<std::pair<attempt_key, proto::DrainOrder>> orders;
   for (auto& [key, held] : live)
-    if (x != proto::NO_DRAIN && !held.dropped)
-      keys.push_back(key);
-  for (auto& key : keys)
-    if (x == proto::STOP_ATTEMPTS)
+    if (order_for(held) != proto::NO_DRAIN && !held.dropped)
+      orders.emplace_back(key, order_for(held));
+  for (auto& [key, order] : orders)
+    if (order == proto::STOP_ATTEMPTS)
       stop_attempt(key, proto::NODE_DRAINED);
     else if (auto i = live.find(key); i != live.end())
       move_attempt(i);
   schedule_flush(); // The offer has changed.
+}
+
+proto::DrainOrder executor_state::order_for(const held_attempt& x) const {
+  return x.adoptable && x.control ? drain_commands : drain;
 }
 
 void executor_state::move_attempt(attempt_map::iterator i) {
@@ -285,23 +314,20 @@ void executor_state::stop_attempt(const attempt_key& key, proto::Reason why) {
     return;
   }
   x.give_up_at = self->clock().now() + options.term_grace + ms{1'000};
-  x.control->stop(options.term_grace);
+  x.control->stop(options.term_grace, x.stop);
 }
 
 void executor_state::drop(const attempt_key& key) {
   table.refuse(key);
   auto i = live.find(key);
-  if (i == live.end()) {
-    if (with_folder.erase(key) > 0)
-      self->send(files, remove_folders{{key}});
-    return;
-  }
+  if (i == live.end())
+    return release({key});
   auto& x = i->second;
   if (x.dropped)
     return;
   x.dropped = true;
   if (x.control && !x.end)
-    x.control->stop(ms{0});
+    x.control->stop(ms{0}, proto::NODE_STOPPED);
   else
     erase(i);
 }
@@ -373,7 +399,9 @@ void executor_state::finish(const attempt_key& key, held_attempt& x, item end) {
     end.set_exit_status(status);
     end.set_peak_memory_bytes(peak);
   }
-  end.set_started(end.started() || x.at == attempt_phase::runs);
+  auto has_run
+    = x.at == attempt_phase::runs && end.reason() != proto::REFUSED_BY_NODE;
+  end.set_started(end.started() || has_run);
   end.set_resumed_bytes(x.resumed_bytes);
   table.finish(key, std::move(end));
   schedule_flush();
@@ -381,8 +409,10 @@ void executor_state::finish(const attempt_key& key, held_attempt& x, item end) {
 
 void executor_state::erase(attempt_map::iterator i) {
   auto task = i->first.task;
-  if (i->second.dropped && with_folder.erase(i->first) > 0)
-    self->send(files, remove_folders{{i->first}});
+  if (i->second.dropped)
+    release({i->first});
+  if (i->second.control && i->second.adoptable)
+    options.pool->count_adoptable(-int64_t{i->second.weight});
   if (i->second.at != attempt_phase::wants_slot) {
     options.pool->give_back(i->second.weight);
     options.on_slots();

@@ -178,7 +178,7 @@ void executor_state::checkpoint_done(attempt_map::iterator i,
     log::warn("{} cannot save a checkpoint of {}: {}", label(), to_string(key),
               outcome.error().message);
   // Do not wait for the next checkpoint: there may always be another one.
-  if (outcome && !x.end && drain != proto::NO_DRAIN) {
+  if (outcome && !x.end && order_for(x) != proto::NO_DRAIN) {
     stop_attempt(attempt_key{key}, proto::NODE_DRAINED);
     return;
   }

@@ -177,6 +177,12 @@ void executor_state::reconcile(const proto::Welcome& x) {
     drop(to_attempt_key(ref));
   for (auto& ref : x.cancelled())
     stop_attempt(to_attempt_key(ref), proto::CANCEL_REQUESTED);
+  // With a gap for chunks of an earlier incarnation that are still in transit.
+  constexpr uint32_t gap = 1'000;
+  for (auto& saved : x.saved())
+    if (auto i = live.find(to_attempt_key(saved.ref())); i != live.end())
+      i->second.checkpoint_version
+        = std::max(i->second.checkpoint_version, saved.version() + gap);
 }
 
 void executor_state::look_further(const std::string& why) {
@@ -253,7 +259,7 @@ void executor_state::send_keepalive() {
         }
         renewed(sent);
         note_shards(ack.shards());
-        follow(ack.drain());
+        follow(ack);
       },
       [this, serial](caf::error& err) {
         if (serial == link.serial)
@@ -300,13 +306,8 @@ void executor_state::on_ack(uint64_t number, const proto::ReportAck& x,
   pauses.found();
   renewed(sent);
   note_shards(x.shards());
-  follow(x.drain());
-  remove_folders done;
-  for (auto& key : table.acknowledged(number))
-    if (with_folder.erase(key) > 0)
-      done.keys.push_back(key);
-  if (!done.keys.empty())
-    self->send(files, std::move(done));
+  follow(x);
+  release(table.acknowledged(number));
   if (table.urgent() || link.pulled != std::pair{free_slots(), link.seen})
     schedule_flush();
   if (stopping)
@@ -336,6 +337,12 @@ void executor_state::send_pull() {
 slot_offer executor_state::free_slots() const {
   auto full = table.finished() > max_unacknowledged * options.slots + 100;
   auto out = options.pool->share();
+  // Nothing is asked for ahead once the burst is over.
+  if (!live.empty())
+    out.free += short_commands.ahead(options.slots, self->clock().now());
+  for (auto& key : slotless)
+    if (auto i = live.find(key); i != live.end())
+      out = out.less(i->second.weight);
   if (stopping || full || drain != proto::NO_DRAIN)
     out.free = 0;
   return out;

@@ -122,7 +122,8 @@ bool read_part(int fd, uint64_t offset, uint64_t limit, std::string& out) {
 // -- attempt_paths ------------------------------------------------------------
 
 fs::path attempt_paths::folder(const attempt_key& x) const {
-  return data_dir / "attempts" / to_string(x.task) / std::to_string(x.attempt);
+  return data_dir / "attempts"
+         / (to_string(x.task) + '.' + std::to_string(x.attempt));
 }
 
 fs::path attempt_paths::logs() const {
@@ -137,21 +138,23 @@ fs::path attempt_paths::removal_mark() const {
   return logs() / "removed-until";
 }
 
-void retire_attempt_folders(const attempt_paths& paths) {
-  std::error_code err;
-  auto from = paths.data_dir / "attempts";
-  if (!fs::exists(from, err))
-    return;
+void retire_attempt_folders(const attempt_paths& paths,
+                            const std::vector<attempt_key>& adopted) {
+  std::set<fs::path> kept;
+  for (auto& key : adopted)
+    kept.insert(paths.folder(key));
   // One level deeper, because an earlier removal may not have finished.
-  auto to = paths.data_dir / retired;
-  fs::create_directories(to, err);
-  for (auto n = 0; n < 1'000; ++n) {
-    fs::rename(from, to / std::to_string(n), err);
-    if (!err)
+  auto to = paths.data_dir / retired / std::to_string(wall_clock_ms());
+  for_each_entry(paths.data_dir / "attempts", [&](const fs::path& from) {
+    std::error_code err;
+    if (kept.contains(from))
       return;
-  }
-  log::warn("executor cannot remove the old attempts in {}: {}", from.string(),
-            err.message());
+    fs::create_directories(to, err);
+    fs::rename(from, to / from.filename(), err);
+    if (err)
+      log::warn("executor cannot remove the old attempt {}: {}", from.string(),
+                err.message());
+  });
 }
 
 // -- executor_files_state -----------------------------------------------------
@@ -206,9 +209,9 @@ void executor_files_state::remove(const remove_folders& xs) const {
   std::error_code err;
   for (auto& key : xs.keys) {
     auto folder = paths.folder(key);
-    fs::remove_all(folder, err);
-    // Fails while another attempt has a folder there, as it should.
-    ::rmdir(folder.parent_path().c_str());
+    // Most are empty.
+    if (::rmdir(folder.c_str()) != 0)
+      fs::remove_all(folder, err);
     // Its output ages from now on, no matter when the attempt last wrote.
     set_changed(paths.log_file(key), wall_clock_ms());
   }

@@ -105,8 +105,8 @@ struct executor_files_state {
   attempt_paths paths;
 };
 
-/// Serves the files of a worker. When it starts, it removes the folders of all
-/// earlier attempts, none of which still runs. It blocks on the disk, so spawn
+/// Serves the files of a worker. When it starts, it removes the folders that
+/// `retire_attempt_folders` has moved. It blocks on the disk, so spawn
 /// it with `caf::detached` outside of tests.
 /// @param self The actor itself.
 /// @param paths Where the files are.
@@ -116,7 +116,9 @@ executor_files_actor::behavior_type executor_files(
 
 /// Moves the folders of an earlier incarnation out of the way, so that they can
 /// be removed while new ones are made.
-void retire_attempt_folders(const attempt_paths& paths);
+/// @param adopted Attempts whose folders stay.
+void retire_attempt_folders(const attempt_paths& paths,
+                            const std::vector<attempt_key>& adopted);
 
 } // namespace coppice
 

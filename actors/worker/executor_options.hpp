@@ -5,6 +5,7 @@
 
 #include "actors/group_messages.hpp"
 #include "actors/node_news.hpp"
+#include "actors/worker/handover.hpp"
 #include "actors/worker/task_run.hpp"
 #include "runtime/dispatch/slot_pool.hpp"
 #include "runtime/os/output_guard.hpp"
@@ -56,6 +57,13 @@ struct executor_options {
   std::vector<task_kind> kinds;
   /// Kinds that are not functions, mainly "exec", see `exec_starter`.
   std::map<std::string, run_starter> starters;
+
+  // -- commands that outlive the process --------------------------------------
+
+  /// Commands to adopt; their slots are taken already.
+  std::vector<kept_attempt> kept;
+  command_forgetter forget = [](const std::vector<uint64_t>&) {};
+  std::shared_ptr<const handover> successor = std::make_shared<handover>();
 
   // -- timeouts ---------------------------------------------------------------
 

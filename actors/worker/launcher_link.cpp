@@ -9,11 +9,14 @@
 #include <caf/exit_reason.hpp>
 #include <caf/send.hpp>
 
+#include <poll.h>
 #include <sys/socket.h>
 
 #include <atomic>
 #include <cerrno>
+#include <optional>
 #include <system_error>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -21,71 +24,79 @@ namespace coppice {
 
 namespace {
 
-using heard_observer = caf::typed_actor<caf::reacts_to<launcher_heard>>;
+using closed_observer = caf::typed_actor<caf::reacts_to<launcher_closed>>;
 
-/// Hands *x* to the sink of its command, and returns the answer.
-bool sink_line(line_sinks& sinks, const proto::CommandLine& x) {
-  return sinks.with([&x](auto& all) {
-    auto i = all.find(x.id());
-    return i != all.end() && i->second && i->second(x);
+std::atomic<uint64_t> last_launch_id{0};
+
+/// Reads the events on a socket.
+class launch_reader {
+public:
+  /// @param fd Must remain open.
+  explicit launch_reader(int fd) : fd_(fd) {}
+
+  /// Waits for the next event; `nullopt` if the socket is closed or has
+  /// garbage.
+  std::optional<proto::LaunchEvent> next() {
+    auto frame = frames_.next();
+    while (frame && !frame.value() && receive())
+      frame = frames_.next();
+    proto::LaunchEvent x;
+    if (!frame || !frame.value()
+        || !x.ParseFromArray(frame.value()->data(),
+                             static_cast<int>(frame.value()->size())))
+      return std::nullopt;
+    return x;
+  }
+
+private:
+  bool receive() {
+    auto n = ::recv(fd_, buffer_.data(), buffer_.size(), 0);
+    if (n > 0)
+      frames_.append({buffer_.data(), static_cast<size_t>(n)});
+    return n > 0 || (n < 0 && errno == EINTR);
+  }
+
+  int fd_;
+  frame_reader frames_;
+  std::vector<char> buffer_ = std::vector<char>(64 << 10);
+};
+
+void pass_on(proto::LaunchEvent x, launch_observers& observers) {
+  auto to = observers.with([&x](auto& all) {
+    auto i = all.find(launch_id_of(x));
+    if (i == all.end())
+      return launch_observer{};
+    auto is_last = x.has_exited() || x.has_not_started();
+    return is_last ? all.extract(i).mapped() : i->second;
   });
+  if (to)
+    caf::anon_send(to, launch_event{std::move(x)});
 }
 
-/// Forwards all complete frames.
-/// @returns False if the launcher sent invalid data.
-bool pass_on(frame_reader& frames, line_sinks& sinks,
-             const heard_observer& link) {
-  for (;;) {
-    auto frame = frames.next();
-    if (!frame)
-      return false;
-    if (!frame.value())
-      return true;
-    auto bytes = *frame.value();
-    launcher_heard x;
-    if (!x.event.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
-      return false;
-    if (!x.event.has_line() || sink_line(sinks, x.event.line()))
-      caf::anon_send(link, std::move(x));
-  }
+void read_events(int fd, launch_observers& observers,
+                 const closed_observer& link) {
+  launch_reader reader{fd};
+  while (auto x = reader.next())
+    pass_on(std::move(*x), observers);
+  caf::anon_send(link, launcher_closed{});
 }
 
-/// Forwards events from the launcher until the socket is closed.
-/// @param fd Must remain open while the thread runs.
-void read_frames(int fd, line_sinks& sinks, const heard_observer& link) {
-  frame_reader frames;
-  std::vector<char> buffer(64 << 10);
-  for (;;) {
-    auto n = ::recv(fd, buffer.data(), buffer.size(), 0);
-    if (n < 0 && errno == EINTR)
-      continue;
-    if (n <= 0)
-      break;
-    frames.append({buffer.data(), static_cast<size_t>(n)});
-    if (!pass_on(frames, sinks, link))
-      break;
+/// Writes all of *x*.
+/// @returns `system_failure` if the launcher is gone.
+result<> write_request(int socket, const proto::LaunchRequest& x) {
+  std::string frame;
+  if (auto built = append_frame(frame, x); !built)
+    return built;
+  for (size_t done = 0; done < frame.size();) {
+    auto n
+      = ::send(socket, frame.data() + done, frame.size() - done, MSG_NOSIGNAL);
+    if (n < 0 && errno != EINTR)
+      return error{ec::system_failure,
+                   "the launcher is gone: "
+                     + std::system_category().message(errno)};
+    done += n > 0 ? static_cast<size_t>(n) : 0;
   }
-  launcher_heard closed;
-  closed.open = false;
-  caf::anon_send(link, std::move(closed));
-}
-
-/// Returns the id of the command that *x* is about; 0 for an event of a newer
-/// version, which never occurs.
-uint64_t id_of(const proto::LaunchEvent& x) {
-  switch (x.event_case()) {
-    case proto::LaunchEvent::kStarted:
-      return x.started().id();
-    case proto::LaunchEvent::kNotStarted:
-      return x.not_started().id();
-    case proto::LaunchEvent::kLine:
-      return x.line().id();
-    case proto::LaunchEvent::kExited:
-      return x.exited().id();
-    case proto::LaunchEvent::EVENT_NOT_SET:
-      break;
-  }
-  return 0;
+  return ok();
 }
 
 } // namespace
@@ -104,72 +115,49 @@ void launcher_link_state::on_launch(launch_command& x) {
   auto id = x.start.id();
   proto::LaunchRequest request;
   *request.mutable_start() = std::move(x.start);
-  // First, because the reader may see a line before `send` returns.
-  sinks.with([&](auto& all) { all.emplace(id, std::move(x.sink)); });
+  // First, because the reader may see an event before `send` returns.
+  observers.with([&](auto& all) { all.emplace(id, std::move(x.observer)); });
   auto sent = send(request);
-  if (sent) {
-    observers.emplace(id, std::move(x.observer));
+  if (sent)
     return;
-  }
-  sinks.with([id](auto& all) { all.erase(id); });
-  launch_event refused;
-  refused.event.mutable_not_started()->set_id(id);
-  refused.event.mutable_not_started()->set_reason(sent.error().message);
-  self->send(x.observer, std::move(refused));
+  proto::LaunchEvent refused;
+  refused.mutable_not_started()->set_id(id);
+  refused.mutable_not_started()->set_reason(sent.error().message);
+  pass_on(std::move(refused), observers);
 }
 
+// If the launcher is gone, the end of LAUNCHER_LINK says so.
+
 void launcher_link_state::on_stop(const stop_command& x) {
-  if (!observers.contains(x.stop.id()))
-    return;
   proto::LaunchRequest request;
   *request.mutable_stop() = x.stop;
-  // If the launcher is gone, the end of LAUNCHER_LINK says so.
-  static_cast<void>(send(request));
+  std::ignore = send(request);
 }
 
 void launcher_link_state::on_renew(const renew_command& x) {
-  if (!observers.contains(x.renew.id()))
-    return;
   proto::LaunchRequest request;
   *request.mutable_renew() = x.renew;
-  // As above.
-  static_cast<void>(send(request));
+  std::ignore = send(request);
 }
 
-void launcher_link_state::on_heard(launcher_heard& x) {
-  if (!x.open) {
-    give_up("it closed its socket");
-    return;
-  }
-  auto i = observers.find(id_of(x.event));
-  if (i == observers.end())
-    return;
-  auto last = x.event.has_exited() || x.event.has_not_started();
-  self->send(i->second, launch_event{std::move(x.event)});
-  if (!last)
-    return;
-  sinks.with([i](auto& all) { all.erase(i->first); });
-  observers.erase(i);
+void launcher_link_state::on_adopt(const adopt_command& x) {
+  observers.with([&](auto& all) { all.emplace(x.id, x.observer); });
+  proto::LaunchRequest request;
+  request.mutable_adopt()->set_id(x.id);
+  std::ignore = send(request);
+}
+
+void launcher_link_state::on_forget(const forget_commands& x) {
+  proto::LaunchRequest request;
+  request.mutable_forget()->mutable_ids()->Add(x.ids.begin(), x.ids.end());
+  std::ignore = send(request);
 }
 
 result<> launcher_link_state::send(const proto::LaunchRequest& x) {
-  std::string frame;
-  if (auto built = append_frame(frame, x); !built)
-    return built;
-  size_t done = 0;
-  while (done < frame.size()) {
-    auto n = ::send(socket.get(), frame.data() + done, frame.size() - done,
-                    MSG_NOSIGNAL);
-    if (n < 0 && errno == EINTR)
-      continue;
-    if (n < 0) {
-      auto text = std::system_category().message(errno);
-      give_up(text);
-      return error{ec::system_failure, "the launcher is gone: " + text};
-    }
-    done += static_cast<size_t>(n);
-  }
-  return ok();
+  auto sent = write_request(socket.get(), x);
+  if (!sent && sent.error().code == ec::system_failure)
+    give_up(sent.error().message);
+  return sent;
 }
 
 void launcher_link_state::give_up(const std::string& why) {
@@ -183,20 +171,50 @@ launcher_link_impl::behavior_type
 launcher_link(observed_pointer<launcher_link_impl, launcher_link_state> self,
               int socket) {
   self->state.socket = unique_fd{socket};
-  auto link = caf::actor_cast<heard_observer>(self);
+  auto link = caf::actor_cast<closed_observer>(self);
   self->state.reader
-    = std::thread{read_frames, socket, std::ref(self->state.sinks), link};
+    = std::thread{read_events, socket, std::ref(self->state.observers), link};
   return {
     [self](launch_command& x) { self->state.on_launch(x); },
     [self](const stop_command& x) { self->state.on_stop(x); },
     [self](const renew_command& x) { self->state.on_renew(x); },
-    [self](launcher_heard& x) { self->state.on_heard(x); },
+    [self](const adopt_command& x) { self->state.on_adopt(x); },
+    [self](const forget_commands& x) { self->state.on_forget(x); },
+    [self](launcher_closed) { self->state.give_up("it closed its socket"); },
   };
 }
 
+result<proto::KeptCommands> list_kept_commands(int socket) {
+  proto::LaunchRequest request;
+  request.mutable_list();
+  if (auto sent = write_request(socket, request); !sent)
+    return sent.error();
+  pollfd answer{socket, POLLIN, 0};
+  auto x = ::poll(&answer, 1, 30'000) != 0 ? launch_reader{socket}.next()
+                                           : std::nullopt;
+  if (!x || !x->has_kept())
+    return error{ec::system_failure, "the launcher does not answer"};
+  last_launch_id = x->kept().last_id();
+  return std::move(*x->mutable_kept());
+}
+
+uint64_t launch_id_of(const proto::LaunchEvent& x) {
+  switch (x.event_case()) {
+    case proto::LaunchEvent::kStarted:
+      return x.started().id();
+    case proto::LaunchEvent::kNotStarted:
+      return x.not_started().id();
+    case proto::LaunchEvent::kNews:
+      return x.news().id();
+    case proto::LaunchEvent::kExited:
+      return x.exited().id();
+    default:
+      return 0;
+  }
+}
+
 uint64_t next_launch_id() {
-  static std::atomic<uint64_t> last{0};
-  return ++last;
+  return ++last_launch_id;
 }
 
 } // namespace coppice

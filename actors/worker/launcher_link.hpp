@@ -17,10 +17,10 @@
 #include <caf/typed_event_based_actor.hpp>
 
 #include <cstdint>
-#include <functional>
 #include <string>
 #include <thread>
 #include <unordered_map>
+#include <vector>
 
 namespace coppice {
 
@@ -29,24 +29,31 @@ struct launch_event {
   proto::LaunchEvent event;
 };
 
+/// Returns the id of the command that *x* is about; 0 for any other event.
+uint64_t launch_id_of(const proto::LaunchEvent& x);
+
 /// The actor that started a command.
 using launch_observer = caf::typed_actor<caf::reacts_to<launch_event>>;
 
-/// Consumes a progress line in the thread that reads the socket, so that lines
-/// never queue up in a mailbox. Must not block.
-/// @returns Whether to wake the observer with the event of this line.
-using line_sink = std::function<bool(const proto::CommandLine&)>;
-
-/// The sinks of the commands that have not ended, by id.
-using line_sinks = guarded<std::unordered_map<uint64_t, line_sink>>;
+/// The observers of the commands that have not ended, by id.
+using launch_observers = guarded<std::unordered_map<uint64_t, launch_observer>>;
 
 /// Starts a command, and sends its events to *observer*.
 struct launch_command {
   /// Its id must be unique in this process, see `next_launch_id`.
   proto::StartCommand start;
   launch_observer observer;
-  /// Without a sink, progress lines are dropped.
-  line_sink sink = nullptr;
+};
+
+/// Sends the events of a command that the launcher has kept to *observer*.
+struct adopt_command {
+  uint64_t id = 0;
+  launch_observer observer;
+};
+
+/// Makes the launcher forget commands that have a note.
+struct forget_commands {
+  std::vector<uint64_t> ids;
 };
 
 /// Stops a command.
@@ -60,19 +67,17 @@ struct renew_command {
 };
 
 /// The LAUNCHER_LINK of a node: its end of the socket to the launcher.
-using launcher_actor = caf::typed_actor<caf::reacts_to<launch_command>,
-                                        caf::reacts_to<stop_command>,
-                                        caf::reacts_to<renew_command>>;
+using launcher_actor = caf::typed_actor<
+  caf::reacts_to<launch_command>, caf::reacts_to<stop_command>,
+  caf::reacts_to<renew_command>, caf::reacts_to<adopt_command>,
+  caf::reacts_to<forget_commands>>;
 
-/// An event from the launcher, or, if not *open*, the end of its connection.
-struct launcher_heard {
-  proto::LaunchEvent event;
-  bool open = true;
-};
+/// The launcher has closed its socket, or sent garbage.
+struct launcher_closed {};
 
 /// LAUNCHER_LINK, including messages from its reader thread.
 using launcher_link_impl
-  = launcher_actor::extend<caf::reacts_to<launcher_heard>>;
+  = launcher_actor::extend<caf::reacts_to<launcher_closed>>;
 
 /// The state of LAUNCHER_LINK.
 struct launcher_link_state {
@@ -91,7 +96,9 @@ struct launcher_link_state {
 
   void on_renew(const renew_command& x);
 
-  void on_heard(launcher_heard& x);
+  void on_adopt(const adopt_command& x);
+
+  void on_forget(const forget_commands& x);
 
   // -- parts of the handlers --------------------------------------------------
 
@@ -109,11 +116,9 @@ struct launcher_link_state {
 
   unique_fd socket;
 
-  /// Observers of the commands that have not ended, by id.
-  std::unordered_map<uint64_t, launch_observer> observers;
+  launch_observers observers;
 
-  line_sinks sinks;
-
+  /// Sends the events to their observers.
   std::thread reader;
 };
 
@@ -129,13 +134,20 @@ launcher_link_impl::behavior_type
 launcher_link(observed_pointer<launcher_link_impl, launcher_link_state> self,
               int socket);
 
-/// Returns a command id that is unique in this process.
+/// Asks the launcher for the commands that earlier incarnations have left.
+/// Blocks, and must be called before LAUNCHER_LINK gets *socket*.
+result<proto::KeptCommands> list_kept_commands(int socket);
+
+/// Returns a command id that this process has not used, nor any earlier one
+/// that `list_kept_commands` has told of.
 uint64_t next_launch_id();
 
 } // namespace coppice
 
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::launch_event)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::launch_command)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::adopt_command)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::forget_commands)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::renew_command)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::stop_command)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::launcher_heard)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::launcher_closed)

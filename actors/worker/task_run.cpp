@@ -18,6 +18,7 @@
 
 #include <condition_variable>
 #include <mutex>
+#include <system_error>
 #include <utility>
 
 namespace coppice {
@@ -45,7 +46,7 @@ public:
   explicit function_control(std::shared_ptr<shared_run> shared)
     : shared_(std::move(shared)) {}
 
-  void stop(std::chrono::milliseconds) override {
+  void stop(std::chrono::milliseconds, proto::Reason) override {
     std::lock_guard guard{shared_->mutex};
     shared_->cancelled = true;
     shared_->changed.notify_all();
@@ -237,10 +238,14 @@ run_starter function_starter(caf::actor_system& sys, std::string kind,
       context.flush();
       context.say(run_ended{std::move(end)});
     };
-    // An argument, because CAF dereferences a null pointer if there is none.
-    sys.spawn<caf::detached + caf::hidden>(
-      [](caf::blocking_actor*, const std::function<void()>& f) { f(); },
-      std::move(run));
+    try {
+      // An argument, because CAF dereferences a null pointer if there is none.
+      sys.spawn<caf::detached + caf::hidden>(
+        [](caf::blocking_actor*, const std::function<void()>& f) { f(); },
+        std::move(run));
+    } catch (const std::system_error&) {
+      return nullptr;
+    }
     return std::make_unique<function_control>(std::move(shared));
   };
 }

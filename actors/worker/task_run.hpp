@@ -4,6 +4,7 @@
 #pragma once
 
 #include "proto/command.pb.h"
+#include "proto/launcher.pb.h"
 #include "proto/task.pb.h"
 #include "runtime/error.hpp"
 #include "runtime/os/lease_end.hpp"
@@ -70,7 +71,8 @@ public:
 
   /// Asks the attempt to stop. It still ends with a `run_ended`.
   /// @param grace Time after which it may be ended by force; 0 for at once.
-  virtual void stop(std::chrono::milliseconds grace) = 0;
+  /// @param why For an incarnation that adopts it meanwhile.
+  virtual void stop(std::chrono::milliseconds grace, proto::Reason why) = 0;
 
   /// Asks the attempt to save a checkpoint soon; it may ignore that.
   virtual void ask_for_checkpoint() = 0;
@@ -95,9 +97,15 @@ struct run_start {
   output_limits output;
   /// Only for an exclusive attempt: when it must stop by itself.
   lease_end_ptr lease;
+  /// Only for a command that can be adopted: its id with the launcher, and what
+  /// the next incarnation needs to know.
+  uint64_t launch_id = 0;
+  std::optional<proto::AttemptNote> note;
+  /// An earlier incarnation has started it.
+  bool is_adopted = false;
 };
 
-/// Starts an attempt.
+/// Starts an attempt; returns null at the limit of processes.
 using run_starter
   = std::function<run_control_ptr(const run_observer&, run_start)>;
 

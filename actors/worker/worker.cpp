@@ -5,11 +5,13 @@
 
 #include "runtime/group_name.hpp"
 #include "runtime/os/log.hpp"
+#include "runtime/spec/spec_check.hpp"
 
 #include <caf/actor_cast.hpp>
 #include <caf/sec.hpp>
 #include <caf/send.hpp>
 
+#include <algorithm>
 #include <atomic>
 #include <filesystem>
 #include <memory>
@@ -52,6 +54,7 @@ void worker_node_state::on_shards(uint32_t n) {
 supervised_child worker_node_state::make_executor(uint32_t shard) {
   auto own = options;
   own.shard = shard;
+  std::erase_if(own.kept, [=](auto& x) { return x.note.shard() != shard; });
   own.data_dir = options.data_dir / "work" / shard_group(shard);
   auto here = caf::actor_cast<worker_node_actor>(self);
   own.on_shards = [here](uint32_t x) { caf::anon_send(here, x); };
@@ -76,6 +79,7 @@ supervised_child worker_node_state::make_executor(uint32_t shard) {
                  own.data_dir.string(), err.message());
     own.first_connection = (starts++ << 32) + 1;
     executor_actor hdl = sys->spawn(executor, own);
+    own.kept.clear(); // If this executor fails, they are killed.
     caf::anon_send(here, shard, hdl);
     return caf::actor_cast<caf::actor>(hdl);
   };
@@ -120,6 +124,12 @@ worker_node(observed_pointer<worker_node_actor, worker_node_state> self,
             executor_options options) {
   if (!options.pool)
     options.pool = std::make_shared<slot_pool>(options.slots);
+  // Before any executor offers a slot.
+  uint32_t shards = 1;
+  for (auto& x : options.kept) {
+    options.pool->occupy(weight_of(x.note.spec()));
+    shards = std::max(shards, x.note.shard() + 1);
+  }
   self->state.options = std::move(options);
   self->set_exit_handler([self](caf::exit_msg& x) { self->state.on_exit(x); });
   self->set_down_handler(
@@ -130,9 +140,9 @@ worker_node(observed_pointer<worker_node_actor, worker_node_state> self,
   self->state.supervised = self->spawn(supervisor, std::move(limits),
                                        std::vector<supervised_child>{});
   self->monitor(self->state.supervised);
-  self->state.on_shards(1);
+  self->state.on_shards(shards);
   return {
-    [self](uint32_t shards) { self->state.on_shards(shards); },
+    [self](uint32_t n) { self->state.on_shards(n); },
     [self](atom::slots, uint32_t shard) { self->state.on_slots(shard); },
     [self](uint32_t shard, executor_actor& x) {
       self->state.on_executor(shard, std::move(x));

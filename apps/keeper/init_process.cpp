@@ -5,6 +5,7 @@
 
 #include "apps/keeper/keeper_notify.hpp"
 #include "apps/keeper/signal_watch.hpp"
+#include "apps/keeper/succession.hpp"
 #include "apps/launcher/process_tree.hpp"
 
 #include <poll.h>
@@ -104,7 +105,9 @@ int stand_in_for(pid_t child, signal_watch& signals,
 
 int run_below_init(const std::function<int()>& inner) {
   auto self = getpid();
-  if (self != 1 && children_of(self).empty())
+  auto strangers = children_of(self);
+  std::erase(strangers, inherited_launcher());
+  if (self != 1 && strangers.empty())
     return inner();
   signal_watch signals;
   notify_relay relay;

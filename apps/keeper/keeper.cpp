@@ -3,15 +3,14 @@
 
 #include "apps/keeper/keeper.hpp"
 
+#include "apps/keeper/keeper_launcher.hpp"
 #include "apps/keeper/keeper_lock.hpp"
+#include "apps/keeper/keeper_log.hpp"
 #include "apps/keeper/keeper_notify.hpp"
 #include "apps/keeper/signal_watch.hpp"
-#include "apps/launcher/launcher.hpp"
-#include "apps/launcher/process_tree.hpp"
 #include "config/node/data_folder.hpp"
 #include "runtime/health/regeneration/regeneration_rules.hpp"
 #include "runtime/os/unique_fd.hpp"
-#include "runtime/printable.hpp"
 #include "runtime/supervise/restart_backoff.hpp"
 
 #include <fcntl.h>
@@ -26,11 +25,9 @@
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
-#include <ctime>
 #include <optional>
 #include <string>
 #include <utility>
-#include <vector>
 
 namespace coppice {
 
@@ -49,36 +46,8 @@ constexpr auto disk_pause = 500ms;
 /// Interval between checks that the data folder still exists.
 constexpr auto folder_interval = 1s;
 
-/// Time after which a launcher that does not end is considered stuck.
-constexpr auto launcher_patience = 30s;
-
-/// Time after which a killed process that does not end is considered stuck.
-constexpr auto stuck_after = 5s;
-
-/// Prints a line in the node's log format. A logger would have to be torn down
-/// after each fork.
-void print(const char* level, const std::string& text) {
-  auto now = std::chrono::system_clock::now();
-  auto seconds = std::chrono::system_clock::to_time_t(now);
-  auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(
-              now.time_since_epoch())
-              .count()
-            % 1000;
-  tm local{};
-  localtime_r(&seconds, &local);
-  std::array<char, 32> stamp{};
-  std::strftime(stamp.data(), stamp.size(), "%F %T", &local);
-  std::fprintf(stderr, "%s.%03d %s [keeper] %s\n", stamp.data(),
-               static_cast<int>(ms), level, printable(text).c_str());
-}
-
 std::string last_error(const std::string& what) {
   return what + ": " + std::strerror(errno);
-}
-
-/// Describes a process for messages.
-std::string name_of(pid_t pid) {
-  return "process " + std::to_string(pid) + " (" + process_name(pid) + ")";
 }
 
 process_exit exit_of(int wait_status) {
@@ -121,11 +90,26 @@ public:
       lock_(std::move(start.lock)),
       http_(std::move(start.http)),
       hand_over_(std::move(start.hand_over)),
+      next_adopts_(std::move(start.next_adopts)),
       backoff_(limits_of(config.keeper)),
       restarts_(start.restarts),
-      last_end_(std::move(start.last_end)) {}
+      last_end_(std::move(start.last_end)),
+      launcher_(start.launcher, std::move(start.launcher_line),
+                [this](steady::time_point deadline) {
+                  wait_for_something(deadline);
+                  handle_signals();
+                  return stopping_;
+                }) {}
 
   int run() {
+    auto code = run_incarnations();
+    launcher_.end();
+    return code;
+  }
+
+private:
+  int run_incarnations() {
+    reap(); // A launcher may have ended while this process became this program.
     for (;;) {
       auto number = take_number();
       if (stopping_)
@@ -139,6 +123,7 @@ public:
       if (stopping_)
         return stopped(end);
       if (folder_lost_) {
+        launcher_.end();
         if (!renew_folder())
           return node_exit::usage;
         continue;
@@ -146,6 +131,8 @@ public:
       auto next = backoff_.decide(end, uptime, steady::now());
       if (next.action == restart_decision::action_type::stop)
         return gave_up(next);
+      if (next.suspects_commands)
+        give_up_commands("one of them may be the cause of the crashes");
       announce(next);
       ++restarts_;
       last_end_ = next.reason;
@@ -156,18 +143,20 @@ public:
     }
   }
 
-private:
   /// Continues as the program on disk, if that can run this node.
   void renew_program() {
     if (!hand_over_)
       return;
+    if (launcher_.keeps() && !next_adopts_())
+      give_up_commands("the next program cannot adopt them");
     // The next program blocks the signals again.
     signals_.undo();
-    auto why = hand_over_({lock_.get(), http_.get(), restarts_, last_end_});
+    auto why = hand_over_({lock_.get(), http_.get(), launcher_.pid(),
+                           launcher_.line(), restarts_, last_end_});
     signals_ = signal_watch{};
     trouble_ = std::string{unrenewed}
                + ", because the new one cannot run: " + why.message;
-    print("error", "node " + config_.node.id + ": " + trouble_);
+    keeper_log("error", "node " + config_.node.id + ": " + trouble_);
   }
 
   // -- start ------------------------------------------------------------------
@@ -181,8 +170,8 @@ private:
       if (number || !is_disk_full(config_.data.dir))
         return number;
       if (!told)
-        print("error", number.error().message
-                         + "; the node starts when there is free space");
+        keeper_log("error", number.error().message
+                              + "; the node starts when there is free space");
       if (!pause(disk_pause))
         return number;
     }
@@ -192,50 +181,43 @@ private:
     int sockets[2];
     int ready[2];
     if (!number) {
-      print("error", number.error().message);
+      keeper_log("error", number.error().message);
       return false;
     }
+    // The launcher may have died since the last node did.
+    launcher_.listen();
+    if (!launcher_.keeps())
+      launcher_.end();
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, sockets) != 0) {
-      print("error", last_error("cannot make a socket pair"));
+      keeper_log("error", last_error("cannot make a socket pair"));
       return false;
     }
     unique_fd node_end{sockets[0]};
     unique_fd launcher_end{sockets[1]};
     if (pipe2(ready, O_CLOEXEC) != 0) {
-      print("error", last_error("cannot make a pipe"));
+      keeper_log("error", last_error("cannot make a pipe"));
       return false;
     }
     ready_ = unique_fd{ready[0]};
     unique_fd ready_end{ready[1]};
-    launcher_ = fork_launcher(launcher_end.get());
-    launcher_end.reset();
-    node_
-      = fork_node({node_end.get(), ready_end.get(), http_.get(), number.value(),
-                   getpid(), restarts_, last_end_, trouble_});
-    print("info", "started incarnation " + std::to_string(number.value())
-                    + " of node " + config_.node.id + " as process "
-                    + std::to_string(node_));
-    return launcher_ > 0 && node_ > 0;
-  }
-
-  pid_t fork_launcher(int socket) {
-    auto pid = fork();
-    if (pid == 0) {
-      http_.reset();
-      _exit(run_launcher(socket, lock_.get(), getppid()));
+    if (auto served = launcher_.serve(launcher_end.get(), lock_.get());
+        !served) {
+      keeper_log("error", served.error().message);
+      return false;
     }
-    if (pid < 0)
-      print("error", last_error("cannot fork the launcher"));
-    return pid;
-  }
-
-  pid_t fork_node(const node_environment& environment) {
-    auto pid = fork();
-    if (pid == 0)
-      become_node(environment);
-    if (pid < 0)
-      print("error", last_error("cannot fork the node"));
-    return pid;
+    launcher_end.reset();
+    auto keeper_pid = getpid();
+    node_ = fork();
+    if (node_ == 0)
+      become_node({node_end.get(), ready_end.get(), http_.get(), number.value(),
+                   keeper_pid, restarts_, last_end_, trouble_});
+    if (node_ < 0)
+      keeper_log("error", last_error("cannot fork the node"));
+    else
+      keeper_log("info", "started incarnation " + std::to_string(number.value())
+                           + " of node " + config_.node.id + " as process "
+                           + std::to_string(node_));
+    return node_ > 0;
   }
 
   [[noreturn]] void become_node(const node_environment& environment) {
@@ -248,6 +230,8 @@ private:
     setpgid(0, 0);
     signals_.undo();
     ready_.reset();
+    // The launcher must see it closed when the keeper dies.
+    launcher_.dismiss();
     auto code = run_node_(environment);
     std::fflush(nullptr);
     // Not `exit`: what the program had open at the fork belongs to the keeper.
@@ -264,13 +248,15 @@ private:
         std::min(stop_deadline_.value_or(next_look), next_look));
       handle_signals();
       handle_ready();
+      if (launcher_.keeps())
+        end_cut_off_node();
       look_after_folder();
       if (stop_deadline_ && steady::now() >= *stop_deadline_)
         kill_node("does not stop");
     }
     auto result = *node_end_;
-    print(is_orderly(result) ? "info" : "warn",
-          "node ended with " + to_string(result));
+    keeper_log(is_orderly(result) ? "info" : "warn",
+               "node ended with " + to_string(result));
     return result;
   }
 
@@ -282,11 +268,13 @@ private:
     auto timeout
       = static_cast<int>(std::clamp<int64_t>(left.count(), 0, 60'000));
     // poll ignores negative descriptors.
-    std::array<pollfd, 2> fds{pollfd{signals_.fd(), POLLIN, 0},
-                              pollfd{ready_.get(), POLLIN, 0}};
+    std::array<pollfd, 3> fds{pollfd{signals_.fd(), POLLIN, 0},
+                              pollfd{ready_.get(), POLLIN, 0},
+                              pollfd{launcher_.line(), POLLIN, 0}};
     if (poll(fds.data(), fds.size(), timeout) < 0)
       return;
     is_ready_readable_ = fds[1].revents != 0;
+    launcher_.listen();
   }
 
   void handle_signals() {
@@ -306,31 +294,32 @@ private:
         return;
       if (pid == node_)
         node_end_ = exit_of(status);
-      else if (pid == launcher_)
+      else if (pid == launcher_.pid())
         on_launcher_end(status);
     }
   }
 
   void on_launcher_end(int status) {
-    launcher_ = -1;
-    if (node_end_)
-      return; // The launcher ended because the node did.
-    if (WIFEXITED(status) && WEXITSTATUS(status) == 0) {
-      // The node has closed its end of the socket: it is ending, or must be
-      // ended. A process that is already exiting keeps its exit code.
-      if (node_ > 0)
-        kill(node_, SIGKILL);
-      return;
-    }
-    print("warn", "launcher ended with " + to_string(exit_of(status)));
+    launcher_.ended();
+    if (WIFEXITED(status) && WEXITSTATUS(status) == 0)
+      return end_cut_off_node();
+    keeper_log("warn", "launcher ended with " + to_string(exit_of(status)));
     kill_node("cannot run without a launcher");
+  }
+
+  /// The node has closed its end of the socket to the launcher: it is ending,
+  /// or must be ended. A process that is already exiting keeps its exit code.
+  void end_cut_off_node() const {
+    if (node_ > 0 && !node_end_)
+      kill(node_, SIGKILL);
   }
 
   void begin_stop(int number) {
     if (stopping_)
       return;
     stopping_ = true;
-    print("info", "stops the node: " + to_string(process_exit{number, true}));
+    keeper_log("info",
+               "stops the node: " + to_string(process_exit{number, true}));
     notify_service_manager("STOPPING=1");
     // Nobody would serve the connections that wait.
     http_.reset();
@@ -344,7 +333,7 @@ private:
     stop_deadline_.reset();
     if (node_end_ || node_ <= 0)
       return;
-    print("warn", std::string{"kills the node: it "} + why);
+    keeper_log("warn", std::string{"kills the node: it "} + why);
     kill(node_, SIGKILL);
   }
 
@@ -353,7 +342,7 @@ private:
       return;
     char byte = 0;
     if (read(ready_.get(), &byte, 1) == 1) {
-      print("info", "node is ready");
+      keeper_log("info", "node is ready");
       backoff_.served();
       notify_service_manager("READY=1");
     }
@@ -375,14 +364,15 @@ private:
     folder_lost_ = true;
     auto what = "'" + config_.data.dir.string() + "' was deleted";
     if (is_only_manager()) {
-      print("error", what
-                       + "; the data of this node is lost when it ends: save "
-                         "it first, with 'coppice backup'");
+      keeper_log("error",
+                 what
+                   + "; the data of this node is lost when it ends: save "
+                     "it first, with 'coppice backup'");
       mark_deleted(config_.data.dir);
       return;
     }
     // It would lose whatever it receives from here on, and others rely on that.
-    print("error", what + "; the node restarts with an empty one");
+    keeper_log("error", what + "; the node restarts with an empty one");
     if (node_end_ || node_ <= 0)
       return;
     kill(node_, SIGTERM);
@@ -399,7 +389,7 @@ private:
          ++n)
       lock = take_data_folder(config_);
     if (!lock) {
-      print("error", lock.error().message);
+      keeper_log("error", lock.error().message);
       return false;
     }
     lock_ = std::move(lock.value());
@@ -409,59 +399,22 @@ private:
 
   // -- clean up ---------------------------------------------------------------
 
-  /// Returns once no process of the incarnation is alive.
+  /// Returns once only those processes of the incarnation are alive that the
+  /// launcher keeps.
   void clean_up() {
     ready_.reset();
-    // Only possible after a start that failed halfway.
-    if (node_ > 0 && !node_end_)
-      kill(node_, SIGKILL);
-    wait_for_launcher();
-    end_remains();
+    launcher_.await_clearance();
+    if (!launcher_.keeps())
+      launcher_.end();
     node_ = -1;
-    launcher_ = -1;
     node_end_.reset();
     stop_deadline_.reset();
   }
 
-  /// Waits for the launcher, which ends all commands because the node is gone.
-  void wait_for_launcher() {
-    auto deadline = steady::now() + launcher_patience;
-    while (launcher_ > 0 && steady::now() < deadline) {
-      wait_for_something(deadline);
-      handle_signals();
-    }
-    if (launcher_ <= 0)
-      return;
-    print("warn", "kills the launcher: it does not stop");
-    kill(launcher_, SIGKILL);
-  }
-
-  /// Kills what a killed launcher left behind: it has become our child.
-  void end_remains() {
-    auto begin = steady::now();
-    auto told = false;
-    for (;;) {
-      auto left = kill_descendants();
-      if (left.dying.empty())
-        return leave_alone(left.foreign);
-      auto is_stuck = steady::now() >= begin + stuck_after;
-      if (is_stuck && !std::exchange(told, true))
-        print("warn", "waits for " + name_of(left.dying.front())
-                        + ", which was killed but does not end: it may hang on "
-                          "a disk or a network");
-      if (is_stuck && stopping_)
-        return leave_alone(left.foreign);
-      wait_for_something(steady::now() + 5ms);
-      handle_signals();
-    }
-  }
-
-  static void leave_alone(const std::vector<pid_t>& foreign) {
-    for (auto pid : foreign)
-      print(
-        "warn",
-        "leaves " + name_of(pid)
-          + " alone: it belongs to another user, so this node may not kill it");
+  void give_up_commands(const std::string& why) {
+    if (launcher_.keeps())
+      keeper_log("warn", "kills the commands of the node: " + why);
+    launcher_.end();
   }
 
   // -- what follows -----------------------------------------------------------
@@ -469,13 +422,13 @@ private:
   int stopped(process_exit end) {
     // This also covers a node that was still starting, or about to restart.
     auto in_order = is_orderly(end) || end == process_exit{SIGTERM, true};
-    print("info", in_order ? "stopped" : "stopped, but not cleanly");
+    keeper_log("info", in_order ? "stopped" : "stopped, but not cleanly");
     return in_order ? 0 : 1;
   }
 
   int gave_up(const restart_decision& x) {
-    print(x.exit_code == 0 ? "info" : "error",
-          (x.exit_code == 0 ? "ends: node " : "gives up: ") + x.reason);
+    keeper_log(x.exit_code == 0 ? "info" : "error",
+               (x.exit_code == 0 ? "ends: node " : "gives up: ") + x.reason);
     return x.exit_code;
   }
 
@@ -483,7 +436,7 @@ private:
     auto when = x.delay.count() == 0
                   ? std::string{"at once"}
                   : "in " + std::to_string(x.delay.count()) + " ms";
-    print("info", "restarts the node " + when + ": " + x.reason);
+    keeper_log("info", "restarts the node " + when + ": " + x.reason);
   }
 
   /// Waits for *delay*, or until the keeper is told to stop.
@@ -504,6 +457,7 @@ private:
   unique_fd lock_;
   unique_fd http_;
   std::function<error(keeper_estate)> hand_over_;
+  std::function<bool()> next_adopts_;
   signal_watch signals_;
   restart_backoff backoff_;
   uint32_t restarts_;
@@ -514,7 +468,7 @@ private:
   signs_of_life signs_of_life_;
 
   pid_t node_ = -1;
-  pid_t launcher_ = -1;
+  keeper_launcher launcher_;
   /// Read end of the pipe on which the node reports that it is ready.
   unique_fd ready_;
   bool is_ready_readable_ = false;

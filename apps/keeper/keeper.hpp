@@ -55,23 +55,29 @@ struct keeper_start {
   /// Replaces this process with the program on disk when the node is
   /// regenerated; returns why that failed. Null: the same program continues.
   std::function<error(keeper_estate)> hand_over{};
+  /// Tells whether the program that follows then can adopt commands.
+  std::function<bool()> next_adopts{};
+  /// See `keeper_estate`.
+  pid_t launcher = -1;
+  unique_fd launcher_line{};
 };
 
 /// Keeps a node running on the data folder of *config* until it is told to
 /// stop, or gives up.
 ///
-/// Takes the lock of the data folder. For each incarnation it forks a launcher
-/// and a node process, which calls *run_node*; `restart_backoff` judges the
-/// result as an exit code. The next incarnation starts once no process of the
-/// last one is alive. On SIGTERM, SIGINT and SIGHUP it stops the node with
-/// SIGTERM.
+/// Takes the lock of the data folder. For each incarnation it forks a node
+/// process, which calls *run_node*; `restart_backoff` judges the result as an
+/// exit code. The next incarnation starts once no process of the last one is
+/// alive, except for commands that the launcher keeps for it. On SIGTERM,
+/// SIGINT and SIGHUP it stops the node with SIGTERM.
 /// @param config The checked configuration.
 /// @param run_node The node. It may start threads and need not return: it dies
 ///                 with the keeper.
 /// @returns The exit code of the program: 0 after a clean stop; 2 if the data
 ///          folder cannot be used, or if the node ended with 2 and was never
 ///          ready; 1 if the keeper gave up or had to kill the node.
-/// @pre The process has one thread and no children, and ends after this call.
+/// @pre The process has one thread, no children but a launcher, and ends after
+/// this call.
 int run_keeper(const node_config& config, keeper_start start,
                const std::function<int(const node_environment&)>& run_node);
 

@@ -3,10 +3,12 @@
 
 #include "apps/keeper/succession.hpp"
 
+#include "apps/launcher/launcher.hpp"
 #include "runtime/os/unique_fd.hpp"
 
 #include <fcntl.h>
 #include <poll.h>
+#include <spawn.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -40,6 +42,7 @@ void keep_open(int fd, bool open) {
 void keep_open(const keeper_estate& x, bool open) {
   keep_open(x.lock, open);
   keep_open(x.http, open);
+  keep_open(x.launcher_line, open);
 }
 
 std::vector<char*> to_argv(std::vector<std::string>& words) {
@@ -68,25 +71,30 @@ std::string read_answer(int fd) {
   }
 }
 
-/// Asks the program whether it can run a node like this one.
-std::optional<error> check(const program_call& x) {
+/// Asks the program a question about a node like this one.
+/// @returns Its reason if the answer is no.
+std::optional<error> ask_program(const program_call& x, const char* command,
+                                 const char* flag) {
   int ends[2];
   if (pipe2(ends, O_CLOEXEC) != 0)
     return error{ec::system_failure, std::strerror(errno)};
   unique_fd from{ends[0]};
   unique_fd to{ends[1]};
   auto words = x.args;
-  words.insert(words.begin(), {x.path, "node", "--check"});
+  words.insert(words.begin(), {x.path, command, flag});
   auto argv = to_argv(words);
-  auto child = fork();
-  if (child == 0) {
-    dup2(to.get(), STDERR_FILENO);
-    execv(x.path.c_str(), argv.data());
-    _exit(127);
-  }
+  posix_spawn_file_actions_t actions;
+  posix_spawn_file_actions_init(&actions);
+  posix_spawn_file_actions_adddup2(&actions, to.get(), STDERR_FILENO);
+  pid_t child = 0;
+  auto failed = posix_spawn(&child, x.path.c_str(), &actions, nullptr,
+                            argv.data(), environ);
+  posix_spawn_file_actions_destroy(&actions);
   to.reset();
-  if (child < 0)
-    return error{ec::system_failure, std::strerror(errno)};
+  if (failed == EAGAIN || failed == ENOMEM)
+    return error{ec::system_failure, std::strerror(failed)};
+  if (failed != 0)
+    return error{ec::invalid_argument, x.path + " does not run here"};
   auto said = read_answer(from.get());
   kill(child, SIGKILL); // It has ended, or takes too long.
   auto status = 0;
@@ -108,6 +116,9 @@ std::string write(const keeper_estate& x) {
   std::ostringstream out;
   out << "lock " << x.lock << "\nhttp " << x.http << "\nrestarts " << x.restarts
       << "\nlast_end " << x.last_end << "\nversion " << x.version << '\n';
+  if (x.launcher > 0)
+    out << "launcher " << x.launcher << "\nlauncher_line " << x.launcher_line
+        << '\n';
   for (auto& [key, value] : x.settings)
     out << key << ' ' << value << '\n';
   return out.str();
@@ -129,6 +140,10 @@ keeper_estate read_estate(const std::string& text) {
       read_number(value, out.lock);
     else if (key == "http")
       read_number(value, out.http);
+    else if (key == "launcher")
+      read_number(value, out.launcher);
+    else if (key == "launcher_line")
+      read_number(value, out.launcher_line);
     else if (key == "restarts")
       read_number(value, out.restarts);
     else if (key == "last_end")
@@ -159,7 +174,7 @@ std::string find_program(const std::string& name) {
 error hand_over(const program_call& x, const keeper_estate& estate) {
   setenv(estate_variable, write(estate).c_str(), 1);
   keep_open(estate, true);
-  auto why = check(x);
+  auto why = ask_program(x, "node", "--check");
   if (!why) {
     auto words = x.args;
     words.insert(words.begin(), {x.path, "node"});
@@ -171,13 +186,23 @@ error hand_over(const program_call& x, const keeper_estate& estate) {
   return *why;
 }
 
+bool next_program_adopts(const program_call& x) {
+  return !ask_program(x, launcher_word, adopts_flag)
+         || ask_program(x, "node", "--check");
+}
+
+pid_t inherited_launcher() {
+  auto* text = std::getenv(estate_variable);
+  return text ? read_estate(text).launcher : -1;
+}
+
 std::optional<keeper_estate> inherit() {
   auto* text = std::getenv(estate_variable);
   if (!text)
     return std::nullopt;
   auto out = read_estate(text);
   unsetenv(estate_variable);
-  for (auto* fd : {&out.lock, &out.http}) {
+  for (auto* fd : {&out.lock, &out.http, &out.launcher_line}) {
     // Ignores invalid descriptors, in case somebody else set the variable.
     if (*fd <= STDERR_FILENO || fcntl(*fd, F_GETFD) < 0)
       *fd = -1;

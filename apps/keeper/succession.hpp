@@ -5,6 +5,8 @@
 
 #include "runtime/error.hpp"
 
+#include <sys/types.h>
+
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -22,6 +24,9 @@ struct keeper_estate {
   /// a gateway; -1: none.
   int lock = -1;
   int http = -1;
+  /// A launcher that keeps commands, and the socket to it; -1: none.
+  pid_t launcher = -1;
+  int launcher_line = -1;
   /// See `node_environment`.
   uint32_t restarts = 0;
   std::string last_end{};
@@ -46,6 +51,15 @@ std::string find_program(const std::string& name);
 /// same estate.
 /// @returns The reason why not.
 error hand_over(const program_call& x, const keeper_estate& estate);
+
+/// Returns whether commands would survive a `hand_over`: the program of *x*
+/// adopts them, or it cannot run, so that this one stays. Blocks for up to 20
+/// s, and may be called in a process with threads.
+bool next_program_adopts(const program_call& x);
+
+/// Returns the launcher that another program has left as a child of this
+/// process; -1 if there is none.
+pid_t inherited_launcher();
 
 /// Takes over what another program has left in this process, if any.
 std::optional<keeper_estate> inherit();

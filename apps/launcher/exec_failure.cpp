@@ -7,7 +7,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <cstdlib>
 #include <cstring>
 #include <filesystem>
 #include <fstream>
@@ -19,17 +18,11 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// Returns the file that *program* names; empty if there is none.
-fs::path find_program(const std::string& program, const fs::path& folder) {
+/// Returns the file that a program names; empty if there is none.
+fs::path find_file(const program_search& x) {
   std::error_code ignored;
-  if (program.find('/') != std::string::npos) {
-    auto file = folder / program;
-    return fs::exists(file, ignored) ? file : fs::path{};
-  }
-  auto* path = std::getenv("PATH");
-  std::istringstream folders{path ? path : "/usr/bin:/bin"};
-  for (std::string x; std::getline(folders, x, ':');)
-    if (auto file = fs::path{x} / program; fs::exists(file, ignored))
+  for (auto& place : places_of_program(x.program, x.path))
+    if (auto file = fs::path{x.folder} / place; fs::exists(file, ignored))
       return file;
   return {};
 }
@@ -63,17 +56,32 @@ std::string missing_part(const fs::path& file) {
 
 } // namespace
 
-std::string describe_exec_failure(const std::string& program,
-                                  const std::string& folder, int number) {
+std::vector<std::string> places_of_program(const std::string& program,
+                                           const std::string& path) {
+  if (program.find('/') != std::string::npos)
+    return {program};
+  std::vector<std::string> out;
+  std::istringstream folders{path + ':'};
+  for (std::string x; std::getline(folders, x, ':');)
+    out.push_back(x.empty() ? program : x + '/' + program);
+  return out;
+}
+
+std::string describe_exec_failure(const program_search& x, int number) {
+  auto& [program, folder, path] = x;
   auto said = "cannot execute '" + program + "': ";
   if (number == ENOENT) {
-    if (auto file = find_program(program, folder); !file.empty())
+    if (auto file = find_file(x); !file.empty())
       return said + missing_part(file);
     if (program.find(' ') != std::string::npos)
       return said
              + "no program has this name, including the blanks: write each "
                "word as an argument of its own, without quotes around all of "
                "them";
+    if (program.find('/') == std::string::npos
+        && path.find('$') != std::string::npos)
+      return said + "it is not in PATH, which is " + in_quotes(path)
+             + "; $ is not expanded there, so write all folders in full";
   }
   auto is_relative
     = program.find('/') != std::string::npos && program[0] != '/';

@@ -4,14 +4,27 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 namespace coppice {
 
+/// A program, and where it is looked for.
+struct program_search {
+  /// As it was given.
+  std::string program;
+  /// Its working folder; empty: that of this process.
+  std::string folder;
+  /// Its PATH.
+  std::string path;
+};
+
+/// Returns the files that *program* may name, in order: itself if it has a
+/// slash, otherwise one for each folder of *path*.
+std::vector<std::string> places_of_program(const std::string& program,
+                                           const std::string& path);
+
 /// Explains to users why a program could not be executed.
-/// @param program As it was given, looked up in PATH unless it has a slash.
-/// @param folder Its working folder; empty: that of this process.
 /// @param number The `errno` of exec.
-std::string describe_exec_failure(const std::string& program,
-                                  const std::string& folder, int number);
+std::string describe_exec_failure(const program_search& x, int number);
 
 } // namespace coppice

@@ -10,20 +10,39 @@ namespace coppice {
 /// The process name of a launcher.
 inline constexpr const char* launcher_name = "coppice-launch";
 
-/// Starts commands for a node and ensures that none outlives it.
+/// Calls between versions of the program, not for users. `coppice launcher
+/// --resume FD` runs `resume_launcher`. `coppice launcher --adopts ARGUMENTS`
+/// exits with 0 if `coppice node ARGUMENTS` would adopt commands.
+inline constexpr const char* launcher_word = "launcher";
+inline constexpr const char* resume_flag = "--resume";
+inline constexpr const char* adopts_flag = "--adopts";
+
+/// Start options of a launcher. All other descriptors above 2 are closed.
+struct launcher_start {
+  /// One end of a stream socket pair; the first node has the other one.
+  int socket = -1;
+  /// See keeper_line.hpp; -1: there will be no further node.
+  int keeper_line = -1;
+  /// A descriptor to keep open for as long as the launcher runs, or -1.
+  int lock = -1;
+  /// Receives SIGTERM when this process does, since whoever ends one process of
+  /// a node means all of them; 0: nobody.
+  pid_t keeper = 0;
+};
+
+/// Starts commands for a node, and keeps those with a note for the next one.
 ///
 /// Runs in a process of its own with a single thread, because a process with
-/// threads cannot fork safely. It speaks proto/launcher.proto over *socket*.
-/// When the other end is closed (the node died) or sends garbage, it kills
-/// every process that descends from a command, even those that left their
-/// process group, and returns.
-/// @param socket One end of a stream socket pair; the node has the other one.
-/// @param lock A descriptor to keep open for as long as the launcher runs, or
-///             -1. All other descriptors except 0, 1 and 2 are closed.
-/// @param keeper Receives SIGTERM when this process does, since whoever ends
-///               one process of a node means all of them; 0: nobody.
+/// threads cannot fork safely. It speaks proto/launcher.proto with the node. It
+/// ends when the keeper says so or dies, when a node sends garbage, and when a
+/// node leaves nothing to keep. Then it kills every process that descends from
+/// a command, even those that left their process group.
 /// @returns The exit code of the process.
 /// @pre The process has one thread, no children, and does nothing else.
-int run_launcher(int socket, int lock, pid_t keeper = 0);
+int run_launcher(const launcher_start& x);
+
+/// Continues as the launcher that this process was before its exec.
+/// @param file Descriptor of a `LauncherEstate`.
+int resume_launcher(int file);
 
 } // namespace coppice

@@ -17,9 +17,8 @@ namespace coppice {
 
 namespace {
 
-/// Amount of unsent data above which progress pipes are not read, so that a
-/// slow node slows down its commands instead of filling the memory. Small,
-/// because the events of all other commands queue behind it.
+/// Amount of unsent data above which news waits, so that a slow node does not
+/// fill the memory. Small, because all other events queue behind it.
 constexpr size_t outbox_limit = size_t{64} << 10;
 
 } // namespace
@@ -27,11 +26,11 @@ constexpr size_t outbox_limit = size_t{64} << 10;
 std::vector<proto::LaunchRequest> launcher_channel::receive() {
   std::vector<proto::LaunchRequest> result;
   std::array<char, 65536> buffer;
-  auto n = ::recv(socket_, buffer.data(), buffer.size(), MSG_DONTWAIT);
+  auto n = ::recv(socket_.get(), buffer.data(), buffer.size(), MSG_DONTWAIT);
   if (n < 0 && (errno == EAGAIN || errno == EINTR))
     return result;
   if (n <= 0) {
-    disconnect(nullptr);
+    socket_.reset();
     return result;
   }
   reader_.append({buffer.data(), static_cast<size_t>(n)});
@@ -43,7 +42,7 @@ std::vector<proto::LaunchRequest> launcher_channel::receive() {
     if (!frame
         || !x.ParseFromArray(frame.value()->data(),
                              static_cast<int>(frame.value()->size()))) {
-      disconnect("the node sent garbage");
+      distrust("the node sent garbage");
       return result;
     }
     result.push_back(std::move(x));
@@ -51,18 +50,20 @@ std::vector<proto::LaunchRequest> launcher_channel::receive() {
 }
 
 void launcher_channel::send(const proto::LaunchEvent& x) {
-  // Lines are truncated and reasons are short, so an event always fits a frame.
-  static_cast<void>(append_frame(outbox_, x));
+  // All texts are bounded, so an event always fits a frame.
+  if (connected())
+    static_cast<void>(append_frame(outbox_, x));
 }
 
 void launcher_channel::flush() {
-  while (connected_ && sent_ < outbox_.size()) {
-    auto n = ::send(socket_, outbox_.data() + sent_, outbox_.size() - sent_,
-                    MSG_DONTWAIT | MSG_NOSIGNAL);
+  while (connected() && sent_ < outbox_.size()) {
+    auto n = ::send(socket_.get(), outbox_.data() + sent_,
+                    outbox_.size() - sent_, MSG_DONTWAIT | MSG_NOSIGNAL);
     if (n < 0 && errno == EAGAIN)
       break;
+    // The node is gone, but its last requests must still be read.
     if (n < 0 && errno != EINTR)
-      return disconnect(nullptr);
+      sent_ = outbox_.size();
     sent_ += n > 0 ? static_cast<size_t>(n) : 0;
   }
   // Rarely, so that a large outbox is not moved for each small write.
@@ -72,10 +73,10 @@ void launcher_channel::flush() {
   }
 }
 
-void launcher_channel::disconnect(const char* why) {
-  if (connected_ && why)
-    std::fprintf(stderr, "%s: %s\n", launcher_name, why);
-  connected_ = false;
+void launcher_channel::distrust(const char* why) {
+  std::fprintf(stderr, "%s: %s\n", launcher_name, why);
+  is_distrusted_ = true;
+  socket_.reset();
 }
 
 short launcher_channel::poll_events() const noexcept {

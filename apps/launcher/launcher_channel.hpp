@@ -5,9 +5,11 @@
 
 #include "proto/launcher.pb.h"
 #include "runtime/os/frame.hpp"
+#include "runtime/os/unique_fd.hpp"
 
 #include <cstddef>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace coppice {
@@ -17,8 +19,9 @@ class launcher_channel {
 public:
   // -- constructors, destructors, and assignment operators --------------------
 
-  /// @param socket Owned by the caller.
-  explicit launcher_channel(int socket) : socket_(socket) {}
+  /// @param socket Invalid: there is no node.
+  explicit launcher_channel(unique_fd socket = {})
+    : socket_(std::move(socket)) {}
 
   // -- modifiers --------------------------------------------------------------
 
@@ -26,39 +29,42 @@ public:
   /// @returns The requests that are complete.
   std::vector<proto::LaunchRequest> receive();
 
-  /// Queues *x* for the next `flush`.
+  /// Queues *x* for the next `flush`, if there is a node.
   void send(const proto::LaunchEvent& x);
 
   /// Sends as much as the socket accepts.
   void flush();
 
-  /// Gives up on the node.
-  /// @param why Printed to the standard error unless null.
-  void disconnect(const char* why);
+  /// Gives up on a node that has broken the protocol.
+  /// @param why Printed to the standard error.
+  void distrust(const char* why);
 
   // -- properties -------------------------------------------------------------
 
   int socket() const noexcept {
-    return socket_;
+    return socket_.get();
   }
 
   bool connected() const noexcept {
-    return connected_;
+    return static_cast<bool>(socket_);
+  }
+
+  bool is_distrusted() const noexcept {
+    return is_distrusted_;
   }
 
   /// Returns the events to wait for with `poll`.
   short poll_events() const noexcept;
 
-  /// Returns whether so much data waits for the node that its commands should
-  /// wait, too.
+  /// Returns whether so much data waits for the node that news should wait.
   bool is_congested() const noexcept;
 
 private:
   // -- member variables -------------------------------------------------------
 
-  int socket_;
+  unique_fd socket_;
 
-  bool connected_ = true;
+  bool is_distrusted_ = false;
 
   frame_reader reader_;
 

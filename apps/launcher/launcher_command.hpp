@@ -3,72 +3,76 @@
 
 #pragma once
 
+#include "apps/launcher/command_child.hpp"
+#include "apps/launcher/process_tree.hpp"
 #include "proto/launcher.pb.h"
-#include "runtime/error.hpp"
 #include "runtime/os/line_cutter.hpp"
 #include "runtime/os/unique_fd.hpp"
-
-#include <sys/resource.h>
-#include <sys/types.h>
+#include "runtime/progress/progress_digest.hpp"
 
 #include <chrono>
-#include <cstdint>
+#include <memory>
 #include <optional>
-#include <string>
 
 namespace coppice {
 
-/// Environment variable with the id of a command's start request. It identifies
-/// stray processes that left the command's group.
-inline constexpr const char* launch_id_variable = "COPPICE_LAUNCH_ID";
+/// Time since boot, see `read_boot_time`.
+using launch_time = std::chrono::nanoseconds;
 
-/// A command, from its fork to its last event. Owned by the launcher.
+/// A command, from its start until it is forgotten. Owned by the launcher.
 struct launcher_command {
-  using time_point = std::chrono::steady_clock::time_point;
+  launcher_command() = default;
 
-  /// How the leader of the process group ended.
-  struct ending {
-    int wait_status = 0;
-    rusage usage{};
-  };
+  /// Continues with a command that `bequeath` has saved.
+  explicit launcher_command(const proto::LauncherEstate::Item& x);
 
-  uint64_t id = 0;
-  /// For messages, like *folder*.
-  std::string program;
-  std::string folder;
-  /// Pid of the group leader; also the id of the group and the session.
-  pid_t pid = 0;
+  /// Saves the command for the next program, and keeps its descriptors open for
+  /// that one.
+  proto::LauncherEstate::Item bequeath() const;
+
+  /// Reads a limited amount from the progress pipe, so that a command that
+  /// writes endlessly does not starve the others.
+  /// @returns The number of bytes; 0 if nobody can write, -1 if it is empty.
+  ssize_t read_progress();
+
+  /// Reads what is in the progress pipe.
+  /// @returns Whether a process can still write to it.
+  bool drain_progress();
+
+  /// Ends a last line that has no line feed, and adds the result to the exit.
+  void end_progress();
+
+  bool is_over() const {
+    return record.phase() == proto::CommandRecord::OVER;
+  }
+
+  /// Returns whether it outlives its node.
+  bool is_kept() const {
+    return !record.note().empty();
+  }
+
+  /// Bytes that `read_progress` takes at most.
+  static constexpr ssize_t read_bytes = 8 << 10;
+
+  proto::CommandRecord record;
   /// Open until the exec, which either closes it or reports why it failed.
   unique_fd exec_status;
-  /// Why the command never ran; empty: it did, or that is still unknown.
-  std::string failure;
-  /// Read end of the pipe that is descriptor 3 of the command.
+  /// In use by the child until its exec or its end.
+  std::unique_ptr<child_setup> setup;
+  /// Read end of the progress pipe. Open until the command is over, because its
+  /// processes can open the pipe again through /proc.
   unique_fd progress;
+  /// Its log file; not known after an exec of the launcher.
+  std::optional<file_id> log;
   line_cutter lines;
-  /// SIGTERM must wait for the exec, or it would hit the launcher's code.
-  bool wants_term = false;
-  std::optional<time_point> kill_at;
-  /// Time since boot at which the command is killed; 0: never.
-  std::chrono::nanoseconds ends_at{0};
-  /// Set once the leader has been reaped, or given up on.
-  std::optional<ending> end;
-  /// A process of the group that may not be killed; 0: none.
-  pid_t outlived_by = 0;
-  /// No process of the group is left.
-  bool group_gone = false;
-  /// End of the wait for processes that still hold the progress pipe.
-  std::optional<time_point> drain_until;
+  progress_digest digest;
+  /// The current node gets its events.
+  bool is_watched = false;
+  bool has_news = false;
+  /// Earliest time for the next news.
+  launch_time news_at{0};
+  /// When `advance_end` is due.
+  launch_time check_at = launch_time::max();
 };
-
-/// Starts a command: forks a child that becomes the program of *x*.
-/// @param x The request.
-/// @param open_files The command's limit of open files if *x* has none.
-/// @returns The command, whose exec may still fail, or why it was not started.
-result<launcher_command> start_command(const proto::StartCommand& x,
-                                       const rlimit& open_files);
-
-/// Checks whether the exec of *x* has happened. If so, closes `exec_status`,
-/// and sets `failure` if it failed.
-void read_exec_status(launcher_command& x);
 
 } // namespace coppice

@@ -6,6 +6,7 @@
 #include "runtime/os/files.hpp"
 
 #include <signal.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -43,16 +44,31 @@ std::vector<std::string> names_in(const std::string& folder) {
   return result;
 }
 
+std::optional<file_id> to_file_id(const struct stat& x) {
+  if (!S_ISREG(x.st_mode) && !S_ISFIFO(x.st_mode))
+    return std::nullopt;
+  return file_id{x.st_dev, x.st_ino};
+}
+
+void add_children(const std::string& thread, std::vector<pid_t>& out) {
+  std::istringstream in{read_all(thread + "/children")};
+  for (pid_t child = 0; in >> child;)
+    out.push_back(child);
+}
+
 } // namespace
 
 std::vector<pid_t> children_of(pid_t pid) {
   std::vector<pid_t> result;
   auto tasks = proc_folder(pid) + "/task/";
-  for (auto& task : names_in(tasks)) {
-    std::istringstream in{read_all(tasks + task + "/children")};
-    for (pid_t child = 0; in >> child;)
-      result.push_back(child);
-  }
+  for (auto& task : names_in(tasks))
+    add_children(tasks + task, result);
+  return result;
+}
+
+std::vector<pid_t> own_children() {
+  std::vector<pid_t> result;
+  add_children("/proc/thread-self", result);
   return result;
 }
 
@@ -95,6 +111,17 @@ std::string environment_of(pid_t pid, const std::string& name) {
     rest.remove_prefix(std::min(rest.size(), entry.size() + 1));
   }
   return {};
+}
+
+std::optional<file_id> file_of(pid_t pid, int fd) {
+  struct stat facts {};
+  auto link = proc_folder(pid) + "/fd/" + std::to_string(fd);
+  return stat(link.c_str(), &facts) == 0 ? to_file_id(facts) : std::nullopt;
+}
+
+std::optional<file_id> file_of(int fd) {
+  struct stat facts {};
+  return fstat(fd, &facts) == 0 ? to_file_id(facts) : std::nullopt;
 }
 
 std::string process_name(pid_t pid) {

@@ -6,7 +6,9 @@
 #include <sys/types.h>
 
 #include <initializer_list>
+#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 // Information about processes from /proc, for the keeper and the launcher. Only
@@ -16,6 +18,9 @@ namespace coppice {
 
 /// Returns the children of *pid*, zombies included; none if it is gone.
 std::vector<pid_t> children_of(pid_t pid);
+
+/// Returns the children of the caller, faster than `children_of`.
+std::vector<pid_t> own_children();
 
 /// Sends SIGKILL to *pid* and all its descendants. May miss processes that are
 /// forked in the meantime.
@@ -39,6 +44,16 @@ survivors kill_descendants();
 /// Returns the value of *name* in the environment that *pid* was started with;
 /// empty if it has none or cannot be read.
 std::string environment_of(pid_t pid, const std::string& name);
+
+/// Device and inode.
+using file_id = std::pair<dev_t, ino_t>;
+
+/// Returns the file or pipe that a process has open as *fd*; `nullopt` for a
+/// device, or if it cannot be told.
+std::optional<file_id> file_of(pid_t pid, int fd);
+
+/// Does the same for a descriptor of the caller.
+std::optional<file_id> file_of(int fd);
 
 /// Returns what `prctl(PR_SET_NAME)` set for *pid*; empty if it is gone.
 std::string process_name(pid_t pid);

@@ -234,8 +234,9 @@ private:
       env.emplace("HOME", "/root");
     if (auto home = value_of(env, "HOME"); !home.empty())
       line("folder = " + toml_string(keep_braces(home)));
-    if (!env.empty())
-      line("env = " + table_text(env));
+    // Cron lets jobs in the background finish.
+    env.emplace("COPPICE_BACKGROUND", "wait");
+    line("env = " + table_text(env));
     // Cron never retries.
     line("attempts = 1");
     line("missed = \"skip\"");

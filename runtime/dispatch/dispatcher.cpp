@@ -249,15 +249,19 @@ void dispatcher::withdraw(const worker_key& worker) {
 
 // -- who gets what ------------------------------------------------------------
 
-dispatcher::worker_state* dispatcher::best_worker(const class_state& x,
-                                                  bool only_unwanted) const {
+dispatcher::worker_state*
+dispatcher::best_worker(const class_state& x, bool only_unwanted,
+                        const std::vector<std::string>& avoided) const {
+  auto is_open = [&](const worker_state* w) {
+    return w != saved_ && std::ranges::count(avoided, w->key.node) == 0;
+  };
   most_free better;
   worker_state* best = nullptr;
   for (auto* what : x.matching) {
     if (what->free.empty() || (only_unwanted && what->ready_classes > 0))
       continue;
-    auto candidate = what->free.begin();
-    if (*candidate == saved_ && ++candidate == what->free.end())
+    auto candidate = std::ranges::find_if(what->free, is_open);
+    if (candidate == what->free.end())
       continue;
     if (!(*candidate)->left().fits(x.weight))
       continue; // Those with less do not fit either.
@@ -364,8 +368,11 @@ dispatcher::pick_one(queue_reader& queue, uint32_t task_class, class_state& x) {
     }
     count_served(x, *product);
     count_picked(x, *product, true);
-    reserve(*worker, x.weight);
     task_id id{*product, found->binding, found->sequence};
+    if (auto avoided = queue.failed_on(id); !avoided.empty())
+      if (auto* other = best_worker(x, false, avoided))
+        worker = other;
+    reserve(*worker, x.weight);
     COPPICE_ASSERT(!in_flight(id));
     flights_.emplace(id, flight{task_class, *found, worker->key});
     return pick{id, task_class, worker->key};

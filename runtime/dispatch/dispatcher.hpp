@@ -53,6 +53,12 @@ public:
 
   /// Returns the number of leased tasks in a pool of *product*.
   virtual uint32_t leased_in(uint32_t product, const std::string& pool) = 0;
+
+  /// Returns the nodes on which the last few attempts of a task have failed.
+  /// @pre `first_after` has just returned the task.
+  virtual std::vector<std::string> failed_on(const task_id&) {
+    return {};
+  }
 };
 
 /// A pool of a class: limits how many of its tasks run at a time, per product.
@@ -128,6 +134,8 @@ std::string describe_full(const pool_limit& x);
 /// Products take turns, one task each, however many classes their tasks are in:
 /// the class whose product was served longest ago is next. Within a product the
 /// classes take turns, and within a class the order of the queue decides.
+///
+/// A task goes to a node on which it has failed only if no other has room.
 ///
 /// Tasks that take several slots cannot starve: the first class in turn that
 /// finds no worker with enough free slots gets one reserved, which is given
@@ -354,7 +362,9 @@ private:
 
   /// Returns the worker for the next task of *x*, or null if none has room.
   /// @param only_unwanted Leave out workers that ready classes could use.
-  worker_state* best_worker(const class_state& x, bool only_unwanted) const;
+  /// @param avoided Nodes to leave out.
+  worker_state* best_worker(const class_state& x, bool only_unwanted,
+                            const std::vector<std::string>& avoided = {}) const;
 
   /// Returns the worker to reserve for the next task of *x*, or null: of those
   /// with enough slots in all, the one with the most free slots.

@@ -24,7 +24,7 @@ struct slot_offer {
 
   /// Returns whether a task that takes *weight* slots fits at the moment.
   bool fits(uint32_t weight) const {
-    return free > 0 && idle >= weight;
+    return free > 0 && (weight == 1 || idle >= weight);
   }
 
   bool operator==(const slot_offer&) const = default;
@@ -35,6 +35,7 @@ struct slot_offer {
   uint32_t idle = 0;
   /// This shard's share of the free slots. It limits how many tasks the shard
   /// starts; a task that takes several slots takes them from all free ones.
+  /// It exceeds *idle* while the worker asks for tasks ahead, see `prefetch`.
   uint32_t free = 0;
 };
 

@@ -122,6 +122,10 @@ bool sends_services_away(const node_entry& row) {
              || row.regeneration->phase == proto::RESTART);
 }
 
+bool is_restarting(const node_entry& row) {
+  return row.regeneration && row.regeneration->phase == proto::RESTART;
+}
+
 proto::DrainOrder drain_order(const std::optional<node_hold>& hold,
                               int64_t now_ms) {
   if (!hold)

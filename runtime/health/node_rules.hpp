@@ -75,6 +75,9 @@ bool keeps_services_away(const node_entry& row);
 /// take them: its process is about to end.
 bool sends_services_away(const node_entry& row);
 
+/// Returns whether a node's process is ending as planned, or has ended so.
+bool is_restarting(const node_entry& row);
+
 /// Returns what a node must do with its attempts.
 /// @param now_ms State time.
 proto::DrainOrder drain_order(const std::optional<node_hold>& hold,
@@ -82,8 +85,9 @@ proto::DrainOrder drain_order(const std::optional<node_hold>& hold,
 
 /// Returns whether *row* proves that its start has ended: the process is gone,
 /// as far as a refused connection can tell. That is enough for leases whose
-/// attempts are fenced, not for exclusive ones. It proves nothing about earlier
-/// starts: this one says hello, and may report how their attempts ended.
+/// attempts are fenced, not for exclusive ones, nor for commands that outlive
+/// the process. It proves nothing about earlier starts: this one says hello,
+/// and may report how their attempts ended.
 bool proves_end(const node_entry& row);
 
 } // namespace coppice

@@ -6,6 +6,7 @@
 #include "runtime/os/unique_fd.hpp"
 
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <array>
@@ -47,6 +48,9 @@ result<std::string> read_file(const std::filesystem::path& file) {
 }
 
 result<> make_folders(const std::filesystem::path& dir) {
+  // The usual case, without a look at each parent.
+  if (::mkdir(dir.c_str(), 0777) == 0)
+    return ok();
   std::error_code err;
   for (auto tries = 0; tries < 1'000; ++tries) {
     std::filesystem::create_directories(dir, err);

@@ -7,10 +7,21 @@
 
 namespace coppice {
 
-bool progress_digest::add(const proto::CommandLine& line, int64_t now_ms) {
-  if (line.truncated())
-    return add_truncated(line.text());
-  auto event = apply_progress_line(tree_, line.text());
+progress_digest::progress_digest(const proto::ProgressState& x)
+  : tree_(x.progress()),
+    changed_ms_(x.progress().changed_ms()),
+    named_(x.checkpoint()),
+    named_ms_(x.named_ms()),
+    result_{x.result(), x.result_lost()},
+    has_complained_(x.has_complained()) {
+  if (!x.complaint().empty())
+    complaint_ = x.complaint();
+}
+
+bool progress_digest::add(const line_cutter::line& line, int64_t now_ms) {
+  if (line.truncated)
+    return add_truncated(line.text);
+  auto event = apply_progress_line(tree_, line.text);
   if (!event)
     return complain(event.error().message);
   if (std::holds_alternative<progress_changed>(event.value())) {
@@ -18,7 +29,7 @@ bool progress_digest::add(const proto::CommandLine& line, int64_t now_ms) {
     return !std::exchange(changed_, true);
   }
   if (auto* named = std::get_if<checkpoint_named>(&event.value()))
-    return add_checkpoint(std::move(named->path));
+    return add_checkpoint(std::move(named->path), now_ms);
   auto* given = std::get_if<result_given>(&event.value());
   if (!given)
     return false;
@@ -41,7 +52,40 @@ std::optional<std::string> progress_digest::take_complaint() {
   return std::exchange(complaint_, std::nullopt);
 }
 
-bool progress_digest::add_checkpoint(std::string path) {
+proto::CommandNews progress_digest::take_news() {
+  proto::CommandNews out;
+  if (auto x = take_progress())
+    *out.mutable_progress() = std::move(*x);
+  for (auto& path : take_checkpoints())
+    out.add_checkpoints(std::move(path));
+  out.set_complaint(take_complaint().value_or(""));
+  return out;
+}
+
+proto::CommandNews progress_digest::take_summary() {
+  changed_ = changed_ms_ != 0;
+  // An older file must not stand in: a newer checkpoint may have been saved.
+  checkpoints_.assign(named_.empty() ? 0 : 1, named_);
+  auto out = take_news();
+  out.set_named_ms(named_ms_);
+  return out;
+}
+
+proto::ProgressState progress_digest::state() const {
+  proto::ProgressState out;
+  *out.mutable_progress() = progress();
+  out.set_checkpoint(named_);
+  out.set_named_ms(named_ms_);
+  out.set_result(result_.text);
+  out.set_result_lost(result_.lost);
+  out.set_has_complained(has_complained_);
+  out.set_complaint(complaint_.value_or(""));
+  return out;
+}
+
+bool progress_digest::add_checkpoint(std::string path, int64_t now_ms) {
+  named_ = path;
+  named_ms_ = now_ms;
   auto is_first = checkpoints_.empty();
   std::erase(checkpoints_, path);
   checkpoints_.insert(checkpoints_.begin(), std::move(path));

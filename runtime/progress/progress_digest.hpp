@@ -4,6 +4,7 @@
 #pragma once
 
 #include "proto/launcher.pb.h"
+#include "runtime/os/line_cutter.hpp"
 #include "runtime/progress/progress_tree.hpp"
 
 #include <cstddef>
@@ -24,12 +25,19 @@ public:
   /// the newest cannot be read.
   static constexpr size_t max_checkpoints = 16;
 
+  // -- constructors, destructors, and assignment operators --------------------
+
+  progress_digest() = default;
+
+  /// Continues from what `state` returned.
+  explicit progress_digest(const proto::ProgressState& x);
+
   // -- modifiers --------------------------------------------------------------
 
   /// Applies a line.
   /// @param now_ms Unix time in milliseconds.
   /// @returns Whether a `take_` function has something that had nothing before.
-  bool add(const proto::CommandLine& line, int64_t now_ms);
+  bool add(const line_cutter::line& line, int64_t now_ms);
 
   /// Returns the progress if it has changed since the last call.
   std::optional<proto::Progress> take_progress();
@@ -40,6 +48,12 @@ public:
   /// Returns what is wrong with the first invalid line. Only once: a command
   /// that confuses its outputs would fill the disk.
   std::optional<std::string> take_complaint();
+
+  /// Returns all that the `take_` functions have.
+  proto::CommandNews take_news();
+
+  /// Returns the news for somebody who has missed any of the earlier ones.
+  proto::CommandNews take_summary();
 
   // -- properties -------------------------------------------------------------
 
@@ -52,8 +66,11 @@ public:
     return result_;
   }
 
+  /// Returns what `take_summary` needs, and the result.
+  proto::ProgressState state() const;
+
 private:
-  bool add_checkpoint(std::string path);
+  bool add_checkpoint(std::string path, int64_t now_ms);
 
   bool add_truncated(const std::string& text);
 
@@ -63,6 +80,10 @@ private:
   int64_t changed_ms_ = 0;
   bool changed_ = false;
   std::vector<std::string> checkpoints_;
+  /// The last checkpoint that was named, and when.
+  std::string named_;
+  int64_t named_ms_ = 0;
+
   result_given result_;
   std::optional<std::string> complaint_;
   bool has_complained_ = false;

@@ -13,6 +13,8 @@ namespace {
 
 using action = restart_decision::action_type;
 
+constexpr uint32_t max_quick_crashes = 3;
+
 restart_decision stop(int exit_code, std::string reason) {
   return {action::stop, {}, exit_code, std::move(reason)};
 }
@@ -43,6 +45,7 @@ restart_decision restart_backoff::decide(process_exit x,
         return crash(to_string(x), uptime, now);
       return stop(node_exit::usage, "cannot run with its configuration");
     case node_exit::regenerate: {
+      quick_crashes_ = 0;
       auto begins = std::max(now, next_regeneration_);
       next_regeneration_
         = begins + std::min(limits_.min_uptime, limits_.backoff_max);
@@ -65,7 +68,10 @@ restart_decision restart_backoff::crash(const std::string& what,
     return stop(1, what + "; crash " + std::to_string(n) + " within "
                      + std::to_string(limits_.period.count() / 1000)
                      + " s is above the limit");
-  return start(next_delay(uptime), what + "; crash " + std::to_string(n));
+  quick_crashes_ = uptime < limits_.min_uptime ? quick_crashes_ + 1 : 0;
+  auto out = start(next_delay(uptime), what + "; crash " + std::to_string(n));
+  out.suspects_commands = quick_crashes_ >= max_quick_crashes;
+  return out;
 }
 
 restart_limits::duration

@@ -63,6 +63,9 @@ struct restart_decision {
   int exit_code = 0;
   /// Human-readable reason, as a clause.
   std::string reason;
+  /// It has crashed right after several starts in a row, so its commands must
+  /// not outlive it.
+  bool suspects_commands = false;
 };
 
 /// Decides whether and when a keeper restarts its node.
@@ -119,6 +122,9 @@ private:
 
   /// Earliest start after the next regeneration.
   clock::time_point next_regeneration_{};
+
+  /// Number of crashes in a row that came before `min_uptime`.
+  uint32_t quick_crashes_ = 0;
 
   bool has_served_ = false;
 };

@@ -64,6 +64,10 @@ finish_item failed(std::string_view code, std::string_view message) {
   return x;
 }
 
+finish_item refused_by_node(std::string_view why) {
+  return with_reason(failed("refused_by_node", why), proto::REFUSED_BY_NODE);
+}
+
 finish_item stopped(proto::Reason why, const clocks& limits) {
   switch (why) {
     case proto::CANCEL_REQUESTED:

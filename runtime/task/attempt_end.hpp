@@ -22,6 +22,9 @@ proto::FinishCommand::Item succeeded(std::string_view text);
 proto::FinishCommand::Item failed(std::string_view code,
                                   std::string_view message);
 
+/// Returns the end of an attempt that its node does not start, which is no try.
+proto::FinishCommand::Item refused_by_node(std::string_view why);
+
 /// Returns the end of an attempt that was told to stop because of *why*.
 proto::FinishCommand::Item stopped(proto::Reason why, const clocks& limits);
 

@@ -52,14 +52,10 @@ void lease_book::grant(const attempt_key& key, const worker_key& worker,
                        std::chrono::milliseconds total_left, time_point now) {
   erase(key);
   auto at = to_book(now);
-  auto [node, is_new] = nodes_.try_emplace(worker, node_state{at, {}});
-  node->second.attempts.insert(key);
   auto& x = entries_[key];
-  x.facts.worker = worker;
+  join(key, x, worker, at);
   x.facts.limits = limits;
   x.facts.patience = std::max(limits_.lease, limits.no_answer);
-  x.node = node;
-  x.granted = at;
   x.changed = at;
   x.total = limits.total.count() > 0 ? at + bounded(total_left) : never;
   x.wake = next_deadline(x).at;
@@ -73,16 +69,45 @@ void lease_book::adopt(const attempt_key& key, const worker_key& worker,
   entries_.at(key).facts.adopted = true;
 }
 
+bool lease_book::hand_over(const attempt_key& key, const worker_key& to,
+                           time_point now) {
+  auto i = entries_.find(key);
+  if (i == entries_.end())
+    return false;
+  auto& x = i->second;
+  if (x.facts.ended || x.facts.worker.node != to.node || to < x.facts.worker)
+    return false;
+  if (x.facts.worker == to)
+    return true;
+  leave(key, x);
+  join(key, x, to, to_book(now));
+  x.facts.started = true;
+  schedule(key, x);
+  return true;
+}
+
+void lease_book::restarting(const std::string& node, bool is_restarting,
+                            time_point now) {
+  auto at = to_book(now);
+  for (auto i = nodes_.lower_bound({node, 0});
+       i != nodes_.end() && i->first.node == node; ++i) {
+    auto& x = i->second;
+    if (std::exchange(x.is_restarting, is_restarting) == is_restarting)
+      continue;
+    x.excused
+      = is_restarting ? at + bounded(limits_.restart) : std::min(x.excused, at);
+    for (auto& key : x.attempts)
+      schedule(key, entries_.at(key));
+  }
+}
+
 bool lease_book::erase(const attempt_key& key) {
   auto i = entries_.find(key);
   if (i == entries_.end())
     return false;
   auto& x = i->second;
-  COPPICE_ASSERT(x.node->second.attempts.contains(key));
   wakes_.erase({x.wake, key});
-  x.node->second.attempts.erase(key);
-  if (x.node->second.attempts.empty())
-    nodes_.erase(x.node);
+  leave(key, x);
   entries_.erase(i);
   return true;
 }
@@ -203,6 +228,23 @@ size_t lease_book::size() const {
   return entries_.size();
 }
 
+// -- holders ------------------------------------------------------------------
+
+void lease_book::join(const attempt_key& key, entry& x,
+                      const worker_key& worker, book_time at) {
+  x.node = nodes_.try_emplace(worker, node_state{at, {}}).first;
+  x.node->second.attempts.insert(key);
+  x.facts.worker = worker;
+  x.granted = at;
+}
+
+void lease_book::leave(const attempt_key& key, entry& x) {
+  COPPICE_ASSERT(x.node->second.attempts.contains(key));
+  x.node->second.attempts.erase(key);
+  if (x.node->second.attempts.empty())
+    nodes_.erase(x.node);
+}
+
 // -- time ---------------------------------------------------------------------
 
 lease_book::book_time lease_book::to_book(time_point now) const {
@@ -219,9 +261,10 @@ lease_book::deadline lease_book::next_deadline(const entry& x) const {
   if (x.facts.stopping)
     return {x.grace, *x.facts.stopping};
   auto& limits = x.facts.limits;
-  deadline result{std::max(x.node->second.heard, x.granted)
-                    + bounded(x.facts.patience),
-                  proto::LEASE_EXPIRED};
+  deadline result{
+    std::max({x.node->second.heard, x.node->second.excused, x.granted})
+      + bounded(x.facts.patience),
+    proto::LEASE_EXPIRED};
   if (limits.stall.count() > 0 && x.changed + bounded(limits.stall) < result.at)
     result = {x.changed + bounded(limits.stall), proto::STALLED};
   // If both end together, prefer the one that no retry can follow.

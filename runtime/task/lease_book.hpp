@@ -27,6 +27,8 @@ struct lease_limits {
   std::chrono::milliseconds tick{100};
   /// Time that a worker has to stop an attempt.
   std::chrono::milliseconds stop_grace{10'000};
+  /// Longest time for which the silence of a restarting node does not count.
+  std::chrono::milliseconds restart{120'000};
 };
 
 /// Watches leased attempts for silence of their worker, lack of progress, and
@@ -101,6 +103,16 @@ public:
              const clocks& limits, std::chrono::milliseconds total_left,
              time_point now);
 
+  /// Moves a running attempt to a later incarnation of its node. Its silence
+  /// starts anew, and its other clocks go on.
+  /// @returns False if it is not watched, has ended, or is not with *to* or an
+  ///          earlier incarnation of that node.
+  bool hand_over(const attempt_key& key, const worker_key& to, time_point now);
+
+  /// Records whether *node* is in a planned restart, in which its silence does
+  /// not count.
+  void restarting(const std::string& node, bool is_restarting, time_point now);
+
   /// Stops watching *key*.
   /// @returns Whether it was watched.
   bool erase(const attempt_key& key);
@@ -170,6 +182,9 @@ private:
   struct node_state {
     book_time heard;
     std::set<attempt_key> attempts;
+    /// Its silence counts from here at the earliest.
+    book_time excused{0};
+    bool is_restarting = false;
   };
 
   struct entry {
@@ -195,6 +210,12 @@ private:
 
   /// Converts the caller's time *now* to the book's.
   book_time to_book(time_point now) const;
+
+  /// Adds an attempt to those of a worker.
+  void join(const attempt_key& key, entry& x, const worker_key& worker,
+            book_time at);
+
+  void leave(const attempt_key& key, entry& x);
 
   deadline next_deadline(const entry& x) const;
 

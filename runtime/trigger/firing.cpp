@@ -108,6 +108,19 @@ void make_room_for(const proto::TaskSpec& task, proto::TaskSpec& run) {
     total = to_proto(std::min(own + room_to_wait, max_stated_duration));
 }
 
+/// Makes the commands of a run end with their node's process, as its services
+/// do.
+void tie_to_node(proto::FlowRun& x) {
+  auto tie = [](proto::Flow& flow) {
+    for (auto& job : *flow.mutable_jobs())
+      if (job.task().has_exec())
+        job.mutable_task()->mutable_exec()->set_ends_with_node(true);
+  };
+  tie(*x.mutable_flow());
+  for (auto& flow : *x.mutable_flows())
+    tie(flow);
+}
+
 } // namespace
 
 std::string firing_key(const std::string& trigger, int64_t seconds,
@@ -230,6 +243,8 @@ result<proto::TaskSpec> make_firing(const proto::Trigger& x, int64_t seconds,
     return out;
   out.value().mutable_flow()->set_event(event);
   make_room_for(x.task(), out.value());
+  if (!service_of(x).empty())
+    tie_to_node(*out.value().mutable_flow());
   return out;
 }
 

@@ -7,6 +7,7 @@
 #include "storage/query/task_query.hpp"
 #include "storage/rows/spec_reader.hpp"
 #include "storage/rows/task_tables.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <utility>
 
@@ -35,6 +36,13 @@ lease_view to_lease(const table_view& view, const live_attempt& x) {
   if (registered || known)
     out.limits = effective_clocks(spec, registered ? *registered : *known);
   return out;
+}
+
+std::optional<std::string> kind_name_of(const table_view& view,
+                                        const task_id& id) {
+  auto row = get_task(view, id);
+  auto task_class = row ? get_class(view, row->task_class()) : std::nullopt;
+  return task_class ? std::optional{task_class->kind()} : std::nullopt;
 }
 
 } // namespace
@@ -99,10 +107,14 @@ std::vector<proto::Attempt> attempts_before(const table_view& view,
 }
 
 bool is_exclusive(const table_view& view, const task_id& id) {
-  auto row = get_task(view, id);
-  auto task_class = row ? get_class(view, row->task_class()) : std::nullopt;
-  auto kind = task_class ? get_kind(view, task_class->kind()) : std::nullopt;
+  auto name = kind_name_of(view, id);
+  auto kind = name ? get_kind(view, *name) : std::nullopt;
   return kind && kind->exclusive();
+}
+
+bool may_be_adopted(const table_view& view, const task_id& id) {
+  return get_format(view) >= adoption_format
+         && kind_name_of(view, id) == "exec";
 }
 
 void describe_node(const proto::NodeRow& row, proto::Node& out) {

@@ -86,4 +86,8 @@ void describe_node(const proto::NodeRow& row, proto::Node& out);
 /// that is cut off.
 bool is_exclusive(const table_view& view, const task_id& id);
 
+/// Returns whether the attempts of a task may outlive the process of a node
+/// that adopts commands.
+bool may_be_adopted(const table_view& view, const task_id& id);
+
 } // namespace coppice

@@ -23,6 +23,28 @@ std::string chunk_key(const task_id& id, const checkpoint_name& name,
   return out;
 }
 
+/// Calls *f* with the key and the checkpoint of each chunk, oldest first.
+template <class F>
+void for_each_chunk(const table_view& view, const task_id& id, F f) {
+  auto prefix = to_bytes(id);
+  // Most tasks have no chunks, and one lookup shows that without a new cursor.
+  auto first = view.lower_bound(table::checkpoint_chunk, prefix);
+  if (!first || !first->first.starts_with(prefix))
+    return;
+  for_each_row(view, table::checkpoint_chunk, prefix,
+               [&](std::string_view key, std::string_view) {
+                 if (key.size() != chunk_key_size) {
+                   fail_row(view, table::checkpoint_chunk, key);
+                   return false;
+                 }
+                 auto rest = key.substr(task_key_size);
+                 const checkpoint_name name{read_big_endian<uint32_t>(rest, 0),
+                                            read_big_endian<uint32_t>(rest, 4)};
+                 f(key, name);
+                 return true;
+               });
+}
+
 } // namespace
 
 std::optional<proto::CheckpointHead> get_checkpoint(const table_view& view,
@@ -51,28 +73,20 @@ void put_chunk(table_view& view, const task_id& id, const checkpoint_name& name,
   view.put(table::checkpoint_chunk, chunk_key(id, name, chunk), data);
 }
 
+checkpoint_name last_staged(const table_view& view, const task_id& id) {
+  checkpoint_name out;
+  for_each_chunk(view, id, [&](auto, auto& name) { out = name; });
+  return out;
+}
+
 void erase_chunks(
   table_view& view, const task_id& id,
   const std::function<bool(const checkpoint_name&)>& condemned) {
-  auto prefix = to_bytes(id);
-  // Most tasks have no chunks, and one lookup shows that without a new cursor.
-  auto first = view.lower_bound(table::checkpoint_chunk, prefix);
-  if (!first || !first->first.starts_with(prefix))
-    return;
   std::vector<std::string_view> keys;
-  for_each_row(view, table::checkpoint_chunk, prefix,
-               [&](std::string_view key, std::string_view) {
-                 if (key.size() != chunk_key_size) {
-                   fail_row(view, table::checkpoint_chunk, key);
-                   return false;
-                 }
-                 auto rest = key.substr(task_key_size);
-                 checkpoint_name name{read_big_endian<uint32_t>(rest, 0),
-                                      read_big_endian<uint32_t>(rest, 4)};
-                 if (condemned(name))
-                   keys.push_back(key);
-                 return true;
-               });
+  for_each_chunk(view, id, [&](auto key, auto& name) {
+    if (condemned(name))
+      keys.push_back(key);
+  });
   for (auto key : keys)
     view.erase(table::checkpoint_chunk, key);
 }

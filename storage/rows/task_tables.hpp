@@ -437,6 +437,9 @@ get_chunk(const table_view& view, const task_id& id,
 void put_chunk(table_view& view, const task_id& id, const checkpoint_name& name,
                uint32_t chunk, std::string_view data);
 
+/// Returns the newest checkpoint of a task that has a chunk, complete or not.
+checkpoint_name last_staged(const table_view& view, const task_id& id);
+
 /// Erases the chunks of a task's checkpoints that *condemned* returns true for.
 void erase_chunks(table_view& view, const task_id& id,
                   const std::function<bool(const checkpoint_name&)>& condemned);

@@ -1,9 +1,11 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
+#include "runtime/task/attempt_ref.hpp"
 #include "storage/state_machine/commands.hpp"
 
 #include <algorithm>
+#include <set>
 
 namespace coppice::state_machine {
 
@@ -12,19 +14,34 @@ namespace {
 /// Larger than any node's description of itself.
 constexpr size_t max_register_bytes = size_t{256} << 10;
 
+/// Room for each lease that it adopts.
+constexpr size_t max_adopted_bytes = 32;
+
 bool is_sane(const proto::RegisterCommand& x) {
+  auto most = max_register_bytes
+              + max_adopted_bytes * static_cast<size_t>(x.adopted_size());
   return !x.node().empty() && x.node().size() <= max_node_bytes
-         && x.incarnation() != 0 && x.ByteSizeLong() <= max_register_bytes
+         && x.incarnation() != 0 && x.ByteSizeLong() <= most
          && std::all_of(x.kinds().begin(), x.kinds().end(), [](auto& kind) {
               return !kind.name().empty()
                      && kind.name().size() <= max_kind_bytes;
             });
 }
 
-/// Ends the leases of older incarnations of the node: a new one proves that
-/// they are dead.
-void release(context ctx, const proto::NodeRow& node,
-             proto::RegisterOutcome& outcome) {
+std::set<attempt_key> adopted_by(context ctx, const proto::RegisterCommand& x) {
+  std::set<attempt_key> out;
+  if (get_format(ctx.view) >= adoption_format)
+    for (auto& item : x.adopted())
+      out.insert(to_attempt_key(item.id(), item.attempt()));
+  return out;
+}
+
+/// Moves the leases of older incarnations that a new one adopts. It proves that
+/// the others are dead.
+void take_over(context ctx, const proto::NodeRow& node,
+               const proto::RegisterCommand& command,
+               proto::RegisterOutcome& outcome) {
+  auto adopted = adopted_by(ctx, command);
   proto::FinishCommand::Item item;
   item.set_outcome(proto::FAILED);
   item.set_reason(proto::NODE_GONE);
@@ -36,6 +53,11 @@ void release(context ctx, const proto::NodeRow& node,
     auto row = load_task(ctx, x.id);
     if (!row || row->state() != proto::LEASED)
       continue;
+    if (adopted.contains({x.id, x.attempt})) {
+      row->set_incarnation(command.incarnation());
+      store_task(ctx, x.id, *row);
+      continue;
+    }
     set_id(*outcome.add_released(), x.id);
     end_attempt(ctx, x.id, *row, item, node.name(), *outcome.add_fates());
   }
@@ -80,7 +102,7 @@ void apply_register(context ctx, const proto::RegisterCommand& command,
     node = get_node(ctx.view, known->number).value_or(std::move(node));
   }
   if (node.incarnation() < command.incarnation()) {
-    release(ctx, node, outcome);
+    take_over(ctx, node, command, outcome);
     node.set_registered_ms(ctx.date_ms);
   }
   describe_node(command, node);

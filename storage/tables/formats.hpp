@@ -39,8 +39,11 @@ inline constexpr uint32_t backlog_format = 9;
 /// turn.
 inline constexpr uint32_t scripts_format = 10;
 
+/// Adds leases that move to a later incarnation of their node.
+inline constexpr uint32_t adoption_format = 11;
+
 /// Newest format that this version knows. An entry of the log raises the tables
 /// of a group to it once all managers know it.
-inline constexpr uint32_t tables_format = scripts_format;
+inline constexpr uint32_t tables_format = adoption_format;
 
 } // namespace coppice

@@ -41,6 +41,7 @@ struct manager_script {
   bool answers_reports = true;
   proto::Error report_error;
   proto::DrainOrder drain = proto::NO_DRAIN;
+  proto::DrainOrder drain_commands = proto::NO_DRAIN;
   proto::Error save_error;
   std::string checkpoint;
 
@@ -82,6 +83,7 @@ fake_tracker(task_tracker_actor::pointer self, script_ptr script) {
       proto::ReportAck ack;
       ack.set_number(x.number());
       ack.set_drain(script->drain);
+      ack.set_drain_commands(script->drain_commands);
       if (script->report_error.code() != 0)
         *ack.mutable_error() = script->report_error;
       promise.deliver(ack);
@@ -146,7 +148,7 @@ class fake_control : public run_control {
 public:
   explicit fake_control(fake_run_ptr run) : run_(std::move(run)) {}
 
-  void stop(std::chrono::milliseconds grace) override {
+  void stop(std::chrono::milliseconds grace, proto::Reason) override {
     run_->stops.push_back(grace);
   }
 

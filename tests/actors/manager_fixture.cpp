@@ -217,7 +217,8 @@ void manager_fixture::pull(const worker_ptr& x, uint32_t free) {
   out.set_incarnation(x->incarnation);
   out.set_connection(x->connection);
   out.set_free(free);
-  out.set_slots(4); // As in `hello`.
+  out.set_idle(free);
+  out.set_slots(std::max(free, 4u)); // As in `hello`.
   out.set_seen(x->seen);
   for (auto& kind : x->kinds)
     out.add_kinds(kind);

@@ -4,7 +4,9 @@
 #pragma once
 
 #include "proto/command.pb.h"
+#include "storage/rows/task_tables.hpp"
 #include "storage/state_machine/state_machine.hpp"
+#include "storage/tables/formats.hpp"
 #include "storage/tables/overlay.hpp"
 #include "storage/tables/table_view.hpp"
 #include "tests/cluster/invariants.hpp"
@@ -72,6 +74,9 @@ private:
         || entry.commands_size() != 1)
       return result; // An op without meaning.
     table_view view{layers};
+    // The simulated log has no entries for formats.
+    if (entry.commands(0).has_register_())
+      put_format(view, tables_format);
     auto outcomes = state_machine::apply(view, 0, entry);
     check(view);
     result.command = std::move(*entry.mutable_commands(0));

@@ -17,11 +17,8 @@ using google::protobuf::util::MessageDifferencer;
 using lines = std::vector<line_cutter::line>;
 
 void check_line(progress_digest& digest, const line_cutter::line& x) {
-  proto::CommandLine line;
-  line.set_text(x.text);
-  line.set_truncated(x.truncated);
   auto before = digest.progress().SerializeAsString();
-  auto wakes = digest.add(line, 0);
+  auto wakes = digest.add(x, 0);
   auto progress = digest.take_progress();
   auto complaint = digest.take_complaint();
   auto checkpoints = digest.take_checkpoints();

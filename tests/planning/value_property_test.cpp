@@ -87,12 +87,8 @@ struct value_run {
     for (auto& x : result_protocol_lines(text))
       line_cutter{}.append(x + "\n", lines);
     progress_digest digest;
-    for (auto& x : lines) {
-      proto::CommandLine line;
-      line.set_text(x.text);
-      line.set_truncated(x.truncated);
-      digest.add(line, 0);
-    }
+    for (auto& x : lines)
+      digest.add(x, 0);
     a = {proto::SUCCEEDED, digest.last_result().text,
          digest.last_result().lost};
   }

@@ -4,12 +4,15 @@
 // What commands get and report, and that no process of an earlier attempt is
 // alive when the next one starts.
 
+#include "apps/launcher/launcher.hpp"
+#include "apps/launcher/process_tree.hpp"
 #include "tests/process/support/real_node.hpp"
 
 #include <caf/test/unit_test.hpp>
 
 #include <signal.h>
 
+#include <algorithm>
 #include <fstream>
 #include <sstream>
 
@@ -52,6 +55,13 @@ int lines(const std::filesystem::path& file) {
   return n;
 }
 
+pid_t launcher_of(const real_node& node) {
+  auto all = children_of(node.keeper_pid());
+  auto found = std::ranges::find(all, launcher_name, process_name);
+  CAF_REQUIRE(found != all.end());
+  return *found;
+}
+
 struct fixture {
   temp_folder folder;
   // A relative data folder, as in the sample configurations. The paths that
@@ -69,6 +79,7 @@ CAF_TEST_FIXTURE_SCOPE(exec_tests, fixture)
 
 CAF_TEST(no process of an earlier attempt lives when the next one starts) {
   auto journal = folder.path() / "journal";
+  node.set("task.term_grace", "100ms");
   node.start();
   auto c = connect(node);
   auto id = submit(*c, {exec({"/bin/sh", "-c", tenacious(journal, 7)})}).at(0);
@@ -78,7 +89,7 @@ CAF_TEST(no process of an earlier attempt lives when the next one starts) {
       node.kill_both();
       node.start();
     } else {
-      node.signal_node(SIGKILL);
+      kill(launcher_of(node), SIGKILL);
     }
   }
   CAF_CHECK_EQUAL(await_end(*c, id).state(), proto::SUCCEEDED);
@@ -108,6 +119,30 @@ CAF_TEST(a script reports progress and goes on from its checkpoint) {
   CAF_CHECK_EQUAL(first.progress().message(), "four of ten");
   CAF_CHECK_EQUAL(first.node(), "n1");
   CAF_CHECK_EQUAL(task.attempts(1).resumed_bytes(), 3);
+}
+
+CAF_TEST(a checkpoint that is named after a crash of the node is saved) {
+  node.start();
+  auto c = connect(node);
+  auto go = (folder.path() / "go").string();
+  auto script = std::string{"coppice="} + COPPICE_BINARY
+                + "\n[ -z \"$COPPICE_CHECKPOINT\" ] ||"
+                  " exec $coppice result \"$(cat \"$COPPICE_CHECKPOINT\")\"\n"
+                  "for i in 1 2 3; do echo $i >mark; $coppice checkpoint mark;"
+                  " sleep 0.1; done; $coppice progress 50\n"
+                  "until [ -e "
+                + go
+                + " ]; do sleep 0.01; done\n"
+                  "echo last >mark; $coppice checkpoint mark 3>&-; exit 3\n";
+  auto id = submit(*c, {exec({"/bin/sh", "-c", script})}).at(0);
+  CAF_REQUIRE(
+    eventually([&] { return get_task(*c, id).progress().percent() == 50; }));
+  node.signal_node(SIGKILL);
+  std::ofstream{go} << "now";
+  auto task = await_end(*c, id);
+  CAF_CHECK_EQUAL(task.result(), "last");
+  CAF_CHECK_EQUAL(task.attempts(0).exit_status(), 3);
+  CAF_CHECK_EQUAL(task.attempts(0).progress().percent(), 50);
 }
 
 CAF_TEST(a running command is cancelled and its output can be read) {

@@ -126,8 +126,10 @@ struct fixture {
     return run_coppice(args);
   }
 
-  std::string begin(const std::string& script) {
-    auto id = submit(*c, {command(script)}).at(0);
+  std::string begin(const std::string& script, bool ends_with_node = false) {
+    auto spec = command(script);
+    spec.mutable_exec()->set_ends_with_node(ends_with_node);
+    auto id = submit(*c, {spec}).at(0);
     CAF_REQUIRE(
       eventually([&] { return get_task(*c, id).state() == proto::RUNNING; }));
     return id;
@@ -240,9 +242,8 @@ CAF_TEST(a node alone grows again in its place with its task and service) {
   CAF_CHECK_EQUAL(task.state(), proto::SUCCEEDED);
   for (auto& attempt : task.attempts())
     CAF_MESSAGE(attempt.ShortDebugString());
-  CAF_CHECK_EQUAL(task.attempts_size(), 2);
-  CAF_CHECK_EQUAL(task.attempts(0).reason(), proto::NODE_DRAINED);
-  CAF_CHECK(task.attempts(1).resumed_bytes() > 0);
+  CAF_CHECK_EQUAL(task.attempts_size(), 1);
+  CAF_CHECK_EQUAL(task.result(), "100");
   auto now = client.done();
   CAF_CHECK(eventually([&] { return client.done() > now; }));
   auto done = client.stop();
@@ -268,10 +269,11 @@ CAF_TEST(a gateway keeps clients waiting for what only its own node can have) {
   regenerate_unnoticed(n);
 }
 
-CAF_TEST(work moves to another node and the node gets work again) {
+CAF_TEST(
+  work that cannot stay moves to another node and the node gets work again) {
   add("m1", {{"node.roles", "manager"}});
   add("w1", {{"node.roles", "worker"}});
-  auto id = begin(counting);
+  auto id = begin(counting, true);
   add("w2", {{"node.roles", "worker"}});
   // Without another worker, the task would continue on w1.
   CAF_REQUIRE(eventually([&] { return takes_tasks(look("w2")); }));

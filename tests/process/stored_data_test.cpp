@@ -70,9 +70,9 @@ CAF_TEST(a task goes on from a checkpoint of format 1) {
   unpack(formats / "1/checkpoint.tar.zst");
   node.set_clock("");
   node.start();
-  auto attempts = node.data() / "work/shard-0/attempts/1.1.1";
-  CAF_CHECK(
-    eventually([&] { return read_file(attempts / "2/checkpoint") == "42\n"; }));
+  auto attempts = node.data() / "work/shard-0/attempts";
+  CAF_CHECK(eventually(
+    [&] { return read_file(attempts / "1.1.1.2/checkpoint") == "42\n"; }));
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

@@ -115,7 +115,18 @@ struct fixture : stored_data {
                    "failed before"));
     CAF_CHECK_EQUAL(node.stop(), 0);
   }
+
+  /// Both tasks were adopted; 1.1.2 saved a checkpoint before that, and one
+  /// after.
+  void check_format_11() {
+    start();
+    check_tasks(formats / "11/tasks.json", 2);
+    CAF_CHECK(has_result("1.1.2", "after"));
+    CAF_CHECK_EQUAL(node.stop(), 0);
+  }
 };
+
+constexpr int64_t format_11_at = 1'798'238'900;
 
 constexpr int64_t format_10_at = 1'798'227'300;
 
@@ -161,6 +172,18 @@ CAF_TEST(a backup of format 10 opens whole) {
   set_date(format_10_at);
   restore(formats / "10/backup.coppice.zst");
   check_format_10();
+}
+
+CAF_TEST(a data folder of format 11 opens whole) {
+  set_date(format_11_at);
+  unpack(formats / "11/data.tar.zst");
+  check_format_11();
+}
+
+CAF_TEST(a backup of format 11 opens whole) {
+  set_date(format_11_at);
+  restore(formats / "11/backup.coppice.zst");
+  check_format_11();
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

@@ -121,6 +121,12 @@ private:
     auto& kind = *x.add_kinds();
     kind.set_name(below(2) ? "noop" : "exec");
     kind.mutable_retry()->set_attempts(1 + below(4));
+    for (auto& [id, row] : tasks_)
+      if (row.state() == proto::LEASED && id.sequence % 2 == 0) {
+        auto& adopted = *x.add_adopted();
+        set(*adopted.mutable_id(), id);
+        adopted.set_attempt(row.attempt());
+      }
   }
 
   void fill(proto::SubmitCommand& x) {

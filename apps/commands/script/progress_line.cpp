@@ -3,9 +3,13 @@
 
 #include "apps/commands/script/progress_line.hpp"
 
+#include "apps/launcher/command_child.hpp"
 #include "apps/render/text.hpp"
+#include "runtime/os/unique_fd.hpp"
 #include "runtime/progress/progress_tree.hpp"
 
+#include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -35,6 +39,31 @@ result<int> descriptor() {
                        + ", not the number of a descriptor: keep the value "
                          "that the node has set");
   return fd;
+}
+
+bool is_pipe(int fd, std::string_view inode) {
+  struct stat facts {};
+  return fstat(fd, &facts) == 0 && S_ISFIFO(facts.st_mode)
+         && std::to_string(facts.st_ino) == inode;
+}
+
+/// Opens the progress pipe anew if the descriptor that should be it was closed
+/// or reused on the way here, as by Python's `subprocess`.
+unique_fd reopen_pipe(int fd) {
+  auto* value = std::getenv("COPPICE_PROGRESS_PIPE");
+  if (value == nullptr || fd != progress_descriptor)
+    return {};
+  std::string text = value; // PATH:INODE
+  auto colon = text.rfind(':');
+  auto inode = text.substr(colon + 1);
+  if (is_pipe(fd, inode))
+    return {};
+  // After the end of the task, the path may lead to the pipe of another one.
+  unique_fd out{open(text.substr(0, colon).c_str(),
+                     O_WRONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC)};
+  if (!is_pipe(out.get(), inode) || fcntl(out.get(), F_SETFL, 0) != 0)
+    return {};
+  return out;
 }
 
 /// Writes a line with a single write if the pipe has room, so that lines of
@@ -77,7 +106,8 @@ exit_code write_protocol_line(context& ctx, const std::string& line) {
     ctx.complain(fd.error().message);
     return exit_code::usage;
   }
-  if (!write_all(fd.value(), line + "\n")) {
+  auto pipe = reopen_pipe(fd.value());
+  if (!write_all(pipe ? pipe.get() : fd.value(), line + "\n")) {
     ctx.complain("cannot write to descriptor " + std::to_string(fd.value())
                  + " (COPPICE_PROGRESS_FD): " + strerror(errno));
     return exit_code::usage;

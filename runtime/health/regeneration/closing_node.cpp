@@ -29,6 +29,8 @@ bool closing_node::takes_services_along() const {
 std::string closing_node::waits_for() const {
   if (!is_closing())
     return {};
+  if (lacks_processes)
+    return "room below its limit of processes";
   if (!leads)
     return "its groups";
   if (*leads > 0)

@@ -40,12 +40,16 @@ struct closing_node {
   /// Groups that this manager leads and others could lead; unset if unknown.
   std::optional<uint32_t> leads{};
 
-  /// Number of slots that have a task.
+  /// Number of slots with a task that would not outlive the process.
   uint32_t taken_slots = 0;
 
   /// What the cluster decided in this phase about the services on this node;
   /// unset if nothing yet.
   std::optional<proto::VitalsReply::Services> services{};
+
+  /// Its commands have used up the limit of processes, so a new start would
+  /// fail and take them along.
+  bool lacks_processes = false;
 
   bool is_gateway = false;
 

@@ -46,6 +46,8 @@ launcher_actor::behavior_type fake_launcher(launcher_actor::pointer,
     [=](const launch_command& x) { to->launched.push_back(x); },
     [=](const stop_command& x) { to->stopped.push_back(x.stop); },
     [=](const renew_command& x) { to->renewed.push_back(x.renew); },
+    [](const adopt_command&) {},
+    [](const forget_commands&) {},
   };
 }
 

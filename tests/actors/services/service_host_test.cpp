@@ -35,6 +35,8 @@ launcher_actor::behavior_type fake_launcher(launcher_actor::pointer,
     [=](const launch_command& x) { to->push_back(x); },
     [](const stop_command&) {},
     [](const renew_command&) {},
+    [](const adopt_command&) {},
+    [](const forget_commands&) {},
   };
 }
 

@@ -90,7 +90,6 @@ struct fixture {
     x.start.set_id(id);
     x.start.add_argv(program);
     x.observer = caf::actor_cast<launch_observer>(self);
-    x.sink = [](auto& line) { return line.text() != "nothing new"; };
     self->send(aut, std::move(x));
   }
 
@@ -112,8 +111,8 @@ struct fixture {
 
 proto::LaunchEvent line_of(uint64_t id, const std::string& text) {
   proto::LaunchEvent x;
-  x.mutable_line()->set_id(id);
-  x.mutable_line()->set_text(text);
+  x.mutable_news()->set_id(id);
+  x.mutable_news()->set_complaint(text);
   return x;
 }
 
@@ -134,35 +133,31 @@ CAF_TEST(commands and what becomes of them pass through) {
   CAF_REQUIRE(request);
   CAF_CHECK_EQUAL(request->start().id(), 5u);
   CAF_CHECK_EQUAL(request->start().argv(0), "/bin/true");
-  launcher.send(line_of(5, "nothing new"));
   launcher.send(line_of(5, "progress 1"));
-  CAF_CHECK_EQUAL(heard().line().text(), "progress 1");
+  CAF_CHECK_EQUAL(heard().news().complaint(), "progress 1");
   launcher.send(exit_of(5));
   CAF_CHECK(heard().has_exited());
 }
 
 CAF_TEST(events of unknown and ended commands are dropped) {
   start(5, "x");
+  CAF_REQUIRE(launcher.receive());
   launcher.send(exit_of(5));
   CAF_CHECK(heard().has_exited());
   launcher.send(line_of(5, "late"));
   launcher.send(line_of(77, "nobody's"));
   start(6, "y");
-  CAF_REQUIRE(launcher.receive() && launcher.receive());
+  CAF_REQUIRE(launcher.receive());
   launcher.send(line_of(6, "mine"));
-  CAF_CHECK_EQUAL(heard().line().text(), "mine");
+  CAF_CHECK_EQUAL(heard().news().complaint(), "mine");
 }
 
-CAF_TEST(stops go only to commands that run) {
-  stop_command stop;
-  stop.stop.set_id(5);
-  self->send(aut, stop);
-  start(5, "x");
-  self->send(aut, stop);
+CAF_TEST(the events of an adopted command reach who has adopted it) {
+  self->send(aut, adopt_command{9, caf::actor_cast<launch_observer>(self)});
   auto request = launcher.receive();
-  CAF_CHECK(request && request->has_start());
-  request = launcher.receive();
-  CAF_CHECK(request && request->has_stop());
+  CAF_REQUIRE(request && request->adopt().id() == 9);
+  launcher.send(exit_of(9));
+  CAF_CHECK(heard().has_exited());
 }
 
 CAF_TEST(the end of the launcher is the end of its link) {

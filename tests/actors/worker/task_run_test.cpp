@@ -189,14 +189,14 @@ CAF_TEST(a stop wakes whatever the function waits for) {
     return slept || !x.cancelled() ? "no" : "yes";
   });
   await<run_started>();
-  control->stop(10s);
+  control->stop(10s, proto::CANCEL_REQUESTED);
   CAF_CHECK_EQUAL(await_end().result(), "yes");
   run([](task_context& x) {
     x.checkpoint("never answered");
     return "";
   });
   await<run_checkpoint>();
-  control->stop(0s);
+  control->stop(0s, proto::CANCEL_REQUESTED);
   CAF_CHECK_EQUAL(await_end().error().code(), "stopped");
 }
 

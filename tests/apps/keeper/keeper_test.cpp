@@ -53,10 +53,11 @@ int until_killed(const node_environment& x) {
 
 /// Makes the launcher start *script* in *folder*.
 void launch(const node_environment& x, const std::string& folder,
-            const std::string& script) {
+            const std::string& script, const std::string& note = "") {
   proto::LaunchRequest request;
   auto& command = *request.mutable_start();
   command.set_id(1);
+  command.set_note(note);
   for (auto arg : {"/bin/sh", "-c", script.c_str()})
     command.add_argv(arg);
   command.set_working_folder(folder);
@@ -363,6 +364,24 @@ CAF_TEST(the next incarnation is clean also after the launcher died) {
   CAF_CHECK(!test::is_alive(node));
   CAF_CHECK_EQUAL(contents("report"), "dead\ndead\ndead\n");
   CAF_CHECK(has_logged("kills the node: it cannot run without a launcher"));
+  keeper->signal(SIGTERM);
+  CAF_CHECK_EQUAL(keeper->wait(), 0);
+}
+
+CAF_TEST(a command outlives its node until the third quick crash) {
+  config.keeper.min_uptime = 1h;
+  auto keeper = keep([this](const node_environment& x) {
+    report_stubborn();
+    if (starts().size() == 1)
+      launch(x, folder.path(), "exec sh member.sh", "a note");
+    return until_terminated(x);
+  });
+  test::pid_in(path("member"));
+  for (size_t i = 1; i <= 3; ++i)
+    kill(start_number(i), SIGKILL);
+  start_number(4);
+  CAF_CHECK_EQUAL(contents("report"), "alive\nalive\ndead\n");
+  CAF_CHECK(has_logged("may be the cause of the crashes"));
   keeper->signal(SIGTERM);
   CAF_CHECK_EQUAL(keeper->wait(), 0);
 }

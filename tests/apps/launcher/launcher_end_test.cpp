@@ -28,12 +28,13 @@ struct fixture : test::launcher_fixture {
 CAF_TEST_FIXTURE_SCOPE(launcher_end_tests, fixture)
 
 CAF_TEST(a stop is friendly at first) {
-  start(shell(1, "trap 'echo bye >&3; exit 3' TERM; echo ready >&3;"
-                 " while :; do sleep 0.01; done"));
+  start(
+    shell(1, "trap 'echo message bye >&3; exit 3' TERM; echo message ready >&3;"
+             " while :; do sleep 0.01; done"));
   started();
-  CAF_CHECK_EQUAL(line(), "ready");
+  CAF_CHECK_EQUAL(message(), "ready");
   stop(1, 60'000);
-  CAF_CHECK_EQUAL(line(), "bye");
+  CAF_CHECK_EQUAL(message(), "bye");
   CAF_CHECK_EQUAL(exited().code(), 3);
 }
 
@@ -47,10 +48,11 @@ CAF_TEST(a stop at once after the start is not lost) {
 }
 
 CAF_TEST(who ignores a stop is killed when the grace is over) {
-  auto x = shell(1, "trap '' TERM; echo ready >&3; while :; do sleep 1; done");
+  auto x = shell(
+    1, "trap '' TERM; echo message ready >&3; while :; do sleep 1; done");
   start(x);
   started();
-  CAF_CHECK_EQUAL(line(), "ready");
+  CAF_CHECK_EQUAL(message(), "ready");
   stop(1, 50);
   CAF_CHECK_EQUAL(exited().signal(), SIGKILL);
 }
@@ -88,9 +90,10 @@ CAF_TEST(a command that is renewed goes on) {
 }
 
 CAF_TEST(a second stop shortens the grace) {
-  start(shell(1, "trap '' TERM; echo ready >&3; while :; do sleep 1; done"));
+  start(shell(
+    1, "trap '' TERM; echo message ready >&3; while :; do sleep 1; done"));
   started();
-  line();
+  message();
   stop(1, 3600'000);
   stop(1, 0);
   stop(1, 3600'000);
@@ -169,30 +172,61 @@ CAF_TEST(a command dies with a launcher that is killed) {
   CAF_CHECK(test::eventually([&] { return !test::is_alive(pid); }));
 }
 
-CAF_TEST(a node that does not read stops its commands and not the launcher) {
-  // 16 MiB of lines: more than the launcher and the socket hold.
-  start(shell(1, "yes 1234567890123456789012345678901 | head -n 524288 >&3"));
-  start(shell(2, "exec sleep 1000"));
-  auto sleeper = pid_t{0};
-  for (auto i = 0; i < 2;) {
-    auto x = next();
-    if (!x.has_started())
-      continue;
-    ++i;
-    if (x.started().id() == 2)
-      sleeper = x.started().pid();
+CAF_TEST(a stop gives the whole group its time) {
+  auto x = shell(1, "(trap 'sleep 0.2; echo result saved >&3; exit' TERM;"
+                    " echo message ready >&3; while :; do sleep 0.01; done) &"
+                    " wait");
+  start(x);
+  started();
+  message();
+  stop(1, 60'000);
+  auto end = exited();
+  CAF_CHECK(end.signal() == SIGTERM && end.result() == "saved");
+}
+
+CAF_TEST(leftovers may finish for a while) {
+  for (auto is_awaited : {false, true}) {
+    auto x = shell(1, "(setsid sh -c 'sleep 0.2; echo result sent >&3' &)");
+    x.mutable_leftovers()->set_linger_ms(is_awaited ? 0 : 60'000);
+    x.mutable_leftovers()->set_are_awaited(is_awaited);
+    start(x);
+    started();
+    auto end = exited();
+    CAF_CHECK(end.result() == "sent" && end.left_behind().empty());
   }
-  // The node stops reading here, but its requests are still carried out.
-  stop(2, 0);
-  CAF_CHECK(test::eventually([&] { return !test::is_alive(sleeper); }));
-  // When it reads again, every line is there.
-  auto lines = 0;
-  for (auto ends = 0; ends < 2;) {
-    auto x = next();
-    lines += x.has_line() ? 1 : 0;
-    ends += x.has_exited() ? 1 : 0;
-  }
-  CAF_CHECK_GREATER(lines, 500'000);
+}
+
+CAF_TEST(a process without its session and environment is known by its output) {
+  auto x
+    = shell(1, "(setsid env -i sh -c ': >ready; sleep 0.5; : >done' 3>&- &);"
+               " until test -e ready; do sleep 0.01; done");
+  x.set_working_folder(folder.path());
+  x.mutable_leftovers()->set_are_awaited(true);
+  run(x);
+  CAF_CHECK(std::filesystem::exists(path("done")));
+}
+
+CAF_TEST(leftovers that stay get SIGTERM and are named) {
+  auto x = shell(1, "(trap 'echo result saved >&3; exit' TERM; : >ready;"
+                    " while :; do sleep 0.01; done) &"
+                    " until test -e ready; do sleep 0.01; done");
+  x.set_working_folder(folder.path());
+  x.mutable_leftovers()->set_grace_ms(60'000);
+  start(x);
+  started();
+  auto end = exited();
+  CAF_REQUIRE(end.result() == "saved" && end.left_behind_size() > 0);
+  CAF_CHECK(end.left_behind(0).ends_with(" (sh)"));
+}
+
+CAF_TEST(no grace extends a lease) {
+  write_stubborn("member");
+  auto x = shell(1, "sh member.sh & until test -s member; do sleep 0.01; done");
+  x.set_working_folder(folder.path());
+  x.mutable_leftovers()->set_grace_ms(3600'000);
+  x.set_ends_at_ns((read_boot_time() + 1s).count());
+  run(x);
+  CAF_CHECK(!test::is_alive(test::pid_in(path("member"))));
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

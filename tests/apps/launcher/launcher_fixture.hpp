@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "apps/launcher/keeper_line.hpp"
 #include "apps/launcher/launcher.hpp"
 #include "proto/launcher.pb.h"
 #include "runtime/os/frame.hpp"
@@ -29,18 +30,25 @@ namespace coppice::test {
 /// The node's side of a launcher.
 struct launcher_fixture {
   launcher_fixture() {
-    int fds[2];
-    CAF_REQUIRE_EQUAL(socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, fds),
-                      0);
-    socket = unique_fd{fds[0]};
-    unique_fd theirs{fds[1]};
-    launcher.emplace([&] { return run_launcher(theirs.get(), -1); });
+    auto theirs = open_pair(socket, SOCK_STREAM);
+    auto their_line = open_pair(keeper_line, SOCK_SEQPACKET);
+    launcher.emplace([&] {
+      return run_launcher({theirs.get(), their_line.get()});
+    });
   }
 
   ~launcher_fixture() {
     // An orderly end kills what a failed test has left.
-    socket.reset();
+    keeper_line.reset();
     launcher->wait();
+  }
+
+  /// Returns the other end.
+  static unique_fd open_pair(unique_fd& own, int type) {
+    int fds[2];
+    CAF_REQUIRE_EQUAL(socketpair(AF_UNIX, type | SOCK_CLOEXEC, 0, fds), 0);
+    own = unique_fd{fds[0]};
+    return unique_fd{fds[1]};
   }
 
   // -- requests ---------------------------------------------------------------
@@ -120,10 +128,11 @@ struct launcher_fixture {
     return x.exited();
   }
 
-  std::string line() {
+  /// Returns the message of the next progress.
+  std::string message() {
     auto x = next();
-    CAF_REQUIRE(x.has_line());
-    return x.line().text();
+    CAF_REQUIRE(x.news().has_progress());
+    return x.news().progress().message();
   }
 
   /// Runs *x*, and returns its exit code or 1000 + its signal.
@@ -151,6 +160,7 @@ struct launcher_fixture {
 
   temp_folder folder;
   unique_fd socket;
+  unique_fd keeper_line;
   std::optional<child_process> launcher;
   frame_reader reader;
 };

@@ -3,7 +3,6 @@
 
 #include "apps/launcher/launcher.hpp"
 
-#include "runtime/os/line_cutter.hpp"
 #include "tests/apps/launcher/launcher_fixture.hpp"
 
 #include <sys/resource.h>
@@ -117,33 +116,58 @@ CAF_TEST(limits hold) {
   CAF_CHECK_EQUAL(run(spin), 1000 + SIGXCPU);
 }
 
-CAF_TEST(progress lines arrive before the end) {
-  start(shell(1, "echo 40 half >&3; printf 'no line feed' >&3"));
+CAF_TEST(progress arrives before the end) {
+  start(shell(1, "echo message half >&3; printf 'result no line feed' >&3"));
   started();
-  CAF_CHECK_EQUAL(line(), "40 half");
-  CAF_CHECK_EQUAL(line(), "no line feed");
-  CAF_CHECK_EQUAL(exited().code(), 0);
+  CAF_CHECK_EQUAL(message(), "half");
+  CAF_CHECK(exited().result() == "no line feed");
 }
 
-CAF_TEST(a flood of lines does not starve another command) {
-  start(shell(1, "exec yes flood >&3"));
-  start(shell(2, "seq 50000 >&3"));
-  auto lines = 0;
-  for (auto x = next(); !x.has_exited(); x = next())
-    lines += x.line().id() == 2 ? 1 : 0;
-  CAF_CHECK_EQUAL(lines, 50'000);
+CAF_TEST(a flood of lines becomes few events and starves no other command) {
+  start(shell(1, "exec yes message flood >&3"));
+  start(shell(2, "seq 50000 | sed 's/^/message /' >&3"));
+  auto events = 0;
+  std::string last;
+  for (auto x = next(); !x.has_exited(); x = next(), ++events)
+    if (x.news().id() == 2)
+      last = x.news().progress().message();
+  CAF_CHECK_EQUAL(last, "50000");
+  CAF_CHECK_LESS(events, 5'000);
 }
 
 CAF_TEST(a line without end is cut) {
   start(shell(1, "head -c 200000 /dev/zero | tr '\\0' x >&3; echo >&3;"
-                 " echo next >&3"));
+                 " echo result next >&3"));
   started();
-  auto x = next();
-  CAF_REQUIRE(x.has_line());
-  CAF_CHECK_EQUAL(x.line().text().size(), line_cutter::max_line_bytes);
-  CAF_CHECK(x.line().truncated());
-  CAF_CHECK_EQUAL(line(), "next");
-  exited();
+  CAF_CHECK(next().news().complaint() == "it is too long");
+  CAF_CHECK(exited().result() == "next");
+}
+
+CAF_TEST(a process without descriptor 3 finds the pipe) {
+  start(shell(1, "exec 3>&-; sleep 0.05;"
+                 " echo result late >\"${COPPICE_PROGRESS_PIPE%:*}\""));
+  started();
+  CAF_CHECK(exited().result() == "late");
+}
+
+CAF_TEST(a file without a first line for it is run by the shell) {
+  std::ofstream{path("plain")} << "exit $1\n";
+  std::filesystem::permissions(path("plain"),
+                               std::filesystem::perms::owner_all);
+  proto::StartCommand x;
+  x.add_argv(path("plain"));
+  x.add_argv("6");
+  CAF_CHECK_EQUAL(run(x), 6);
+}
+
+CAF_TEST(a program is missing from the path of its request) {
+  proto::StartCommand x;
+  x.add_argv("ls");
+  auto* entry = x.add_environment();
+  entry->set_name("PATH");
+  entry->set_value("tools:$PATH");
+  CAF_CHECK(
+    not_started(x).starts_with("cannot execute 'ls': it is not in PATH"));
 }
 
 CAF_TEST(what cannot be executed says why) {
@@ -197,15 +221,14 @@ CAF_TEST(the path variable of a request counts) {
 CAF_TEST(many commands run side by side) {
   constexpr uint64_t n = 100;
   for (uint64_t id = 1; id <= n; ++id)
-    start(shell(id, "echo " + std::to_string(id) + " >&3; exit "
+    start(shell(id, "echo result " + std::to_string(id) + " >&3; exit "
                       + std::to_string(id % 100)));
   uint64_t ends = 0;
   while (ends < n) {
     auto x = next();
-    if (x.has_line())
-      CAF_CHECK_EQUAL(x.line().text(), std::to_string(x.line().id()));
     if (x.has_exited()) {
       ++ends;
+      CAF_CHECK(x.exited().result() == std::to_string(x.exited().id()));
       CAF_CHECK_EQUAL(x.exited().code(),
                       static_cast<int>(x.exited().id() % 100));
     }

@@ -78,6 +78,7 @@ trigger_map read(const std::string& text) {
     x.folder = filled_in(member(table, "folder").text);
     for (auto& value : member(table, "env").items)
       x.env[value.name] = filled_in(value.text);
+    CAF_CHECK(x.env.extract("COPPICE_BACKGROUND"));
     auto words = parse_words(member(table, "command").text);
     CAF_REQUIRE(words);
     for (auto& word : words.value())
@@ -137,7 +138,7 @@ cron = "30 2 * * MON-SAT"
 zone = "Europe/Berlin"
 command = "/srv/backup.sh --full"
 folder = "/home/anna"
-env = { HOME = "/home/anna" }
+env = { COPPICE_BACKGROUND = "wait", HOME = "/home/anna" }
 attempts = 1
 missed = "skip"
 
@@ -146,7 +147,7 @@ cron = "*/5 * * * *"
 zone = "Europe/Berlin"
 command = "/bin/sh -c 'cd /srv/app && php artisan schedule:run >> /dev/null 2>&1'"
 folder = "/home/anna"
-env = { HOME = "/home/anna" }
+env = { COPPICE_BACKGROUND = "wait", HOME = "/home/anna" }
 attempts = 1
 missed = "skip"
 

@@ -69,6 +69,16 @@ CAF_TEST(a task for one node waits for it) {
   CAF_CHECK(picks[0].worker.node == "c" && picks[0].task_class == 3);
 }
 
+CAF_TEST(a task returns to where it has failed only for lack of room) {
+  aut.offer(n1, exec, {}, slot_offer{5});
+  aut.offer(n2, exec, {}, slot_offer{1});
+  add(1, 1, 2);
+  queue.failures = {{1, {"n1"}}, {2, {"n1"}}};
+  auto picks = aut.pick_all(queue, 10);
+  CAF_REQUIRE(picks.size() == 2);
+  CAF_CHECK(picks[0].worker == n2 && picks[1].worker == n1);
+}
+
 CAF_TEST(a script waits for a worker that runs scripts) {
   aut.offer({"old", 1}, exec, {}, slot_offer{5});
   aut.define_class(2, "exec", {std::string{runs_scripts_label}});

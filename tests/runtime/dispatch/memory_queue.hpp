@@ -9,7 +9,9 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <string>
 #include <utility>
+#include <vector>
 
 namespace coppice::test {
 
@@ -32,6 +34,13 @@ public:
   uint32_t leased_in(uint32_t product, const std::string& pool) override {
     return leased[{product, pool}];
   }
+
+  std::vector<std::string> failed_on(const task_id& id) override {
+    return failures[id.sequence];
+  }
+
+  /// Nodes on which tasks have failed, by sequence number.
+  std::map<uint64_t, std::vector<std::string>> failures;
 
   /// Number of leased tasks by product and pool.
   std::map<std::pair<uint32_t, std::string>, uint32_t> leased;

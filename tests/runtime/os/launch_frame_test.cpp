@@ -13,8 +13,8 @@ namespace {
 
 proto::LaunchEvent line(uint64_t id, size_t size) {
   proto::LaunchEvent x;
-  x.mutable_line()->set_id(id);
-  x.mutable_line()->set_text(std::string(size, 'x'));
+  x.mutable_news()->set_id(id);
+  x.mutable_news()->set_complaint(std::string(size, 'x'));
   return x;
 }
 
@@ -40,7 +40,7 @@ CAF_TEST(frames survive any way in which the stream is cut) {
         proto::LaunchEvent x;
         CAF_REQUIRE(x.ParseFromArray(frame.value()->data(),
                                      static_cast<int>(frame.value()->size())));
-        CAF_CHECK_EQUAL(x.line().id(), expected);
+        CAF_CHECK_EQUAL(x.news().id(), expected);
         ++expected;
       }
     }

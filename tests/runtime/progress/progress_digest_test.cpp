@@ -13,11 +13,11 @@ using namespace coppice;
 CAF_TEST(a flood wakes the owner once for each kind of news and keeps the last) {
   progress_digest digest;
   auto wakes = 0;
-  proto::CommandLine line;
+  line_cutter::line line;
   for (auto i = 0; i < 100; ++i) {
     for (auto verb : {"progress ", "stage a ", "message ", "result ",
                       "checkpoint ", "garbage "}) {
-      line.set_text(verb + std::to_string(i));
+      line.text = verb + std::to_string(i);
       wakes += digest.add(line, i) ? 1 : 0;
     }
   }
@@ -30,7 +30,7 @@ CAF_TEST(a flood wakes the owner once for each kind of news and keeps the last) 
   CAF_CHECK_EQUAL(files.front(), "99");
   CAF_CHECK(digest.take_complaint());
   CAF_CHECK(!digest.add(line, 100));
-  line.set_text("checkpoint next");
+  line.text = "checkpoint next";
   CAF_CHECK(digest.add(line, 100));
 }
 
@@ -40,17 +40,17 @@ CAF_TEST(a result that cannot be kept replaces the one before it) {
         std::string{"result \xFF"}, std::string{"result-lines a\\"},
         std::string{"result cut"}}) {
     progress_digest digest;
-    proto::CommandLine line;
-    line.set_text("result first");
+    line_cutter::line line;
+    line.text = "result first";
     digest.add(line, 0);
-    line.set_text(text);
-    line.set_truncated(text == "result cut");
+    line.text = text;
+    line.truncated = text == "result cut";
     CAF_CHECK(digest.add(line, 0));
     CAF_CHECK(digest.take_complaint());
     CAF_CHECK(digest.last_result().text.empty());
     CAF_CHECK(!digest.last_result().lost.empty());
-    line.set_text("result last");
-    line.set_truncated(false);
+    line.text = "result last";
+    line.truncated = false;
     digest.add(line, 0);
     CAF_CHECK(digest.last_result() == result_given{"last"});
   }
@@ -61,4 +61,21 @@ CAF_TEST(older nodes understand the first line of every result) {
   CAF_CHECK(result_protocol_lines("a\\n") == lines{"result a\\n"});
   lines both{"result a  \\", "result-lines a\\r\\n\\\\"};
   CAF_CHECK(result_protocol_lines("a\r\n\\") == both);
+}
+
+CAF_TEST(a summary has all that was said even after an exec) {
+  progress_digest first;
+  for (auto* text : {"stage a weight=3 100", "stage b 0", "checkpoint old",
+                     "checkpoint new", "result 42"})
+    first.add({text}, 7);
+  first.take_news();
+  progress_digest second{first.state()};
+  second.add({"stage b 50"}, 8);
+  second.take_news();
+  auto all = second.take_summary();
+  CAF_CHECK(all.progress().percent() == 87.5);
+  CAF_REQUIRE(all.checkpoints_size() == 1);
+  CAF_CHECK(all.checkpoints(0) == "new" && all.named_ms() == 7);
+  CAF_CHECK(second.last_result().text == "42");
+  CAF_CHECK(progress_digest{}.take_summary().ByteSizeLong() == 0);
 }

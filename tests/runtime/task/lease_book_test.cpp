@@ -73,6 +73,35 @@ CAF_TEST(silence ends a lease once) {
   CAF_CHECK(aut.find(a) && aut.find(a)->ended);
 }
 
+CAF_TEST(a lease moves only forward on its node and keeps its clocks) {
+  clocks limited;
+  limited.total = 15s;
+  aut.grant(a, n1, limited, 15s, now);
+  pass(9s);
+  CAF_CHECK(!aut.hand_over(a, {"n1", 6}, now));
+  CAF_CHECK(!aut.hand_over(a, {"n2", 8}, now));
+  CAF_CHECK(!aut.hand_over(b, {"n1", 8}, now));
+  CAF_CHECK(aut.hand_over(a, {"n1", 8}, now));
+  CAF_CHECK(aut.node_gone(n1).empty());
+  CAF_CHECK(pass(5'900ms).empty());
+  CAF_CHECK(pass(100ms)
+            == (expiries{{a, {"n1", 8}, proto::TOTAL_TIMEOUT, false}}));
+}
+
+CAF_TEST(the silence of a restart does not count for two minutes) {
+  aut.grant(a, n1, off, 0ms, now);
+  aut.grant(b, n2, off, 0ms, now);
+  for (auto* node : {"n1", "n2"})
+    aut.restarting(node, true, now);
+  CAF_CHECK(pass(60s).empty());
+  aut.restarting("n1", true, now);
+  aut.restarting("n2", false, now);
+  CAF_CHECK(pass(9'900ms).empty());
+  CAF_CHECK(pass(100ms).at(0).key == b);
+  CAF_CHECK(pass(59'900ms).empty());
+  CAF_CHECK(pass(100ms).at(0).key == a);
+}
+
 CAF_TEST(a report renews all that its node holds and nothing else) {
   aut.grant(a, n1, off, 0ms, now);
   aut.grant(b, n2, off, 0ms, now);

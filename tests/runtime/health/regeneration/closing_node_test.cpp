@@ -73,3 +73,9 @@ CAF_TEST(another regeneration asks anew what it leads) {
   node.follow(node_regeneration{2, proto::QUIESCE, 0, 0, 5});
   CAF_CHECK(!node.leads);
 }
+
+CAF_TEST(a node that could not start again does not begin) {
+  auto node = in_phase(proto::QUIESCE);
+  node.lacks_processes = true;
+  CAF_CHECK(node.waits_for().ends_with("limit of processes"));
+}

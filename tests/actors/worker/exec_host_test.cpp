@@ -1,8 +1,10 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-#include "actors/worker/kinds/exec_run.hpp"
+#include "actors/worker/kinds/exec_host.hpp"
 
+#include "actors/replies.hpp"
+#include "runtime/progress/progress_digest.hpp"
 #include "tests/support/temp_folder.hpp"
 
 #include <caf/test/dsl.hpp>
@@ -27,6 +29,7 @@ std::string read_file(const std::filesystem::path& x) {
 
 struct seen {
   std::vector<launch_command> launched;
+  std::vector<uint64_t> adopted;
   std::vector<proto::StopCommand> stopped;
   std::vector<run_event> events;
 
@@ -46,6 +49,8 @@ launcher_actor::behavior_type fake_link(launcher_actor::pointer,
     [log](const launch_command& x) { log->launched.push_back(x); },
     [log](const stop_command& x) { log->stopped.push_back(x.stop); },
     [](const renew_command&) { CAF_ERROR("an attempt has no lease of these"); },
+    [log](const adopt_command& x) { log->adopted.push_back(x.id); },
+    [](const forget_commands&) {},
   };
 }
 
@@ -59,8 +64,10 @@ run_observer::behavior_type fake_observer(run_observer::pointer,
 struct fixture : test_coordinator_fixture<> {
   fixture() : log(std::make_shared<seen>()) {
     settings.launcher = sys.spawn(fake_link, log);
-    settings.client_address = "127.0.0.1:7401";
+    settings.commands.client_address = "127.0.0.1:7401";
     settings.threads = false;
+    host = sys.spawn(exec_host, settings);
+    start.launch_id = 5;
     observer = sys.spawn(fake_observer, log);
     start.key = {{1, 1, 42}, 3};
     start.folder = folder.path() / "attempts/1.1.42/3";
@@ -74,12 +81,13 @@ struct fixture : test_coordinator_fixture<> {
   ~fixture() override {
     log->launched.clear();
     control.reset();
+    self->send_exit(host, caf::exit_reason::kill);
     consume_messages();
   }
 
   void launch() {
     start.spec = std::make_shared<proto::TaskSpec>(spec);
-    control = exec_starter(sys, settings)(observer, start);
+    control = exec_starter(host)(observer, start);
     consume_messages();
   }
 
@@ -96,21 +104,34 @@ struct fixture : test_coordinator_fixture<> {
   }
 
   void tell(proto::LaunchEvent x) {
-    caf::anon_send(log->launched.at(0).observer, launch_event{std::move(x)});
+    if (x.has_started())
+      x.mutable_started()->set_id(start.launch_id);
+    if (x.has_not_started())
+      x.mutable_not_started()->set_id(start.launch_id);
+    if (x.has_news())
+      x.mutable_news()->set_id(start.launch_id);
+    if (x.has_exited())
+      x.mutable_exited()->set_id(start.launch_id);
+    caf::anon_send(host, launch_event{std::move(x)});
     consume_messages();
   }
 
-  void line(const std::string& text, bool truncated = false) {
+  void tell(proto::CommandNews news) {
     proto::LaunchEvent x;
-    x.mutable_line()->set_text(text);
-    x.mutable_line()->set_truncated(truncated);
-    if (log->launched.at(0).sink(x.line()))
-      tell(std::move(x));
+    *x.mutable_news() = std::move(news);
+    tell(std::move(x));
+  }
+
+  void line(const std::string& text, bool truncated = false) {
+    if (digest.add({text, truncated}, 1))
+      tell(digest.take_news());
   }
 
   const proto::FinishCommand::Item& exit_with(int code) {
     proto::LaunchEvent x;
     x.mutable_exited()->set_code(code);
+    x.mutable_exited()->set_result(digest.last_result().text);
+    x.mutable_exited()->set_result_lost(digest.last_result().lost);
     tell(std::move(x));
     return end();
   }
@@ -125,7 +146,9 @@ struct fixture : test_coordinator_fixture<> {
 
   coppice::test::temp_folder folder;
   std::shared_ptr<seen> log;
-  exec_settings settings;
+  exec_host_options settings;
+  exec_host_actor host;
+  progress_digest digest;
   run_observer observer;
   run_start start;
   proto::TaskSpec spec;
@@ -135,7 +158,7 @@ struct fixture : test_coordinator_fixture<> {
 
 } // namespace
 
-CAF_TEST_FIXTURE_SCOPE(exec_run_tests, fixture)
+CAF_TEST_FIXTURE_SCOPE(exec_host_tests, fixture)
 
 CAF_TEST(a command gets what its spec says and what it must know) {
   (*spec.mutable_exec()->mutable_env())["COLOUR"] = "red";
@@ -229,19 +252,40 @@ CAF_TEST(a folder that cannot be made fails the attempt) {
   CAF_CHECK_EQUAL(end().error().code(), "cannot_start");
 }
 
-CAF_TEST(many lines of progress become few messages and none is lost) {
+CAF_TEST(a node that is out of processes refuses the attempt) {
   launch();
-  for (auto i = 1; i <= 99; ++i)
-    line("progress " + std::to_string(i) + " step");
-  CAF_CHECK(log->all<run_progressed>().empty());
-  sched.advance_time(60ms);
-  consume_messages();
-  CAF_REQUIRE_EQUAL(log->all<run_progressed>().size(), 1u);
-  CAF_CHECK_EQUAL(log->all<run_progressed>()[0].progress.percent(), 99);
-  line("progress 100");
-  exit_with(0);
-  CAF_REQUIRE_EQUAL(log->all<run_progressed>().size(), 2u);
-  CAF_CHECK_EQUAL(log->all<run_progressed>()[1].progress.percent(), 100);
+  proto::LaunchEvent event;
+  event.mutable_not_started()->set_lacks_resources(true);
+  tell(std::move(event));
+  CAF_CHECK_EQUAL(end().reason(), proto::REFUSED_BY_NODE);
+}
+
+CAF_TEST(the log names the processes that were killed) {
+  launch();
+  proto::LaunchEvent event;
+  event.mutable_exited()->add_left_behind("42 (sendmail)");
+  tell(std::move(event));
+  CAF_CHECK(read_file(start.log_file).ends_with("behind: 42 (sendmail)\n"));
+}
+
+CAF_TEST(a wish for background jobs is not ignored) {
+  (*spec.mutable_exec()->mutable_env())["COPPICE_BACKGROUND"] = "yes";
+  launch();
+  CAF_CHECK(end().error().message().ends_with("write wait or stop"));
+}
+
+CAF_TEST(an adopted checkpoint is saved unless it has changed since) {
+  start.is_adopted = true;
+  start.note.emplace();
+  launch();
+  CAF_CHECK(log->launched.empty() && log->adopted == std::vector<uint64_t>{5});
+  std::filesystem::create_directories(start.folder);
+  std::ofstream{start.folder / "state"} << "half";
+  for (auto ahead : {-60'000, 60'000}) {
+    digest.add({"checkpoint state"}, wall_clock_ms() + ahead);
+    tell(digest.take_summary());
+    CAF_CHECK(log->all<run_checkpoint>().empty() == (ahead < 0));
+  }
 }
 
 CAF_TEST(a checkpoint is read from the working folder and remains there) {
@@ -273,15 +317,16 @@ CAF_TEST(a checkpoint that cannot be read is noted in the output) {
 
 CAF_TEST(of many checkpoints the last readable one is saved before the end) {
   launch();
-  for (auto i = 0; i < 100; ++i) {
-    std::ofstream{start.folder / "state"} << i;
-    line("checkpoint state");
+  for (auto* name : {"old", "new"}) {
+    std::ofstream{start.folder / name} << name;
+    digest.add({std::string{"checkpoint "} + name}, 1);
   }
-  line("checkpoint nowhere");
+  digest.add({"checkpoint nowhere"}, 1);
+  tell(digest.take_news());
   exit_with(1);
   auto saved = log->all<run_checkpoint>();
-  CAF_REQUIRE_EQUAL(saved.size(), 2u);
-  CAF_CHECK_EQUAL(saved[1].bytes, "99");
+  CAF_REQUIRE_EQUAL(saved.size(), 1u);
+  CAF_CHECK_EQUAL(saved[0].bytes, "new");
   CAF_CHECK(std::holds_alternative<run_ended>(log->events.back().what));
 }
 
@@ -310,18 +355,12 @@ CAF_TEST(bad lines are noted once and harm nobody) {
 
 CAF_TEST(a stop is passed on with its grace) {
   launch();
-  control->stop(1'500ms);
+  control->stop(1'500ms, proto::STALLED);
   consume_messages();
   CAF_REQUIRE_EQUAL(log->stopped.size(), 1u);
   CAF_CHECK_EQUAL(log->stopped[0].id(), command().id());
   CAF_CHECK_EQUAL(log->stopped[0].grace_ms(), 1'500u);
-}
-
-CAF_TEST(without a launcher the attempt ends) {
-  launch();
-  self->send_exit(settings.launcher, caf::exit_reason::kill);
-  consume_messages();
-  CAF_CHECK_EQUAL(end().error().code(), "launcher_lost");
+  CAF_CHECK_EQUAL(log->stopped[0].reason(), proto::STALLED);
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

@@ -1,0 +1,49 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "actors/node/node_commands.hpp"
+
+#include <caf/actor_system.hpp>
+#include <caf/send.hpp>
+
+#include <utility>
+
+namespace coppice {
+
+result<> node_commands::start(caf::actor_system& sys, int socket,
+                              const std::string& cluster,
+                              command_settings settings) {
+  auto listed = list_kept_commands(socket);
+  if (!listed)
+    return listed.error();
+  launcher = sys.spawn<caf::detached>(launcher_link, socket);
+  host = sys.spawn<caf::detached>(
+    exec_host, exec_host_options{launcher, std::move(settings)});
+  for (auto& item : listed.value().items()) {
+    kept_attempt x{item.id(), {}, item.stop()};
+    if (!x.note.ParseFromString(item.note()) || x.note.spec().kind() != "exec")
+      caf::anon_send(launcher, forget_commands{{item.id()}});
+    else
+      (x.note.cluster() == cluster ? kept_ : own_kept_).push_back(std::move(x));
+  }
+  return ok();
+}
+
+void node_commands::equip(executor_options& x, bool is_own) const {
+  if (!launcher)
+    return;
+  x.starters.emplace("exec", exec_starter(host));
+  x.kept = is_own ? own_kept_ : kept_;
+  x.successor = successor;
+  x.forget = [to = launcher](std::vector<uint64_t> ids) {
+    caf::anon_send(to, forget_commands{std::move(ids)});
+  };
+}
+
+void node_commands::settle_own(bool are_adopted) {
+  for (auto& x : std::exchange(own_kept_, {}))
+    if (!are_adopted)
+      caf::anon_send(launcher, forget_commands{{x.launch_id}});
+}
+
+} // namespace coppice

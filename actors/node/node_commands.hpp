@@ -1,0 +1,47 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "actors/worker/executor_options.hpp"
+#include "actors/worker/handover.hpp"
+#include "actors/worker/kinds/exec_host.hpp"
+
+#include <memory>
+#include <string>
+#include <vector>
+
+namespace coppice {
+
+/// The actors that run the commands of a node, and the commands that earlier
+/// incarnations have left. The node's two workers share them.
+class node_commands {
+public:
+  /// Asks the launcher what it has kept, and starts LAUNCHER_LINK and
+  /// EXEC_HOST.
+  /// @param socket The socket to the launcher.
+  /// @param cluster Name of the real cluster.
+  result<> start(caf::actor_system& sys, int socket, const std::string& cluster,
+                 command_settings settings);
+
+  /// Lets the worker of the real cluster, or of the node's own, run commands
+  /// and adopt its share. Does nothing without `start`.
+  void equip(executor_options& x, bool is_own) const;
+
+  /// Ends the claim of the node's own cluster on its kept commands.
+  /// @param are_adopted False kills them.
+  void settle_own(bool are_adopted);
+
+  launcher_actor launcher;
+
+  exec_host_actor host;
+
+  std::shared_ptr<handover> successor = std::make_shared<handover>();
+
+private:
+  std::vector<kept_attempt> kept_;
+
+  std::vector<kept_attempt> own_kept_;
+};
+
+} // namespace coppice

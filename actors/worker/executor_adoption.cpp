@@ -1,0 +1,88 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// The part of the EXECUTOR that passes commands from one incarnation to the
+// next.
+
+#include "actors/worker/executor.hpp"
+#include "runtime/os/log.hpp"
+#include "runtime/spec/spec_check.hpp"
+
+#include <set>
+#include <utility>
+
+namespace coppice {
+
+void executor_state::adopt_all() {
+  // Such an end is in the last words and with the launcher; one is enough.
+  std::set<attempt_key> reported;
+  for (auto& x : inherited)
+    reported.insert(to_attempt_key(x.id(), x.attempt()));
+  for (auto& x : std::exchange(options.kept, {})) {
+    if (!reported.contains(to_attempt_key(x.note.ref()))) {
+      adopt(std::move(x));
+      continue;
+    }
+    options.pool->give_back(weight_of(x.note.spec()));
+    options.forget({x.launch_id});
+  }
+  if (!live.empty())
+    log::info("{} adopts {} commands", label(), live.size());
+}
+
+void executor_state::adopt(kept_attempt what) {
+  auto key = to_attempt_key(what.note.ref());
+  table.admit(key);
+  auto i = live.try_emplace(key).first;
+  auto& x = i->second;
+  x.at = held_attempt::phase::runs;
+  x.spec = std::make_shared<proto::TaskSpec>(what.note.spec());
+  x.weight = weight_of(*x.spec);
+  x.adoptable = x.has_started = true;
+  x.resumed_bytes = what.note.resumed_bytes();
+  x.stop = what.stop;
+  run_start start;
+  start.launch_id = what.launch_id;
+  start.note = std::move(what.note);
+  start.is_adopted = true;
+  run(i, std::move(start));
+}
+
+proto::AttemptNote executor_state::note_of(const attempt_key& key,
+                                           const held_attempt& x) const {
+  proto::AttemptNote out;
+  out.set_cluster(options.cluster);
+  out.set_shard(options.shard);
+  assign_ref(*out.mutable_ref(), key);
+  out.set_resumed_bytes(x.resumed_bytes);
+  auto& spec = *out.mutable_spec();
+  spec.set_kind(x.spec->kind());
+  spec.set_weight(x.weight);
+  *spec.mutable_timeouts() = x.spec->timeouts();
+  spec.mutable_exec()->set_folder(x.spec->exec().folder());
+  return out;
+}
+
+bool executor_state::stays(const held_attempt& x) const {
+  return options.successor->has_begun && options.successor->is_possible
+         && x.adoptable && x.has_started && !x.dropped
+         && x.stop == proto::REASON_UNSPECIFIED;
+}
+
+void executor_state::release(const std::vector<attempt_key>& keys) {
+  remove_folders folders;
+  std::vector<uint64_t> commands;
+  for (auto& key : keys) {
+    auto found = with_folder.extract(key);
+    if (found)
+      folders.keys.push_back(key);
+    if (found && found.mapped() != 0)
+      commands.push_back(found.mapped());
+  }
+  if (!commands.empty())
+    options.forget(std::move(commands));
+  if (!folders.keys.empty())
+    self->send(files, std::move(folders));
+}
+
+} // namespace coppice

@@ -1,0 +1,38 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/launcher.pb.h"
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <vector>
+
+// How commands pass from one incarnation of a node to the next.
+
+namespace coppice {
+
+/// A command that an earlier incarnation has left with the launcher.
+struct kept_attempt {
+  uint64_t launch_id = 0;
+  proto::AttemptNote note;
+  /// Why it was told to stop, if it was.
+  proto::Reason stop = proto::REASON_UNSPECIFIED;
+};
+
+/// Tells the launcher that no node needs some commands any more.
+using command_forgetter = std::function<void(std::vector<uint64_t>)>;
+
+/// What the parts of a node know about the next incarnation; for any thread.
+struct handover {
+  /// The program on disk was asked for this regeneration.
+  std::atomic<bool> is_checked = false;
+  /// False if it has said that it cannot adopt commands.
+  std::atomic<bool> is_possible = true;
+  /// This process is ending, and the keeper will start another.
+  std::atomic<bool> has_begun = false;
+};
+
+} // namespace coppice

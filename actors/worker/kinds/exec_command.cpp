@@ -1,0 +1,145 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "actors/worker/kinds/exec_command.hpp"
+
+#include "actors/worker/kinds/small_file.hpp"
+#include "runtime/os/files.hpp"
+#include "runtime/spec/script.hpp"
+#include "runtime/spelling.hpp"
+#include "runtime/task/attempt_end.hpp"
+
+#include <utility>
+
+namespace coppice {
+
+namespace {
+
+/// Hidden, because the command may work in the same folder.
+constexpr auto script_file = ".script";
+
+/// Time that other processes have after the main one has ended by itself.
+constexpr uint64_t linger_ms = 2'000;
+
+void add_variable(proto::StartCommand& to, std::string name,
+                  std::string value) {
+  auto& x = *to.add_environment();
+  x.set_name(std::move(name));
+  x.set_value(std::move(value));
+}
+
+/// Returns whether a command wants its background jobs to finish.
+result<bool> awaits_background(const proto::ExecPayload& x) {
+  auto found = x.env().find("COPPICE_BACKGROUND");
+  if (found == x.env().end() || found->second == "stop")
+    return false;
+  if (found->second == "wait")
+    return true;
+  return error{ec::invalid_argument, "COPPICE_BACKGROUND is "
+                                       + in_quotes(found->second)
+                                       + "; write wait or stop"};
+}
+
+proto::StartCommand command_for(const run_start& start,
+                                const command_settings& settings) {
+  auto& exec = start.spec->exec();
+  proto::StartCommand x;
+  x.set_steps_back(true);
+  if (!exec.script().empty()) {
+    for (auto& word : interpreter_of(exec.script()))
+      x.add_argv(word);
+    x.add_argv((start.folder / script_file).string());
+  }
+  for (auto& argument : exec.argv())
+    x.add_argv(argument);
+  for (auto& [key, value] : exec.env())
+    add_variable(x, key, value);
+  // After those of the spec: a later entry wins.
+  add_variable(x, "COPPICE_TASK_ID", to_string(start.key.task));
+  add_variable(x, "COPPICE_ATTEMPT", std::to_string(start.key.attempt));
+  add_variable(x, "COPPICE_CHECKPOINT",
+               start.checkpoint ? (start.folder / "checkpoint").string() : "");
+  add_variable(x, "COPPICE_ATTEMPT_FOLDER", start.folder.string());
+  add_variable(x, "COPPICE_ADDRESS", settings.client_address);
+  x.set_working_folder(working_folder_of(start).string());
+  x.set_standard_input(exec.stdin());
+  x.set_log_file(start.log_file.string());
+  auto& limits = *x.mutable_limits();
+  limits.set_address_space_bytes(exec.limits().memory_bytes());
+  limits.set_open_files(exec.limits().open_files());
+  limits.set_cpu_seconds(exec.limits().cpu_seconds());
+  x.mutable_leftovers()->set_linger_ms(linger_ms);
+  x.mutable_leftovers()->set_grace_ms(
+    static_cast<uint64_t>(settings.term_grace.count()));
+  return x;
+}
+
+} // namespace
+
+std::filesystem::path working_folder_of(const run_start& x) {
+  auto& own = x.spec->exec().folder();
+  return own.empty() ? x.folder : std::filesystem::path{own};
+}
+
+result<proto::StartCommand> prepare_command(const run_start& x,
+                                            const command_settings& settings) {
+  auto awaits = awaits_background(x.spec->exec());
+  if (!awaits)
+    return awaits.error();
+  auto done = make_folders(x.folder);
+  if (auto& script = x.spec->exec().script(); done && !script.empty())
+    done = write_small_file(x.folder / script_file, script);
+  if (done && x.checkpoint)
+    done = write_small_file(x.folder / "checkpoint", *x.checkpoint);
+  if (!done)
+    return done.error();
+  auto out = command_for(x, settings);
+  out.mutable_leftovers()->set_are_awaited(awaits.value());
+  return out;
+}
+
+proto::FinishCommand::Item end_of_command(const proto::CommandExited& x) {
+  proto::FinishCommand::Item end;
+  if (x.stopped()) {
+    end = failed("node_stopping", "the node was stopped");
+    end.set_reason(proto::NODE_STOPPED);
+  } else if (x.how_case() == proto::CommandExited::kSignal) {
+    auto number = std::to_string(x.signal());
+    end = failed("signal_" + number, "signal " + number + " ended the command");
+    end.set_exit_status(128 + x.signal());
+  } else if (x.code() == 0) {
+    end = succeeded("");
+  } else {
+    auto number = std::to_string(x.code());
+    end = failed("exit_" + number,
+                 "the command ended with exit status " + number);
+    end.set_exit_status(x.code());
+  }
+  end.set_peak_memory_bytes(x.max_resident_bytes());
+  end.set_result(x.result());
+  end.set_result_lost(x.result_lost());
+  return end;
+}
+
+proto::FinishCommand::Item end_of_command(const proto::CommandNotStarted& x) {
+  return x.lacks_resources() ? refused_by_node(x.reason())
+                             : failed("cannot_start", x.reason());
+}
+
+std::vector<std::string> describe_leftovers(const proto::CommandExited& x) {
+  std::vector<std::string> out;
+  std::string names;
+  for (auto& name : x.left_behind())
+    names += (names.empty() ? "" : ", ") + name;
+  if (!names.empty())
+    out.push_back("killed the processes that the command left behind: "
+                  + names);
+  if (x.outlived_by() > 0)
+    out.push_back(
+      "process " + std::to_string(x.outlived_by())
+      + " is still running: it belongs to another user, as after sudo, and "
+        "this node may not stop it");
+  return out;
+}
+
+} // namespace coppice

@@ -1,0 +1,41 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "actors/worker/task_run.hpp"
+#include "proto/launcher.pb.h"
+
+#include <chrono>
+#include <filesystem>
+#include <string>
+#include <vector>
+
+// Translates between an attempt of the kind "exec" and the launcher's command.
+
+namespace coppice {
+
+/// Settings that all commands of a node share.
+struct command_settings {
+  /// Where `coppice` in a command finds the cluster (COPPICE_ADDRESS).
+  std::string client_address;
+  /// Time from SIGTERM to SIGKILL for processes that a command leaves behind.
+  std::chrono::milliseconds term_grace{10'000};
+};
+
+/// Returns where relative paths of the command begin.
+std::filesystem::path working_folder_of(const run_start& x);
+
+/// Creates the folder of an attempt, with its script and its last checkpoint.
+/// @returns The request that starts its command, without an id and a note.
+result<proto::StartCommand> prepare_command(const run_start& x,
+                                            const command_settings& settings);
+
+proto::FinishCommand::Item end_of_command(const proto::CommandExited& x);
+
+proto::FinishCommand::Item end_of_command(const proto::CommandNotStarted& x);
+
+/// Returns the notes for the command's log about processes that outlived it.
+std::vector<std::string> describe_leftovers(const proto::CommandExited& x);
+
+} // namespace coppice

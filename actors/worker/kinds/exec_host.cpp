@@ -1,0 +1,271 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "actors/worker/kinds/exec_host.hpp"
+
+#include "actors/worker/kinds/oom_kills.hpp"
+#include "actors/worker/kinds/small_file.hpp"
+#include "runtime/os/own_thread.hpp"
+#include "runtime/progress/progress_digest.hpp"
+#include "runtime/task/attempt_end.hpp"
+#include "runtime/utf8.hpp"
+
+#include <caf/actor_cast.hpp>
+#include <caf/send.hpp>
+
+#include <algorithm>
+#include <csignal>
+#include <memory>
+
+namespace coppice {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+/// Minimum interval between rounds of checks on the output.
+constexpr auto look_interval = 50ms;
+
+/// After this many notes on unsaved checkpoints, the log gets one a minute.
+constexpr uint64_t max_unsaved_notes = 10;
+
+/// The EXECUTOR's control of a command.
+class exec_control : public run_control {
+public:
+  exec_control(exec_host_actor host, uint64_t id)
+    : host_(std::move(host)),
+      id_(id) {}
+
+  void stop(std::chrono::milliseconds grace, proto::Reason why) override {
+    stop_command x;
+    x.stop.set_id(id_);
+    x.stop.set_grace_ms(static_cast<uint64_t>(grace.count()));
+    x.stop.set_reason(why);
+    // By way of the host, so that it cannot overtake the start.
+    caf::anon_send(host_, std::move(x));
+  }
+
+  void ask_for_checkpoint() override {
+    caf::anon_send(host_, want_checkpoint{id_});
+  }
+
+  void checkpoint_saved(const result<>& outcome) override {
+    if (!outcome)
+      caf::anon_send(host_, checkpoint_refused{id_, outcome.error().message});
+  }
+
+private:
+  exec_host_actor host_;
+  uint64_t id_;
+};
+
+/// Adds a note to the output of a command.
+void note_in_log(const exec_attempt& x, std::string_view text) {
+  task_log{x.start.log_file, x.start.output}.write("coppice: "
+                                                   + clean_utf8(text, 4'096));
+}
+
+} // namespace
+
+run_starter exec_starter(exec_host_actor host) {
+  return [host](const run_observer& observer, run_start start) {
+    if (start.launch_id == 0)
+      start.launch_id = next_launch_id();
+    run_control_ptr out = std::make_unique<exec_control>(host, start.launch_id);
+    caf::anon_send(host, start_exec{observer, std::move(start)});
+    return out;
+  };
+}
+
+// -- handlers -----------------------------------------------------------------
+
+void exec_host_state::on_start(start_exec& what) {
+  auto id = what.start.launch_id;
+  auto& x = attempts.try_emplace(id, std::move(what)).first->second;
+  x.look_at = self->clock().now() + look_interval;
+  look_by(x.look_at);
+  if (!x.start.is_adopted)
+    return launch(x);
+  x.oom_kills = x.start.note->oom_kills();
+  self->send(options.launcher,
+             adopt_command{id, caf::actor_cast<launch_observer>(self)});
+}
+
+void exec_host_state::on_event(proto::LaunchEvent& event) {
+  auto* x = find(launch_id_of(event));
+  if (!x)
+    return;
+  if (event.has_started())
+    say(*x, run_started{event.started().at_ms()});
+  else if (event.has_not_started())
+    x->end = end_of_command(event.not_started());
+  else if (event.has_news())
+    add_news(*x, *event.mutable_news());
+  else if (event.has_exited())
+    exited(*x, event.exited());
+  go_on(*x);
+}
+
+void exec_host_state::on_want_checkpoint(uint64_t id) {
+  auto* x = find(id);
+  if (!x)
+    return;
+  auto asked = write_small_file(x->start.folder / "checkpoint-wanted", "");
+  if (!asked)
+    note_in_log(*x, "it cannot be asked for a checkpoint: "
+                      + asked.error().message);
+}
+
+void exec_host_state::on_checkpoint_read(checkpoint_read& read) {
+  auto* x = find(read.id);
+  if (!x)
+    return;
+  for (auto& why : read.content.problems)
+    note_unsaved(*x, why);
+  if (read.content.bytes)
+    say(*x, run_checkpoint{std::move(*read.content.bytes), x->progress});
+  x->is_reading = false;
+  go_on(*x);
+}
+
+void exec_host_state::on_tick() {
+  auto now = self->clock().now();
+  if (now < next_tick)
+    return; // An earlier tick has taken its place.
+  next_tick = time_point::max();
+  auto first = time_point::max();
+  for (auto& [id, x] : attempts) {
+    if (x.look_at <= now)
+      x.look_at = now + x.guard.look();
+    first = std::min(first, x.look_at);
+  }
+  look_by(std::max(first, now + look_interval));
+}
+
+// -- parts of the handlers ----------------------------------------------------
+
+exec_attempt* exec_host_state::find(uint64_t id) {
+  auto i = attempts.find(id);
+  return i == attempts.end() ? nullptr : &i->second;
+}
+
+void exec_host_state::launch(exec_attempt& x) {
+  auto command = prepare_command(x.start, options.commands);
+  x.start.checkpoint.reset();
+  if (!command) {
+    x.end = failed("cannot_start", command.error().message);
+    return go_on(x);
+  }
+  x.oom_kills = count_oom_kills_within(1s);
+  command.value().set_id(x.start.launch_id);
+  if (auto note = std::exchange(x.start.note, std::nullopt)) {
+    note->set_oom_kills(x.oom_kills);
+    command.value().set_note(note->SerializeAsString());
+  }
+  self->send(options.launcher,
+             launch_command{std::move(command.value()),
+                            caf::actor_cast<launch_observer>(self)});
+}
+
+void exec_host_state::add_news(exec_attempt& x, proto::CommandNews& news) {
+  if (!news.complaint().empty())
+    note_in_log(x, "a line on the progress descriptor is invalid: "
+                     + news.complaint());
+  if (news.has_progress()) {
+    x.progress = news.progress();
+    say(x, run_progressed{std::move(*news.mutable_progress())});
+  }
+  if (news.checkpoints().empty())
+    return;
+  x.named.named_ms = news.named_ms();
+  auto& paths = x.named.paths;
+  auto at = paths.begin();
+  for (auto& path : news.checkpoints())
+    at = paths.insert(at, working_folder_of(x.start) / path) + 1;
+  paths.resize(std::min(paths.size(), progress_digest::max_checkpoints));
+}
+
+void exec_host_state::exited(exec_attempt& x, const proto::CommandExited& how) {
+  x.guard.look(); // It may have outrun the last check.
+  for (auto& text : describe_leftovers(how))
+    note_in_log(x, text);
+  auto end = end_of_command(how);
+  // Either the command itself was killed, or a process it waited for.
+  auto killed = end.exit_status() == 128 + SIGKILL;
+  end.set_out_of_memory(killed && count_oom_kills_within(0s) > x.oom_kills);
+  x.end = std::move(end);
+}
+
+void exec_host_state::go_on(exec_attempt& x) {
+  auto id = x.start.launch_id;
+  if (x.is_reading)
+    return;
+  if (!x.named.paths.empty()) {
+    x.is_reading = true;
+    auto read = [id, files = std::exchange(x.named, {}),
+                 host = caf::actor_cast<exec_host_actor>(self)] {
+      caf::anon_send(host, checkpoint_read{id, read_checkpoint_files(files)});
+    };
+    // A file on a dead network mount must not hold up the other commands.
+    if (!options.threads || !run_in_own_thread(read))
+      read();
+  } else if (x.end) {
+    say(x, run_ended{std::move(*x.end)});
+    attempts.erase(id);
+  }
+}
+
+void exec_host_state::look_by(time_point at) {
+  if (at >= next_tick)
+    return;
+  next_tick = at;
+  self->delayed_send(
+    self, std::max(at - self->clock().now(), time_point::duration{0}) + 1ms,
+    caf::tick_atom::value);
+}
+
+uint64_t exec_host_state::count_oom_kills_within(std::chrono::seconds age) {
+  auto now = self->clock().now();
+  if (!oom_kills_read_at || now >= *oom_kills_read_at + age) {
+    oom_kills = count_oom_kills();
+    oom_kills_read_at = now;
+  }
+  return oom_kills;
+}
+
+void exec_host_state::note_unsaved(exec_attempt& x, const std::string& why) {
+  auto now = self->clock().now();
+  if (++x.unsaved > max_unsaved_notes && now - x.unsaved_noted_at < 1min)
+    return;
+  x.unsaved_noted_at = now;
+  note_in_log(
+    x, "the checkpoint was not saved: " + why
+         + (x.unsaved < max_unsaved_notes ? "" : " (noted once a minute)"));
+}
+
+// -- exec_host ----------------------------------------------------------------
+
+exec_host_actor::behavior_type
+exec_host(observed_pointer<exec_host_actor, exec_host_state> self,
+          exec_host_options options) {
+  self->state.options = std::move(options);
+  self->tell = [self] {
+    return std::to_string(self->state.attempts.size()) + " commands";
+  };
+  return {
+    [self](launch_event& x) { self->state.on_event(x.event); },
+    [self](start_exec& x) { self->state.on_start(x); },
+    [self](const stop_command& x) {
+      self->send(self->state.options.launcher, x);
+    },
+    [self](const want_checkpoint& x) { self->state.on_want_checkpoint(x.id); },
+    [self](const checkpoint_refused& x) {
+      if (auto* attempt = self->state.find(x.id))
+        self->state.note_unsaved(*attempt, x.why);
+    },
+    [self](checkpoint_read& x) { self->state.on_checkpoint_read(x); },
+    [self](caf::tick_atom) { self->state.on_tick(); },
+  };
+}
+
+} // namespace coppice

@@ -1,0 +1,137 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/keeper/keeper_launcher.hpp"
+
+#include "apps/keeper/keeper_log.hpp"
+#include "apps/launcher/keeper_line.hpp"
+#include "apps/launcher/launcher.hpp"
+#include "apps/launcher/process_tree.hpp"
+
+#include <signal.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <string>
+#include <utility>
+
+namespace coppice {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+using std::chrono::steady_clock;
+
+/// Time after which a launcher that does not end is considered stuck.
+constexpr auto launcher_patience = 30s;
+
+/// Time after which a killed process that does not end is considered stuck.
+constexpr auto stuck_after = 5s;
+
+/// Describes a process for messages.
+std::string describe_process(pid_t pid) {
+  return "process " + std::to_string(pid) + " (" + process_name(pid) + ")";
+}
+
+error launcher_failure(const std::string& what) {
+  return {ec::system_failure, "cannot " + what + ": " + std::strerror(errno)};
+}
+
+} // namespace
+
+keeper_launcher::keeper_launcher(pid_t pid, unique_fd line, waiter wait)
+  : wait_(std::move(wait)),
+    pid_(line ? pid : -1),
+    line_(std::move(line)),
+    keeps_(line_ && send_word(line_.get(), line_word::renew)) {
+  // nop
+}
+
+result<> keeper_launcher::serve(int socket, int lock) {
+  if (std::exchange(keeps_, false)) {
+    if (send_word(line_.get(), line_word::next_node, socket))
+      return ok();
+    auto why = launcher_failure("reach the launcher");
+    dismiss();
+    return why;
+  }
+  int ends[2];
+  if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0)
+    return launcher_failure("make a socket pair");
+  line_ = unique_fd{ends[0]};
+  unique_fd other_end{ends[1]};
+  auto keeper = getpid();
+  pid_ = fork();
+  if (pid_ == 0)
+    _exit(run_launcher({socket, other_end.get(), lock, keeper}));
+  return pid_ > 0 ? ok() : result<>{launcher_failure("fork the launcher")};
+}
+
+void keeper_launcher::listen() {
+  auto x = line_ ? receive_word(line_.get()) : std::nullopt;
+  if (x && x->word == line_word::keeps)
+    keeps_ = true;
+  if (x && x->word == line_word::closed)
+    dismiss();
+}
+
+void keeper_launcher::await_clearance() {
+  auto deadline = steady_clock::now() + launcher_patience;
+  while (pid_ > 0 && !keeps_ && steady_clock::now() < deadline)
+    wait_(deadline);
+  if (pid_ <= 0 || keeps_)
+    return;
+  keeper_log("warn", "kills the launcher: it does not stop");
+  kill(pid_, SIGKILL);
+  ended();
+}
+
+void keeper_launcher::end() {
+  dismiss();
+  await_clearance();
+  end_remains();
+}
+
+void keeper_launcher::end_remains() {
+  auto begin = steady_clock::now();
+  auto told = false;
+  for (;;) {
+    auto left = kill_descendants();
+    if (left.dying.empty())
+      return leave_alone(left.foreign);
+    auto is_stuck = steady_clock::now() >= begin + stuck_after;
+    if (is_stuck && !std::exchange(told, true))
+      keeper_log("warn",
+                 "waits for " + describe_process(left.dying.front())
+                   + ", which was killed but does not end: it may hang on "
+                     "a disk or a network");
+    if (wait_(steady_clock::now() + 5ms) && is_stuck)
+      return leave_alone(left.foreign);
+  }
+}
+
+void keeper_launcher::leave_alone(const std::vector<pid_t>& foreign) {
+  auto known = std::exchange(foreign_, foreign);
+  for (auto pid : foreign)
+    if (std::ranges::count(known, pid) == 0)
+      keeper_log(
+        "warn",
+        "leaves " + describe_process(pid)
+          + " alone: it belongs to another user, so this node may not kill it");
+}
+
+void keeper_launcher::dismiss() {
+  line_.reset();
+  keeps_ = false;
+}
+
+void keeper_launcher::ended() {
+  dismiss();
+  pid_ = -1;
+}
+
+} // namespace coppice

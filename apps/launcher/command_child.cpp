@@ -1,0 +1,145 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// A fork copies the launcher's page tables only for the exec to drop them. With
+// vfork the launcher would wait for the exec, and hang with it on a dead
+// network mount. So the child shares the memory and runs beside the launcher.
+// It must not call the C library, since even `errno` is shared.
+
+#include "apps/launcher/command_child.hpp"
+
+#include <fcntl.h>
+#include <sched.h>
+#include <signal.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdint>
+#include <utility>
+
+// Sanitizers keep state of their own for each thread.
+#if defined(__x86_64__) && !defined(__SANITIZE_ADDRESS__)                      \
+  && !defined(__SANITIZE_THREAD__)
+#  define COPPICE_CHILD_SHARES_MEMORY
+#endif
+
+namespace coppice {
+
+namespace {
+
+/// Makes a system call. Returns its result, or a negated `errno`.
+long call_kernel(long number, long a = 0, long b = 0, long c = 0, long d = 0) {
+#ifdef COPPICE_CHILD_SHARES_MEMORY
+  asm volatile("mov %4, %%r10; syscall"
+               : "+a"(number)
+               : "D"(a), "S"(b), "d"(c), "r"(d)
+               : "rcx", "r10", "r11", "memory");
+  return number;
+#else
+  auto out = syscall(number, a, b, c, d);
+  return out == -1 ? -errno : out;
+#endif
+}
+
+long address_of(const void* x) {
+  return reinterpret_cast<long>(x);
+}
+
+/// Size of the kernel's set of signals.
+constexpr long signal_set_bytes = 8;
+
+void reset_signals() {
+  // The default action, and the empty set.
+  static constexpr std::array<uint64_t, 4> zeros{};
+  for (long i = 1; i < NSIG; ++i)
+    call_kernel(SYS_rt_sigaction, i, address_of(&zeros), 0, signal_set_bytes);
+  call_kernel(SYS_rt_sigprocmask, SIG_SETMASK, address_of(&zeros), 0,
+              signal_set_bytes);
+}
+
+/// Gives the child a session of its own, and descriptors 0 to 3.
+long set_up_child(const child_setup& x) {
+  reset_signals();
+  // The kernel kills the command if the launcher is killed: nobody else would.
+  // The launcher may have been killed before this line.
+  call_kernel(SYS_prctl, PR_SET_PDEATHSIG, SIGKILL);
+  if (call_kernel(SYS_getppid) != x.launcher)
+    return -ESRCH;
+  auto done = call_kernel(SYS_setsid);
+  long to = 0;
+  for (auto from : {x.input, x.log, x.log, x.progress})
+    if (done >= 0)
+      done = call_kernel(SYS_dup3, from, to++);
+  if (x.niceness)
+    call_kernel(SYS_setpriority, PRIO_PROCESS, 0, *x.niceness);
+  return done;
+}
+
+/// Does what execvp does. Returns the `errno` if that fails.
+int execute_child(child_setup& x) {
+  auto environment = address_of(x.environment.pointers.data());
+  auto reason = ENOENT;
+  for (auto& file : x.candidates.words) {
+    auto failed = -call_kernel(SYS_execve, address_of(file.c_str()),
+                               address_of(x.argv.pointers.data()), environment);
+    if (failed == ENOEXEC) {
+      x.shell_argv[1] = file.c_str();
+      failed = -call_kernel(SYS_execve, address_of(x.shell_argv[0]),
+                            address_of(x.shell_argv.data()), environment);
+    }
+    if (reason != EACCES)
+      reason = static_cast<int>(failed);
+    if (failed != ENOENT && failed != EACCES && failed != ENOTDIR
+        && failed != ESTALE && failed != ENODEV && failed != ETIMEDOUT)
+      return static_cast<int>(failed);
+  }
+  return reason;
+}
+
+child_failure become_command(child_setup& x) {
+  using enum child_failure::step;
+  if (auto done = set_up_child(x); done < 0)
+    return {set_up, static_cast<int>(-done)};
+  if (!x.folder.empty())
+    if (auto done = call_kernel(SYS_chdir, address_of(x.folder.c_str())))
+      return {enter_folder, static_cast<int>(-done)};
+  for (auto& limit : x.limits)
+    if (auto done = call_kernel(SYS_prlimit64, 0, limit.resource,
+                                address_of(&limit.value)))
+      return {set_limits, static_cast<int>(-done)};
+  return {execute, execute_child(x)};
+}
+
+/// Returns the exit code of a child that could not become the command.
+int run_child(void* setup) {
+  auto& x = *static_cast<child_setup*>(setup);
+  auto failure = become_command(x);
+  call_kernel(SYS_write, x.status, address_of(&failure), sizeof(failure));
+  return 127;
+}
+
+} // namespace
+
+void exec_words::assign(std::vector<std::string> xs) {
+  words = std::move(xs);
+  pointers.clear();
+  for (auto& x : words)
+    pointers.push_back(x.c_str());
+  pointers.push_back(nullptr);
+}
+
+pid_t create_child(child_setup& x) {
+#ifdef COPPICE_CHILD_SHARES_MEMORY
+  return clone(run_child, x.stack.data() + x.stack.size(), CLONE_VM | SIGCHLD,
+               &x);
+#else
+  auto pid = fork();
+  if (pid == 0)
+    _exit(run_child(&x));
+  return pid;
+#endif
+}
+
+} // namespace coppice

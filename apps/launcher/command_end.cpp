@@ -1,0 +1,177 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/launcher/command_end.hpp"
+
+#include "apps/launcher/process_tree.hpp"
+
+#include <signal.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <string>
+
+namespace coppice {
+
+namespace {
+
+using command_record = proto::CommandRecord;
+
+/// How long to wait for a progress pipe to be closed once no process is known
+/// to belong to the command. One that is in an exec shows no environment.
+constexpr auto drain_time = std::chrono::milliseconds{200};
+
+/// Interval between checks for leftovers whose end another process reaps.
+constexpr auto leftover_interval = std::chrono::seconds{1};
+
+constexpr int max_named_leftovers = 10;
+
+int64_t deadline_after(launch_time now, uint64_t ms) {
+  constexpr auto longest = uint64_t{24} * 3600 * 1000;
+  return (now + std::chrono::milliseconds{std::min(ms, longest)}).count();
+}
+
+uint64_t to_microseconds(const timeval& x) {
+  return static_cast<uint64_t>(x.tv_sec) * 1'000'000
+         + static_cast<uint64_t>(x.tv_usec);
+}
+
+/// Leaves only those processes that may be signalled, unlike those of another
+/// user after `sudo`.
+/// @returns Whether anything is left to wait for.
+bool has_leftovers(command_record& x, std::vector<pid_t>& orphans) {
+  x.mutable_exited()->clear_outlived_by();
+  std::erase_if(orphans, [&](pid_t pid) {
+    if (kill(pid, 0) == 0)
+      return false;
+    x.mutable_exited()->set_outlived_by(errno == EPERM ? pid : 0);
+    return true;
+  });
+  x.set_is_group_gone(x.is_group_gone() || kill(-x.pid(), 0) != 0);
+  return !x.is_group_gone() || !orphans.empty();
+}
+
+void name_leftovers(const std::vector<pid_t>& xs, proto::CommandExited& out) {
+  for (auto pid : xs) {
+    if (out.left_behind_size() == max_named_leftovers)
+      return;
+    out.add_left_behind(std::to_string(pid) + " (" + process_name(pid) + ")");
+    name_leftovers(children_of(pid), out);
+  }
+}
+
+/// Enters the phases whose time has come.
+void pass_deadlines(command_record& x, const std::vector<pid_t>& orphans,
+                    launch_time now) {
+  auto before = x.phase();
+  auto is_due = [&](auto phase) {
+    return x.phase() == phase && now.count() >= x.deadline_ns();
+  };
+  if (is_due(command_record::LINGERS))
+    request_stop(x, x.leftovers().grace_ms(), now);
+  if (is_due(command_record::TERMINATED)
+      || (x.ends_at_ns() > 0 && now.count() >= x.ends_at_ns()))
+    x.set_phase(command_record::KILLED);
+  if (x.phase() != before && x.has_exited() && x.exited().left_behind().empty())
+    name_leftovers(orphans, *x.mutable_exited());
+}
+
+void terminate_once(command_record& x, pid_t group) {
+  if (group <= 0 || std::ranges::count(x.terminated(), group) > 0)
+    return;
+  x.add_terminated(group);
+  kill(-group, SIGTERM);
+  // A stopped process would sleep through the grace period.
+  kill(-group, SIGCONT);
+}
+
+void terminate_all(command_record& x, const std::vector<pid_t>& orphans) {
+  if (!x.is_group_gone())
+    terminate_once(x, x.pid());
+  for (auto pid : orphans)
+    terminate_once(x, getpgid(pid));
+}
+
+/// @returns False if the main process may not be killed.
+bool kill_all(const command_record& x, const std::vector<pid_t>& orphans) {
+  if (!x.is_group_gone())
+    kill(-x.pid(), SIGKILL);
+  for (auto pid : orphans)
+    kill_tree(pid);
+  // Also the pid: before its setsid the child is still in our own group.
+  return x.has_exited() || kill(x.pid(), SIGKILL) == 0 || errno != EPERM;
+}
+
+launch_time next_check(const command_record& x, launch_time now) {
+  auto out = x.has_exited() ? now + leftover_interval : launch_time::max();
+  if (x.phase() == command_record::KILLED)
+    return out;
+  if (x.phase() != command_record::RUNS)
+    out = std::min(out, launch_time{x.deadline_ns()});
+  return x.ends_at_ns() > 0 ? std::min(out, launch_time{x.ends_at_ns()}) : out;
+}
+
+/// Handles a command of which no known process is left.
+launch_time finish_quietly(launcher_command& command, launch_time now) {
+  auto& x = command.record;
+  if (x.drain_until_ns() == 0)
+    x.set_drain_until_ns((now + drain_time).count());
+  if (command.drain_progress() && now.count() < x.drain_until_ns())
+    return launch_time{x.drain_until_ns()};
+  command.end_progress();
+  x.set_phase(command_record::OVER);
+  return launch_time::max();
+}
+
+} // namespace
+
+void request_stop(command_record& x, uint64_t grace_ms, launch_time now) {
+  if (x.phase() > command_record::TERMINATED)
+    return;
+  auto at = deadline_after(now, grace_ms);
+  x.set_deadline_ns(x.phase() == command_record::TERMINATED
+                      ? std::min(at, x.deadline_ns())
+                      : at);
+  x.set_phase(command_record::TERMINATED);
+}
+
+void record_exit(command_record& x, int wait_status, const rusage& usage,
+                 launch_time now) {
+  auto& out = *x.mutable_exited();
+  out.set_id(x.id());
+  if (WIFSIGNALED(wait_status)) {
+    out.set_signal(WTERMSIG(wait_status));
+    out.set_core_dumped(WCOREDUMP(wait_status));
+  } else {
+    out.set_code(WEXITSTATUS(wait_status));
+  }
+  out.set_user_time_us(to_microseconds(usage.ru_utime));
+  out.set_system_time_us(to_microseconds(usage.ru_stime));
+  out.set_max_resident_bytes(static_cast<uint64_t>(usage.ru_maxrss) * 1024);
+  if (x.phase() != command_record::RUNS)
+    return;
+  x.set_phase(command_record::LINGERS);
+  x.set_deadline_ns(x.leftovers().are_awaited()
+                      ? launch_time::max().count()
+                      : deadline_after(now, x.leftovers().linger_ms()));
+}
+
+launch_time advance_end(launcher_command& command, std::vector<pid_t> orphans,
+                        launch_time now) {
+  auto& x = command.record;
+  if (x.has_exited() && !has_leftovers(x, orphans))
+    return finish_quietly(command, now);
+  pass_deadlines(x, orphans, now);
+  // Before the exec there may be no group yet.
+  if (x.phase() == command_record::TERMINATED && !command.exec_status)
+    terminate_all(x, orphans);
+  if (x.phase() != command_record::KILLED || kill_all(x, orphans))
+    return next_check(x, now);
+  // Nobody could ever end it, so it is not waited for.
+  record_exit(x, SIGKILL, {}, now);
+  return now;
+}
+
+} // namespace coppice

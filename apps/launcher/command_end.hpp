@@ -1,0 +1,32 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "apps/launcher/launcher_command.hpp"
+
+#include <sys/resource.h>
+#include <sys/types.h>
+
+#include <vector>
+
+// How a command ends: its main process, then all the others.
+
+namespace coppice {
+
+/// Begins to stop a command, or shortens its grace period.
+void request_stop(proto::CommandRecord& x, uint64_t grace_ms, launch_time now);
+
+/// Records the end of the main process.
+void record_exit(proto::CommandRecord& x, int wait_status, const rusage& usage,
+                 launch_time now);
+
+/// Sends the signals that are due, and sets the phase to OVER once nothing of
+/// the command is left.
+/// @param orphans Processes of the command that have become our children. They
+///                matter only once its main process has ended.
+/// @returns When to call it again, unless something happens before.
+launch_time advance_end(launcher_command& x, std::vector<pid_t> orphans,
+                        launch_time now);
+
+} // namespace coppice

@@ -1,0 +1,303 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/launcher/command_start.hpp"
+
+#include "actors/replies.hpp"
+#include "actors/worker/task_run_log.hpp"
+#include "apps/launcher/exec_failure.hpp"
+#include "runtime/utf8.hpp"
+
+#include <fcntl.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <map>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace coppice {
+
+namespace {
+
+/// Niceness of commands relative to the node: the default of `nice`.
+constexpr int niceness = 10;
+
+using variable_map = std::map<std::string, std::string>;
+
+// -- failures -----------------------------------------------------------------
+
+/// Returns which limit of the node an `errno` stands for; empty if none.
+std::string_view exhausted_by(int number) {
+  switch (number) {
+    case EAGAIN:
+      return "the node has reached its limit of processes (ulimit -u, or "
+             "TasksMax of systemd)";
+    case EMFILE:
+      return "the node has reached its limit of open files (ulimit -Hn, or "
+             "LimitNOFILE of systemd)";
+    case ENFILE:
+      return "the machine has reached its limit of open files (fs.file-max)";
+    case ENOMEM:
+      return "the machine is out of memory";
+    default:
+      return {};
+  }
+}
+
+/// Returns `overloaded` if `errno` says that the node lacks something.
+error or_exhausted(error x) {
+  auto limit = exhausted_by(errno);
+  return limit.empty() ? std::move(x)
+                       : error{ec::overloaded, std::string{limit}};
+}
+
+error with_errno(const std::string& what) {
+  return or_exhausted({ec::system_failure, what + ": " + std::strerror(errno)});
+}
+
+std::string describe_failure(const child_failure& x,
+                             const proto::CommandRecord& command) {
+  std::string reason = std::strerror(x.number);
+  switch (x.at) {
+    case child_failure::step::set_up:
+      return "cannot set up the process: " + reason;
+    case child_failure::step::enter_folder:
+      return "cannot enter the folder '" + command.folder() + "': " + reason;
+    case child_failure::step::set_limits:
+      return "cannot set the limits: " + reason;
+    case child_failure::step::execute:
+      break;
+  }
+  return describe_exec_failure(
+    {command.program(), command.folder(), command.path()}, x.number);
+}
+
+void set_not_started(proto::CommandRecord& x, const error& why) {
+  auto& out = *x.mutable_not_started();
+  out.set_id(x.id());
+  // Paths are arbitrary bytes, but a protobuf string must be UTF-8.
+  out.set_reason(to_valid_utf8(why.message));
+  out.set_lacks_resources(why.code == ec::overloaded);
+}
+
+// -- the request --------------------------------------------------------------
+
+bool has_nul(const std::string& x) {
+  return x.find('\0') != std::string::npos;
+}
+
+result<> check_start(const proto::StartCommand& x) {
+  if (x.argv_size() == 0 || x.argv(0).empty())
+    return error{ec::invalid_argument, "there is no program to execute"};
+  auto nul = has_nul(x.working_folder()) || has_nul(x.log_file())
+             || std::any_of(x.argv().begin(), x.argv().end(), has_nul);
+  for (auto& entry : x.environment()) {
+    nul = nul || has_nul(entry.name()) || has_nul(entry.value());
+    if (entry.name().empty() || entry.name().find('=') != std::string::npos)
+      return error{
+        ec::invalid_argument,
+        "the environment has a name that is empty or contains a '='"};
+  }
+  if (nul)
+    return error{ec::invalid_argument,
+                 "arguments, environment or paths contain a zero byte"};
+  return ok();
+}
+
+/// Returns the launcher's environment, as far as it is meant for commands.
+variable_map inherited_variables() {
+  variable_map out;
+  for (auto** entry = environ; *entry; ++entry) {
+    auto text = std::string_view{*entry};
+    auto equals = text.find('=');
+    if (equals != std::string_view::npos)
+      out.emplace(text.substr(0, equals), text.substr(equals + 1));
+  }
+  // Only the keeper talks to the service manager.
+  for (auto* name : {"NOTIFY_SOCKET", "WATCHDOG_PID", "WATCHDOG_USEC"})
+    out.erase(name);
+  // Python buffers what it writes to a file, and loses that when it is stopped.
+  out.emplace("PYTHONUNBUFFERED", "1");
+  return out;
+}
+
+/// @param pipe The launcher's end of the progress pipe.
+variable_map variables_for(const proto::StartCommand& x, int pipe) {
+  static const auto inherited = inherited_variables();
+  auto out = inherited;
+  if (x.working_folder().starts_with('/'))
+    out["PWD"] = x.working_folder();
+  else if (!x.working_folder().empty())
+    out.erase("PWD");
+  for (auto& entry : x.environment())
+    out[entry.name()] = entry.value();
+  struct stat facts {};
+  fstat(pipe, &facts);
+  out["COPPICE_PROGRESS_FD"] = std::to_string(progress_descriptor);
+  out["COPPICE_PROGRESS_PIPE"] = "/proc/" + std::to_string(getpid()) + "/fd/"
+                                 + std::to_string(pipe) + ":"
+                                 + std::to_string(facts.st_ino);
+  out[launch_id_variable] = std::to_string(x.id());
+  return out;
+}
+
+std::vector<child_limit> limits_for(const proto::CommandLimits& x,
+                                    rlim_t open_files) {
+  constexpr rlim_t cpu_grace = 5;
+  std::vector<child_limit> out{{RLIMIT_CORE, {0, 0}}};
+  auto add = [&out](auto resource, rlim_t soft, rlim_t hard) {
+    rlimit now{};
+    getrlimit(resource, &now);
+    // Only root may exceed the current hard limit.
+    out.push_back(
+      {resource, {std::min(soft, now.rlim_max), std::min(hard, now.rlim_max)}});
+  };
+  if (x.open_files() > 0)
+    add(RLIMIT_NOFILE, x.open_files(), x.open_files());
+  else
+    add(RLIMIT_NOFILE, open_files, RLIM_INFINITY);
+  if (x.cpu_seconds() > 0)
+    add(RLIMIT_CPU, x.cpu_seconds(), x.cpu_seconds() + cpu_grace);
+  if (x.address_space_bytes() > 0)
+    add(RLIMIT_AS, x.address_space_bytes(), x.address_space_bytes());
+  return out;
+}
+
+/// Fills in the program, its arguments and its environment.
+void set_words(const proto::StartCommand& x, launcher_command& out) {
+  auto variables = variables_for(x, out.progress.get());
+  auto path = variables.find("PATH");
+  out.record.set_path(path == variables.end() ? "/bin:/usr/bin" : path->second);
+  std::vector<std::string> entries;
+  for (auto& [name, value] : variables)
+    entries.push_back(name + "=" + value);
+  auto& setup = *out.setup;
+  setup.environment.assign(std::move(entries));
+  setup.candidates.assign(places_of_program(x.argv(0), out.record.path()));
+  setup.argv.assign({x.argv().begin(), x.argv().end()});
+  setup.shell_argv = setup.argv.pointers;
+  setup.shell_argv.insert(setup.shell_argv.begin(), "/bin/sh");
+}
+
+// -- descriptors --------------------------------------------------------------
+
+result<unique_fd> open_input(const std::string& bytes) {
+  if (bytes.empty()) {
+    unique_fd null{open("/dev/null", O_RDONLY | O_CLOEXEC)};
+    return null ? result<unique_fd>{std::move(null)}
+                : with_errno("cannot open /dev/null");
+  }
+  unique_fd memory{memfd_create("stdin", MFD_CLOEXEC)};
+  auto rest = std::string_view{bytes};
+  while (memory && !rest.empty()) {
+    auto n = ::write(memory.get(), rest.data(), rest.size());
+    if (n < 0)
+      return with_errno("cannot store the standard input");
+    rest.remove_prefix(static_cast<size_t>(n));
+  }
+  if (!memory || lseek(memory.get(), 0, SEEK_SET) != 0)
+    return with_errno("cannot store the standard input");
+  return memory;
+}
+
+/// Opens a pipe, and returns the end for the child.
+result<unique_fd> open_pipe(unique_fd& read_end) {
+  int fds[2];
+  if (pipe2(fds, O_CLOEXEC) != 0)
+    return with_errno("cannot create a pipe");
+  // Only our end: commands expect a blocking pipe.
+  fcntl(fds[0], F_SETFL, O_NONBLOCK);
+  read_end = unique_fd{fds[0]};
+  return unique_fd{fds[1]};
+}
+
+result<unique_fd> open_log(const std::string& file) {
+  auto out = open_log_file(file.empty() ? "/dev/null" : file);
+  return out ? std::move(out) : or_exhausted(out.error());
+}
+
+result<> create_process(const proto::StartCommand& x, rlim_t open_files,
+                        launcher_command& out) {
+  if (auto checked = check_start(x); !checked)
+    return checked;
+  auto progress = open_pipe(out.progress);
+  auto status = open_pipe(out.exec_status);
+  auto input = open_input(x.standard_input());
+  auto log = open_log(x.log_file());
+  for (auto* opened : {&progress, &status, &input, &log})
+    if (!*opened)
+      return opened->error();
+  out.setup = std::make_unique_for_overwrite<child_setup>();
+  set_words(x, out);
+  auto& setup = *out.setup;
+  setup.folder = x.working_folder();
+  setup.input = input.value().get();
+  setup.log = log.value().get();
+  out.log = file_of(setup.log);
+  setup.progress = progress.value().get();
+  setup.status = status.value().get();
+  setup.limits = limits_for(x.limits(), open_files);
+  setup.launcher = getpid();
+  if (x.steps_back())
+    setup.niceness = getpriority(PRIO_PROCESS, 0) + niceness;
+  auto pid = create_child(setup);
+  if (pid < 0)
+    return with_errno("cannot create a process");
+  out.record.set_pid(pid);
+  out.record.set_program(x.argv(0));
+  return ok();
+}
+
+/// With autogroup (sched(7)) the kernel groups processes by session, and only
+/// the nice value of the group counts against other sessions. It accepts
+/// changes only now and then, so this is best effort.
+void lower_session(pid_t pid) {
+  auto file = "/proc/" + std::to_string(pid) + "/autogroup";
+  auto text = std::to_string(niceness);
+  if (unique_fd group{open(file.c_str(), O_WRONLY | O_CLOEXEC)})
+    static_cast<void>(!::write(group.get(), text.data(), text.size()));
+}
+
+} // namespace
+
+launcher_command start_command(const proto::StartCommand& x,
+                               rlim_t open_files) {
+  launcher_command out;
+  out.record.set_id(x.id());
+  out.record.set_note(x.note());
+  out.record.set_ends_at_ns(x.ends_at_ns());
+  out.record.set_folder(x.working_folder());
+  *out.record.mutable_leftovers() = x.leftovers();
+  if (auto created = create_process(x, open_files, out); !created)
+    set_not_started(out.record, created.error());
+  return out;
+}
+
+bool read_exec_status(launcher_command& x) {
+  child_failure failure;
+  auto n = read(x.exec_status.get(), &failure, sizeof(failure));
+  if (n < 0)
+    return false;
+  if (n > 0) {
+    set_not_started(x.record,
+                    {ec::system_failure, describe_failure(failure, x.record)});
+    return true;
+  }
+  auto& started = *x.record.mutable_started();
+  started.set_id(x.record.id());
+  started.set_pid(x.record.pid());
+  started.set_at_ms(wall_clock_ms());
+  // The session of a child that was killed early may still be ours.
+  if (x.setup && x.setup->niceness && getsid(started.pid()) == started.pid())
+    lower_session(started.pid());
+  x.setup.reset();
+  return true;
+}
+
+} // namespace coppice

@@ -1,0 +1,59 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/launcher/keeper_line.hpp"
+
+#include <sys/socket.h>
+
+#include <array>
+#include <cerrno>
+#include <cstring>
+
+namespace coppice {
+
+namespace {
+
+/// A message as the kernel wants it.
+struct line_packet {
+  line_packet() {
+    header.msg_iov = &part;
+    header.msg_iovlen = 1;
+    header.msg_control = control.data();
+    header.msg_controllen = control.size();
+  }
+
+  line_word word = line_word::closed;
+  iovec part{&word, 1};
+  alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof(int))> control{};
+  msghdr header{};
+};
+
+} // namespace
+
+bool send_word(int line, line_word x, int passed) {
+  line_packet packet;
+  packet.word = x;
+  auto* rights = CMSG_FIRSTHDR(&packet.header);
+  rights->cmsg_level = SOL_SOCKET;
+  rights->cmsg_type = SCM_RIGHTS;
+  rights->cmsg_len = CMSG_LEN(sizeof(passed));
+  std::memcpy(CMSG_DATA(rights), &passed, sizeof(passed));
+  if (passed < 0)
+    packet.header.msg_controllen = 0;
+  return sendmsg(line, &packet.header, MSG_DONTWAIT | MSG_NOSIGNAL) == 1;
+}
+
+std::optional<line_message> receive_word(int line) {
+  line_packet packet;
+  auto n = recvmsg(line, &packet.header, MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
+  if (n < 0 && (errno == EAGAIN || errno == EINTR))
+    return std::nullopt;
+  if (n <= 0)
+    return line_message{};
+  auto passed = -1;
+  if (auto* rights = CMSG_FIRSTHDR(&packet.header))
+    std::memcpy(&passed, CMSG_DATA(rights), sizeof(passed));
+  return line_message{packet.word, unique_fd{passed}};
+}
+
+} // namespace coppice

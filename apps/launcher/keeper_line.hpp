@@ -1,0 +1,39 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "runtime/os/unique_fd.hpp"
+
+#include <optional>
+
+// The socket between a keeper and its launcher. Each message is one byte, and
+// may carry a descriptor. The launcher kills all commands and ends when the
+// keeper's end is closed. The two may be different versions.
+
+namespace coppice {
+
+enum class line_word : char {
+  /// To the launcher: the descriptor is the socket of the next node.
+  next_node = 'n',
+  /// To the launcher: become the program that the keeper is.
+  renew = 'r',
+  /// To the keeper: the node is gone, and only kept commands are left. A
+  /// launcher without any ends instead.
+  keeps = 'k',
+  /// Never sent: the other end is closed.
+  closed = 0,
+};
+
+struct line_message {
+  line_word word = line_word::closed;
+  unique_fd passed{};
+};
+
+/// Sends a message without blocking, and returns whether that worked.
+bool send_word(int line, line_word x, int passed = -1);
+
+/// Returns the next message; `nullopt` if none waits.
+std::optional<line_message> receive_word(int line);
+
+} // namespace coppice

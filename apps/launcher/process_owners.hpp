@@ -1,0 +1,63 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "apps/launcher/process_tree.hpp"
+
+#include <sys/types.h>
+
+#include <cstdint>
+#include <optional>
+#include <unordered_map>
+#include <vector>
+
+namespace coppice {
+
+/// Knows which command each child of the launcher belongs to. A process whose
+/// parent ends becomes such a child, an *orphan*. Its session tells its
+/// command, or else its environment, or else where it writes.
+class process_owners {
+public:
+  /// Adds a command whose main process is *pid*.
+  /// @param runs Whether that process has not been reaped.
+  /// @param outputs Its log file and its progress pipe.
+  void add(uint64_t id, pid_t pid, bool runs, std::vector<file_id> outputs);
+
+  /// Removes a command that is over.
+  void remove(uint64_t id, pid_t pid);
+
+  /// Forgets a child that was reaped or given up on.
+  /// @returns Its command, if that is known.
+  std::optional<uint64_t> release(pid_t pid);
+
+  /// Looks for new orphans, and kills those of commands that are over.
+  void refresh();
+
+  /// Kills the orphans of unknown origin that `refresh` has found, unless they
+  /// may belong to a command.
+  void kill_unknown();
+
+  std::vector<pid_t> orphans_of(uint64_t id) const;
+
+private:
+  std::optional<uint64_t> find_owner(pid_t pid) const;
+
+  /// Returns the only command to whose outputs *pid* writes.
+  std::optional<uint64_t> find_writer(pid_t pid) const;
+
+  /// Orphans of each command that is not over.
+  std::unordered_map<uint64_t, std::vector<pid_t>> orphans_;
+
+  std::unordered_map<uint64_t, std::vector<file_id>> outputs_;
+
+  /// Commands by their sessions.
+  std::unordered_map<pid_t, uint64_t> sessions_;
+
+  /// Commands of all known children.
+  std::unordered_map<pid_t, uint64_t> owners_;
+
+  std::vector<pid_t> unknown_;
+};
+
+} // namespace coppice

@@ -1,0 +1,138 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "proto/node_list.pb.h"
+#include "storage/tables/formats.hpp"
+#include "tests/actors/manager_fixture.hpp"
+
+#include <memory>
+#include <string>
+#include <vector>
+
+using namespace coppice;
+using namespace coppice::test;
+using namespace std::chrono_literals;
+
+namespace {
+
+struct fixture : manager_fixture {
+  /// Starts the manager, and a command on the first incarnation of n1.
+  void begin(int64_t timeout_s = 0) {
+    start();
+    auto first = make_worker();
+    first->kinds = {"exec"};
+    hello(first);
+    proto::TaskSpec spec;
+    spec.set_kind("exec");
+    spec.mutable_exec()->add_argv("xz");
+    spec.mutable_timeouts()->mutable_total()->set_seconds(timeout_s);
+    id = submit(spec);
+    pull(first, 1);
+    running = first->got;
+    alive(first, running);
+    disconnect(first);
+  }
+
+  worker_ptr adopt(uint64_t incarnation) {
+    auto x = make_worker("n1", incarnation);
+    hello(x, {running.at(0).ref()});
+    return x;
+  }
+
+  void tell(node_entry row, bool adopts = true) {
+    proto::NodeCard card;
+    card.set_adopts(adopts);
+    row.card = card.SerializeAsString();
+    caf::anon_send(tracker,
+                   node_news{std::make_shared<std::vector<node_entry>>(1, row),
+                             std::make_shared<state_clock>()});
+    consume_messages();
+  }
+
+  bool runs() {
+    return task(id).state() == proto::RUNNING && task(id).attempt() == 1;
+  }
+
+  node_entry killed{{"n1", 1}, node_state::down, down_cause::refused, {}, {},
+                    0};
+  std::string id;
+  std::vector<proto::Assignment> running;
+};
+
+} // namespace
+
+CAF_TEST_FIXTURE_SCOPE(task_tracker_adoption_tests, fixture)
+
+CAF_TEST(a lease follows each incarnation that claims it) {
+  begin();
+  adopt(2);
+  auto third = adopt(3);
+  hello(third, {running.at(0).ref()});
+  CAF_CHECK(third->welcome.obsolete().empty());
+  CAF_CHECK(adopt(2)->welcome.has_error());
+  pass_alive(third, {}, 30s);
+  CAF_CHECK(runs());
+  report(third, ending(running.at(0), proto::SUCCEEDED));
+  // The launcher may not have learned that the end is durable.
+  CAF_CHECK(adopt(4)->welcome.obsolete_size() == 1);
+  CAF_CHECK(task(id).state() == proto::SUCCEEDED && fenced("n1") == 0);
+}
+
+CAF_TEST(an older format adopts nothing) {
+  format = scripts_format;
+  replicator_options.format = scripts_format;
+  begin();
+  CAF_CHECK(adopt(2)->welcome.obsolete_size() == 1);
+}
+
+CAF_TEST(a refused connection ends a command only if its node cannot adopt) {
+  begin();
+  tell(killed);
+  CAF_CHECK(runs());
+  tell(killed, false);
+  CAF_CHECK(!runs());
+}
+
+CAF_TEST(a node that returns after its lease has lost its command) {
+  begin();
+  tell(killed);
+  pass(11s);
+  CAF_CHECK(!runs());
+  CAF_CHECK(adopt(2)->welcome.obsolete_size() == 1);
+}
+
+CAF_TEST(a planned restart may take longer than a lease and moves no command) {
+  begin();
+  killed.regeneration = node_regeneration{1, proto::RESTART, 0, 0, 1};
+  tell(killed);
+  pass(30s);
+  auto ack = need(alive(adopt(2), running));
+  CAF_CHECK(runs());
+  CAF_CHECK(ack.drain() == proto::MOVE_ATTEMPTS
+            && ack.drain_commands() == proto::NO_DRAIN);
+}
+
+CAF_TEST(an order to stop reaches the next incarnation) {
+  begin(2);
+  killed.regeneration = node_regeneration{1, proto::RESTART, 0, 0, 1};
+  tell(killed);
+  pass(2'300ms);
+  auto next = adopt(2);
+  CAF_REQUIRE(next->stops.size() == 1);
+  CAF_CHECK(next->stops[0].reason() == proto::TOTAL_TIMEOUT);
+}
+
+CAF_TEST(the next incarnation learns the version of the last checkpoint) {
+  begin();
+  proto::SaveCheckpoint save;
+  *save.mutable_chunk()->mutable_id() = running.at(0).ref().task();
+  save.mutable_chunk()->set_attempt(1);
+  save.mutable_chunk()->set_version(17);
+  save.mutable_chunk()->set_data("unfinished");
+  request<proto::CheckpointOutcome>(tracker, save);
+  auto next = adopt(2);
+  CAF_REQUIRE(next->welcome.saved_size() == 1);
+  CAF_CHECK(next->welcome.saved(0).version() == 17);
+}
+
+CAF_TEST_FIXTURE_SCOPE_END()

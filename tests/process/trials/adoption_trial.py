@@ -1,0 +1,200 @@
+#!/usr/bin/env python3
+# SPDX-FileCopyrightText: 2026 The Coppice contributors
+# SPDX-License-Identifier: BSD-3-Clause
+"""Runs commands on three workers through regenerations, kills of node processes and a change of the program.
+
+Each must start once, and lose no line. Then launchers and keepers are killed: no process may be left, and the tasks
+must run again. BINARY is the program coppice. Exits with 77 if the library faketime is missing.
+"""
+
+import argparse
+import collections
+import hashlib
+import json
+import lzma
+import os
+import pathlib
+import random
+import shutil
+import signal
+import sys
+import time
+
+import clocked_cluster
+from clocked_cluster import eventually
+
+WRITER = """echo "start $COPPICE_TASK_ID" >>ledger; i=0
+until [ -e go ]; do i=$((i + 1)); echo $i; echo "progress 1 line $i" >&3; sleep 0.3; done
+echo "result $i" >&3; echo "end $COPPICE_TASK_ID" >>ledger"""
+
+STUBBORN = """trap '' TERM; setsid sleep 1000 &
+echo $$ $! >"pids.$COPPICE_TASK_ID.$COPPICE_ATTEMPT"
+[ "$COPPICE_ATTEMPT" -lt 3 ] && wait; kill -9 $!"""
+
+
+def child_of(node, name):
+    pid = node.keeper.pid
+    for child in pathlib.Path(f"/proc/{pid}/task/{pid}/children").read_text().split():
+        if state_of(child).startswith(f"({name}) ") and is_alive(child):
+            return int(child)
+    return None
+
+
+def state_of(pid):
+    try:
+        return pathlib.Path(f"/proc/{pid}/stat").read_text().split(" ", 1)[1]
+    except OSError:
+        return "(gone) Z"
+
+
+def is_alive(pid):
+    return state_of(pid).rpartition(") ")[2][0] != "Z"
+
+
+def require(condition, what):
+    if not condition:
+        raise RuntimeError(what)
+
+
+class Trial:
+    def __init__(self, given, folder):
+        self.given, self.folder = given, folder
+        self.chance = random.Random(given.seed)
+        self.program = folder / "coppice"
+        shutil.copy(given.binary, self.program)
+        self.cluster = clocked_cluster.Cluster(self.program, folder, workers=3)
+        for node in self.cluster.workers:
+            node.conf.write_text(node.conf.read_text().replace("slots = 16", f"slots = {given.commands // 3 + 2}"))
+        for node in self.cluster.managers:
+            node.conf.write_text(node.conf.read_text() + "cluster.shards = 2\nlease.duration = 5s\n")
+
+    def run(self, product, script, *more):
+        file = self.folder / "script"
+        file.write_text(f"#!/bin/sh\n{script}\n")
+        return self.cluster.ask("run", f"--product={product}", f"--folder={self.folder}", f"--script={file}",
+                                *more).strip()
+
+    def tasks(self, ids):
+        return [json.loads(line) for line in self.cluster.ask("task", "--json", *ids).splitlines()]
+
+    def await_all(self, ids, state, patience=clocked_cluster.PATIENCE):
+        eventually(lambda: all(x["state"] == state for x in self.tasks(ids)), f"all tasks {state}", patience, 0.2)
+
+    def kill_node(self, node, times=1):
+        """A second kill hits the successor while it adopts."""
+        ready = node.log().count("node is ready")
+        for _ in range(times):
+            pid = eventually(lambda: child_of(node, "coppice-node"), "a node process", pause=0.002)
+            time.sleep(self.chance.random() / 20)
+            os.kill(pid, signal.SIGKILL)
+            eventually(lambda: not is_alive(pid), "the end of the node", pause=0.002)
+        eventually(lambda: node.log().count("node is ready") > ready, "the next incarnation")
+        time.sleep(0.6)  # Three quick crashes in a row would end the commands.
+
+    def regenerate(self, node):
+        eventually(lambda: self.cluster.ask("nodes").count(" healthy ") == 6, "all nodes")
+        self.cluster.ask("regenerate", node.name, "--wait")
+
+    def replace_program(self):
+        shutil.copy(self.given.binary, self.folder / "next")
+        (self.folder / "next").rename(self.program)
+        for node in self.cluster.workers:
+            launcher = child_of(node, "coppice-launch")
+            self.regenerate(node)
+            require(os.path.samefile(f"/proc/{launcher}/exe", self.program), "the launcher is the former program")
+
+    def restart_often(self, xz):
+        counts = collections.Counter()
+        for number in range(self.given.restarts):
+            if number == self.given.restarts // 3:
+                self.replace_program()
+            if self.chance.random() < 0.2:
+                self.kill_node(self.cluster.leader()[0])
+                counts["kills of a leader"] += 1
+            node = self.cluster.workers[number % 3]
+            if self.chance.random() < 0.5:
+                self.regenerate(node)
+                counts["regenerations"] += 1
+            else:
+                times = self.chance.choice([1, 1, 2])
+                self.kill_node(node, times)
+                counts["kills of a worker's process"] += times
+            task = self.tasks([xz])[0]
+            counts["restarts of the node of xz while it ran"] += task["state"] == "RUNNING" and task["node"] == node.name
+        print(", ".join(f"{n} {what}" for what, n in sorted(counts.items())) + "; the program changed once")
+
+    def check_adoption(self):
+        data = b"".join(self.chance.randbytes(1 << 19).hex().encode() for _ in range(self.given.megabytes))
+        (self.folder / "large").write_bytes(data)
+        ids = [self.run(f"p{i % 4}", WRITER) for i in range(self.given.commands)]
+        xz = self.run("p0", "exec xz -T1 large")
+        self.await_all([*ids, xz], "RUNNING")
+        self.restart_often(xz)
+        # The commands end while no node is there.
+        for node in self.cluster.workers:
+            node.keeper.send_signal(signal.SIGSTOP)
+            os.kill(child_of(node, "coppice-node"), signal.SIGKILL)
+        (self.folder / "go").touch()
+        ledger = self.folder / "ledger"
+        eventually(lambda: ledger.read_text().count("end") == len(ids), "all ends")
+        for node in self.cluster.workers:
+            node.keeper.send_signal(signal.SIGCONT)
+        self.await_all([*ids, xz], "SUCCEEDED", 900)
+        require(sorted(ledger.read_text().splitlines()) == sorted(f"{w} {x}" for x in ids for w in ("start", "end")),
+                "the ledger has other lines than a start and an end for each")
+        require(all(len(x["attempts"]) == 1 for x in self.tasks([*ids, xz])), "a task has a second attempt")
+        lines = sum(map(self.check_output, self.tasks(ids)))
+        unpacked = lzma.decompress((self.folder / "large.xz").read_bytes())
+        require(hashlib.sha256(unpacked).digest() == hashlib.sha256(data).digest(), "xz has written something else")
+        print(f"{len(ids)} commands started once, and ended while no node was there; all {lines} lines of output, "
+              f"their results and their last progress are there; xz of {self.given.megabytes} MiB has the right checksum")
+
+    def check_output(self, task):
+        count = int(task["result"])
+        require(self.cluster.ask("logs", task["id"]).split() == [str(i + 1) for i in range(count)], "lines are lost")
+        require(task["attempts"][0]["progress"]["message"] == f"line {count}", "the last progress is lost")
+        return count
+
+    def check_deaths(self):
+        ids = [self.run("p0", STUBBORN, "--attempts=3", "--backoff=100ms", f"--node={node.name}")
+               for node in self.cluster.workers]
+        for attempt in 1, 2:
+            files = [self.folder / f"pids.{x}.{attempt}" for x in ids]
+            eventually(lambda: all(x.exists() and x.read_text() for x in files), f"attempt {attempt}")
+            for node in self.cluster.workers:
+                os.kill(child_of(node, "coppice-launch") if attempt == 1 else node.keeper.pid, signal.SIGKILL)
+            pids = [pid for x in files for pid in x.read_text().split()]
+            eventually(lambda: not any(map(is_alive, pids)), "the end of all processes")
+        for node in self.cluster.workers:
+            node.forget()
+            node.start()
+        self.await_all(ids, "SUCCEEDED")
+        print("kills of launchers and of keepers left no process, and the tasks ran again")
+
+
+def run(given, folder):
+    trial = Trial(given, folder)
+    faults = []
+    try:
+        trial.cluster.set_clocks(0)
+        trial.cluster.start()
+        eventually(lambda: trial.cluster.ask("nodes").count(" healthy ") == 6, "all nodes")
+        trial.check_adoption()
+        trial.check_deaths()
+        faults += trial.cluster.stop()
+    except (RuntimeError, TimeoutError) as why:
+        faults.append(str(why))
+    finally:
+        trial.cluster.kill()
+    print(*faults or ["OK"], sep="\n")
+    return not faults
+
+
+if __name__ == "__main__":
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("binary")
+    parser.add_argument("--commands", type=int, default=50)
+    parser.add_argument("--restarts", type=int, default=100)
+    parser.add_argument("--megabytes", type=int, default=150, help="size of the file for xz")
+    parser.add_argument("--seed", type=int, default=1)
+    sys.exit(clocked_cluster.try_out(run, parser.parse_args(), "coppice-adoption-"))
