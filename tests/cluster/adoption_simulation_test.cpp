@@ -203,9 +203,11 @@ private:
 
   void on_hello(const worker_key& who, uint64_t connection,
                 const std::set<attempt_key>& held) {
-    // The messages of one connection keep their order.
-    if (who == node_ && (connection != connection_ || is_welcome_))
+    // The hellos of one incarnation keep their order, and each arrives once.
+    auto& last = last_hello_[who.incarnation];
+    if (connection <= last)
       return;
+    last = connection;
     proto::Command x;
     auto& command = *x.mutable_register_();
     command.set_node(who.node);
@@ -344,6 +346,8 @@ private:
   uint64_t term_ = 0;
   /// The incarnation that this leader has welcomed last.
   worker_key known_;
+  /// Connection of the last hello, by incarnation.
+  std::map<uint64_t, uint64_t> last_hello_;
   uint64_t proposals_ = 0;
   std::map<uint64_t, std::function<void(proto::Outcome&)>> waiting_;
   std::vector<letter> answers_;

@@ -147,7 +147,6 @@ CAF_TEST(the folder of an attempt lives until its end is acknowledged) {
   script->answers_reports = true;
   reconnect();
   CAF_CHECK(!std::filesystem::exists(place));
-  CAF_CHECK(!std::filesystem::exists(place));
 }
 
 CAF_TEST(folders of an earlier incarnation are removed at the start) {

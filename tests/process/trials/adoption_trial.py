@@ -120,7 +120,8 @@ class Trial:
                 self.kill_node(node, times)
                 counts["kills of a worker's process"] += times
             task = self.tasks([xz])[0]
-            counts["restarts of the node of xz while it ran"] += task["state"] == "RUNNING" and task["node"] == node.name
+            if task["state"] == "RUNNING" and task["node"] == node.name:
+                counts["restarts of the node of xz while it ran"] += 1
         print(", ".join(f"{n} {what}" for what, n in sorted(counts.items())) + "; the program changed once")
 
     def check_adoption(self):
@@ -147,7 +148,8 @@ class Trial:
         unpacked = lzma.decompress((self.folder / "large.xz").read_bytes())
         require(hashlib.sha256(unpacked).digest() == hashlib.sha256(data).digest(), "xz has written something else")
         print(f"{len(ids)} commands started once, and ended while no node was there; all {lines} lines of output, "
-              f"their results and their last progress are there; xz of {self.given.megabytes} MiB has the right checksum")
+              f"their results and their last progress are there")
+        print(f"xz of {self.given.megabytes} MiB has the right checksum")
 
     def check_output(self, task):
         count = int(task["result"])
