@@ -63,6 +63,8 @@ class Trial:
         self.program = folder / "coppice"
         shutil.copy(given.binary, self.program)
         self.cluster = clocked_cluster.Cluster(self.program, folder, workers=3)
+        for node in self.cluster.nodes:
+            node.fakes_time = False
         for node in self.cluster.workers:
             node.conf.write_text(node.conf.read_text().replace("slots = 16", f"slots = {given.commands // 3 + 2}"))
         for node in self.cluster.managers:
@@ -178,7 +180,6 @@ def run(given, folder):
     trial = Trial(given, folder)
     faults = []
     try:
-        trial.cluster.set_clocks(0)
         trial.cluster.start()
         eventually(lambda: trial.cluster.ask("nodes").count(" healthy ") == 6, "all nodes")
         trial.check_adoption()

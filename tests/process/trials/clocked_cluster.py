@@ -75,6 +75,7 @@ class Node:
         self.conf = folder / f"{name}.conf"
         self.log_file = folder / f"{name}.log"
         self.clock_file = folder / f"{name}.clock"
+        self.fakes_time = True
         self.keeper = None
         own = {"node.id": name, "node.listen": self.address, "data.dir": folder / name,
                "storage.reserve": "1MiB", "keeper.max_restarts": 10_000, "keeper.backoff_min": "20ms",
@@ -90,6 +91,9 @@ class Node:
     def start(self):
         environment = {**os.environ, "LD_PRELOAD": find_faketime(), "FAKETIME_NO_CACHE": "1",
                        "FAKETIME_TIMESTAMP_FILE": str(self.clock_file), "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
+        # A process that is killed inside the library's stat() keeps a semaphore that its keeper needs, too.
+        if not self.fakes_time:
+            environment = None
         with open(self.log_file, "ab") as log:
             # A trial that is killed stops nothing, but its processes must not live on.
             self.keeper = subprocess.Popen(
