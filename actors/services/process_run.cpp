@@ -279,8 +279,9 @@ void process_run_state::on_tick() {
   if (leaving)
     return;
   self->delayed_send(self, options.tick, caf::tick_atom::value);
-  auto unwell
-    = options.here.services->trouble_of(options.start.who, options.start.epoch);
+  auto unwell = options.here.services
+                  ->findings_of({options.start.who, options.start.epoch})
+                  .trouble;
   auto healthy = unwell.empty();
   if (said == proto::SERVICE_STARTING) {
     if (healthy && restored)

@@ -11,6 +11,7 @@
 #include "runtime/spelling.hpp"
 
 #include <algorithm>
+#include <charconv>
 #include <functional>
 #include <limits>
 #include <map>
@@ -28,6 +29,8 @@ constexpr auto prefix = std::string_view{"service."};
 
 constexpr auto env_infix = std::string_view{".env."};
 
+constexpr auto gauge_infix = std::string_view{".gauge."};
+
 /// Sets a field of a service from the text of its value.
 using assignment = std::function<result<>(ServiceSpec&, std::string_view)>;
 
@@ -38,9 +41,10 @@ assignment text(void (*set)(ServiceSpec&, std::string)) {
   };
 }
 
-assignment duration(void (*set)(ServiceSpec&, int64_t)) {
-  return [set](ServiceSpec& x, std::string_view value) -> result<> {
-    auto parsed = parse_duration(value, {1ms, 24h * 3650});
+assignment duration(void (*set)(ServiceSpec&, int64_t),
+                    std::chrono::milliseconds least = 1ms) {
+  return [set, least](ServiceSpec& x, std::string_view value) -> result<> {
+    auto parsed = parse_duration(value, {least, 24h * 3650});
     if (!parsed)
       return parsed.error();
     set(x, parsed.value().count());
@@ -90,16 +94,70 @@ result<> set_command(ServiceSpec& x, std::string_view value) {
   return ok();
 }
 
-result<> set_labels(ServiceSpec& x, std::string_view value) {
+/// Splits a list at its commas.
+std::vector<std::string> items_of(std::string_view value) {
+  std::vector<std::string> out;
   while (!value.empty()) {
     auto part = value.substr(0, value.find(','));
     value.remove_prefix(std::min(value.size(), part.size() + 1));
-    part = trim(part);
-    auto rule = parse_label_rule(part);
-    if (!rule)
-      return rule.error();
-    x.add_labels(std::string{part});
+    out.emplace_back(trim(part));
   }
+  return out;
+}
+
+result<> set_labels(ServiceSpec& x, std::string_view value) {
+  for (auto& part : items_of(value)) {
+    if (auto rule = parse_label_rule(part); !rule)
+      return rule.error();
+    x.add_labels(part);
+  }
+  return ok();
+}
+
+result<> set_hosts(ServiceSpec& x, std::string_view value) {
+  for (auto& part : items_of(value)) {
+    for (auto& y : part)
+      y = y >= 'A' && y <= 'Z' ? static_cast<char>(y - 'A' + 'a') : y;
+    if (part.ends_with('.'))
+      part.pop_back();
+    x.add_hosts(part);
+  }
+  return ok();
+}
+
+result<> set_gauge_limit(proto::ServiceGauge& x, std::string_view value) {
+  double number = 0;
+  auto* end = value.data() + value.size();
+  if (auto read = std::from_chars(value.data(), end, number);
+      read.ec == std::errc{} && read.ptr == end) {
+    x.set_limit(number);
+    return ok();
+  }
+  auto bytes = parse_size(value, {1, uint64_t{1} << 50});
+  if (!bytes)
+    return refuse_value(value, "is neither a number nor a size such as 160MiB");
+  x.set_limit(static_cast<double>(bytes.value()));
+  return ok();
+}
+
+/// @param key The part after "gauge.".
+result<> set_gauge(ServiceSpec& to, const std::string& key,
+                   const std::string& value) {
+  auto dot = key.rfind('.');
+  auto field = dot == key.npos ? "" : key.substr(dot + 1);
+  if (field != "path" && field != "metric" && field != "limit")
+    return error{ec::invalid_argument,
+                 "a gauge has the keys gauge.NAME.path, "
+                 "gauge.NAME.metric and gauge.NAME.limit"};
+  auto name = key.substr(0, dot);
+  auto& all = *to.mutable_gauges();
+  auto known = std::find_if(all.begin(), all.end(),
+                            [&](auto& y) { return y.name() == name; });
+  auto& x = known == all.end() ? *all.Add() : *known;
+  x.set_name(name);
+  if (field == "limit")
+    return set_gauge_limit(x, value);
+  *(field == "path" ? x.mutable_path() : x.mutable_metric()) = value;
   return ok();
 }
 
@@ -153,6 +211,23 @@ const std::map<std::string, assignment, std::less<>>& assignments() {
                           [](auto& x, auto y) { x.set_memory_limit(y); })},
     {"hold_time", duration([](auto& x, auto y) { x.set_hold_ms(y); })},
     {"exclusive", yes_or_no([](auto& x, auto y) { x.set_exclusive(y); })},
+    {"hang_timeout",
+     duration([](auto& x, auto y) { x.set_hang_timeout_ms(y); }, 0ms)},
+    {"min_healthy",
+     duration([](auto& x, auto y) { x.set_min_healthy_ms(y); }, 0ms)},
+    {"drain", duration([](auto& x, auto y) { x.set_drain_ms(y); }, 0ms)},
+    {"overlap", yes_or_no([](auto& x, auto y) { x.set_overlap(y); })},
+    {"port", choice<bool>({"auto", false}, {"none", true},
+                          [](auto& x, auto y) { x.set_without_port(y); })},
+    {"access", choice<bool>({"token", false}, {"public", true},
+                            [](auto& x, auto y) { x.set_is_public(y); })},
+    {"host", set_hosts},
+    {"sticky", choice<bool>({"none", false}, {"cookie", true},
+                            [](auto& x, auto y) { x.set_sticky(y); })},
+    {"max_pending",
+     count({1, 1'000'000}, [](auto& x, auto y) { x.set_max_pending(y); })},
+    {"max_body",
+     size({1, uint64_t{1} << 50}, [](auto& x, auto y) { x.set_max_body(y); })},
   };
   return all;
 }
@@ -171,6 +246,10 @@ result<service_key> parse_key(const setting& x) {
   if (dot == rest.npos)
     return error{ec::invalid_argument,
                  x.origin + ": write '[service.NAME]', and its keys below it"};
+  if (auto gauge = rest.rfind(gauge_infix);
+      gauge != rest.npos && env == rest.npos
+      && !assignments().contains(rest.substr(dot + 1)))
+    dot = gauge;
   service_key out{rest.substr(0, dot), rest.substr(dot + 1)};
   if (auto checked = check_service_name(out.name); !checked)
     return error{ec::invalid_argument,
@@ -184,14 +263,17 @@ result<> assign(ServiceSpec& to, const std::string& key, const setting& x) {
     (*to.mutable_environment())[key.substr(env)] = x.value;
     return ok();
   }
-  auto known = assignments().find(key);
-  if (known != assignments().end()) {
-    // The words of a command have quotes of their own.
-    auto done = known->second(to, key == "command" ? x.written : x.value);
+  auto at_origin = [&](result<> done) -> result<> {
     if (done)
       return done;
     return error{ec::invalid_argument, x.origin + ": " + done.error().message};
-  }
+  };
+  if (key.starts_with(gauge_infix.substr(1)))
+    return at_origin(
+      set_gauge(to, key.substr(gauge_infix.size() - 1), x.value));
+  // The words of a command have quotes of their own.
+  if (auto known = assignments().find(key); known != assignments().end())
+    return at_origin(known->second(to, key == "command" ? x.written : x.value));
   std::vector<std::string> names;
   for (auto& [name, ignored] : assignments())
     names.push_back(name);

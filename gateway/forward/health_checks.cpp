@@ -131,7 +131,8 @@ void health_checks::heard(const service_instance& who, uint64_t epoch,
     log::info("instance {} of service {} is {}", who.instance, who.service,
               is_healthy ? "healthy" : "not healthy: " + trouble);
   x.was_healthy = is_healthy;
-  services_->set_trouble(who, epoch, is_healthy ? "" : std::move(trouble));
+  services_->record({who, epoch},
+                    [&](auto& y) { y.trouble = is_healthy ? "" : trouble; });
 }
 
 } // namespace coppice::forward

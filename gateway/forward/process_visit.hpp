@@ -26,45 +26,51 @@ public:
   process_visit(process_visit&&) = default;
 
   process_visit& operator=(process_visit&& x) noexcept {
-    std::swap(in_flight_, x.in_flight_);
-    std::swap(answers_, x.answers_);
-    std::swap(port_, x.port_);
-    std::swap(began_, x.began_);
+    std::swap(state_, x.state_);
     return *this;
   }
 
-  ~process_visit() {
-    if (in_flight_)
-      --*in_flight_;
-  }
+  ~process_visit();
 
   /// Records that the answer begins. The time until then counts only if the
   /// process seems to have had no other request: with several, each is slower.
-  void answered() {
-    if (auto to = std::exchange(answers_, nullptr); to && *in_flight_ == 1)
-      to->add(std::chrono::steady_clock::now() - began_);
+  void answered();
+
+  /// Records that the process has read a part of an upload, or sent a part of a
+  /// download, and so does not hang. Not for WebSockets and event streams: a
+  /// thread of their own may outlive the others.
+  void made_progress();
+
+  /// Returns whether a WebSocket or an event stream must end, because the
+  /// process is leaving.
+  bool must_end_stream() const noexcept {
+    return *state_.ends_streams;
   }
 
   /// Returns the port of the process on 127.0.0.1.
   uint16_t port() const noexcept {
-    return port_;
+    return state_.port;
   }
 
 private:
-  explicit process_visit(const local_service& what)
-    : in_flight_(what.in_flight),
-      port_(what.port),
-      began_(std::chrono::steady_clock::now()) {
-    what.answers->begin();
-    if (++*in_flight_ == 1)
-      answers_ = what.answers;
-  }
+  using clock = std::chrono::steady_clock;
 
-  std::shared_ptr<std::atomic<uint32_t>> in_flight_;
-  /// Null if the process had another request already.
-  std::shared_ptr<answer_meter> answers_;
-  uint16_t port_;
-  std::chrono::steady_clock::time_point began_;
+  explicit process_visit(const local_service& what);
+
+  struct state {
+    std::shared_ptr<std::atomic<uint32_t>> in_flight;
+    std::shared_ptr<answer_meter> answers;
+    std::shared_ptr<const std::atomic<bool>> ends_streams;
+    uint16_t port = 0;
+    std::chrono::milliseconds timeout{0};
+    /// When the request began, or its upload last made progress.
+    clock::time_point since{};
+    /// Whether the process had no other request when this one began.
+    bool is_alone = false;
+    bool is_answered = false;
+  };
+
+  state state_;
 };
 
 } // namespace coppice::forward

@@ -346,8 +346,8 @@ void service_desk::serve(http::request x, http::exchange_ptr to) {
       "only gateways can send requests here, because they name the instance"));
     return;
   }
-  auto what = core_->services->find(whom->who);
-  if (!what || what->epoch != whom->epoch) {
+  auto what = core_->services->find(whom->who, whom->epoch);
+  if (!what) {
     to->respond(refusal(421, refused_not_here));
     return;
   }

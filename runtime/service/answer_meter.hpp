@@ -29,6 +29,36 @@ public:
   /// Counts a request, whether or not its answer is added.
   void begin() noexcept {
     ++begun_;
+    is_awaited_ = true;
+  }
+
+  /// Records a sign of life: an answer to anything, or a part of one.
+  void heard() noexcept {
+    ++heard_;
+    is_awaited_ = false;
+  }
+
+  /// Records whether the answer to a request began in time.
+  void judge(bool in_time) noexcept {
+    if (in_time)
+      timeouts_ = 0;
+    else
+      ++timeouts_;
+  }
+
+  /// Returns the number of all signs of life so far.
+  uint64_t signs() const noexcept {
+    return heard_;
+  }
+
+  /// Returns whether a request has begun since the last sign of life.
+  bool is_awaited() const noexcept {
+    return is_awaited_;
+  }
+
+  /// Returns how many requests have timed out since the last answer to one.
+  uint64_t timeouts() const noexcept {
+    return timeouts_;
   }
 
   /// Adds the time that an answer took.
@@ -85,6 +115,12 @@ private:
   std::atomic<uint64_t> count_ = 0;
 
   std::atomic<uint64_t> begun_ = 0;
+
+  std::atomic<uint64_t> heard_ = 0;
+
+  std::atomic<uint64_t> timeouts_ = 0;
+
+  std::atomic<bool> is_awaited_ = false;
 };
 
 } // namespace coppice

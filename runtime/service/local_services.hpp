@@ -8,6 +8,7 @@
 #include "runtime/service/answer_meter.hpp"
 
 #include <atomic>
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -27,6 +28,14 @@ struct service_instance {
 
   friend auto operator<=>(const service_instance&, const service_instance&)
     = default;
+};
+
+/// Identifies one start of an instance. With overlap, a node may have two.
+struct instance_key {
+  service_instance who;
+  uint64_t epoch = 0;
+
+  friend auto operator<=>(const instance_key&, const instance_key&) = default;
 };
 
 /// Why a request to a service was not handled by its receiver. Unless it is
@@ -60,15 +69,20 @@ struct local_service {
   uint64_t epoch = 0;
   /// Set for a native service.
   service_handler handle{};
-  /// Port on 127.0.0.1 where its process listens; 0 if it is native.
+  /// Port on 127.0.0.1 where its process listens; 0 if it has none.
   uint16_t port = 0;
-  /// Its process, which leads a process group; 0 if it is native.
+  /// Its process, which leads a session; 0 if it is native.
   int32_t pid = 0;
+  /// Id of its command in the launcher.
+  uint64_t launch = 0;
   /// See ServiceSpec.
   uint64_t memory_limit = 0;
   std::string health_path{};
+  std::string health_host = "localhost";
   int64_t health_interval_ms = 1'000;
   int64_t request_timeout_ms = 30'000;
+  int64_t hang_timeout_ms = 0;
+  std::vector<proto::ServiceGauge> gauges{};
   /// Number of requests that its process is handling. Whoever forwards them
   /// counts, so that the process is not stopped in the middle of one.
   std::shared_ptr<std::atomic<uint32_t>> in_flight
@@ -76,6 +90,10 @@ struct local_service {
   /// Answer times of requests that its process handled alone, recorded by
   /// whoever forwards them.
   std::shared_ptr<answer_meter> answers = std::make_shared<answer_meter>();
+  /// Set once it has been leaving for `drain`: whoever forwards its WebSockets
+  /// and event streams must end them.
+  std::shared_ptr<std::atomic<bool>> ends_streams
+    = std::make_shared<std::atomic<bool>>(false);
   /// Set if it is exclusive.
   lease_end_ptr lease{};
 
@@ -84,6 +102,20 @@ struct local_service {
   bool may_serve() const {
     return !lease || !lease->is_over();
   }
+};
+
+/// What checks have found out about a process.
+struct process_findings {
+  /// Why it was unhealthy at the last check; empty if it was healthy.
+  std::string trouble = "its health has not been checked yet";
+  /// How long it has left all questions unanswered.
+  std::chrono::milliseconds silence{0};
+  /// Its memory when it became ready; 0 if it has not.
+  uint64_t initial_memory = 0;
+  /// Latest values of its gauges, by name.
+  std::map<std::string, double> gauges{};
+  /// Why a gauge has had no value for a while; empty if all have one.
+  std::string gauge_trouble{};
 };
 
 /// The instances on this node. SERVICE_HOST updates them; whoever takes
@@ -95,66 +127,60 @@ public:
 
   void put(const service_instance& who, local_service x) {
     std::lock_guard guard{mutex_};
-    all_[who] = {std::move(x), not_looked_at};
+    instance_key key{who, x.epoch};
+    all_[key] = {std::move(x), {}};
   }
 
-  /// Removes an instance, unless another epoch has taken its place.
   void erase(const service_instance& who, uint64_t epoch) {
     std::lock_guard guard{mutex_};
-    auto found = all_.find(who);
-    if (found != all_.end() && found->second.what.epoch == epoch)
-      all_.erase(found);
+    all_.erase({who, epoch});
   }
 
-  /// Records why a process is unhealthy; an empty text means that it is
-  /// healthy. Does nothing if the instance is not known in that epoch.
-  void set_trouble(const service_instance& who, uint64_t epoch, std::string x) {
+  /// Lets *change* update the findings of a process, if it is here.
+  void record(const instance_key& key,
+              const std::function<void(process_findings&)>& change) {
     std::lock_guard guard{mutex_};
-    auto found = all_.find(who);
-    if (found != all_.end() && found->second.what.epoch == epoch)
-      found->second.trouble = std::move(x);
+    if (auto found = all_.find(key); found != all_.end())
+      change(found->second.findings);
   }
 
   // -- properties -------------------------------------------------------------
 
-  std::optional<local_service> find(const service_instance& who) const {
+  /// @param epoch Absent: any.
+  std::optional<local_service> find(const service_instance& who,
+                                    std::optional<uint64_t> epoch = {}) const {
     std::lock_guard guard{mutex_};
-    auto found = all_.find(who);
-    if (found == all_.end())
+    auto found = all_.lower_bound({who, epoch.value_or(0)});
+    if (found == all_.end() || found->first.who != who
+        || (epoch && found->first.epoch != *epoch))
       return std::nullopt;
     return found->second.what;
   }
 
-  /// Returns why a process was unhealthy at the last check; empty if it was
-  /// healthy.
-  std::string trouble_of(const service_instance& who, uint64_t epoch) const {
+  process_findings findings_of(const instance_key& key) const {
     std::lock_guard guard{mutex_};
-    auto found = all_.find(who);
-    return found != all_.end() && found->second.what.epoch == epoch
-             ? found->second.trouble
-             : not_looked_at;
+    auto found = all_.find(key);
+    return found == all_.end() ? process_findings{} : found->second.findings;
   }
 
   /// Returns all instances, for the health checks of processes.
   std::vector<std::pair<service_instance, local_service>> all() const {
     std::lock_guard guard{mutex_};
     std::vector<std::pair<service_instance, local_service>> result;
-    for (auto& [who, x] : all_)
-      result.emplace_back(who, x.what);
+    for (auto& [key, x] : all_)
+      result.emplace_back(key.who, x.what);
     return result;
   }
 
 private:
-  static constexpr auto not_looked_at = "its health has not been checked yet";
-
   struct entry {
     local_service what;
-    std::string trouble;
+    process_findings findings;
   };
 
   mutable std::mutex mutex_;
 
-  std::map<service_instance, entry> all_;
+  std::map<instance_key, entry> all_;
 };
 
 } // namespace coppice

@@ -3,11 +3,14 @@
 
 #include "runtime/service/service_rules.hpp"
 
+#include "runtime/service/gauge_text.hpp"
 #include "runtime/spec/label_rules.hpp"
 #include "runtime/spelling.hpp"
 #include "runtime/task/product_route.hpp"
 
 #include <algorithm>
+#include <cmath>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -21,6 +24,10 @@ constexpr size_t max_name_bytes = 64;
 constexpr size_t max_spec_bytes = size_t{16} << 10;
 
 constexpr int max_service_labels = 16;
+
+constexpr int max_service_hosts = 16;
+
+constexpr int max_service_gauges = 8;
 
 /// 10 years.
 constexpr int64_t max_span_ms = int64_t{3'653} * 24 * 60 * 60 * 1'000;
@@ -83,6 +90,9 @@ result<> check_spans(const proto::ServiceSpec& x) {
     {"capture_interval", x.capture_interval_ms()},
     {"dedupe_window", x.dedupe_window_ms()},
     {"hold_time", x.hold_ms()},
+    {"hang_timeout", x.hang_timeout_ms()},
+    {"min_healthy", x.min_healthy_ms()},
+    {"drain", x.drain_ms()},
   };
   for (auto& [field, span] : spans)
     if (span < 0 || span > max_span_ms)
@@ -104,6 +114,93 @@ result<> check_service_environment(const proto::ServiceSpec& x) {
   for (auto& word : x.command())
     if (word.find('\0') != word.npos)
       return wrong("command", "it contains a NUL byte");
+  return ok();
+}
+
+bool is_plain_path(const std::string& x) {
+  return x.empty()
+         || (x.front() == '/' && x.find_first_of(" \r\n") == std::string::npos);
+}
+
+/// Refuses keys that the service would have to ignore.
+result<> check_combination(const proto::ServiceSpec& x) {
+  struct key {
+    const char* name;
+    bool is_set;
+    bool needs_process;
+    bool needs_port;
+  };
+  key keys[] = {
+    {"gauge", x.gauges_size() > 0, true, true},
+    {"hang_timeout", x.hang_timeout_ms() > 0, true, true},
+    {"sticky", x.sticky(), true, true},
+    {"drain", x.has_drain_ms(), true, true},
+    {"overlap", x.overlap(), true, false},
+    {"port", x.without_port(), true, false},
+    {"health_path", !x.health_path().empty(), false, true},
+    {"state_path", !x.state_path().empty(), false, true},
+    {"access", x.is_public(), false, true},
+    {"host", x.hosts_size() > 0, false, true},
+    {"max_pending", x.max_pending() > 0, false, true},
+    {"max_body", x.max_body() > 0, false, true},
+  };
+  for (auto& y : keys) {
+    if (y.is_set && y.needs_process && x.form() == proto::NATIVE_SERVICE)
+      return wrong(y.name, "only process services have this key");
+    if (y.is_set && y.needs_port && x.without_port())
+      return wrong(y.name, "a service with 'port = none' serves no HTTP");
+  }
+  if (x.overlap() && x.exclusive())
+    return wrong("overlap", "an exclusive service never runs twice at a time");
+  if (x.overlap() && !x.state_path().empty())
+    return wrong("overlap", "with state_path, an instance must save its state "
+                            "before its successor starts");
+  return ok();
+}
+
+result<> check_service_hosts(const proto::ServiceSpec& x) {
+  if (x.hosts_size() > max_service_hosts)
+    return wrong("host", "at most " + std::to_string(max_service_hosts));
+  auto is_host_byte
+    = [](char y) { return is_name_byte(y) && (y < 'A' || y > 'Z'); };
+  for (auto& y : x.hosts())
+    if (y.empty() || y.size() > 253 || y.front() == '.' || y.back() == '.'
+        || !std::all_of(y.begin(), y.end(), is_host_byte))
+      return wrong("host", in_quotes(y)
+                             + " is not a name such as app.example.org, "
+                               "without scheme, port and wildcard");
+  return ok();
+}
+
+result<> check_gauge(const proto::ServiceGauge& x) {
+  auto& name = x.name();
+  if (name.empty() || name.size() > 32 || name.find('.') != name.npos
+      || !std::all_of(name.begin(), name.end(), is_name_byte))
+    return wrong("gauge", "its name has 1 to 32 letters, digits, '_' or '-'");
+  auto key = "gauge." + name;
+  if (!is_plain_path(x.path()))
+    return wrong(key + ".path", "must begin with '/' and have no spaces");
+  if (x.metric().empty())
+    return wrong(key + ".metric", "is missing");
+  if (auto metric = parse_metric(x.metric()); !metric)
+    return wrong(key + ".metric", metric.error().message);
+  if (!std::isfinite(x.limit()) || x.limit() <= 0)
+    return wrong(key + ".limit", "is missing, or not above 0");
+  return ok();
+}
+
+result<> check_gauges(const proto::ServiceSpec& x) {
+  if (x.gauges_size() > max_service_gauges)
+    return wrong("gauge", "at most " + std::to_string(max_service_gauges));
+  std::set<std::string> names{"memory", "files", "threads", "latency",
+                              silence_vital};
+  for (auto& y : x.gauges()) {
+    if (auto checked = check_gauge(y); !checked)
+      return checked;
+    if (!names.insert(y.name()).second)
+      return wrong("gauge." + y.name(),
+                   "another measurement has this name; choose a different one");
+  }
   return ok();
 }
 
@@ -131,11 +228,10 @@ result<> check_service(const proto::ServiceSpec& x) {
   for (auto& label : x.labels())
     if (auto rule = parse_label_rule(label); !rule)
       return wrong("labels", rule.error().message);
-  if (!x.health_path().empty()
-      && (x.health_path().front() != '/'
-          || x.health_path().find_first_of(" \r\n") != std::string::npos))
+  if (!is_plain_path(x.health_path()))
     return wrong("health_path", "must begin with '/' and have no spaces");
-  for (auto check : {check_form, check_spans, check_service_environment})
+  for (auto check : {check_form, check_spans, check_service_environment,
+                     check_combination, check_service_hosts, check_gauges})
     if (auto checked = check(x); !checked)
       return checked;
   return ok();

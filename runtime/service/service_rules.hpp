@@ -17,6 +17,9 @@ inline constexpr uint32_t max_service_instances = 100;
 /// Maximum size of the address that an instance announces.
 inline constexpr size_t max_service_address_bytes = 300;
 
+/// Name of the measurement that says how long a process has not answered.
+inline constexpr auto silence_vital = "silence";
+
 /// Checks the name of a service: 1 to 64 characters of [A-Za-z0-9._-].
 /// @returns `ec::invalid_argument` with the reason.
 result<> check_service_name(std::string_view x);

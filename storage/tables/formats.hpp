@@ -42,8 +42,11 @@ inline constexpr uint32_t scripts_format = 10;
 /// Adds leases that move to a later incarnation of their node.
 inline constexpr uint32_t adoption_format = 11;
 
+/// Adds deploys of services, and their keys for wear, overlap and visitors.
+inline constexpr uint32_t deploys_format = 12;
+
 /// Newest format that this version knows. An entry of the log raises the tables
 /// of a group to it once all managers know it.
-inline constexpr uint32_t tables_format = adoption_format;
+inline constexpr uint32_t tables_format = deploys_format;
 
 } // namespace coppice

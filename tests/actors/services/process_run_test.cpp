@@ -135,7 +135,8 @@ struct fixture : test_coordinator_fixture<> {
   }
 
   void make_healthy(bool healthy = true) {
-    services->set_trouble(second, 4, healthy ? "" : "it is ill");
+    services->record({second, 4},
+                     [&](auto& x) { x.trouble = healthy ? "" : "it is ill"; });
     pass(options.tick);
   }
 

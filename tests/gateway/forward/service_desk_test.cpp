@@ -266,11 +266,11 @@ CAF_TEST(a process is healthy while its path says so) {
   what.health_interval_ms = 10;
   services->put(who, what);
   await([&] { return process.requests() > 2; });
-  CAF_CHECK(!services->trouble_of(who, 3).empty());
+  CAF_CHECK(!services->findings_of({who, 3}).trouble.empty());
   fine = true;
-  await([&] { return services->trouble_of(who, 3).empty(); });
+  await([&] { return services->findings_of({who, 3}).trouble.empty(); });
   fine = false;
-  await([&] { return !services->trouble_of(who, 3).empty(); });
+  await([&] { return !services->findings_of({who, 3}).trouble.empty(); });
 }
 
 CAF_TEST(a process without a path is healthy while it can be connected) {
@@ -280,10 +280,10 @@ CAF_TEST(a process without a path is healthy while it can be connected) {
   what.port = process->port();
   what.health_interval_ms = 10;
   services->put(who, what);
-  await([&] { return services->trouble_of(who, 3).empty(); });
+  await([&] { return services->findings_of({who, 3}).trouble.empty(); });
   CAF_CHECK_EQUAL(process->requests(), 0u);
   process.reset();
-  await([&] { return !services->trouble_of(who, 3).empty(); });
+  await([&] { return !services->findings_of({who, 3}).trouble.empty(); });
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()
