@@ -340,6 +340,11 @@ caf::result<proto::Reply>
 state_monitor_state::on_request(const proto::Request& x) {
   if ((x.has_tree() || x.has_part()) && options.parts)
     return self->delegate(options.parts, x);
+  if (x.has_service_log() && options.service_logs)
+    return self->delegate(options.service_logs, x);
+  if (x.has_service_log())
+    return refusal(ec::not_found,
+                   "node " + options.start.node + " is not a worker");
   if (x.has_stop_node()) {
     log::info("node {} will stop: a client requested it", options.start.node);
     // The answer has to leave before the connection ends.

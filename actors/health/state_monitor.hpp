@@ -87,6 +87,8 @@ struct state_monitor_options {
   std::function<void()> stop = [] {};
   /// Supervisor of the parts of this node; invalid in tests.
   api_actor parts{};
+  /// Reads the output of services; invalid unless this node is a worker.
+  api_actor service_logs{};
   /// Seed for the jitter; 0 picks a random one.
   uint32_t seed = 0;
 };

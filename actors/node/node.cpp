@@ -18,6 +18,7 @@
 #include "actors/node/own_cluster.hpp"
 #include "actors/node/regeneration_agent.hpp"
 #include "actors/services/counter.hpp"
+#include "actors/services/service_logs.hpp"
 #include "actors/triggers/trigger_host.hpp"
 #include "actors/worker/kinds/checksum.hpp"
 #include "actors/worker/worker.hpp"
@@ -147,7 +148,8 @@ public:
       self_->send_exit(own_worker_, caf::exit_reason::user_shutdown);
     tree_.stop({"regeneration_agent", "service_host", "worker", "own_worker",
                 "own_directory", "own_manager", "cluster_link", "state_monitor",
-                "worker_link", "directory", "manager", "peer_links"});
+                "service_logs", "worker_link", "directory", "manager",
+                "peer_links"});
   }
 
   int failure() const {
@@ -245,6 +247,11 @@ private:
       };
     options.stop = start_.stop;
     options.parts = tree_.root();
+    if (config_.node.roles.worker) {
+      options.service_logs = sys_.spawn<caf::detached>(
+        service_logs, config_.data.dir / "services");
+      tree_.hang("service_logs", options.service_logs);
+    }
     auto dir = config_.data.dir / "view";
     if (auto opened = cluster_view::open_or_renew(dir)) {
       auto& x = opened.value();

@@ -3,13 +3,18 @@
 
 #include "actors/node/node_vitals.hpp"
 
+#include "runtime/service/service_rules.hpp"
+
 #include <malloc.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <set>
 #include <utility>
 #include <vector>
+
+// Null unless the program is linked with jemalloc.
+extern "C" [[gnu::weak]] int mallctl(const char*, void*, size_t*, void*,
+                                     size_t);
 
 namespace coppice {
 
@@ -20,6 +25,49 @@ constexpr uint64_t least_answers = 8;
 
 /// Over a shorter span, response times are mere chance.
 constexpr auto least_latency_span = std::chrono::seconds{10};
+
+/// Returns the bytes that are allocated, with `malloc` or with `new`.
+double heap_bytes() {
+  auto system = ::mallinfo2();
+  size_t own = 0;
+  if (::mallctl != nullptr) {
+    // Writing the epoch refreshes the statistics.
+    uint64_t epoch = 1;
+    auto size = sizeof(own);
+    ::mallctl("epoch", nullptr, nullptr, &epoch, sizeof(epoch));
+    ::mallctl("stats.allocated", &own, &size, nullptr, 0);
+  }
+  return static_cast<double>(system.uordblks + system.hblkhd + own);
+}
+
+void add_gauges(std::vector<vital_measure>& to, const local_service& service,
+                const process_findings& found, double load) {
+  for (auto& x : service.gauges) {
+    auto value = found.gauges.find(x.name());
+    if (value == found.gauges.end())
+      continue;
+    auto name = std::string_view{x.metric()}.substr(0, x.metric().find('{'));
+    auto& y = to.emplace_back(
+      vital_measure{x.name(), name.find("bytes") == name.npos ? "" : "B",
+                    value->second.last, x.limit(), load});
+    y.initial = value->second.first;
+    y.is_gauge = true;
+  }
+}
+
+/// Adds the silence of a process, if it hangs.
+void add_silence(google::protobuf::RepeatedPtrField<proto::Vital>& to,
+                 const local_service& service, const process_findings& found) {
+  auto limit = service.hang_timeout_ms;
+  if (limit <= 0 || found.silence.count() < limit)
+    return;
+  auto& x = *to.Add();
+  x.set_name(silence_vital);
+  x.set_unit("s");
+  x.set_value(static_cast<double>(found.silence.count()) / 1'000);
+  x.set_limit(static_cast<double>(limit) / 1'000);
+  x.set_worn(true);
+}
 
 } // namespace
 
@@ -73,8 +121,7 @@ void node_vitals::measure(proto::VitalsRequest& out) {
 void node_vitals::measure_self(proto::VitalsRequest& out, time_point now) {
   if (auto sizes = coppice::measure_process(::getpid())) {
     auto xs = vitals_of(*sizes, room_for(limits_.memory), 0);
-    xs.push_back(
-      {"heap", "B", static_cast<double>(::mallinfo2().uordblks), 0, 0});
+    xs.push_back({"heap", "B", heap_bytes(), 0, 0});
     self_.add(now - began_, xs);
   }
   self_.describe(*out.mutable_vitals());
@@ -84,28 +131,27 @@ void node_vitals::measure_services(proto::VitalsRequest& out, time_point now) {
   auto services = services_->all();
   // Native services live in this process.
   std::erase_if(services, [](auto& x) { return x.second.pid == 0; });
-  std::set<pid_t> groups;
+  group_meter::commands groups;
   for (auto& [who, service] : services)
-    groups.insert(service.pid);
+    groups[service.pid] = service.launch;
   auto sizes = meter_.measure(groups);
-  std::map<service_instance, watched> kept;
+  std::map<instance_key, watched> kept;
   for (auto& [who, service] : services) {
-    auto known = instances_.extract(who);
-    auto same = !known.empty() && known.mapped().epoch == service.epoch;
-    auto& x
-      = kept
-          .emplace(who, same ? std::move(known.mapped())
-                             : watched{service.epoch, now,
-                                       ageing_watch{limits_.sizes},
-                                       latency_watch{limits_.latency}, now})
-          .first->second;
-    watch_process(x, service, sizes[service.pid], now);
+    instance_key key{who, service.epoch};
+    kept.insert(instances_.extract(key));
+    if (!kept.contains(key))
+      kept.emplace(key, watched{now, ageing_watch{limits_.sizes},
+                                latency_watch{limits_.latency}, now});
+    auto& x = kept.at(key);
+    auto found = services_->findings_of(key);
+    watch_process(x, service, found, sizes[service.pid], now);
     auto& said = *out.add_instances();
     said.set_service(who.service);
     said.set_instance(who.instance);
     said.set_epoch(service.epoch);
     x.sizes.describe(*said.mutable_vitals());
     x.latency.describe(*said.mutable_vitals());
+    add_silence(*said.mutable_vitals(), service, found);
   }
   instances_ = std::move(kept);
 }
@@ -118,6 +164,7 @@ vital_room node_vitals::room_for(uint64_t memory_limit) const {
 }
 
 void node_vitals::watch_process(watched& x, const local_service& service,
+                                const process_findings& found,
                                 const process_sizes& sizes,
                                 time_point now) const {
   using seconds = std::chrono::duration<double>;
@@ -127,8 +174,10 @@ void node_vitals::watch_process(watched& x, const local_service& service,
     = pause > 0 ? static_cast<double>(requests - x.requests) / pause : 0;
   x.measured = now;
   x.requests = requests;
-  x.sizes.add(now - x.began,
-              vitals_of(sizes, room_for(service.memory_limit), load));
+  auto xs = vitals_of(sizes, room_for(service.memory_limit), load);
+  xs.front().initial = static_cast<double>(found.initial_memory);
+  add_gauges(xs, service, found, load);
+  x.sizes.add(now - x.began, xs);
   if (service.answers->count() >= least_answers)
     x.latency.add(now - x.began, service.answers->take().median_ms);
 }

@@ -3,12 +3,12 @@
 
 #pragma once
 
-#include "actors/node/process_meter.hpp"
 #include "actors/node/shared_room.hpp"
 #include "config/node/node_config.hpp"
 #include "proto/api.pb.h"
 #include "runtime/health/ageing/ageing_watch.hpp"
 #include "runtime/health/ageing/latency_watch.hpp"
+#include "runtime/os/process_meter.hpp"
 #include "runtime/service/local_services.hpp"
 
 #include <chrono>
@@ -37,7 +37,8 @@ struct vital_room {
   shared_room threads;
 };
 
-/// Returns the measures to watch for a process with these sizes.
+/// Returns the measures to watch for a process with these sizes, its memory
+/// first.
 /// @param load Its requests per second.
 std::vector<vital_measure> vitals_of(const process_sizes& x,
                                      const vital_room& room, double load);
@@ -57,7 +58,6 @@ public:
 
 private:
   struct watched {
-    uint64_t epoch = 0;
     time_point began;
     ageing_watch sizes;
     latency_watch latency;
@@ -71,7 +71,8 @@ private:
   void measure_services(proto::VitalsRequest& out, time_point now);
 
   void watch_process(watched& x, const local_service& service,
-                     const process_sizes& sizes, time_point now) const;
+                     const process_findings& found, const process_sizes& sizes,
+                     time_point now) const;
 
   /// Returns the resources of a process with this memory limit; 0 if it has
   /// none.
@@ -90,7 +91,7 @@ private:
   /// As measured last.
   vital_room room_;
 
-  std::map<service_instance, watched> instances_;
+  std::map<instance_key, watched> instances_;
 };
 
 } // namespace coppice

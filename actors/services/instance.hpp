@@ -37,6 +37,8 @@ struct instance_news {
   proto::ServiceStatus status = proto::SERVICE_STARTING;
   /// Human-readable reason for the status.
   std::string why;
+  /// See ServicePlace.
+  std::string warning{};
 };
 
 /// Receives the news of an instance.

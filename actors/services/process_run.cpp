@@ -3,21 +3,18 @@
 
 #include "actors/services/process_run.hpp"
 
-#include "runtime/os/files.hpp"
+#include "actors/services/process_start.hpp"
+#include "actors/services/service_logs.hpp"
+#include "runtime/duration.hpp"
 #include "runtime/os/log.hpp"
-#include "runtime/os/unique_fd.hpp"
-#include "runtime/utf8.hpp"
+#include "runtime/os/process_meter.hpp"
+#include "runtime/service/service_settings.hpp"
 
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
 
-#include <arpa/inet.h>
-#include <netinet/in.h>
-#include <sys/socket.h>
-
 #include <algorithm>
 #include <cstring>
-#include <fstream>
 #include <utility>
 
 namespace coppice {
@@ -26,51 +23,14 @@ namespace {
 
 using ms = std::chrono::milliseconds;
 
-/// Output larger than this is truncated when the instance starts again.
-constexpr uintmax_t most_log_bytes = uintmax_t{16} << 20;
-
-constexpr std::string_view port_word = "{port}";
-
-void add(proto::StartCommand& to, std::string name, std::string value) {
-  auto& x = *to.add_environment();
-  x.set_name(std::move(name));
-  x.set_value(std::move(value));
-}
-
-std::string with_port(std::string text, uint16_t port) {
-  for (auto i = text.find(port_word); i != std::string::npos;
-       i = text.find(port_word, i))
-    text.replace(i, port_word.size(), std::to_string(port));
-  return text;
-}
-
 /// See ServiceSpec.
 constexpr int64_t default_capture_ms = 60'000;
 
-/// How much of the end of its output is reported with a failure.
-constexpr size_t told_bytes = 300;
+/// Time for the streams of a leaving process to end once they must.
+constexpr ms stream_grace{1'000};
 
-/// Returns the last lines of *file*, joined into one.
-std::string end_of(const std::filesystem::path& file) {
-  std::ifstream in{file, std::ios::binary | std::ios::ate};
-  auto size = in ? static_cast<int64_t>(in.tellg()) : 0;
-  std::string text(std::min<size_t>(told_bytes, static_cast<size_t>(size)),
-                   '\0');
-  in.seekg(size - static_cast<int64_t>(text.size()));
-  in.read(text.data(), static_cast<std::streamsize>(text.size()));
-  if (!in)
-    return {};
-  // Only whole lines, if there are any.
-  if (static_cast<size_t>(size) > text.size())
-    if (auto line = text.find('\n'); line + 1 < text.size())
-      text.erase(0, line + 1);
-  while (!text.empty() && text.back() == '\n')
-    text.pop_back();
-  for (auto i = text.find('\n'); i != std::string::npos;
-       i = text.find('\n', i + 3))
-    text.replace(i, 1, " | ");
-  return clean_utf8(text, told_bytes * 3);
-}
+/// Number of requests in a row that must time out before users are told.
+constexpr uint64_t most_timeouts = 2;
 
 std::string describe(const proto::CommandExited& x) {
   if (x.how_case() == proto::CommandExited::kSignal)
@@ -80,19 +40,6 @@ std::string describe(const proto::CommandExited& x) {
 }
 
 } // namespace
-
-uint16_t find_free_port() {
-  unique_fd fd{::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)};
-  sockaddr_in x{};
-  x.sin_family = AF_INET;
-  x.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  socklen_t size = sizeof(x);
-  auto* where = reinterpret_cast<sockaddr*>(&x);
-  if (::bind(fd.get(), where, size) != 0
-      || ::getsockname(fd.get(), where, &size) != 0)
-    return 0;
-  return ntohs(x.sin_port);
-}
 
 process_run_state::~process_run_state() {
   if (options.keeper)
@@ -109,57 +56,30 @@ process_run_state::~process_run_state() {
 
 void process_run_state::init(process_run_options xs) {
   options = std::move(xs);
-  auto& who = options.start.who;
-  log_file = options.folder
-             / (who.service + '-' + std::to_string(who.instance) + ".log");
+  log_file = service_log_file(options.folder, options.start.who);
   guard.emplace(log_file, options.output);
-  if (auto ready = prepare(); !ready)
+  if (auto ready = prepare_service_log(log_file); !ready)
     return finish(proto::SERVICE_FAILED, ready.error().message);
-  port = find_free_port();
-  if (port == 0)
-    return finish(proto::SERVICE_FAILED, "no port of 127.0.0.1 is free");
+  if (!options.start.spec.without_port()) {
+    port = find_free_port();
+    if (port == 0)
+      return finish(proto::SERVICE_FAILED, "no port of 127.0.0.1 is free");
+  }
   restored = !options.keeper;
   await_health();
   id = next_launch_id();
+  auto command = start_command_of(options.start, port);
+  command.set_id(id);
+  command.set_log_file(log_file.string());
+  // They do not linger: the next instance waits for them.
+  command.mutable_leftovers()->set_grace_ms(
+    static_cast<uint64_t>(options.term_grace.count()));
   self->monitor(options.launcher);
-  self->send(options.launcher,
-             launch_command{command(), caf::actor_cast<launch_observer>(self)});
+  self->send(
+    options.launcher,
+    launch_command{std::move(command), caf::actor_cast<launch_observer>(self)});
   running = true;
   say(proto::SERVICE_STARTING);
-}
-
-result<> process_run_state::prepare() {
-  if (auto made = make_folders(options.folder); !made)
-    return made;
-  std::error_code code;
-  if (std::filesystem::file_size(log_file, code) > most_log_bytes && !code)
-    std::filesystem::resize_file(log_file, 0, code);
-  return ok();
-}
-
-proto::StartCommand process_run_state::command() const {
-  auto& spec = options.start.spec;
-  proto::StartCommand x;
-  x.set_id(id);
-  for (auto& word : spec.command())
-    x.add_argv(with_port(word, port));
-  // A protobuf map has no order; this one is always the same.
-  std::map<std::string, std::string> environment(spec.environment().begin(),
-                                                 spec.environment().end());
-  for (auto& [key, value] : environment)
-    add(x, key, value);
-  add(x, "PORT", std::to_string(port));
-  add(x, "COPPICE_SERVICE", spec.name());
-  add(x, "COPPICE_INSTANCE", std::to_string(options.start.who.instance));
-  add(x, "COPPICE_EPOCH", std::to_string(options.start.epoch));
-  x.set_working_folder(spec.working_folder());
-  x.set_log_file(log_file.string());
-  // They do not linger: the next instance waits for them.
-  x.mutable_leftovers()->set_grace_ms(
-    static_cast<uint64_t>(options.term_grace.count()));
-  if (options.start.lease)
-    x.set_ends_at_ns(options.start.lease->at().count());
-  return x;
 }
 
 // -- handlers -----------------------------------------------------------------
@@ -169,20 +89,10 @@ void process_run_state::on_event(const proto::LaunchEvent& x) {
     case proto::LaunchEvent::kStarted: {
       if (leaving)
         break;
-      local_service here;
-      in_flight = here.in_flight;
-      here.epoch = options.start.epoch;
-      here.port = port;
-      here.lease = options.start.lease;
-      here.pid = x.started().pid();
-      auto& spec = options.start.spec;
-      here.memory_limit = spec.memory_limit();
-      here.health_path = spec.health_path();
-      if (spec.health_interval_ms() > 0)
-        here.health_interval_ms = spec.health_interval_ms();
-      if (spec.request_timeout_ms() > 0)
-        here.request_timeout_ms = spec.request_timeout_ms();
-      options.here.services->put(options.start.who, std::move(here));
+      served = local_service_of(options.start, port);
+      served.pid = x.started().pid();
+      served.launch = id;
+      options.here.services->put(options.start.who, served);
       self->delayed_send(self, options.tick, caf::tick_atom::value);
       break;
     }
@@ -215,7 +125,7 @@ void process_run_state::on_exited(const proto::CommandExited& x) {
   if (x.stopped())
     return finish(proto::SERVICE_STOPPED, "its node is being stopped");
   auto why = trouble.empty() ? describe(x) : trouble;
-  auto output = end_of(log_file);
+  auto output = end_of_service_log(log_file);
   finish(proto::SERVICE_FAILED,
          why + "; its output is in " + log_file.string() + " of its node"
            + (output.empty() ? "" : ", and ends with: " + output));
@@ -224,11 +134,21 @@ void process_run_state::on_exited(const proto::CommandExited& x) {
 void process_run_state::on_leave() {
   if (std::exchange(leaving, true) || over)
     return;
+  auto hangs = is_hung(findings());
   options.here.services->erase(options.start.who, options.start.epoch);
   say(proto::SERVICE_LEAVING);
-  auto longest = options.start.spec.request_timeout_ms();
-  leave_ends = self->clock().now() + ms{longest > 0 ? longest : 30'000};
-  next_capture = self->clock().now();
+  auto& spec = options.start.spec;
+  auto now = self->clock().now();
+  next_capture = streams_end = leave_ends = save_ends = now;
+  // One that hangs answers no request, and none for its state either.
+  if (!hangs) {
+    streams_end += drain_of(spec);
+    leave_ends += request_timeout_of(spec);
+    if (spec.has_drain_ms())
+      leave_ends = std::max(leave_ends, streams_end + stream_grace);
+    streams_end = std::min(streams_end, leave_ends - stream_grace);
+    save_ends = leave_ends + options.save_patience;
+  }
   await_requests();
 }
 
@@ -255,9 +175,10 @@ void process_run_state::await_requests() {
   if (over || stopped)
     return;
   auto now = self->clock().now();
+  if (now >= streams_end)
+    *served.ends_streams = true;
   auto unsaved = options.keeper && restored && !captured;
-  if (!has_done_its_work()
-      || (unsaved && now < leave_ends + options.save_patience)) {
+  if (!has_done_its_work() || (unsaved && now < save_ends)) {
     if (has_done_its_work() && now >= next_capture)
       capture();
     self->delayed_send(self, options.tick, caf::flush_atom::value);
@@ -279,33 +200,58 @@ void process_run_state::on_tick() {
   if (leaving)
     return;
   self->delayed_send(self, options.tick, caf::tick_atom::value);
-  auto unwell = options.here.services
-                  ->findings_of({options.start.who, options.start.epoch})
-                  .trouble;
-  auto healthy = unwell.empty();
-  if (said == proto::SERVICE_STARTING) {
-    if (healthy && restored)
-      return say(proto::SERVICE_READY);
-    if (healthy)
-      restore();
-    // Restoring its state has limits of its own.
-    if (keeping || self->clock().now() < start_ends)
-      return;
-    trouble = "it did not become healthy in time after its start: " + unwell;
-    leaving = true;
-    options.here.services->erase(options.start.who, options.start.epoch);
-    return stop(options.term_grace);
-  }
-  auto status = healthy ? proto::SERVICE_READY : proto::SERVICE_UNHEALTHY;
-  if (status != said)
-    say(status, healthy ? "" : "it is not healthy: " + unwell);
+  auto found = findings();
+  if (said == proto::SERVICE_STARTING)
+    return await_start(port == 0 ? "" : found.trouble);
+  if (is_hung(found))
+    say(proto::SERVICE_UNHEALTHY,
+        "it has not answered for more than "
+          + format_duration(hang_timeout_of(options.start.spec)));
+  else if (port != 0 && !found.trouble.empty())
+    say(proto::SERVICE_UNHEALTHY, "it is not healthy: " + found.trouble);
+  else if (served.answers->timeouts() >= most_timeouts)
+    say(proto::SERVICE_READY, {},
+        "all its requests time out after "
+          + format_duration(request_timeout_of(options.start.spec)));
+  else
+    say(proto::SERVICE_READY, {}, found.gauge_trouble);
   if (options.keeper && self->clock().now() >= next_capture)
     capture();
 }
 
+void process_run_state::await_start(const std::string& unwell) {
+  if (unwell.empty() && restored) {
+    // Tells a process that starts above its limit from one that has grown.
+    if (served.memory_limit > 0) {
+      auto sizes = group_meter{}.measure({{served.pid, id}});
+      options.here.services->record(key(), [&](auto& x) {
+        x.initial_memory = sizes[served.pid].memory_bytes;
+      });
+    }
+    return say(proto::SERVICE_READY);
+  }
+  if (unwell.empty())
+    restore();
+  // Restoring its state has limits of its own.
+  if (keeping || self->clock().now() < start_ends)
+    return;
+  trouble = "it did not become healthy in time after its start: " + unwell;
+  leaving = true;
+  options.here.services->erase(options.start.who, options.start.epoch);
+  stop(options.term_grace);
+}
+
+process_findings process_run_state::findings() const {
+  return options.here.services->findings_of(key());
+}
+
+bool process_run_state::is_hung(const process_findings& x) const {
+  auto limit = hang_timeout_of(options.start.spec);
+  return limit > ms{0} && x.silence >= limit;
+}
+
 void process_run_state::await_health() {
-  auto patience = options.start.spec.start_timeout_ms();
-  start_ends = self->clock().now() + ms{patience > 0 ? patience : 30'000};
+  start_ends = self->clock().now() + start_timeout_of(options.start.spec);
 }
 
 // -- its state ----------------------------------------------------------------
@@ -358,8 +304,7 @@ void process_run_state::capture() {
 
 bool process_run_state::has_done_its_work() const {
   return leaving
-         && (!in_flight || *in_flight == 0
-             || self->clock().now() >= leave_ends);
+         && (*served.in_flight == 0 || self->clock().now() >= leave_ends);
 }
 
 void process_run_state::on_captured(bool is_last, const std::string& problem) {
@@ -382,11 +327,16 @@ void process_run_state::stop(ms grace) {
   caf::anon_send(options.launcher, std::move(x));
 }
 
-void process_run_state::say(proto::ServiceStatus status, std::string why) {
+void process_run_state::say(proto::ServiceStatus status, std::string why,
+                            std::string warning) {
+  // The reason why it is unhealthy may differ with each check.
+  if (status == said && warning == warned)
+    return;
   said = status;
+  warned = warning;
   self->send(options.here.observer,
              instance_news{options.start.who, options.start.epoch, status,
-                           std::move(why)});
+                           std::move(why), std::move(warning)});
 }
 
 void process_run_state::finish(proto::ServiceStatus status, std::string why) {

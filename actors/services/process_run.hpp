@@ -51,8 +51,9 @@ struct process_run_options {
   std::chrono::milliseconds save_pause{1'000};
 };
 
-/// The state of PROCESS_RUN: a command that serves HTTP on a loopback port. Its
-/// health is not checked here but read from `local_services`.
+/// The state of PROCESS_RUN: a command that serves HTTP on a loopback port, or
+/// a daemon without one. Its health is not checked here but read from
+/// `local_services`.
 struct process_run_state {
   // -- constructors, destructors, and assignment operators --------------------
 
@@ -83,10 +84,17 @@ struct process_run_state {
 
   // -- parts of the handlers --------------------------------------------------
 
-  proto::StartCommand command() const;
+  instance_key key() const {
+    return {options.start.who, options.start.epoch};
+  }
 
-  /// Makes the output folder, and truncates output that is too large.
-  result<> prepare();
+  process_findings findings() const;
+
+  bool is_hung(const process_findings& x) const;
+
+  /// Reports it as ready once it is healthy and has its state.
+  /// @param unwell Why it is not healthy; empty if it is.
+  void await_start(const std::string& unwell);
 
   void on_exited(const proto::CommandExited& x);
 
@@ -112,7 +120,9 @@ struct process_run_state {
   /// Tells the launcher to stop the command.
   void stop(std::chrono::milliseconds grace);
 
-  void say(proto::ServiceStatus status, std::string why = {});
+  /// Reports a status, unless it has not changed.
+  void say(proto::ServiceStatus status, std::string why = {},
+           std::string warning = {});
 
   void finish(proto::ServiceStatus status, std::string why);
 
@@ -136,6 +146,9 @@ struct process_run_state {
   uint64_t id = 0;
 
   proto::ServiceStatus said = proto::SERVICE_PLACED;
+
+  /// The warning that was reported with it.
+  std::string warned;
 
   /// Deadline for becoming healthy.
   caf::actor_clock::time_point start_ends;
@@ -161,10 +174,14 @@ struct process_run_state {
 
   bool leaving = false;
 
-  /// Number of open requests. Once it leaves, they have until `leave_ends`.
-  std::shared_ptr<std::atomic<uint32_t>> in_flight;
+  /// Its entry in `local_services`, which shares its counters.
+  local_service served;
 
+  /// Once it leaves: deadlines for its streams, its other requests, and the
+  /// saving of its state.
+  caf::actor_clock::time_point streams_end;
   caf::actor_clock::time_point leave_ends;
+  caf::actor_clock::time_point save_ends;
 
   bool stopped = false;
 
@@ -176,8 +193,5 @@ struct process_run_state {
 process_run_actor::behavior_type
 process_run(observed_pointer<process_run_actor, process_run_state> self,
             process_run_options options);
-
-/// Returns a loopback port that nobody uses right now; 0 if there is none.
-uint16_t find_free_port();
 
 } // namespace coppice

@@ -7,6 +7,8 @@
 #include "actors/services/native_run.hpp"
 #include "actors/services/process_run.hpp"
 #include "runtime/os/log.hpp"
+#include "runtime/service/service_rules.hpp"
+#include "runtime/service/service_settings.hpp"
 
 #include <caf/actor_cast.hpp>
 
@@ -21,9 +23,6 @@ using ms = std::chrono::milliseconds;
 
 /// Longest lease that is accepted, whatever a manager says.
 constexpr ms longest_lease = std::chrono::hours{24};
-
-/// See ServiceSpec.
-constexpr int64_t default_request_timeout_ms = 30'000;
 
 bool is_end(proto::ServiceStatus x) {
   return x == proto::SERVICE_STOPPED || x == proto::SERVICE_FAILED;
@@ -54,7 +53,8 @@ void service_host_state::poll() {
   x.set_node(options.node);
   x.set_incarnation(options.incarnation);
   x.set_own_machine_only(own_machine_only);
-  for (auto& [who, y] : all)
+  x.set_knows_deploys(true);
+  for (auto& [key, y] : all)
     *x.add_reports() = y.report;
   question_mark mark{++last_question, now(), std::chrono::steady_clock::now()};
   // CLUSTER_LINK always answers.
@@ -99,7 +99,7 @@ void service_host_state::renew(const question_mark& question,
   end_unrenewed();
   confirmed = std::max(confirmed, question.asked);
   lease = std::min(ms{std::max<int64_t>(lease_ms, 0)}, longest_lease);
-  for (auto& [who, y] : all) {
+  for (auto& [key, y] : all) {
     if (!y.run || y.state.ending)
       continue;
     if (y.lease)
@@ -114,21 +114,20 @@ std::chrono::nanoseconds service_host_state::lease_ends() const {
 }
 
 void service_host_state::carry_out() {
-  std::map<service_instance, hosted_instance> has;
-  for (auto& [who, x] : all)
-    has.emplace(who, x.state);
+  std::map<instance_key, hosted_instance> has;
+  for (auto& [key, x] : all)
+    has.emplace(key, x.state);
   auto plan = plan_host(rows, options.node, options.incarnation, has);
-  for (auto& who : plan.forget)
-    all.erase(who);
-  for (auto& who : plan.end)
-    end(who, "it was moved or replaced");
-  for (auto& who : plan.leave) {
-    auto& x = all.at(who);
+  for (auto& key : plan.forget)
+    all.erase(key);
+  for (auto& key : plan.end)
+    end(key, "it was moved or replaced");
+  for (auto& key : plan.leave) {
+    auto& x = all.at(key);
     x.state.leaving = true;
-    log::info("service {} leaves this node", who.service);
+    log::info("service {} leaves this node", key.who.service);
     self->send(x.run, leave_service{});
-    self->delayed_send(self, options.leave_grace + x.work,
-                       leave_over{who, x.state.epoch});
+    self->delayed_send(self, options.leave_grace + x.work, leave_over{key});
   }
   for (auto& x : plan.start)
     start(*x.row, *x.place);
@@ -141,22 +140,16 @@ void service_host_state::start(const proto::ServiceRow& row,
   x.epoch = place.epoch();
   x.number = row.number();
   x.shard = row.shard();
-  x.spec = row.spec();
-  auto& y = all[x.who];
-  y = {};
-  y.state.epoch = x.epoch;
-  if (row.spec().exclusive()) {
+  x.spec = spec_at(row, place.revision());
+  auto& y = all[{x.who, x.epoch}];
+  if (x.spec.exclusive()) {
     y.lease = std::make_shared<lease_end>(options.boot_time);
     y.lease->set(lease_ends());
     x.lease = y.lease;
   }
-  y.is_sole
-    = row.spec().exclusive() || row.spec().form() == proto::PROCESS_SERVICE;
-  y.work
-    = ms{row.spec().request_timeout_ms() > 0 ? row.spec().request_timeout_ms()
-                                             : default_request_timeout_ms};
-  if (row.spec().form() == proto::PROCESS_SERVICE
-      && !row.spec().state_path().empty())
+  y.is_sole = x.spec.exclusive() || x.spec.form() == proto::PROCESS_SERVICE;
+  y.work = std::max(request_timeout_of(x.spec), drain_of(x.spec));
+  if (x.spec.form() == proto::PROCESS_SERVICE && !x.spec.state_path().empty())
     y.work += options.save_patience;
   y.report.set_service(x.who.service);
   y.report.set_instance(x.who.instance);
@@ -189,9 +182,7 @@ state_keeper_actor service_host_state::spawn_keeper(const instance_start& x) {
   how.place = {x.shard, x.number, x.epoch};
   how.path = x.spec.state_path();
   how.cluster = options.cluster;
-  how.patience
-    = ms{x.spec.request_timeout_ms() > 0 ? x.spec.request_timeout_ms()
-                                         : default_request_timeout_ms};
+  how.patience = request_timeout_of(x.spec);
   return options.threads
            ? self->spawn<caf::detached>(state_keeper, std::move(how))
            : self->spawn(state_keeper, std::move(how));
@@ -227,27 +218,27 @@ instance_actor service_host_state::spawn(instance_start x) {
 }
 
 void service_host_state::on_news(const instance_news& x) {
-  auto found = all.find(x.who);
-  if (found == all.end() || found->second.state.epoch != x.epoch
-      || found->second.state.over)
+  auto found = all.find({x.who, x.epoch});
+  if (found == all.end() || found->second.state.over)
     return;
   auto& y = found->second;
   y.state.over = is_end(x.status);
   if (x.status == proto::SERVICE_FAILED)
     log::warn("service {} failed: {}", x.who.service, x.why);
-  auto changed = y.report.status() != x.status || y.report.why() != x.why;
+  auto changed = y.report.status() != x.status || y.report.why() != x.why
+                 || y.report.warning() != x.warning;
   y.report.set_status(x.status);
   y.report.set_why(x.why);
+  y.report.set_warning(x.warning);
   // Also while this node stops: others may take over what has ended.
   if (changed)
     poll();
 }
 
 void service_host_state::on_leave_over(const leave_over& x) {
-  auto found = all.find(x.who);
-  if (found != all.end() && found->second.state.epoch == x.epoch
-      && !found->second.state.over)
-    end(x.who, "it did not stop in time");
+  auto found = all.find(x.key);
+  if (found != all.end() && !found->second.state.over)
+    end(x.key, "it did not stop in time");
 }
 
 void service_host_state::on_tick() {
@@ -256,17 +247,17 @@ void service_host_state::on_tick() {
 }
 
 void service_host_state::end_unrenewed() {
-  for (auto& [who, x] : all)
+  for (auto& [key, x] : all)
     if (x.lease && x.lease->is_over() && !x.state.over)
-      end(who, "its lease expired, because no manager answered in time");
+      end(key, "its lease expired, because no manager answered in time");
 }
 
 void service_host_state::on_down(const caf::down_msg& x) {
-  for (auto& [who, y] : all)
+  for (auto& [key, y] : all)
     if (y.run && y.run.address() == x.source) {
       y.run = nullptr;
       // It may have ended with an exception.
-      on_news({who, y.state.epoch, proto::SERVICE_FAILED,
+      on_news({key.who, key.epoch, proto::SERVICE_FAILED,
                "it ended by itself; see the log of its node"});
       break;
     }
@@ -277,28 +268,28 @@ void service_host_state::on_down(const caf::down_msg& x) {
     carry_out();
 }
 
-void service_host_state::end(const service_instance& who,
-                             const std::string& why) {
-  auto& x = all.at(who);
+void service_host_state::end(const instance_key& key, const std::string& why) {
+  auto& [who, epoch] = key;
+  auto& x = all.at(key);
   if (std::exchange(x.state.ending, true))
     return;
   log::warn("service {} is stopped on this node: {}", who.service, why);
-  options.services->erase(who, x.state.epoch);
+  options.services->erase(who, epoch);
   // Expires the lease, so that queued requests are not handled.
   if (x.lease)
     x.lease->set(std::chrono::nanoseconds{0});
   if (x.run)
     self->send(x.run, end_service{why});
   auto runs = x.run && x.is_sole;
-  on_news({who, x.state.epoch,
-           runs ? proto::SERVICE_UNHEALTHY : proto::SERVICE_STOPPED, why});
+  on_news({who, epoch, runs ? proto::SERVICE_UNHEALTHY : proto::SERVICE_STOPPED,
+           why});
 }
 
 void service_host_state::on_exit(const caf::exit_msg& x) {
   if (std::exchange(stopping, true))
     return;
   stop_reason = x.reason;
-  for (auto& [who, y] : all)
+  for (auto& [key, y] : all)
     if (y.run)
       self->send(y.run, leave_service{});
   self->delayed_send(self, options.stop_grace, caf::put_atom::value);
@@ -306,7 +297,7 @@ void service_host_state::on_exit(const caf::exit_msg& x) {
 }
 
 void service_host_state::look_whether_stopped() {
-  for (auto& [who, x] : all)
+  for (auto& [key, x] : all)
     if (x.run)
       return;
   // The cluster has been told of each end, or has not answered.
@@ -336,9 +327,9 @@ service_host(observed_pointer<service_host_impl, service_host_state> self,
     },
     [self](caf::tick_atom) { self->state.on_tick(); },
     [self](caf::put_atom) {
-      for (auto& [who, x] : self->state.all)
+      for (auto& [key, x] : self->state.all)
         if (x.run)
-          self->state.end(who, "it did not stop before its node had to");
+          self->state.end(key, "it did not stop before its node had to");
     },
   };
 }

@@ -36,8 +36,7 @@ struct listener_address {
 
 /// To SERVICE_HOST, from itself: the time for an instance to leave has passed.
 struct leave_over {
-  service_instance who;
-  uint64_t epoch = 0;
+  instance_key key;
 };
 
 /// SERVICE_HOST: runs what the cluster places on this node.
@@ -160,7 +159,7 @@ struct service_host_state {
   /// Ends an instance at once, and reports it as stopped once nothing of it
   /// runs. A native one that is not exclusive is reported immediately: its code
   /// may block, and its successor takes the journal from it.
-  void end(const service_instance& who, const std::string& why);
+  void end(const instance_key& key, const std::string& why);
 
   instance_actor spawn(instance_start x);
 
@@ -185,7 +184,7 @@ struct service_host_state {
   /// See ServicesRequest.
   bool own_machine_only = false;
 
-  std::map<service_instance, hosted> all;
+  std::map<instance_key, hosted> all;
 
   /// Latest answer of the cluster.
   proto::ServicesReply rows;

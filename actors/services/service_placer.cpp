@@ -4,11 +4,14 @@
 #include "actors/services/service_placer.hpp"
 
 #include "actors/replies.hpp"
+#include "actors/tasks/task_reads.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/service/service_rules.hpp"
+#include "runtime/service/service_settings.hpp"
 #include "storage/rows/node_list_rows.hpp"
 #include "storage/rows/service_tables.hpp"
 #include "storage/rows/task_tables.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -24,6 +27,24 @@ constexpr int64_t max_wait_ms = 10'000;
 constexpr auto drop_timeout = std::chrono::seconds{30};
 
 constexpr auto proof_timeout = std::chrono::seconds{20};
+
+/// Returns the name of the service that *x* is about.
+const std::string& service_in(const proto::ServiceRequest& x) {
+  switch (x.action_case()) {
+    case proto::ServiceRequest::kApply:
+      return x.apply().name();
+    case proto::ServiceRequest::kMove:
+      return x.move();
+    case proto::ServiceRequest::kStop:
+      return x.stop();
+    case proto::ServiceRequest::kStart:
+      return x.start();
+    case proto::ServiceRequest::kRestart:
+      return x.restart();
+    default:
+      return x.remove();
+  }
+}
 
 } // namespace
 
@@ -82,10 +103,14 @@ bool service_placer_state::has_changed() const {
 }
 
 void service_placer_state::add_configured() {
-  configured_waits = false;
-  for (auto& spec : options.configured) {
+  auto has_format = expect_format(*store, deploys_format).has_value();
+  for (auto& spec : std::exchange(options.configured, {})) {
     if (find(spec.name()))
       continue;
+    if (!has_format && has_deploy_keys(spec)) {
+      options.configured.push_back(spec);
+      continue;
+    }
     log::info("{} creates service {} from the configuration file", name,
               spec.name());
     proto::ServiceRequest x;
@@ -117,7 +142,8 @@ void service_placer_state::on_tick() {
   std::erase_if(failed_drops, [this](auto& x) {
     return x.first <= now() && dropping.erase(x.second) > 0;
   });
-  if (configured_waits && !loop.is_proposing() && reload() && shards > 0)
+  auto is_new = shards == 0 || !options.configured.empty();
+  if (is_new && !loop.is_proposing() && reload() && shards > 0)
     add_configured();
   if (!loop.is_proposing() && has_changed() && reload())
     schedule_dispatch();
@@ -227,6 +253,11 @@ service_placer_state::change(proto::ServiceRequest x) {
 result<proto::ServiceCommand>
 service_placer_state::command_of(const proto::ServiceRequest& x) {
   proto::ServiceCommand out;
+  auto& service = service_in(x);
+  if (x.has_stop() || x.has_start() || x.has_restart()
+      || has_deploy_keys(x.apply()))
+    if (auto known = expect_format(*store, deploys_format); !known)
+      return known.error();
   if (x.has_apply()) {
     if (auto checked = check_service(x.apply()); !checked)
       return error{checked.error().code, "service " + x.apply().name() + ": "
@@ -239,16 +270,19 @@ service_placer_state::command_of(const proto::ServiceRequest& x) {
     *out.mutable_applied() = x.apply();
     return out;
   }
-  auto& service = x.has_move() ? x.move() : x.remove();
   auto* row = find(service);
   if (!row)
     return error{ec::not_found, "there is no service " + service
                                   + "; 'coppice service list' lists them"};
   out.set_name(service);
-  if (x.has_remove()) {
+  if (x.has_remove())
     out.set_removed(true);
+  else if (x.has_stop() || x.has_start())
+    out.set_stopped(x.has_stop());
+  else if (x.has_restart())
+    out.set_restarted(x.revision() == 0 ? row->revision() : x.revision());
+  if (out.change_case() != proto::ServiceCommand::CHANGE_NOT_SET)
     return out;
-  }
   if (!x.has_move())
     return error{ec::protocol_violation,
                  "this version does not support this action"};
@@ -322,15 +356,7 @@ void service_placer_state::carry_out(const service_step& x) {
     return loop.schedule();
   }
   proto::Command out;
-  auto& command = *out.mutable_service();
-  command.set_name(x.service);
-  command.set_based_on(x.based_on);
-  if (x.kind == service_step::kind_type::erase)
-    command.set_erased(true);
-  else
-    command.mutable_placed();
-  for (auto& place : x.places)
-    *command.mutable_placed()->add_places() = place;
+  *out.mutable_service() = command_for(x);
   auto go_on = [this, x](const proto::Outcome& outcome) {
     auto& why
       = outcome.has_error() ? outcome.error() : outcome.service().error();

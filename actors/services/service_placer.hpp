@@ -139,7 +139,8 @@ struct service_placer_state {
 
   void on_dropped(const service_step& x, const proto::Reply& reply);
 
-  /// Creates the services from the config file that do not exist.
+  /// Creates the services from the config file that do not exist. Those that
+  /// need a newer format stay in `options.configured`.
   void add_configured();
 
   /// Adds an event that is only text.
@@ -188,9 +189,6 @@ struct service_placer_state {
 
   /// Promise of the proposed change; pending only if somebody waits for it.
   promise changing;
-
-  /// Whether the services from the config file still wait for the first shard.
-  bool configured_waits = true;
 
   leader_loop<service_placer_impl> loop;
 

@@ -86,11 +86,14 @@ std::string render_tree(const proto::TreeReply& x, unix_ms now);
 std::string render_status(const proto::Status& x, unix_ms now, size_t columns);
 
 /// Renders the table of `coppice service list`.
+/// @param memory The latest measurements of that vital.
 std::string render_services(const std::vector<proto::ServiceRow>& xs,
-                            unix_ms now);
+                            unix_ms now,
+                            const proto::HistoryReply& memory = {});
 
 /// Renders everything known about a service.
-std::string render_service(const proto::ServiceRow& row, unix_ms now);
+std::string render_service(const proto::ServiceRow& row, unix_ms now,
+                           const proto::HistoryReply& memory = {});
 
 /// Explains what happens to the attempts of a node that is being drained.
 std::string drain_note(const proto::Node& x, unix_ms now);

@@ -7,6 +7,7 @@
 #include "runtime/service/service_rules.hpp"
 
 #include <algorithm>
+#include <optional>
 
 // The tables of `coppice service`.
 
@@ -21,31 +22,70 @@ const char* form_name(const proto::ServiceRow& x) {
 std::string state_of(const proto::ServiceRow& row) {
   if (row.removed())
     return "leaving";
-  auto ready
-    = std::count_if(row.places().begin(), row.places().end(),
-                    [](auto& x) { return x.status() == proto::SERVICE_READY; });
-  return std::to_string(ready) + "/" + std::to_string(instances_of(row.spec()))
-         + " ready";
+  if (row.stopped())
+    return std::ranges::all_of(row.places(),
+                               [](auto& x) { return x.node().empty(); })
+             ? "stopped"
+             : "stopping";
+  return std::to_string(ready_instances(row)) + "/"
+         + std::to_string(instances_of(row.spec())) + " ready";
 }
 
-std::string place_state(const proto::ServicePlace& x) {
-  return x.node().empty() ? "waiting" : describe(x.status());
+std::string place_state(const proto::ServiceRow& row,
+                        const proto::ServicePlace& x) {
+  if (x.node().empty())
+    return row.stopped() ? "stopped" : "waiting";
+  return describe(x.status());
+}
+
+/// Returns the memory of the largest instance that runs, as `memory_limit` is
+/// for each; empty if none was measured.
+std::string memory_of(const proto::ServiceRow& row,
+                      const proto::HistoryReply& memory,
+                      std::optional<uint32_t> instance = {}) {
+  double most = 0;
+  for (auto& x : memory.series()) {
+    auto runs = std::ranges::any_of(row.places(), [&](auto& y) {
+      return y.instance() == x.instance() && is_staying(y);
+    });
+    if (x.of() == "service:" + row.spec().name() && runs
+        && instance.value_or(x.instance()) == x.instance())
+      most = std::max(most, x.vital().value());
+  }
+  return most > 0 ? render_bytes(static_cast<uint64_t>(most)) : "";
+}
+
+std::string restarts_of(const proto::ServiceRow& row) {
+  return std::to_string(row.failures() + row.regenerations())
+         + (row.failures() == 0
+              ? ""
+              : " (" + std::to_string(row.failures()) + " failed)");
 }
 
 /// Lists the problems of a service.
 std::string notes_of(const proto::ServiceRow& row) {
   std::string out;
+  auto add = [&](const std::string& text) {
+    out += printable(row.spec().name() + text) + "\n";
+  };
+  if (row.has_failed())
+    add(": revision " + std::to_string(row.failed().revision())
+        + " failed: " + row.failed().why());
+  if (row.deploy().has_good())
+    add(": replacing revision " + std::to_string(row.deploy().good().revision())
+        + ", " + std::to_string(proven_instances(row)) + " of "
+        + std::to_string(instances_of(row.spec())) + " done");
   for (auto& x : row.places())
-    if (!x.why().empty())
-      out += printable(row.spec().name()) + " " + std::to_string(x.instance())
-             + ": " + printable(x.why()) + "\n";
+    for (auto* text : {&x.why(), &x.warning()})
+      if (!text->empty())
+        add(" " + std::to_string(x.instance()) + ": " + *text);
   return out;
 }
 
 } // namespace
 
 std::string render_services(const std::vector<proto::ServiceRow>& xs,
-                            unix_ms now) {
+                            unix_ms now, const proto::HistoryReply& memory) {
   std::vector<std::vector<std::string>> rows;
   std::string notes;
   for (auto& row : xs) {
@@ -58,23 +98,33 @@ std::string render_services(const std::vector<proto::ServiceRow>& xs,
     }
     rows.push_back({row.spec().name(), form_name(row), state_of(row),
                     render_age(changed, now), std::to_string(row.revision()),
-                    nodes});
+                    nodes, memory_of(row, memory), restarts_of(row)});
     notes += notes_of(row);
   }
-  return render_table(
-           {"SERVICE", "FORM", "STATE", "SINCE", "REVISION", "NODES"}, rows)
+  return render_table({"SERVICE", "FORM", "STATE", "SINCE", "REVISION", "NODES",
+                       "MEMORY", "RESTARTS"},
+                      rows)
          + notes;
 }
 
-std::string render_service(const proto::ServiceRow& row, unix_ms now) {
+std::string render_service(const proto::ServiceRow& row, unix_ms now,
+                           const proto::HistoryReply& memory) {
   std::vector<std::vector<std::string>> rows;
   for (auto& x : row.places())
-    rows.push_back({std::to_string(x.instance()), place_state(x),
+    rows.push_back({std::to_string(x.instance()), place_state(row, x),
                     render_age(x.changed_ms(), now), x.node(),
-                    std::to_string(x.epoch()), x.address()});
-  return render_services({row}, now) + "\n"
-         + render_table(
-           {"INSTANCE", "STATE", "SINCE", "NODE", "EPOCH", "ADDRESS"}, rows)
+                    std::to_string(x.epoch()), x.address(),
+                    x.node().empty() || x.revision() == 0
+                      ? ""
+                      : std::to_string(x.revision()),
+                    memory_of(row, memory, x.instance())});
+  auto failure = row.last_failure().empty()
+                   ? ""
+                   : "last failure: " + printable(row.last_failure()) + "\n";
+  return render_services({row}, now, memory) + failure + "\n"
+         + render_table({"INSTANCE", "STATE", "SINCE", "NODE", "EPOCH",
+                         "ADDRESS", "REVISION", "MEMORY"},
+                        rows)
          + "\n" + printable(to_json(row.spec())) + "\n";
 }
 

@@ -46,6 +46,10 @@ http::response answer_move(const call&, const proto::Reply& x) {
 
 proto::ServiceRow without_secrets(proto::ServiceRow x) {
   x.mutable_spec()->clear_environment();
+  if (x.has_previous())
+    x.mutable_previous()->mutable_spec()->clear_environment();
+  if (x.deploy().has_good())
+    x.mutable_deploy()->mutable_good()->mutable_spec()->clear_environment();
   return x;
 }
 

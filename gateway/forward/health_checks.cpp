@@ -4,9 +4,9 @@
 #include "gateway/forward/health_checks.hpp"
 
 #include "runtime/os/log.hpp"
+#include "runtime/service/gauge_text.hpp"
 
 #include <algorithm>
-#include <string>
 #include <utility>
 
 namespace coppice::forward {
@@ -20,119 +20,173 @@ constexpr ms start_interval{100};
 
 constexpr ms least_patience{1'000};
 
+constexpr ms probe_interval{1'000};
+
+constexpr ms gauge_interval{2'000};
+
+constexpr ms gauge_patience{10'000};
+
+/// Time for which a gauge may have no value before users are told.
+constexpr ms gauge_grace{15'000};
+
+constexpr size_t most_gauge_bytes = size_t{8} << 20;
+
 ms interval_of(const local_service& x) {
   return ms{std::clamp<int64_t>(x.health_interval_ms, 10, 3'600'000)};
 }
 
+std::string path_of(const proto::ServiceGauge& x) {
+  return x.path().empty() ? "/metrics" : x.path();
+}
+
+result<double> value_of(const proto::ServiceGauge& x,
+                        const process_answer& page) {
+  if (!page.trouble.empty())
+    return error{ec::not_found, page.trouble};
+  if (page.status != 200)
+    return error{ec::not_found,
+                 "was answered with " + std::to_string(page.status)};
+  auto metric = parse_metric(x.metric());
+  if (!metric)
+    return metric.error();
+  return read_gauge(page.body, metric.value());
+}
+
+/// Records the gauges that are on the page at *path*.
+/// @returns Why one has no value; empty if all have one.
+std::string record_gauges(local_services& to, const instance_key& key,
+                          const std::vector<proto::ServiceGauge>& gauges,
+                          const std::string& path, const process_answer& page) {
+  std::string trouble;
+  for (auto& x : gauges) {
+    if (path_of(x) != path)
+      continue;
+    auto value = value_of(x, page);
+    if (!value) {
+      trouble = "its gauge " + x.name() + " is not measured: GET " + path + ' '
+                + value.error().message;
+      continue;
+    }
+    to.record(key, [&, now = value.value()](process_findings& y) {
+      y.gauges.insert({x.name(), {now, now}}).first->second.last = now;
+    });
+  }
+  return trouble;
+}
+
 } // namespace
 
-/// One health check.
-class health_checks::look : public delivery_listener {
-public:
-  /// @param question Describes the check to users.
-  look(std::weak_ptr<health_checks> to, service_instance who, uint64_t epoch,
-       std::string question)
-    : to_(std::move(to)),
-      who_(std::move(who)),
-      epoch_(epoch),
-      question_(std::move(question)) {
-    // nop
-  }
-
-  void on_answer(delivered x) override {
-    // The body does not matter.
-    if (auto link = link_.lock(); link && !x.is_whole)
-      link->abandon();
-    auto healthy = x.head.status >= 200 && x.head.status < 400;
-    tell(healthy ? "" : "was answered with " + std::to_string(x.head.status));
-  }
-
-  void on_part(std::string, bool) override {
-    // nop
-  }
-
-  void on_failure(failed_delivery x) override {
-    tell("failed: " + x.why);
-  }
-
-  void goes_by(const upstream_ptr& x) {
-    link_ = x;
-  }
-
-private:
-  /// @param outcome Empty if it is healthy.
-  void tell(const std::string& outcome) {
-    if (auto to = to_.lock())
-      to->heard(who_, epoch_, outcome.empty() ? "" : question_ + " " + outcome);
-  }
-
-  std::weak_ptr<health_checks> to_;
-  service_instance who_;
-  uint64_t epoch_;
-  std::string question_;
-  std::weak_ptr<upstream> link_;
-};
+bool health_checks::routine::begin(time now, ms pause) {
+  if (is_asked || now < next)
+    return false;
+  is_asked = true;
+  next = now + pause;
+  return true;
+}
 
 void health_checks::tick(time now) {
-  std::map<service_instance, entry> next;
+  std::map<instance_key, entry> next;
   for (auto& [who, what] : services_->all()) {
-    if (what.handle)
+    if (what.port == 0)
       continue;
-    entry x;
-    auto known = entries_.find(who);
-    if (known != entries_.end() && known->second.epoch == what.epoch)
-      x = known->second;
-    x.epoch = what.epoch;
-    if (!x.is_asked && now >= x.next) {
-      x.is_asked = true;
-      auto pause = interval_of(what);
-      x.next = now + (x.was_healthy ? pause : std::min(pause, start_interval));
-      ask(who, what);
-    }
-    next.emplace(who, x);
+    instance_key key{who, what.epoch};
+    next.insert(entries_.extract(key));
+    auto& x = next[key];
+    check_health(key, what, x, now);
+    if (x.has_started && what.hang_timeout_ms > 0)
+      check_silence(key, what, x, now);
+    if (x.has_started)
+      read_gauges(key, what, x, now);
   }
   entries_ = std::move(next);
 }
 
-void health_checks::ask(const service_instance& who,
-                        const local_service& what) {
-  auto patience = std::max(interval_of(what), least_patience);
-  auto address = "127.0.0.1:" + std::to_string(what.port);
-  auto question
-    = what.health_path.empty() ? "a connection" : "GET " + what.health_path;
-  auto to = std::make_shared<look>(weak_from_this(), who, what.epoch,
-                                   question + " to " + address
-                                     + ", the port in PORT,");
-  if (what.health_path.empty()) {
-    to->goes_by(links_.knock(address, patience, to));
-    return;
-  }
-  delivery x;
-  x.address = address;
-  x.head = "GET " + what.health_path
-           + " HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n";
-  x.fresh = true;
-  x.patience = patience;
-  to->goes_by(links_.deliver(std::move(x), to));
+void health_checks::ask(const instance_key& key, const local_service& what,
+                        const process_question& x,
+                        std::function<void(entry&, process_answer)> done) {
+  ask_process(links_, what, x,
+              [to = weak_from_this(), key, f = std::move(done)](auto answer) {
+                auto self = to.lock();
+                if (self && self->entries_.contains(key))
+                  f(self->entries_.at(key), std::move(answer));
+              });
 }
 
-void health_checks::heard(const service_instance& who, uint64_t epoch,
-                          std::string trouble) {
-  auto found = entries_.find(who);
-  if (found == entries_.end() || found->second.epoch != epoch)
+// -- health -------------------------------------------------------------------
+
+void health_checks::check_health(const instance_key& key,
+                                 const local_service& what, entry& x,
+                                 time now) {
+  auto pause = interval_of(what);
+  if (!x.health.begin(now,
+                      x.is_healthy ? pause : std::min(pause, start_interval)))
     return;
-  auto& x = found->second;
-  x.is_asked = false;
-  auto healthy = trouble.empty();
-  x.failures = healthy ? 0 : x.failures + 1;
+  auto request = what.health_path.empty() ? "" : "GET " + what.health_path;
+  auto question = (request.empty() ? "a connection" : request)
+                  + " to 127.0.0.1:" + std::to_string(what.port)
+                  + ", the port in PORT, ";
+  ask(key, what, {request, std::max(pause, least_patience)},
+      [this, key, question, meter = what.answers](entry& y, auto answer) {
+        auto failed = !answer.trouble.empty();
+        if (failed && answer.status == 0 && y.has_started)
+          meter->missed();
+        on_health(key, y, failed ? question + answer.trouble : "");
+      });
+}
+
+void health_checks::on_health(const instance_key& key, entry& x,
+                              const std::string& trouble) {
+  x.health.is_asked = false;
+  x.failures = trouble.empty() ? 0 : x.failures + 1;
   auto is_healthy
-    = healthy || (x.was_healthy && x.failures < most_failed_looks);
-  if (is_healthy != x.was_healthy)
-    log::info("instance {} of service {} is {}", who.instance, who.service,
+    = trouble.empty() || (x.is_healthy && x.failures < most_failed_looks);
+  if (is_healthy != x.is_healthy)
+    log::info("instance {} of service {} is {}", key.who.instance,
+              key.who.service,
               is_healthy ? "healthy" : "not healthy: " + trouble);
-  x.was_healthy = is_healthy;
-  services_->record({who, epoch},
+  x.is_healthy = is_healthy;
+  x.has_started = x.has_started || is_healthy;
+  services_->record(key,
                     [&](auto& y) { y.trouble = is_healthy ? "" : trouble; });
+}
+
+void health_checks::check_silence(const instance_key& key,
+                                  const local_service& what, entry& x,
+                                  time now) {
+  x.hang.look(now, what.answers->signs(), what.answers->is_awaited());
+  services_->record(key, [&](auto& y) { y.silence = x.hang.silence(); });
+  // Unlike a health check, a probe waits for a slow answer.
+  auto patience = ms{std::min<int64_t>(what.hang_timeout_ms, 86'400'000)};
+  if (x.hang.needs_probe(patience) && x.probe.begin(now, probe_interval))
+    ask(key, what,
+        {what.health_path.empty() ? "HEAD /" : "GET " + what.health_path,
+         patience},
+        [](entry& y, auto) { y.probe.is_asked = false; });
+}
+
+// -- gauges -------------------------------------------------------------------
+
+void health_checks::read_gauges(const instance_key& key,
+                                const local_service& what, entry& x, time now) {
+  std::string trouble;
+  for (auto& gauge : what.gauges) {
+    auto path = path_of(gauge);
+    auto& known = x.pages.try_emplace(path, page{{}, now, {}}).first->second;
+    if (now >= known.fine + gauge_grace && !known.trouble.empty())
+      trouble = known.trouble;
+    if (!known.reading.begin(now, gauge_interval))
+      continue;
+    ask(key, what, {"GET " + path, gauge_patience, most_gauge_bytes},
+        [this, key, path, now, gauges = what.gauges](entry& y, auto answer) {
+          auto& read = y.pages[path];
+          read.reading.is_asked = false;
+          read.trouble = record_gauges(*services_, key, gauges, path, answer);
+          if (read.trouble.empty())
+            read.fine = now;
+        });
+  }
+  if (!what.gauges.empty())
+    services_->record(key, [&](auto& y) { y.gauge_trouble = trouble; });
 }
 
 } // namespace coppice::forward

@@ -4,9 +4,11 @@
 #include "runtime/health/attention.hpp"
 
 #include "runtime/health/regeneration/regeneration_rules.hpp"
+#include "runtime/service/service_rules.hpp"
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <string>
 #include <tuple>
 #include <utility>
@@ -162,17 +164,58 @@ bool is_well(const proto::ServicePlace& x) {
          || x.status() == proto::SERVICE_LEAVING;
 }
 
+/// Names what users should know about a service, even if all of it answers.
+void look_at_revisions(const proto::ServiceRow& x, concerns& out) {
+  auto& name = x.spec().name();
+  auto add = [&](auto weight, int64_t since_ms, const std::string& text,
+                 const char* verb) {
+    out.add(weight, since_ms, "service " + name + text,
+            std::string{"coppice service "} + verb + ' ' + name,
+            "/v1/services/" + name);
+  };
+  if (x.stopped())
+    return add(proto::Concern::NOTICE, 0, " is stopped", "start");
+  auto revision = "revision " + std::to_string(x.revision());
+  if (x.has_failed())
+    add(proto::Concern::WARNING, x.failed().at_ms(),
+        " is back at " + revision + ", because revision "
+          + std::to_string(x.failed().revision())
+          + " failed: " + x.failed().why(),
+        "logs");
+  if (x.deploy().has_good())
+    add(proto::Concern::NOTICE, 0,
+        ": " + revision + " is being deployed, "
+          + std::to_string(proven_instances(x)) + " of "
+          + plural(instances_of(x.spec()), "instance") + " done",
+        "show");
+  std::set<std::string> told;
+  for (auto& place : x.places())
+    if (!place.warning().empty() && told.insert(place.warning()).second)
+      add(proto::Concern::WARNING, 0,
+          '/' + std::to_string(place.instance()) + ": " + place.warning(),
+          "show");
+}
+
 void look_at_service(const proto::ServiceRow& x, concerns& out) {
   if (x.removed())
     return;
+  look_at_revisions(x, out);
+  if (x.stopped())
+    return;
   auto& name = x.spec().name();
-  auto ready = 0;
-  const proto::ServicePlace* bad = nullptr;
+  std::set<uint32_t> all;
+  std::set<uint32_t> well;
   for (auto& place : x.places()) {
-    ready += is_well(place) ? 1 : 0;
-    if (!is_well(place) && (bad == nullptr || bad->why().empty()))
-      bad = &place;
+    all.insert(place.instance());
+    if (is_well(place))
+      well.insert(place.instance());
   }
+  auto ready = well.size();
+  const proto::ServicePlace* bad = nullptr;
+  for (auto& place : x.places())
+    if (!well.contains(place.instance())
+        && (bad == nullptr || bad->why().empty()))
+      bad = &place;
   if (bad == nullptr && ready > 0)
     return;
   auto why = bad == nullptr || bad->why().empty()
@@ -180,11 +223,10 @@ void look_at_service(const proto::ServiceRow& x, concerns& out) {
                : ": " + bad->why();
   out.add(ready == 0 ? proto::Concern::TROUBLE : proto::Concern::WARNING,
           bad ? bad->changed_ms() : 0,
-          ready == 0
-            ? "service " + name + " does not answer" + why
-            : "service " + name + ": " + std::to_string(ready) + " of "
-                + plural(static_cast<uint64_t>(x.places_size()), "instance")
-                + " answer" + (ready == 1 ? "s" : "") + why,
+          ready == 0 ? "service " + name + " does not answer" + why
+                     : "service " + name + ": " + std::to_string(ready) + " of "
+                         + plural(all.size(), "instance") + " answer"
+                         + (ready == 1 ? "s" : "") + why,
           "coppice service show " + name, "/v1/services/" + name);
 }
 

@@ -36,10 +36,20 @@ std::string of_token(const proto::TokenCommand& x) {
 }
 
 std::string of_service(const proto::ServiceRequest& x) {
-  if (x.has_apply())
-    return "apply service " + x.apply().name();
-  return x.has_remove() ? "remove service " + x.remove()
-                        : "move service " + x.move();
+  switch (x.action_case()) {
+    case proto::ServiceRequest::kApply:
+      return "apply service " + x.apply().name();
+    case proto::ServiceRequest::kRemove:
+      return "remove service " + x.remove();
+    case proto::ServiceRequest::kStop:
+      return "stop service " + x.stop();
+    case proto::ServiceRequest::kStart:
+      return "start service " + x.start();
+    case proto::ServiceRequest::kRestart:
+      return "restart service " + x.restart();
+    default:
+      return "move service " + x.move();
+  }
 }
 
 template <class Names>

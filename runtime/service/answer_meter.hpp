@@ -38,6 +38,11 @@ public:
     is_awaited_ = false;
   }
 
+  /// Records a health check that got no answer.
+  void missed() noexcept {
+    is_awaited_ = true;
+  }
+
   /// Records whether the answer to a request began in time.
   void judge(bool in_time) noexcept {
     if (in_time)
@@ -51,7 +56,7 @@ public:
     return heard_;
   }
 
-  /// Returns whether a request has begun since the last sign of life.
+  /// Returns whether it was asked anything since the last sign of life.
   bool is_awaited() const noexcept {
     return is_awaited_;
   }

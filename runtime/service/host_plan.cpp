@@ -3,6 +3,10 @@
 
 #include "runtime/service/host_plan.hpp"
 
+#include "runtime/service/service_rules.hpp"
+
+#include <set>
+
 namespace coppice {
 
 namespace {
@@ -16,35 +20,33 @@ bool is_to_leave(const proto::ServicePlace& x) {
 
 host_plan plan_host(const proto::ServicesReply& rows, const std::string& node,
                     uint64_t incarnation,
-                    const std::map<service_instance, hosted_instance>& has) {
+                    const std::map<instance_key, hosted_instance>& has) {
   host_plan result;
-  std::map<service_instance, host_plan::placed> wanted;
+  std::map<instance_key, host_plan::placed> wanted;
   for (auto& row : rows.services())
     for (auto& place : row.places())
       if (place.node() == node && place.incarnation() == incarnation)
-        wanted[{row.spec().name(), place.instance()}] = {&row, &place};
-  for (auto& [who, x] : has) {
-    auto found = wanted.find(who);
-    auto is_same
-      = found != wanted.end() && found->second.place->epoch() == x.epoch;
-    if (!is_same && x.over)
-      result.forget.push_back(who);
-    else if (!is_same && !x.ending)
-      result.end.push_back(who);
-    else if (is_same && !x.leaving && !x.ending && !x.over
-             && is_to_leave(*found->second.place))
-      result.leave.push_back(who);
+        wanted[{{row.spec().name(), place.instance()}, place.epoch()}]
+          = {&row, &place};
+  // An epoch that has lost its place must end here before the next one begins.
+  std::set<service_instance> blocked;
+  for (auto& [key, x] : has) {
+    auto found = wanted.find(key);
+    if (found == wanted.end() && x.over) {
+      result.forget.push_back(key);
+    } else if (found == wanted.end()) {
+      blocked.insert(key.who);
+      if (!x.ending)
+        result.end.push_back(key);
+    } else if (!x.leaving && !x.ending && !x.over
+               && is_to_leave(*found->second.place)) {
+      result.leave.push_back(key);
+    }
   }
-  for (auto& [who, x] : wanted) {
-    // An old epoch must have ended here before the next one begins.
-    auto known = has.find(who);
-    auto is_free
-      = known == has.end()
-        || (known->second.over && known->second.epoch != x.place->epoch());
-    if (is_free && !is_to_leave(*x.place)
-        && x.place->status() != proto::SERVICE_FAILED)
+  for (auto& [key, x] : wanted)
+    if (!has.contains(key) && !blocked.contains(key.who)
+        && is_staying(*x.place))
       result.start.push_back(x);
-  }
   return result;
 }
 

@@ -15,7 +15,6 @@ namespace coppice {
 
 /// An instance on this node, remembered until the cluster knows of its end.
 struct hosted_instance {
-  uint64_t epoch = 0;
   /// It was told to leave.
   bool leaving = false;
   /// It was told to end at once.
@@ -33,11 +32,11 @@ struct host_plan {
 
   std::vector<placed> start;
   /// Instances that must be told to leave.
-  std::vector<service_instance> leave;
+  std::vector<instance_key> leave;
   /// Instances to end at once: another epoch of them is elsewhere by now.
-  std::vector<service_instance> end;
+  std::vector<instance_key> end;
   /// Instances that have ended, as the cluster already knows.
-  std::vector<service_instance> forget;
+  std::vector<instance_key> forget;
 };
 
 /// Compares what a node has with the rows that the cluster sent it.
@@ -45,6 +44,6 @@ struct host_plan {
 /// @param incarnation Number of the node's current start.
 host_plan plan_host(const proto::ServicesReply& rows, const std::string& node,
                     uint64_t incarnation,
-                    const std::map<service_instance, hosted_instance>& has);
+                    const std::map<instance_key, hosted_instance>& has);
 
 } // namespace coppice

@@ -112,8 +112,12 @@ struct process_findings {
   std::chrono::milliseconds silence{0};
   /// Its memory when it became ready; 0 if it has not.
   uint64_t initial_memory = 0;
-  /// Latest values of its gauges, by name.
-  std::map<std::string, double> gauges{};
+  struct gauge_values {
+    double first = 0;
+    double last = 0;
+  };
+  /// By name.
+  std::map<std::string, gauge_values> gauges{};
   /// Why a gauge has had no value for a while; empty if all have one.
   std::string gauge_trouble{};
 };

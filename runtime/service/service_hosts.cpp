@@ -5,6 +5,7 @@
 
 #include "runtime/health/node_card.hpp"
 #include "runtime/health/node_rules.hpp"
+#include "runtime/service/service_settings.hpp"
 #include "runtime/spec/label_rules.hpp"
 
 #include <algorithm>
@@ -28,7 +29,8 @@ std::vector<label_rule> rules_of(const proto::ServiceSpec& spec) {
 bool is_same(const proto::ServiceReport& x, const proto::ServiceReport& y) {
   return x.service() == y.service() && x.instance() == y.instance()
          && x.epoch() == y.epoch() && x.status() == y.status()
-         && x.address() == y.address() && x.why() == y.why();
+         && x.address() == y.address() && x.why() == y.why()
+         && x.warning() == y.warning();
 }
 
 } // namespace
@@ -69,6 +71,7 @@ bool service_hosts::heard(const proto::ServicesRequest& x, time_point now) {
   known.asked = now;
   known.known = x.known();
   known.own_machine_only = x.own_machine_only();
+  known.knows_deploys = x.knows_deploys();
   known.reports.assign(x.reports().begin(), x.reports().end());
   return !same;
 }
@@ -169,6 +172,17 @@ bool service_hosts::may_have_more(const listed_node& x, time_point now) const {
   return is_reachable(x, now) && !keeps_services_away(x.row);
 }
 
+std::optional<service_hosts::candidate>
+service_hosts::candidate_for(const listed_node& x,
+                             const proto::ServiceSpec& spec) const {
+  auto& start = x.row.start;
+  auto& host = *find(start.node, start.incarnation);
+  if (!host.knows_deploys && has_deploy_keys(spec))
+    return std::nullopt;
+  return candidate{start.node, start.incarnation, host.own_machine_only,
+                   host.knows_deploys};
+}
+
 std::vector<service_hosts::candidate>
 service_hosts::candidates(const proto::ServiceSpec& spec,
                           time_point now) const {
@@ -176,7 +190,8 @@ service_hosts::candidates(const proto::ServiceSpec& spec,
   std::vector<candidate> out;
   for (auto& [node, x] : list_)
     if (may_have_more(x, now) && labels_match(rules, x.labels))
-      out.push_back({node, x.row.start.incarnation, is_for_own_machine(node)});
+      if (auto y = candidate_for(x, spec))
+        out.push_back(std::move(*y));
   return out;
 }
 
@@ -188,8 +203,14 @@ service_hosts::former(const std::string& node, const proto::ServiceSpec& spec,
       || sends_services_away(x->second.row)
       || !labels_match(rules_of(spec), x->second.labels))
     return std::nullopt;
-  return candidate{node, x->second.row.start.incarnation,
-                   is_for_own_machine(node)};
+  return candidate_for(x->second, spec);
+}
+
+bool service_hosts::is_expected(const std::string& node, time_point now) const {
+  auto x = list_.find(node);
+  return !settled(now) && x != list_.end()
+         && x->second.row.state == node_state::healthy
+         && !hosts_.contains(node);
 }
 
 std::string service_hosts::why_none(const proto::ServiceSpec& spec,
@@ -201,7 +222,10 @@ std::string service_hosts::why_none(const proto::ServiceSpec& spec,
     if (!may_have_more(x, now))
       continue;
     any = true;
-    if (auto why = explain_mismatch(rules, x.labels); why && mismatch.empty())
+    auto why = explain_mismatch(rules, x.labels);
+    if (!why && !candidate_for(x, spec))
+      return "node " + node + " runs a version that does not know all its keys";
+    if (why && mismatch.empty())
       mismatch = node + " does not meet " + *why;
   }
   if (!any)

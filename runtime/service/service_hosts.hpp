@@ -109,9 +109,11 @@ public:
     uint64_t incarnation = 0;
     /// See ServicesRequest.
     bool own_machine_only = false;
+    bool knows_deploys = false;
   };
 
-  /// Returns the available nodes that match the labels of *spec*.
+  /// Returns the available nodes that match the labels of *spec*, and know its
+  /// keys.
   std::vector<candidate> candidates(const proto::ServiceSpec& spec,
                                     time_point now) const;
 
@@ -126,6 +128,9 @@ public:
     return now >= began_ + limits_.grace;
   }
 
+  /// Returns whether *node* is healthy, but has yet to find this leader.
+  bool is_expected(const std::string& node, time_point now) const;
+
   /// Returns why no node may have *spec*, as a human-readable clause.
   std::string why_none(const proto::ServiceSpec& spec, time_point now) const;
 
@@ -138,6 +143,7 @@ private:
     time_point asked{};
     uint64_t known = 0;
     bool own_machine_only = false;
+    bool knows_deploys = false;
     std::vector<proto::ServiceReport> reports;
   };
 
@@ -154,6 +160,10 @@ private:
   bool is_reachable(const listed_node& x, time_point now) const;
 
   bool may_have_more(const listed_node& x, time_point now) const;
+
+  /// Returns a reachable node as a candidate, if it knows the keys of *spec*.
+  std::optional<candidate> candidate_for(const listed_node& x,
+                                         const proto::ServiceSpec& spec) const;
 
   // -- member variables -------------------------------------------------------
 

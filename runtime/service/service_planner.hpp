@@ -6,6 +6,7 @@
 #include "proto/service.pb.h"
 #include "runtime/error.hpp"
 #include "runtime/service/service_hosts.hpp"
+#include "runtime/service/service_look.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -27,6 +28,10 @@ struct service_step {
     drop,
     /// Erase the row.
     erase,
+    /// End the deploy: all instances have proven its revision.
+    finish,
+    /// End the deploy, and return to the last good revision.
+    give_up,
   };
 
   kind_type kind = kind_type::place;
@@ -37,9 +42,15 @@ struct service_step {
   /// With `drop`: location of the journal.
   uint32_t number = 0;
   uint32_t shard = 0;
+  /// With `give_up`: the reason.
+  std::string why{};
   /// What happened, in sentences for users, if it is of interest.
   std::vector<std::string> notes{};
 };
+
+/// Returns the command for any step but `drop`.
+/// @relates service_step
+proto::ServiceCommand command_for(const service_step& x);
 
 /// How soon a failed service is tried again.
 struct service_retry_limits {
@@ -47,12 +58,16 @@ struct service_retry_limits {
   std::chrono::milliseconds backoff_max{60'000};
   /// Time that an instance must be ready for its start to count as successful.
   std::chrono::milliseconds settled{60'000};
+  /// Time that an instance serves beside its ready successor, so that all
+  /// gateways know the successor.
+  std::chrono::milliseconds handover{1'000};
 };
 
 /// Decides where services run.
 ///
 /// Everything durable is in the rows. The planner remembers only how often
-/// something failed, so a new leader may begin with a fresh one. It moves
+/// something failed and how long it has been ready, so a new leader may begin
+/// with a fresh one. It moves
 /// nothing that works. Pure: the caller passes in the time, and carries out one
 /// step at a time.
 class service_planner {
@@ -98,54 +113,87 @@ private:
   /// Identifies a place by service and instance.
   using place_name = std::pair<uint32_t, uint32_t>;
 
+  using look = service_look;
+
   /// Failures of an instance.
   struct record {
     uint32_t failures = 0;
-    /// Epoch of its place at the last look.
-    uint64_t epoch = 0;
-    bool failed = false;
+    /// The revision that failed; another one need not wait.
+    uint64_t revision = 0;
     /// Node where it failed; it does not return there before *due*.
     std::string where{};
     time_point due{};
-    std::optional<time_point> ready_since{};
   };
 
-  /// The service that is being looked at.
-  struct look;
+  /// What was seen of one place.
+  struct life {
+    std::optional<time_point> first_ready{};
+    /// Set while it is ready.
+    std::optional<time_point> ready_since{};
+    /// Whether its failure is in its record.
+    bool failed = false;
+  };
 
-  // -- modifiers --------------------------------------------------------------
+  // -- steps and reports: service_planner.cpp ---------------------------------
 
-  void remember(const look& x);
-
-  void look_at(look& x);
+  std::optional<service_step> next_of(const proto::ServiceRow& row,
+                                      bool is_dropped, time_point now);
 
   /// Merges the report of its node into a place.
   void merge_report(look& x, proto::ServicePlace& place);
 
-  /// Removes places where nothing runs any more.
+  void remember(const look& x, const proto::ServicePlace& place);
+
+  bool has_been_ready(const look& x, const proto::ServicePlace& place,
+                      std::chrono::milliseconds span) const;
+
+  /// Returns the record of an instance that must not start yet with this
+  /// revision, or null.
+  const record* pause_of(const look& x, uint32_t instance,
+                         uint64_t revision) const;
+
+  /// Returns why the revision on trial has failed; empty if it has not.
+  std::string deploy_failure(const look& x) const;
+
+  /// Returns whether nothing runs at a place any more.
+  bool has_ended(const look& x, const proto::ServicePlace& place) const;
+
   void clear_ended(look& x);
 
-  /// Tells instances to leave that must move, or are not wanted.
-  void ask_to_leave(look& x);
+  // -- what leaves and comes: service_replacing.cpp ---------------------------
+
+  /// Tells one of the two places of an instance to leave once it may.
+  void settle_overlaps(look& x);
+
+  /// Tells instances to leave that must be replaced or are not wanted, or gives
+  /// them a successor.
+  void replace(look& x);
+
+  /// Returns whether it is the turn of *place* to be replaced.
+  bool is_due(look& x, proto::ServicePlace& place) const;
 
   /// Assigns nodes to instances that have no place.
   void give(look& x);
 
   void give(look& x, proto::ServicePlace& place);
 
-  /// Returns whether an instance has just failed on *node*.
-  bool backs_off(const look& x, uint32_t instance,
-                 const std::string& node) const;
+  /// Returns the next place of an instance, if any node may have it.
+  std::optional<proto::ServicePlace> choose(const look& x, uint32_t instance,
+                                            const service_origin& from) const;
 
-  /// Returns the best node for an instance, if any may have it.
-  std::optional<service_hosts::candidate> choose(const look& x,
-                                                 uint32_t instance) const;
+  /// Returns the best node for an instance with this revision.
+  std::optional<service_hosts::candidate>
+  choose(const look& x, uint32_t instance, const service_origin& from,
+         uint64_t revision) const;
 
   // -- member variables -------------------------------------------------------
 
   service_retry_limits retry_;
 
   std::map<place_name, record> records_;
+
+  /// By epoch.
+  std::map<uint64_t, life> lives_;
 
   /// Number of places on each node.
   std::map<std::string, size_t> load_;

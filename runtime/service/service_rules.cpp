@@ -150,6 +150,12 @@ result<> check_combination(const proto::ServiceSpec& x) {
     if (y.is_set && y.needs_port && x.without_port())
       return wrong(y.name, "a service with 'port = none' serves no HTTP");
   }
+  auto names_port = [](auto& y) { return y.find(port_word) != y.npos; };
+  if (x.without_port()
+      && (std::ranges::any_of(x.command(), names_port)
+          || std::any_of(x.environment().begin(), x.environment().end(),
+                         [&](auto& y) { return names_port(y.second); })))
+    return wrong("port", "it is none, so nothing can replace {port}");
   if (x.overlap() && x.exclusive())
     return wrong("overlap", "an exclusive service never runs twice at a time");
   if (x.overlap() && !x.state_path().empty())
@@ -254,6 +260,34 @@ uint32_t journal_shard(std::string_view service, uint32_t shards) {
 bool is_over(const proto::ServicePlace& x) {
   return x.status() == proto::SERVICE_STOPPED
          || x.status() == proto::SERVICE_FAILED;
+}
+
+bool is_staying(const proto::ServicePlace& x) {
+  return !x.node().empty() && !is_over(x)
+         && x.status() != proto::SERVICE_LEAVING;
+}
+
+const proto::ServiceSpec& spec_at(const proto::ServiceRow& row,
+                                  uint64_t revision) {
+  auto& good = row.deploy().good();
+  return revision != 0 && revision == good.revision() ? good.spec()
+                                                      : row.spec();
+}
+
+uint32_t ready_instances(const proto::ServiceRow& row) {
+  std::set<uint32_t> ready;
+  for (auto& x : row.places())
+    if (x.status() == proto::SERVICE_READY)
+      ready.insert(x.instance());
+  return static_cast<uint32_t>(ready.size());
+}
+
+uint32_t proven_instances(const proto::ServiceRow& row) {
+  std::set<uint32_t> proven;
+  for (auto& x : row.places())
+    if (x.is_proven() && x.revision() == row.revision() && is_staying(x))
+      proven.insert(x.instance());
+  return static_cast<uint32_t>(proven.size());
 }
 
 const char* describe(proto::ServiceStatus x) noexcept {

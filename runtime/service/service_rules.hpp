@@ -17,6 +17,9 @@ inline constexpr uint32_t max_service_instances = 100;
 /// Maximum size of the address that an instance announces.
 inline constexpr size_t max_service_address_bytes = 300;
 
+/// Stands for the port in the command and the environment of a process.
+inline constexpr std::string_view port_word = "{port}";
+
 /// Name of the measurement that says how long a process has not answered.
 inline constexpr auto silence_vital = "silence";
 
@@ -42,6 +45,20 @@ uint32_t journal_shard(std::string_view service, uint32_t shards);
 
 /// Returns whether an instance has ended for good in its epoch.
 bool is_over(const proto::ServicePlace& x);
+
+/// Returns whether an instance has a node, and has neither ended nor been asked
+/// to leave.
+bool is_staying(const proto::ServicePlace& x);
+
+/// Returns the spec that an instance with this revision starts with.
+const proto::ServiceSpec& spec_at(const proto::ServiceRow& row,
+                                  uint64_t revision);
+
+/// Returns the number of instances that are ready, with one place or two.
+uint32_t ready_instances(const proto::ServiceRow& row);
+
+/// Returns the number of instances that have proven the current revision.
+uint32_t proven_instances(const proto::ServiceRow& row);
 
 /// Returns the name of *x* as shown to users.
 const char* describe(proto::ServiceStatus x) noexcept;

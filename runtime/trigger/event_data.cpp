@@ -24,8 +24,9 @@ constexpr size_t max_name_bytes = 64;
 
 const std::vector<std::string>& own_events() {
   static const std::vector<std::string> names{
-    "cluster-start", "node-registered",  "node-down",
-    "node-left",     "node-regenerated", "service-moved"};
+    "cluster-start",  "node-registered",  "node-down",
+    "node-left",      "node-regenerated", "service-moved",
+    "service-failed", "service-deployed", "service-deploy-failed"};
   return names;
 }
 

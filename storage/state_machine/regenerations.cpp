@@ -101,13 +101,25 @@ void forget_oldest(context ctx, const std::vector<proto::RegenerationRow>& all,
 }
 
 /// Returns the place of an instance in the row of its service.
+/// @param epoch 0: any.
 proto::ServicePlace* find_place(std::optional<proto::ServiceRow>& service,
-                                uint32_t instance) {
+                                uint32_t instance, uint64_t epoch) {
   if (service && !service->removed())
     for (auto& place : *service->mutable_places())
-      if (place.instance() == instance && !place.node().empty())
+      if (place.instance() == instance && !place.node().empty()
+          && (epoch == 0 || epoch == place.epoch()))
         return &place;
   return nullptr;
+}
+
+/// Makes the SERVICE_PLACER replace an instance.
+void mark_for_renewal(context ctx, const proto::RegenerationRow& row,
+                      proto::ServiceRow& service, proto::ServicePlace& place) {
+  if (get_format(ctx.view) < deploys_format)
+    return place.set_revision(0);
+  place.set_renewal(row.cause() == proto::LIMIT ? proto::RENEW_AT_ONCE
+                                                : proto::RENEW_IN_TURN);
+  service.set_regenerations(service.regenerations() + 1);
 }
 
 /// Returns a regeneration that must end first, or null.
@@ -128,7 +140,8 @@ void begin(regeneration_change& x, proto::RegenerationRow row) {
   proto::ServicePlace* place = nullptr;
   if (is_of_service(row)) {
     service = get_service(ctx.view, row.service());
-    place = find_place(service, row.instance());
+    place = find_place(service, row.instance(),
+                       get_format(ctx.view) < deploys_format ? 0 : row.epoch());
     if (!place || place->node() != row.node())
       return x.refuse(ec::not_found, "there is no " + describe_target(row));
     row.set_epoch(place->epoch());
@@ -151,8 +164,7 @@ void begin(regeneration_change& x, proto::RegenerationRow row) {
   forget_oldest(ctx, all, row);
   put_regeneration(ctx.view, row);
   if (place) {
-    // The SERVICE_PLACER lets the instance leave and gives it a new place.
-    place->set_revision(0);
+    mark_for_renewal(ctx, row, *service, *place);
     write_service(ctx, get_services_head(ctx.view), std::move(*service));
     write_event(ctx, event_of(row));
   } else {

@@ -5,14 +5,14 @@
 
 #include "runtime/service/service_rules.hpp"
 #include "runtime/trigger/event_data.hpp"
+#include "runtime/utf8.hpp"
 #include "storage/rows/service_tables.hpp"
 #include "storage/state_machine/commands.hpp"
+#include "storage/state_machine/service_revisions.hpp"
 #include "storage/tables/formats.hpp"
 
-#include <google/protobuf/util/message_differencer.h>
-
 #include <algorithm>
-#include <set>
+#include <map>
 
 namespace coppice::state_machine {
 
@@ -35,15 +35,34 @@ struct service_change {
               "service " + command.name() + ": " + std::move(why));
   }
 
+  bool has_deploys() const {
+    return get_format(ctx.view) >= deploys_format;
+  }
+
+  /// Adds an event that triggers can wait for.
+  /// @param data Its details, with its name first.
+  void tell(const std::string& node, const std::string& text,
+            std::initializer_list<std::pair<const char*, std::string>> data) {
+    proto::Event event;
+    event.set_kind(proto::Event::NOTE);
+    event.set_node(node);
+    event.set_name(data.begin()->second);
+    event.set_text(std::string{
+      utf8_prefix("service " + command.name() + text, max_why_bytes)});
+    event.set_data(make_event_data(data));
+    write_event(ctx, std::move(event));
+  }
+
+  /// Answers with a row that stays as it is.
+  void keep(proto::ServiceRow row) {
+    *outcome.mutable_row() = std::move(row);
+  }
+
   /// Writes the row as the newest one.
   void write(proto::ServiceRow row) {
     *outcome.mutable_row() = write_service(ctx, head, std::move(row));
   }
 };
-
-bool is_same(const proto::ServiceSpec& x, const proto::ServiceSpec& y) {
-  return google::protobuf::util::MessageDifferencer::Equals(x, y);
-}
 
 void create(service_change& x) {
   auto& ctx = x.ctx;
@@ -62,17 +81,33 @@ void create(service_change& x) {
   row.set_number(x.head.last_number());
   row.set_revision(1);
   row.set_shard(x.command.shard());
+  if (x.has_deploys())
+    row.mutable_deploy();
   x.write(std::move(row));
 }
 
-/// Returns whether running instances can continue with the other spec.
+/// Returns whether running instances can continue with the other spec, before
+/// `deploys_format`.
 bool is_scaled(proto::ServiceSpec x, const proto::ServiceSpec& y) {
   x.set_instances(y.instances());
   x.set_held(y.held());
   x.set_hold_requests(y.hold_requests());
   x.set_hold_bytes(y.hold_bytes());
   x.set_hold_ms(y.hold_ms());
-  return is_same(x, y);
+  return is_same_spec(x, y);
+}
+
+/// Returns why a host of *spec* is not free; empty if all are.
+std::string taken_host(const table_view& view, const proto::ServiceSpec& spec) {
+  if (spec.hosts().empty())
+    return {};
+  for (auto& other : get_services(view))
+    for (auto* y : {&other.spec(), &other.deploy().good().spec()})
+      for (auto& host : y->hosts())
+        if (y->name() != spec.name() && !other.removed()
+            && std::ranges::count(spec.hosts(), host) > 0)
+          return "host: " + host + " belongs to service " + y->name();
+  return {};
 }
 
 void apply_spec(service_change& x, std::optional<proto::ServiceRow> row) {
@@ -81,6 +116,9 @@ void apply_spec(service_change& x, std::optional<proto::ServiceRow> row) {
     return x.refuse(ec::invalid_argument, "the spec has another name");
   if (auto checked = check_service(spec); !checked)
     return x.refuse(checked.error().code, checked.error().message);
+  if (x.has_deploys())
+    if (auto why = taken_host(x.ctx.view, spec); !why.empty())
+      return x.refuse(ec::conflict, why);
   if (!row)
     return create(x);
   if (row->removed())
@@ -89,9 +127,15 @@ void apply_spec(service_change& x, std::optional<proto::ServiceRow> row) {
   if (row->spec().form() != spec.form())
     return x.refuse(ec::conflict, "a native service cannot become a process, "
                                   "nor the other way round; remove it first");
-  if (is_same(row->spec(), spec)) {
-    *x.outcome.mutable_row() = std::move(*row);
-    return;
+  if (is_same_spec(row->spec(), spec)) {
+    if (!row->has_failed())
+      return x.keep(std::move(*row));
+    row->clear_failed();
+    return x.write(std::move(*row));
+  }
+  if (x.has_deploys()) {
+    revise(*row, spec);
+    return x.write(std::move(*row));
   }
   auto before = row->revision();
   row->set_revision(before + 1);
@@ -104,20 +148,73 @@ void apply_spec(service_change& x, std::optional<proto::ServiceRow> row) {
 }
 
 void remove(service_change& x, proto::ServiceRow row) {
-  if (row.removed()) {
-    *x.outcome.mutable_row() = std::move(row);
-    return;
-  }
+  if (row.removed())
+    return x.keep(std::move(row));
   row.set_removed(true);
   x.write(std::move(row));
 }
 
+void stop_or_start(service_change& x, proto::ServiceRow row) {
+  if (row.stopped() == x.command.stopped())
+    return x.keep(std::move(row));
+  if (x.command.stopped())
+    stop_service(row);
+  else
+    row.clear_stopped();
+  x.write(std::move(row));
+}
+
+void restart(service_change& x, proto::ServiceRow row) {
+  if (row.stopped())
+    return x.refuse(ec::conflict,
+                    "it is stopped; 'coppice service start' starts it");
+  if (row.revision() == x.command.restarted()) {
+    redeploy(row);
+    return x.write(std::move(row));
+  }
+  // All instances of the revision that was meant are being replaced.
+  if (row.deploy().good().revision() == x.command.restarted()
+      || (row.has_deploy() && !row.deploy().has_good()))
+    return x.keep(std::move(row));
+  x.refuse(ec::conflict, "it was changed in the meantime");
+}
+
+void conclude(service_change& x, proto::ServiceRow row) {
+  auto has_good = row.deploy().has_good();
+  if (x.command.based_on() == 0 || !row.has_deploy()
+      || (x.command.has_failed() && !has_good))
+    return x.refuse(ec::conflict, "no such deploy is under way");
+  auto revision = std::to_string(row.revision());
+  if (x.command.has_failed()) {
+    std::string why{utf8_prefix(x.command.failed(), max_why_bytes)};
+    give_up_deploy(row, why, x.ctx.date_ms);
+    x.tell({},
+           " returns to revision " + std::to_string(row.revision())
+             + ", because revision " + revision + " failed: " + why,
+           {{"name", "service-deploy-failed"},
+            {"service", x.command.name()},
+            {"revision", revision},
+            {"why", why}});
+  } else {
+    finish_deploy(row);
+    if (has_good)
+      x.tell({}, " runs revision " + revision,
+             {{"name", "service-deployed"},
+              {"service", x.command.name()},
+              {"revision", revision}});
+  }
+  x.write(std::move(row));
+}
+
+/// Returns the place that *x* continues, or else the first of its instance.
 const proto::ServicePlace* find_place(const proto::ServiceRow& row,
-                                      uint32_t instance) {
+                                      const proto::ServicePlace& x) {
+  const proto::ServicePlace* found = nullptr;
   for (auto& place : row.places())
-    if (place.instance() == instance)
-      return &place;
-  return nullptr;
+    if (place.instance() == x.instance()
+        && (!found || place.epoch() == x.epoch()))
+      found = &place;
+  return found;
 }
 
 /// Returns whether *x* has the same epoch and start of a node as *before*.
@@ -126,11 +223,12 @@ bool is_kept(const proto::ServicePlace& x, const proto::ServicePlace* before) {
          && x.incarnation() == before->incarnation();
 }
 
-bool is_sane(const proto::ServiceCommand::Places& xs) {
-  std::set<uint32_t> seen;
+/// @param most Maximum number of places of one instance.
+bool is_sane(const proto::ServiceCommand::Places& xs, int most) {
+  std::map<uint32_t, int> seen;
   for (auto& x : xs.places())
-    if (x.instance() >= max_service_instances
-        || !seen.insert(x.instance()).second || x.node().size() > max_node_bytes
+    if (x.instance() >= max_service_instances || ++seen[x.instance()] > most
+        || x.node().size() > max_node_bytes
         || x.last_node().size() > max_node_bytes
         || x.address().size() > max_service_address_bytes
         || x.why().size() > max_why_bytes)
@@ -139,37 +237,54 @@ bool is_sane(const proto::ServiceCommand::Places& xs) {
 }
 
 /// Records the former node and an event if the place has moved to another node.
-void note_move(context ctx, const std::string& service,
-               const proto::ServicePlace* from, proto::ServicePlace& to) {
-  if (!from || to.node().empty() || get_format(ctx.view) < events_format)
+void note_move(service_change& x, const proto::ServicePlace* from,
+               proto::ServicePlace& to) {
+  if (!from || to.node().empty() || get_format(x.ctx.view) < events_format)
     return;
   auto& before = from->node().empty() ? from->last_node() : from->node();
   if (before.empty() || before == to.node())
     return;
   to.set_former_node(before);
-  proto::Event event;
-  event.set_kind(proto::Event::NOTE);
-  event.set_node(to.node());
-  event.set_name("service-moved");
-  event.set_text("service " + service + " moves from node " + before
-                 + " to node " + to.node());
-  event.set_data(make_event_data({{"name", event.name()},
-                                  {"service", service},
-                                  {"instance", std::to_string(to.instance())},
-                                  {"node", to.node()},
-                                  {"from", before}}));
-  write_event(ctx, std::move(event));
+  x.tell(to.node(), " moves from node " + before + " to node " + to.node(),
+         {{"name", "service-moved"},
+          {"service", x.command.name()},
+          {"instance", std::to_string(to.instance())},
+          {"node", to.node()},
+          {"from", before}});
+}
+
+void note_failure(service_change& x, proto::ServiceRow& row,
+                  const proto::ServicePlace& place) {
+  row.set_failures(row.failures() + 1);
+  row.set_last_failure(place.why());
+  auto instance = std::to_string(place.instance());
+  x.tell(place.node(),
+         '/' + instance + " failed on node " + place.node() + ": "
+           + place.why(),
+         {{"name", "service-failed"},
+          {"service", x.command.name()},
+          {"instance", instance},
+          {"node", place.node()},
+          {"why", place.why()}});
+}
+
+uint64_t first_revision(const proto::ServiceRow& row,
+                        const proto::ServicePlace& x) {
+  auto is_good
+    = row.deploy().has_good() && x.revision() == row.deploy().good().revision();
+  return is_good ? x.revision() : row.revision();
 }
 
 void place(service_change& x, proto::ServiceRow row) {
-  if (x.command.based_on() == 0 || !is_sane(x.command.placed()))
+  if (x.command.based_on() == 0
+      || !is_sane(x.command.placed(), x.has_deploys() ? 2 : 1))
     return x.refuse(
       ec::invalid_argument,
       "its places violate a limit, or lack the version that they are based on");
   auto before = row;
   *row.mutable_places() = x.command.placed().places();
   for (auto& to : *row.mutable_places()) {
-    auto* from = find_place(before, to.instance());
+    auto* from = find_place(before, to);
     auto kept = is_kept(to, from);
     if (!kept && to.epoch() != 0)
       return x.refuse(ec::conflict, "instance " + std::to_string(to.instance())
@@ -179,12 +294,14 @@ void place(service_change& x, proto::ServiceRow row) {
       x.head.set_version(x.head.version() + 1);
       to.set_epoch(x.head.version());
       to.clear_former_node();
-      note_move(x.ctx, row.spec().name(), from, to);
+      note_move(x, from, to);
     }
     to.set_revision(kept ? std::min(to.revision(), from->revision())
-                         : row.revision());
+                         : first_revision(row, to));
     auto stands = kept && to.status() == from->status();
     to.set_changed_ms(stands ? from->changed_ms() : x.ctx.date_ms);
+    if (!stands && to.status() == proto::SERVICE_FAILED && x.has_deploys())
+      note_failure(x, row, to);
   }
   x.write(std::move(row));
 }
@@ -196,6 +313,21 @@ void erase(service_change& x, const proto::ServiceRow& row) {
   x.head.set_version(x.head.version() + 1);
   put_services_head(x.ctx.view, x.head);
   erase_service(x.ctx.view, row.spec().name());
+}
+
+/// Applies the changes that `deploys_format` adds.
+void change_deploy(service_change& x, proto::ServiceRow row) {
+  if (!x.has_deploys()
+      || x.command.change_case() == proto::ServiceCommand::CHANGE_NOT_SET)
+    return x.refuse(ec::protocol_violation,
+                    "this version does not support the change");
+  if (row.removed())
+    return x.refuse(ec::conflict, "it is being removed");
+  if (x.command.has_stopped())
+    return stop_or_start(x, std::move(row));
+  if (x.command.has_restarted())
+    return restart(x, std::move(row));
+  conclude(x, std::move(row));
 }
 
 } // namespace
@@ -232,8 +364,7 @@ void apply_service(context ctx, const proto::ServiceCommand& command,
     case proto::ServiceCommand::kErased:
       return erase(x, *row);
     default:
-      return x.refuse(ec::protocol_violation,
-                      "this version does not support the change");
+      return change_deploy(x, std::move(*row));
   }
 }
 

@@ -63,6 +63,7 @@ coppice_add_fuzzer(crontab RUNS 1000
 coppice_add_fuzzer(definition RUNS 2000
   SOURCES config/definitions/*.cpp config/crontab/toml_text.cpp
     config/node/command_words.cpp config/node/quoting.cpp runtime/text_decoder.cpp)
+coppice_add_fuzzer(gauge RUNS 10000 SOURCES runtime/service/gauge_text.cpp)
 coppice_add_fuzzer(json RUNS 5000
   SOURCES runtime/json_cutter.cpp runtime/json_shape.cpp)
 coppice_add_fuzzer(placeholders RUNS 10000

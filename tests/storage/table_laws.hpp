@@ -327,9 +327,13 @@ private:
     demand(version >= services_version_, "services go forward");
     for (auto& row : get_services(view)) {
       demand(row.number() > 0 && row.changed() <= version, "a known service");
-      std::set<uint32_t> instances;
+      std::map<uint32_t, int> instances;
+      auto most = get_format(view) >= deploys_format ? 2 : 1;
+      demand(!row.deploy().has_good()
+               || row.deploy().good().revision() < row.revision(),
+             "a deploy replaces an earlier revision");
       for (auto& x : row.places()) {
-        demand(instances.insert(x.instance()).second, "one place an instance");
+        demand(++instances[x.instance()] <= most, "a place and a successor");
         std::string where = row.spec().name() + '/'
                             + std::to_string(x.instance()) + '/' + x.node()
                             + '/' + std::to_string(x.incarnation());

@@ -2,11 +2,17 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "apps/cli/command_list.hpp"
+#include "apps/commands/cluster/service_verbs.hpp"
 #include "apps/render/json.hpp"
 #include "apps/render/render.hpp"
 #include "apps/render/text.hpp"
 #include "config/definitions/user_input.hpp"
 #include "config/node/service_sections.hpp"
+#include "config/node/values.hpp"
+#include "runtime/service/service_rules.hpp"
+
+#include <algorithm>
+#include <array>
 
 namespace po = boost::program_options;
 
@@ -14,20 +20,30 @@ namespace coppice {
 
 namespace {
 
+constexpr std::array<std::string_view, 10> service_verbs{
+  "apply", "list",    "show",     "logs", "stop",
+  "start", "restart", "rollback", "move", "remove"};
+
 void declare_service(po::options_description& x) {
-  x.add_options()("json", "list, show: print one JSON object per line");
+  auto add = x.add_options();
+  add("json", "list, show: print one JSON object per line");
+  add("wait", "changes: print the progress until it is done; exit with 1 if "
+              "it fails");
+  add("follow,f", "logs: continue with new output");
+  add("tail", text_value("N"), "logs: only the last N lines of each instance");
+  add("node", text_value("NAME"), "logs: only what is on this node");
 }
 
 // -- reading ------------------------------------------------------------------
 
-exit_code print(context& ctx, bool json,
-                const std::vector<proto::ServiceRow>& xs) {
-  if (json)
-    for (auto& x : xs)
-      ctx.out << to_json(x) << "\n";
-  else
-    ctx.out << render_services(xs, now_ms());
-  return exit_code::success;
+/// Returns the latest measurements of memory; none if the leader has none yet.
+proto::HistoryReply ask_for_memory(context& ctx, const std::string& of) {
+  proto::Request request;
+  request.mutable_history()->set_of(of);
+  request.mutable_history()->set_vital("memory");
+  request.mutable_history()->set_points(1);
+  auto reply = ctx.cluster().ask(std::move(request));
+  return reply ? reply.value().history() : proto::HistoryReply{};
 }
 
 exit_code list(context& ctx, bool json) {
@@ -38,60 +54,29 @@ exit_code list(context& ctx, bool json) {
   if (!ctx.ask(std::move(request), reply, code))
     return code;
   auto& rows = reply.services().services();
-  return print(ctx, json, {rows.begin(), rows.end()});
-}
-
-exit_code show(context& ctx, bool json, const std::string& service) {
-  proto::Request request;
-  request.mutable_services();
-  proto::Reply reply;
-  auto code = exit_code::success;
-  if (!ctx.ask(std::move(request), reply, code))
-    return code;
-  for (auto& x : reply.services().services()) {
-    if (x.spec().name() != service)
-      continue;
-    if (json)
-      return print(ctx, json, {x});
-    ctx.out << render_service(x, now_ms());
-    return code;
-  }
-  ctx.complain("there is no service " + quote(service)
-               + "; 'coppice service list' lists them");
-  return exit_code::refused;
-}
-
-// -- changes ------------------------------------------------------------------
-
-/// @param done Message to print once the change is accepted.
-exit_code change(context& ctx, const proto::ServiceRequest& x,
-                 const std::string& done) {
-  proto::Request request;
-  *request.mutable_service() = x;
-  proto::Reply reply;
-  auto code = exit_code::success;
-  if (ctx.ask(std::move(request), reply, code))
-    ctx.out << printable(done) << "\n";
+  if (json)
+    for (auto& x : rows)
+      ctx.out << to_json(x) << "\n";
+  else
+    ctx.out << render_services({rows.begin(), rows.end()}, now_ms(),
+                               ask_for_memory(ctx, ""));
   return code;
 }
 
-/// Continues after a refusal, so that repeating the command repairs as much as
-/// possible.
-exit_code apply_all(context& ctx, const std::vector<proto::ServiceSpec>& xs) {
-  auto worst = exit_code::success;
-  for (auto& spec : xs) {
-    proto::ServiceRequest x;
-    *x.mutable_apply() = spec;
-    auto code = change(ctx, x, spec.name() + " is applied");
-    if (code == exit_code::no_cluster)
-      return code;
-    if (code != exit_code::success)
-      worst = code;
-  }
-  return worst;
+exit_code show(context& ctx, bool json, const std::string& name) {
+  auto code = exit_code::success;
+  auto row = fetch_service(ctx, name, code);
+  if (row && json)
+    ctx.out << to_json(*row) << "\n";
+  else if (row)
+    ctx.out << render_service(*row, now_ms(),
+                              ask_for_memory(ctx, "service:" + name));
+  return code;
 }
 
-result<action> prepare_apply(const std::string& file) {
+// -- arguments ----------------------------------------------------------------
+
+result<action> prepare_apply(const std::string& file, bool waits) {
   constexpr size_t max_file_bytes = size_t{64} << 20;
   auto text = read_user_input(file, max_file_bytes);
   if (!text)
@@ -100,62 +85,116 @@ result<action> prepare_apply(const std::string& file) {
   auto services = parse_service_file(text.value(), file, doubts);
   if (!services)
     return services.error();
-  return action{[xs = std::move(services.value()), doubts](context& ctx) {
-    for (auto& x : doubts)
-      ctx.complain(x);
-    return apply_all(ctx, xs);
-  }};
+  return action{
+    [xs = std::move(services.value()), doubts, waits](context& ctx) {
+      for (auto& x : doubts)
+        ctx.complain(x);
+      return apply_services(ctx, xs, waits);
+    }};
+}
+
+result<action> prepare_service_logs(const arguments& args) {
+  service_log_order x{{}, args.has("follow")};
+  auto& target = args.words[1];
+  auto slash = target.find('/');
+  x.what.set_service(target.substr(0, slash));
+  x.what.set_node(args.text("node"));
+  if (slash != target.npos) {
+    auto instance
+      = parse_count(target.substr(slash + 1), {0, max_service_instances - 1});
+    if (!instance)
+      return usage_error("the instance " + instance.error().message);
+    x.what.set_instance(static_cast<uint32_t>(instance.value()));
+  }
+  auto tail = args.number("tail", 0, 0, 1'000'000'000);
+  if (!tail)
+    return tail.error();
+  if (args.has("tail"))
+    x.what.set_tail(static_cast<uint32_t>(tail.value()));
+  return action{[x](context& ctx) { return print_service_logs(ctx, x); }};
+}
+
+result<> check_service_options(const arguments& args, const std::string& verb) {
+  auto shows = verb == "list" || verb == "show";
+  if (args.has("json") && !shows)
+    return usage_error("--json only works with list and show");
+  if (args.has("wait") && (shows || verb == "logs"))
+    return usage_error("--wait does not work with " + verb);
+  for (std::string option : {"follow", "tail", "node"})
+    if (args.has(option) && verb != "logs")
+      return usage_error("--" + option + " only works with logs");
+  return ok();
 }
 
 result<action> prepare_service(const arguments& args) {
   if (auto okay = expect_words(args, 1, 2, "action"); !okay)
     return okay.error();
   auto& verb = args.words[0];
+  if (std::ranges::count(service_verbs, verb) == 0)
+    return usage_error(quote(verb)
+                       + " is not apply, list, show, logs, stop, start, "
+                         "restart, rollback, move or remove");
+  if (auto okay = check_service_options(args, verb); !okay)
+    return okay.error();
   auto json = args.has("json");
+  auto waits = args.has("wait");
   if (verb == "list") {
     if (args.words.size() != 1)
       return usage_error("list takes no name; 'show NAME' shows one service");
     return action{[json](context& ctx) { return list(ctx, json); }};
   }
-  if (verb != "apply" && verb != "show" && verb != "remove" && verb != "move")
-    return usage_error(quote(verb)
-                       + " is not apply, list, show, remove or move");
   if (args.words.size() != 2)
     return usage_error(verb == "apply" ? "the file is missing"
                                        : "the name of the service is missing");
   auto& what = args.words[1];
   if (verb == "show")
     return action{[json, what](context& ctx) { return show(ctx, json, what); }};
-  if (json)
-    return usage_error("--json only works with list and show");
   if (verb == "apply")
-    return prepare_apply(what);
-  proto::ServiceRequest x;
-  auto done = what + (verb == "move" ? " is to move" : " is to be stopped");
-  if (verb == "move")
-    x.set_move(what);
-  else
-    x.set_remove(what);
-  return action{[x, done](context& ctx) {
-    return change(ctx, x,
-                  done + "; 'coppice service list' shows how far it is");
+    return prepare_apply(what, waits);
+  if (verb == "logs")
+    return prepare_service_logs(args);
+  return action{[verb, what, waits](context& ctx) {
+    return change_service(ctx, verb, what, waits);
   }};
 }
 
 } // namespace
 
+std::optional<proto::ServiceRow>
+fetch_service(context& ctx, const std::string& name, exit_code& code) {
+  proto::Request request;
+  request.mutable_services();
+  proto::Reply reply;
+  if (!ctx.ask(std::move(request), reply, code))
+    return std::nullopt;
+  for (auto& x : reply.services().services())
+    if (x.spec().name() == name)
+      return x;
+  ctx.complain("there is no service " + quote(name)
+               + "; 'coppice service list' lists them");
+  code = exit_code::refused;
+  return std::nullopt;
+}
+
 const command service_command_info{
   .name = "service",
   .brief = "run services in the cluster",
-  .synopsis = "[options] apply FILE | list | show NAME | remove NAME | "
-              "move NAME",
+  .synopsis = "[options] apply FILE | list | logs NAME[/N] | VERB NAME",
   .text
   = "'apply' creates the services in a file, from its sections\n"
-    "[service.NAME], or gives existing ones their new settings; running\n"
-    "instances restart one after the other. 'move' moves a service to other\n"
-    "nodes, and loses nothing. 'remove' stops a service and erases its state.\n"
+    "[service.NAME], or deploys their new settings: instances are replaced\n"
+    "one after the other, and if one fails, the last good settings return.\n"
+    "'logs' prints the output of all instances, or of one. The other verbs:\n"
     "\n"
-    "Example: coppice service apply web.conf\n",
+    "  show      prints its instances and settings\n"
+    "  restart   deploys the same settings again\n"
+    "  rollback  deploys the settings that it had before the last change\n"
+    "  stop      stops all instances, and keeps their state\n"
+    "  start     starts them again\n"
+    "  move      moves it to other nodes, and loses nothing\n"
+    "  remove    stops it, and erases its state\n"
+    "\n"
+    "Example: coppice service apply --wait web.conf\n",
   .declare = declare_service,
   .prepare = prepare_service,
 };

@@ -7,8 +7,6 @@
 
 namespace coppice {
 
-namespace {} // namespace
-
 void ageing_watch::add(seconds at, std::span<const vital_measure> xs) {
   for (auto& x : xs) {
     auto& known = all_.try_emplace(x.name, limits_.growth).first->second;
@@ -30,6 +28,8 @@ void ageing_watch::describe(
     y.set_unit(x.last.unit);
     y.set_value(x.last.value);
     y.set_limit(x.last.limit);
+    y.set_initial(x.last.initial);
+    y.set_is_gauge(x.last.is_gauge);
     y.set_worn(x.wear || (x.last.limit > 0 && x.full >= limits_.lasts));
     if (!x.wear)
       continue;

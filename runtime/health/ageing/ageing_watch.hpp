@@ -28,6 +28,9 @@ struct vital_measure {
   double load = 0;
   /// What is left of a limit that others share.
   double available = std::numeric_limits<double>::infinity();
+  /// See proto::Vital.
+  double initial = 0;
+  bool is_gauge = false;
 };
 
 /// When something counts as worn.

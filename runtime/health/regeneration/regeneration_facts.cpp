@@ -17,12 +17,27 @@ namespace coppice {
 
 namespace {
 
-const proto::ServicePlace* find_place(const proto::ServiceRow& row,
-                                      uint32_t instance) {
-  for (auto& x : row.places())
-    if (x.instance() == instance)
+/// Returns the place that is regenerated, and once that has ended the newest of
+/// its instance.
+const proto::ServicePlace* find_place(const proto::ServiceRow& service,
+                                      const proto::RegenerationRow& row) {
+  const proto::ServicePlace* found = nullptr;
+  for (auto& x : service.places()) {
+    if (x.instance() != row.instance())
+      continue;
+    if (x.epoch() == row.epoch() && !is_over(x))
       return &x;
-  return nullptr;
+    found = &x;
+  }
+  return found;
+}
+
+bool has_successor(const proto::ServiceRow& service,
+                   const proto::ServicePlace& place) {
+  return std::ranges::any_of(service.places(), [&](auto& x) {
+    return x.instance() == place.instance() && x.epoch() > place.epoch()
+           && is_staying(x);
+  });
 }
 
 /// Returns whether a node could run a service, by its role and labels.
@@ -31,7 +46,7 @@ bool could_have(const proto::NodeCard& card, const proto::ServiceRow& row) {
   for (auto& text : row.spec().labels())
     if (auto rule = parse_label_rule(text))
       rules.push_back(std::move(rule.value()));
-  return card.worker() && !row.removed()
+  return card.worker() && !row.removed() && !row.stopped()
          && labels_match(rules, {card.labels().begin(), card.labels().end()});
 }
 
@@ -49,9 +64,13 @@ std::vector<proto::NodeCard> cards_beside(const std::string& node,
 void look_at_service(regeneration_facts& out, const proto::RegenerationRow& row,
                      const regeneration_view& all) {
   auto* service = find_service(all.services, row.service());
-  out.removed = !service || service->removed()
+  out.removed = !service || service->removed() || service->stopped()
                 || row.instance() >= instances_of(service->spec());
-  out.place = service ? find_place(*service, row.instance()) : nullptr;
+  if (!service)
+    return;
+  out.place = find_place(*service, row);
+  out.overlaps = out.place && has_successor(*service, *out.place);
+  out.last_failure = service->last_failure();
 }
 
 void look_at_node(regeneration_facts& out, const proto::RegenerationRow& row,
@@ -70,6 +89,7 @@ void look_at_node(regeneration_facts& out, const proto::RegenerationRow& row,
         continue;
       is_here = true;
       ++out.services_here;
+      out.overlaps = out.overlaps || has_successor(service, place);
       out.services_begin
         = out.services_begin || place.status() != proto::SERVICE_READY;
     }

@@ -51,8 +51,12 @@ struct regeneration_facts {
   const proto::VitalsRequest* said = nullptr;
   /// Service: current place of the instance; null if it has none.
   const proto::ServicePlace* place = nullptr;
-  /// Service: whether the instance should not exist any more.
+  /// Service: whether the instance should not run any more.
   bool removed = false;
+  /// Service: why one of its instances failed last.
+  std::string last_failure{};
+  /// Whether the instance, or one on the node, waits for its successor.
+  bool overlaps = false;
   /// Node: number of service instances on it.
   size_t services_here = 0;
   /// Node: whether another node could run one of them.

@@ -5,6 +5,7 @@
 
 #include "runtime/duration.hpp"
 #include "runtime/health/node_card.hpp"
+#include "runtime/health/regeneration/instance_history.hpp"
 #include "runtime/health/regeneration/regeneration_rules.hpp"
 #include "runtime/health/regeneration/regeneration_steps.hpp"
 #include "runtime/stable_hash.hpp"
@@ -25,9 +26,6 @@ using vital_list = google::protobuf::RepeatedPtrField<proto::Vital>;
 
 /// Maximum doublings of the cool-down: about a thousand times as long.
 constexpr uint32_t most_doublings = 10;
-
-/// Share of a limit at which it counts as reached.
-constexpr double full = 0.95;
 
 /// Share of `every` by which the maximum ages of nodes may differ.
 constexpr double jitter = 0.25;
@@ -172,6 +170,9 @@ bool is_for_node(const proto::RegenerationRow* last, const std::string& node,
                  const regeneration_scene& scene) {
   if (!last || last->outcome() != proto::NOT_CURED || last->node() != node)
     return false;
+  // What a process reports about itself does not depend on its node.
+  if (std::ranges::any_of(last->evidence(), &proto::Vital::is_gauge))
+    return false;
   return std::none_of(scene.all.begin(), scene.all.end(), [&](auto& y) {
     return y.number() > last->number() && y.node() == node && !is_of_service(y)
            && y.outcome() == proto::REGENERATED;
@@ -231,9 +232,17 @@ worn_parts worn_of(const proto::VitalsRequest& said,
     row.set_node(said.node());
     row.set_service(x.service());
     row.set_instance(x.instance());
-    set_evidence(row, x.vitals());
+    row.set_epoch(x.epoch());
+    auto vitals
+      = instance_history{row, scene.all}.without_doubtful_growth(x.vitals());
+    if (!is_worn(vitals))
+      continue;
+    set_evidence(row, vitals);
+    if (is_urgent(vitals))
+      row.set_cause(proto::LIMIT);
     // Regenerating the service did not help, so its node is next.
-    if (is_for_node(record_of(row, scene, policy).last, said.node(), scene))
+    if (!is_urgent(vitals)
+        && is_for_node(record_of(row, scene, policy).last, said.node(), scene))
       set_evidence(node, vitals_in_node(x));
     else
       out.services.push_back(std::move(row));
@@ -247,8 +256,22 @@ worn_parts worn_of(const proto::VitalsRequest& said,
 bool is_at_limit(const proto::RegenerationRow& x) {
   return x.cause() == proto::LIMIT
          || std::any_of(x.evidence().begin(), x.evidence().end(), [](auto& y) {
-              return y.limit() > 0 && y.value() >= full * y.limit();
+              return y.limit() > 0 && y.value() >= full_share * y.limit();
             });
+}
+
+/// Returns whether the target of *x* is being regenerated, or was too recently.
+bool must_rest(const proto::RegenerationRow& x, const regeneration_scene& scene,
+               const regeneration_policy& policy, int64_t now_ms) {
+  if (is_of_service(x) && is_urgent(x.evidence())) {
+    instance_history past{x, scene.all};
+    return past.has_dealt_with(x.epoch())
+           || now_ms < past.urgent_from_ms(policy.cooldown);
+  }
+  auto before = record_of(x, scene, policy);
+  return before.last
+         && (is_under_way(*before.last)
+             || now_ms < rest_after(*before.last, before.in_vain, policy));
 }
 
 /// Returns the nodes beyond their maximum age, the most overdue first.
@@ -328,10 +351,7 @@ what_wears(const regeneration_scene& scene, const regeneration_policy& policy,
   auto add = [&](proto::RegenerationRow x) {
     if (is_quiet && !is_at_limit(x))
       return false;
-    auto before = record_of(x, scene, policy);
-    if (before.last
-        && (is_under_way(*before.last)
-            || now.state_ms < rest_after(*before.last, before.in_vain, policy)))
+    if (must_rest(x, scene, policy, now.state_ms))
       return false;
     // Everything on a node restarts with it.
     if (is_cut_back(x.node(), scene) || !may_begin(x, scene, policy))

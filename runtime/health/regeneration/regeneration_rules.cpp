@@ -4,6 +4,7 @@
 #include "runtime/health/regeneration/regeneration_rules.hpp"
 
 #include "runtime/duration.hpp"
+#include "runtime/service/service_rules.hpp"
 
 #include <algorithm>
 #include <array>
@@ -112,7 +113,19 @@ std::string describe_target(const proto::RegenerationRow& x) {
          + " on node " + x.node();
 }
 
+bool is_urgent(const google::protobuf::RepeatedPtrField<proto::Vital>& xs) {
+  return std::ranges::any_of(xs, [](auto& x) {
+    auto full = full_share * x.limit();
+    auto has_start = x.initial() > 0 || x.is_gauge();
+    return x.worn()
+           && (x.name() == silence_vital
+               || (has_start && x.initial() < full && x.value() >= full));
+  });
+}
+
 std::string describe(const proto::Vital& x) {
+  if (x.name() == silence_vital)
+    return "it has not answered for " + duration_text(x.value());
   auto text = x.name() + ' ' + amount(x.value(), x.unit());
   if (x.limit() > 0)
     text += " of " + amount(x.limit(), x.unit());

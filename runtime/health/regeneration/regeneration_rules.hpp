@@ -40,6 +40,13 @@ std::string describe_target(const proto::RegenerationRow& x);
 /// for 3h, full in 16h".
 std::string describe(const proto::Vital& x);
 
+/// Share of a limit at which it counts as reached.
+inline constexpr double full_share = 0.95;
+
+/// Returns whether an instance with these vitals must be regenerated whatever
+/// happened before: it hangs, or has reached a limit that it began below.
+bool is_urgent(const google::protobuf::RepeatedPtrField<proto::Vital>& xs);
+
 /// Returns whether the target of *x* is an instance of a service, and not a
 /// node.
 inline bool is_of_service(const proto::RegenerationRow& x) {

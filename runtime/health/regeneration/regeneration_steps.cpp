@@ -86,7 +86,7 @@ struct look {
     if (facts.services_here == 0 || row.phase() >= proto::RESTART)
       return proto::VitalsReply::NONE;
     auto can_move = row.phase() != proto::CAPTURE && facts.others_serve
-                    && !lasts(limits.move);
+                    && (!lasts(limits.move) || facts.overlaps);
     return can_move ? proto::VitalsReply::MOVE : proto::VitalsReply::STOP;
   }
 
@@ -229,20 +229,44 @@ step next_of_node(const look& x, int64_t now_ms) {
 
 // -- services -----------------------------------------------------------------
 
+/// Returns what the node last measured of the instance, in the regenerated
+/// epoch or in a later one; null if nothing.
+const vital_list* measured(const look& x, bool is_later) {
+  if (auto* said = x.facts.said)
+    for (auto& y : said->instances())
+      if (y.service() == x.row.service() && y.instance() == x.row.instance()
+          && (is_later ? y.epoch() > x.row.epoch() : y.epoch() == x.row.epoch())
+          && !y.vitals().empty())
+        return &y.vitals();
+  return nullptr;
+}
+
+/// Waits while other instances are not ready, or until its successor is.
+step await_turn(const look& x) {
+  auto& place = *x.facts.place;
+  if (place.status() == proto::SERVICE_LEAVING)
+    return x.go(proto::DRAIN);
+  if (place.revision() != 0 && place.renewal() == proto::NO_RENEWAL)
+    return x.end(proto::ROLLED_BACK,
+                 "its successor failed: " + x.facts.last_failure);
+  if (auto* now = measured(x, false);
+      now && is_urgent(*now) && x.row.cause() != proto::LIMIT
+      && !x.facts.overlaps && x.lasts(x.limits.urgent_turn))
+    return x.end(proto::ROLLED_BACK,
+                 "it reached a limit while it waited for the other instances");
+  if (x.lasts(x.limits.turn))
+    return x.end(proto::ROLLED_BACK,
+                 "the other instances were not ready in time");
+  return std::nullopt;
+}
+
 step leave(const look& x) {
   auto* place = x.facts.place;
   auto gone = !place || place->epoch() != x.row.epoch() || is_over(*place);
   if (gone)
     return x.go(proto::RESTART);
-  // It waits for its turn while other instances are not ready.
-  if (x.row.phase() == proto::QUIESCE) {
-    if (place->status() == proto::SERVICE_LEAVING)
-      return x.go(proto::DRAIN);
-    if (x.lasts(x.limits.turn))
-      return x.end(proto::ROLLED_BACK,
-                   "the other instances were not ready in time");
-    return std::nullopt;
-  }
+  if (x.row.phase() == proto::QUIESCE)
+    return await_turn(x);
   if (x.lasts(x.limits.leave))
     return x.end(proto::ROLLED_BACK, "it did not stop in time");
   return std::nullopt;
@@ -266,17 +290,24 @@ step come_back(const look& x) {
   return std::nullopt;
 }
 
+/// Returns whether *now* has the initial values of all evidence that has one.
+bool is_complete(const vital_list& evidence, const vital_list& now) {
+  return std::ranges::all_of(evidence, [&](auto& before) {
+    return before.initial() == 0 || std::ranges::any_of(now, [&](auto& y) {
+             return y.name() == before.name()
+                    && (y.initial() != 0 || y.is_gauge());
+           });
+  });
+}
+
 step verify_instance(const look& x) {
   if (x.row.evidence().empty())
     return x.readmit();
-  if (auto* said = x.facts.said)
-    for (auto& y : said->instances())
-      if (y.service() == x.row.service() && y.instance() == x.row.instance()
-          && y.epoch() > x.row.epoch() && !y.vitals().empty())
-        return is_cured(x.row.evidence(), y.vitals())
-                 ? x.readmit()
-                 : x.end(proto::NOT_CURED,
-                         "its measurements did not improve after the restart");
+  if (auto* now = measured(x, true); now && is_complete(x.row.evidence(), *now))
+    return is_cured(x.row.evidence(), *now)
+             ? x.readmit()
+             : x.end(proto::NOT_CURED,
+                     "its measurements did not improve after the restart");
   if (x.lasts(x.limits.verify))
     // This is no reason to regenerate its node as well.
     return x.readmit("its node did not report its measurements");
@@ -332,7 +363,13 @@ bool is_cured(const vital_list& evidence, const vital_list& now) {
     auto same = std::find_if(now.begin(), now.end(), [&](auto& x) {
       return x.name() == before.name();
     });
-    return same == now.end() || same->value() < before.value() * cured_share;
+    if (same == now.end())
+      return true;
+    // What it has taken since it became ready is new wear.
+    if (same->initial() > 0)
+      return same->initial()
+             < std::min(before.value(), same->limit()) * cured_share;
+    return same->value() < before.value() * cured_share;
   });
 }
 

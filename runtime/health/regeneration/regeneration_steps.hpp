@@ -38,6 +38,8 @@ struct regeneration_limits {
   /// Time for a service instance to get its turn: it serves meanwhile, and the
   /// other instances may be many, or broken.
   ms turn{24 * 3'600'000};
+  /// The same once it has reached a limit; then it goes ahead of the others.
+  ms urgent_turn{2'000};
   /// Time for it to stop from then on: its requests may take long.
   ms leave{600'000};
 };

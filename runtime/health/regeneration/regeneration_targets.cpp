@@ -6,6 +6,7 @@
 #include "runtime/service/service_rules.hpp"
 #include "runtime/spelling.hpp"
 
+#include <algorithm>
 #include <charconv>
 #include <cstdint>
 #include <optional>
@@ -94,7 +95,13 @@ find_targets(const std::string& target, const std::vector<node_entry>& nodes,
     if (place.node().empty() || is_over(place)
         || (x.instance && *x.instance != place.instance()))
       continue;
-    auto& row = out.emplace_back();
+    // Of an instance and its successor, the newer one that stays is meant.
+    auto same = std::ranges::find(out, place.instance(),
+                                  &proto::RegenerationRow::instance);
+    if (same != out.end() && !is_staying(place))
+      continue;
+    auto& row = same == out.end() ? out.emplace_back() : *same;
+    row.set_epoch(place.epoch());
     row.set_node(place.node());
     row.set_service(service->spec().name());
     row.set_instance(place.instance());

@@ -493,4 +493,62 @@ CAF_TEST(the state is saved after the last answer) {
   CAF_CHECK_EQUAL(log->stopped.size(), 1u);
 }
 
+CAF_TEST(the port is also filled into the environment) {
+  (*options.start.spec.mutable_environment())["AT"] = "localhost:{port}";
+  options.start.spec.add_hosts("app.example.org");
+  start();
+  auto here = services->find(second).value();
+  CAF_CHECK(command().environment(0).value()
+            == "localhost:" + std::to_string(here.port));
+  CAF_CHECK_EQUAL(here.health_host, "app.example.org");
+}
+
+CAF_TEST(a daemon without a port is ready while it runs) {
+  options.start.spec.set_without_port(true);
+  start();
+  pass(10s);
+  CAF_CHECK(status() == proto::SERVICE_READY);
+  for (auto& x : command().environment())
+    CAF_CHECK(x.name() != "PORT");
+}
+
+CAF_TEST(streams must end after the drain and other requests need not ) {
+  start();
+  make_healthy();
+  auto here = services->find(second).value();
+  ++*here.in_flight;
+  leave();
+  pass(2900ms);
+  CAF_CHECK(!*here.ends_streams);
+  pass(10s);
+  CAF_CHECK(here.ends_streams->load());
+  CAF_CHECK(log->stopped.empty());
+}
+
+CAF_TEST(a process that hangs gets no time for its requests) {
+  start();
+  make_healthy();
+  ++*services->find(second)->in_flight;
+  services->record({second, 4}, [](auto& x) { x.silence = 60s; });
+  pass(options.tick);
+  CAF_CHECK(why() == "it has not answered for more than 1m");
+  leave();
+  CAF_CHECK_EQUAL(log->stopped.size(), 1u);
+}
+
+CAF_TEST(requests that all time out are a warning until one is answered) {
+  start();
+  make_healthy();
+  auto meter = services->find(second)->answers;
+  meter->judge(false);
+  meter->judge(false);
+  pass(options.tick);
+  CAF_CHECK(status() == proto::SERVICE_READY);
+  CAF_CHECK_EQUAL(log->news.back().warning,
+                  "all its requests time out after 30s");
+  meter->judge(true);
+  pass(options.tick);
+  CAF_CHECK(log->news.back().warning.empty());
+}
+
 CAF_TEST_FIXTURE_SCOPE_END()

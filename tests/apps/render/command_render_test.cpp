@@ -369,15 +369,23 @@ CAF_TEST(services are a table and what is wrong stands below it) {
   nowhere.set_why(
     "no worker node has the required labels: n1 does not meet gpu=yes");
   nowhere.set_changed_ms(now - 1'000);
+  auto web = web_service();
+  web.set_failures(1);
+  web.set_regenerations(2);
+  proto::HistoryReply memory;
+  memory.add_series()->set_of("service:web");
+  memory.mutable_series(0)->mutable_vital()->set_value(900);
   CAF_CHECK_EQUAL(
-    render_services({idle, web_service()}, now),
-    "SERVICE  FORM     STATE      SINCE  REVISION  NODES\n"
-    "idle     native   0/1 ready  1s     1\n"
-    "web      process  1/2 ready  5s     3         n1,n2\n"
+    render_services({idle, web}, now, memory),
+    "SERVICE  FORM     STATE      SINCE  REVISION  NODES  MEMORY  RESTARTS\n"
+    "idle     native   0/1 ready  1s     1                        0\n"
+    "web      process  1/2 ready  5s     3         n1,n2  900 B   3 (1 "
+    "failed)\n"
     "idle 0: no worker node has the required labels: n1 does not meet gpu=yes\n"
     "web 1: it ended with exit code 1\\x1B[2J\n");
-  CAF_CHECK_EQUAL(render_services({}, now),
-                  "SERVICE  FORM  STATE  SINCE  REVISION  NODES\n");
+  CAF_CHECK_EQUAL(
+    render_services({}, now),
+    "SERVICE  FORM  STATE  SINCE  REVISION  NODES  MEMORY  RESTARTS\n");
 }
 
 CAF_TEST(the tree says which part of which shard has ended last) {
@@ -421,10 +429,12 @@ CAF_TEST(a service that is removed leaves) {
 
 CAF_TEST(one service is shown with its places and its settings) {
   auto text = render_service(web_service(), now);
-  CAF_CHECK(text.find("INSTANCE  STATE   SINCE  NODE  EPOCH  ADDRESS\n"
-                      "0         ready   2m     n1    11     10.0.0.1:7500\n"
-                      "1         failed  5s     n2    12\n")
-            != std::string::npos);
+  CAF_CHECK(
+    text.find(
+      "INSTANCE  STATE   SINCE  NODE  EPOCH  ADDRESS        REVISION  MEMORY\n"
+      "0         ready   2m     n1    11     10.0.0.1:7500\n"
+      "1         failed  5s     n2    12\n")
+    != std::string::npos);
   auto settings = text.substr(text.find_last_of('\n', text.size() - 2) + 1);
   CAF_CHECK(settings.find("\"instances\":2") != std::string::npos);
   CAF_MESSAGE(text);

@@ -104,3 +104,54 @@ CAF_TEST(what is wrong is named with its file and line and key) {
   CAF_CHECK(has(complaint("[node]\nid = a\n"), "f.conf:2: node.id"));
   CAF_CHECK(has(complaint("# nothing\n"), "f.conf: there is no section"));
 }
+
+CAF_TEST(an application server has keys for wear and deploys and visitors) {
+  auto read = read_file(R"(
+[service.a.gauge.b]
+command = run
+gauge.heap.metric = heap_bytes{pool="G1 Old Gen"}
+gauge.heap.limit = 1MiB
+gauge.share.path = /stats
+gauge.share.metric = share
+gauge.share.limit = 0.8
+hang_timeout = 0s
+min_healthy = 0s
+host = App.Example.org., b.example.org
+[service.queue]
+command = work
+port = none
+overlap = yes
+)");
+  CAF_REQUIRE(read);
+  auto& x = read.value().at(0);
+  CAF_CHECK_EQUAL(x.name(), "a.gauge.b");
+  CAF_REQUIRE_EQUAL(x.gauges_size(), 2);
+  CAF_CHECK_EQUAL(x.gauges(0).metric(), "heap_bytes{pool=\"G1 Old Gen\"}");
+  CAF_CHECK(x.gauges(0).limit() == 1 << 20);
+  CAF_CHECK_EQUAL(x.gauges(1).path(), "/stats");
+  CAF_CHECK(x.has_hang_timeout_ms() && x.has_min_healthy_ms());
+  CAF_CHECK_EQUAL(x.hosts(0), "app.example.org");
+  CAF_CHECK(read.value().at(1).without_port());
+}
+
+CAF_TEST(a key that would have no effect is refused) {
+  std::pair<const char*, const char*> cases[] = {
+    {"overlap = yes\nexclusive = yes", "overlap: an exclusive"},
+    {"overlap = yes\nstate_path = /s", "overlap: with state_path"},
+    {"port = none\nhealth_path = /", "health_path: a service with"},
+    {"port = none\nenv.AT = {port}", "nothing can replace {port}"},
+    {"port = 8080", "neither auto nor none"},
+    {"host = http://a.org", "without scheme"},
+    {"gauge.heap.metric = a", "gauge.heap.limit: is missing"},
+    {"gauge.heap.limit = nan\ngauge.heap.metric = a", "gauge.heap.limit"},
+    {"gauge.heap.limit = 1", "gauge.heap.metric: is missing"},
+    {"gauge.heap.name = a", "gauge.NAME.metric"},
+    {"gauge.heap = a", "gauge.NAME.metric"},
+    {"gauge.memory.metric = a\ngauge.memory.limit = 1", "another measurement"},
+  };
+  for (auto [keys, why] : cases)
+    if (auto x = complaint(std::string{"[service.x]\ncommand = a\n"} + keys);
+        !has(x, why))
+      CAF_FAIL(keys << ": " << x);
+  CAF_CHECK(has(complaint("[service.x]\nsticky = cookie"), "only process"));
+}

@@ -167,3 +167,22 @@ CAF_TEST(a task that no node can run is named with its reason) {
                                  "perhaps others: no worker has gpu=yes");
   CAF_CHECK_EQUAL(all[0].hint(), "coppice explain 1.1.3");
 }
+
+CAF_TEST(a service that answers may still need attention) {
+  auto x = healthy();
+  auto& service = x.services.emplace_back();
+  service.mutable_spec()->set_name("web");
+  service.set_revision(1);
+  service.add_places()->set_status(proto::SERVICE_READY);
+  service.add_places()->set_status(proto::SERVICE_STARTING); // Its successor.
+  CAF_CHECK(attention(x).empty());
+  service.mutable_places(0)->set_warning("all its requests time out");
+  CAF_CHECK_EQUAL(first(x), "service web/0: all its requests time out");
+  service.mutable_places(0)->clear_warning();
+  service.mutable_failed()->set_revision(2);
+  service.mutable_failed()->set_why("exit code 1");
+  CAF_CHECK_EQUAL(first(x), "service web is back at revision 1, because "
+                            "revision 2 failed: exit code 1");
+  service.set_stopped(true);
+  CAF_CHECK_EQUAL(first(x), "service web is stopped");
+}

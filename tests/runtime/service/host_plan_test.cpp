@@ -24,18 +24,17 @@ proto::ServicesReply placed(uint64_t epoch, proto::ServiceStatus status,
   return x;
 }
 
-std::map<service_instance, hosted_instance>
-has(uint64_t epoch, bool over = false, bool leaving = false) {
+std::map<instance_key, hosted_instance> has(uint64_t epoch, bool over = false,
+                                            bool leaving = false) {
   hosted_instance x;
-  x.epoch = epoch;
   x.over = over;
   x.leaving = leaving;
-  return {{first, x}};
+  return {{{first, epoch}, x}};
 }
 
 /// Renders a plan in letters: start, leave, end, forget.
 std::string letters(const proto::ServicesReply& rows,
-                    const std::map<service_instance, hosted_instance>& what) {
+                    const std::map<instance_key, hosted_instance>& what) {
   auto x = plan_host(rows, "n1", 7, what);
   return std::string(x.start.size(), 's') + std::string(x.leave.size(), 'l')
          + std::string(x.end.size(), 'e') + std::string(x.forget.size(), 'f');
@@ -71,9 +70,16 @@ CAF_TEST(the next epoch begins when the former one is over) {
                   "sf");
 }
 
+CAF_TEST(a successor starts beside an epoch that still has its place) {
+  auto rows = placed(1, proto::SERVICE_READY);
+  *rows.mutable_services(0)->add_places()
+    = placed(2, proto::SERVICE_PLACED).services(0).places(0);
+  CAF_CHECK_EQUAL(letters(rows, has(1)), "s");
+}
+
 CAF_TEST(what was told to end is waited for) {
   auto x = has(1);
-  x[first].ending = true;
+  x[{first, 1}].ending = true;
   CAF_CHECK_EQUAL(letters({}, x), "");
   CAF_CHECK_EQUAL(letters(placed(2, proto::SERVICE_PLACED), x), "");
   CAF_CHECK_EQUAL(letters(placed(1, proto::SERVICE_LEAVING), x), "");

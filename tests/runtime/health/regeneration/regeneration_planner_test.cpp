@@ -8,6 +8,7 @@
 #include <deque>
 #include <set>
 #include <string>
+#include <utility>
 
 using namespace coppice;
 
@@ -69,6 +70,53 @@ struct fixture {
 
   std::vector<proto::RegenerationRow> wears(int64_t now_ms = 1'000'000) const {
     return what_wears({all, nodes, managers, said}, policy, {now_ms, now_ms});
+  }
+
+  /// Makes *x* the only vital of the instance web/0.
+  void measure(const proto::Vital& x) {
+    said.clear();
+    auto& y = *about("w1").add_instances();
+    y.set_service("web");
+    y.set_epoch(all.size() + 1);
+    *y.add_vitals() = x;
+  }
+
+  /// Regenerates web/0 whenever it may be, and returns the seconds in between.
+  std::string pauses_with(const proto::Vital& x, int times) {
+    std::string out;
+    for (int64_t now_ms = 1'000'000, last_ms = now_ms; times > 0;
+         now_ms += 1'000) {
+      measure(x);
+      auto due = wears(now_ms);
+      if (due.empty() && now_ms > last_ms + 3'600'000)
+        return out + "never";
+      if (due.empty())
+        continue;
+      auto& row = all.emplace_back(due[0]);
+      row.add_steps()->set_at_ms(now_ms);
+      row.set_ended_ms(now_ms);
+      row.set_outcome(proto::REGENERATED);
+      out += std::to_string((now_ms - std::exchange(last_ms, now_ms)) / 1'000)
+             + ' ';
+      --times;
+    }
+    return out;
+  }
+
+  static proto::Vital full(double initial) {
+    auto x = worn();
+    x.set_value(2'000);
+    x.clear_growth_per_hour();
+    x.set_initial(initial);
+    return x;
+  }
+
+  /// Returns memory that is far from its limit, but grows.
+  static proto::Vital growing() {
+    auto x = worn();
+    x.set_value(500);
+    x.set_left_s(50 * 3'600);
+    return x;
   }
 
   bool may(const std::string& node) const {
@@ -420,6 +468,64 @@ CAF_TEST(one worker alone is regenerated in its place) {
 
 CAF_TEST(nobody regenerates what nobody knows) {
   CAF_CHECK(!may("w9"));
+}
+
+CAF_TEST(a limit that an instance began below holds in a cooldown) {
+  add_node("w1", false);
+  remember("w1", "web", proto::REGENERATED, 1'000'000);
+  CAF_CHECK(pauses_with(full(100), 7) == "0 5 10 20 40 60 60 ");
+  CAF_CHECK_EQUAL(all.back().cause(), proto::LIMIT);
+}
+
+CAF_TEST(an instance that starts above its limit rests longer each time) {
+  add_node("w1", false);
+  CAF_CHECK(pauses_with(full(2'000), 4) == "0 600 1200 2400 ");
+}
+
+CAF_TEST(an instance that hangs after each start rests longer each time) {
+  add_node("w1", false);
+  proto::Vital x;
+  x.set_name("silence");
+  x.set_value(31);
+  x.set_limit(30);
+  x.set_worn(true);
+  CAF_CHECK(pauses_with(x, 10) == "0 5 40 50 70 110 190 350 630 630 ");
+  CAF_CHECK_EQUAL(all.back().reason(), "it has not answered for 31s");
+}
+
+CAF_TEST(a late report of an epoch that was replaced begins nothing) {
+  add_node("w1", false);
+  measure(full(100));
+  auto& past = remember("w1", "web", proto::REGENERATED, 0);
+  past.set_epoch(1);
+  past.set_successor(2);
+  CAF_CHECK(wears().empty());
+}
+
+CAF_TEST(memory that grows again and again must show that it does not stop) {
+  add_node("w1", false);
+  CAF_CHECK(pauses_with(growing(), 3) == "0 600 never");
+  auto near = growing();
+  near.set_value(910);
+  near.set_left_s(9 * 3'600);
+  all.back().set_ended_ms(0);
+  CAF_CHECK(pauses_with(near, 1) == "0 ");
+  CAF_CHECK(pauses_with(growing(), 9).ends_with("600 600 never"));
+  CAF_CHECK_EQUAL(all.size(), 11u);
+}
+
+CAF_TEST(memory may fill the heap of a process that has a gauge for it) {
+  add_node("w1", false);
+  measure(growing());
+  auto& gauge = *reports.back().mutable_instances(0)->add_vitals() = growing();
+  gauge.set_name("heap");
+  gauge.set_unit("B");
+  gauge.set_is_gauge(true);
+  auto x = wears();
+  CAF_REQUIRE_EQUAL(x.size(), 1u);
+  CAF_CHECK_EQUAL(x[0].evidence_size(), 1);
+  gauge.set_worn(false);
+  CAF_CHECK(wears().empty());
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

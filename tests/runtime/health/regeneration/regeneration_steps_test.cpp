@@ -69,6 +69,24 @@ struct fixture {
     facts.place = &where;
   }
 
+  /// Makes the node report this memory of web/0, whose limit is 100.
+  proto::Vital& measure(uint64_t epoch, double initial, double value) {
+    row.set_service("web");
+    row.set_epoch(7);
+    said.clear_instances();
+    facts.said = &said;
+    auto& x = *said.add_instances();
+    x.set_service("web");
+    x.set_epoch(epoch);
+    auto& y = *x.add_vitals();
+    y.set_name("memory");
+    y.set_limit(100);
+    y.set_initial(initial);
+    y.set_value(value);
+    y.set_worn(value >= 100);
+    return y;
+  }
+
   proto::RegenerationRow row;
   node_entry node;
   proto::VitalsRequest said;
@@ -365,6 +383,33 @@ CAF_TEST(what has ended takes no more steps) {
   row.set_outcome(proto::REGENERATED);
   say(proto::QUIESCE);
   CAF_CHECK_EQUAL(next(), proto::NO_PHASE);
+}
+
+CAF_TEST(an instance is cured if it became ready below its limit) {
+  *row.add_evidence() = measure(7, 10, 400);
+  enter(proto::VERIFY);
+  measure(8, 0, 5);
+  CAF_CHECK(!look());
+  measure(8, 10, 500);
+  CAF_CHECK_EQUAL(end(), proto::REGENERATED);
+  measure(8, 200, 200);
+  CAF_CHECK_EQUAL(end(), proto::NOT_CURED);
+}
+
+CAF_TEST(waiting for its turn ends with a limit or a failed successor) {
+  using namespace std::chrono_literals;
+  measure(7, 10, 50);
+  place(7, proto::SERVICE_READY);
+  where.set_revision(1);
+  where.set_renewal(proto::RENEW_IN_TURN);
+  CAF_CHECK(!look(1h));
+  measure(7, 10, 100);
+  CAF_CHECK_EQUAL(end(3s), proto::ROLLED_BACK);
+  facts.overlaps = true;
+  CAF_CHECK(!look(3s));
+  where.clear_renewal();
+  facts.last_failure = "exit code 1";
+  CAF_CHECK(look()->why() == "its successor failed: exit code 1");
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

@@ -1,9 +1,9 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-#include "actors/node/process_meter.hpp"
+#include "runtime/os/process_meter.hpp"
 
-#include <caf/test/dsl.hpp>
+#include <caf/test/unit_test.hpp>
 
 #include <sys/mman.h>
 #include <sys/resource.h>
@@ -92,7 +92,7 @@ CAF_TEST(the processes of a group count together) {
   xs.add(two);
   rlimit few{64, 64};
   CAF_REQUIRE_EQUAL(::prlimit(two, RLIMIT_NOFILE, &few, nullptr), 0);
-  auto sizes = group_meter{}.measure({one, two});
+  auto sizes = group_meter{}.measure({{one, 1}, {two, 2}});
   CAF_REQUIRE_EQUAL(sizes.size(), 2u);
   CAF_CHECK_EQUAL(sizes[one].threads, 1u);
   CAF_CHECK_EQUAL(sizes[two].threads, 2u);
@@ -114,7 +114,7 @@ CAF_TEST(memory that processes share counts once) {
   }
   group_meter meter;
   for (auto i = 0; i < 2; ++i) { // The second time, it remembers the first.
-    auto memory = meter.measure({group})[group].memory_bytes;
+    auto memory = meter.measure({{group, 1}})[group].memory_bytes;
     CAF_CHECK(memory > big / 4 * 3);
     CAF_CHECK(memory < 2 * big); // The program itself has little.
   }
@@ -126,7 +126,7 @@ CAF_TEST(a group that is gone has nothing) {
     sleepers xs;
     gone = xs.add(0);
   }
-  auto sizes = group_meter{}.measure({gone});
+  auto sizes = group_meter{}.measure({{gone, 1}});
   CAF_REQUIRE_EQUAL(sizes.size(), 1u);
   CAF_CHECK_EQUAL(sizes[gone].threads, 0u);
   CAF_CHECK_EQUAL(sizes[gone].memory_bytes, 0u);

@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-#include "actors/node/process_meter.hpp"
+#include "runtime/os/process_meter.hpp"
 
 #include <dirent.h>
 #include <unistd.h>
@@ -12,6 +12,7 @@
 #include <fstream>
 #include <initializer_list>
 #include <memory>
+#include <set>
 #include <sstream>
 #include <string>
 #include <string_view>
@@ -31,8 +32,11 @@ std::string proc(pid_t pid, const char* file) {
 
 /// Fields of /proc/PID/stat after the name, which may contain any character.
 struct process_stat {
+  pid_t parent = 0;
   pid_t group = 0;
+  pid_t session = 0;
   uint64_t threads = 0;
+  uint64_t start = 0;
 };
 
 std::optional<process_stat> read_stat(pid_t pid) {
@@ -46,15 +50,11 @@ std::optional<process_stat> read_stat(pid_t pid) {
   std::istringstream rest{text.substr(name_end + 1)};
   process_stat x;
   std::string skipped;
-  // Fields 3 to 20 of proc(5).
-  for (auto field = 3; field <= 20 && rest; ++field) {
-    if (field == 5)
-      rest >> x.group;
-    else if (field == 20)
-      rest >> x.threads;
-    else
-      rest >> skipped;
-  }
+  // Fields 3 to 22 of proc(5).
+  rest >> skipped >> x.parent >> x.group >> x.session;
+  for (auto field = 7; field < 20; ++field)
+    rest >> skipped;
+  rest >> x.threads >> skipped >> x.start;
   return rest ? std::optional{x} : std::nullopt;
 }
 
@@ -128,36 +128,105 @@ double part_of_files(const process_sizes& x) {
                                 / static_cast<double>(x.files_limit);
 }
 
+/// Returns the launch id in the environment of a process; 0 if it has none.
+uint64_t launch_id_of(pid_t pid) {
+  constexpr std::string_view name = "COPPICE_LAUNCH_ID=";
+  std::ifstream in{proc(pid, "environ")};
+  for (std::string entry; std::getline(in, entry, '\0');)
+    if (entry.starts_with(name))
+      return std::strtoull(entry.c_str() + name.size(), nullptr, 10);
+  return 0;
+}
+
 } // namespace
+
+/// Finds the commands of the processes that exist at one moment.
+class group_meter::owner_search {
+public:
+  owner_search(const commands& groups,
+               const std::map<process_key, uint64_t>& known)
+    : groups_(groups),
+      known_(known) {
+    for_each_number("/proc", [&](pid_t pid) {
+      if (auto x = read_stat(pid))
+        all.emplace(pid, *x);
+    });
+    for (auto& [main, launch] : groups)
+      if (auto x = all.find(main); x != all.end() && launch != 0) {
+        launchers_.insert(x->second.parent);
+        mains_[launch] = main;
+      }
+  }
+
+  /// Returns the main process of the command of *pid*; 0 if it has none.
+  pid_t owner_of(pid_t pid) {
+    // Entered first: processes come and go while /proc is read, so parents may
+    // form a circle.
+    auto [memo, is_new] = owners_.try_emplace(pid, 0);
+    if (auto x = all.find(pid); is_new && x != all.end())
+      memo->second = search(pid, x->second);
+    return memo->second;
+  }
+
+  std::map<pid_t, process_stat> all;
+
+  std::map<process_key, uint64_t> strays;
+
+private:
+  pid_t search(pid_t pid, const process_stat& x) {
+    for (auto main : {x.group, x.session})
+      if (groups_.contains(main))
+        return main;
+    process_key key{pid, x.start};
+    auto known = known_.find(key);
+    if (known == known_.end() && !launchers_.contains(x.parent)) {
+      auto main = owner_of(x.parent);
+      if (main != 0 && groups_.at(main) != 0)
+        strays[key] = groups_.at(main);
+      return main;
+    }
+    auto launch = known == known_.end() ? launch_id_of(pid) : known->second;
+    strays[key] = launch;
+    auto main = mains_.find(launch);
+    return main == mains_.end() ? 0 : main->second;
+  }
+
+  const commands& groups_;
+  const std::map<process_key, uint64_t>& known_;
+  /// Parents of the main processes, who also inherit their orphans.
+  std::set<pid_t> launchers_;
+  std::map<uint64_t, pid_t> mains_;
+  std::map<pid_t, pid_t> owners_;
+};
 
 std::optional<process_sizes> measure_process(pid_t pid) {
   auto x = read_stat(pid);
   return x ? std::optional{sizes_of(pid, *x)} : std::nullopt;
 }
 
-std::map<pid_t, process_sizes>
-group_meter::measure(const std::set<pid_t>& groups) {
+std::map<pid_t, process_sizes> group_meter::measure(const commands& groups) {
   std::map<pid_t, process_sizes> out;
-  for (auto group : groups)
+  for (auto& [group, launch] : groups)
     out.try_emplace(group);
   if (groups.empty())
     return out;
   std::map<pid_t, std::map<pid_t, uint64_t>> memory;
-  for_each_number("/proc", [&](pid_t pid) {
-    auto x = read_stat(pid);
-    auto i = x ? out.find(x->group) : out.end();
-    if (i == out.end())
-      return;
-    auto own = sizes_of(pid, *x);
-    auto& all = i->second;
+  owner_search found{groups, strays_};
+  for (auto& [pid, x] : found.all) {
+    auto group = found.owner_of(pid);
+    if (group == 0)
+      continue;
+    auto own = sizes_of(pid, x);
+    auto& all = out[group];
     all.memory_bytes += own.memory_bytes;
     all.threads += own.threads;
     if (all.open_files == 0 || part_of_files(own) > part_of_files(all)) {
       all.open_files = own.open_files;
       all.files_limit = own.files_limit;
     }
-    memory[x->group][pid] = own.memory_bytes;
-  });
+    memory[group][pid] = own.memory_bytes;
+  }
+  strays_ = std::move(found.strays);
   count_shared_once(out, memory);
   return out;
 }

@@ -9,7 +9,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <set>
+#include <utility>
 
 // Resources that processes of this machine use, according to proc(5).
 
@@ -30,15 +30,25 @@ struct process_sizes {
 /// Returns the resources of a process, or `nullopt` if it is gone.
 std::optional<process_sizes> measure_process(pid_t pid);
 
-/// Measures process groups. Not thread-safe.
+/// Measures commands with all their processes: those in their process group or
+/// session, their descendants, and orphans that still have their launch id. Not
+/// thread-safe.
 class group_meter {
 public:
-  /// Returns the total resources of each process group, with shared memory
-  /// counted once. Reads /proc once, however many groups there are.
-  std::map<pid_t, process_sizes> measure(const std::set<pid_t>& groups);
+  /// Launch ids of commands by their main processes.
+  using commands = std::map<pid_t, uint64_t>;
+
+  /// Returns the total resources of each command, with shared memory counted
+  /// once. Reads /proc once, however many commands there are.
+  std::map<pid_t, process_sizes> measure(const commands& groups);
 
 private:
   using clock = std::chrono::steady_clock;
+
+  /// A process by its id and the time of its start.
+  using process_key = std::pair<pid_t, uint64_t>;
+
+  class owner_search;
 
   /// @param memory By group and process, including all that is shared.
   void
@@ -51,6 +61,10 @@ private:
 
   /// When to update these fractions.
   clock::time_point due_;
+
+  /// Launch ids of processes outside the sessions of their commands. They may
+  /// lose their parents, and overwrite their environment.
+  std::map<process_key, uint64_t> strays_;
 };
 
 } // namespace coppice

@@ -1,0 +1,88 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "actors/services/process_start.hpp"
+
+#include "runtime/os/unique_fd.hpp"
+#include "runtime/service/service_rules.hpp"
+#include "runtime/service/service_settings.hpp"
+
+#include <arpa/inet.h>
+#include <netinet/in.h>
+#include <sys/socket.h>
+
+#include <map>
+#include <string>
+#include <utility>
+
+namespace coppice {
+
+namespace {
+
+void add_variable(proto::StartCommand& to, std::string name,
+                  std::string value) {
+  auto& x = *to.add_environment();
+  x.set_name(std::move(name));
+  x.set_value(std::move(value));
+}
+
+std::string with_port(std::string text, uint16_t port) {
+  for (auto i = text.find(port_word); i != std::string::npos;
+       i = text.find(port_word, i))
+    text.replace(i, port_word.size(), std::to_string(port));
+  return text;
+}
+
+} // namespace
+
+uint16_t find_free_port() {
+  unique_fd fd{::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)};
+  sockaddr_in x{};
+  x.sin_family = AF_INET;
+  x.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  socklen_t size = sizeof(x);
+  auto* where = reinterpret_cast<sockaddr*>(&x);
+  if (::bind(fd.get(), where, size) != 0
+      || ::getsockname(fd.get(), where, &size) != 0)
+    return 0;
+  return ntohs(x.sin_port);
+}
+
+proto::StartCommand start_command_of(const instance_start& x, uint16_t port) {
+  proto::StartCommand out;
+  for (auto& word : x.spec.command())
+    out.add_argv(with_port(word, port));
+  // A protobuf map has no order; this one is always the same.
+  std::map<std::string, std::string> environment(x.spec.environment().begin(),
+                                                 x.spec.environment().end());
+  for (auto& [key, value] : environment)
+    add_variable(out, key, with_port(value, port));
+  if (port != 0)
+    add_variable(out, "PORT", std::to_string(port));
+  add_variable(out, "COPPICE_SERVICE", x.spec.name());
+  add_variable(out, "COPPICE_INSTANCE", std::to_string(x.who.instance));
+  add_variable(out, "COPPICE_EPOCH", std::to_string(x.epoch));
+  out.set_working_folder(x.spec.working_folder());
+  if (x.lease)
+    out.set_ends_at_ns(x.lease->at().count());
+  return out;
+}
+
+local_service local_service_of(const instance_start& x, uint16_t port) {
+  local_service out;
+  out.epoch = x.epoch;
+  out.port = port;
+  out.lease = x.lease;
+  out.memory_limit = x.spec.memory_limit();
+  out.health_path = x.spec.health_path();
+  if (x.spec.hosts_size() > 0)
+    out.health_host = x.spec.hosts(0);
+  if (x.spec.health_interval_ms() > 0)
+    out.health_interval_ms = x.spec.health_interval_ms();
+  out.request_timeout_ms = request_timeout_of(x.spec).count();
+  out.hang_timeout_ms = hang_timeout_of(x.spec).count();
+  out.gauges.assign(x.spec.gauges().begin(), x.spec.gauges().end());
+  return out;
+}
+
+} // namespace coppice

@@ -1,0 +1,171 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/commands/cluster/service_verbs.hpp"
+#include "apps/render/text.hpp"
+#include "runtime/health/regeneration/regeneration_targets.hpp"
+#include "runtime/service/deploy_progress.hpp"
+#include "runtime/service/service_settings.hpp"
+#include "storage/tables/formats.hpp"
+
+#include <google/protobuf/util/message_differencer.h>
+
+#include <utility>
+
+namespace coppice {
+
+namespace {
+
+/// A change that the cluster has accepted.
+struct awaited_service {
+  proto::ServiceRow row;
+  /// The last progress that was printed.
+  std::string told{};
+};
+
+/// Prints the progress of a change if it is new.
+/// @returns Whether the change has ended.
+bool tell_progress(context& ctx, awaited_service& x,
+                   const std::vector<proto::ServiceRow>& all, exit_code& code) {
+  auto& name = x.row.spec().name();
+  auto now = progress_of(x.row, find_service(all, name));
+  if (now.state == deploy_progress::state_type::failed) {
+    ctx.complain(name + ": " + now.text);
+    code = exit_code::work_failed;
+  } else if (std::exchange(x.told, now.text) != now.text) {
+    ctx.out << printable(name + ": " + now.text) << std::endl;
+  }
+  return now.state != deploy_progress::state_type::under_way;
+}
+
+exit_code await_services(context& ctx, std::vector<awaited_service> xs) {
+  auto code = exit_code::success;
+  uint64_t known = 0;
+  while (!xs.empty()) {
+    proto::Request request;
+    request.mutable_services()->set_known(known);
+    request.mutable_services()->set_wait_ms(1'000);
+    proto::Reply reply;
+    if (!ctx.ask(std::move(request), reply, code))
+      return code;
+    if (reply.services().version() == known)
+      continue;
+    known = reply.services().version();
+    auto& rows = reply.services().services();
+    std::vector<proto::ServiceRow> all{rows.begin(), rows.end()};
+    for (auto i = xs.begin(); i != xs.end();)
+      i = tell_progress(ctx, *i, all, code) ? xs.erase(i) : i + 1;
+  }
+  return code;
+}
+
+std::optional<proto::ServiceRow>
+ask_for_change(context& ctx, const proto::ServiceRequest& x, exit_code& code) {
+  proto::Request request;
+  *request.mutable_service() = x;
+  proto::Reply reply;
+  if (!ctx.ask(std::move(request), reply, code))
+    return std::nullopt;
+  return reply.service().service();
+}
+
+/// Makes *out* apply the spec that a rollback returns to. Unlike a request to
+/// go back by one, that may be repeated.
+/// @returns What it does, or `conflict`.
+result<std::string> plan_rollback(const proto::ServiceRow& x,
+                                  proto::ServiceRequest& out) {
+  if (x.has_failed()) {
+    *out.mutable_apply() = x.spec();
+    return "stays at revision " + std::to_string(x.revision())
+           + ", to which it has returned by itself";
+  }
+  auto& to = x.deploy().has_good() ? x.deploy().good() : x.previous();
+  if (to.revision() == 0
+      || google::protobuf::util::MessageDifferencer::Equals(to.spec(),
+                                                            x.spec()))
+    return error{ec::conflict, "service " + x.spec().name()
+                                 + " has no other settings to return to"};
+  *out.mutable_apply() = to.spec();
+  return "returns to the settings of revision " + std::to_string(to.revision());
+}
+
+/// Makes the request for a verb that needs the current row.
+/// @returns What it does; `nullopt` after a complaint.
+std::optional<std::string>
+plan_revision(context& ctx, const std::string& verb, const std::string& name,
+              proto::ServiceRequest& out, exit_code& code) {
+  auto row = fetch_service(ctx, name, code);
+  if (!row)
+    return std::nullopt;
+  if (verb == "restart") {
+    out.set_restart(name);
+    out.set_revision(row->revision());
+    return "is to restart";
+  }
+  auto plan = plan_rollback(*row, out);
+  if (plan)
+    return plan.value();
+  ctx.complain(plan.error().message);
+  code = exit_code::refused;
+  return std::nullopt;
+}
+
+} // namespace
+
+exit_code apply_services(context& ctx,
+                         const std::vector<proto::ServiceSpec>& xs,
+                         bool waits) {
+  auto worst = exit_code::success;
+  std::vector<awaited_service> applied;
+  for (auto& spec : xs) {
+    proto::ServiceRequest x;
+    *x.mutable_apply() = spec;
+    auto code = exit_code::success;
+    auto is_known
+      = !has_deploy_keys(spec)
+        || ctx.expect_format(deploys_format,
+                             "the settings of service " + spec.name(), code);
+    if (auto row = is_known ? ask_for_change(ctx, x, code) : std::nullopt) {
+      ctx.out << spec.name() << " is applied"
+              << (row->stopped() ? ", and stays stopped" : "") << std::endl;
+      applied.push_back({std::move(*row)});
+    }
+    if (code == exit_code::no_cluster)
+      return code;
+    if (code != exit_code::success)
+      worst = code;
+  }
+  auto ended = waits ? await_services(ctx, std::move(applied)) : worst;
+  return worst == exit_code::success ? ended : worst;
+}
+
+exit_code change_service(context& ctx, const std::string& verb,
+                         const std::string& name, bool waits) {
+  auto code = exit_code::success;
+  if (verb != "remove" && verb != "move"
+      && !ctx.expect_format(deploys_format, "'service " + verb + "'", code))
+    return code;
+  proto::ServiceRequest x;
+  std::optional<std::string> done = "is to " + verb;
+  if (verb == "remove") {
+    x.set_remove(name);
+    done = "is to be stopped";
+  } else if (verb == "move") {
+    x.set_move(name);
+  } else if (verb == "stop") {
+    x.set_stop(name);
+  } else if (verb == "start") {
+    x.set_start(name);
+  } else {
+    done = plan_revision(ctx, verb, name, x, code);
+  }
+  auto row = done ? ask_for_change(ctx, x, code) : std::nullopt;
+  if (!row)
+    return code;
+  ctx.out << printable(name + ' ' + *done)
+          << (waits ? "" : "; 'coppice service list' shows how far it is")
+          << std::endl;
+  return waits ? await_services(ctx, {{std::move(*row)}}) : code;
+}
+
+} // namespace coppice

@@ -1,0 +1,39 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "apps/cli/command.hpp"
+#include "proto/service.pb.h"
+
+#include <optional>
+#include <string>
+#include <vector>
+
+// The verbs of `coppice service` that have files of their own.
+
+namespace coppice {
+
+/// Fetches a service. If that fails, prints the reason and sets *code*.
+std::optional<proto::ServiceRow>
+fetch_service(context& ctx, const std::string& name, exit_code& code);
+
+/// Applies the specs. Continues after a refusal, so that repeating the command
+/// repairs as much as possible.
+exit_code apply_services(context& ctx,
+                         const std::vector<proto::ServiceSpec>& xs, bool waits);
+
+/// @param verb remove, move, stop, start, restart or rollback.
+exit_code change_service(context& ctx, const std::string& verb,
+                         const std::string& name, bool waits);
+
+/// Which output `service logs` prints.
+struct service_log_order {
+  /// Without marks; without a node, all that have or last had the service.
+  proto::ServiceLogRequest what;
+  bool follows = false;
+};
+
+exit_code print_service_logs(context& ctx, const service_log_order& x);
+
+} // namespace coppice

@@ -1,0 +1,102 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "runtime/service/deploy_progress.hpp"
+
+#include "runtime/service/service_rules.hpp"
+
+#include <algorithm>
+
+namespace coppice {
+
+namespace {
+
+using progress_state = deploy_progress::state_type;
+
+std::string revision_text(uint64_t x) {
+  return "revision " + std::to_string(x);
+}
+
+deploy_progress progress_of_stop(const proto::ServiceRow& x) {
+  auto left = std::ranges::count_if(x.places(),
+                                    [](auto& y) { return !y.node().empty(); });
+  if (left == 0)
+    return {progress_state::done, "stopped"};
+  return {progress_state::under_way,
+          std::to_string(left) + (left == 1 ? " instance is" : " instances are")
+            + " still stopping"};
+}
+
+/// Returns what the service waits for at *place*; empty if nothing.
+std::string wait_at(const proto::ServiceRow& x,
+                    const proto::ServicePlace& place) {
+  auto who = "instance " + std::to_string(place.instance());
+  if (place.node().empty())
+    return who + " has no node"
+           + (place.why().empty() ? "" : ": " + place.why());
+  auto where = " on node " + place.node();
+  if (place.revision() != x.revision() && !place.warning().empty())
+    return place.warning();
+  if (!is_staying(place))
+    return who + " is stopping" + where;
+  if (place.status() == proto::SERVICE_UNHEALTHY)
+    return who + where + ": " + place.why();
+  if (place.status() != proto::SERVICE_READY)
+    return who + " is starting" + where;
+  if (x.has_deploy() && place.revision() == x.revision() && !place.is_proven())
+    return who + " is ready" + where + ", and must stay so for min_healthy";
+  return {};
+}
+
+deploy_progress progress_of_start(const proto::ServiceRow& x) {
+  auto name = revision_text(x.revision());
+  auto wanted = instances_of(x.spec());
+  uint32_t ready = 0;
+  std::string waits;
+  for (auto& place : x.places()) {
+    auto is_current = place.revision() == x.revision();
+    // With a good revision, the cluster says so once it has returned to that.
+    if (is_current && place.status() == proto::SERVICE_FAILED
+        && !x.deploy().has_good())
+      return {progress_state::failed, name + " failed: " + place.why()};
+    ready += is_current && place.status() == proto::SERVICE_READY ? 1 : 0;
+    if (auto text = wait_at(x, place); !text.empty())
+      waits = std::move(text);
+  }
+  auto done = x.has_deploy() ? proven_instances(x) : std::min(ready, wanted);
+  auto count = std::to_string(done) + " of " + std::to_string(wanted);
+  if (!x.has_deploy() && ready == wanted && waits.empty()
+      && x.places_size() == static_cast<int>(wanted))
+    return {progress_state::done, name + " runs, " + count + " ready"};
+  return {progress_state::under_way,
+          name + ", " + count + " done" + (waits.empty() ? "" : "; " + waits)};
+}
+
+} // namespace
+
+deploy_progress progress_of(const proto::ServiceRow& changed,
+                            const proto::ServiceRow* now) {
+  if (changed.removed() && (!now || now->number() != changed.number()))
+    return {progress_state::done, "removed"};
+  if (changed.removed())
+    return {progress_state::under_way, "it is being removed"};
+  if (!now || now->removed() || now->number() != changed.number())
+    return {progress_state::failed, "it was removed in the meantime"};
+  if (now->stopped() != changed.stopped())
+    return {progress_state::failed, now->stopped()
+                                      ? "it was stopped in the meantime"
+                                      : "it was started in the meantime"};
+  if (now->stopped())
+    return progress_of_stop(*now);
+  auto name = revision_text(changed.revision());
+  if (now->failed().revision() == changed.revision())
+    return {progress_state::failed,
+            name + " failed, and the service returns to "
+              + revision_text(now->revision()) + ": " + now->failed().why()};
+  if (now->revision() != changed.revision())
+    return {progress_state::failed,
+            name + " was replaced by " + revision_text(now->revision())};
+  return progress_of_start(*now);
+}
+
+} // namespace coppice

@@ -1,0 +1,76 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/service.pb.h"
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+namespace coppice {
+
+/// Where an instance ran last.
+struct service_origin {
+  std::string node;
+  /// Whether it should return there, to its files; otherwise it avoids the
+  /// node.
+  bool returns = false;
+};
+
+/// A service while `service_planner` works out its next places.
+struct service_look {
+  // -- constructors, destructors, and assignment operators --------------------
+
+  service_look(const proto::ServiceRow& stored,
+               std::chrono::steady_clock::time_point time);
+
+  // -- properties -------------------------------------------------------------
+
+  const std::string& name() const {
+    return row.spec().name();
+  }
+
+  /// Returns whether the spec has this instance.
+  bool is_wanted(uint32_t instance) const;
+
+  bool must_run(uint32_t instance) const {
+    return is_wanted(instance) && !row.stopped();
+  }
+
+  bool has(uint32_t instance) const;
+
+  /// Returns whether the row has *place* with this status.
+  bool was(const proto::ServicePlace& place, proto::ServiceStatus status) const;
+
+  /// Returns the other place of the same instance, or null.
+  const proto::ServicePlace* twin_of(const proto::ServicePlace& place) const;
+
+  /// Returns the number of wanted instances that take no requests.
+  size_t unavailable() const;
+
+  /// Returns whether *place* has yet to prove a revision that can be given up.
+  bool is_on_trial(const proto::ServicePlace& place) const;
+
+  /// Returns the revision for an instance that starts now. Only one at a time
+  /// is on trial, and the others start with the last good one.
+  uint64_t revision_to_give() const;
+
+  /// Cuts a text for users to the size that a place may have.
+  static std::string shortened(const std::string& x);
+
+  // -- member variables -------------------------------------------------------
+
+  const proto::ServiceRow& row;
+  std::chrono::steady_clock::time_point now;
+  /// The places as they should be. A successor comes after its predecessor.
+  std::vector<proto::ServicePlace> places;
+  /// By instance, for those that have no node.
+  std::map<uint32_t, service_origin> from;
+  std::vector<std::string> notes;
+};
+
+} // namespace coppice

@@ -1,0 +1,220 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// The part of `service_planner` that decides which instances leave, and where
+// and with which revision they start.
+
+#include "runtime/service/service_planner.hpp"
+#include "runtime/service/service_rules.hpp"
+
+#include <algorithm>
+#include <tuple>
+
+namespace coppice {
+
+namespace {
+
+void ask_to_leave(proto::ServicePlace& x) {
+  x.set_status(proto::SERVICE_LEAVING);
+  x.clear_why();
+  x.clear_warning();
+}
+
+bool has_started(const proto::ServicePlace& x) {
+  return x.status() == proto::SERVICE_READY
+         || x.status() == proto::SERVICE_UNHEALTHY;
+}
+
+/// Returns whether some instance serves beside a successor.
+bool is_overlapping(const service_look& x) {
+  return std::ranges::any_of(x.places, [&](auto& place) {
+    auto* twin = x.twin_of(place);
+    return twin && is_staying(place) && is_staying(*twin);
+  });
+}
+
+/// Returns whether a deploy must wait before it replaces another instance.
+bool is_trial_taken(const service_look& x) {
+  return x.row.deploy().has_good()
+         && std::ranges::any_of(x.places, [&](auto& place) {
+              return x.is_on_trial(place)
+                     || (place.status() == proto::SERVICE_LEAVING
+                         && x.must_run(place.instance()) && !x.twin_of(place));
+            });
+}
+
+service_origin origin_of(const proto::ServicePlace& x) {
+  return {x.node(), x.revision() != 0};
+}
+
+} // namespace
+
+// -- what leaves --------------------------------------------------------------
+
+void service_planner::settle_overlaps(look& x) {
+  for (auto old = x.places.begin(); old != x.places.end(); ++old) {
+    auto next = std::find_if(old + 1, x.places.end(), [&](auto& y) {
+      return y.instance() == old->instance();
+    });
+    if (next == x.places.end() || !is_staying(*old) || !is_staying(*next))
+      continue;
+    auto is_current
+      = next->revision() == x.row.revision()
+        || (x.row.deploy().has_good()
+            && next->revision() == x.row.deploy().good().revision());
+    if (!is_current)
+      ask_to_leave(*next);
+    else if (!x.is_on_trial(*next) && has_been_ready(x, *next, retry_.handover))
+      ask_to_leave(*old);
+  }
+}
+
+bool service_planner::is_due(look& x, proto::ServicePlace& place) const {
+  if (place.renewal() == proto::RENEW_AT_ONCE)
+    return true;
+  auto has_other_node = [&] {
+    return std::ranges::any_of(hosts.candidates(x.row.spec(), x.now),
+                               [&](auto& y) { return y.node != place.node(); });
+  };
+  // If no other node can have it, it stays until its node stops.
+  auto must_go = place.revision() == 0 || place.renewal() != proto::NO_RENEWAL
+                 || (hosts.is_drained(place.node()) && has_other_node());
+  if (!must_go) {
+    if (place.revision() == x.row.revision() || is_trial_taken(x))
+      return false;
+    if (!choose(x, place.instance(), origin_of(place), x.row.revision())) {
+      if (hosts.settled(x.now))
+        place.set_warning(
+          look::shortened("revision " + std::to_string(x.row.revision())
+                          + " waits: " + hosts.why_none(x.row.spec(), x.now)));
+      return false;
+    }
+  }
+  if (place.status() != proto::SERVICE_READY)
+    return true;
+  return x.row.spec().overlap() ? !is_overlapping(x) : x.unavailable() == 0;
+}
+
+void service_planner::replace(look& x) {
+  // Successors are appended on the way.
+  for (size_t i = 0, n = x.places.size(); i < n; ++i) {
+    auto& place = x.places[i];
+    if (!is_staying(place))
+      continue;
+    auto instance = place.instance();
+    if (!x.must_run(instance) || hosts.is_closing(place.node())) {
+      ask_to_leave(place);
+      continue;
+    }
+    if (x.twin_of(place) || !is_due(x, place))
+      continue;
+    if (!x.row.spec().overlap() || !has_started(place)) {
+      ask_to_leave(place);
+      continue;
+    }
+    auto successor = choose(x, instance, origin_of(place));
+    if (!successor || pause_of(x, instance, successor->revision()))
+      continue;
+    ++load_[successor->node()];
+    x.places.push_back(std::move(*successor));
+  }
+}
+
+// -- what comes ---------------------------------------------------------------
+
+std::optional<service_hosts::candidate>
+service_planner::choose(const look& x, uint32_t instance,
+                        const service_origin& from, uint64_t revision) const {
+  auto& spec = spec_at(x.row, revision);
+  auto found = hosts.candidates(spec, x.now);
+  // Nodes that could have it may not have found this leader yet.
+  if (found.empty() && hosts.settled(x.now))
+    if (auto former = hosts.former(from.node, spec, x.now))
+      found.push_back(std::move(*former));
+  // Older workers start every instance with the current spec.
+  if (revision != x.row.revision())
+    std::erase_if(found, [](auto& y) { return !y.knows_deploys; });
+  auto* pause = pause_of(x, instance, revision);
+  auto cost = [&](const service_hosts::candidate& y) {
+    auto own = std::ranges::count_if(x.places, [&](auto& z) {
+      return z.node() == y.node && z.instance() != instance;
+    });
+    auto is_last = y.node == from.node;
+    auto load = load_.find(y.node);
+    return std::tuple{y.own_machine_only,
+                      pause && pause->where == y.node,
+                      !(is_last && from.returns),
+                      own,
+                      is_last,
+                      load == load_.end() ? 0 : load->second};
+  };
+  auto best = std::ranges::min_element(found, {}, cost);
+  return best == found.end() ? std::nullopt : std::optional{*best};
+}
+
+std::optional<proto::ServicePlace>
+service_planner::choose(const look& x, uint32_t instance,
+                        const service_origin& from) const {
+  auto revision = x.revision_to_give();
+  auto to = choose(x, instance, from, revision);
+  if (!to && x.row.deploy().has_good()) {
+    revision = x.row.deploy().good().revision();
+    to = choose(x, instance, from, revision);
+  }
+  if (!to)
+    return std::nullopt;
+  if (from.returns && to->node != from.node
+      && hosts.is_expected(from.node, x.now))
+    return std::nullopt;
+  proto::ServicePlace place;
+  place.set_instance(instance);
+  place.set_node(to->node);
+  place.set_incarnation(to->incarnation);
+  place.set_revision(revision);
+  return place;
+}
+
+void service_planner::give(look& x) {
+  if (x.row.removed())
+    return;
+  for (auto& place : x.places)
+    if (place.node().empty())
+      give(x, place);
+  for (uint32_t i = 0; i < instances_of(x.row.spec()); ++i) {
+    if (x.has(i))
+      continue;
+    proto::ServicePlace place;
+    place.set_instance(i);
+    give(x, place);
+    if (!place.node().empty() || !place.last_node().empty()
+        || !place.why().empty())
+      x.places.push_back(std::move(place));
+  }
+}
+
+void service_planner::give(look& x, proto::ServicePlace& place) {
+  auto& from = x.from[place.instance()];
+  place.set_last_node(from.node);
+  if (x.row.stopped()) {
+    place.clear_why();
+    return;
+  }
+  auto next = choose(x, place.instance(), from);
+  if (!next) {
+    // Nodes may not have found this leader yet.
+    if (hosts.settled(x.now))
+      place.set_why(look::shortened(hosts.why_none(x.row.spec(), x.now)));
+    return;
+  }
+  // It would fail again at once. One that gets the last good revision for lack
+  // of a node for the new one has not waited yet.
+  if (auto* pause = pause_of(x, place.instance(), next->revision());
+      pause
+      && (pause->where == next->node()
+          || next->revision() != x.revision_to_give()))
+    return;
+  place = std::move(*next);
+  ++load_[place.node()];
+}
+
+} // namespace coppice
