@@ -58,8 +58,10 @@ void process_run_state::init(process_run_options xs) {
   options = std::move(xs);
   log_file = service_log_file(options.folder, options.start.who);
   guard.emplace(log_file, options.output);
-  if (auto ready = prepare_service_log(log_file); !ready)
+  auto ready = prepare_service_log(log_file);
+  if (!ready)
     return finish(proto::SERVICE_FAILED, ready.error().message);
+  log_begins = ready.value();
   if (!options.start.spec.without_port()) {
     port = find_free_port();
     if (port == 0)
@@ -125,7 +127,8 @@ void process_run_state::on_exited(const proto::CommandExited& x) {
   if (x.stopped())
     return finish(proto::SERVICE_STOPPED, "its node is being stopped");
   auto why = trouble.empty() ? describe(x) : trouble;
-  auto output = end_of_service_log(log_file);
+  auto output = last_words.empty() ? end_of_service_log(log_file, log_begins)
+                                   : last_words;
   finish(proto::SERVICE_FAILED,
          why + "; its output is in " + log_file.string() + " of its node"
            + (output.empty() ? "" : ", and ends with: " + output));
@@ -235,7 +238,11 @@ void process_run_state::await_start(const std::string& unwell) {
   // Restoring its state has limits of its own.
   if (keeping || self->clock().now() < start_ends)
     return;
-  trouble = "it did not become healthy in time after its start: " + unwell;
+  trouble = "it did not become healthy in time (start_timeout, "
+            + format_duration(start_timeout_of(options.start.spec))
+            + "): " + unwell;
+  // What it writes from now on is about being stopped.
+  last_words = end_of_service_log(log_file, log_begins);
   leaving = true;
   options.here.services->erase(options.start.who, options.start.epoch);
   stop(options.term_grace);

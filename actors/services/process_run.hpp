@@ -141,6 +141,9 @@ struct process_run_state {
 
   std::filesystem::path log_file;
 
+  /// Offset in that file after the output of earlier processes.
+  uint64_t log_begins = 0;
+
   uint16_t port = 0;
 
   uint64_t id = 0;
@@ -166,6 +169,9 @@ struct process_run_state {
 
   /// Why it is being stopped, unless the cluster or its node wants that.
   std::string trouble;
+
+  /// The end of its output at that time.
+  std::string last_words;
 
   /// Why its node ended it, if it did.
   std::string ended_for;

@@ -143,25 +143,33 @@ std::filesystem::path service_log_file(const std::filesystem::path& folder,
   return folder / (who.service + '-' + std::to_string(who.instance) + ".log");
 }
 
-result<> prepare_service_log(const std::filesystem::path& file) {
+result<uint64_t> prepare_service_log(const std::filesystem::path& file) {
   if (auto made = make_folders(file.parent_path()); !made)
-    return made;
+    return made.error();
   std::error_code code;
+  auto size = std::filesystem::file_size(file, code);
+  if (code)
+    return uint64_t{0};
+  if (size <= rotation_bytes)
+    return uint64_t{size};
   // Missing files are no reason to stop; after other failures the file grows.
-  if (std::filesystem::file_size(file, code) > rotation_bytes && !code)
-    for (auto age = rotated_files; age > 0; --age)
-      std::filesystem::rename(rotated(file, age - 1), rotated(file, age), code);
-  return ok();
+  for (auto age = rotated_files; age > 0; --age)
+    std::filesystem::rename(rotated(file, age - 1), rotated(file, age), code);
+  return uint64_t{code ? size : 0};
 }
 
-std::string end_of_service_log(const std::filesystem::path& file) {
+std::string end_of_service_log(const std::filesystem::path& file,
+                               uint64_t from) {
   open_log log;
   if (!log.open(file))
     return {};
-  auto n = std::min(log.size, failure_output_bytes);
+  // A successor may have rotated the file.
+  auto own = from <= log.size ? log.size - from : log.size;
+  auto n = std::min(own, failure_output_bytes);
   auto text = log.read(log.size - n, n);
   // Only whole lines, if there are any.
-  if (auto line = text.find('\n'); log.size > n && line + 1 < text.size())
+  if (auto line = text.find('\n');
+      own > n && line != text.npos && line + 1 < text.size())
     text.erase(0, line + 1);
   while (!text.empty() && text.back() == '\n')
     text.pop_back();

@@ -20,10 +20,12 @@ std::filesystem::path service_log_file(const std::filesystem::path& folder,
 
 /// Makes the folder of *file* before a start, and rotates the file if it is
 /// large: it becomes FILE.1, which becomes FILE.2.
-result<> prepare_service_log(const std::filesystem::path& file);
+/// @returns The offset at which the new output will begin.
+result<uint64_t> prepare_service_log(const std::filesystem::path& file);
 
-/// Returns the last lines of *file*, joined into one.
-std::string end_of_service_log(const std::filesystem::path& file);
+/// Returns the last lines of *file* after the offset *from*, joined into one.
+std::string end_of_service_log(const std::filesystem::path& file,
+                               uint64_t from);
 
 /// Answers a request for the output in *folder*.
 result<proto::ServiceLogReply>

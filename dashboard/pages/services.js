@@ -9,13 +9,14 @@ import { History } from '../plot.js';
 import { bytes, plural, took } from '../words.js';
 import { Regenerations } from './regenerations.js';
 
-const ready = (x) => x.places?.filter((y) => y.status === 'SERVICE_READY').length ?? 0;
+// An instance has two places while it overlaps with its successor.
+const ready = (x) => new Set(x.places?.filter((y) => y.status === 'SERVICE_READY').map((y) => y.instance ?? 0)).size;
 const wanted = (x) => x.spec.instances ?? 1;
-export const readyOf = (x) => `${ready(x)} of ${wanted(x)} ready`;
+export const readyOf = (x) => (x.stopped ? 'stopped' : `${ready(x)} of ${wanted(x)} ready`);
 
 export function serviceState(x) {
   if (ready(x) >= wanted(x)) return 'ok';
-  return ready(x) ? 'warn' : 'bad';
+  return ready(x) || x.stopped ? 'warn' : 'bad';
 }
 
 const isNative = (x) => x.spec.form === 'NATIVE_SERVICE';
@@ -59,7 +60,7 @@ const Place = ({ x }) => html`<tr><td>${x.instance ?? 0}</td>
   <td><${State} state=${x.status === 'SERVICE_READY' ? 'ok' : 'warn'}
     word=${(x.status ?? 'nowhere').replace('SERVICE_', '').toLowerCase()} /></td>
   <td>${x.node ? html`<a href="#/nodes/${x.node}">${x.node}</a>` : html`<span class="soft">${x.why}</span>`}</td>
-  <td><${Ago} ms=${x.changedMs} /></td><td class="wide">${x.epoch}</td>
+  <td><${Ago} ms=${x.changedMs} /></td><td>${x.node && x.revision}</td><td class="wide">${x.epoch}</td>
   <td class="wide mono soft">${x.address}</td></tr>`;
 
 /// Describes the state of a service, and whether it is wearing out, in a sentence.
@@ -68,6 +69,8 @@ function storyOf(x, vitals, traffic) {
   if (traffic) parts.push(`${rateOf(traffic)} requests`, `${plural(traffic.held, 'request')} held`);
   const grows = vitals.find((y) => y.vital.leftS > 0);
   if (grows) parts.push(`its ${grows.vital.name} will reach the limit in ${took(1000 * grows.vital.leftS)}`);
+  if (x.deploy?.good) parts.push(`revision ${x.revision} is replacing revision ${x.deploy.good.revision}`);
+  if (x.failed) parts.push(`back at revision ${x.revision} because revision ${x.failed.revision} failed`);
   return `${parts.join(', ')}.`;
 }
 
@@ -90,7 +93,7 @@ export function Service({ name }) {
     ${isNative(x) ? html`<p class="soft">A native service is part of its node, and shares its memory.</p>`
     : html`<${History} series=${history?.series} cuts=${rows} limit=${Number(x.spec.memoryLimit ?? 0)} />`}
     <${Section} title="Instances"><div class="wrap"><table><thead><tr><th>No.</th><th>State</th><th>Node</th>
-      <th>For</th><th class="wide">Epoch</th><th class="wide">Address</th></tr></thead>
-      <tbody>${x.places?.map((y) => html`<${Place} key=${y.instance ?? 0} x=${y} />`)}</tbody></table></div><//>
+      <th>For</th><th>Revision</th><th class="wide">Epoch</th><th class="wide">Address</th></tr></thead>
+      <tbody>${x.places?.map((y) => html`<${Place} key=${y.epoch} x=${y} />`)}</tbody></table></div><//>
     <${Section} title="Regenerations"><${Regenerations} rows=${rows} /><//></main>`;
 }

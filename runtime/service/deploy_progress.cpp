@@ -32,11 +32,12 @@ std::string wait_at(const proto::ServiceRow& x,
                     const proto::ServicePlace& place) {
   auto who = "instance " + std::to_string(place.instance());
   if (place.node().empty())
-    return who + " has no node"
-           + (place.why().empty() ? "" : ": " + place.why());
+    return who + " waits" + (place.why().empty() ? "" : ": " + place.why());
   auto where = " on node " + place.node();
   if (place.revision() != x.revision() && !place.warning().empty())
     return place.warning();
+  if (place.status() == proto::SERVICE_FAILED)
+    return who + " has failed" + where;
   if (!is_staying(place))
     return who + " is stopping" + where;
   if (place.status() == proto::SERVICE_UNHEALTHY)

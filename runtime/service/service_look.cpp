@@ -65,8 +65,13 @@ uint64_t service_look::revision_to_give() const {
            : row.revision();
 }
 
+bool service_look::has_good_revision(uint32_t instance) const {
+  return row.deploy().has_good()
+         && instance < instances_of(row.deploy().good().spec());
+}
+
 std::string service_look::shortened(const std::string& x) {
-  constexpr size_t max_bytes = 500;
+  constexpr size_t max_bytes = 900;
   return std::string{utf8_prefix(x, max_bytes)};
 }
 

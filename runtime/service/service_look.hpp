@@ -59,6 +59,15 @@ struct service_look {
   /// is on trial, and the others start with the last good one.
   uint64_t revision_to_give() const;
 
+  /// Returns whether a deploy can fall back to a spec that has this instance.
+  bool has_good_revision(uint32_t instance) const;
+
+  /// Returns whether an instance that only the new revision has must wait while
+  /// another is on trial.
+  bool awaits_trial(uint32_t instance) const {
+    return revision_to_give() != row.revision() && !has_good_revision(instance);
+  }
+
   /// Cuts a text for users to the size that a place may have.
   static std::string shortened(const std::string& x);
 

@@ -113,7 +113,8 @@ void service_planner::replace(look& x) {
       continue;
     }
     auto successor = choose(x, instance, origin_of(place));
-    if (!successor || pause_of(x, instance, successor->revision()))
+    if (!successor || x.awaits_trial(instance)
+        || pause_of(x, instance, successor->revision()))
       continue;
     ++load_[successor->node()];
     x.places.push_back(std::move(*successor));
@@ -157,7 +158,7 @@ service_planner::choose(const look& x, uint32_t instance,
                         const service_origin& from) const {
   auto revision = x.revision_to_give();
   auto to = choose(x, instance, from, revision);
-  if (!to && x.row.deploy().has_good()) {
+  if (!to && x.has_good_revision(instance)) {
     revision = x.row.deploy().good().revision();
     to = choose(x, instance, from, revision);
   }
@@ -195,7 +196,7 @@ void service_planner::give(look& x) {
 void service_planner::give(look& x, proto::ServicePlace& place) {
   auto& from = x.from[place.instance()];
   place.set_last_node(from.node);
-  if (x.row.stopped()) {
+  if (x.row.stopped() || x.awaits_trial(place.instance())) {
     place.clear_why();
     return;
   }

@@ -124,7 +124,27 @@ struct fixture : stored_data {
     CAF_CHECK(has_result("1.1.2", "after"));
     CAF_CHECK_EQUAL(node.stop(), 0);
   }
+
+  /// The service back has returned from a failed deploy, off is stopped, and
+  /// trial is in the middle of a deploy with overlap.
+  void check_format_12() {
+    start();
+    check_tasks(formats / "12/tasks.json", 1);
+    CAF_CHECK(eventually(
+      [&] { return says({"status"}, "service back is back at revision 2"); }));
+    CAF_CHECK(says({"status"}, "service off is stopped"));
+    CAF_CHECK(says({"status"}, "service trial: revision 2 is being deployed"));
+    CAF_CHECK(says({"service", "list"}, "1 (1 failed)"));
+    CAF_CHECK(says({"service", "show", "off"}, "shop.example.org"));
+    CAF_CHECK(says({"service", "rollback", "--wait", "trial"}, "1 of 1 ready"));
+    CAF_CHECK(says({"service", "show", "trial"}, R"("sleep","1001")"));
+    CAF_CHECK(says({"service", "rollback", "back"}, "stays at revision 2"));
+    CAF_CHECK(says({"service", "rollback", "back"}, "of revision 1"));
+    CAF_CHECK_EQUAL(node.stop(), 0);
+  }
 };
+
+constexpr int64_t format_12_at = 1'798'255'000;
 
 constexpr int64_t format_11_at = 1'798'238'900;
 
@@ -184,6 +204,18 @@ CAF_TEST(a backup of format 11 opens whole) {
   set_date(format_11_at);
   restore(formats / "11/backup.coppice.zst");
   check_format_11();
+}
+
+CAF_TEST(a data folder of format 12 opens whole) {
+  set_date(format_12_at);
+  unpack(formats / "12/data.tar.zst");
+  check_format_12();
+}
+
+CAF_TEST(a backup of format 12 opens whole) {
+  set_date(format_12_at);
+  restore(formats / "12/backup.coppice.zst");
+  check_format_12();
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

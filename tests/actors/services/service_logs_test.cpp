@@ -66,8 +66,10 @@ CAF_TEST(a reader misses nothing through rotations) {
     CAF_CHECK(news() == text + "started\n");
   }
   CAF_CHECK(!exists(folder.path() / "web-0.log.3"));
-  CAF_REQUIRE(prepare_service_log(file));
-  CAF_CHECK(end_of_service_log(file) == "started");
+  auto begins = prepare_service_log(file).value();
+  CAF_CHECK(end_of_service_log(file, begins).empty());
+  append("web-0.log", "no\nmodule\n");
+  CAF_CHECK(end_of_service_log(file, begins) == "no | module");
 }
 
 CAF_TEST(the last lines of each instance may span its files) {

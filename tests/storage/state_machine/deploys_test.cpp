@@ -1,6 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
+#include "tests/cluster/seed_count.hpp"
 #include "tests/storage/state_machine/deploy_world.hpp"
 
 #include <caf/test/unit_test.hpp>
@@ -180,6 +181,13 @@ CAF_TEST(settings that need no restart begin no deploy) {
   CAF_CHECK(row().previous().revision() == 1);
 }
 
+CAF_TEST(instances that a revision adds never start with the old one) {
+  begin_with(web("v1", 1));
+  CAF_CHECK(deploys(web("v2", 3)));
+  CAF_CHECK_EQUAL(starts["v1"], 0);
+  CAF_CHECK_EQUAL(least_serving, 1u);
+}
+
 CAF_TEST(a rollback during a deploy replaces only what was replaced) {
   begin_with(web("v1", 3));
   apply(web("v2", 3));
@@ -242,7 +250,7 @@ CAF_TEST(a host belongs to one service) {
 }
 
 CAF_TEST(whatever happens the last good spec runs in the end) {
-  for (uint32_t seed = 1; seed <= 25; ++seed) {
+  for (uint32_t seed = 1; seed <= seed_count(100); ++seed) {
     fixture x;
     std::minstd_rand rng{seed};
     auto below = [&](uint32_t n) { return static_cast<uint32_t>(rng() % n); };
