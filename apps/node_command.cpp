@@ -71,10 +71,10 @@ int serve(const node_config& config, const node_environment& environment,
     });
   }
   if (config.node.roles.gateway)
-    start.parts.push_back(
-      [&config, socket = environment.http](node_surroundings here) {
-        return start_gateway(config, socket, std::move(here));
-      });
+    start.parts.push_back([&config, &environment](node_surroundings here) {
+      return start_gateway(config, {environment.http, environment.http_public},
+                           std::move(here));
+    });
   return run_node(config, std::move(start), code);
 }
 
@@ -95,17 +95,35 @@ void take_over(const keeper_estate& former, const keeper_estate& now,
   out.restarts = former.restarts;
   out.last_end = former.last_end;
   unique_fd http{former.http};
+  unique_fd http_public{former.http_public};
   auto is_same = [&](const std::string& key) {
     auto was = former.settings.find(key);
     return was != former.settings.end() && was->second == now.settings.at(key);
   };
   if (is_same("http.listen"))
     out.http = std::move(http);
+  if (is_same("http.public"))
+    out.http_public = std::move(http_public);
 }
 
-/// Checks that the ports of *x* are free, and opens the gateway's unless *http*
-/// has it already.
-result<> take_ports(const node_config& x, unique_fd& http) {
+/// Opens a port of the gateway unless *socket* has it already, or closes it if
+/// the node does not serve it.
+result<> take_gateway_port(const node_config& x, const char* option,
+                           const std::optional<host_port>& where,
+                           unique_fd& socket) {
+  if (!x.node.roles.gateway || !where) {
+    socket.reset();
+  } else if (!socket) {
+    auto opened = listen_on(x, option, *where);
+    if (!opened)
+      return opened.error();
+    socket = std::move(opened.value());
+  }
+  return ok();
+}
+
+/// Checks that the ports of *x* are free, and opens the gateway's.
+result<> take_ports(const node_config& x, keeper_start& out) {
   if (auto usable = listen_on(x, "node.listen", x.node.listen); !usable)
     return usable.error();
   if (x.node.roles.worker)
@@ -113,15 +131,11 @@ result<> take_ports(const node_config& x, unique_fd& http) {
         = listen_on(x, "worker.service_listen", x.service_address());
         !usable)
       return usable.error();
-  if (!x.node.roles.gateway)
-    http.reset();
-  else if (!http) {
-    auto opened = listen_on(x, "http.listen", x.http.listen);
-    if (!opened)
-      return opened.error();
-    http = std::move(opened.value());
-  }
-  return ok();
+  if (auto done = take_gateway_port(x, "http.listen", x.http.listen, out.http);
+      !done)
+    return done;
+  return take_gateway_port(x, "http.public", x.http.public_listen,
+                           out.http_public);
 }
 
 result<> check_kinds(const node_code& code,
@@ -206,7 +220,7 @@ int run_node_command(const program_call& call, node_code code) {
            + ": cannot change while the node runs; stop the node first"});
     take_over(*former, now, start);
   }
-  if (auto done = take_ports(x, start.http); !done)
+  if (auto done = take_ports(x, start); !done)
     return complain(done.error());
   if (only_looks)
     return 0;

@@ -9,7 +9,8 @@
 #include "gateway/api/handlers.hpp"
 #include "gateway/api/metrics.hpp"
 #include "gateway/forward/forwarder.hpp"
-#include "gateway/forward/head_rules.hpp"
+#include "gateway/forward/visitor_rules.hpp"
+#include "gateway/http/problem.hpp"
 #include "gateway/http/server.hpp"
 #include "gateway/http_bridge.hpp"
 #include "gateway/news_desk.hpp"
@@ -22,6 +23,8 @@
 #include <caf/actor_system.hpp>
 #include <caf/scoped_actor.hpp>
 #include <caf/send.hpp>
+
+#include <sys/resource.h>
 
 #include <algorithm>
 #include <atomic>
@@ -42,8 +45,9 @@ namespace {
 /// default of `keeper.stop_timeout`, which is for the whole node.
 constexpr auto stop_grace = std::chrono::milliseconds{5'000};
 
-/// How long a gateway that starts waits for the tokens of the cluster.
-constexpr auto tokens_patience = std::chrono::milliseconds{2'000};
+/// How long a gateway that starts waits for the tokens and the services of the
+/// cluster.
+constexpr auto start_patience = std::chrono::milliseconds{2'000};
 
 http::server_limits limits_of(const node_config& config) {
   http::server_limits x;
@@ -51,6 +55,10 @@ http::server_limits limits_of(const node_config& config) {
   x.body_bytes
     = std::max<uint64_t>(x.body_bytes, 2 * config.task.max_payload_bytes);
   x.connections = config.http.max_connections;
+  x.public_connections = x.connections;
+  // Each visitor takes up to two files, and half of all stay with the node.
+  if (rlimit files{}; ::getrlimit(RLIMIT_NOFILE, &files) == 0)
+    x.public_connections = std::min<size_t>(x.connections, files.rlim_cur / 4);
   return x;
 }
 
@@ -70,23 +78,29 @@ public:
   gateway_part(const gateway_part&) = delete;
   gateway_part& operator=(const gateway_part&) = delete;
 
-  result<> start(const node_config& config, int socket,
+  result<> start(const node_config& config, gateway_sockets sockets,
                  node_surroundings here) {
     if (auto opened = open_forwarder(config.data.dir / "held", here.services);
         !opened)
       return opened;
     start_actors(config, here);
-    // Without tokens, every request is refused. Clients that connect meanwhile
-    // wait, since the socket is open.
-    known_->try_acquire_for(tokens_patience);
+    // Without tokens and routes, requests are refused. Clients that connect
+    // meanwhile wait, since the socket is open.
+    auto deadline = std::chrono::steady_clock::now() + start_patience;
+    known_->try_acquire_until(deadline);
+    routed_->try_acquire_until(deadline);
     node_ = config.node.id;
     http::server_options where;
     where.observe = [this](auto& x) { metrics_.add(x); };
     where.beside = forwarder_;
     where.host = config.http.listen.host;
     where.port = config.http.listen.port;
-    where.socket = socket;
+    where.socket = sockets.api;
+    where.public_socket = sockets.visitors;
     where.limits = limits_of(config);
+    where.plan = [this, whole = where.limits.body_bytes](auto& head) {
+      return plan(head, whole);
+    };
     auto& dashboard = config.http.dashboard;
     if (dashboard && !dashboard_files().empty())
       where.second = {dashboard->host, dashboard->port};
@@ -101,14 +115,7 @@ public:
                                          + server.error().message};
     server_ = std::move(server.value());
     serving_ = server_.get();
-    if (!is_loopback(config.http.listen))
-      log::warn("node {} serves HTTP to other machines without encryption: put "
-                "a TLS proxy in front of {}",
-                config.node.id, to_string(config.http.listen));
-    log::info("node {} serves HTTP on {}", config.node.id,
-              to_string({config.http.listen.host, server_->port()}));
-    if (dashboard)
-      say_dashboard(*dashboard);
+    say_ports(config);
     return ok();
   }
 
@@ -136,6 +143,20 @@ public:
   }
 
 private:
+  void say_ports(const node_config& config) const {
+    if (!is_loopback(config.http.listen))
+      log::warn("node {} serves HTTP to other machines without encryption: put "
+                "a TLS proxy in front of {}",
+                config.node.id, to_string(config.http.listen));
+    log::info("node {} serves HTTP on {}", config.node.id,
+              to_string({config.http.listen.host, server_->port()}));
+    if (auto& visitors = config.http.public_listen)
+      log::info("node {} serves public services on {}", config.node.id,
+                to_string({visitors->host, server_->public_port()}));
+    if (auto& dashboard = config.http.dashboard)
+      say_dashboard(*dashboard);
+  }
+
   void say_dashboard(const host_port& where) const {
     auto& port = server_->second_port();
     if (dashboard_files().empty())
@@ -192,9 +213,13 @@ private:
     request_forwarder_options follow;
     follow.cluster = here.cluster;
     follow.file = config.data.dir / "routes";
-    follow.publish = [to = forwarder_](forward::route_table_ptr x) {
-      to->set_routes(std::move(x));
-    };
+    follow.publish
+      = [to = forwarder_, routed = routed_](forward::route_table_ptr x) {
+          auto is_complete = x->is_complete();
+          to->set_routes(std::move(x));
+          if (is_complete)
+            routed->release();
+        };
     routes_
       = here.system.spawn<caf::detached>(request_forwarder, std::move(follow));
     here.hang("request_forwarder", caf::actor_cast<caf::actor>(routes_));
@@ -225,6 +250,33 @@ private:
                    }});
   }
 
+  std::optional<forward::destination>
+  destination_of(const http::request& x) const {
+    return forward::find_destination(x, forwarder_->routes(),
+                                     api::may_be_api_client(x));
+  }
+
+  /// See `server_options::plan`.
+  std::optional<http::body_plan> plan(const http::request& head,
+                                      uint64_t whole_bytes) const {
+    auto found = destination_of(head);
+    if (!found || !found->route)
+      return std::nullopt;
+    return forward::plan_for(*found->route, whole_bytes);
+  }
+
+  /// Answers at the public port what no service does. It does not tell which
+  /// other services there are.
+  http::response refuse_visitor() const {
+    auto* routes = forwarder_->routes();
+    if (!routes || !routes->is_complete())
+      return http::problem(503, "not_ready",
+                           "not ready yet: this gateway has not received the "
+                           "services from the cluster");
+    return http::problem(404, "not_found",
+                         "there is no public service at this address");
+  }
+
   /// Runs on the thread of the server.
   /// @param is_fresh See `refuse`.
   void serve(http::request x, http::exchange_ptr to, bool is_fresh) {
@@ -232,10 +284,12 @@ private:
       if (auto page = answer_page(x, dashboard_files()))
         return to->respond(std::move(*page));
     auto known = book_->load();
-    if (forward::is_service_target(x.target) && !x.at_second_port) {
-      forward_request(std::move(x), std::move(to), known.get(), is_fresh);
-      return;
-    }
+    if (auto found = destination_of(x))
+      return forward_request(std::move(*found), std::move(x), std::move(to),
+                             known.get(), is_fresh);
+    // An upload gets here if its service has lost the host meanwhile.
+    if (x.at_public_port || x.streamed)
+      return to->respond(refuse_visitor());
     http::request who{
       {}, {}, {}, {}, x.from_loopback, x.peer, x.at_second_port};
     auto routed = api::route_request(std::move(x), known.get(), now_ms());
@@ -293,19 +347,23 @@ private:
     return api::json(all);
   }
 
-  void forward_request(http::request x, http::exchange_ptr to,
-                       const api::token_book* known, bool is_fresh) {
-    auto refused = api::admit_to_service(x, known, now_ms());
+  void forward_request(forward::destination found, http::request x,
+                       http::exchange_ptr to, const api::token_book* known,
+                       bool is_fresh) {
+    auto& target = found.target;
+    std::optional<http::response> refused;
+    if (!found.is_public())
+      refused = api::admit_to_service(x, known, now_ms(),
+                                      target && target.value().is_by_host);
+    if (!refused && !target)
+      refused = http::problem(target.error());
     if (refused) {
       refused->operation = forward::forward_operation;
       refuse(std::move(*refused), std::move(x), std::move(to), known, is_fresh);
       return;
     }
-    // It was for this gateway; without tokens, it is for the service.
-    if (!known->empty())
-      std::erase_if(x.headers,
-                    [](auto& y) { return y.first == "authorization"; });
-    forwarder_->serve(std::move(x), std::move(to));
+    api::strip_tokens(x, known, found.is_public());
+    forwarder_->serve(std::move(target.value()), std::move(x), std::move(to));
   }
 
   static int64_t now_ms() {
@@ -338,7 +396,10 @@ private:
   /// Released each time the tokens arrive.
   std::shared_ptr<std::counting_semaphore<>> known_
     = std::make_shared<std::counting_semaphore<>>(0);
-  /// The latest regenerations, shared in the same way.
+  /// Released each time a manager's routes arrive.
+  std::shared_ptr<std::counting_semaphore<>> routed_
+    = std::make_shared<std::counting_semaphore<>>(0);
+  /// The latest regenerations, shared like the tokens.
   std::shared_ptr<shared_regenerations> regenerated_
     = std::make_shared<shared_regenerations>();
   http_bridge_impl bridge_;
@@ -351,10 +412,11 @@ private:
 
 } // namespace
 
-result<std::unique_ptr<node_part>>
-start_gateway(const node_config& config, int socket, node_surroundings here) {
+result<std::unique_ptr<node_part>> start_gateway(const node_config& config,
+                                                 gateway_sockets sockets,
+                                                 node_surroundings here) {
   auto x = std::make_unique<gateway_part>(here.system);
-  if (auto started = x->start(config, socket, std::move(here)); !started)
+  if (auto started = x->start(config, sockets, std::move(here)); !started)
     return started.error();
   return std::unique_ptr<node_part>{std::move(x)};
 }

@@ -11,13 +11,20 @@
 
 namespace coppice {
 
+/// Sockets that already listen for clients; the gateway takes them over.
+struct gateway_sockets {
+  /// For `http.listen`. With -1, the gateway opens that itself.
+  int api = -1;
+  /// For `http.public`; -1 for none.
+  int visitors = -1;
+};
+
 /// Starts the part of a node with the role `gateway`: the HTTP server and
 /// HTTP_BRIDGE.
-/// @param socket Already listens for clients, and is taken over. If it is -1,
-///               the gateway listens where the configuration says.
 /// @returns `system_failure` that names the option at fault if it cannot
 ///          listen.
-result<std::unique_ptr<node_part>>
-start_gateway(const node_config& config, int socket, node_surroundings here);
+result<std::unique_ptr<node_part>> start_gateway(const node_config& config,
+                                                 gateway_sockets sockets,
+                                                 node_surroundings here);
 
 } // namespace coppice

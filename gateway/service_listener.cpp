@@ -28,7 +28,7 @@ http::server_limits limits_for_gateways() {
   x.header_bytes = 64 * 1024;
   x.body_bytes = uint64_t{256} << 20;
   x.bodies_bytes = uint64_t{512} << 20;
-  x.connections = 10'000;
+  x.connections = 100'000;
   // Longer than gateways keep idle connections, so that they close first.
   x.idle = std::chrono::milliseconds{120'000};
   // If a connection closes while a gateway sends a request, the gateway cannot
@@ -60,6 +60,7 @@ public:
     how.host = where.host;
     how.port = where.port;
     how.limits = limits_for_gateways();
+    how.plan = forward::service_desk::plan;
     how.beside = desk;
     auto server = http::server::start(std::move(how), [desk](auto x, auto to) {
       desk->serve(std::move(x), std::move(to));

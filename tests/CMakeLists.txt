@@ -48,6 +48,7 @@ if(COPPICE_SANITIZE STREQUAL "thread")
   # gateway/api and gateway/forward: protobuf lays out maps differently for
   # ThreadSanitizer, so a library that was built without it cannot be used.
   set(threaded
+    gateway/http/server_input_test.cpp
     gateway/http/server_stop_test.cpp
     gateway/http/server_test.cpp
     runtime/dispatch/slot_pool_test.cpp

@@ -89,6 +89,7 @@ public:
       run_node_(run_node),
       lock_(std::move(start.lock)),
       http_(std::move(start.http)),
+      http_public_(std::move(start.http_public)),
       hand_over_(std::move(start.hand_over)),
       next_adopts_(std::move(start.next_adopts)),
       backoff_(limits_of(config.keeper)),
@@ -151,8 +152,9 @@ private:
       give_up_commands("the next program cannot adopt them");
     // The next program blocks the signals again.
     signals_.undo();
-    auto why = hand_over_({lock_.get(), http_.get(), launcher_.pid(),
-                           launcher_.line(), restarts_, last_end_});
+    auto why
+      = hand_over_({lock_.get(), http_.get(), launcher_.pid(), launcher_.line(),
+                    restarts_, last_end_, http_public_.get()});
     signals_ = signal_watch{};
     trouble_ = std::string{unrenewed}
                + ", because the new one cannot run: " + why.message;
@@ -210,7 +212,8 @@ private:
     node_ = fork();
     if (node_ == 0)
       become_node({node_end.get(), ready_end.get(), http_.get(), number.value(),
-                   keeper_pid, restarts_, last_end_, trouble_});
+                   keeper_pid, restarts_, last_end_, trouble_,
+                   http_public_.get()});
     if (node_ < 0)
       keeper_log("error", last_error("cannot fork the node"));
     else
@@ -323,6 +326,7 @@ private:
     notify_service_manager("STOPPING=1");
     // Nobody would serve the connections that wait.
     http_.reset();
+    http_public_.reset();
     if (node_end_ || node_ <= 0)
       return;
     kill(node_, SIGTERM);
@@ -456,6 +460,7 @@ private:
   const node_function& run_node_;
   unique_fd lock_;
   unique_fd http_;
+  unique_fd http_public_;
   std::function<error(keeper_estate)> hand_over_;
   std::function<bool()> next_adopts_;
   signal_watch signals_;

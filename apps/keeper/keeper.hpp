@@ -39,6 +39,8 @@ struct node_environment {
   std::string last_end{};
   /// A problem that the node has from the start, shown to users; empty: none.
   std::string trouble{};
+  /// Like *http*, for `http.public`.
+  int http_public = -1;
 };
 
 /// Start options of a keeper.
@@ -47,6 +49,8 @@ struct keeper_start {
   /// none. It stays open between incarnations, so that connections wait, and is
   /// closed when the node is told to stop.
   unique_fd http{};
+  /// The same for `http.public`.
+  unique_fd http_public{};
   /// The lock of the data folder, if this process already holds it.
   unique_fd lock{};
   /// See `node_environment`.

@@ -42,6 +42,7 @@ void keep_open(int fd, bool open) {
 void keep_open(const keeper_estate& x, bool open) {
   keep_open(x.lock, open);
   keep_open(x.http, open);
+  keep_open(x.http_public, open);
   keep_open(x.launcher_line, open);
 }
 
@@ -116,6 +117,8 @@ std::string write(const keeper_estate& x) {
   std::ostringstream out;
   out << "lock " << x.lock << "\nhttp " << x.http << "\nrestarts " << x.restarts
       << "\nlast_end " << x.last_end << "\nversion " << x.version << '\n';
+  if (x.http_public >= 0)
+    out << "http_public " << x.http_public << '\n';
   if (x.launcher > 0)
     out << "launcher " << x.launcher << "\nlauncher_line " << x.launcher_line
         << '\n';
@@ -140,6 +143,8 @@ keeper_estate read_estate(const std::string& text) {
       read_number(value, out.lock);
     else if (key == "http")
       read_number(value, out.http);
+    else if (key == "http_public")
+      read_number(value, out.http_public);
     else if (key == "launcher")
       read_number(value, out.launcher);
     else if (key == "launcher_line")
@@ -202,7 +207,8 @@ std::optional<keeper_estate> inherit() {
     return std::nullopt;
   auto out = read_estate(text);
   unsetenv(estate_variable);
-  for (auto* fd : {&out.lock, &out.http, &out.launcher_line}) {
+  for (auto* fd :
+       {&out.lock, &out.http, &out.http_public, &out.launcher_line}) {
     // Ignores invalid descriptors, in case somebody else set the variable.
     if (*fd <= STDERR_FILENO || fcntl(*fd, F_GETFD) < 0)
       *fd = -1;

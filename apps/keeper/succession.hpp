@@ -30,6 +30,8 @@ struct keeper_estate {
   /// See `node_environment`.
   uint32_t restarts = 0;
   std::string last_end{};
+  /// Descriptor of the socket for `http.public`; -1: none.
+  int http_public = -1;
   /// Version and configuration of the former program.
   std::string version{};
   std::map<std::string, std::string> settings{};

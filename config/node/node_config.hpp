@@ -81,6 +81,8 @@ struct node_config {
     host_port listen{"127.0.0.1", 7480};
     /// Address at which it serves the dashboard, if it can; `nullopt` for none.
     std::optional<host_port> dashboard{{"127.0.0.1", 7481}};
+    /// Address at which it serves public services only; `nullopt` for none.
+    std::optional<host_port> public_listen{};
     /// Maximum number of connections; more are turned away.
     uint32_t max_connections = 10'000;
   };

@@ -76,6 +76,19 @@ option count(heading x, count_range allowed, Field field) {
     [](uint64_t value) { return std::to_string(value); });
 }
 
+result<std::optional<host_port>> parse_port_or_none(std::string_view x) {
+  if (x == "none")
+    return std::optional<host_port>{};
+  auto place = parse_host_port(x);
+  if (!place)
+    return place.error();
+  return std::optional{place.value()};
+}
+
+std::string show_port_or_none(const std::optional<host_port>& x) {
+  return x ? to_string(*x) : std::string{"none"};
+}
+
 // -- sections -----------------------------------------------------------------
 
 void add_node(std::vector<option>& xs) {
@@ -114,20 +127,19 @@ void add_node(std::vector<option>& xs) {
      "or none. Access is as for http.listen. If the port is taken, the node "
      "starts anyway."},
     "HOST:PORT|none", "", [](auto& x) -> auto& { return x.http.dashboard; },
-    [](std::string_view x) -> result<std::optional<host_port>> {
-      if (x == "none")
-        return std::optional<host_port>{};
-      auto place = parse_host_port(x);
-      if (!place)
-        return place.error();
-      return std::optional{place.value()};
-    },
-    [](const std::optional<host_port>& x) {
-      return x ? to_string(*x) : std::string{"none"};
-    }));
+    parse_port_or_none, show_port_or_none));
+  xs.push_back(make(
+    {"http.public",
+     "Address at which a gateway serves services with access = public, and "
+     "nothing else: no API, no metrics, no dashboard; or none. It may be one "
+     "that other machines can reach."},
+    "HOST:PORT|none", "", [](auto& x) -> auto& { return x.http.public_listen; },
+    parse_port_or_none, show_port_or_none));
   xs.push_back(count(
     {"http.max_connections", "Maximum number of client connections to a "
-                             "gateway. Each takes an open file."},
+                             "gateway; http.public may have as many again. "
+                             "Each takes an open file, and a second one while "
+                             "it uses a service."},
     {1, 1'000'000}, [](auto& x) -> auto& { return x.http.max_connections; }));
 }
 

@@ -3,6 +3,7 @@
 
 #include "gateway/api/access.hpp"
 
+#include "gateway/forward/head_rules.hpp"
 #include "gateway/http/problem.hpp"
 #include "runtime/access/token_rules.hpp"
 
@@ -37,15 +38,18 @@ bool begins_with_bearer(std::string_view x) {
          && std::equal(scheme.begin(), scheme.end(), x.begin(), same);
 }
 
-/// Returns the token of a request; empty if there is none.
-std::string_view bearer_of(const http::request& x) {
-  auto value = http::find_header(x.headers, "authorization");
+/// Returns the token in a header Authorization; empty if there is none.
+std::string_view bearer_in(std::string_view value) {
   if (!begins_with_bearer(value))
     return {};
   value.remove_prefix(std::string_view{"Bearer "}.size());
   while (value.starts_with(' '))
     value.remove_prefix(1);
   return value;
+}
+
+std::string_view bearer_of(const http::request& x) {
+  return bearer_in(http::find_header(x.headers, "authorization"));
 }
 
 /// Refuses a request as RFC 6750 wants it.
@@ -90,7 +94,7 @@ check_token(const http::request& x, const token_book& known, int64_t now_ms,
 
 /// Refuses a change that a page of another site asks for.
 std::optional<http::response> refuse_other_site(const http::request& x) {
-  if (x.method == "GET" || x.method == "HEAD")
+  if ((x.method == "GET" || x.method == "HEAD") && !forward::wants_websocket(x))
     return std::nullopt;
   auto site = http::find_header(x.headers, "sec-fetch-site");
   auto origin = http::find_header(x.headers, "origin");
@@ -100,6 +104,16 @@ std::optional<http::response> refuse_other_site(const http::request& x) {
     return std::nullopt;
   return http::problem(403, "forbidden",
                        "a page of another site may change nothing here");
+}
+
+std::optional<http::response> guard_api(const http::request& x) {
+  auto refused = refuse_strange_name(x);
+  return refused ? refused : refuse_page(x);
+}
+
+std::optional<http::response> guard_prefix(const http::request& x) {
+  auto refused = refuse_strange_name(x);
+  return refused ? refused : refuse_other_site(x);
 }
 
 /// Decides on a request from a browser while the cluster has no tokens.
@@ -116,9 +130,8 @@ admit_with(page_rule pages, const http::request& x, const token_book* known,
   if (wants_token)
     return check_token(x, *known, now_ms, least);
   if (x.from_loopback)
-    for (auto* refuse : {refuse_strange_name, pages})
-      if (auto refused = refuse(x))
-        return refused;
+    if (auto refused = pages(x))
+      return refused;
   // Unknown tokens are not the same as none.
   if (!known)
     return http::problem(503, "not_ready", tokens_unknown);
@@ -207,13 +220,32 @@ std::optional<http::response> refuse_page(const http::request& x) {
 std::optional<http::response> admit(const http::request& x,
                                     const token_book* known, int64_t now_ms,
                                     proto::TokenRole least) {
-  return admit_with(refuse_page, x, known, now_ms, least);
+  return admit_with(guard_api, x, known, now_ms, least);
 }
 
-std::optional<http::response> admit_to_service(const http::request& x,
-                                               const token_book* known,
-                                               int64_t now_ms) {
-  return admit_with(refuse_other_site, x, known, now_ms, proto::OPERATOR);
+std::optional<http::response>
+admit_to_service(const http::request& x, const token_book* known,
+                 int64_t now_ms, bool is_by_host) {
+  return admit_with(is_by_host ? refuse_other_site : guard_prefix, x, known,
+                    now_ms, proto::OPERATOR);
+}
+
+bool may_be_api_client(const http::request& x) {
+  return is_own_name(http::find_header(x.headers, "host"))
+         || bearer_of(x).starts_with(token_prefix);
+}
+
+void strip_tokens(http::request& x, const token_book* known, bool is_public) {
+  if (known && known->empty())
+    return;
+  std::erase_if(x.headers, [&](auto& y) {
+    if (y.first != "authorization")
+      return false;
+    auto token = bearer_in(y.second);
+    return !is_public
+           || (token.starts_with(token_prefix)
+               && (!known || !known->name_of(token).empty()));
+  });
 }
 
 } // namespace coppice::api

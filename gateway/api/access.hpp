@@ -58,11 +58,22 @@ std::optional<http::response> admit(const http::request& x,
                                     const token_book* known, int64_t now_ms,
                                     proto::TokenRole least);
 
-/// Like `admit`, for a request below `/s/`. Pages in a browser may read there,
-/// and those of the gateway's own address may also send changes.
-std::optional<http::response> admit_to_service(const http::request& x,
-                                               const token_book* known,
-                                               int64_t now_ms);
+/// Like `admit`, for a request to a service that is not public. Pages in a
+/// browser may read there, and those of the same address may also send changes
+/// and open WebSockets.
+/// @param is_by_host Whether the header Host is a declared name of the service.
+std::optional<http::response>
+admit_to_service(const http::request& x, const token_book* known,
+                 int64_t now_ms, bool is_by_host = false);
+
+/// Returns whether the API could serve a request, judged by its looks: it has a
+/// token like ours, or calls the gateway by a name of this machine.
+bool may_be_api_client(const http::request& x);
+
+/// Removes the headers Authorization that are meant for the gateway. A public
+/// service gets all but the tokens of this cluster; any other gets them only as
+/// long as the cluster has no tokens.
+void strip_tokens(http::request& x, const token_book* known, bool is_public);
 
 /// Returns whether a request has a token that could have been created after
 /// *known* was read.

@@ -36,9 +36,6 @@ public:
 
   using time = std::chrono::steady_clock::time_point;
 
-  /// Maximum number of requests that one place has not begun to answer.
-  static constexpr size_t most_open = 64;
-
   /// Number of failures in a row that take a place out.
   static constexpr uint32_t most_failures = 3;
 
@@ -54,12 +51,24 @@ public:
   // -- modifiers --------------------------------------------------------------
 
   /// Updates the places. Known ones keep their state, except in a new epoch.
-  void update(const std::vector<route_place>& places);
+  /// @param most_open Maximum number of requests that one place has not begun
+  /// to
+  ///                  answer.
+  void update(const std::vector<route_place>& places,
+              size_t most_open = default_max_pending);
 
   /// Chooses the place with the fewest open deliveries, in turn among equals,
   /// and counts one more for it until `give_back`.
   /// @returns `nullopt` if no place may be asked now.
   std::optional<route_place> pick(time now);
+
+  /// Like `pick`, for a client that stays with one instance. It waits while
+  /// that is only busy, and gets another one if it is not ready, refuses or is
+  /// out. Of two places of an instance, the older one serves as long as it
+  /// does.
+  /// @param instance Absent for a new client.
+  std::optional<route_place> pick_sticky(time now,
+                                         std::optional<uint32_t> instance);
 
   /// Records that the place begins to answer, or will not: once for each
   /// `pick`. Unknown places are ignored, here and below.
@@ -70,6 +79,9 @@ public:
   void judge(const route_place& x, place_verdict verdict, time now);
 
   // -- properties -------------------------------------------------------------
+
+  /// Returns whether *x* is one of the places, ready or not.
+  bool has(const route_place& x) const;
 
   /// Returns whether any place is ready, even if it rests.
   bool has_ready() const;
@@ -83,13 +95,28 @@ private:
     uint32_t outs = 0;
     time rests_until{};
     time out_until{};
+    /// Whether it rests because it refused a request.
+    bool has_refused = false;
   };
+
+  bool has_room(const entry& x, time now) const;
+
+  /// Returns the place that has the clients of *instance*; null if none does.
+  entry* home_of(uint32_t instance, time now);
+
+  /// Returns the best place that may be asked now; null if there is none.
+  /// @param only_homes Whether to skip a place while its instance has an older.
+  entry* choose(time now, bool only_homes);
+
+  std::optional<route_place> take(entry* x);
 
   entry* find(const route_place& x);
 
   static void fail(entry& x, bool counts, time now);
 
   std::vector<entry> entries_;
+
+  size_t most_open_ = default_max_pending;
 
   /// Where the next search begins.
   size_t turn_ = 0;

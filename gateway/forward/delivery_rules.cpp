@@ -43,6 +43,9 @@ next_step after_failure(const delivery_facts& x) {
     return next_step::cut;
   if (x.end == delivery_end::malformed)
     return next_step::bad_gateway;
+  if (x.is_spent)
+    return x.end == delivery_end::late ? next_step::too_late
+                                       : next_step::bad_gateway;
   if (x.is_native || !may_have_effect(x.end))
     return next_step::again;
   // The service may still be at work, and a second request would slow it down.

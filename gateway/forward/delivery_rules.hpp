@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <string_view>
 
-// May a request be delivered again? Pure. docs/services.md has the rule for
+// May a request be delivered again? Pure. docs/gateways.md has the rule for
 // users.
 
 namespace coppice::forward {
@@ -43,6 +43,8 @@ struct delivery_facts {
   delivery_end end = delivery_end::not_connected;
   /// How often it was sent without an answer, including this time.
   uint32_t times_sent = 0;
+  /// Whether a part of its body was streamed, and so is gone.
+  bool is_spent = false;
 };
 
 /// How often a request is sent at most, since it may be what kills the process.

@@ -3,6 +3,7 @@
 
 #include "gateway/forward/forward_core.hpp"
 #include "gateway/forward/head_rules.hpp"
+#include "gateway/forward/visitor_rules.hpp"
 #include "gateway/http/problem.hpp"
 
 #include <utility>
@@ -70,8 +71,9 @@ void forward_call::send() {
     ++owner_.counts.redelivered;
   delivery x;
   next_hop to{&*place_, service, rest, id, body_ ? body_->size() : 0, true};
+  to.is_finite = !owner_.options.clients_reconnect;
   x.address = place_->address;
-  x.fresh = std::exchange(needs_fresh_, false);
+  x.fresh = std::exchange(needs_fresh_, false) || request_.streamed;
   if (owner_.options.local)
     visit_ = process_visit::begin(*owner_.options.local,
                                   {service, place_->instance}, place_->epoch);
@@ -85,6 +87,10 @@ void forward_call::send() {
   x.body = body_;
   x.is_head = request_.method == "HEAD";
   x.patience = route_->request_timeout;
+  x.streamed = request_.streamed;
+  x.to_listener = !visit_;
+  x.is_upgrade = wants_websocket(request_);
+  x.may_be_endless = !to.is_finite;
   link_ = owner_.links->deliver(std::move(x), shared_from_this());
 }
 
@@ -95,9 +101,15 @@ void forward_call::give_back() {
     places->give_back(*place_);
 }
 
-void forward_call::release(place_verdict verdict) {
+void forward_call::end_delivery() {
+  if (auto parts = std::exchange(relay_, nullptr))
+    parts->detach();
   link_ = nullptr;
   visit_.reset();
+}
+
+void forward_call::release(place_verdict verdict) {
+  end_delivery();
   give_back();
   auto place = std::exchange(place_, std::nullopt);
   if (auto* places = owner_.places_of(service); places && place)
@@ -113,6 +125,7 @@ void forward_call::on_answer(delivered x) {
     visit_->answered();
   status_ = x.head.status;
   x.head.operation = forward_operation;
+  add_cookie(x.head);
   if (x.is_whole) {
     release(place_verdict::fine);
     // Answering may find that the client is gone, and reset `reply_`.
@@ -125,30 +138,56 @@ void forward_call::on_answer(delivered x) {
   // the service. The visit goes on: a process that leaves waits for its end.
   give_back();
   heard_ = std::chrono::steady_clock::now();
-  auto reply = reply_;
-  reply->open(std::move(x.head));
-  if (link_)
-    link_->next();
+  if (x.head.endless) {
+    streams_since_ = heard_;
+    owner_.streams.insert(shared_from_this());
+  }
+  use_relay()->on_answer(std::move(x.head));
+}
+
+void forward_call::add_cookie(http::response& x) const {
+  if (!route_->sticky || !place_
+      || sticky_instance(request_.headers, service) == place_->instance)
+    return;
+  x.headers.emplace_back(
+    "Set-Cookie", sticky_cookie(request_.headers, service, place_->instance));
+}
+
+std::shared_ptr<relay> forward_call::use_relay() {
+  if (!relay_)
+    relay_ = std::make_shared<relay>(reply_, link_, visit_ ? &*visit_ : nullptr,
+                                     [this](relay_end x) { on_relayed(x); });
+  return relay_;
+}
+
+void forward_call::on_room() {
+  is_spent_ = true;
+  use_relay()->on_room();
 }
 
 void forward_call::on_part(std::string part, bool last) {
   heard_ = std::chrono::steady_clock::now();
-  if (last)
-    release(place_verdict::fine);
-  auto reply = reply_;
-  if (!part.empty())
-    reply->send(std::move(part), [self = shared_from_this(), last](bool sent) {
-      if (last)
-        return;
-      if (sent && self->link_)
-        self->link_->next();
-      else if (!sent)
-        self->on_gone();
-    });
-  if (last) {
-    reply->close();
-    finish(status_);
-  }
+  use_relay()->on_part(std::move(part), last);
+}
+
+void forward_call::on_relayed(relay_end why) {
+  auto self = shared_from_this();
+  // A WebSocket that its client closes has had its answer.
+  gone_ = gone_ || (why == relay_end::gone && status_ != 101);
+  release(why == relay_end::complete ? place_verdict::fine
+                                     : place_verdict::nothing);
+  finish(status_);
+}
+
+void forward_call::tick_stream(time now) {
+  if (auto parts = relay_)
+    parts->tick(now);
+}
+
+void forward_call::check_place(time now) {
+  auto* places = owner_.places_of(service);
+  if (auto parts = relay_; parts && place_ && !(places && places->has(*place_)))
+    parts->wind_down(now);
 }
 
 void forward_call::on_refused(delivered x) {
@@ -174,15 +213,17 @@ void forward_call::on_failure(failed_delivery x) {
 }
 
 bool forward_call::is_halted(delivery_end end) const {
+  // Many servers reset a WebSocket that they have closed.
   return end == delivery_end::answering
-         && !is_broken_off(std::chrono::steady_clock::now() - heard_,
-                           route_->request_timeout);
+         && (status_ == 101
+             || !is_broken_off(std::chrono::steady_clock::now() - heard_,
+                               route_->request_timeout));
 }
 
 delivery_facts forward_call::facts(delivery_end end) const {
   return {
     route_->is_native, route_->idempotent, request_.method, has_client_id, end,
-    times_sent_};
+    times_sent_,       is_spent_};
 }
 
 void forward_call::decide(delivery_end end, const std::string& why) {
@@ -256,13 +297,16 @@ void forward_call::finish(unsigned status) {
   if (!x)
     return;
   ++x->answered;
-  x->took += std::chrono::steady_clock::now() - came;
-  if (x->held.size() > 0)
-    owner_.pump(*x);
+  x->took += streams_since_.value_or(std::chrono::steady_clock::now()) - came;
+  if (x->held.size() == 0)
+    return;
+  // One that was given up has made no room.
+  x->burst += status_ != 0 ? 1 : 0;
+  owner_.pump(*x);
 }
 
 void forward_call::watch() {
-  if (std::exchange(watched_, true) || done_)
+  if (done_)
     return;
   reply_->watch([x = weak_from_this()] {
     if (auto self = x.lock())
@@ -273,7 +317,7 @@ void forward_call::watch() {
 void forward_call::on_gone() {
   if (done_)
     return;
-  gone_ = true;
+  gone_ = status_ != 101;
   // What is on disk is delivered anyway: that is what it is there for.
   if (record_ != record::none && status_ == 0)
     return;
@@ -283,15 +327,14 @@ void forward_call::on_gone() {
   if (link_)
     link_->abandon();
   release(place_verdict::nothing);
-  finish(0);
+  finish(status_);
 }
 
 void forward_call::abort() {
   done_ = true;
   if (link_)
     link_->abandon();
-  link_ = nullptr;
-  visit_.reset();
+  end_delivery();
   reply_ = nullptr;
 }
 

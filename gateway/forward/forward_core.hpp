@@ -11,6 +11,7 @@
 #include "gateway/forward/held_writer.hpp"
 #include "gateway/forward/hold_book.hpp"
 #include "gateway/forward/process_visit.hpp"
+#include "gateway/forward/relay.hpp"
 #include "gateway/forward/upstream.hpp"
 
 #include <boost/asio/steady_timer.hpp>
@@ -21,6 +22,7 @@
 #include <optional>
 #include <string>
 #include <unordered_map>
+#include <unordered_set>
 #include <vector>
 
 namespace coppice::forward {
@@ -29,13 +31,31 @@ class forward_call;
 
 using forward_call_ptr = std::shared_ptr<forward_call>;
 
+/// How many held requests of a service are delivered in one tick, besides one
+/// for each that ends: a process that has just started gets no flood of
+/// connections.
+inline constexpr size_t burst_per_tick = 64;
+
+http::response no_such_service(const std::string& name);
+
+/// Returns the answer to requests for a service that is not meant to take any.
+std::optional<http::response> refuse_closed(const service_route& x);
+
 /// State of one service in a forwarder.
 struct service_state {
+  void set_route(service_route_ptr x);
+
+  /// Chooses a place for *x*; see `balance::pick`.
+  std::optional<route_place> pick(const forward_call& x,
+                                  std::chrono::steady_clock::time_point now);
+
   service_route_ptr route;
   balance places;
   hold_book held;
   /// Held calls by their numbers.
   std::unordered_map<uint64_t, forward_call_ptr> calls;
+  /// How many more of them may be delivered before the next tick.
+  size_t burst = burst_per_tick;
   /// See `service_traffic`.
   uint64_t answered = 0;
   std::chrono::duration<double> took{};
@@ -51,16 +71,24 @@ struct forwarder::core : std::enable_shared_from_this<forwarder::core> {
   /// Applies the latest routes.
   void take_newest();
 
-  void serve(http::request x, http::exchange_ptr to);
+  void serve(service_target target, http::request x, http::exchange_ptr to);
 
   /// Delivers the request, or holds it.
   void admit(const forward_call_ptr& x);
 
-  /// Holds a request again after an unsuccessful delivery.
+  /// After an unsuccessful delivery: tries another place, or holds the request.
   void hold_again(const forward_call_ptr& x);
 
   /// Delivers held requests as long as there are places.
   void pump(service_state& x);
+
+  /// Delivers one held request.
+  /// @returns False if there is no place for it.
+  bool try_held(service_state& x, uint64_t number, time now);
+
+  /// Answers the held requests of a service that takes none, except those that
+  /// are on disk.
+  void dismiss_held(service_state& x);
 
   /// Removes a request from the held ones, if it is held.
   void put_out(const forward_call& x);
@@ -69,6 +97,11 @@ struct forwarder::core : std::enable_shared_from_this<forwarder::core> {
   void drop(const forward_call_ptr& x);
 
   void tick();
+
+  void tick_streams(time now);
+
+  /// Watches the clients that have waited for a while.
+  void watch_waiting(time now);
 
   void arm(std::chrono::milliseconds pause);
 
@@ -133,7 +166,12 @@ struct forwarder::core : std::enable_shared_from_this<forwarder::core> {
   std::map<std::string, service_state, std::less<>> services;
   /// All calls that are not answered.
   std::map<uint64_t, forward_call_ptr> calls;
+  /// Those of them that are WebSockets or event streams.
+  std::unordered_set<forward_call_ptr> streams;
+  time next_stream_tick{};
   uint64_t last_number = 0;
+  /// The clients of all calls up to this number are watched.
+  uint64_t last_watched = 0;
   bool draining = false;
   /// When requests that are still held are parked.
   time parks_at{};
@@ -165,8 +203,17 @@ public:
   /// Ends a request that has waited long enough.
   void give_up();
 
-  /// Watches the client, unless it is watched already.
+  /// Watches the client. Call this once.
   void watch();
+
+  /// Ends a stream if that is due; see `relay`.
+  void tick_stream(time now);
+
+  /// Ends a stream whose place the service does not have any more: its node may
+  /// be frozen or cut off.
+  void check_place(time now);
+
+  void on_room() override;
 
   void on_answer(delivered x) override;
 
@@ -197,6 +244,18 @@ public:
 
   uint64_t bytes() const;
 
+  const http::header_list& headers() const {
+    return request_.headers;
+  }
+
+  bool may_have_had_effect() const {
+    return may_have_effect_;
+  }
+
+  bool is_on_disk() const {
+    return record_ != record::none;
+  }
+
   // -- member variables -------------------------------------------------------
 
   const uint64_t number;
@@ -205,8 +264,10 @@ public:
   std::string rest;
   std::string id;
   bool has_client_id = false;
-  /// Not set until it is held for the first time.
+  /// Not set until it is held, or a delivery fails, for the first time.
   std::optional<time> held_until;
+  /// Whether it has counted as held.
+  bool was_held = false;
 
 private:
   /// State of its record on disk.
@@ -234,7 +295,7 @@ private:
 
   proto::HeldRequest to_row() const;
 
-  /// Returns whether an answer ended because it was silent for too long.
+  /// Returns whether an answer ended early without a fault of its place.
   bool is_halted(delivery_end end) const;
 
   delivery_facts facts(delivery_end end) const;
@@ -246,6 +307,16 @@ private:
   void on_refused(delivered x);
 
   void on_gone();
+
+  std::shared_ptr<relay> use_relay();
+
+  void on_relayed(relay_end why);
+
+  /// Lets go of the current delivery.
+  void end_delivery();
+
+  /// Makes a sticky client stay with the instance that answers.
+  void add_cookie(http::response& x) const;
 
   /// Tells the balance that the place has room for another request.
   void give_back();
@@ -267,7 +338,11 @@ private:
   bool counts_ = false;
   /// When the last part of the answer arrived.
   time heard_{};
+  /// Set for a WebSocket or an event stream: when it was answered.
+  std::optional<time> streams_since_;
   upstream_ptr link_;
+  /// Null until something comes in parts.
+  std::shared_ptr<relay> relay_;
   /// Set while it is delivered to a process of this node.
   std::optional<process_visit> visit_;
   uint32_t deliveries_ = 0;
@@ -275,7 +350,8 @@ private:
   /// Whether a delivery may have had an effect.
   bool may_have_effect_ = false;
   bool needs_fresh_ = false;
-  bool watched_ = false;
+  /// See `delivery_facts`.
+  bool is_spent_ = false;
   bool gone_ = false;
   bool done_ = false;
   unsigned status_ = 0;

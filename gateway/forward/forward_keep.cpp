@@ -125,6 +125,7 @@ void forwarder::core::readmit() {
       call->held_until = now + service->route->hold;
       service->held.put_back(call->number, call->bytes(), *call->held_until);
       service->calls.emplace(call->number, call);
+      call->was_held = true;
       ++counts.held;
     } else {
       call->give_up();
@@ -181,7 +182,9 @@ void forward_call::set_record(record x) {
 }
 
 void forward_call::keep() {
-  if (!owner_.writer || record_ != record::none)
+  // These are useless without their client.
+  if (!owner_.writer || record_ != record::none || request_.streamed
+      || wants_websocket(request_))
     return;
   set_record(record::saving);
   owner_.writer->save(

@@ -5,6 +5,7 @@
 
 #include "gateway/forward/forward_core.hpp"
 #include "gateway/forward/head_rules.hpp"
+#include "gateway/forward/visitor_rules.hpp"
 #include "gateway/http/problem.hpp"
 
 #include <boost/asio/post.hpp>
@@ -29,33 +30,64 @@ service_route_ptr unknown_service(const std::string& name,
   return x;
 }
 
+/// Refuses a request that *to* can never take.
+std::optional<http::response> check_request(const http::request& x,
+                                            const service_route& to) {
+  if (x.method == "CONNECT")
+    return http::problem(501, "not_implemented",
+                         "services do not support CONNECT");
+  if (to.max_body > 0 && x.body.size() > to.max_body)
+    return http::problem(413, "body_too_large",
+                         "the body has more than " + std::to_string(to.max_body)
+                           + " bytes");
+  if (!wants_websocket(x))
+    return std::nullopt;
+  if (to.is_native)
+    return http::problem(501, "not_implemented",
+                         "native services do not support WebSockets");
+  if (x.method != "GET" || x.streamed || !x.body.empty())
+    return http::problem(400, "bad_request",
+                         "a WebSocket begins with a GET without a body");
+  return std::nullopt;
+}
+
+void turn_down(http::exchange& to, http::response why) {
+  why.operation = forward_operation;
+  to.respond(std::move(why));
+}
+
+} // namespace
+
 http::response no_such_service(const std::string& name) {
   return http::problem(404, "not_found", "there is no service '" + name + "'");
 }
 
-http::response too_many(const std::string& name) {
-  return http::problem(503, "overloaded",
-                       "the service '" + name
-                         + "' cannot be reached at this time, and too many"
-                           " requests wait for it already");
-}
-
-/// Returns whether a client cannot do without the upgrade that it asks for. Any
-/// other is an offer that may be ignored (RFC 9110, 7.8), and Java's client
-/// makes one with each request.
-bool needs_upgrade(const http::request& x) {
-  return is_listed(http::find_header(x.headers, "upgrade"), "websocket");
-}
-
-std::optional<http::response> check_method(const http::request& x) {
-  if (x.method == "CONNECT" || needs_upgrade(x))
-    return http::problem(
-      501, "not_implemented",
-      "services support plain HTTP/1.1 only, not tunnels or WebSockets");
+std::optional<http::response> refuse_closed(const service_route& x) {
+  if (x.without_port)
+    return http::problem(404, "not_found",
+                         "the service '" + x.name
+                           + "' serves no HTTP: it has port = none");
+  if (x.stopped)
+    return http::problem(503, "stopped",
+                         "the service '" + x.name
+                           + "' is stopped; 'coppice service start' starts it");
   return std::nullopt;
 }
 
-} // namespace
+// -- service_state ------------------------------------------------------------
+
+void service_state::set_route(service_route_ptr x) {
+  route = std::move(x);
+  places.update(route->places, route->max_pending);
+}
+
+std::optional<route_place>
+service_state::pick(const forward_call& x,
+                    std::chrono::steady_clock::time_point now) {
+  if (!route->sticky)
+    return places.pick(now);
+  return places.pick_sticky(now, sticky_instance(x.headers(), x.service));
+}
 
 // -- forwarder ----------------------------------------------------------------
 
@@ -76,7 +108,15 @@ void forwarder::set_routes(route_table_ptr x) {
 }
 
 void forwarder::serve(http::request x, http::exchange_ptr to) {
-  core_->serve(std::move(x), std::move(to));
+  auto target = parse_service_target(x.target);
+  if (!target)
+    return turn_down(*to, http::problem(target.error()));
+  core_->serve(std::move(target.value()), std::move(x), std::move(to));
+}
+
+void forwarder::serve(service_target target, http::request x,
+                      http::exchange_ptr to) {
+  core_->serve(std::move(target), std::move(x), std::move(to));
 }
 
 void forwarder::begin(std::shared_ptr<boost::asio::io_context> io) {
@@ -107,6 +147,10 @@ void forwarder::end() {
   core_->end();
 }
 
+const route_table* forwarder::routes() const {
+  return core_->routes.get();
+}
+
 forward_counts forwarder::counts() const {
   auto x = core_->counts;
   for (auto& [name, service] : core_->services) {
@@ -133,10 +177,8 @@ void forwarder::core::take_newest() {
   for (auto i = services.begin(); i != services.end();) {
     auto& state = i->second;
     auto route = routes->find(i->first);
-    if (route) {
-      state.route = route;
-      state.places.update(route->places);
-    }
+    if (route)
+      state.set_route(route);
     if (route || !knows_all()) {
       ++i;
       continue;
@@ -154,9 +196,13 @@ void forwarder::core::take_newest() {
   // A call that is answered may remove its service.
   for (auto& name : names)
     if (auto* state = find(name)) {
+      dismiss_held(*state);
       pump(*state);
       keep_held(*state);
     }
+  auto now = std::chrono::steady_clock::now();
+  for (auto& call : std::vector(streams.begin(), streams.end()))
+    call->check_place(now);
 }
 
 void forwarder::core::keep_held(service_state& x) {
@@ -187,95 +233,32 @@ service_state* forwarder::core::find(const std::string& name) {
   if (!route)
     return nullptr;
   auto& x = services[name];
-  x.route = std::move(route);
-  x.places.update(x.route->places);
+  x.set_route(std::move(route));
   return &x;
 }
 
-void forwarder::core::serve(http::request x, http::exchange_ptr to) {
-  auto refuse = [&](http::response y) {
-    y.operation = forward_operation;
-    to->respond(std::move(y));
-  };
-  if (auto bad = check_method(x))
-    return refuse(std::move(*bad));
-  auto target = parse_service_target(x.target);
-  if (!target)
-    return refuse(http::problem(target.error()));
+void forwarder::core::serve(service_target target, http::request x,
+                            http::exchange_ptr to) {
   auto id = client_id(x.headers);
   if (!id)
-    return refuse(http::problem(id.error()));
-  auto& name = target.value().name;
-  if (!find(name))
-    return refuse(no_such_service(name));
+    return turn_down(*to, http::problem(id.error()));
+  auto* service = find(target.name);
+  if (!service)
+    return turn_down(*to, no_such_service(target.name));
+  if (auto closed = refuse_closed(*service->route))
+    return turn_down(*to, std::move(*closed));
+  if (auto bad = check_request(x, *service->route))
+    return turn_down(*to, std::move(*bad));
+  add_forwarded(x, target);
   auto call = std::make_shared<forward_call>(*this, ++last_number, std::move(x),
                                              std::move(to));
-  call->service = std::move(name);
-  call->rest = std::move(target.value().rest);
+  call->service = std::move(target.name);
+  call->rest = std::move(target.rest);
   call->has_client_id = !id.value().empty();
   call->id = call->has_client_id ? std::move(id.value()) : make_id();
   ++counts.requests;
   calls.emplace(call->number, call);
   admit(call);
-}
-
-void forwarder::core::admit(const forward_call_ptr& x) {
-  auto& service = *find(x->service);
-  auto now = std::chrono::steady_clock::now();
-  // Requests that already wait go first.
-  if (service.held.size() == 0)
-    if (auto place = service.places.pick(now)) {
-      x->deliver(service.route, *place);
-      return;
-    }
-  auto& route = *service.route;
-  auto until = now + route.hold;
-  if ((draining && !service.places.has_ready())
-      || !service.held.add(x->number, x->bytes(), until,
-                           {route.hold_requests, route.hold_bytes})) {
-    ++counts.refused;
-    x->answer(too_many(x->service));
-    return;
-  }
-  x->held_until = until;
-  ++counts.held;
-  service.calls.emplace(x->number, x);
-  if (route.held_on_disk)
-    x->keep();
-  hasten();
-}
-
-void forwarder::core::hold_again(const forward_call_ptr& x) {
-  auto* service = find(x->service);
-  if (!service) {
-    x->answer(no_such_service(x->service));
-    return;
-  }
-  if (!x->held_until) {
-    x->held_until = std::chrono::steady_clock::now() + service->route->hold;
-    ++counts.held;
-  }
-  service->held.put_back(x->number, x->bytes(), *x->held_until);
-  service->calls.emplace(x->number, x);
-  x->unmark();
-  pump(*service);
-  // Only requests that have to wait are worth a write.
-  if (service->route->held_on_disk && holds(*x))
-    x->keep();
-  hasten();
-}
-
-void forwarder::core::pump(service_state& x) {
-  auto now = std::chrono::steady_clock::now();
-  while (auto number = x.held.oldest()) {
-    auto place = x.places.pick(now);
-    if (!place)
-      return;
-    auto call = x.calls.at(*number);
-    x.held.remove(*number);
-    x.calls.erase(*number);
-    call->deliver(x.route, *place);
-  }
 }
 
 balance* forwarder::core::places_of(const std::string& service) {
@@ -293,29 +276,47 @@ void forwarder::core::put_out(const forward_call& x) {
 
 void forwarder::core::drop(const forward_call_ptr& x) {
   calls.erase(x->number);
+  streams.erase(x);
   put_out(*x);
 }
 
 void forwarder::core::tick() {
-  arm(calls.empty() ? options.slow_tick : options.tick);
+  auto is_busy = calls.size() > streams.size();
+  auto calm = streams.empty() ? options.slow_tick : relay::tick_pause;
+  arm(is_busy ? options.tick : calm);
   links->sweep();
   report_abandoned();
-  if (calls.empty())
-    return;
   auto now = std::chrono::steady_clock::now();
-  std::vector<forward_call_ptr> waiting;
-  for (auto& [number, call] : calls) {
-    if (now - call->came < options.watch_after)
-      break;
-    waiting.push_back(call);
-  }
-  for (auto& call : waiting)
-    call->watch();
+  watch_waiting(now);
+  tick_streams(now);
   for (auto& [name, service] : services) {
+    service.burst = burst_per_tick;
+    if (service.held.size() == 0)
+      continue;
     expire(service, now);
     pump(service);
     if (draining)
       park(service, now);
+  }
+}
+
+void forwarder::core::tick_streams(time now) {
+  if (now < next_stream_tick)
+    return;
+  next_stream_tick = now + relay::tick_pause - options.tick / 2;
+  // A copy, since streams that end leave the set.
+  for (auto& call : std::vector(streams.begin(), streams.end()))
+    call->tick_stream(now);
+}
+
+void forwarder::core::watch_waiting(time now) {
+  for (;;) {
+    auto next = calls.upper_bound(last_watched);
+    if (next == calls.end() || now - next->second->came < options.watch_after)
+      return;
+    last_watched = next->first;
+    auto call = next->second;
+    call->watch();
   }
 }
 
@@ -332,10 +333,6 @@ void forwarder::core::hasten() {
     arm(options.tick);
 }
 
-void forwarder::core::expire(service_state& x, time now) {
-  give_up(x, x.held.expired(now));
-}
-
 void forwarder::core::drain() {
   draining = true;
   auto now = std::chrono::steady_clock::now();
@@ -344,36 +341,10 @@ void forwarder::core::drain() {
     park(service, now);
 }
 
-void forwarder::core::park(service_state& x, time now) {
-  // Without a place, nobody can say whether there will be one before this
-  // process ends. With one, the held requests soon have their turn.
-  if (x.places.has_ready() && now < parks_at)
-    return;
-  for (auto number : x.held.all()) {
-    // A call that ends may make room for the next.
-    auto found = x.calls.find(number);
-    if (found == x.calls.end())
-      continue;
-    auto call = found->second;
-    call->park();
-  }
-}
-
-void forwarder::core::give_up(service_state& x,
-                              const std::vector<uint64_t>& numbers) {
-  for (auto number : numbers) {
-    // A call that ends may make room for the next.
-    auto call = x.calls.find(number);
-    if (call != x.calls.end())
-      forward_call_ptr {
-        call->second
-        } -> give_up();
-  }
-}
-
 void forwarder::core::end() {
   for (auto& [number, call] : std::exchange(calls, {}))
     call->abort();
+  streams.clear();
   restored.clear();
   services.clear();
   // Flushes what is still to be written or erased before the next start.

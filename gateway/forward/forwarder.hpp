@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "gateway/forward/head_rules.hpp"
 #include "gateway/forward/route_table.hpp"
 #include "gateway/http/companion.hpp"
 #include "gateway/http/message.hpp"
@@ -49,7 +50,7 @@ struct forward_counts {
 struct service_traffic {
   std::string name;
   /// Number of answered requests, and their total time from arrival to the last
-  /// byte of the answer.
+  /// byte of the answer; for WebSockets and event streams, to its head.
   uint64_t answered = 0;
   std::chrono::duration<double> took{};
   /// Requests that are held right now.
@@ -79,6 +80,9 @@ struct forwarder_options {
   /// What runs on the node of this forwarder, if anything: its processes are
   /// asked directly, and not through the listener of the node.
   std::shared_ptr<const local_services> local;
+  /// Whether clients reconnect when an event stream ends. If not, it is an
+  /// answer like any other.
+  bool clients_reconnect = true;
 };
 
 /// Name of the operation in metrics.
@@ -104,6 +108,9 @@ public:
   /// Forwards a request whose target is below `/s/`.
   void serve(http::request x, http::exchange_ptr to);
 
+  /// Forwards a request to *target*, whatever its own target is.
+  void serve(service_target target, http::request x, http::exchange_ptr to);
+
   void begin(std::shared_ptr<boost::asio::io_context> io) override;
 
   void drain() override;
@@ -111,6 +118,10 @@ public:
   void end() override;
 
   // -- properties: the thread of the server -----------------------------------
+
+  /// Returns the routes in use; null if there are none yet. Valid until the
+  /// caller returns to the server.
+  const route_table* routes() const;
 
   forward_counts counts() const;
 

@@ -22,16 +22,6 @@ char lower(char c) {
   return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
 }
 
-std::string_view without_host(std::string_view text) {
-  for (std::string_view scheme : {"http://", "https://"})
-    if (text.size() >= scheme.size()
-        && is_same_name(text.substr(0, scheme.size()), scheme)) {
-      auto path = text.find('/', scheme.size());
-      return path == std::string_view::npos ? "/" : text.substr(path);
-    }
-  return text;
-}
-
 bool is_name(std::string_view x) {
   return !x.empty() && x.size() <= 64
          && std::all_of(x.begin(), x.end(), [](char c) {
@@ -39,14 +29,6 @@ bool is_name(std::string_view x) {
                      || (c >= '0' && c <= '9') || c == '.' || c == '_'
                      || c == '-';
             });
-}
-
-std::string_view trimmed(std::string_view x) {
-  while (!x.empty() && (x.front() == ' ' || x.front() == '\t'))
-    x.remove_prefix(1);
-  while (!x.empty() && (x.back() == ' ' || x.back() == '\t'))
-    x.remove_suffix(1);
-  return x;
 }
 
 void add(std::string& out, std::string_view name, std::string_view value) {
@@ -87,14 +69,54 @@ std::string with_last(std::string list, std::string_view last) {
   return list.append(last);
 }
 
+/// Adds the headers that say where the body ends.
+void add_framing(std::string& out, const http::request& x, const next_hop& to) {
+  if (!x.streamed) {
+    // GET and HEAD need no length if there is no body.
+    if (to.body_bytes > 0 || (x.method != "GET" && x.method != "HEAD"))
+      add(out, "content-length", std::to_string(to.body_bytes));
+    return;
+  }
+  if (auto length = x.streamed->length)
+    add(out, "content-length", std::to_string(*length));
+  else
+    add(out, "transfer-encoding", "chunked");
+  if (to.place) {
+    add(out, upload_header, "1");
+    add(out, "expect", "100-continue");
+  }
+}
+
 } // namespace
 
+std::string_view path_of(std::string_view text) {
+  for (std::string_view scheme : {"http://", "https://"})
+    if (text.size() >= scheme.size()
+        && is_same_name(text.substr(0, scheme.size()), scheme)) {
+      auto path = text.find('/', scheme.size());
+      return path == std::string_view::npos ? "/" : text.substr(path);
+    }
+  return text;
+}
+
+std::string_view trimmed(std::string_view x) {
+  while (!x.empty() && (x.front() == ' ' || x.front() == '\t'))
+    x.remove_prefix(1);
+  while (!x.empty() && (x.back() == ' ' || x.back() == '\t'))
+    x.remove_suffix(1);
+  return x;
+}
+
+bool wants_websocket(const http::request& x) {
+  return is_listed(http::find_header(x.headers, "upgrade"), "websocket");
+}
+
 bool is_service_target(std::string_view target) {
-  return without_host(target).starts_with(prefix);
+  return path_of(target).starts_with(prefix);
 }
 
 result<service_target> parse_service_target(std::string_view target) {
-  target = without_host(target);
+  target = path_of(target);
   if (!target.starts_with(prefix))
     return error{ec::invalid_argument, "the path names no service: /s/NAME/…"};
   target.remove_prefix(prefix.size());
@@ -185,7 +207,7 @@ std::string render_forwarded(const http::request& x, const next_hop& to) {
   add(out, "host", http::find_header(x.headers, "host"));
   for (auto& [name, value] : x.headers)
     if (!is_hop_by_hop(name) && !is_written_anew(name)
-        && (connection.empty() || !is_listed(connection, name)))
+        && (!is_listed(connection, name) || name.starts_with("x-forwarded-")))
       add(out, name, value);
   auto senders = joined(x.headers, "x-forwarded-for");
   auto via = joined(x.headers, "via");
@@ -203,10 +225,12 @@ std::string render_forwarded(const http::request& x, const next_hop& to) {
     add(out, service_header, to.service);
     add(out, instance_header, std::to_string(to.place->instance));
     add(out, epoch_header, std::to_string(to.place->epoch));
+    if (to.is_finite)
+      add(out, finite_header, "1");
   }
-  // GET and HEAD need no length if there is no body.
-  if (to.body_bytes > 0 || (x.method != "GET" && x.method != "HEAD"))
-    add(out, "content-length", std::to_string(to.body_bytes));
+  if (wants_websocket(x))
+    out += "connection: Upgrade\r\nupgrade: websocket\r\n";
+  add_framing(out, x, to);
   out += "\r\n";
   return out;
 }

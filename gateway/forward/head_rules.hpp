@@ -21,6 +21,10 @@ inline constexpr std::string_view service_header = "coppice-service";
 inline constexpr std::string_view instance_header = "coppice-instance";
 inline constexpr std::string_view epoch_header = "coppice-epoch";
 inline constexpr std::string_view refused_header = "coppice-refused";
+/// The body is an upload: the listener must stream it.
+inline constexpr std::string_view upload_header = "coppice-upload";
+/// The client would not reconnect, so an event stream is an ordinary answer.
+inline constexpr std::string_view finite_header = "coppice-finite";
 
 /// In an answer: the instance is not here.
 inline constexpr std::string_view refused_not_here = "not-here";
@@ -36,12 +40,20 @@ inline constexpr std::string_view refused_late = "late";
 /// Maximum size of the id of a request.
 inline constexpr size_t most_id_bytes = 256;
 
-/// Parts of the target `/s/NAME/rest?query`.
+/// Which service a request is for, and what it asks it: `/s/NAME/rest?query`.
 struct service_target {
   std::string name;
   /// Path and query as sent; begins with "/".
   std::string rest;
+  /// Whether the header Host names the service, and the path has no prefix.
+  bool is_by_host = false;
 };
+
+/// Removes scheme and host from a target that is a full URL.
+std::string_view path_of(std::string_view target);
+
+/// Removes blanks and tabs at both ends.
+std::string_view trimmed(std::string_view x);
 
 /// Returns whether *target* is below `/s/`, even if it is a full URL.
 bool is_service_target(std::string_view target);
@@ -58,6 +70,11 @@ bool is_hop_by_hop(std::string_view name);
 
 /// Returns whether *list*, the value of a header Connection, names *name*.
 bool is_listed(std::string_view list, std::string_view name);
+
+/// Returns whether the client cannot do without the upgrade that it asks for.
+/// Any other is an offer that may be ignored (RFC 9110, 7.8), and Java's client
+/// makes one with each request.
+bool wants_websocket(const http::request& x);
 
 /// Returns the id that the client gave; empty if there is none.
 /// @returns `invalid_argument` if there are several, or it is too long.
@@ -79,10 +96,13 @@ struct next_hop {
   /// Whether to add the sender and that it came this way. The forwarder does
   /// so, and the listener behind it does not.
   bool says_sender = false;
+  /// See `finite_header`.
+  bool is_finite = false;
 };
 
 /// Renders the head of *x* for the next hop: without headers for one connection
-/// only, but with id and sender. Nothing in it can end a line.
+/// only, but with id, sender and the wish for a WebSocket. A listener is asked
+/// to confirm an upload before it comes. Nothing in it can end a line.
 std::string render_forwarded(const http::request& x, const next_hop& to);
 
 } // namespace coppice::forward

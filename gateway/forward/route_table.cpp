@@ -47,6 +47,13 @@ service_route_ptr make_route(const proto::ServiceRow& row,
   if (spec.hold_bytes() > 0)
     y->hold_bytes = spec.hold_bytes();
   y->hold = time_or(spec.hold_ms(), y->hold);
+  y->is_public = spec.is_public();
+  y->sticky = spec.sticky();
+  y->without_port = spec.without_port();
+  y->stopped = row.stopped();
+  if (spec.max_pending() > 0)
+    y->max_pending = spec.max_pending();
+  y->max_body = spec.max_body();
   for (auto& place : row.places())
     y->places.push_back(make_place(place, down));
   return y;
@@ -58,9 +65,22 @@ route_table::route_table(const proto::ServicesReply& x,
                          const std::map<std::string, uint64_t>& down,
                          route_source source)
   : source_(source) {
+  std::vector<const proto::ServiceRow*> rows;
   for (auto& row : x.services())
     if (!row.removed() && !row.spec().name().empty())
-      services_.insert_or_assign(row.spec().name(), make_route(row, down));
+      rows.push_back(&row);
+  std::ranges::stable_sort(rows, {}, &proto::ServiceRow::number);
+  for (auto* row : rows) {
+    auto route = make_route(*row, down);
+    for (auto& host : row->spec().hosts())
+      hosts_.emplace(host, route);
+    services_.insert_or_assign(row->spec().name(), std::move(route));
+  }
+}
+
+service_route_ptr route_table::find_host(std::string_view host) const {
+  auto found = hosts_.find(host);
+  return found == hosts_.end() ? nullptr : found->second;
 }
 
 service_route_ptr route_table::find(std::string_view name) const {

@@ -33,6 +33,10 @@ struct route_place {
   friend bool operator==(const route_place&, const route_place&) = default;
 };
 
+/// Enough for thousands of long polls, and few enough that a service that hangs
+/// leaves most connections of a gateway to the others.
+inline constexpr size_t default_max_pending = 4'096;
+
 /// What a forwarder must know about a service, with defaults filled in.
 struct service_route {
   using ms = std::chrono::milliseconds;
@@ -46,6 +50,14 @@ struct service_route {
   size_t hold_requests = 1'000;
   uint64_t hold_bytes = uint64_t{64} << 20;
   ms hold{30'000};
+  bool is_public = false;
+  bool sticky = false;
+  bool without_port = false;
+  /// See ServiceRow.
+  bool stopped = false;
+  size_t max_pending = default_max_pending;
+  /// 0: the limit of the gateway's API.
+  uint64_t max_body = 0;
   std::vector<route_place> places;
 };
 
@@ -74,6 +86,14 @@ public:
   /// @returns nullptr if there is no such service.
   service_route_ptr find(std::string_view name) const;
 
+  /// @param host In lower case, without a port.
+  /// @returns nullptr if no service has it; the oldest if several do.
+  service_route_ptr find_host(std::string_view host) const;
+
+  bool has_hosts() const noexcept {
+    return !hosts_.empty();
+  }
+
   size_t size() const noexcept {
     return services_.size();
   }
@@ -86,6 +106,8 @@ public:
 
 private:
   std::map<std::string, service_route_ptr, std::less<>> services_;
+
+  std::map<std::string, service_route_ptr, std::less<>> hosts_;
 
   route_source source_ = route_source::manager;
 };

@@ -5,6 +5,7 @@
 
 #include "gateway/forward/head_rules.hpp"
 #include "gateway/forward/health_checks.hpp"
+#include "gateway/forward/process_call.hpp"
 #include "gateway/forward/process_visit.hpp"
 #include "gateway/forward/upstream.hpp"
 #include "gateway/http/problem.hpp"
@@ -15,9 +16,10 @@
 #include <atomic>
 #include <charconv>
 #include <chrono>
+#include <limits>
 #include <optional>
-#include <unordered_set>
 #include <utility>
+#include <vector>
 
 namespace coppice::forward {
 
@@ -26,17 +28,6 @@ namespace {
 using ms = std::chrono::milliseconds;
 
 constexpr ms tick_pause{50};
-
-constexpr std::string_view operation = "local_service";
-
-http::response refusal(unsigned status, std::string_view why) {
-  auto x = http::problem(status, "refused",
-                         "this node does not serve the service at the moment: "
-                           + std::string{why});
-  x.headers.emplace_back(refused_header, why);
-  x.operation = operation;
-  return x;
-}
 
 /// The instance that a forwarder means.
 struct addressee {
@@ -115,7 +106,7 @@ public:
       return;
     if (x.answer) {
       auto y = make_response(*x.answer);
-      y.operation = operation;
+      y.operation = desk_operation;
       to_->respond(std::move(y));
       return;
     }
@@ -153,8 +144,6 @@ proto::ServiceCall make_call(http::request& x) {
   return call;
 }
 
-class process_call;
-
 } // namespace
 
 // -- core ---------------------------------------------------------------------
@@ -169,129 +158,9 @@ struct service_desk::core : std::enable_shared_from_this<service_desk::core> {
   std::unique_ptr<upstreams> links;
   std::optional<boost::asio::steady_timer> timer;
   std::shared_ptr<health_checks> health;
-  std::unordered_set<std::shared_ptr<process_call>> calls;
+  process_calls calls;
+  std::chrono::steady_clock::time_point next_stream_tick{};
 };
-
-namespace {
-
-/// One request to a process of this node.
-class process_call : public delivery_listener,
-                     public std::enable_shared_from_this<process_call> {
-public:
-  process_call(std::shared_ptr<service_desk::core> owner, delivery what,
-               bool may_repeat, http::exchange_ptr to, process_visit visit)
-    : owner_(std::move(owner)),
-      what_(std::move(what)),
-      may_repeat_(may_repeat),
-      reply_(std::move(to)),
-      visit_(std::move(visit)) {
-    // nop
-  }
-
-  void start() {
-    link_ = owner_->links->deliver(what_, shared_from_this());
-  }
-
-  /// Notices if the forwarder hangs up: then nobody wants the answer.
-  void watch() {
-    if (!reply_ || std::exchange(watched_, true))
-      return;
-    reply_->watch([x = weak_from_this()] {
-      if (auto self = x.lock())
-        self->abort();
-    });
-  }
-
-  void abort() {
-    if (link_)
-      link_->abandon();
-    finish();
-  }
-
-  void on_answer(delivered x) override {
-    visit_.answered();
-    x.head.operation = operation;
-    auto reply = reply_;
-    if (x.is_whole) {
-      reply->respond(std::move(x.head));
-      finish();
-      return;
-    }
-    reply->open(std::move(x.head));
-    if (link_)
-      link_->next();
-  }
-
-  void on_part(std::string part, bool last) override {
-    auto reply = reply_;
-    if (!part.empty())
-      reply->send(std::move(part),
-                  [self = shared_from_this(), last](bool sent) {
-                    if (last)
-                      return;
-                    if (!sent)
-                      self->abort();
-                    else if (self->link_)
-                      self->link_->next();
-                  });
-    if (last) {
-      reply->close();
-      finish();
-    }
-  }
-
-  void on_failure(failed_delivery x) override {
-    if (x.was_used && may_repeat_ && x.end != delivery_end::late) {
-      what_.fresh = true;
-      may_repeat_ = false;
-      start();
-      return;
-    }
-    auto reply = reply_;
-    switch (x.end) {
-      case delivery_end::not_connected:
-      case delivery_end::nothing_sent:
-      case delivery_end::refused:
-        reply->respond(refusal(503, refused_not_ready));
-        break;
-      case delivery_end::unknown:
-      case delivery_end::lost:
-        reply->respond(refusal(502, refused_lost));
-        break;
-      case delivery_end::late:
-        reply->respond(refusal(504, refused_late));
-        break;
-      case delivery_end::malformed:
-        reply->respond(http::problem(502, "bad_gateway",
-                                     "the service gave no answer: " + x.why
-                                       + "; the request may have had an"
-                                         " effect"));
-        break;
-      case delivery_end::answering:
-        // The exchange is dropped, so the answer does not look complete.
-        break;
-    }
-    finish();
-  }
-
-private:
-  void finish() {
-    auto self = shared_from_this();
-    link_ = nullptr;
-    reply_ = nullptr;
-    owner_->calls.erase(self);
-  }
-
-  std::shared_ptr<service_desk::core> owner_;
-  delivery what_;
-  bool may_repeat_;
-  bool watched_ = false;
-  http::exchange_ptr reply_;
-  process_visit visit_;
-  upstream_ptr link_;
-};
-
-} // namespace
 
 void service_desk::core::serve_process(http::request x, http::exchange_ptr to,
                                        const local_service& what,
@@ -304,14 +173,15 @@ void service_desk::core::serve_process(http::request x, http::exchange_ptr to,
     y.body = std::make_shared<const std::string>(std::move(x.body));
   y.is_head = x.method == "HEAD";
   // The process may close an idle connection just as the request is sent.
-  auto may_repeat = is_safe(x.method);
+  auto may_repeat = is_safe(x.method) && !x.streamed;
   y.fresh = !may_repeat;
   y.patience = ms{std::clamp<int64_t>(what.request_timeout_ms, 1, 86'400'000)};
-  auto call = std::make_shared<process_call>(shared_from_this(), std::move(y),
-                                             may_repeat, std::move(to),
-                                             std::move(visit));
-  calls.insert(call);
-  call->start();
+  y.streamed = x.streamed;
+  y.is_upgrade = wants_websocket(x);
+  y.may_be_endless = http::find_header(x.headers, finite_header).empty();
+  std::make_shared<process_call>(calls, *links, std::move(y), may_repeat,
+                                 std::move(to), std::move(visit))
+    ->start();
 }
 
 void service_desk::core::tick() {
@@ -321,10 +191,16 @@ void service_desk::core::tick() {
       self->tick();
   });
   links->sweep();
-  health->tick(std::chrono::steady_clock::now());
-  auto all = calls;
-  for (auto& x : all)
+  auto now = std::chrono::steady_clock::now();
+  health->tick(now);
+  for (auto& x : std::exchange(calls.unwatched, {}))
     x->watch();
+  if (now < next_stream_tick)
+    return;
+  next_stream_tick = now + relay::tick_pause;
+  // A copy, since streams that end leave the set.
+  for (auto& x : std::vector(calls.streams.begin(), calls.streams.end()))
+    x->tick(now);
 }
 
 // -- service_desk -------------------------------------------------------------
@@ -338,6 +214,13 @@ service_desk::~service_desk() {
   end();
 }
 
+std::optional<http::body_plan> service_desk::plan(const http::request& head) {
+  if (http::find_header(head.headers, upload_header).empty())
+    return std::nullopt;
+  // The gateway enforces the limit of the service.
+  return http::body_plan{std::numeric_limits<uint64_t>::max(), 0};
+}
+
 void service_desk::serve(http::request x, http::exchange_ptr to) {
   auto whom = read_addressee(x);
   if (!whom) {
@@ -347,7 +230,8 @@ void service_desk::serve(http::request x, http::exchange_ptr to) {
     return;
   }
   auto what = core_->services->find(whom->who, whom->epoch);
-  if (!what) {
+  // Only processes take uploads.
+  if (!what || (what->handle && x.streamed)) {
     to->respond(refusal(421, refused_not_here));
     return;
   }
@@ -383,7 +267,7 @@ void service_desk::drain() {
 }
 
 void service_desk::end() {
-  for (auto& x : std::exchange(core_->calls, {}))
+  for (auto& x : std::exchange(core_->calls.all, {}))
     x->abort();
   core_->timer.reset();
   core_->health.reset();

@@ -5,9 +5,11 @@
 
 #include "gateway/http/companion.hpp"
 #include "gateway/http/message.hpp"
+#include "gateway/http/server.hpp"
 #include "runtime/service/local_services.hpp"
 
 #include <memory>
+#include <optional>
 
 namespace coppice::forward {
 
@@ -23,6 +25,9 @@ public:
   explicit service_desk(std::shared_ptr<local_services> services);
 
   ~service_desk() override;
+
+  /// For `server_options::plan`: streams what the forwarder streams.
+  static std::optional<http::body_plan> plan(const http::request& head);
 
   /// On the thread of the server.
   void serve(http::request x, http::exchange_ptr to);

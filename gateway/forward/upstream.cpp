@@ -5,6 +5,7 @@
 
 #include "gateway/forward/upstream_link.hpp"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -43,6 +44,12 @@ upstream_ptr upstreams::knock(std::string address,
 
 void upstreams::sweep() {
   auto now = std::chrono::steady_clock::now();
+  if (now < core_->next_sweep)
+    return;
+  // With thousands of idle streams, a look at each is worth more than
+  // precision.
+  auto n = std::min<int64_t>(std::ssize(core_->all), 10'000);
+  core_->next_sweep = now + n * std::chrono::microseconds{50};
   std::vector<std::shared_ptr<upstream_link>> late;
   for (auto& link : core_->all)
     if (link->is_late(now))
@@ -74,7 +81,8 @@ upstreams::core::take_idle(const std::string& address) {
 
 bool upstreams::core::put_idle(std::shared_ptr<upstream_link> x) {
   auto& links = idle[x->address()];
-  if (links.size() >= limits.idle)
+  if (links.size()
+      >= (x->is_to_listener() ? limits.idle_at_listener : limits.idle))
     return false;
   links.push_back(std::move(x));
   return true;

@@ -11,6 +11,7 @@
 #include <chrono>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 
 // Delivers requests to other HTTP servers over persistent connections. All of
@@ -33,11 +34,22 @@ struct delivery {
   bool fresh = false;
   /// Time limit until the answer begins, and between its parts.
   std::chrono::milliseconds patience{30'000};
+  /// Set if the body follows by `upstream::send`. It needs a *fresh*
+  /// connection.
+  std::optional<http::upload> streamed{};
+  /// Whether it goes to the listener of a node. That confirms an upload with
+  /// `100 Continue`, and does not mind idle connections.
+  bool to_listener = false;
+  /// Whether it asks for a WebSocket: the answer may be 101.
+  bool is_upgrade = false;
+  /// Whether an event stream counts as endless, and may be silent for any time.
+  bool may_be_endless = false;
 };
 
 /// The beginning of an answer, without internal and hop-by-hop headers.
 struct delivered {
-  /// Includes the body if *is_whole* is set.
+  /// Includes the body if *is_whole* is set. A WebSocket has the status 101,
+  /// and is endless.
   http::response head;
   /// Internal header with the reason for a refusal.
   std::string refused;
@@ -65,6 +77,12 @@ public:
   /// @param part Empty only if it is the last.
   virtual void on_part(std::string part, bool last) = 0;
 
+  /// Handles room for one more part of an upload or a WebSocket. The latter has
+  /// room for its first part as soon as it is answered.
+  virtual void on_room() {
+    // nop
+  }
+
   /// Handles a failure, after which nothing more will come.
   virtual void on_failure(failed_delivery x) = 0;
 };
@@ -77,6 +95,11 @@ public:
   /// Asks for the next part.
   virtual void next() = 0;
 
+  /// Sends a part of an upload or a WebSocket.
+  /// @param part Empty only if it is the last.
+  /// @pre There is room: see `delivery_listener::on_room`.
+  virtual void send(std::string part, bool last) = 0;
+
   /// Closes the connection; the listener hears nothing more.
   virtual void abandon() = 0;
 };
@@ -85,8 +108,10 @@ using upstream_ptr = std::shared_ptr<upstream>;
 
 /// Limits of the connections.
 struct upstream_limits {
-  /// Maximum number of idle connections per address.
+  /// Maximum number of idle connections to a process, where each may tie up a
+  /// thread, and to the listener of a node.
   size_t idle = 64;
+  size_t idle_at_listener = 1'024;
   std::chrono::milliseconds idle_time{30'000};
   std::chrono::milliseconds connect{3'000};
   /// Maximum size of answers that are handed on whole.
@@ -116,7 +141,8 @@ public:
   upstream_ptr knock(std::string address, std::chrono::milliseconds patience,
                      std::shared_ptr<delivery_listener> to);
 
-  /// Closes connections that are idle or late. Call this regularly.
+  /// Closes connections that are idle or late; with thousands, up to half a
+  /// second later. Call this regularly.
   void sweep();
 
   /// Closes everything; listeners are not called any more.

@@ -4,15 +4,13 @@
 #include "gateway/forward/upstream_link.hpp"
 
 #include "gateway/forward/head_rules.hpp"
+#include "gateway/http/keep_alive.hpp"
 
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/post.hpp>
-#include <boost/asio/write.hpp>
 #include <boost/beast/http/error.hpp>
 
 #include <algorithm>
-#include <array>
-#include <charconv>
 #include <limits>
 
 namespace coppice::forward {
@@ -20,40 +18,12 @@ namespace coppice::forward {
 namespace asio = boost::asio;
 namespace beast = boost::beast;
 
-using asio::ip::tcp;
-
 namespace {
 
 constexpr size_t read_bytes = size_t{16} * 1024;
 
 /// Maximum size of a part of a body.
 constexpr size_t part_bytes = size_t{64} * 1024;
-
-struct split_address {
-  std::string host;
-  std::string port;
-};
-
-split_address split(const std::string& x) {
-  auto colon = x.rfind(':');
-  if (colon == std::string::npos)
-    return {x, {}};
-  auto host = x.substr(0, colon);
-  if (host.size() > 1 && host.front() == '[' && host.back() == ']')
-    host = host.substr(1, host.size() - 2);
-  return {host, x.substr(colon + 1)};
-}
-
-std::optional<tcp::endpoint> as_endpoint(const split_address& x) {
-  boost::system::error_code code;
-  auto host = asio::ip::make_address(x.host, code);
-  uint16_t port = 0;
-  auto end = x.port.data() + x.port.size();
-  auto parsed = std::from_chars(x.port.data(), end, port);
-  if (code || parsed.ec != std::errc{} || parsed.ptr != end)
-    return std::nullopt;
-  return tcp::endpoint{host, port};
-}
 
 /// Takes the head of an answer, without headers for this connection only.
 delivered take_head(http::header_list& from) {
@@ -105,6 +75,8 @@ void upstream_link::deliver(delivery x, std::shared_ptr<delivery_listener> to) {
   sent_ = false;
   wanted_ = false;
   streamed_ = false;
+  kind_ = answer_kind::finite;
+  outflow_ = what_.streamed ? outflow::unasked : outflow::done;
   if (phase_ == phase::fresh) {
     connect();
     return;
@@ -126,7 +98,8 @@ void upstream_link::next() {
   if (phase_ != phase::body)
     return;
   wanted_ = true;
-  deadline_ = std::chrono::steady_clock::now() + what_.patience;
+  if (kind_ == answer_kind::finite)
+    renew_deadline();
   // Posted, so that a fast sender does not nest calls.
   asio::post(*core_->io, [self = shared_from_this()] {
     if (self->phase_ == phase::body && self->wanted_)
@@ -155,89 +128,6 @@ void upstream_link::on_deadline() {
       close();
       break;
   }
-}
-
-// -- connecting ---------------------------------------------------------------
-
-void upstream_link::connect() {
-  phase_ = phase::connecting;
-  deadline_ = std::chrono::steady_clock::now()
-              + std::min(core_->limits.connect, what_.patience);
-  auto where = split(address_);
-  if (auto endpoint = as_endpoint(where)) {
-    connect_to(*endpoint);
-    return;
-  }
-  resolver_.async_resolve(
-    where.host, where.port,
-    [self = shared_from_this()](error_code code, auto found) {
-      if (self->phase_ != phase::connecting)
-        return;
-      if (code || found.empty())
-        self->fail(delivery_end::not_connected, code.message());
-      else
-        self->connect_to(found.begin()->endpoint());
-    });
-}
-
-void upstream_link::connect_to(const tcp::endpoint& where) {
-  socket_.async_connect(where, [self = shared_from_this()](error_code code) {
-    if (self->phase_ == phase::connecting)
-      self->on_connected(code);
-  });
-}
-
-void upstream_link::on_connected(error_code code) {
-  if (code) {
-    fail(delivery_end::not_connected, code.message());
-    return;
-  }
-  if (only_knocks_) {
-    auto to = std::exchange(listener_, nullptr);
-    close();
-    if (to)
-      to->on_answer({{204, {}, {}, {}}, {}, true});
-    return;
-  }
-  error_code ignored;
-  socket_.set_option(tcp::no_delay{true}, ignored);
-  socket_.non_blocking(true, ignored);
-  read();
-  write();
-}
-
-// -- writing ------------------------------------------------------------------
-
-void upstream_link::write() {
-  phase_ = phase::waiting;
-  deadline_ = std::chrono::steady_clock::now() + what_.patience;
-  auto body = what_.body ? asio::buffer(*what_.body) : asio::const_buffer{};
-  std::array<asio::const_buffer, 2> all{asio::buffer(what_.head), body};
-  // Most requests fit into the socket at once, so there is nothing to wait for.
-  error_code code;
-  auto n = socket_.write_some(all, code);
-  sent_ = n > 0;
-  if (n < asio::buffer_size(all))
-    // After a failure, this fails again and reports it.
-    write_rest(n);
-}
-
-void upstream_link::write_rest(size_t done) {
-  auto head = std::min(done, what_.head.size());
-  auto body = what_.body ? asio::buffer(*what_.body) : asio::const_buffer{};
-  std::array<asio::const_buffer, 2> rest{asio::buffer(what_.head) + head,
-                                         body + (done - head)};
-  writing_ = true;
-  // Keeps the body, even if the delivery is given up meanwhile.
-  asio::async_write(
-    socket_, rest,
-    [self = shared_from_this(), kept = what_.body](error_code code, size_t n) {
-      self->writing_ = false;
-      self->sent_ = self->sent_ || n > 0;
-      if (code && self->phase_ == phase::waiting && !self->sent_)
-        self->fail(delivery_end::nothing_sent, code.message());
-      // Otherwise the read finds the failure, and perhaps an answer.
-    });
 }
 
 // -- reading ------------------------------------------------------------------
@@ -274,6 +164,15 @@ void upstream_link::on_read(error_code code, size_t n) {
 
 void upstream_link::on_end(error_code code) {
   ended_ = true;
+  // Whoever refuses a body without reading it may lose the end of its answer.
+  auto is_unread = writing_ || outflow_ != outflow::done
+                   || (what_.body && code != asio::error::eof);
+  if (is_unread && phase_ == phase::body && answer_.is_whole
+      && answer_.head.status >= 400) {
+    answer_.head.body = std::move(parser_->body);
+    settle();
+    return;
+  }
   if (code != asio::error::eof) {
     fail(reach(), code.message());
     return;
@@ -326,22 +225,63 @@ bool upstream_link::parse_head() {
     fail(delivery_end::malformed, "it does not speak HTTP: " + code.message());
     return false;
   }
-  auto status = parser_->status;
-  if (status == 101 || status < 100) {
-    fail(delivery_end::malformed, "it answered with an unexpected status");
-    return false;
-  }
-  if (status < 200) {
-    // An interim answer: the final one follows.
-    parser_.reset();
-    return true;
-  }
+  if (parser_->status < 200)
+    return on_interim();
   begin_body();
   return false;
 }
 
+bool upstream_link::on_interim() {
+  auto status = parser_->status;
+  if (status == 101 && what_.is_upgrade) {
+    begin_tunnel();
+    return false;
+  }
+  if (status == 101 || status < 100) {
+    fail(delivery_end::malformed, "it answered with an unexpected status");
+    return false;
+  }
+  // The final answer follows.
+  parser_.reset();
+  if (status == 100 && outflow_ == outflow::unasked && !writing_) {
+    outflow_ = outflow::open;
+    offer_room();
+  }
+  return true;
+}
+
+void upstream_link::begin_tunnel() {
+  phase_ = phase::body;
+  kind_ = answer_kind::tunnel;
+  streamed_ = true;
+  deadline_ = time::max();
+  http::probe_while_silent(socket_.native_handle());
+  auto x = take_head(parser_->headers);
+  x.head.status = 101;
+  x.head.endless = true;
+  x.head.headers.emplace_back("Upgrade", "websocket");
+  auto to = listener_;
+  to->on_answer(std::move(x));
+}
+
+void upstream_link::pass_tunnel() {
+  if (buffer_.size() == 0 && !ended_)
+    return read();
+  std::string part{static_cast<const char*>(buffer_.data().data()),
+                   buffer_.size()};
+  buffer_.clear();
+  wanted_ = false;
+  auto to = listener_;
+  if (ended_)
+    abandon();
+  to->on_part(std::move(part), ended_);
+}
+
 void upstream_link::begin_body() {
   phase_ = phase::body;
+  // The wait for an upload had no deadline.
+  if (deadline_ == time::max())
+    renew_deadline();
   auto status = parser_->status;
   answer_ = take_head(parser_->headers);
   answer_.head.status = status;
@@ -362,6 +302,13 @@ void upstream_link::begin_body() {
   deadline_ = time::max();
   streamed_ = true;
   parser_->most = part_bytes;
+  // An answer with a length cannot be ended early.
+  answer_.head.endless
+    = answer_.head.endless && what_.may_be_endless && !length;
+  if (answer_.head.endless) {
+    kind_ = answer_kind::events;
+    http::probe_while_silent(socket_.native_handle());
+  }
   auto to = listener_;
   to->on_answer(std::move(answer_));
 }
@@ -385,6 +332,8 @@ void upstream_link::parse_whole() {
 }
 
 void upstream_link::parse_part() {
+  if (kind_ == answer_kind::tunnel)
+    return pass_tunnel();
   auto is_full = [this] { return parser_->body.size() >= part_bytes; };
   error_code code;
   while (buffer_.size() > 0 && !is_full() && !parser_->is_done() && !code) {
@@ -419,8 +368,9 @@ void upstream_link::settle() {
   auto to = std::exchange(listener_, nullptr);
   auto is_clean = parser_->is_done() && parser_->keep_alive()
                   && !parser_->need_eof() && !writing_ && !ended_
-                  && buffer_.size() == 0;
+                  && outflow_ == outflow::done && buffer_.size() == 0;
   phase_ = phase::idle;
+  what_.body = nullptr;
   deadline_ = std::chrono::steady_clock::now() + core_->limits.idle_time;
   auto self = shared_from_this();
   if (is_clean && core_->put_idle(self))

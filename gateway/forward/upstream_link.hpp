@@ -3,8 +3,8 @@
 
 #pragma once
 
-// Internal to upstreams: include this in upstream.cpp and upstream_link.cpp
-// only, since Boost takes long to compile.
+// Internal to upstreams: include this in upstream*.cpp only, since Boost takes
+// long to compile.
 
 #include "gateway/forward/upstream.hpp"
 #include "gateway/http/parser.hpp"
@@ -35,6 +35,7 @@ struct upstreams::core {
   std::shared_ptr<boost::asio::io_context> io;
   upstream_limits limits;
   std::unordered_set<std::shared_ptr<upstream_link>> all;
+  std::chrono::steady_clock::time_point next_sweep{};
   /// By address.
   std::unordered_map<std::string, std::vector<std::shared_ptr<upstream_link>>>
     idle;
@@ -58,6 +59,8 @@ public:
 
   void next() override;
 
+  void send(std::string part, bool last) override;
+
   void abandon() override;
 
   void on_deadline();
@@ -66,6 +69,10 @@ public:
 
   const std::string& address() const {
     return address_;
+  }
+
+  bool is_to_listener() const {
+    return what_.to_listener;
   }
 
   bool is_late(time now) const {
@@ -84,7 +91,20 @@ private:
 
   enum class phase { fresh, connecting, waiting, body, idle, closed };
 
-  // -- connecting -------------------------------------------------------------
+  /// State of the body of an upload.
+  enum class outflow : uint8_t {
+    /// There is none, or all of it was sent.
+    done,
+    /// The other end has not asked for it yet.
+    unasked,
+    open,
+  };
+
+  /// State of the answer once its head was handed on.
+  enum class answer_kind : uint8_t { finite, events, tunnel };
+
+  // -- connecting, see upstream_writing.cpp
+  // -------------------------------------------------------------
 
   void connect();
 
@@ -97,6 +117,17 @@ private:
   void write();
 
   void write_rest(size_t done);
+
+  void on_head_written();
+
+  void on_sent(bool last);
+
+  /// Lets the listener send a part. The wait for that has no deadline here.
+  void offer_room();
+
+  void renew_deadline() {
+    deadline_ = std::chrono::steady_clock::now() + what_.patience;
+  }
 
   // -- reading ----------------------------------------------------------------
 
@@ -111,7 +142,15 @@ private:
   /// @returns False if more is needed, or the delivery has ended.
   bool parse_head();
 
+  /// @returns False if the delivery has ended, or has become a tunnel.
+  bool on_interim();
+
+  void begin_tunnel();
+
   void begin_body();
+
+  /// Hands on what has arrived through a tunnel.
+  void pass_tunnel();
 
   void parse_whole();
 
@@ -143,6 +182,11 @@ private:
   delivery what_;
   std::shared_ptr<delivery_listener> listener_;
   delivered answer_;
+  /// The part that is being sent, and the line before it if it is a chunk.
+  std::string out_;
+  std::string chunk_head_;
+  outflow outflow_ = outflow::done;
+  answer_kind kind_ = answer_kind::finite;
   phase phase_ = phase::fresh;
   time deadline_ = time::max();
   bool only_knocks_ = false;

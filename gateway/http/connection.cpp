@@ -3,6 +3,7 @@
 
 #include "gateway/http/connection.hpp"
 
+#include "gateway/http/keep_alive.hpp"
 #include "gateway/http/problem.hpp"
 
 #include <boost/asio/buffer.hpp>
@@ -21,9 +22,10 @@ namespace asio = boost::asio;
 
 namespace {
 
-/// How much is read and dropped after the last answer, and for how long.
-constexpr size_t dropped_bytes = size_t{4} * 1024 * 1024;
+/// How long input is read and dropped after the last answer. The rest of a body
+/// has `server_limits::body`, as long as it makes no pause of *longest_pause*.
 constexpr auto dropped_time = std::chrono::milliseconds{2'000};
+constexpr auto longest_pause = std::chrono::milliseconds{5'000};
 
 /// Second deadline, for an operation that was between two steps at the first.
 constexpr auto second_try = std::chrono::milliseconds{500};
@@ -38,18 +40,20 @@ bool is_loopback(const asio::ip::address& x) {
 
 } // namespace
 
-connection::connection(server_core& core, tcp_socket socket,
-                       bool at_second_port)
+connection::connection(server_core& core, tcp_socket socket, port_kind port)
   : core_(core),
     socket_(std::move(socket)),
     timer_(core.io),
+    input_timer_(core.io),
     buffer_(core.limits.header_bytes + 2 * read_ahead),
-    at_second_port_(at_second_port) {
+    port_(port) {
   ++core_.connections;
+  ++core_.load_at(port_).connections;
 }
 
 connection::~connection() {
   release_body();
+  --core_.load_at(port_).connections;
   --core_.connections;
 }
 
@@ -64,7 +68,8 @@ void connection::start() {
   auto peer = socket_.remote_endpoint(ignored);
   if (!ignored)
     peer_ = peer.address().to_string();
-  from_loopback_ = !ignored && is_loopback(peer.address());
+  from_loopback_
+    = !ignored && is_loopback(peer.address()) && port_ != port_kind::visitors;
   read_idle();
 }
 
@@ -85,6 +90,8 @@ void connection::drain() {
         stops();
       break;
     case phase::streaming:
+      if (auto stops = std::exchange(stops_, nullptr))
+        stops();
       if (!endless_)
         break;
       last_part_ = true;
@@ -92,6 +99,13 @@ void connection::drain() {
       fail_parts();
       if (!writing_)
         end_stream();
+      break;
+    case phase::closing:
+      if (auto soon = time::clock::now() + dropped_time;
+          lingers_until_ > soon) {
+        lingers_until_ = soon;
+        limit(dropped_time);
+      }
       break;
     default: // The current request is answered, and told that it was the last.
       break;
@@ -149,7 +163,9 @@ void connection::on_timer() {
 // -- writing ------------------------------------------------------------------
 
 framing connection::frame(std::optional<uint64_t> size) const {
-  return {version_, keep_alive_ && !core_.stopping, size, std::time(nullptr)};
+  // After an early answer, the rest of the body is not worth reading.
+  auto stays = keep_alive_ && !core_.stopping && inflow_ == inflow::nothing;
+  return {version_, stays, size, std::time(nullptr)};
 }
 
 void connection::observe(const response& x) {
@@ -198,8 +214,12 @@ void connection::open(uint64_t number, response head) {
     return;
   phase_ = phase::streaming;
   observe(head);
+  stops_ = nullptr;
+  probe_while_silent(socket_.native_handle());
+  if (head.status == 101)
+    inflow_ = inflow::tunnel;
   auto how = frame(head.length);
-  chunked_ = is_chunked(how);
+  chunked_ = is_chunked(how) && inflow_ != inflow::tunnel;
   keep_alive_ = how.keep_alive && (chunked_ || how.size);
   endless_ = head.endless;
   cut_ = core_.stopping && endless_;
@@ -244,9 +264,11 @@ void connection::dropped(uint64_t number) {
 void connection::write_next_part() {
   if (parts_.empty()) {
     if (last_part_)
-      end_stream();
-    else
-      no_limit();
+      return end_stream();
+    no_limit();
+    // Silent streams keep no large buffers.
+    if (out_.capacity() > header_ahead)
+      std::string{}.swap(out_);
     return;
   }
   writing_ = true;
@@ -269,15 +291,14 @@ void connection::write_next_part() {
 }
 
 void connection::watch(uint64_t number, std::function<void()> gone) {
-  if (number != number_
-      || (phase_ != phase::handling && phase_ != phase::streaming))
+  if (number != number_ || !is_answering())
     return;
   gone_ = std::move(gone);
   watch();
 }
 
 void connection::watch_server(uint64_t number, std::function<void()> stops) {
-  if (number != number_ || phase_ != phase::handling)
+  if (number != number_ || !is_answering())
     return;
   if (core_.stopping)
     stops();
@@ -290,9 +311,8 @@ void connection::watch() {
     return;
   auto then = [self = shared_from_this(), n = number_](error_code code) {
     self->watching_ = false;
-    auto awaited
-      = self->phase_ == phase::streaming || self->phase_ == phase::handling;
-    if (code || !awaited)
+    // Whoever reads a tunnel finds its end, after all that came before.
+    if (code || !self->is_answering() || self->inflow_ == inflow::tunnel)
       return;
     // This was for an earlier answer.
     if (self->number_ != n) {
@@ -335,6 +355,7 @@ void connection::end_stream() {
 void connection::after_answer(bool stays) {
   gone_ = nullptr;
   stops_ = nullptr;
+  receiver_ = nullptr;
   // A client that was told to stay may already be sending its next request.
   if (stays && takes_another())
     read_idle();
@@ -350,29 +371,43 @@ void connection::linger() {
     close();
     return;
   }
-  limit(dropped_time);
-  drop_input(dropped_bytes);
+  // Many clients read no answer before they have sent their whole body.
+  auto is_sending
+    = parser_ && knows_header_ && !parser_->is_done() && !core_.stopping;
+  lingers_until_
+    = time::clock::now() + (is_sending ? core_.limits.body : dropped_time);
+  parser_.reset();
+  release_body();
+  drop_input();
 }
 
-void connection::drop_input(size_t left) {
+void connection::drop_input() {
+  auto left = std::chrono::ceil<std::chrono::milliseconds>(
+    *lingers_until_ - time::clock::now());
+  if (left.count() <= 0)
+    return close();
+  limit(std::min(left, longest_pause));
+  if (std::exchange(reads_input_, true))
+    return;
   buffer_.clear();
   socket_.async_read_some(
-    buffer_.prepare(std::min(left, read_ahead)),
-    [self = shared_from_this(), left](error_code code, size_t n) {
-      if (code || n >= left)
-        self->close();
-      else
-        self->drop_input(left - n);
+    buffer_.prepare(read_ahead),
+    [self = shared_from_this()](error_code code, size_t n) {
+      self->on_input(code, n);
     });
 }
 
 void connection::close() {
   auto self = shared_from_this();
   phase_ = phase::closing;
+  lingers_until_.reset();
   timer_.cancel();
+  input_timer_.cancel();
   error_code ignored;
   socket_.close(ignored);
   fail_parts();
+  if (auto got = std::exchange(receiver_, nullptr))
+    got({{}, input::state::broken});
   if (auto gone = std::exchange(gone_, nullptr))
     gone();
   core_.open.erase(self);
@@ -388,7 +423,7 @@ void connection::fail_parts() {
 }
 
 void connection::release_body() {
-  core_.bodies -= std::exchange(body_bytes_, 0);
+  core_.load_at(port_).bodies -= std::exchange(body_bytes_, 0);
 }
 
 } // namespace coppice::http

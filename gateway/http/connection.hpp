@@ -22,6 +22,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <unordered_set>
 #include <utility>
 
@@ -35,14 +36,29 @@ using tcp_socket
   = boost::asio::basic_stream_socket<boost::asio::ip::tcp,
                                      boost::asio::io_context::executor_type>;
 
+/// The port that a connection came to.
+enum class port_kind : uint8_t { first, second, visitors };
+
+/// What counts against the limits of a server.
+struct server_load {
+  size_t connections = 0;
+  /// Size of all bodies of requests that are being read or answered.
+  uint64_t bodies = 0;
+};
+
 /// State that the connections of a server share. Used on its thread only,
 /// except for the counters and to post to *io*.
 struct server_core : std::enable_shared_from_this<server_core> {
+  server_load& load_at(port_kind x) {
+    return x == port_kind::visitors ? public_load : load;
+  }
+
   server_limits limits;
   handler answer;
   std::function<void(const answered&)> observe;
-  /// Size of all bodies of requests that are being read or answered.
-  uint64_t bodies = 0;
+  std::function<std::optional<body_plan>(const request&)> plan;
+  server_load load;
+  server_load public_load;
   bool stopping = false;
   std::atomic<size_t> connections = 0;
   std::atomic<uint64_t> accepted = 0;
@@ -56,14 +72,18 @@ struct server_core : std::enable_shared_from_this<server_core> {
 /// the rest waits in the socket.
 inline constexpr size_t read_ahead = size_t{64} * 1024;
 
+/// How much is read of headers at once, and the buffer of an idle connection.
+inline constexpr size_t header_ahead = size_t{4} * 1024;
+
+inline constexpr std::string_view go_on = "HTTP/1.1 100 Continue\r\n\r\n";
+
 /// One connection: reads a request, gets it answered, reads the next. Pipelined
 /// requests wait in the socket meanwhile, so answers keep their order.
 class connection : public std::enable_shared_from_this<connection> {
 public:
   // -- constructors, destructors, and assignment operators --------------------
 
-  /// @param at_second_port See `request`.
-  connection(server_core& core, tcp_socket socket, bool at_second_port);
+  connection(server_core& core, tcp_socket socket, port_kind port);
 
   ~connection();
 
@@ -95,6 +115,8 @@ public:
 
   void finish(uint64_t number);
 
+  void receive(uint64_t number, exchange::receiver got);
+
   void watch(uint64_t number, std::function<void()> gone);
 
   void watch_server(uint64_t number, std::function<void()> stops);
@@ -110,6 +132,9 @@ private:
   using time = std::chrono::steady_clock::time_point;
 
   enum class phase { idle, reading, handling, streaming, closing };
+
+  /// What `receive` reads.
+  enum class inflow : uint8_t { nothing, upload, tunnel };
 
   struct outgoing {
     std::string bytes;
@@ -146,8 +171,19 @@ private:
   /// Extracts the request from the buffer, or reads more.
   void parse();
 
-  /// @returns False if it is refused, or the client waits for `100 Continue`.
+  /// @returns False if it is refused or handled, or the client waits for `100
+  ///          Continue`.
   bool on_header();
+
+  /// Decides how to take the body.
+  /// @returns False if it is refused or handled.
+  bool plan_body();
+
+  /// Returns whether the body is too large or too slow to be read whole.
+  bool must_stream() const;
+
+  /// Moves the head out of the parser.
+  request take_head();
 
   /// @returns False if all bodies of the server are too large together.
   bool count_body();
@@ -158,6 +194,29 @@ private:
   void refuse(unsigned status, std::string_view code, std::string_view detail);
 
   void on_read_error(error_code code);
+
+  // -- uploads and tunnels, see connection_input.cpp --------------------------
+
+  /// Returns whether the handler has a request, and its answer has not ended.
+  bool is_answering() const {
+    return phase_ == phase::handling || phase_ == phase::streaming;
+  }
+
+  /// Tells a client that waits for it to send its body.
+  /// @returns False if the connection is useless afterwards.
+  bool invite_body();
+
+  /// Hands the receiver what has arrived, or reads more.
+  void pass_input();
+
+  void pass_upload();
+
+  void read_input();
+
+  void on_input(error_code code, size_t n);
+
+  /// Ends an upload or a tunnel that cannot go on, and answers if it still can.
+  void break_input(error_code code);
 
   // -- writing ----------------------------------------------------------------
 
@@ -182,7 +241,7 @@ private:
   /// sends is read and dropped for a while.
   void linger();
 
-  void drop_input(size_t left);
+  void drop_input();
 
   void close();
 
@@ -200,8 +259,21 @@ private:
   time deadline_ = time::max();
   /// When the timer fires.
   time looks_at_ = time::max();
+  /// Limits the wait for a part of an upload, while an answer may be written.
+  boost::asio::steady_timer input_timer_;
+  /// Set once it lingers.
+  std::optional<time> lingers_until_;
   boost::beast::flat_buffer buffer_;
   std::optional<message_parser<true>> parser_;
+  body_plan plan_;
+  exchange::receiver receiver_;
+  inflow inflow_ = inflow::nothing;
+  /// Size of the next read of an upload or tunnel; small while little comes.
+  size_t input_ahead_ = header_ahead;
+  /// Whether such a read is pending.
+  bool reads_input_ = false;
+  /// Whether the client waits for `100 Continue`.
+  bool expects_ = false;
   phase phase_ = phase::idle;
   /// Number of the current request; late answers to others are ignored.
   uint64_t number_ = 0;
@@ -219,7 +291,7 @@ private:
   bool knows_header_ = false;
   bool keep_alive_ = true;
   bool from_loopback_ = false;
-  const bool at_second_port_;
+  const port_kind port_;
   bool is_head_ = false;
   bool chunked_ = false;
   bool writing_ = false;

@@ -22,7 +22,13 @@ using header_list = std::vector<std::pair<std::string, std::string>>;
 /// Returns the value of the first header *name*; empty if there is none.
 std::string_view find_header(const header_list& xs, std::string_view name);
 
-/// A request with its whole body.
+/// A body that is still arriving; `exchange::receive` reads it.
+struct upload {
+  /// Absent if it comes in chunks.
+  std::optional<uint64_t> length;
+};
+
+/// A request with its whole body, unless that is an upload.
 struct request {
   /// As sent, such as "GET".
   std::string method;
@@ -37,6 +43,25 @@ struct request {
   std::string peer{};
   /// Whether it came to the second port of the server.
   bool at_second_port = false;
+  /// Whether it came to the public port of the server.
+  bool at_public_port = false;
+  /// Set if the body is streamed; *body* is empty then.
+  std::optional<upload> streamed{};
+};
+
+/// A part of what a client sends after the head of its request.
+struct input {
+  enum class state : uint8_t {
+    more,
+    /// This completes the body.
+    last,
+    /// The client is gone, or the server has refused the rest.
+    broken,
+  };
+
+  /// Not empty while more will come.
+  std::string bytes;
+  state then = state::more;
 };
 
 /// An answer, or the head of one whose body comes in parts.
@@ -72,12 +97,16 @@ public:
   /// sent.
   using listener = std::function<void(bool)>;
 
+  /// Called on the server's thread, never from inside `receive`.
+  using receiver = std::function<void(input)>;
+
   virtual ~exchange() = default;
 
   /// Answers; only the first answer counts.
   virtual void respond(response x) = 0;
 
-  /// Answers with a head; the body follows by `send`.
+  /// Answers with a head; the body follows by `send`. With the status 101 the
+  /// connection becomes a tunnel: `send` and `receive` pass bytes unchanged.
   virtual void open(response head) = 0;
 
   /// Sends a part of the body, which is not empty.
@@ -87,6 +116,14 @@ public:
 
   /// Completes the body.
   virtual void close() = 0;
+
+  /// Reads the next part of an upload or a tunnel. The first call tells a
+  /// client that waits for `100 Continue` to send.
+  /// @param got Called once, unless the answer ends first. Wait for it before
+  ///            the next call.
+  virtual void receive(receiver got) {
+    static_cast<void>(got);
+  }
 
   /// Returns whether somebody may still want the answer. A client that goes
   /// away is noticed while a body is sent to it in parts.
@@ -105,7 +142,8 @@ public:
   }
 
   /// Calls *stops* on the server's thread, once, if the server stops or pauses
-  /// before there is an answer. For waits that would hold it up.
+  /// before the answer begins or, if called after `open`, before it ends. For
+  /// waits that would hold the server up.
   virtual void watch_server(std::function<void()> stops) {
     static_cast<void>(stops);
   }

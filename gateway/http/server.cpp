@@ -8,11 +8,11 @@
 #include "gateway/http/connection.hpp"
 #include "runtime/os/log.hpp"
 
-#include <boost/asio/dispatch.hpp>
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/post.hpp>
 #include <sys/socket.h>
 
+#include <array>
 #include <atomic>
 #include <condition_variable>
 #include <exception>
@@ -34,109 +34,7 @@ constexpr size_t refused_at_once = 100;
 /// Pause after a failed accept: file descriptors may have run out.
 constexpr auto accept_pause = std::chrono::milliseconds{100};
 
-/// Brings answers from any thread back to the thread of the server.
-class posting_exchange : public exchange {
-public:
-  posting_exchange(std::shared_ptr<server_core> core,
-                   std::weak_ptr<connection> to, uint64_t number)
-    : core_(std::move(core)),
-      to_(std::move(to)),
-      number_(number) {
-    // nop
-  }
-
-  ~posting_exchange() override {
-    if (settled_)
-      return;
-    // Never at once: parts from other threads may still be on their way.
-    asio::post(core_->io, [to = to_, n = number_] {
-      if (auto x = to.lock())
-        x->dropped(n);
-    });
-  }
-
-  void respond(response x) override {
-    settled_ = true;
-    if (core_->io.get_executor().running_in_this_thread()) {
-      if (auto to = to_.lock())
-        to->respond(number_, std::move(x));
-      return;
-    }
-    post([n = number_, x = std::move(x)](connection& to) mutable {
-      to.respond(n, std::move(x));
-    });
-  }
-
-  void open(response head) override {
-    post([n = number_, head = std::move(head)](connection& to) mutable {
-      to.open(n, std::move(head));
-    });
-  }
-
-  void send(std::string part, listener done) override {
-    asio::dispatch(core_->io, [to = to_, n = number_, part = std::move(part),
-                               done = std::move(done)]() mutable {
-      if (auto x = to.lock())
-        x->send(n, std::move(part), std::move(done));
-      else if (done)
-        done(false);
-    });
-  }
-
-  void close() override {
-    settled_ = true;
-    post([n = number_](connection& to) { to.finish(n); });
-  }
-
-  bool is_open() const override {
-    return !to_.expired();
-  }
-
-  void watch(std::function<void()> gone) override {
-    asio::dispatch(core_->io,
-                   [to = to_, n = number_, gone = std::move(gone)]() mutable {
-                     if (auto x = to.lock())
-                       x->watch(n, std::move(gone));
-                     else
-                       gone();
-                   });
-  }
-
-  void run_at_server(std::function<void()> f) override {
-    asio::post(core_->io, std::move(f));
-  }
-
-  void watch_server(std::function<void()> stops) override {
-    post([n = number_, stops = std::move(stops)](connection& to) mutable {
-      to.watch_server(n, std::move(stops));
-    });
-  }
-
-private:
-  /// Runs *f* on the server's thread, immediately if this is it: connections
-  /// are used and destroyed only there.
-  template <class F>
-  void post(F f) {
-    asio::dispatch(core_->io, [to = to_, f = std::move(f)]() mutable {
-      if (auto x = to.lock())
-        f(*x);
-    });
-  }
-
-  std::shared_ptr<server_core> core_;
-  std::weak_ptr<connection> to_;
-  uint64_t number_;
-  /// Whether it was answered or closed.
-  std::atomic<bool> settled_ = false;
-};
-
 } // namespace
-
-exchange_ptr make_exchange(std::shared_ptr<server_core> core,
-                           std::weak_ptr<connection> x, uint64_t number) {
-  return std::make_shared<posting_exchange>(std::move(core), std::move(x),
-                                            number);
-}
 
 struct server::impl {
   using error_code = boost::system::error_code;
@@ -146,7 +44,10 @@ struct server::impl {
 
   /// A socket that clients connect to.
   struct entrance {
-    explicit entrance(asio::io_context& io) : acceptor(io), timer(io) {}
+    entrance(asio::io_context& io, port_kind x)
+      : kind(x),
+        acceptor(io),
+        timer(io) {}
 
     void cancel() {
       error_code ignored;
@@ -160,34 +61,49 @@ struct server::impl {
       timer.cancel();
     }
 
+    port_kind kind;
+    /// Closed if the server has no such port.
     acceptor_type acceptor;
     /// Timer for the pause after a failure.
     asio::steady_timer timer;
     /// Whether the acceptor is at work.
     bool accepting = false;
+    /// Whether others have the socket, too: clients that wait there outlast
+    /// this server.
+    bool is_shared = false;
   };
 
-  impl(server_options options, handler f)
+  /// Takes the functions and the companion out of *options*.
+  impl(server_options& options, handler f)
     : core(std::make_shared<server_core>()),
       work(core->io.get_executor()),
-      first(core->io),
-      second(core->io),
+      first(core->io, port_kind::first),
+      second(core->io, port_kind::second),
+      visitors(core->io, port_kind::visitors),
       timer(core->io) {
     core->limits = options.limits;
     core->answer = std::move(f);
     core->observe = std::move(options.observe);
+    core->plan = std::move(options.plan);
     beside = std::move(options.beside);
     if (beside)
       beside->begin({core, &core->io});
   }
 
-  error_code listen(const std::string& host, uint16_t wanted, int socket) {
+  std::array<entrance*, 3> entrances() {
+    return {&first, &second, &visitors};
+  }
+
+  error_code listen(const server_options& x) {
     error_code code;
-    if (socket >= 0)
-      adopt(socket, code);
+    if (x.socket >= 0)
+      adopt(first, x.socket, code);
     else
-      open(first.acceptor, host, wanted, code);
-    owns_socket = socket < 0;
+      open(first.acceptor, x.host, x.port, code);
+    if (!code && x.public_socket >= 0)
+      adopt(visitors, x.public_socket, code);
+    if (!code && x.public_socket >= 0)
+      public_port = visitors.acceptor.local_endpoint(code).port();
     if (!code)
       port = first.acceptor.local_endpoint(code).port();
     return code;
@@ -204,12 +120,13 @@ struct server::impl {
     second_port = error{ec::system_failure, code.message()};
   }
 
-  void adopt(int socket, error_code& code) {
+  static void adopt(entrance& x, int socket, error_code& code) {
     sockaddr_storage at{};
     socklen_t size = sizeof(at);
     ::getsockname(socket, reinterpret_cast<sockaddr*>(&at), &size);
-    first.acceptor.assign(at.ss_family == AF_INET6 ? tcp::v6() : tcp::v4(),
-                          socket, code);
+    x.is_shared = true;
+    x.acceptor.assign(at.ss_family == AF_INET6 ? tcp::v6() : tcp::v4(), socket,
+                      code);
   }
 
   void open(acceptor_type& acceptor, const std::string& host, uint16_t wanted,
@@ -230,7 +147,7 @@ struct server::impl {
   }
 
   void accept() {
-    for (auto* x : {&first, &second})
+    for (auto* x : entrances())
       if (x->acceptor.is_open())
         accept(*x);
   }
@@ -260,14 +177,15 @@ struct server::impl {
 
   void admit(tcp_socket socket, const entrance& by) {
     ++core->accepted;
-    auto n = core->connections.load();
-    auto is_full = n >= core->limits.connections;
+    auto n = core->load_at(by.kind).connections;
+    auto most = by.kind == port_kind::visitors ? core->limits.public_connections
+                                               : core->limits.connections;
+    auto is_full = n >= most;
     if (is_full)
       ++core->turned_away;
-    if (n >= core->limits.connections + refused_at_once)
+    if (n >= most + refused_at_once)
       return;
-    auto x
-      = std::make_shared<connection>(*core, std::move(socket), &by == &second);
+    auto x = std::make_shared<connection>(*core, std::move(socket), by.kind);
     core->open.insert(x);
     if (is_full)
       x->turn_away();
@@ -293,12 +211,11 @@ struct server::impl {
     core->stopping = true;
     if (beside)
       beside->drain();
-    if (owns_socket || is_last)
-      take_waiting(first);
-    if (second.acceptor.is_open())
-      take_waiting(second);
-    for (auto* x : {&first, &second})
+    for (auto* x : entrances()) {
+      if (x->acceptor.is_open() && (!x->is_shared || is_last))
+        take_waiting(*x);
       x->close();
+    }
     finish_connections();
     // Goes after any connection that was accepted just now.
     asio::post(core->io, [this] { look_whether_empty(); });
@@ -320,7 +237,7 @@ struct server::impl {
     if (core->stopping || !first.acceptor.is_open())
       return;
     core->stopping = true;
-    for (auto* x : {&first, &second})
+    for (auto* x : entrances())
       x->cancel();
     finish_connections();
     asio::post(core->io, [this] { paused = core->stopping; });
@@ -368,11 +285,12 @@ struct server::impl {
       x->abort();
     all.clear();
     timer.cancel();
-    for (auto* x : {&first, &second})
+    for (auto* x : entrances())
       x->close();
     if (beside)
       beside->end();
     core->answer = nullptr;
+    core->plan = nullptr;
     core->io.restart();
     core->io.poll();
   }
@@ -382,15 +300,14 @@ struct server::impl {
   /// Keeps the thread running while the server is paused and has nothing to do.
   asio::executor_work_guard<asio::io_context::executor_type> work;
   entrance first;
-  /// Whether nobody else has the socket: clients that wait there end with it.
-  bool owns_socket = false;
-  /// Closed if there is no second port.
   entrance second;
+  entrance visitors;
   result<uint16_t> second_port = error{ec::not_found, "there is none"};
   asio::steady_timer timer;
   /// Whether new clients wait, and all that were accepted earlier are known.
   std::atomic<bool> paused = false;
   uint16_t port = 0;
+  uint16_t public_port = 0;
   std::thread thread;
   std::mutex mutex;
   std::condition_variable changed;
@@ -399,18 +316,14 @@ struct server::impl {
 
 result<std::unique_ptr<server>> server::start(server_options options,
                                               handler f) {
-  auto host = options.host;
-  auto port = options.port;
-  auto socket = options.socket;
-  auto second = options.second;
-  auto x = std::make_unique<impl>(std::move(options), std::move(f));
-  if (auto code = x->listen(host, port, socket)) {
+  auto x = std::make_unique<impl>(options, std::move(f));
+  if (auto code = x->listen(options)) {
     if (x->beside)
       x->beside->end();
     return error{ec::system_failure, code.message()};
   }
-  if (second)
-    x->listen_too(*second);
+  if (options.second)
+    x->listen_too(*options.second);
   x->accept();
   blocked_signals guard;
   x->thread = std::thread{[self = x.get()] { self->run(); }};
@@ -443,6 +356,10 @@ uint16_t server::port() const noexcept {
 
 const result<uint16_t>& server::second_port() const noexcept {
   return impl_->second_port;
+}
+
+uint16_t server::public_port() const noexcept {
+  return impl_->public_port;
 }
 
 bool server::is_quiet() const noexcept {

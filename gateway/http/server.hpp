@@ -23,15 +23,17 @@ struct server_limits {
 
   /// Maximum size of request line and headers. More is answered with 431.
   uint32_t header_bytes = 16 * 1024;
-  /// Maximum size of one body. More is answered with 413.
+  /// Maximum size of one body without a `body_plan`. More is answered with 413.
   uint64_t body_bytes = uint64_t{8} << 20;
   /// Maximum size of all bodies that are being read. More is answered with 503.
   uint64_t bodies_bytes = uint64_t{128} << 20;
   /// Maximum number of connections. More are answered with 503 and closed.
   size_t connections = 1'000;
+  /// The same for the public port.
+  size_t public_connections = 1'000;
   /// Time for the headers of a request, from its first byte to the last.
   ms header{10'000};
-  /// Time for the body of a request.
+  /// Time for the body of a request, or for each part of an upload.
   ms body{30'000};
   /// Time between two requests of a connection.
   ms idle{60'000};
@@ -42,6 +44,15 @@ struct server_limits {
   ms last_request{500};
   /// Time for a client to accept each part of an answer.
   ms write{30'000};
+};
+
+/// How the server takes the body of one request.
+struct body_plan {
+  /// Maximum size. More is answered with 413.
+  uint64_t most = 0;
+  /// If set, a body is read whole only up to this size, and only for
+  /// `server_limits::body`. Any other reaches the handler as an upload.
+  std::optional<uint64_t> streams_above{};
 };
 
 /// What the server knows about a request when its answer begins.
@@ -82,13 +93,20 @@ struct server_options {
   std::function<void(const answered&)> observe{};
   /// Second port, served if it can be had; see `request::at_second_port`.
   std::optional<server_place> second{};
+  /// Another socket that already listens, and that the server closes; -1 for
+  /// none. See `request::at_public_port`. Its connections and bodies are
+  /// counted apart, so that they cannot crowd out those of the other ports.
+  int public_socket = -1;
+  /// Called on the server's thread with the head of each request that has a
+  /// body; must not block. With `nullopt`, the limits decide.
+  std::function<std::optional<body_plan>(const request&)> plan{};
   /// Runs on the thread of the server until the server has stopped.
   std::shared_ptr<companion> beside{};
 };
 
 /// An HTTP/1.1 server with a thread of its own: keep-alive, pipelining, chunked
-/// bodies. It answers malformed, oversized and slow requests itself, with
-/// problem JSON; everything else is up to the handler.
+/// bodies, uploads, tunnels. It answers malformed, oversized and slow requests
+/// itself, with problem JSON; everything else is up to the handler.
 class server {
 public:
   // -- constructors, destructors, and assignment operators --------------------
@@ -129,6 +147,9 @@ public:
 
   /// Returns the second port, or why there is none.
   const result<uint16_t>& second_port() const noexcept;
+
+  /// @returns 0 if there is none.
+  uint16_t public_port() const noexcept;
 
   /// Returns whether it is paused and nothing is open.
   bool is_quiet() const noexcept;

@@ -12,8 +12,9 @@ namespace coppice::http {
 
 namespace {
 
-constexpr std::array<std::pair<unsigned, std::string_view>, 33> names{{
+constexpr std::array<std::pair<unsigned, std::string_view>, 34> names{{
   {100, "Continue"},
+  {101, "Switching Protocols"},
   {200, "OK"},
   {201, "Created"},
   {202, "Accepted"},
@@ -100,6 +101,8 @@ std::string render_head(const response& x, const framing& how) {
     add(out, "Content-Type", x.type);
   for (auto& [name, value] : x.headers)
     add(out, name, value);
+  if (x.status == 101)
+    return out + "Connection: Upgrade\r\n\r\n";
   // These never have a body, so without a size there is nothing to say.
   auto says_nothing = x.status == 204 || (x.status == 304 && !how.size);
   if (is_chunked(how) && !says_nothing)
@@ -115,12 +118,17 @@ std::string render_head(const response& x, const framing& how) {
   return out;
 }
 
+std::string render_chunk_head(size_t size) {
+  char line[24];
+  std::snprintf(line, sizeof(line), "%zx\r\n", size);
+  return line;
+}
+
 std::string render_chunk(std::string_view part) {
-  char size[24];
-  std::snprintf(size, sizeof(size), "%zx\r\n", part.size());
-  std::string out = size;
+  auto out = render_chunk_head(part.size());
+  out.reserve(out.size() + part.size() + chunk_end.size());
   out += part;
-  out += "\r\n";
+  out += chunk_end;
   return out;
 }
 

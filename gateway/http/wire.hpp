@@ -33,6 +33,12 @@ bool is_chunked(const framing& x);
 /// Renders status line and headers. Nothing in *x* can end its line.
 std::string render_head(const response& x, const framing& how);
 
+/// Renders the line before a chunk of *size* bytes.
+std::string render_chunk_head(size_t size);
+
+/// Follows the bytes of a chunk.
+inline constexpr std::string_view chunk_end = "\r\n";
+
 /// Renders *part*, which is not empty, as a chunk.
 std::string render_chunk(std::string_view part);
 

@@ -43,6 +43,14 @@ public:
       = ::connect(fd_, reinterpret_cast<sockaddr*>(&x), sizeof(x)) == 0;
   }
 
+  /// A connection that a server has accepted.
+  struct accepted {
+    int fd;
+  };
+
+  /// Lets a test play the server.
+  explicit http_socket(accepted x) : fd_(x.fd), connected_(x.fd >= 0) {}
+
   ~http_socket() {
     ::close(fd_);
   }
@@ -112,6 +120,14 @@ public:
     return x;
   }
 
+  /// Reads the head of a request, with a line end after each line.
+  std::string read_request_head() {
+    std::string head;
+    for (auto line = read_line(); line && !line->empty(); line = read_line())
+      head += *line + "\r\n";
+    return head;
+  }
+
   /// Reads one chunk of a body; `nullopt` after the last one.
   std::optional<std::string> read_chunk() {
     auto line = read_line();
@@ -123,6 +139,20 @@ public:
     if (size == 0)
       return std::nullopt;
     return part;
+  }
+
+  /// Reads *n* bytes, or fewer at the end.
+  std::string take(size_t n) {
+    while (input_.size() < n && more())
+      ;
+    auto part = input_.substr(0, n);
+    input_.erase(0, n);
+    return part;
+  }
+
+  /// Returns whether the last chunk of a body comes next.
+  bool ends_properly() {
+    return take(5) == "0\r\n\r\n";
   }
 
   /// Returns whether the server closes the connection without sending more.
@@ -145,14 +175,6 @@ private:
     auto line = input_.substr(0, end);
     input_.erase(0, end + 2);
     return line;
-  }
-
-  std::string take(size_t n) {
-    while (input_.size() < n && more())
-      ;
-    auto part = input_.substr(0, n);
-    input_.erase(0, n);
-    return part;
   }
 
   /// @returns False at the end, or after a minute.

@@ -163,6 +163,12 @@ CAF_TEST(requests to services come in where other nodes do) {
   CAF_CHECK_EQUAL(error_of_line(open + "node.insecure = yes"), "none");
 }
 
+CAF_TEST(the public port may be anywhere and is no reason to trust others) {
+  CAF_CHECK_EQUAL(error_of_line("http.public = 0.0.0.0:8080"), "none");
+  CAF_CHECK_EQUAL(error_of_line("http.public = none"), "none");
+  CAF_CHECK(error_of_line("http.public = yes") != "none");
+}
+
 CAF_TEST(a gateway may listen anywhere because it asks for tokens) {
   auto open = std::string{"http.listen = 0.0.0.0:7480\n"};
   auto roles = std::string{"node.roles = manager,gateway\n"};

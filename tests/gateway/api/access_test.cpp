@@ -270,3 +270,46 @@ CAF_TEST(pages may use services but other sites may only read them) {
   CAF_CHECK(api::admit_to_service(make("", true, "example.org"), &none, now));
   CAF_CHECK(api::admit_to_service(make("", false), &none, now));
 }
+
+CAF_TEST(a WebSocket of another site counts as a change) {
+  auto x = make("");
+  x.method = "GET";
+  x.headers.emplace_back("upgrade", "websocket");
+  x.headers.emplace_back("origin", "http://localhost:7480");
+  CAF_CHECK(!api::admit_to_service(x, &none, now));
+  x.headers.back().second = "http://example.org";
+  CAF_CHECK(api::admit_to_service(x, &none, now));
+}
+
+CAF_TEST(the host of a service is no strange name but grants nothing) {
+  auto x = make("", true, "app.test");
+  CAF_CHECK(!api::admit_to_service(x, &none, now, true));
+  CAF_CHECK(api::admit_to_service(x, &book, now, true));
+  x.from_loopback = false;
+  CAF_CHECK(api::admit_to_service(x, &none, now, true));
+}
+
+CAF_TEST(a client of the API has a token or uses a name of this machine) {
+  auto token = "Bearer " + std::string{token_prefix} + "x";
+  CAF_CHECK(api::may_be_api_client(make("")));
+  CAF_CHECK(api::may_be_api_client(make(token, false, "app.test")));
+  CAF_CHECK(!api::may_be_api_client(make("Bearer own", true, "app.test")));
+}
+
+CAF_TEST(a public service gets every authorization but our tokens) {
+  auto token = std::string{token_prefix} + "x";
+  proto::TokensReply rows;
+  rows.add_tokens()->set_name("x");
+  rows.mutable_tokens(0)->set_hash(hash_token(token));
+  api::token_book known{rows};
+  auto passes = [](const std::string& value, auto* tokens, bool is_public) {
+    auto x = make(value);
+    api::strip_tokens(x, tokens, is_public);
+    return !http::find_header(x.headers, "authorization").empty();
+  };
+  CAF_CHECK(passes("Basic eDp5", &known, true));
+  CAF_CHECK(passes("Bearer " + token + "y", &known, true));
+  CAF_CHECK(!passes("Bearer " + token, &known, true));
+  CAF_CHECK(!passes("Basic eDp5", &known, false));
+  CAF_CHECK(passes("Basic eDp5", &none, false));
+}

@@ -17,6 +17,8 @@ using forward::route_place;
 
 namespace {
 
+constexpr size_t most_open = 64;
+
 struct fixture {
   static route_place place(uint32_t instance, uint64_t epoch = 1) {
     auto n = std::to_string(instance);
@@ -27,7 +29,7 @@ struct fixture {
     std::vector<route_place> xs;
     for (uint32_t i = 0; i < n; ++i)
       xs.push_back(place(i));
-    all.update(xs);
+    all.update(xs, most_open);
   }
 
   /// @returns the number of the place, or -1 if there is none.
@@ -76,11 +78,34 @@ CAF_TEST(the place with the fewest open requests is chosen) {
 
 CAF_TEST(no place has more than so many open requests) {
   update(1);
-  for (size_t i = 0; i < balance::most_open; ++i)
+  for (size_t i = 0; i < most_open; ++i)
     CAF_CHECK_EQUAL(pick(), 0);
   CAF_CHECK_EQUAL(pick(), -1);
   ended(0, place_verdict::nothing);
   CAF_CHECK_EQUAL(pick(), 0);
+}
+
+CAF_TEST(a sticky client waits for an instance that rests but not one that is out) {
+  update(2);
+  for (auto i = 0; i < 2; ++i) {
+    judge(1, place_verdict::failed);
+    CAF_CHECK(!all.pick_sticky(now, 1));
+    now += balance::last_rest;
+    CAF_CHECK(all.pick_sticky(now, 1) == place(1));
+  }
+  judge(1, place_verdict::failed);
+  CAF_CHECK(all.pick_sticky(now, 1) == place(0));
+  CAF_CHECK(all.pick_sticky(now, 9) == place(0));
+}
+
+CAF_TEST(sticky clients stay with the older of two places while it serves) {
+  all.update({place(0, 1), place(0, 2)});
+  for (auto i = 0; i < 3; ++i) {
+    CAF_CHECK(all.pick_sticky(now, 0) == place(0, 1));
+    CAF_CHECK(all.pick_sticky(now, std::nullopt) == place(0, 1));
+  }
+  judge(0, place_verdict::refused);
+  CAF_CHECK(all.pick_sticky(now, 0) == place(0, 2));
 }
 
 CAF_TEST(a place that failed rests for a moment) {
@@ -119,7 +144,7 @@ CAF_TEST(a busy place does not bring back one that is out) {
     ended(0, place_verdict::failed);
     now += balance::first_rest * 4;
   }
-  for (size_t i = 0; i < balance::most_open; ++i)
+  for (size_t i = 0; i < most_open; ++i)
     CAF_REQUIRE_EQUAL(pick(), 1);
   CAF_CHECK_EQUAL(pick(), -1);
 }
@@ -155,7 +180,7 @@ CAF_TEST(a place that breaks off its answers is out as any that fails) {
 
 CAF_TEST(an answer that goes on leaves its place to others) {
   update(1);
-  for (size_t i = 0; i < balance::most_open; ++i)
+  for (size_t i = 0; i < most_open; ++i)
     CAF_REQUIRE_EQUAL(pick(), 0);
   all.give_back(place(0));
   CAF_CHECK_EQUAL(pick(), 0);
@@ -222,7 +247,7 @@ CAF_TEST(whatever happens nobody is asked too much and nobody is lost) {
       }
       for (uint32_t i = 0; i < n; ++i)
         CAF_REQUIRE(static_cast<size_t>(std::count(open.begin(), open.end(), i))
-                    <= balance::most_open);
+                    <= most_open);
     }
     for (auto i : open)
       ended(i, place_verdict::nothing);

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "gateway/forward/forwarder.hpp"
+#include "gateway/forward/visitor_rules.hpp"
 #include "gateway/http/server.hpp"
 #include "tests/support/http_socket.hpp"
 #include "tests/support/scripted_server.hpp"
@@ -63,6 +64,12 @@ struct forwarder_fixture {
     http::server_options options;
     options.limits = limits;
     options.beside = forward;
+    options.plan = [to = forward.get(), whole = limits.body_bytes](auto& head) {
+      auto found = forward::find_destination(head, to->routes(), true);
+      return found && found->route
+               ? std::optional{forward::plan_for(*found->route, whole)}
+               : std::nullopt;
+    };
     auto x = http::server::start(
       std::move(options), [this, to = forward.get()](auto request, auto reply) {
         if (request.target == "/counts") {
@@ -79,9 +86,7 @@ struct forwarder_fixture {
   /// Sets the places of the service.
   void place(const std::vector<std::string>& addresses, uint64_t epoch = 1,
              proto::ServiceStatus status = proto::SERVICE_READY) {
-    proto::ServicesReply reply;
-    auto& row = *reply.add_services();
-    *row.mutable_spec() = spec;
+    proto::ServiceRow row;
     for (auto& address : addresses) {
       auto& x = *row.add_places();
       x.set_instance(static_cast<uint32_t>(row.places_size() - 1));
@@ -90,6 +95,14 @@ struct forwarder_fixture {
       x.set_address(address);
       x.set_status(status);
     }
+    publish(std::move(row));
+  }
+
+  /// Makes *row* the only service, with `spec` as its spec.
+  void publish(proto::ServiceRow row) {
+    *row.mutable_spec() = spec;
+    proto::ServicesReply reply;
+    *reply.add_services() = std::move(row);
     forward->set_routes(std::make_shared<forward::route_table>(reply));
   }
 

@@ -134,13 +134,13 @@ CAF_TEST(who hangs up waits no more) {
 CAF_TEST(a server that stops lets those in who wait for their turn) {
   gate late;
   scripted_server up{[&](auto& x) { return late(x); }};
+  spec.set_max_pending(8);
   start(up.address());
   std::vector<std::future<http_answer>> all;
-  for (size_t i = 0; i <= forward::balance::most_open; ++i)
+  for (size_t i = 0; i <= spec.max_pending(); ++i)
     all.push_back(later("GET", "/s/svc/"));
   await([&] {
-    return counts().held_now == 1
-           && up.requests() == forward::balance::most_open;
+    return counts().held_now == 1 && up.requests() == spec.max_pending();
   });
   std::thread stopping{[&] { server->stop(60s); }};
   while (client().connected())
@@ -155,9 +155,10 @@ CAF_TEST(a server that stops answers also who has no turn in time) {
   gate late;
   scripted_server up{[&](auto& x) { return late(x); }};
   how.drain = 50ms;
+  spec.set_max_pending(8);
   start(up.address());
   std::vector<std::future<http_answer>> all;
-  for (size_t i = 0; i <= forward::balance::most_open; ++i)
+  for (size_t i = 0; i <= spec.max_pending(); ++i)
     all.push_back(later("GET", "/s/svc/"));
   await([&] { return counts().held_now == 1; });
   std::thread stopping{[&] { server->stop(60s); }};
@@ -171,7 +172,7 @@ CAF_TEST(a server that stops answers also who has no turn in time) {
   size_t served = 0;
   for (auto& x : all)
     served += x.get().status == 200 ? 1 : 0;
-  CAF_CHECK_EQUAL(served, forward::balance::most_open);
+  CAF_CHECK_EQUAL(served, spec.max_pending());
   stopping.join();
 }
 
@@ -190,7 +191,7 @@ CAF_TEST(a server that stops does not wait for the end of events) {
   auto begin = std::chrono::steady_clock::now();
   server->stop(60s);
   CAF_CHECK(std::chrono::steady_clock::now() - begin < 30s);
-  CAF_CHECK(c.is_closed());
+  CAF_CHECK(c.ends_properly());
 }
 
 CAF_TEST(a server that stops answers who waits) {

@@ -1,7 +1,6 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-#include "gateway/forward/balance.hpp"
 #include "tests/gateway/forward/forwarder_fixture.hpp"
 
 #include <algorithm>
@@ -109,9 +108,10 @@ CAF_TEST(answers in chunks go on in parts) {
 CAF_TEST(answers that do not end keep nobody from the service) {
   scripted_server up{begin_only};
   spec.set_hold_ms(1'000);
+  spec.set_max_pending(8);
   start(up.address());
   std::list<http_socket> all;
-  for (size_t i = 0; i < forward::balance::most_open; ++i) {
+  for (size_t i = 0; i < spec.max_pending(); ++i) {
     auto& c = all.emplace_back(server->port());
     c.send("GET /s/svc/endless HTTP/1.1\r\nHost: localhost\r\n\r\n");
     CAF_CHECK_EQUAL(c.read_head().status, 200);
@@ -197,12 +197,14 @@ CAF_TEST(an answer that is none is a bad gateway) {
   }
 }
 
-CAF_TEST(upgrades and tunnels are refused) {
+CAF_TEST(tunnels and WebSockets to a native service are refused) {
   scripted_server up{echo};
+  spec.set_form(proto::NATIVE_SERVICE);
   start(up.address());
   auto x = client().ask("GET", "/s/svc/", {},
                         "Connection: Upgrade\r\nUpgrade: h2c, WebSocket\r\n");
   CAF_CHECK_EQUAL(x.status, 501);
+  CAF_CHECK_EQUAL(client().ask("CONNECT", "/s/svc/").status, 501);
   CAF_CHECK_EQUAL(up.requests(), 0u);
 }
 

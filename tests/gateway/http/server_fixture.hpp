@@ -45,8 +45,9 @@ struct server_fixture {
       kept.push_back(std::move(reply));
       ++kept_count;
     } else if (x.target == "/which") {
+      auto* own = x.at_second_port ? "second" : "first";
       reply->respond(
-        {200, "text/plain", {}, x.at_second_port ? "second" : "first"});
+        {200, "text/plain", {}, x.at_public_port ? "public" : own});
     } else if (x.target == "/drop") {
       // The exchange is dropped.
     } else if (x.target == "/elsewhere") {

@@ -1,0 +1,95 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "gateway/forward/service_desk.hpp"
+#include "tests/gateway/forward/forwarder_fixture.hpp"
+#include "tests/support/listening_socket.hpp"
+
+namespace coppice::test {
+
+/// A gateway, the listener of a node, and a process that the test plays.
+struct visited_process : forwarder_fixture {
+  /// @param own_node Whether the gateway asks the process directly.
+  explicit visited_process(bool own_node) {
+    if (own_node)
+      how.local = services;
+    what.epoch = 1;
+    what.port = process.port();
+  }
+
+  void set_timeout(int64_t ms) {
+    spec.set_request_timeout_ms(ms);
+    what.request_timeout_ms = ms;
+  }
+
+  void begin() {
+    services->put({"svc", 0}, what);
+    auto desk = std::make_shared<forward::service_desk>(services);
+    http::server_options options;
+    options.limits = limits;
+    options.plan = forward::service_desk::plan;
+    options.beside = desk;
+    auto x = http::server::start(
+      std::move(options), [desk](auto request, auto reply) {
+        desk->serve(std::move(request), std::move(reply));
+      });
+    CAF_REQUIRE(x);
+    node = std::move(x.value());
+    forward = std::make_shared<forward::forwarder>(how);
+    place({address()});
+    serve();
+  }
+
+  std::string address() const {
+    return "127.0.0.1:" + std::to_string(node->port());
+  }
+
+  /// Both ends of a request that has reached the process.
+  struct visit {
+    std::unique_ptr<http_socket> client;
+    std::unique_ptr<http_socket> app;
+    /// As the process got it.
+    std::string head;
+  };
+
+  /// @param rest What follows the header Host.
+  std::unique_ptr<http_socket> send(const std::string& method,
+                                    const std::string& rest) {
+    auto c = std::make_unique<http_socket>(server->port());
+    c->send(method + " /s/svc/ HTTP/1.1\r\nHost: localhost\r\n" + rest);
+    return c;
+  }
+
+  visit arrive(const std::string& method, const std::string& rest) {
+    auto c = send(method, rest);
+    auto [app, head] = process.next_request();
+    return {std::move(c), std::move(app), std::move(head)};
+  }
+
+  void await_no_visits() {
+    await([this] { return what.in_flight->load() == 0; });
+  }
+
+  listening_socket process;
+  local_service what;
+  std::shared_ptr<local_services> services = std::make_shared<local_services>();
+  std::unique_ptr<http::server> node;
+};
+
+/// Runs *f* with a process on the gateway's own node, and on another.
+template <class F>
+void on_both_paths(F f) {
+  for (auto own_node : {true, false}) {
+    CAF_MESSAGE((own_node ? "on the own node" : "on another node"));
+    visited_process x{own_node};
+    f(x);
+  }
+}
+
+inline bool mentions(const std::string& text, std::string_view part) {
+  return text.find(part) != std::string::npos;
+}
+
+} // namespace coppice::test
