@@ -72,6 +72,10 @@ coppice_add_fuzzer(placeholders RUNS 10000
     runtime/fill/json_members.cpp runtime/flow/run_dates.cpp)
 coppice_add_fuzzer(progress RUNS 10000
   SOURCES runtime/progress/*.cpp runtime/os/line_cutter.cpp)
+coppice_add_fuzzer(visitor RUNS 10000
+  SOURCES gateway/forward/visitor_rules.cpp gateway/forward/websocket_frames.cpp
+    gateway/forward/head_rules.cpp gateway/forward/route_table.cpp
+    gateway/http/wire.cpp)
 coppice_add_fuzzer(words RUNS 10000
   SOURCES config/node/command_words.cpp config/node/quoting.cpp)
 

@@ -120,12 +120,19 @@ set_tests_properties(process.trigger_trial process.node_trigger_trial
   process.shell_trial process.renewal_trial process.adoption_trial PROPERTIES
   LABELS process TIMEOUT 300 RUN_SERIAL ON SKIP_RETURN_CODE 77)
 
+add_test(NAME process.visitor_trial COMMAND trials/visitor_trial.py
+  $<TARGET_FILE:coppice> WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
+set_tests_properties(process.visitor_trial PROPERTIES LABELS process TIMEOUT 300)
+
 # The npm modules are there if scripts/browser-modules has run.
 get_property(has_dashboard GLOBAL PROPERTY COPPICE_HAS_DASHBOARD)
 if(has_dashboard)
   add_test(NAME process.dashboard_trial COMMAND dashboard_trial.py
     $<TARGET_FILE:coppice> "${PROJECT_SOURCE_DIR}/build/browser"
     WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}/tests/browser")
-  set_tests_properties(process.dashboard_trial PROPERTIES
+  add_test(NAME process.chat_trial COMMAND chat_trial.py
+    $<TARGET_FILE:coppice> "${PROJECT_SOURCE_DIR}/build/browser"
+    WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}/tests/browser")
+  set_tests_properties(process.dashboard_trial process.chat_trial PROPERTIES
     LABELS process TIMEOUT 300 RUN_SERIAL ON SKIP_RETURN_CODE 77)
 endif()
