@@ -15,7 +15,7 @@ import sys
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.append(str(HERE.parent / "process/trials"))
 
-from visited_site import visit # pylint: disable=wrong-import-position
+from visited_site import visit  # noqa: E402
 
 
 def run(site, modules):

@@ -22,7 +22,7 @@ class Site:
     def __init__(self, binary, folder):
         self.binary = binary
         self.folder = folder
-        self.ports = free_ports() # Keeps the lock.
+        self.ports = free_ports()  # Keeps the lock.
         self.api, self.public = next(self.ports), next(self.ports)
         self.front = Node(binary, folder, "front", next(self.ports), {
             "node.roles": "manager,worker,gateway", "worker.labels": "at=front", "http.dashboard": "none",
@@ -68,7 +68,7 @@ class Site:
 
 def visit(binary, run):
     """Calls *run* with a site in a new folder, which is kept if *run* returns faults. Returns the exit code."""
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1)) # Lets the trial stop what it has started.
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # Lets the trial stop what it has started.
     folder = pathlib.Path(tempfile.mkdtemp(prefix="coppice-visitors-"))
     site = Site(binary, folder)
     faults = ["the trial broke off"]

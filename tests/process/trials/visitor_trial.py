@@ -66,7 +66,8 @@ class Trial:
             self.expect("a path like the API's", "/v1/x", self.seen("path", port, "/v1/x", NEAR))
             self.expect("a foreign form", 200, self.status(port, "/", {**NEAR, **CROSS_SITE}, b"a=1"))
             self.expect("the prefix", "/s/far", self.seen("x-forwarded-prefix", port, "/s/far/"))
-            self.expect("the host", host, self.seen("x-forwarded-host", port, "/", {**NEAR, "X-Forwarded-Host": "outer"}))
+            claimed = {**NEAR, "X-Forwarded-Host": "outer"}
+            self.expect("the host", host, self.seen("x-forwarded-host", port, "/", claimed))
 
     def check_uploads(self):
         checksum = 0
