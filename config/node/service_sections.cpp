@@ -31,6 +31,8 @@ constexpr auto env_infix = std::string_view{".env."};
 
 constexpr auto gauge_infix = std::string_view{".gauge."};
 
+constexpr uint64_t usual_body_bytes = uint64_t{8} << 20;
+
 /// Sets a field of a service from the text of its value.
 using assignment = std::function<result<>(ServiceSpec&, std::string_view)>;
 
@@ -326,6 +328,11 @@ parse_services(const std::vector<setting>& xs,
       return error{ec::invalid_argument, places[i] + ": service."
                                            + out[i].name() + ": "
                                            + checked.error().message};
+    if (out[i].form() == proto::NATIVE_SERVICE
+        && out[i].max_body() > usual_body_bytes)
+      doubts.push_back(places[i] + ": service." + out[i].name()
+                       + ": max_body cannot raise the limit of the API, "
+                         "usually 8 MiB, for a native service");
   }
   return out;
 }

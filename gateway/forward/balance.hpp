@@ -51,9 +51,7 @@ public:
   // -- modifiers --------------------------------------------------------------
 
   /// Updates the places. Known ones keep their state, except in a new epoch.
-  /// @param most_open Maximum number of requests that one place has not begun
-  /// to
-  ///                  answer.
+  /// @param most_open Maximum number of pending requests of one place.
   void update(const std::vector<route_place>& places,
               size_t most_open = default_max_pending);
 

@@ -41,8 +41,7 @@ struct process_calls {
 class process_call : public delivery_listener,
                      public std::enable_shared_from_this<process_call> {
 public:
-  /// @param owner Must stay valid until the call has ended, and so must
-  /// *links*.
+  /// @param owner Must outlast the call, and so must *links*.
   /// @param may_repeat Whether to try again if an old connection was closed.
   process_call(process_calls& owner, upstreams& links, delivery what,
                bool may_repeat, http::exchange_ptr to, process_visit visit);

@@ -41,9 +41,7 @@ public:
   /// Interval for `tick`.
   static constexpr std::chrono::milliseconds tick_pause{100};
 
-  /// @param visit Null unless the delivery goes to a process. It must stay
-  /// valid
-  ///              until the end.
+  /// @param visit Null unless the delivery goes to a process; must outlast it.
   /// @param done Called once at the end, unless it is detached. The delivery is
   ///             over by then.
   relay(http::exchange_ptr client, upstream_ptr link, process_visit* visit,

@@ -103,8 +103,7 @@ private:
   /// State of the answer once its head was handed on.
   enum class answer_kind : uint8_t { finite, events, tunnel };
 
-  // -- connecting, see upstream_writing.cpp
-  // -------------------------------------------------------------
+  // -- connecting, see upstream_writing.cpp -----------------------------------
 
   void connect();
 

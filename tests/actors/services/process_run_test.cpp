@@ -373,7 +373,7 @@ CAF_TEST(without a launcher it has failed) {
   CAF_CHECK_EQUAL(why(), "the launcher is gone");
 }
 
-CAF_TEST(output that is large is begun anew) {
+CAF_TEST(output that is large is rotated at a start) {
   auto file = folder.path() / "services" / "web-1.log";
   std::filesystem::create_directories(file.parent_path());
   std::ofstream{file} << "kept";
@@ -384,7 +384,8 @@ CAF_TEST(output that is large is begun anew) {
   consume_messages();
   log->launched.clear();
   launch();
-  CAF_CHECK_EQUAL(std::filesystem::file_size(file), 0u);
+  CAF_CHECK(!exists(file));
+  CAF_CHECK(exists(file += ".1"));
 }
 
 CAF_TEST(a process with a state is ready once it has it back) {
