@@ -6,8 +6,10 @@
 #include "actors/services/process_start.hpp"
 #include "actors/services/service_logs.hpp"
 #include "runtime/duration.hpp"
+#include "runtime/health/regeneration/regeneration_rules.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/os/process_meter.hpp"
+#include "runtime/service/service_rules.hpp"
 #include "runtime/service/service_settings.hpp"
 
 #include <caf/actor_cast.hpp>
@@ -212,12 +214,8 @@ void process_run_state::on_tick() {
           + format_duration(hang_timeout_of(options.start.spec)));
   else if (port != 0 && !found.trouble.empty())
     say(proto::SERVICE_UNHEALTHY, "it is not healthy: " + found.trouble);
-  else if (served.answers->timeouts() >= most_timeouts)
-    say(proto::SERVICE_READY, {},
-        "all its requests time out after "
-          + format_duration(request_timeout_of(options.start.spec)));
   else
-    say(proto::SERVICE_READY, {}, found.gauge_trouble);
+    say(proto::SERVICE_READY, {}, warning_of(found));
   if (options.keeper && self->clock().now() >= next_capture)
     capture();
 }
@@ -231,7 +229,7 @@ void process_run_state::await_start(const std::string& unwell) {
         x.initial_memory = sizes[served.pid].memory_bytes;
       });
     }
-    return say(proto::SERVICE_READY);
+    return say(proto::SERVICE_READY, {}, warning_of(findings()));
   }
   if (unwell.empty())
     restore();
@@ -250,6 +248,17 @@ void process_run_state::await_start(const std::string& unwell) {
 
 process_findings process_run_state::findings() const {
   return options.here.services->findings_of(key());
+}
+
+std::string process_run_state::warning_of(const process_findings& x) const {
+  if (served.memory_limit > 0
+      && static_cast<double>(x.initial_memory)
+           >= full_share * static_cast<double>(served.memory_limit))
+    return oversized_warning;
+  if (served.answers->timeouts() >= most_timeouts)
+    return "all its requests time out after "
+           + format_duration(request_timeout_of(options.start.spec));
+  return save_trouble.empty() ? x.gauge_trouble : save_trouble;
 }
 
 bool process_run_state::is_hung(const process_findings& x) const {
@@ -320,6 +329,10 @@ void process_run_state::on_captured(bool is_last, const std::string& problem) {
   if (leaving)
     next_capture
       = self->clock().now() + (problem.empty() ? ms{0} : options.save_pause);
+  save_trouble = problem.empty() ? "" : "its state cannot be saved: " + problem;
+  if (said == proto::SERVICE_LEAVING)
+    say(said, {},
+        problem.empty() ? "" : "it waits to stop, because " + save_trouble);
   if (!problem.empty())
     log::warn("could not save the state of service {}, and will try again: {}",
               options.start.who.service, problem);

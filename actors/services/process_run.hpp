@@ -90,6 +90,9 @@ struct process_run_state {
 
   process_findings findings() const;
 
+  /// Returns what is wrong although it is ready; empty if nothing is.
+  std::string warning_of(const process_findings& x) const;
+
   bool is_hung(const process_findings& x) const;
 
   /// Reports it as ready once it is healthy and has its state.
@@ -166,6 +169,9 @@ struct process_run_state {
   bool captured = false;
 
   caf::actor_clock::time_point next_capture{};
+
+  /// Why the last save failed; empty if it did not.
+  std::string save_trouble;
 
   /// Why it is being stopped, unless the cluster or its node wants that.
   std::string trouble;

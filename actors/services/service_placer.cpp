@@ -5,6 +5,7 @@
 
 #include "actors/replies.hpp"
 #include "actors/tasks/task_reads.hpp"
+#include "config/node/values.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/service/service_rules.hpp"
 #include "runtime/service/service_settings.hpp"
@@ -29,12 +30,12 @@ constexpr auto drop_timeout = std::chrono::seconds{30};
 constexpr auto proof_timeout = std::chrono::seconds{20};
 
 /// Returns the name of the service that *x* is about.
-const std::string& service_in(const proto::ServiceRequest& x) {
+std::string service_in(const proto::ServiceRequest& x) {
   switch (x.action_case()) {
     case proto::ServiceRequest::kApply:
       return x.apply().name();
     case proto::ServiceRequest::kMove:
-      return x.move();
+      return x.move().substr(0, x.move().find('/'));
     case proto::ServiceRequest::kStop:
       return x.stop();
     case proto::ServiceRequest::kStart:
@@ -44,6 +45,18 @@ const std::string& service_in(const proto::ServiceRequest& x) {
     default:
       return x.remove();
   }
+}
+
+/// Returns the instance in "NAME/INSTANCE"; absent if *target* has none.
+result<std::optional<uint32_t>> instance_in(std::string_view target) {
+  auto slash = target.find('/');
+  if (slash == target.npos)
+    return std::optional<uint32_t>{};
+  auto x
+    = parse_count(target.substr(slash + 1), {0, max_service_instances - 1});
+  if (!x)
+    return error{ec::invalid_argument, "the instance " + x.error().message};
+  return std::optional{static_cast<uint32_t>(x.value())};
 }
 
 } // namespace
@@ -253,7 +266,7 @@ service_placer_state::change(proto::ServiceRequest x) {
 result<proto::ServiceCommand>
 service_placer_state::command_of(const proto::ServiceRequest& x) {
   proto::ServiceCommand out;
-  auto& service = service_in(x);
+  auto service = service_in(x);
   if (x.has_stop() || x.has_start() || x.has_restart()
       || has_deploy_keys(x.apply()))
     if (auto known = expect_format(*store, deploys_format); !known)
@@ -286,7 +299,10 @@ service_placer_state::command_of(const proto::ServiceRequest& x) {
   if (!x.has_move())
     return error{ec::protocol_violation,
                  "this version does not support this action"};
-  auto places = planner->move(*row, now());
+  auto instance = instance_in(x.move());
+  if (!instance)
+    return instance.error();
+  auto places = planner->move(*row, now(), instance.value());
   if (!places)
     return places.error();
   out.set_based_on(row->changed());
@@ -296,7 +312,7 @@ service_placer_state::command_of(const proto::ServiceRequest& x) {
 }
 
 bool service_placer_state::must_wait(const proto::ServiceRequest& x) const {
-  auto* row = x.has_move() ? find(x.move()) : nullptr;
+  auto* row = x.has_move() ? find(service_in(x)) : nullptr;
   return row && !planner->hosts.settled(now()) && !planner->move(*row, now());
 }
 

@@ -315,6 +315,10 @@ parse_services(const std::vector<setting>& xs,
     }
     if (auto done = assign(*spec, key.value().key, x); !done)
       return done.error();
+    if (key.value().key == "env.PORT")
+      doubts.push_back(x.origin
+                       + ": the node replaces it with the port that it "
+                         "chooses, unless the service has port = none");
     if (key.value().key == "command" && is_one_program_with_blanks(*spec))
       doubts.push_back(x.origin + ": " + in_quotes(spec->command(0))
                        + " is taken as the name of one program; for a command "

@@ -49,7 +49,10 @@ service_route_ptr make_route(const proto::ServiceRow& row,
   y->hold = time_or(spec.hold_ms(), y->hold);
   y->is_public = spec.is_public();
   y->sticky = spec.sticky();
-  y->without_port = spec.without_port();
+  // During a deploy, the last good revision serves as well.
+  y->without_port = spec.without_port()
+                    && (!row.deploy().has_good()
+                        || row.deploy().good().spec().without_port());
   y->stopped = row.stopped();
   if (spec.max_pending() > 0)
     y->max_pending = spec.max_pending();
@@ -72,8 +75,9 @@ route_table::route_table(const proto::ServicesReply& x,
   std::ranges::stable_sort(rows, {}, &proto::ServiceRow::number);
   for (auto* row : rows) {
     auto route = make_route(*row, down);
-    for (auto& host : row->spec().hosts())
-      hosts_.emplace(host, route);
+    for (auto* spec : {&row->spec(), &row->deploy().good().spec()})
+      for (auto& host : spec->hosts())
+        hosts_.emplace(host, route);
     services_.insert_or_assign(row->spec().name(), std::move(route));
   }
 }

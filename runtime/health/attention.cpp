@@ -173,6 +173,14 @@ void look_at_revisions(const proto::ServiceRow& x, concerns& out) {
             std::string{"coppice service "} + verb + ' ' + name,
             "/v1/services/" + name);
   };
+  std::set<std::string> told;
+  for (auto& place : x.places())
+    if (!place.warning().empty() && told.insert(place.warning()).second)
+      add(proto::Concern::WARNING, 0,
+          '/' + std::to_string(place.instance()) + ": " + place.warning(),
+          "show");
+  if (x.removed())
+    return;
   if (x.stopped())
     return add(proto::Concern::NOTICE, 0, " is stopped", "start");
   auto revision = "revision " + std::to_string(x.revision());
@@ -188,19 +196,11 @@ void look_at_revisions(const proto::ServiceRow& x, concerns& out) {
           + std::to_string(proven_instances(x)) + " of "
           + plural(instances_of(x.spec()), "instance") + " done",
         "show");
-  std::set<std::string> told;
-  for (auto& place : x.places())
-    if (!place.warning().empty() && told.insert(place.warning()).second)
-      add(proto::Concern::WARNING, 0,
-          '/' + std::to_string(place.instance()) + ": " + place.warning(),
-          "show");
 }
 
 void look_at_service(const proto::ServiceRow& x, concerns& out) {
-  if (x.removed())
-    return;
   look_at_revisions(x, out);
-  if (x.stopped())
+  if (x.removed() || x.stopped())
     return;
   auto& name = x.spec().name();
   std::set<uint32_t> all;

@@ -18,6 +18,9 @@ std::string revision_text(uint64_t x) {
 }
 
 deploy_progress progress_of_stop(const proto::ServiceRow& x) {
+  for (auto& y : x.places())
+    if (!y.warning().empty())
+      return {progress_state::under_way, y.warning()};
   auto left = std::ranges::count_if(x.places(),
                                     [](auto& y) { return !y.node().empty(); });
   if (left == 0)
@@ -34,8 +37,9 @@ std::string wait_at(const proto::ServiceRow& x,
   if (place.node().empty())
     return who + " waits" + (place.why().empty() ? "" : ": " + place.why());
   auto where = " on node " + place.node();
-  if (place.revision() != x.revision() && !place.warning().empty())
-    return place.warning();
+  if (!place.warning().empty()
+      && (place.revision() != x.revision() || !is_staying(place)))
+    return who + where + ": " + place.warning();
   if (place.status() == proto::SERVICE_FAILED)
     return who + " has failed" + where;
   if (!is_staying(place))
@@ -53,6 +57,7 @@ deploy_progress progress_of_start(const proto::ServiceRow& x) {
   auto name = revision_text(x.revision());
   auto wanted = instances_of(x.spec());
   uint32_t ready = 0;
+  auto is_unwell = false;
   std::string waits;
   for (auto& place : x.places()) {
     auto is_current = place.revision() == x.revision();
@@ -60,6 +65,8 @@ deploy_progress progress_of_start(const proto::ServiceRow& x) {
     if (is_current && place.status() == proto::SERVICE_FAILED
         && !x.deploy().has_good())
       return {progress_state::failed, name + " failed: " + place.why()};
+    if (is_current && place.status() == proto::SERVICE_UNHEALTHY)
+      is_unwell = !x.deploy().has_good();
     ready += is_current && place.status() == proto::SERVICE_READY ? 1 : 0;
     if (auto text = wait_at(x, place); !text.empty())
       waits = std::move(text);
@@ -70,7 +77,8 @@ deploy_progress progress_of_start(const proto::ServiceRow& x) {
       && x.places_size() == static_cast<int>(wanted))
     return {progress_state::done, name + " runs, " + count + " ready"};
   return {progress_state::under_way,
-          name + ", " + count + " done" + (waits.empty() ? "" : "; " + waits)};
+          name + ", " + count + " done" + (waits.empty() ? "" : "; " + waits),
+          is_unwell};
 }
 
 } // namespace
@@ -80,7 +88,7 @@ deploy_progress progress_of(const proto::ServiceRow& changed,
   if (changed.removed() && (!now || now->number() != changed.number()))
     return {progress_state::done, "removed"};
   if (changed.removed())
-    return {progress_state::under_way, "it is being removed"};
+    return {progress_state::under_way, progress_of_stop(*now).text};
   if (!now || now->removed() || now->number() != changed.number())
     return {progress_state::failed, "it was removed in the meantime"};
   if (now->stopped() != changed.stopped())
@@ -97,6 +105,9 @@ deploy_progress progress_of(const proto::ServiceRow& changed,
   if (now->revision() != changed.revision())
     return {progress_state::failed,
             name + " was replaced by " + revision_text(now->revision())};
+  // A successor that fails has no place for long.
+  if (now->failures() > changed.failures() && !changed.deploy().has_good())
+    return {progress_state::failed, name + " failed: " + now->last_failure()};
   return progress_of_start(*now);
 }
 

@@ -17,6 +17,9 @@ struct deploy_progress {
   state_type state = state_type::under_way;
   /// A clause for users.
   std::string text;
+  /// Whether an instance is unhealthy, and no deploy will end because of that.
+  /// The change has failed if this lasts.
+  bool is_unwell = false;
 };
 
 /// Compares a service with how a change has left it.

@@ -5,6 +5,7 @@
 
 #include "runtime/health/node_card.hpp"
 #include "runtime/health/node_rules.hpp"
+#include "runtime/service/service_rules.hpp"
 #include "runtime/service/service_settings.hpp"
 #include "runtime/spec/label_rules.hpp"
 
@@ -16,15 +17,6 @@ namespace {
 
 /// How long a node that asks is remembered if the list does not have it.
 constexpr auto stranger_kept = std::chrono::minutes{10};
-
-/// Returns the label rules of a spec that was checked when it was applied.
-std::vector<label_rule> rules_of(const proto::ServiceSpec& spec) {
-  std::vector<label_rule> rules;
-  for (auto& text : spec.labels())
-    if (auto rule = parse_label_rule(text))
-      rules.push_back(std::move(rule.value()));
-  return rules;
-}
 
 bool is_same(const proto::ServiceReport& x, const proto::ServiceReport& y) {
   return x.service() == y.service() && x.instance() == y.instance()
@@ -186,7 +178,7 @@ service_hosts::candidate_for(const listed_node& x,
 std::vector<service_hosts::candidate>
 service_hosts::candidates(const proto::ServiceSpec& spec,
                           time_point now) const {
-  auto rules = rules_of(spec);
+  auto rules = label_rules_of(spec);
   std::vector<candidate> out;
   for (auto& [node, x] : list_)
     if (may_have_more(x, now) && labels_match(rules, x.labels))
@@ -201,7 +193,7 @@ service_hosts::former(const std::string& node, const proto::ServiceSpec& spec,
   auto x = list_.find(node);
   if (x == list_.end() || !is_reachable(x->second, now)
       || sends_services_away(x->second.row)
-      || !labels_match(rules_of(spec), x->second.labels))
+      || !labels_match(label_rules_of(spec), x->second.labels))
     return std::nullopt;
   return candidate_for(x->second, spec);
 }
@@ -215,7 +207,7 @@ bool service_hosts::is_expected(const std::string& node, time_point now) const {
 
 std::string service_hosts::why_none(const proto::ServiceSpec& spec,
                                     time_point now) const {
-  auto rules = rules_of(spec);
+  auto rules = label_rules_of(spec);
   std::string mismatch;
   auto any = false;
   for (auto& [node, x] : list_) {

@@ -3,9 +3,7 @@
 
 #include "runtime/service/service_planner.hpp"
 
-#include "runtime/duration.hpp"
 #include "runtime/service/service_rules.hpp"
-#include "runtime/service/service_settings.hpp"
 #include "runtime/utf8.hpp"
 
 #include <algorithm>
@@ -76,10 +74,8 @@ service_planner::next_of(const proto::ServiceRow& row, bool is_dropped,
   for (auto& place : x.places) {
     merge_report(x, place);
     remember(x, place);
-    if (row.has_deploy() && place.revision() == row.revision()
-        && has_been_ready(x, place, min_healthy_of(row.spec())))
-      place.set_is_proven(true);
   }
+  prove(x);
   step.why = deploy_failure(x);
   if (!step.why.empty()) {
     step.kind = kind::give_up;
@@ -108,15 +104,21 @@ service_planner::next_of(const proto::ServiceRow& row, bool is_dropped,
 }
 
 result<std::vector<proto::ServicePlace>>
-service_planner::move(const proto::ServiceRow& row, time_point now) const {
+service_planner::move(const proto::ServiceRow& row, time_point now,
+                      std::optional<uint32_t> instance) const {
   std::vector<proto::ServicePlace> out{row.places().begin(),
                                        row.places().end()};
+  if (instance && *instance >= instances_of(row.spec()))
+    return error{ec::not_found, "service " + row.spec().name()
+                                  + " has no instance "
+                                  + std::to_string(*instance)};
   auto candidates = hosts.candidates(row.spec(), now);
   auto moved = false;
   for (auto& place : out) {
     auto other = std::any_of(candidates.begin(), candidates.end(),
                              [&](auto& y) { return y.node != place.node(); });
-    if (place.node().empty() || !other)
+    if (place.node().empty() || !other
+        || instance.value_or(place.instance()) != place.instance())
       continue;
     place.set_revision(0);
     moved = true;
@@ -141,6 +143,9 @@ void service_planner::merge_report(look& x, proto::ServicePlace& place) {
       if (leaves)
         return;
       break;
+    case proto::SERVICE_LEAVING:
+      place.set_warning(look::shortened(said->warning()));
+      return;
     case proto::SERVICE_STOPPED:
     case proto::SERVICE_FAILED:
       break;
@@ -204,29 +209,6 @@ service_planner::pause_of(const look& x, uint32_t instance,
              && known->second.revision == revision
            ? &known->second
            : nullptr;
-}
-
-std::string service_planner::deploy_failure(const look& x) const {
-  if (!x.row.deploy().has_good() || x.row.removed())
-    return {};
-  auto least = min_healthy_of(x.row.spec());
-  auto patience = least + start_timeout_of(x.row.spec());
-  for (auto& place : x.places) {
-    if (place.revision() != x.row.revision())
-      continue;
-    auto who = "instance " + std::to_string(place.instance()) + " on node "
-               + place.node();
-    if (x.was(place, proto::SERVICE_FAILED))
-      return who + ": " + place.why();
-    if (place.renewal() == proto::RENEW_AT_ONCE)
-      return who + " hung or reached a limit; see 'coppice regenerations'";
-    auto& first = lives_.at(place.epoch()).first_ready;
-    if (x.is_on_trial(place) && place.status() == proto::SERVICE_UNHEALTHY
-        && first && x.now >= *first + patience)
-      return who + " was never ready for " + format_duration(least)
-             + " in a row: " + place.why();
-  }
-  return {};
 }
 
 // -- what ends ----------------------------------------------------------------

@@ -98,9 +98,11 @@ public:
        const std::set<std::string>& busy, time_point now);
 
   /// Returns the places of a service, marked so that they move to other nodes.
+  /// @param instance Absent: all.
   /// @returns `conflict` if no other node may have it.
-  result<std::vector<proto::ServicePlace>> move(const proto::ServiceRow& row,
-                                                time_point now) const;
+  result<std::vector<proto::ServicePlace>>
+  move(const proto::ServiceRow& row, time_point now,
+       std::optional<uint32_t> instance = {}) const;
 
   // -- member variables -------------------------------------------------------
 
@@ -130,6 +132,11 @@ private:
     std::optional<time_point> first_ready{};
     /// Set while it is ready.
     std::optional<time_point> ready_since{};
+    /// Set while it is ready and visitors can reach it.
+    std::optional<time_point> tried_since{};
+    /// How long it has been unhealthy during deploys, and when it last was.
+    time_point::duration unwell{0};
+    std::optional<time_point> unwell_at{};
     /// Whether its failure is in its record.
     bool failed = false;
   };
@@ -152,13 +159,19 @@ private:
   const record* pause_of(const look& x, uint32_t instance,
                          uint64_t revision) const;
 
-  /// Returns why the revision on trial has failed; empty if it has not.
-  std::string deploy_failure(const look& x) const;
-
   /// Returns whether nothing runs at a place any more.
   bool has_ended(const look& x, const proto::ServicePlace& place) const;
 
   void clear_ended(look& x);
+
+  // -- deploys: service_trials.cpp --------------------------------------------
+
+  /// Marks the places that have proven the revision of a deploy. None does
+  /// while one is unhealthy, and that one must prove it again.
+  void prove(look& x);
+
+  /// Returns why the revision on trial has failed; empty if it has not.
+  std::string deploy_failure(const look& x) const;
 
   // -- what leaves and comes: service_replacing.cpp ---------------------------
 
@@ -168,6 +181,9 @@ private:
   /// Tells instances to leave that must be replaced or are not wanted, or gives
   /// them a successor.
   void replace(look& x);
+
+  /// Adds a successor for *old*, if it may start somewhere now.
+  void add_successor(look& x, const proto::ServicePlace& old);
 
   /// Returns whether it is the turn of *place* to be replaced.
   bool is_due(look& x, proto::ServicePlace& place) const;

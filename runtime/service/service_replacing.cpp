@@ -6,6 +6,7 @@
 
 #include "runtime/service/service_planner.hpp"
 #include "runtime/service/service_rules.hpp"
+#include "runtime/service/service_settings.hpp"
 
 #include <algorithm>
 #include <tuple>
@@ -62,9 +63,14 @@ void service_planner::settle_overlaps(look& x) {
       = next->revision() == x.row.revision()
         || (x.row.deploy().has_good()
             && next->revision() == x.row.deploy().good().revision());
+    // With sticky clients, the proof begins when the old one leaves.
+    auto has_passed
+      = !x.is_on_trial(*next)
+        || (x.row.spec().sticky()
+            && has_been_ready(x, *next, min_healthy_of(x.row.spec())));
     if (!is_current)
       ask_to_leave(*next);
-    else if (!x.is_on_trial(*next) && has_been_ready(x, *next, retry_.handover))
+    else if (has_passed && has_been_ready(x, *next, retry_.handover))
       ask_to_leave(*old);
   }
 }
@@ -96,29 +102,32 @@ bool service_planner::is_due(look& x, proto::ServicePlace& place) const {
 }
 
 void service_planner::replace(look& x) {
+  auto overlaps = x.row.spec().overlap();
   // Successors are appended on the way.
   for (size_t i = 0, n = x.places.size(); i < n; ++i) {
     auto& place = x.places[i];
-    if (!is_staying(place))
-      continue;
-    auto instance = place.instance();
-    if (!x.must_run(instance) || hosts.is_closing(place.node())) {
+    auto must_run = x.must_run(place.instance());
+    if (is_staying(place) && (!must_run || hosts.is_closing(place.node())))
       ask_to_leave(place);
+    if (!must_run || x.twin_of(place))
       continue;
-    }
-    if (x.twin_of(place) || !is_due(x, place))
-      continue;
-    if (!x.row.spec().overlap() || !has_started(place)) {
+    auto must_go = is_staying(place) && is_due(x, place);
+    if (must_go && (!overlaps || !has_started(place)))
       ask_to_leave(place);
-      continue;
-    }
-    auto successor = choose(x, instance, origin_of(place));
-    if (!successor || x.awaits_trial(instance)
-        || pause_of(x, instance, successor->revision()))
-      continue;
-    ++load_[successor->node()];
-    x.places.push_back(std::move(*successor));
+    // One that has lost its successor may take long to finish its requests.
+    if (overlaps && (must_go || place.status() == proto::SERVICE_LEAVING))
+      add_successor(x, place);
   }
+}
+
+void service_planner::add_successor(look& x, const proto::ServicePlace& old) {
+  auto instance = old.instance();
+  auto next = choose(x, instance, origin_of(old));
+  if (!next || x.awaits_trial(instance)
+      || pause_of(x, instance, next->revision()))
+    return;
+  ++load_[next->node()];
+  x.places.push_back(std::move(*next));
 }
 
 // -- what comes ---------------------------------------------------------------

@@ -243,6 +243,14 @@ result<> check_service(const proto::ServiceSpec& x) {
   return ok();
 }
 
+std::vector<label_rule> label_rules_of(const proto::ServiceSpec& spec) {
+  std::vector<label_rule> rules;
+  for (auto& text : spec.labels())
+    if (auto rule = parse_label_rule(text))
+      rules.push_back(std::move(rule.value()));
+  return rules;
+}
+
 bool has_journal(const proto::ServiceSpec& x) {
   return x.form() == proto::NATIVE_SERVICE || !x.state_path().empty();
 }

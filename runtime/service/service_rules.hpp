@@ -5,10 +5,12 @@
 
 #include "proto/service.pb.h"
 #include "runtime/error.hpp"
+#include "runtime/spec/label_rules.hpp"
 
 #include <cstddef>
 #include <cstdint>
 #include <string_view>
+#include <vector>
 
 namespace coppice {
 
@@ -23,6 +25,10 @@ inline constexpr std::string_view port_word = "{port}";
 /// Name of the measurement that says how long a process has not answered.
 inline constexpr auto silence_vital = "silence";
 
+/// The warning of an instance that is at its limit as soon as it is ready.
+inline constexpr auto oversized_warning
+  = "it needs its whole memory_limit just to start";
+
 /// Checks the name of a service: 1 to 64 characters of [A-Za-z0-9._-].
 /// @returns `ec::invalid_argument` with the reason.
 result<> check_service_name(std::string_view x);
@@ -32,6 +38,9 @@ result<> check_service_name(std::string_view x);
 /// @returns `ec::invalid_argument` with the field, what is wrong with it, and
 ///          what to do.
 result<> check_service(const proto::ServiceSpec& x);
+
+/// Returns the label rules of a spec that was checked when it was applied.
+std::vector<label_rule> label_rules_of(const proto::ServiceSpec& spec);
 
 /// Returns whether the state of a service is kept in a journal.
 bool has_journal(const proto::ServiceSpec& x);

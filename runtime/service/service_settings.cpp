@@ -55,6 +55,10 @@ milliseconds min_healthy_of(const proto::ServiceSpec& x) {
   return milliseconds{x.has_min_healthy_ms() ? x.min_healthy_ms() : 10'000};
 }
 
+milliseconds unwell_patience_of(const proto::ServiceSpec& x) {
+  return std::max(min_healthy_of(x), milliseconds{10'000});
+}
+
 milliseconds drain_of(const proto::ServiceSpec& x) {
   return milliseconds{x.has_drain_ms() ? x.drain_ms() : 3'000};
 }

@@ -20,6 +20,9 @@ std::chrono::milliseconds hang_timeout_of(const proto::ServiceSpec& x);
 
 std::chrono::milliseconds min_healthy_of(const proto::ServiceSpec& x);
 
+/// Returns how long in all an instance of a new revision may be unhealthy.
+std::chrono::milliseconds unwell_patience_of(const proto::ServiceSpec& x);
+
 std::chrono::milliseconds drain_of(const proto::ServiceSpec& x);
 
 /// Returns whether *x* has a key that only managers and workers with

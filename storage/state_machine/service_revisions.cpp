@@ -66,6 +66,7 @@ void begin_deploy(proto::ServiceRow& row,
   auto& deploy = *row.mutable_deploy();
   if (good)
     *deploy.mutable_good() = std::move(*good);
+  // Its data may be migrated before the next start.
   if (row.stopped())
     retire_good(row);
 }
@@ -100,11 +101,6 @@ void redeploy(proto::ServiceRow& row) {
   begin_deploy(row, std::move(good));
 }
 
-void stop_service(proto::ServiceRow& row) {
-  row.set_stopped(true);
-  retire_good(row);
-}
-
 void finish_deploy(proto::ServiceRow& row) {
   retire_good(row);
   end_deploy(row);
@@ -118,7 +114,10 @@ void give_up_deploy(proto::ServiceRow& row, const std::string& why,
   failed.set_why(why);
   failed.set_at_ms(date_ms);
   row.set_revision(row.deploy().good().revision());
+  auto is_public
+    = row.spec().is_public() && row.deploy().good().spec().is_public();
   *row.mutable_spec() = row.deploy().good().spec();
+  row.mutable_spec()->set_is_public(is_public);
   end_deploy(row);
 }
 

@@ -22,13 +22,9 @@ void revise(proto::ServiceRow& row, const proto::ServiceSpec& spec);
 /// Begins a deploy of the current spec, as the next revision.
 void redeploy(proto::ServiceRow& row);
 
-/// Stops the service. The last good revision no longer takes over by itself:
-/// the data may be changed before the next start.
-void stop_service(proto::ServiceRow& row);
-
 void finish_deploy(proto::ServiceRow& row);
 
-/// Returns to the last good revision.
+/// Returns to the last good revision, but never makes the service public again.
 /// @pre The deploy has one.
 void give_up_deploy(proto::ServiceRow& row, const std::string& why,
                     int64_t date_ms);

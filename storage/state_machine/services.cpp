@@ -157,10 +157,7 @@ void remove(service_change& x, proto::ServiceRow row) {
 void stop_or_start(service_change& x, proto::ServiceRow row) {
   if (row.stopped() == x.command.stopped())
     return x.keep(std::move(row));
-  if (x.command.stopped())
-    stop_service(row);
-  else
-    row.clear_stopped();
+  row.set_stopped(x.command.stopped());
   x.write(std::move(row));
 }
 

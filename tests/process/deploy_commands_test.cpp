@@ -145,9 +145,14 @@ CAF_TEST(with overlap no request fails through good and bad deploys) {
   CAF_CHECK_EQUAL(wait_for("restart"), 0);
   CAF_CHECK(get().body != before);
   CAF_CHECK_EQUAL(coppice({"regenerate", "--wait", "web"}).code, 0);
+  CAF_CHECK(deploy("v3", keys + std::string{"memory_limit = 1MiB\n"})
+              .err.ends_with("just to start\n"));
+  CAF_CHECK(!says({"events"}, "moves from"));
+  std::string node = says({"service", "list"}, "  w1") ? "w1" : "w2";
+  CAF_CHECK_EQUAL(coppice({"drain", "--wait", node}).code, 0);
+  CAF_CHECK(!says({"service", "show", "web"}, "  " + node));
   is_over = true;
   CAF_CHECK_EQUAL(failures.get(), 0);
-  CAF_CHECK(!says({"events"}, "moves from"));
   auto listed = http_socket{port}.ask("GET", "/v1/services").body;
   CAF_CHECK(listed.find("previous") != std::string::npos);
   CAF_CHECK(listed.find("VERSION") == std::string::npos);
@@ -185,6 +190,22 @@ CAF_TEST(a daemon without a port is stopped and started) {
   }));
   CAF_CHECK_EQUAL(wait_for("rollback"), 4);
   CAF_CHECK_EQUAL(wait_for("remove"), 0);
+}
+
+CAF_TEST(the heap of a node counts the bodies that it holds) {
+  auto heap = [&] {
+    auto page
+      = http_socket{port}.ask("GET", "/v1/history?of=node:m1&vital=heap").body;
+    auto at = page.find("\"value\":");
+    return at == page.npos ? 0 : std::stod(page.substr(at + 8));
+  };
+  CAF_REQUIRE(eventually([&] { return heap() > 0; }));
+  auto before = heap();
+  http_socket client{port};
+  client.send("POST /v1/tasks HTTP/1.1\r\nHost: localhost\r\n"
+              "Content-Length: 8000000\r\n\r\n"
+              + std::string(7'000'000, ' '));
+  CAF_CHECK(eventually([&] { return heap() > before + 6e6; }));
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

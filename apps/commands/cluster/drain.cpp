@@ -5,8 +5,11 @@
 #include "apps/render/render.hpp"
 #include "apps/render/text.hpp"
 #include "runtime/duration.hpp"
+#include "runtime/service/service_rules.hpp"
 
+#include <algorithm>
 #include <thread>
+#include <utility>
 
 namespace po = boost::program_options;
 
@@ -16,6 +19,9 @@ namespace {
 
 /// Interval between checks for attempts that still run.
 constexpr auto drain_pause = std::chrono::milliseconds{500};
+
+/// How long to wait for the next instance of a service to move.
+constexpr auto move_patience = std::chrono::minutes{5};
 
 struct drain_order {
   std::string node;
@@ -30,37 +36,81 @@ void declare_drain(po::options_description& x) {
     "wait", "wait until nothing runs on the node any more");
 }
 
-/// Returns the cluster's entry for the node, or `nullopt` if there is none.
-std::optional<proto::Node> look(context& ctx, const std::string& node,
-                                exit_code& code) {
+/// Fetches the nodes into *all*.
+/// @returns The entry of *node*; null after a complaint.
+const proto::Node* look(context& ctx, const std::string& node,
+                        proto::Reply& all, exit_code& code) {
   proto::Request request;
   request.mutable_nodes();
-  proto::Reply reply;
-  if (!ctx.ask(std::move(request), reply, code))
-    return std::nullopt;
-  for (auto& x : reply.nodes().nodes())
+  if (!ctx.ask(std::move(request), all, code))
+    return nullptr;
+  for (auto& x : all.nodes().nodes())
     if (x.name() == node)
-      return x;
+      return &x;
   code = exit_code::refused;
   ctx.complain("node " + quote(node) + " is no longer in the list");
-  return std::nullopt;
+  return nullptr;
+}
+
+/// The instances of services on a drained node, as "NAME/N, ...".
+struct services_left {
+  std::string moving;
+  /// No other node can run them.
+  std::string staying;
+};
+
+services_left find_left(const std::string& node, const proto::NodesReply& nodes,
+                        const proto::ServicesReply& services) {
+  services_left out;
+  for (auto& row : services.services()) {
+    auto rules = label_rules_of(row.spec());
+    auto can_move = std::ranges::any_of(nodes.nodes(), [&](auto& x) {
+      return x.worker() && x.state() == "healthy" && x.drained_ms() == 0
+             && labels_match(rules, {x.labels().begin(), x.labels().end()});
+    });
+    auto& list = can_move ? out.moving : out.staying;
+    for (auto& x : row.places())
+      if (x.node() == node && !is_over(x))
+        list += (list.empty() ? "" : ", ") + row.spec().name() + '/'
+                + std::to_string(x.instance());
+  }
+  return out;
 }
 
 exit_code await_empty(context& ctx, const std::string& node) {
   auto code = exit_code::success;
-  for (;;) {
-    auto x = look(ctx, node, code);
-    if (!x)
+  std::string moving;
+  auto moved = std::chrono::steady_clock::now();
+  for (;; std::this_thread::sleep_for(drain_pause)) {
+    proto::Reply nodes;
+    proto::Reply services;
+    proto::Request request;
+    request.mutable_services();
+    auto* x = look(ctx, node, nodes, code);
+    if (!x
+        || (x->leased() == 0 && !ctx.ask(std::move(request), services, code)))
       return code;
-    if (x->leased() == 0) {
-      ctx.out << "nothing runs on " << printable(node) << " any more\n";
+    auto left = find_left(node, nodes.nodes(), services.services());
+    if (x->leased() == 0 && left.moving.empty()) {
+      ctx.out << "nothing runs on " << printable(node) << " any more"
+              << (left.staying.empty()
+                    ? ""
+                    : ", except what no other node can run: " + left.staying)
+              << "\n";
       return code;
     }
     if (x->drained_ms() == 0) {
       ctx.complain("node " + quote(node) + " was released in the meantime");
       return exit_code::refused;
     }
-    std::this_thread::sleep_for(drain_pause);
+    auto now = std::chrono::steady_clock::now();
+    if (std::exchange(moving, left.moving) != left.moving || moving.empty())
+      moved = now;
+    if (now > moved + move_patience) {
+      ctx.complain("these services do not move: " + moving
+                   + "; 'coppice status' says why");
+      return exit_code::work_failed;
+    }
   }
 }
 
@@ -72,7 +122,8 @@ exit_code drain(context& ctx, const drain_order& x) {
   auto code = exit_code::success;
   if (!ctx.ask(std::move(request), reply, code))
     return code;
-  auto now = look(ctx, x.node, code);
+  proto::Reply nodes;
+  auto* now = look(ctx, x.node, nodes, code);
   if (!now)
     return code;
   ctx.out << drain_note(*now, now_ms()) << "\n";

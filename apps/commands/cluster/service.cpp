@@ -191,7 +191,7 @@ const command service_command_info{
     "  rollback  deploys the settings that it had before the last change\n"
     "  stop      stops all instances, and keeps their state\n"
     "  start     starts them again\n"
-    "  move      moves it to other nodes, and loses nothing\n"
+    "  move      moves it, or NAME/N, to other nodes, and loses nothing\n"
     "  remove    stops it, and erases its state\n"
     "\n"
     "Example: coppice service apply --wait web.conf\n",

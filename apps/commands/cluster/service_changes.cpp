@@ -21,6 +21,8 @@ struct awaited_service {
   proto::ServiceRow row;
   /// The last progress that was printed.
   std::string told{};
+  /// When no instance was last seen unwell.
+  std::chrono::steady_clock::time_point well = std::chrono::steady_clock::now();
 };
 
 /// Prints the progress of a change if it is new.
@@ -29,6 +31,11 @@ bool tell_progress(context& ctx, awaited_service& x,
                    const std::vector<proto::ServiceRow>& all, exit_code& code) {
   auto& name = x.row.spec().name();
   auto now = progress_of(x.row, find_service(all, name));
+  auto time = std::chrono::steady_clock::now();
+  if (!now.is_unwell)
+    x.well = time;
+  else if (time > x.well + unwell_patience_of(x.row.spec()))
+    now.state = deploy_progress::state_type::failed;
   if (now.state == deploy_progress::state_type::failed) {
     ctx.complain(name + ": " + now.text);
     code = exit_code::work_failed;
@@ -41,6 +48,7 @@ bool tell_progress(context& ctx, awaited_service& x,
 exit_code await_services(context& ctx, std::vector<awaited_service> xs) {
   auto code = exit_code::success;
   uint64_t known = 0;
+  std::vector<proto::ServiceRow> all;
   while (!xs.empty()) {
     proto::Request request;
     request.mutable_services()->set_known(known);
@@ -48,11 +56,10 @@ exit_code await_services(context& ctx, std::vector<awaited_service> xs) {
     proto::Reply reply;
     if (!ctx.ask(std::move(request), reply, code))
       return code;
-    if (reply.services().version() == known)
-      continue;
-    known = reply.services().version();
     auto& rows = reply.services().services();
-    std::vector<proto::ServiceRow> all{rows.begin(), rows.end()};
+    if (reply.services().version() != known)
+      all.assign(rows.begin(), rows.end());
+    known = reply.services().version();
     for (auto i = xs.begin(); i != xs.end();)
       i = tell_progress(ctx, *i, all, code) ? xs.erase(i) : i + 1;
   }

@@ -42,10 +42,7 @@ bool has_successor(const proto::ServiceRow& service,
 
 /// Returns whether a node could run a service, by its role and labels.
 bool could_have(const proto::NodeCard& card, const proto::ServiceRow& row) {
-  std::vector<label_rule> rules;
-  for (auto& text : row.spec().labels())
-    if (auto rule = parse_label_rule(text))
-      rules.push_back(std::move(rule.value()));
+  auto rules = label_rules_of(row.spec());
   return card.worker() && !row.removed() && !row.stopped()
          && labels_match(rules, {card.labels().begin(), card.labels().end()});
 }
@@ -83,11 +80,13 @@ void look_at_node(regeneration_facts& out, const proto::RegenerationRow& row,
   for (auto& service : all.services) {
     uint32_t placed = 0;
     auto is_here = false;
+    auto serves_here = false;
     for (auto& place : service.places()) {
       placed += place.node().empty() ? 0 : 1;
       if (place.node() != row.node() || is_over(place))
         continue;
       is_here = true;
+      serves_here = serves_here || place.status() == proto::SERVICE_READY;
       ++out.services_here;
       out.overlaps = out.overlaps || has_successor(service, place);
       out.services_begin
@@ -96,11 +95,13 @@ void look_at_node(regeneration_facts& out, const proto::RegenerationRow& row,
     out.services_begin
       = out.services_begin
         || (placed < instances_of(service.spec()) && could_have(card, service));
-    out.others_serve
-      = out.others_serve
-        || (is_here && std::any_of(others.begin(), others.end(), [&](auto& x) {
-              return could_have(x, service);
-            }));
+    auto can_move = is_here && std::ranges::any_of(others, [&](auto& x) {
+                      return could_have(x, service);
+                    });
+    out.others_serve = out.others_serve || can_move;
+    if (can_move && serves_here && service.spec().overlap()
+        && service.failures() > 0)
+      out.stranded = service.spec().name() + ": " + service.last_failure();
   }
 }
 

@@ -57,6 +57,8 @@ struct regeneration_facts {
   std::string last_failure{};
   /// Whether the instance, or one on the node, waits for its successor.
   bool overlaps = false;
+  /// Node: a service with overlap that should have moved, and its last failure.
+  std::string stranded{};
   /// Node: number of service instances on it.
   size_t services_here = 0;
   /// Node: whether another node could run one of them.

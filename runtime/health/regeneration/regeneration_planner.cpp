@@ -170,8 +170,10 @@ bool is_for_node(const proto::RegenerationRow* last, const std::string& node,
                  const regeneration_scene& scene) {
   if (!last || last->outcome() != proto::NOT_CURED || last->node() != node)
     return false;
-  // What a process reports about itself does not depend on its node.
-  if (std::ranges::any_of(last->evidence(), &proto::Vital::is_gauge))
+  // A limit of the process's own does not depend on its node.
+  if (std::ranges::any_of(last->evidence(), [](auto& x) {
+        return x.is_gauge() || x.initial() > 0;
+      }))
     return false;
   return std::none_of(scene.all.begin(), scene.all.end(), [&](auto& y) {
     return y.number() > last->number() && y.node() == node && !is_of_service(y)

@@ -134,6 +134,11 @@ step without_node(const look& x) {
 
 /// Handles the phases in which the old process still runs.
 step before_restart(const look& x, int64_t now_ms) {
+  if (x.row.phase() == proto::DRAIN && x.row.cause() != proto::LIMIT
+      && !x.facts.stranded.empty() && !x.facts.overlaps
+      && x.lasts(x.limits.move))
+    return x.end(proto::ROLLED_BACK,
+                 "no successor starts for service " + x.facts.stranded);
   if (x.is_done() && !x.awaits_services())
     return go_on(x);
   switch (x.row.phase()) {

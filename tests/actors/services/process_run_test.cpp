@@ -504,6 +504,18 @@ CAF_TEST(the port is also filled into the environment) {
   CAF_CHECK_EQUAL(here.health_host, "app.example.org");
 }
 
+CAF_TEST(a process that cannot save its state says why it does not stop) {
+  keep_state();
+  start();
+  make_healthy();
+  pass(options.tick);
+  log->problem = "it says 500";
+  leave();
+  CAF_CHECK_EQUAL(
+    log->news.back().warning,
+    "it waits to stop, because its state cannot be saved: it says 500");
+}
+
 CAF_TEST(a daemon without a port is ready while it runs) {
   options.start.spec.set_without_port(true);
   start();

@@ -20,9 +20,9 @@
 namespace coppice::test {
 
 /// The service "web" with the real planner, tables and plans of hosts, and
-/// imitated processes. The program of a spec says how they behave: "broken"
-/// does not start, "crashes" ends after 4 s, "sick" is unhealthy from its 2nd
-/// second on, and others are ready after 1 s.
+/// imitated processes, which are ready after 1 s. The program of a spec says
+/// how they behave: "broken" does not start, "crashes" ends after 4 s, "sick"
+/// turns unhealthy after 2 s, and "tires" after 13 s.
 class deploy_world {
 public:
   using ms = std::chrono::milliseconds;
@@ -175,6 +175,8 @@ public:
     ms age{0};
     hosted_instance state{};
     proto::ServiceStatus status = proto::SERVICE_STARTING;
+    /// It has requests that keep it from stopping.
+    bool is_busy = false;
   };
 
   struct host {
@@ -201,10 +203,11 @@ private:
   static proto::ServiceStatus status_of(const process& x) {
     using namespace std::chrono_literals;
     if (x.state.leaving)
-      return proto::SERVICE_STOPPED;
+      return x.is_busy ? proto::SERVICE_LEAVING : proto::SERVICE_STOPPED;
     if (x.program == "broken" || (x.program == "crashes" && x.age > 4s))
       return proto::SERVICE_FAILED;
-    if (x.program == "sick" && x.age > 2s)
+    if ((x.program == "sick" && x.age > 2s)
+        || (x.program == "tires" && x.age > 13s))
       return proto::SERVICE_UNHEALTHY;
     return x.age >= 1s ? proto::SERVICE_READY : proto::SERVICE_STARTING;
   }

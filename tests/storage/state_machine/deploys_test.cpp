@@ -120,6 +120,71 @@ CAF_TEST(an instance that fails after its proof still ends the deploy) {
   CAF_CHECK(programs() == "v1 v1 v1");
 }
 
+CAF_TEST(an instance that turns unhealthy after its proof holds up the rest) {
+  begin_with(web("v1", 2, true));
+  CAF_CHECK(!deploys(web("tires", 2, true)));
+  pass(5s);
+  CAF_CHECK(programs() == "v1 v1");
+  CAF_CHECK_EQUAL(least_serving, 1u);
+}
+
+CAF_TEST(with sticky clients the proof begins when the old instance leaves) {
+  auto x = web("v1", 1, true);
+  x.set_sticky(true);
+  begin_with(x);
+  x.set_command(0, "v2");
+  apply(x);
+  pass(15s);
+  CAF_CHECK(programs() == "v2");
+  crash(0);
+  CAF_CHECK(!succeeds());
+  pass(2s);
+  CAF_CHECK(programs() == "v1");
+}
+
+CAF_TEST(a successor that fails is replaced while the old one is leaving) {
+  begin_with(web("v1", 1, true));
+  auto& processes = nodes[where()].processes;
+  processes.begin()->second.is_busy = true;
+  renew(0, proto::RENEW_IN_TURN);
+  pass(5s);
+  processes.rbegin()->second.program = "broken";
+  pass(4s);
+  CAF_CHECK(programs() == "v1 v1");
+  CAF_CHECK(serving().contains(0));
+}
+
+CAF_TEST(a deploy keeps its last good revision through a stop) {
+  auto x = web("v1");
+  x.set_is_public(true);
+  begin_with(x);
+  apply(web("crashes"));
+  pass(2s);
+  change([](auto& y) { y.set_stopped(true); });
+  CAF_CHECK(succeeds());
+  change([](auto& y) { y.set_stopped(false); });
+  CAF_CHECK(!succeeds());
+  pass(2s);
+  CAF_CHECK(programs() == "v1");
+  CAF_CHECK(!row().spec().is_public());
+}
+
+CAF_TEST(a move of one instance fails with its successor) {
+  begin_with(web("v1", 2, true));
+  missing.insert("v1");
+  auto places = planner->move(row(), now, 1).value();
+  CAF_CHECK(places[0].revision() == 1 && places[1].revision() == 0);
+  change([&](auto& x) {
+    x.set_based_on(row().changed());
+    x.mutable_placed()->mutable_places()->Add(places.begin(), places.end());
+  });
+  CAF_CHECK(!succeeds());
+  missing.clear();
+  pass(10s);
+  CAF_CHECK(where() == "aa");
+  CAF_CHECK_EQUAL(least_serving, 2u);
+}
+
 CAF_TEST(a first revision that fails is reported and repaired at once) {
   CAF_CHECK(!deploys(web("crashes", 2)));
   CAF_CHECK_EQUAL(text, "revision 1 failed: exit code 1");
@@ -258,8 +323,10 @@ CAF_TEST(whatever happens the last good spec runs in the end) {
     x.begin_with(web("v1", 2));
     for (auto i = 0; i < 40; ++i) {
       auto what = below(8);
+      auto spec = web(all[below(5)], 1 + below(3), below(2) == 0);
+      spec.set_sticky(below(3) == 0);
       if (what < 3)
-        x.apply(web(all[below(5)], 1 + below(3), below(2) == 0));
+        x.apply(spec);
       else if (what == 3)
         x.boot(below(2) == 0 ? "a" : "b");
       else if (what == 4)

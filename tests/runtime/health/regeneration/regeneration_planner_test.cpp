@@ -493,6 +493,14 @@ CAF_TEST(an instance that hangs after each start rests longer each time) {
   CAF_CHECK_EQUAL(all.back().reason(), "it has not answered for 31s");
 }
 
+CAF_TEST(a memory_limit that is too low is no reason to regenerate a node) {
+  add_node("w1", false);
+  *remember("w1", "web", proto::NOT_CURED, 999'000).add_evidence()
+    = full(2'000);
+  measure(full(2'000));
+  CAF_CHECK(wears().empty());
+}
+
 CAF_TEST(a late report of an epoch that was replaced begins nothing) {
   add_node("w1", false);
   measure(full(100));

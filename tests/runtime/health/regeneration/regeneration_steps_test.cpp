@@ -412,4 +412,18 @@ CAF_TEST(waiting for its turn ends with a limit or a failed successor) {
   CAF_CHECK(look()->why() == "its successor failed: exit code 1");
 }
 
+CAF_TEST(a node stays while a service with overlap gets no successor) {
+  enter(proto::DRAIN);
+  say(proto::DRAIN);
+  facts.services_here = 1;
+  facts.others_serve = true;
+  facts.overlaps = true;
+  facts.stranded = "web: exit code 1";
+  CAF_CHECK(!look(limits.move));
+  facts.overlaps = false;
+  CAF_CHECK_EQUAL(end(limits.move), proto::ROLLED_BACK);
+  row.set_cause(proto::LIMIT);
+  CAF_CHECK_EQUAL(next(limits.move), proto::CAPTURE);
+}
+
 CAF_TEST_FIXTURE_SCOPE_END()

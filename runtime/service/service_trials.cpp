@@ -1,0 +1,67 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// The part of `service_planner` that judges the revision of a deploy.
+
+#include "runtime/duration.hpp"
+#include "runtime/service/service_planner.hpp"
+#include "runtime/service/service_rules.hpp"
+#include "runtime/service/service_settings.hpp"
+
+#include <algorithm>
+
+namespace coppice {
+
+void service_planner::prove(look& x) {
+  auto is_new = [&](auto& y) {
+    return x.row.has_deploy() && y.revision() == x.row.revision();
+  };
+  auto is_unwell = [&](auto& y) {
+    return is_new(y) && y.status() == proto::SERVICE_UNHEALTHY;
+  };
+  auto is_in_doubt = std::ranges::any_of(x.places, is_unwell);
+  for (auto& place : x.places) {
+    auto& seen = lives_[place.epoch()];
+    if (!is_new(place))
+      seen.unwell = {};
+    if (is_unwell(place) && seen.unwell_at)
+      seen.unwell += x.now - *seen.unwell_at;
+    seen.unwell_at = is_unwell(place) ? std::optional{x.now} : std::nullopt;
+    // Sticky clients stay with the old process until that leaves.
+    auto* twin = x.twin_of(place);
+    auto is_shielded = x.row.spec().sticky() && twin && is_staying(*twin);
+    if (place.status() != proto::SERVICE_READY || is_shielded)
+      seen.tried_since.reset();
+    else if (!seen.tried_since)
+      seen.tried_since = x.now;
+    if (is_unwell(place))
+      place.clear_is_proven();
+    else if (is_new(place) && !is_in_doubt && seen.tried_since
+             && x.now >= *seen.tried_since + min_healthy_of(x.row.spec()))
+      place.set_is_proven(true);
+  }
+}
+
+std::string service_planner::deploy_failure(const look& x) const {
+  if (!x.row.deploy().has_good() || x.row.removed())
+    return {};
+  auto patience = unwell_patience_of(x.row.spec());
+  for (auto& place : x.places) {
+    if (place.revision() != x.row.revision())
+      continue;
+    auto who = "instance " + std::to_string(place.instance()) + " on node "
+               + place.node();
+    if (x.was(place, proto::SERVICE_FAILED))
+      return who + ": " + place.why();
+    if (place.warning() == oversized_warning)
+      return who + ": " + place.warning();
+    if (place.renewal() == proto::RENEW_AT_ONCE)
+      return who + " hung or reached a limit; see 'coppice regenerations'";
+    if (place.status() == proto::SERVICE_UNHEALTHY
+        && lives_.at(place.epoch()).unwell >= patience)
+      return who + ", for " + format_duration(patience) + ": " + place.why();
+  }
+  return {};
+}
+
+} // namespace coppice
