@@ -18,7 +18,7 @@ service_look::service_look(const proto::ServiceRow& stored,
     places(stored.places().begin(), stored.places().end()) {
   for (auto& x : places)
     if (!x.last_node().empty())
-      from[x.instance()] = {x.last_node(), true};
+      from[x.instance()] = {x.last_node(), service_origin::bond::returns};
 }
 
 bool service_look::is_wanted(uint32_t instance) const {

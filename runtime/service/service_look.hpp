@@ -15,10 +15,18 @@ namespace coppice {
 
 /// Where an instance ran last.
 struct service_origin {
+  /// What that node means for its next place.
+  enum class bond : uint8_t {
+    /// It goes back there, to its files.
+    returns,
+    /// It goes elsewhere, unless that has more instances of its service.
+    avoids,
+    /// It was told to move.
+    leaves,
+  };
+
   std::string node;
-  /// Whether it should return there, to its files; otherwise it avoids the
-  /// node.
-  bool returns = false;
+  bond next = bond::avoids;
 };
 
 /// A service while `service_planner` works out its next places.

@@ -22,6 +22,18 @@ bool is_equal(const std::vector<proto::ServicePlace>& xs,
                     });
 }
 
+service_origin::bond bond_after(const service_look& x,
+                                const proto::ServicePlace& ended) {
+  using bond = service_origin::bond;
+  if (ended.revision() == 0)
+    return bond::leaves;
+  // After a deploy that failed, the revision was at fault and not the node.
+  return x.was(ended, proto::SERVICE_LEAVING) || x.row.stopped()
+             || ended.revision() != x.revision_to_give()
+           ? bond::returns
+           : bond::avoids;
+}
+
 } // namespace
 
 proto::ServiceCommand command_for(const service_step& x) {
@@ -245,11 +257,7 @@ void service_planner::clear_ended(look& x) {
     x.places.erase(x.places.begin() + static_cast<std::ptrdiff_t>(i));
     if (place.node().empty())
       continue;
-    // After a deploy that failed, the revision was at fault and not the node.
-    auto returns = place.revision() != 0
-                   && (x.was(place, proto::SERVICE_LEAVING) || x.row.stopped()
-                       || place.revision() != x.revision_to_give());
-    x.from[place.instance()] = {place.node(), returns};
+    x.from[place.instance()] = {place.node(), bond_after(x, place)};
     if (is_staying(place))
       x.notes.push_back("service " + x.name() + ": instance "
                         + std::to_string(place.instance()) + " was on node "

@@ -15,6 +15,8 @@ namespace coppice {
 
 namespace {
 
+using bond = service_origin::bond;
+
 void ask_to_leave(proto::ServicePlace& x) {
   x.set_status(proto::SERVICE_LEAVING);
   x.clear_why();
@@ -45,7 +47,7 @@ bool is_trial_taken(const service_look& x) {
 }
 
 service_origin origin_of(const proto::ServicePlace& x) {
-  return {x.node(), x.revision() != 0};
+  return {x.node(), x.revision() == 0 ? bond::leaves : bond::returns};
 }
 
 } // namespace
@@ -153,7 +155,8 @@ service_planner::choose(const look& x, uint32_t instance,
     auto load = load_.find(y.node);
     return std::tuple{y.own_machine_only,
                       pause && pause->where == y.node,
-                      !(is_last && from.returns),
+                      !(is_last && from.next == bond::returns),
+                      is_last && from.next == bond::leaves,
                       own,
                       is_last,
                       load == load_.end() ? 0 : load->second};
@@ -173,7 +176,7 @@ service_planner::choose(const look& x, uint32_t instance,
   }
   if (!to)
     return std::nullopt;
-  if (from.returns && to->node != from.node
+  if (from.next == bond::returns && to->node != from.node
       && hosts.is_expected(from.node, x.now))
     return std::nullopt;
   proto::ServicePlace place;
