@@ -107,11 +107,17 @@ class Node:
             return
         pid = self.keeper.pid
         children = pathlib.Path(f"/proc/{pid}/task/{pid}/children").read_text().split()
-        self.keeper.kill()
+        nodes = []
         for child in children:
-            with contextlib.suppress(OSError): # It may have died with the keeper.
+            with contextlib.suppress(OSError):  # It may have just ended.
                 if pathlib.Path(f"/proc/{child}/comm").read_text() == "coppice-node\n":
-                    os.kill(int(child), signal.SIGKILL)
+                    # Frozen first, or it would see its launcher die with the keeper, and log that as an error.
+                    os.kill(int(child), signal.SIGSTOP)
+                    nodes.append(int(child))
+        self.keeper.kill()
+        for node in nodes:
+            with contextlib.suppress(OSError):  # It may have died with the keeper.
+                os.kill(node, signal.SIGKILL)
         self.forget()
 
     def stop(self):
