@@ -87,7 +87,8 @@ CAF_TEST(what a sample shows as the default is the default) {
     for (auto& x : option_list())
       fallback[x.key] = x.fallback;
     // These have no fixed default. The samples show examples.
-    for (auto key : {"worker.slots", "worker.labels", "cluster.managers"})
+    for (auto key :
+         {"worker.slots", "worker.labels", "cluster.managers", "http.public"})
       fallback.erase(key);
     for (auto& x : active.value())
       fallback.erase(x.key);
