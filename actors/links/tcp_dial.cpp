@@ -3,9 +3,9 @@
 
 #include "actors/links/tcp_dial.hpp"
 
+#include "runtime/os/keep_alive.hpp"
+
 #include <netdb.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -46,18 +46,9 @@ int await_connected(int fd, clock::time_point deadline) {
   }
 }
 
-/// Makes the kernel detect a peer that vanishes silently. CAF's heartbeats
-/// begin after its handshake; a peer that dies before that would block all
-/// later attempts to dial the same address.
-void watch_peer(int fd) {
-  auto set = [fd](int level, int option, int value) {
-    ::setsockopt(fd, level, option, &value, sizeof(value));
-  };
-  set(SOL_SOCKET, SO_KEEPALIVE, 1);
-  set(IPPROTO_TCP, TCP_KEEPIDLE, 5);
-  set(IPPROTO_TCP, TCP_KEEPINTVL, 3);
-  set(IPPROTO_TCP, TCP_KEEPCNT, 3);
-}
+/// CAF's heartbeats begin after its handshake; a peer that vanishes before that
+/// would block all later attempts to dial the same address.
+constexpr keep_alive_probes peer_probes{5, 3, 3};
 
 /// @returns The descriptor, or -1 with *err* set.
 int connect_one(const addrinfo& x, clock::time_point deadline, int& err) {
@@ -71,7 +62,7 @@ int connect_one(const addrinfo& x, clock::time_point deadline, int& err) {
   if (err == EINPROGRESS)
     err = await_connected(fd, deadline);
   if (err == 0) {
-    watch_peer(fd);
+    probe_while_silent(fd, peer_probes);
     return fd;
   }
   ::close(fd);

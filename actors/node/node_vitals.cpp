@@ -3,6 +3,7 @@
 
 #include "actors/node/node_vitals.hpp"
 
+#include "runtime/service/process_rules.hpp"
 #include "runtime/service/service_rules.hpp"
 
 #include <malloc.h>
@@ -58,14 +59,13 @@ void add_gauges(std::vector<vital_measure>& to, const local_service& service,
 /// Adds the silence of a process, if it hangs.
 void add_silence(google::protobuf::RepeatedPtrField<proto::Vital>& to,
                  const local_service& service, const process_findings& found) {
-  auto limit = service.hang_timeout_ms;
-  if (limit <= 0 || found.silence.count() < limit)
+  if (!is_hung(service, found))
     return;
   auto& x = *to.Add();
   x.set_name(silence_vital);
   x.set_unit("s");
   x.set_value(static_cast<double>(found.silence.count()) / 1'000);
-  x.set_limit(static_cast<double>(limit) / 1'000);
+  x.set_limit(static_cast<double>(service.hang_timeout_ms) / 1'000);
   x.set_worn(true);
 }
 

@@ -6,10 +6,9 @@
 #include "actors/services/process_start.hpp"
 #include "actors/services/service_logs.hpp"
 #include "runtime/duration.hpp"
-#include "runtime/health/regeneration/regeneration_rules.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/os/process_meter.hpp"
-#include "runtime/service/service_rules.hpp"
+#include "runtime/service/process_rules.hpp"
 #include "runtime/service/service_settings.hpp"
 
 #include <caf/actor_cast.hpp>
@@ -27,12 +26,6 @@ using ms = std::chrono::milliseconds;
 
 /// See ServiceSpec.
 constexpr int64_t default_capture_ms = 60'000;
-
-/// Time for the streams of a leaving process to end once they must.
-constexpr ms stream_grace{1'000};
-
-/// Number of requests in a row that must time out before users are told.
-constexpr uint64_t most_timeouts = 2;
 
 std::string describe(const proto::CommandExited& x) {
   if (x.how_case() == proto::CommandExited::kSignal)
@@ -139,19 +132,16 @@ void process_run_state::on_exited(const proto::CommandExited& x) {
 void process_run_state::on_leave() {
   if (std::exchange(leaving, true) || over)
     return;
-  auto hangs = is_hung(findings());
+  auto hangs = is_hung(served, findings());
   options.here.services->erase(options.start.who, options.start.epoch);
   say(proto::SERVICE_LEAVING);
-  auto& spec = options.start.spec;
   auto now = self->clock().now();
   next_capture = streams_end = leave_ends = save_ends = now;
   // One that hangs answers no request, and none for its state either.
   if (!hangs) {
-    streams_end += drain_of(spec);
-    leave_ends += request_timeout_of(spec);
-    if (spec.has_drain_ms())
-      leave_ends = std::max(leave_ends, streams_end + stream_grace);
-    streams_end = std::min(streams_end, leave_ends - stream_grace);
+    auto times = leave_times_of(options.start.spec);
+    streams_end += times.streams;
+    leave_ends += times.requests;
     save_ends = leave_ends + options.save_patience;
   }
   await_requests();
@@ -208,14 +198,14 @@ void process_run_state::on_tick() {
   auto found = findings();
   if (said == proto::SERVICE_STARTING)
     return await_start(port == 0 ? "" : found.trouble);
-  if (is_hung(found))
+  if (is_hung(served, found))
     say(proto::SERVICE_UNHEALTHY,
         "it has not answered for more than "
           + format_duration(hang_timeout_of(options.start.spec)));
   else if (port != 0 && !found.trouble.empty())
     say(proto::SERVICE_UNHEALTHY, "it is not healthy: " + found.trouble);
   else
-    say(proto::SERVICE_READY, {}, warning_of(found));
+    say(proto::SERVICE_READY, {}, warning_of(served, found, save_trouble));
   if (options.keeper && self->clock().now() >= next_capture)
     capture();
 }
@@ -229,7 +219,8 @@ void process_run_state::await_start(const std::string& unwell) {
         x.initial_memory = sizes[served.pid].memory_bytes;
       });
     }
-    return say(proto::SERVICE_READY, {}, warning_of(findings()));
+    return say(proto::SERVICE_READY, {},
+               warning_of(served, findings(), save_trouble));
   }
   if (unwell.empty())
     restore();
@@ -248,22 +239,6 @@ void process_run_state::await_start(const std::string& unwell) {
 
 process_findings process_run_state::findings() const {
   return options.here.services->findings_of(key());
-}
-
-std::string process_run_state::warning_of(const process_findings& x) const {
-  if (served.memory_limit > 0
-      && static_cast<double>(x.initial_memory)
-           >= full_share * static_cast<double>(served.memory_limit))
-    return oversized_warning;
-  if (served.answers->timeouts() >= most_timeouts)
-    return "all its requests time out after "
-           + format_duration(request_timeout_of(options.start.spec));
-  return save_trouble.empty() ? x.gauge_trouble : save_trouble;
-}
-
-bool process_run_state::is_hung(const process_findings& x) const {
-  auto limit = hang_timeout_of(options.start.spec);
-  return limit > ms{0} && x.silence >= limit;
 }
 
 void process_run_state::await_health() {

@@ -90,11 +90,6 @@ struct process_run_state {
 
   process_findings findings() const;
 
-  /// Returns what is wrong although it is ready; empty if nothing is.
-  std::string warning_of(const process_findings& x) const;
-
-  bool is_hung(const process_findings& x) const;
-
   /// Reports it as ready once it is healthy and has its state.
   /// @param unwell Why it is not healthy; empty if it is.
   void await_start(const std::string& unwell);

@@ -5,8 +5,8 @@
 
 #include "actors/replies.hpp"
 #include "actors/tasks/task_reads.hpp"
-#include "config/node/values.hpp"
 #include "runtime/os/log.hpp"
+#include "runtime/service/instance_name.hpp"
 #include "runtime/service/service_rules.hpp"
 #include "runtime/service/service_settings.hpp"
 #include "storage/rows/node_list_rows.hpp"
@@ -45,18 +45,6 @@ std::string service_in(const proto::ServiceRequest& x) {
     default:
       return x.remove();
   }
-}
-
-/// Returns the instance in "NAME/INSTANCE"; absent if *target* has none.
-result<std::optional<uint32_t>> instance_in(std::string_view target) {
-  auto slash = target.find('/');
-  if (slash == target.npos)
-    return std::optional<uint32_t>{};
-  auto x
-    = parse_count(target.substr(slash + 1), {0, max_service_instances - 1});
-  if (!x)
-    return error{ec::invalid_argument, "the instance " + x.error().message};
-  return std::optional{static_cast<uint32_t>(x.value())};
 }
 
 } // namespace
@@ -299,10 +287,10 @@ service_placer_state::command_of(const proto::ServiceRequest& x) {
   if (!x.has_move())
     return error{ec::protocol_violation,
                  "this version does not support this action"};
-  auto instance = instance_in(x.move());
-  if (!instance)
-    return instance.error();
-  auto places = planner->move(*row, now(), instance.value());
+  auto moved = parse_instance_name(x.move());
+  if (!moved)
+    return moved.error();
+  auto places = planner->move(*row, now(), moved.value().instance);
   if (!places)
     return places.error();
   out.set_based_on(row->changed());

@@ -6,6 +6,7 @@
 #include "actors/replies.hpp"
 #include "actors/worker/task_run_log.hpp"
 #include "apps/launcher/exec_failure.hpp"
+#include "runtime/os/launch_id.hpp"
 #include "runtime/utf8.hpp"
 
 #include <fcntl.h>

@@ -9,10 +9,6 @@
 
 namespace coppice {
 
-/// Environment variable with the id of a command's start request. It identifies
-/// stray processes that left the command's session.
-inline constexpr const char* launch_id_variable = "COPPICE_LAUNCH_ID";
-
 /// Starts a command: creates a child that becomes the program of *x*.
 /// @param open_files The command's limit of open files if *x* has none.
 /// @returns The command, whose exec may still fail. If there is no child, its

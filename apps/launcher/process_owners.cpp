@@ -4,11 +4,11 @@
 #include "apps/launcher/process_owners.hpp"
 
 #include "apps/launcher/command_start.hpp"
+#include "runtime/os/launch_id.hpp"
 
 #include <unistd.h>
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 namespace coppice {
@@ -71,10 +71,8 @@ std::vector<pid_t> process_owners::orphans_of(uint64_t id) const {
 std::optional<uint64_t> process_owners::find_owner(pid_t pid) const {
   if (auto i = sessions_.find(getsid(pid)); i != sessions_.end())
     return i->second;
-  auto text = environment_of(pid, launch_id_variable);
-  uint64_t id = 0;
-  auto read = std::from_chars(text.data(), text.data() + text.size(), id);
-  return read.ec == std::errc{} ? std::optional{id} : find_writer(pid);
+  auto id = launch_id_of(pid);
+  return id ? id : find_writer(pid);
 }
 
 std::optional<uint64_t> process_owners::find_writer(pid_t pid) const {

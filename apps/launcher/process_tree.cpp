@@ -100,19 +100,6 @@ survivors kill_descendants() {
   }
 }
 
-std::string environment_of(pid_t pid, const std::string& name) {
-  auto text = read_all(proc_folder(pid) + "/environ");
-  auto rest = std::string_view{text};
-  while (!rest.empty()) {
-    auto entry = rest.substr(0, rest.find('\0'));
-    if (entry.size() > name.size() && entry.starts_with(name)
-        && entry[name.size()] == '=')
-      return std::string{entry.substr(name.size() + 1)};
-    rest.remove_prefix(std::min(rest.size(), entry.size() + 1));
-  }
-  return {};
-}
-
 std::optional<file_id> file_of(pid_t pid, int fd) {
   struct stat facts {};
   auto link = proc_folder(pid) + "/fd/" + std::to_string(fd);

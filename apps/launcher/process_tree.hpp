@@ -41,10 +41,6 @@ struct survivors {
 /// @pre The caller is a child subreaper, and nobody else reaps.
 survivors kill_descendants();
 
-/// Returns the value of *name* in the environment that *pid* was started with;
-/// empty if it has none or cannot be read.
-std::string environment_of(pid_t pid, const std::string& name);
-
 /// Device and inode.
 using file_id = std::pair<dev_t, ino_t>;
 

@@ -4,7 +4,7 @@
 #include "gateway/forward/upstream_link.hpp"
 
 #include "gateway/forward/head_rules.hpp"
-#include "gateway/http/keep_alive.hpp"
+#include "runtime/os/keep_alive.hpp"
 
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/post.hpp>
@@ -255,7 +255,7 @@ void upstream_link::begin_tunnel() {
   kind_ = answer_kind::tunnel;
   streamed_ = true;
   deadline_ = time::max();
-  http::probe_while_silent(socket_.native_handle());
+  probe_while_silent(socket_.native_handle());
   auto x = take_head(parser_->headers);
   x.head.status = 101;
   x.head.endless = true;
@@ -307,7 +307,7 @@ void upstream_link::begin_body() {
     = answer_.head.endless && what_.may_be_endless && !length;
   if (answer_.head.endless) {
     kind_ = answer_kind::events;
-    http::probe_while_silent(socket_.native_handle());
+    probe_while_silent(socket_.native_handle());
   }
   auto to = listener_;
   to->on_answer(std::move(answer_));

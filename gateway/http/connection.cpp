@@ -3,8 +3,8 @@
 
 #include "gateway/http/connection.hpp"
 
-#include "gateway/http/keep_alive.hpp"
 #include "gateway/http/problem.hpp"
+#include "runtime/os/keep_alive.hpp"
 
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/post.hpp>

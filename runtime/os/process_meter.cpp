@@ -3,6 +3,8 @@
 
 #include "runtime/os/process_meter.hpp"
 
+#include "runtime/os/launch_id.hpp"
+
 #include <dirent.h>
 #include <unistd.h>
 
@@ -128,16 +130,6 @@ double part_of_files(const process_sizes& x) {
                                 / static_cast<double>(x.files_limit);
 }
 
-/// Returns the launch id in the environment of a process; 0 if it has none.
-uint64_t launch_id_of(pid_t pid) {
-  constexpr std::string_view name = "COPPICE_LAUNCH_ID=";
-  std::ifstream in{proc(pid, "environ")};
-  for (std::string entry; std::getline(in, entry, '\0');)
-    if (entry.starts_with(name))
-      return std::strtoull(entry.c_str() + name.size(), nullptr, 10);
-  return 0;
-}
-
 } // namespace
 
 /// Finds the commands of the processes that exist at one moment.
@@ -185,7 +177,8 @@ private:
         strays[key] = groups_.at(main);
       return main;
     }
-    auto launch = known == known_.end() ? launch_id_of(pid) : known->second;
+    auto launch
+      = known == known_.end() ? launch_id_of(pid).value_or(0) : known->second;
     strays[key] = launch;
     auto main = mains_.find(launch);
     return main == mains_.end() ? 0 : main->second;

@@ -5,9 +5,8 @@
 #include "apps/render/render.hpp"
 #include "apps/render/text.hpp"
 #include "runtime/duration.hpp"
-#include "runtime/service/service_rules.hpp"
+#include "runtime/service/drain_progress.hpp"
 
-#include <algorithm>
 #include <thread>
 #include <utility>
 
@@ -50,31 +49,6 @@ const proto::Node* look(context& ctx, const std::string& node,
   code = exit_code::refused;
   ctx.complain("node " + quote(node) + " is no longer in the list");
   return nullptr;
-}
-
-/// The instances of services on a drained node, as "NAME/N, ...".
-struct services_left {
-  std::string moving;
-  /// No other node can run them.
-  std::string staying;
-};
-
-services_left find_left(const std::string& node, const proto::NodesReply& nodes,
-                        const proto::ServicesReply& services) {
-  services_left out;
-  for (auto& row : services.services()) {
-    auto rules = label_rules_of(row.spec());
-    auto can_move = std::ranges::any_of(nodes.nodes(), [&](auto& x) {
-      return x.worker() && x.state() == "healthy" && x.drained_ms() == 0
-             && labels_match(rules, {x.labels().begin(), x.labels().end()});
-    });
-    auto& list = can_move ? out.moving : out.staying;
-    for (auto& x : row.places())
-      if (x.node() == node && !is_over(x))
-        list += (list.empty() ? "" : ", ") + row.spec().name() + '/'
-                + std::to_string(x.instance());
-  }
-  return out;
 }
 
 exit_code await_empty(context& ctx, const std::string& node) {

@@ -8,7 +8,7 @@
 #include "apps/render/text.hpp"
 #include "config/definitions/user_input.hpp"
 #include "config/node/service_sections.hpp"
-#include "config/node/values.hpp"
+#include "runtime/service/instance_name.hpp"
 #include "runtime/service/service_rules.hpp"
 
 #include <algorithm>
@@ -95,17 +95,14 @@ result<action> prepare_apply(const std::string& file, bool waits) {
 
 result<action> prepare_service_logs(const arguments& args) {
   service_log_order x{{}, args.has("follow")};
-  auto& target = args.words[1];
-  auto slash = target.find('/');
-  x.what.set_service(target.substr(0, slash));
+  auto target = parse_instance_name(args.words[1]);
+  if (!target)
+    return usage_error(target.error().message);
+  auto [service, instance] = target.value();
+  x.what.set_service(std::string{service});
   x.what.set_node(args.text("node"));
-  if (slash != target.npos) {
-    auto instance
-      = parse_count(target.substr(slash + 1), {0, max_service_instances - 1});
-    if (!instance)
-      return usage_error("the instance " + instance.error().message);
-    x.what.set_instance(static_cast<uint32_t>(instance.value()));
-  }
+  if (instance)
+    x.what.set_instance(*instance);
   auto tail = args.number("tail", 0, 0, 1'000'000'000);
   if (!tail)
     return tail.error();

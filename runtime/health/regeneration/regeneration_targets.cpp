@@ -3,11 +3,11 @@
 
 #include "runtime/health/regeneration/regeneration_targets.hpp"
 
+#include "runtime/service/instance_name.hpp"
 #include "runtime/service/service_rules.hpp"
 #include "runtime/spelling.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cstdint>
 #include <optional>
 #include <utility>
@@ -37,16 +37,10 @@ target_name parse_target(std::string_view x) {
     x.remove_prefix(service_prefix.size());
   }
   out.name = x;
-  auto slash = x.rfind('/');
-  if (slash == std::string_view::npos || !out.may_be_service)
-    return out;
-  auto digits = x.substr(slash + 1);
-  uint32_t number = 0;
-  auto [end, code]
-    = std::from_chars(digits.data(), digits.data() + digits.size(), number);
-  if (code == std::errc{} && end == digits.data() + digits.size()) {
-    out.name = x.substr(0, slash);
-    out.instance = number;
+  auto y = parse_instance_name(x);
+  if (out.may_be_service && y && y.value().instance) {
+    out.name = y.value().service;
+    out.instance = y.value().instance;
     out.may_be_node = false;
   }
   return out;

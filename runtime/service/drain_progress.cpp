@@ -1,0 +1,30 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "runtime/service/drain_progress.hpp"
+
+#include "runtime/service/service_rules.hpp"
+
+#include <algorithm>
+
+namespace coppice {
+
+services_left find_left(const std::string& node, const proto::NodesReply& nodes,
+                        const proto::ServicesReply& services) {
+  services_left out;
+  for (auto& row : services.services()) {
+    auto rules = label_rules_of(row.spec());
+    auto can_move = std::ranges::any_of(nodes.nodes(), [&](auto& x) {
+      return x.worker() && x.state() == "healthy" && x.drained_ms() == 0
+             && labels_match(rules, {x.labels().begin(), x.labels().end()});
+    });
+    auto& list = can_move ? out.moving : out.staying;
+    for (auto& x : row.places())
+      if (x.node() == node && !is_over(x))
+        list += (list.empty() ? "" : ", ") + row.spec().name() + '/'
+                + std::to_string(x.instance());
+  }
+  return out;
+}
+
+} // namespace coppice

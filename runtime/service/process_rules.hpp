@@ -1,0 +1,32 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "runtime/service/local_services.hpp"
+
+#include <chrono>
+#include <string>
+
+// What a node concludes about the process of a service.
+
+namespace coppice {
+
+bool is_hung(const local_service& x, const process_findings& found);
+
+/// Returns what is wrong with a process that is ready; empty if nothing is.
+/// @param save_trouble Why its last save failed; empty if it did not.
+std::string warning_of(const local_service& x, const process_findings& found,
+                       const std::string& save_trouble);
+
+/// How long a leaving process has, from the moment that it was told to leave.
+struct leave_times {
+  /// For its WebSockets and event streams.
+  std::chrono::milliseconds streams{0};
+  /// For its other requests.
+  std::chrono::milliseconds requests{0};
+};
+
+leave_times leave_times_of(const proto::ServiceSpec& x);
+
+} // namespace coppice
