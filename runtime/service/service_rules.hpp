@@ -26,6 +26,7 @@ inline constexpr std::string_view port_word = "{port}";
 inline constexpr auto silence_vital = "silence";
 
 /// The warning of an instance that is at its limit as soon as it is ready.
+/// Nodes send it and the planner compares it, so it is part of the protocol.
 inline constexpr auto oversized_warning
   = "it needs its whole memory_limit just to start";
 
