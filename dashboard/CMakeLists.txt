@@ -1,8 +1,9 @@
 # SPDX-FileCopyrightText: 2026 The Coppice contributors
 # SPDX-License-Identifier: BSD-3-Clause
 
-# The files of the dashboard are part of the program, gzipped. Third-party files
-# come from npm, which runs once for each version of the lock file.
+# The files of the dashboard are part of the program, plain and gzipped.
+# Third-party files come from npm, which runs once for each version of the lock
+# file.
 set(packages "${CMAKE_CURRENT_BINARY_DIR}/packages")
 set(has_dashboard OFF)
 if(COPPICE_DASHBOARD)

@@ -8,13 +8,19 @@
 
 namespace coppice {
 
+/// The content of a file in one encoding.
+struct web_content {
+  /// The ETag, with its quotes.
+  std::string_view tag;
+  std::string_view bytes;
+};
+
 /// A file of the dashboard, as sent to browsers.
 struct web_file {
   std::string_view path;
   std::string_view type;
-  /// The ETag, with its quotes.
-  std::string_view tag;
-  std::string_view gzipped;
+  web_content plain;
+  web_content gzipped;
 };
 
 /// Returns all files; none if the program was built without the dashboard.

@@ -12,7 +12,8 @@
 namespace coppice {
 
 /// Answers a request for one of *files*; `nullopt` if it is for none of them.
-/// They are no secret: what they show comes from the API.
+/// They are no secret: what they show comes from the API. The answer is gzipped
+/// only if the client asks for that.
 std::optional<http::response> answer_page(const http::request& x,
                                           std::span<const web_file> files);
 

@@ -12,7 +12,7 @@ namespace coppice::http {
 
 namespace {
 
-constexpr std::array<std::pair<unsigned, std::string_view>, 34> names{{
+constexpr std::array<std::pair<unsigned, std::string_view>, 35> names{{
   {100, "Continue"},
   {101, "Switching Protocols"},
   {200, "OK"},
@@ -31,6 +31,7 @@ constexpr std::array<std::pair<unsigned, std::string_view>, 34> names{{
   {403, "Forbidden"},
   {404, "Not Found"},
   {405, "Method Not Allowed"},
+  {406, "Not Acceptable"},
   {408, "Request Timeout"},
   {409, "Conflict"},
   {410, "Gone"},
