@@ -206,15 +206,21 @@ std::optional<http::response> refuse_page(const http::request& x) {
   // Browsers send "none" for what users open themselves.
   if (origin.empty() && (site.empty() || site == "none"))
     return std::nullopt;
-  // The only pages on the second port are our own.
+  if (!x.at_second_port)
+    return http::problem(
+      403, "forbidden",
+      "web pages need a token here: pages of services have the same address, "
+      "so their authors could otherwise run commands");
+  // The only pages on the second port are our own. A proxy replaces Host, so
+  // the browser's word counts. It gives none over plain HTTP to another name,
+  // which may be that of a stranger and resolve to the proxy.
   auto own = "http://" + std::string{http::find_header(x.headers, "host")};
-  if (x.at_second_port && (site.empty() || site == "same-origin")
-      && (origin.empty() || origin == own))
+  if (site.empty() ? origin == own : site == "same-origin")
     return std::nullopt;
   return http::problem(
     403, "forbidden",
-    "web pages need a token here: pages of services have the same address, so "
-    "their authors could otherwise run commands");
+    "a page from another address needs a token here, and so does the dashboard "
+    "behind a proxy; 'coppice token create' creates one");
 }
 
 std::optional<http::response> admit(const http::request& x,

@@ -94,6 +94,11 @@ CAF_TEST(the pages of the dashboard may ask where nothing else is served) {
   CAF_CHECK_EQUAL(from("http://localhost:7480", "same-origin", true), 200u);
   CAF_CHECK_EQUAL(from("", "same-origin", true), 200u);
   CAF_CHECK_EQUAL(from("http://localhost:7480", "same-origin", false), 403u);
+  CAF_CHECK_EQUAL(from("http://localhost:7480", "", true), 200u);
+  // Behind a proxy, only the browser knows that the page is ours.
+  CAF_CHECK_EQUAL(from("https://ops.example", "same-origin", true), 200u);
+  CAF_CHECK_EQUAL(from("https://ops.example", "same-origin", false), 403u);
+  CAF_CHECK_EQUAL(from("http://ops.example", "", true), 403u);
   // Pages of a service on this machine, and of other sites.
   CAF_CHECK_EQUAL(from("http://localhost:7480", "same-site", true), 403u);
   CAF_CHECK_EQUAL(from("http://localhost:7000", "same-site", true), 403u);
