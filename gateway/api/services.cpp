@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "gateway/api/handlers.hpp"
+#include "gateway/api/stream.hpp"
 #include "gateway/http/problem.hpp"
 
 #include <string>
@@ -60,6 +61,12 @@ void add_service_routes(std::vector<route>& xs) {
   add("GET", "/v1/services", "listServices", {ask_services, answer_services});
   add("GET", "/v1/services/{name}", "getService",
       {ask_services, answer_service});
+  xs.push_back({"GET",
+                "/v1/services/{name}/logs",
+                "getServiceLogs",
+                {{"instance"}, {"node"}, {"tail"}, {"follow"}},
+                body_use::none,
+                streaming{open_service_output}});
   add("POST", "/v1/services/{name}/move", "moveService",
       {ask_move, answer_move});
   xs.back().least = proto::OPERATOR;

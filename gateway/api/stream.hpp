@@ -43,6 +43,10 @@ public:
 /// @returns `invalid_argument` that says what is wrong with the call.
 result<stream_ptr> open_logs(const call& x);
 
+/// Streams the output of one instance of a service.
+/// @returns as `open_logs`.
+result<stream_ptr> open_service_output(const call& x);
+
 /// Streams the progress of a task as server-sent events.
 /// @returns as `open_logs`.
 result<stream_ptr> open_progress(const call& x);
