@@ -10,6 +10,7 @@
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spelling.hpp"
 #include "runtime/trigger/event_data.hpp"
+#include "runtime/trigger/failed_events.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "runtime/trigger/firing_place.hpp"
 #include "runtime/trigger/schedule.hpp"
@@ -181,9 +182,10 @@ private:
       return flows_.find(name) || triggers_.contains(name);
     };
     for (auto& event : x.schedule().on()) {
-      if (!event.starts_with(ended_prefix))
+      auto is_failure = event.starts_with(failed_prefix);
+      if (is_failure ? event.ends_with('*') : !event.starts_with(ended_prefix))
         continue;
-      auto name = event.substr(ended_prefix.size());
+      auto name = event.substr(event.find(':') + 1);
       if (!is_new(name) && !get_definition(view_, definition_kind::flow, name)
           && !get_trigger(view_, name))
         return error{ec::invalid_argument,
@@ -328,6 +330,10 @@ error no_such_definition(const table_view& view, const std::string& name,
 }
 
 uint32_t format_of(const proto::DefinitionCommand& x) {
+  if (std::ranges::any_of(x.put(), is_alert, &proto::Flow::trigger)
+      || std::ranges::any_of(x.put_triggers(), is_alert,
+                             &proto::Trigger::schedule))
+    return causes_format;
   for (auto& flow : x.put())
     if (has_script_or_node(flow) || has_extended_dates(flow.trigger())
         || has_date_arithmetic(flow))

@@ -7,6 +7,7 @@
 #include "runtime/duration.hpp"
 #include "runtime/trigger/event_condition.hpp"
 #include "runtime/trigger/event_data.hpp"
+#include "runtime/trigger/failed_events.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "storage/rows/backlog_rows.hpp"
 #include "storage/rows/definition_tables.hpp"
@@ -38,7 +39,8 @@ bool is_wanted(const proto::Schedule& rules, const proto::Event& event) {
       || event.name().starts_with(again_prefix))
     return true;
   if (std::find(rules.on().begin(), rules.on().end(), event_name(event))
-      == rules.on().end())
+        == rules.on().end()
+      || has_wider_event(rules, event.name()))
     return false;
   auto data = event_data(event);
   return std::all_of(rules.when().begin(), rules.when().end(),

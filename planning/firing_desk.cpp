@@ -59,6 +59,18 @@ void firing_desk::give_up(const due_run& x, proto::TaskState state,
   records.add(row);
 }
 
+void firing_desk::missed(const std::string& trigger, int64_t due) {
+  if (!here.node.empty())
+    return;
+  proto::LastRun x;
+  x.set_trigger(trigger);
+  x.set_state(proto::SKIPPED);
+  x.set_scheduled_ms(due * 1'000);
+  x.set_cause("it could not start in time, and its 'missed' or 'within' allows "
+              "no late run");
+  records.add(x);
+}
+
 void firing_desk::settled(const due_run& x, const run_fate& fate, int64_t now) {
   if (fate.what == run_fate::refused)
     return troubles.waits(x.trigger, clean_utf8(fate.why, longest_reason), now,

@@ -28,6 +28,9 @@ struct firing_desk {
   void give_up(const due_run& x, proto::TaskState state,
                const std::string& why);
 
+  /// Records that the last time of a trigger has passed without a run.
+  void missed(const std::string& trigger, int64_t due);
+
   /// Records what a try to start a run says about its trigger.
   void settled(const due_run& x, const run_fate& fate, int64_t now);
 };

@@ -31,6 +31,10 @@ public:
     *command_for(x.ByteSizeLong()).add_events() = x;
   }
 
+  void add(const proto::LastRun& x) {
+    *command_for(x.ByteSizeLong()).add_last_runs() = x;
+  }
+
   bool empty() const {
     return commands_.empty();
   }

@@ -23,6 +23,20 @@ namespace {
 /// Time within which a node that comes back reports what it has started alone.
 constexpr int64_t time_to_report_ms = 5'000;
 
+bool is_unsuccessful_firing(const proto::NodeFiring& x) {
+  return has_ended(x.state()) && x.state() != proto::SUCCEEDED;
+}
+
+proto::Cause cause_on_node(const proto::NodeFiring& x) {
+  proto::Cause out;
+  auto place = "on " + x.node() + ", ";
+  auto text = x.note().empty() ? state_name(x.state()) : x.note();
+  out.set_text(text.find(place) == text.npos ? place + text : text);
+  if (!x.run().empty())
+    out.set_path(x.trigger() + " --node " + x.node());
+  return out;
+}
+
 } // namespace
 
 std::string find_doubt(const table_view& view, const proto::NodeFiring& x,
@@ -66,7 +80,7 @@ std::optional<proto::RunEnd> find_end(const table_view& view,
     reports.push_back(x);
   for (auto& y : reports) {
     succeeded += y.state() == proto::SUCCEEDED ? 1 : 0;
-    failed += has_ended(y.state()) && y.state() != proto::SUCCEEDED ? 1 : 0;
+    failed += is_unsuccessful_firing(y) ? 1 : 0;
   }
   auto all = workers_for(trigger, workers_in(get_list_rows(view))).size();
   auto end
@@ -77,10 +91,16 @@ std::optional<proto::RunEnd> find_end(const table_view& view,
   out.set_key(x.key());
   out.set_flow(x.trigger());
   out.set_state(end == joint_end::succeeded ? proto::SUCCEEDED : proto::FAILED);
-  if (end == joint_end::succeeded)
+  out.set_trigger(x.trigger());
+  out.set_scheduled_ms(x.due_ms());
+  if (end == joint_end::succeeded) {
     set_result_from_note(out, x.note());
-  else
-    out.mutable_error()->set_message(x.note());
+    return out;
+  }
+  auto found = std::ranges::find_if(reports, is_unsuccessful_firing);
+  auto& guilty = found == reports.end() ? x : *found;
+  out.mutable_error()->set_message(guilty.note());
+  *out.mutable_cause() = cause_on_node(guilty);
   return out;
 }
 

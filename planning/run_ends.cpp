@@ -24,18 +24,28 @@ bool has_lost_result(const proto::RunEnd& x) {
   return x.error().code() == lost_code;
 }
 
-std::string render_end(const proto::RunEnd& x, const std::string& of) {
+std::string render_end(const proto::RunEnd& x, std::string_view prefix,
+                       const std::string& of) {
   auto is_lost = has_lost_result(x);
-  auto out = make_event_data({{"name", std::string{ended_prefix} + of},
+  auto out = make_event_data({{"name", std::string{prefix} + of},
                               {"run", x.id()},
                               {"key", x.key()},
                               {"state", std::string{state_name(x.state())}},
                               {"result", x.result()},
                               {"error", is_lost ? "" : x.error().message()}});
-  if (is_lost) {
+  auto add = [&out](const char* name, const std::string& text) {
     out.back() = ',';
-    out += make_event_data({{"result_lost", x.error().message()}}).substr(1);
+    out += make_event_data({{name, text}}).substr(1);
+  };
+  if (is_lost)
+    add("result_lost", x.error().message());
+  if (has_failed(x.state())) {
+    add("of", of);
+    add("cause", x.cause().text());
+    add("logs", x.cause().path());
   }
+  if (x.is_alert())
+    add("alert", "true");
   return out;
 }
 
@@ -47,8 +57,9 @@ void lose_result(proto::RunEnd& x, const std::string& why) {
   x.mutable_error()->set_message(why);
 }
 
-std::string data_of_end(const proto::RunEnd& x, const std::string& of) {
-  if (auto out = render_end(x, of); out.size() <= max_event_data)
+std::string data_of_end(const proto::RunEnd& x, const std::string& of,
+                        std::string_view prefix) {
+  if (auto out = render_end(x, prefix, of); out.size() <= max_event_data)
     return out;
   auto shorter = x;
   if (!x.result().empty())
@@ -56,12 +67,14 @@ std::string data_of_end(const proto::RunEnd& x, const std::string& of) {
   // Escapes make a text up to six times as long.
   auto& error = *shorter.mutable_error();
   error.set_message(clean_utf8(error.message(), max_end_note));
-  return render_end(shorter, of);
+  return render_end(shorter, prefix, of);
 }
 
 std::string note_of_end(const proto::RunEnd& x) {
   auto out = x.error().code().empty() ? x.result() : x.error().message();
-  if (has_lost_result(x))
+  if (has_failed(x.state()) && !x.cause().text().empty())
+    out = x.cause().text();
+  else if (has_lost_result(x))
     out.insert(0, lost_note);
   else if (x.result().size() > max_end_note)
     out.insert(0, std::string{lost_note}

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "proto/api.pb.h"
+#include "runtime/trigger/event_data.hpp"
 
 #include <string>
 
@@ -15,11 +16,13 @@ namespace coppice {
 /// "result_lost".
 void lose_result(proto::RunEnd& x, const std::string& why);
 
-/// Returns the data of the event `ended:OF`, within `max_event_data`.
-std::string data_of_end(const proto::RunEnd& x, const std::string& of);
+/// Returns the data of the event `ended:OF` or `failed:OF`, within
+/// `max_event_data`.
+std::string data_of_end(const proto::RunEnd& x, const std::string& of,
+                        std::string_view prefix = ended_prefix);
 
 /// Returns what a node records of a run that it started itself: its result or
-/// error, in at most 1,000 bytes.
+/// cause, in at most 1,000 bytes.
 std::string note_of_end(const proto::RunEnd& x);
 
 /// Restores the result of a run that succeeded from `note_of_end`.

@@ -6,11 +6,16 @@
 #include "planning/job_ends.hpp"
 #include "planning/run_ends.hpp"
 #include "runtime/progress/result_text.hpp"
+#include "runtime/task/cause.hpp"
+#include "runtime/task/task_state.hpp"
+#include "runtime/trigger/failed_events.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "runtime/utf8.hpp"
+#include "storage/query/cause_query.hpp"
 #include "storage/tables/formats.hpp"
 
 #include <optional>
+#include <tuple>
 #include <utility>
 
 namespace coppice {
@@ -64,7 +69,10 @@ run_proposals::make_end(uint32_t attempts,
                         const std::vector<uint32_t>& failed) const {
   if (run.cancel_requested()) {
     auto late = run.reason() == proto::TOTAL_TIMEOUT;
-    return end_as(late ? proto::TIMED_OUT : proto::CANCELLED, run.reason());
+    auto out = end_as(late ? proto::TIMED_OUT : proto::CANCELLED, run.reason());
+    if (late)
+      add_cause(failed, out);
+    return out;
   }
   auto jobs = parts_of(id, run);
   if (!failed.empty()) {
@@ -74,6 +82,7 @@ run_proposals::make_end(uint32_t attempts,
                   : " and " + std::to_string(others) + " more jobs failed";
     auto out = fail(proto::JOB_FAILED, "job_failed",
                     maker.job(failed.front()).name() + rest);
+    add_cause(failed, out);
     out.set_again(run.tries() + 1 < attempts);
     return out;
   }
@@ -96,6 +105,30 @@ run_proposals::make_end(uint32_t attempts,
                 "the result of the flow has more than 16 KiB");
   out.set_result(std::move(text.value()));
   return out;
+}
+
+void run_proposals::add_cause(const std::vector<uint32_t>& failed,
+                              proto::FinishCommand::Item& out) const {
+  auto jobs = parts_of(id, run);
+  auto is_late = out.outcome() == proto::TIMED_OUT;
+  // A timeout is about the jobs that it stopped, not about those that failed.
+  auto rank = [is_late](const proto::TaskRow& x) {
+    return std::tuple{has_failed(x.state()) == is_late, x.attempt() == 0,
+                      x.changed_ms()};
+  };
+  std::optional<std::pair<uint32_t, proto::TaskRow>> first;
+  for (auto job : failed)
+    if (auto row = get_task(view, jobs.at(job));
+        row && (!first || rank(*row) < rank(first->second)))
+      first = {job, std::move(*row)};
+  if (!first || (is_late && has_failed(first->second.state()))) {
+    out.mutable_cause()->set_text(describe_late_run(view, id, run));
+    return;
+  }
+  auto is_only = is_flow_of_task(maker.run().flow());
+  *out.mutable_cause() = cause_in_part(
+    {to_string(id), is_only ? "" : maker.job(first->first).name()},
+    find_any_cause(view, jobs.at(first->first), first->second));
 }
 
 proto::FinishCommand::Item run_proposals::end_as(proto::TaskState state,
@@ -132,6 +165,14 @@ run_proposals::describe(const proto::FinishCommand::Item& end) const {
   out.set_state(end.outcome());
   out.set_result(end.result());
   *out.mutable_error() = end.error();
+  *out.mutable_cause() = end.cause();
+  if (!end.has_cause() && end.outcome() != proto::SUCCEEDED)
+    out.mutable_cause()->set_text(end.error().message());
+  auto now = get_time(view);
+  out.set_began_ms(run.leased_ms() + now.date_ms - now.state_ms);
+  out.set_reason(end.reason());
+  out.set_is_nested(run.in_run());
+  out.set_is_alert(is_about_failure(spec.event()));
   if (!end.result_lost().empty())
     lose_result(out, end.result_lost());
   return out;

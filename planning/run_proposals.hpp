@@ -42,6 +42,10 @@ struct run_proposals {
   proto::FinishCommand::Item
   make_end(uint32_t attempts, const std::vector<uint32_t>& failed) const;
 
+  /// Adds the cause of the job that failed first, or that a timeout stopped.
+  void add_cause(const std::vector<uint32_t>& failed,
+                 proto::FinishCommand::Item& out) const;
+
   /// Ends the round with a given outcome.
   proto::FinishCommand::Item end_as(proto::TaskState state,
                                     proto::Reason why) const;

@@ -5,6 +5,8 @@
 
 #include "runtime/duration.hpp"
 #include "runtime/trigger/firing.hpp"
+#include "storage/rows/task_tables.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -223,6 +225,9 @@ void trigger_planner::plan(const table_view& view, const std::string& name,
     auto until = now - x.delay;
     x.rest = times_to_start(times.value(), trigger.schedule(), x.first, until);
     std::reverse(x.rest.begin(), x.rest.end());
+    if (x.rest.empty() && get_format(view) >= causes_format)
+      for (auto due : times.value().last(x.first - 1, until, 1))
+        desk_.missed(name, due);
     x.after
       = entry_for(times.value().next(std::max(until, x.first - 1)), x.delay);
   }

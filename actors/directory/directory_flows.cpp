@@ -10,6 +10,7 @@
 #include "runtime/group_name.hpp"
 #include "runtime/spelling.hpp"
 #include "storage/rows/definition_tables.hpp"
+#include "storage/rows/last_run_rows.hpp"
 
 #include <algorithm>
 #include <string>
@@ -20,12 +21,15 @@ namespace coppice {
 proto::Reply directory_state::flows(const proto::FlowsRequest& x) const {
   proto::Reply reply;
   auto& out = *reply.mutable_flows();
-  auto add = [&out](proto::DefinitionRow row) {
-    auto& item = *out.add_flows();
-    item.set_jobs(static_cast<uint32_t>(row.flow().jobs_size()));
-    *item.mutable_definition() = std::move(row);
-  };
   auto read = read_cluster([&](const table_view& view) {
+    auto add = [&](proto::DefinitionRow row) {
+      auto& item = *out.add_flows();
+      item.set_jobs(static_cast<uint32_t>(row.flow().jobs_size()));
+      if (auto last
+          = get_last_run(view, definition_kind::flow, row.flow().name()))
+        *item.mutable_last() = std::move(*last);
+      *item.mutable_definition() = std::move(row);
+    };
     flow_collector below{view};
     for (auto& flow : x.names())
       if (auto row = get_definition(view, definition_kind::flow, flow)) {

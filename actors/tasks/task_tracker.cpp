@@ -172,10 +172,13 @@ void task_tracker_state::give_up(const std::vector<verdict>& xs) {
   proto::FinishCommand ended;
   auto read = store->read([&](const table_view& view, uint64_t) {
     for (auto& [key, why] : xs)
-      if (auto* held = book.find(key))
-        *ended.add_items() = judgement(
+      if (auto* held = book.find(key)) {
+        auto& item = *ended.add_items() = judgement(
           key, *held, why,
           attempts_before(view, key.task, key.attempt, max_free_losses));
+        if (auto head = get_checkpoint(view, key.task))
+          add_checkpoint(*head, item);
+      }
   });
   if (!read)
     log::error("{} cannot read the attempts that it must give up: {}",

@@ -162,6 +162,11 @@ struct task_tracker_state {
 
   caf::result<proto::Reply> read_log(proto::LogRequest& x);
 
+  /// Answers with the end of the output, as its node last reported it, or with
+  /// *otherwise* if that is not known.
+  proto::Reply kept_output_or(const task_id& id, const proto::LogRequest& x,
+                              proto::Reply otherwise) const;
+
   // -- parts: leases and clocks -----------------------------------------------
 
   /// Waits for *who* to confirm a lease that is in the book.

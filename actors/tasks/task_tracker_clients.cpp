@@ -179,40 +179,6 @@ proto::Reply task_tracker_state::nodes() {
   });
 }
 
-caf::result<proto::Reply> task_tracker_state::read_log(proto::LogRequest& x) {
-  auto id = parse_task_id(x.id());
-  if (!id)
-    return refusal(id.error());
-  std::string node;
-  auto found = read_tables(
-    *store, [&](const table_view& view, proto::Reply&) -> result<> {
-      auto where = locate_attempt(view, id.value(), x.attempt());
-      if (!where)
-        return where.error();
-      x.set_attempt(where.value().first);
-      node = where.value().second;
-      return ok();
-    });
-  if (found.has_error())
-    return found;
-  auto w = workers.find(node);
-  if (w == workers.end() || !w->second.connected)
-    return refusal(ec::unreachable,
-                   "the output of attempt " + std::to_string(x.attempt())
-                     + " is on node " + node + ", which is not connected");
-  auto promise = self->make_response_promise<proto::Reply>();
-  self->request(w->second.handle, options.log_timeout, std::move(x))
-    .then(
-      [promise](proto::Reply& reply) mutable {
-        promise.deliver(std::move(reply));
-      },
-      [promise, node](caf::error&) mutable {
-        promise.deliver(refusal(ec::deadline_exceeded,
-                                "node " + node + " did not answer in time"));
-      });
-  return promise;
-}
-
 // -- changes ------------------------------------------------------------------
 
 caf::result<proto::Reply> task_tracker_state::change(proto::Command x,

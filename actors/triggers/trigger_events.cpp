@@ -6,7 +6,7 @@
 #include "actors/tasks/task_reads.hpp"
 #include "actors/triggers/trigger_scheduler.hpp"
 #include "planning/cluster_start.hpp"
-#include "planning/run_ends.hpp"
+#include "planning/end_news.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/task/task_state.hpp"
 #include "runtime/trigger/event_data.hpp"
@@ -28,18 +28,6 @@ constexpr uint64_t max_unhandled = 5'000;
 constexpr size_t longest_text = 1'000;
 
 constexpr size_t longest_key = 256;
-
-/// Returns the event that tells triggers about the end of a run.
-proto::NoteCommand to_note(const proto::RunEnd& x, const std::string& of) {
-  proto::NoteCommand out;
-  out.set_name(std::string{ended_prefix} + of);
-  auto& which = x.id().empty() ? x.key() : x.id();
-  out.set_text(of + " " + which
-               + " has ended: " + std::string{state_name(x.state())});
-  out.set_data(data_of_end(x, of));
-  out.set_key(of + " " + which + "/" + std::to_string(x.round()));
-  return out;
-}
 
 } // namespace
 
@@ -90,30 +78,36 @@ trigger_scheduler_state::on_ended(const proto::EndedRequest& x) {
 
 void trigger_scheduler_state::tell_ends(const proto::EndedRequest& x,
                                         const reply_handler& f) {
-  std::vector<proto::NoteCommand> notes;
-  for (auto& run : x.runs()) {
-    if (run.state() == proto::SKIPPED)
-      continue; // It never started.
-    std::set<std::string> names{run.flow()};
-    if (!run.trigger().empty())
-      names.insert(run.trigger());
-    for (auto& of : names)
-      if (is_awaited(std::string{ended_prefix} + of))
-        notes.push_back(to_note(run, of));
-  }
-  proto::Reply done;
-  done.mutable_ended();
-  if (notes.empty())
-    return f(done);
-  auto open = std::make_shared<size_t>(notes.size());
-  auto all = std::make_shared<proto::Reply>(std::move(done));
-  for (auto& note : notes)
-    emit(std::move(note), [f, open, all](const proto::Reply& y) {
-      if (y.has_error())
-        *all = y;
-      if (--*open == 0)
-        f(*all);
-    });
+  auto planned = store->read([&](const table_view& view, uint64_t) {
+    return plan_end_news(view, x, [this](auto& y) { return is_awaited(y); });
+  });
+  if (!planned)
+    return f(refusal(planned.error()));
+  auto& [events, last_runs] = planned.value();
+  auto open = std::make_shared<size_t>(events.size() + 1);
+  auto all = std::make_shared<proto::Reply>();
+  all->mutable_ended();
+  auto one_done = [f, open, all](const proto::Reply& y) {
+    if (y.has_error())
+      *all = y;
+    if (--*open == 0)
+      f(*all);
+  };
+  for (auto& note : events)
+    emit(std::move(note), one_done);
+  if (last_runs.last_runs().empty())
+    return one_done({});
+  proto::Command command;
+  *command.mutable_definition() = std::move(last_runs);
+  self->request(replicator, caf::infinite, std::move(command))
+    .then(
+      [one_done](const proto::Outcome& outcome) {
+        one_done(outcome.has_error() ? refusal(to_error(outcome.error()))
+                                     : proto::Reply{});
+      },
+      [one_done](const caf::error& why) {
+        one_done(refusal(to_error(unknown_outcome(why))));
+      });
 }
 
 void trigger_scheduler_state::emit(proto::NoteCommand x, reply_handler f) {

@@ -10,6 +10,7 @@
 #include "runtime/trigger/event_data.hpp"
 #include "storage/rows/node_list_rows.hpp"
 #include "storage/rows/task_tables.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <memory>
@@ -163,6 +164,12 @@ trigger_scheduler_state::take_firings(const proto::FollowRequest& x) {
   return promise;
 }
 
+bool trigger_scheduler_state::is_end_needed(const table_view& view,
+                                            const std::string& trigger) const {
+  return get_format(view) >= causes_format
+         || is_awaited(std::string{ended_prefix} + trigger);
+}
+
 void trigger_scheduler_state::conclude(const proto::FollowRequest& x,
                                        const reply_handler& f) {
   proto::EndedRequest ends;
@@ -170,7 +177,7 @@ void trigger_scheduler_state::conclude(const proto::FollowRequest& x,
   auto told = std::make_shared<proto::Command>();
   auto read = store->read([&](const table_view& view, uint64_t) {
     for (auto& firing : x.firings())
-      if (is_awaited(std::string{ended_prefix} + firing.trigger()))
+      if (is_end_needed(view, firing.trigger()))
         if (auto end = find_end(view, firing);
             end && room.take(firing.ByteSizeLong())) {
           *ends.add_runs() = std::move(*end);
@@ -200,7 +207,7 @@ void trigger_scheduler_state::review_ends() {
   proto::FollowRequest all;
   auto read = store->read([&](const table_view& view, uint64_t) {
     for (auto& [trigger, unused] : planner.triggers().all())
-      if (is_awaited(std::string{ended_prefix} + trigger))
+      if (is_end_needed(view, trigger))
         for (auto& firing : find_untold(view, trigger))
           *all.add_firings() = std::move(firing);
   });

@@ -11,7 +11,9 @@
 #include "runtime/flow/flow_start.hpp"
 #include "runtime/trigger/event_data.hpp"
 #include "runtime/trigger/firing.hpp"
+#include "runtime/trigger/last_run_concern.hpp"
 #include "runtime/trigger/trigger_answers.hpp"
+#include "storage/rows/last_run_rows.hpp"
 #include "storage/rows/node_list_rows.hpp"
 
 #include <algorithm>
@@ -28,6 +30,8 @@ constexpr size_t max_listed_bytes = size_t{16} << 20;
 
 constexpr uint32_t usual_firings = 20;
 
+constexpr size_t most_failed_triggers = 200;
+
 /// Adds a trigger to a reply, and when it is due next.
 void describe(proto::DefinitionRow row, const due_list::entry* known,
               proto::TriggersReply& out) {
@@ -40,15 +44,18 @@ void describe(proto::DefinitionRow row, const due_list::entry* known,
     x.set_next_ms(known->wake * 1'000);
 }
 
-/// Adds what is wrong with a trigger, and when nodes start it next.
+/// Adds the last run of a trigger, what is wrong with it, and when nodes start
+/// it next.
 /// @param node Name of this node.
 void add_outlook(const table_view& view, const trigger_troubles& troubles,
                  const std::vector<known_worker>& workers,
                  const std::string& node, int64_t now,
                  proto::TriggersReply::Item& x) {
+  auto trigger = trigger_in(x.definition());
+  if (auto last = get_last_run(view, definition_kind::trigger, trigger.name()))
+    *x.mutable_last() = std::move(*last);
   if (x.definition().paused())
     return;
-  auto trigger = trigger_in(x.definition());
   x.set_trouble(troubles.describe(trigger.name(), now));
   if (!is_for_nodes(trigger)) {
     // That is the time of its next try.
@@ -66,6 +73,30 @@ void add_outlook(const table_view& view, const trigger_troubles& troubles,
     x.set_trouble("has no known next time: " + times.error().message);
   if (auto next = times ? times.value().next(now - delay) : std::nullopt)
     x.set_next_ms((*next + delay) * 1'000);
+}
+
+/// Names the triggers whose last run failed or was missed, unless they are
+/// paused.
+void add_failed_triggers(const table_view& view, int64_t now,
+                         proto::TriggersReply& out) {
+  size_t count = 0;
+  for_each_last_firing(view, [&](const proto::LastRun& x) {
+    auto row
+      = needs_attention(x) ? get_trigger(view, x.trigger()) : std::nullopt;
+    if (!row || row->paused() || ++count > most_failed_triggers)
+      return;
+    auto zone = time_zone::find(trigger_in(*row).schedule().zone());
+    *out.add_concerns() = concern_of(x, zone ? zone.value() : time_zone{}, now);
+  });
+  if (count <= most_failed_triggers)
+    return;
+  auto& rest = *out.add_concerns();
+  rest.set_weight(proto::Concern::WARNING);
+  rest.set_text("the last run of "
+                + std::to_string(count - most_failed_triggers)
+                + " more triggers failed or was missed");
+  rest.set_hint("coppice trigger list");
+  rest.set_about("/v1/triggers");
 }
 
 } // namespace
@@ -194,8 +225,10 @@ trigger_scheduler_state::list(const proto::TriggersRequest& x) const {
       auto limit
         = x.limit() == 0 ? max_listed : std::min(x.limit(), max_listed);
       auto next = all.all().upper_bound(x.after());
-      if (x.after().empty())
+      if (x.after().empty()) {
         planner.troubles().add_concerns(now(), out);
+        add_failed_triggers(view, now(), out);
+      }
       batch_room room{{limit, max_listed_bytes}};
       for (; next != all.all().end() && !room.is_full(); ++next) {
         if (auto row = get_trigger(view, next->first)) {

@@ -154,7 +154,7 @@ struct trigger_scheduler_state {
   /// Checks that all triggers that wait for an event have room for it.
   result<> check_backlogs(const std::string& event) const;
 
-  /// Notifies triggers that wait for the end of these runs.
+  /// Records the end of these runs, and notifies triggers that wait for it.
   /// @param f Called once, when that is durable.
   void tell_ends(const proto::EndedRequest& x, const reply_handler& f);
 
@@ -190,6 +190,9 @@ struct trigger_scheduler_state {
 
   /// Handles what a node reports about triggers there.
   caf::result<proto::Reply> take_firings(const proto::FollowRequest& x);
+
+  /// Returns whether anything is written when a trigger has ended on its nodes.
+  bool is_end_needed(const table_view& view, const std::string& trigger) const;
 
   /// Announces triggers that have ended on enough nodes.
   void conclude(const proto::FollowRequest& x, const reply_handler& f);

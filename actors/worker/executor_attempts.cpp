@@ -56,12 +56,16 @@ void executor_state::on_run_event(run_event& x) {
     return;
   if (auto* started = std::get_if<run_started>(&x.what)) {
     i->second.has_started = true;
-    table.started(x.key, started->at_ms);
+    table.started(x.key, started->at_ms, i->second.resumed_bytes);
     schedule_flush();
   } else if (auto* further = std::get_if<run_progressed>(&x.what)) {
     table.progress(x.key, std::move(further->progress));
   } else if (auto* saving = std::get_if<run_checkpoint>(&x.what)) {
     save_checkpoint(i, std::move(*saving));
+  } else if (auto* wrote = std::get_if<run_wrote>(&x.what)) {
+    table.wrote(x.key, std::move(wrote->output));
+  } else if (auto* unsaved = std::get_if<run_unsaved>(&x.what)) {
+    table.checkpoint_refused(x.key, unsaved->why);
   } else if (auto* over = std::get_if<run_ended>(&x.what)) {
     // Only managers that let commands be adopted understand such an offer.
     if (i->second.adoptable)

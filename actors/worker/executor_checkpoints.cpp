@@ -174,6 +174,7 @@ void executor_state::checkpoint_done(attempt_map::iterator i,
                                      const result<>& outcome) {
   auto& [key, x] = *i;
   x.upload.reset();
+  table.checkpoint_refused(key, outcome ? "" : outcome.error().message);
   if (!outcome)
     log::warn("{} cannot save a checkpoint of {}: {}", label(), to_string(key),
               outcome.error().message);

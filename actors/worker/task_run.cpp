@@ -4,6 +4,7 @@
 #include "actors/worker/task_run.hpp"
 
 #include "actors/replies.hpp"
+#include "actors/worker/output_watch.hpp"
 #include "actors/worker/task_run_log.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/progress/progress_tree.hpp"
@@ -75,7 +76,8 @@ public:
     : shared_(std::move(shared)),
       observer_(std::move(observer)),
       start_(std::move(start)),
-      log_(start_.log_file, start_.output) {}
+      log_(start_.log_file, start_.output),
+      output_(start_.log_file) {}
 
   // -- the attempt ------------------------------------------------------------
 
@@ -145,6 +147,8 @@ public:
 
   void log(std::string_view line) override {
     log_.write(line);
+    has_logged_ = true;
+    tell_output();
   }
 
   bool sleep_for(std::chrono::nanoseconds pause) override {
@@ -168,12 +172,23 @@ public:
     held_back_ = false;
     told_at_ = std::chrono::steady_clock::now();
     say(run_progressed{tree_.to_proto(changed_ms_)});
+    tell_output();
+  }
+
+  void tell_last_output() {
+    say(run_wrote{output_.read()});
   }
 
 private:
   /// @pre `shared_->mutex` is locked.
   bool has_to_stop() const {
     return shared_->cancelled || (start_.lease && start_.lease->is_over());
+  }
+
+  void tell_output() {
+    if (auto news = has_logged_ ? output_.news(std::chrono::steady_clock::now())
+                                : std::nullopt)
+      say(run_wrote{std::move(*news)});
   }
 
   void set_stage(std::string_view path, std::optional<double> weight,
@@ -199,6 +214,8 @@ private:
   run_observer observer_;
   run_start start_;
   task_log log_;
+  output_watch output_;
+  bool has_logged_ = false;
   progress_tree tree_;
   int64_t changed_ms_ = 0;
   bool held_back_ = false;
@@ -236,6 +253,8 @@ run_starter function_starter(caf::actor_system& sys, std::string kind,
       context.say(run_started{wall_clock_ms()});
       auto end = call(function, context);
       context.flush();
+      if (end.outcome() != proto::SUCCEEDED || context.cancelled())
+        context.tell_last_output();
       context.say(run_ended{std::move(end)});
     };
     try {

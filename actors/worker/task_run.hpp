@@ -48,6 +48,16 @@ struct run_checkpoint {
   proto::Progress progress;
 };
 
+/// The attempt has written more output.
+struct run_wrote {
+  proto::OutputEnd output;
+};
+
+/// A checkpoint of the attempt could not be read.
+struct run_unsaved {
+  std::string why;
+};
+
 /// The attempt has ended, and nothing of it runs.
 struct run_ended {
   proto::FinishCommand::Item end;
@@ -56,7 +66,9 @@ struct run_ended {
 /// What an attempt reports to the EXECUTOR.
 struct run_event {
   attempt_key key;
-  std::variant<run_started, run_progressed, run_checkpoint, run_ended> what;
+  std::variant<run_started, run_progressed, run_checkpoint, run_wrote,
+               run_unsaved, run_ended>
+    what;
 };
 
 /// The EXECUTOR, as an attempt sees it.

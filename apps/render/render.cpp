@@ -215,7 +215,8 @@ std::string render_standing(const proto::Task& x, unix_ms now) {
     result += ", being cancelled";
   // For a live attempt, the reason is that of the previous one.
   auto live = x.state() == proto::LEASED || x.state() == proto::RUNNING;
-  if (auto why = reason_text(x.reason()); !live && !why.empty())
+  if (auto why = reason_text(x.reason());
+      !live && !why.empty() && x.cause().empty())
     result += " (" + why + ")";
   return result;
 }
@@ -230,7 +231,8 @@ std::string render_tasks(const std::vector<proto::Task>& xs, unix_ms now) {
          : shown_state(x),
        std::to_string(x.attempt()), render_percent(percent_of(x)),
        render_age(x.submitted_ms(), now), x.node(),
-       clip(printable(x.progress().message()), 40),
+       x.cause().empty() ? clip(printable(x.progress().message()), 40)
+                         : clip(printable(x.cause()), 120),
        clip(
          printable(x.name().empty() || x.has_piece() ? x.command() : x.name()),
          40)});

@@ -3,6 +3,7 @@
 
 #include "apps/render/render_flow.hpp"
 
+#include "apps/render/render_outcomes.hpp"
 #include "apps/render/text.hpp"
 #include "runtime/flow/flow_plan.hpp"
 #include "runtime/flow/flow_start.hpp"
@@ -145,6 +146,8 @@ bool is_live(const proto::Task& x) {
 
 /// Explains the state of a job.
 std::string note_of(const proto::Task& x, const job_tree& tree, size_t at) {
+  if (!x.cause().empty())
+    return x.cause();
   if (x.has_error())
     return render_error(x.error());
   if (x.state() == proto::SUCCEEDED)
@@ -170,7 +173,7 @@ std::vector<std::string> row_of(const proto::Task& x, const std::string& name,
   auto end = has_ended(x.state()) ? x.changed_ms() : now;
   return {name, state_name(x.state()), done,
           has_run ? render_duration(end - x.began_ms()) : "",
-          clip(printable(note), longest_note)};
+          x.cause().empty() ? clip(printable(note), longest_note) : note};
 }
 
 /// Counts the jobs that are not shown.
@@ -201,13 +204,19 @@ std::string what_it_runs(const proto::FlowJob& x) {
 
 std::string render_flows(const proto::FlowsReply& x, unix_ms now) {
   std::vector<std::vector<std::string>> rows;
+  std::string failures;
   for (auto& item : x.flows()) {
     auto& row = item.definition();
     rows.push_back({row.flow().name(), std::to_string(item.jobs()),
                     std::to_string(row.revision()),
                     render_age(row.changed_ms(), now) + " ago"});
+    add_last_run(item.last(), rows.back());
+    failures += render_last_failure(row.flow().name(), item.last());
   }
-  return render_table({"FLOW", "JOBS", "REVISION", "CHANGED"}, rows);
+  return render_table(
+           {"FLOW", "JOBS", "REVISION", "CHANGED", "LAST", "ENDED", "TOOK"},
+           rows, {"CHANGED", "REVISION"})
+         + (failures.empty() ? "" : "\n" + failures);
 }
 
 std::string render_flow(const proto::DefinitionRow& x, unix_ms now) {
@@ -242,13 +251,14 @@ std::string render_run(const proto::Task& run,
   auto ended
     = run.jobs().succeeded() + run.jobs().failed() + run.jobs().skipped();
   auto percent = percent_of(run);
-  auto out = printable(run.product() + "/" + run.name()) + " " + run.id() + "  "
-             + render_standing(run, now) + " for "
-             + render_duration(end - begin)
-             + parameters_text(run.spec().flow().parameters()) + "\n"
-             + render_bar(percent, 22) + " " + render_percent(percent) + "  "
-             + std::to_string(ended) + " of " + std::to_string(jobs.size())
-             + " jobs have ended\n\n";
+  auto out
+    = printable(run.product() + "/" + run.name()) + " " + run.id() + "  "
+      + render_standing(run, now) + " for " + render_duration(end - begin)
+      + parameters_text(run.spec().flow().parameters()) + "\n"
+      + render_bar(percent, 22) + " " + render_percent(percent) + "  "
+      + std::to_string(ended) + " of " + std::to_string(jobs.size())
+      + " jobs have ended\n"
+      + (run.cause().empty() ? "" : printable(run.cause()) + "\n") + "\n";
   auto tree = tree_of(jobs);
   std::vector<std::vector<std::string>> rows;
   std::map<std::string, size_t> left;

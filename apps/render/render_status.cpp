@@ -26,7 +26,7 @@ const char* mark(proto::Concern::Weight x) {
 std::string render_concern(const proto::Concern& x, unix_ms now,
                            size_t columns) {
   auto text = printable(x.text());
-  if (x.since_ms() > 0)
+  if (x.since_ms() > 0 && !x.is_dated())
     text += ", for " + render_age(x.since_ms(), now);
   auto out = wrapped(text, columns, 3);
   out.replace(0, 3, mark(x.weight()));
@@ -75,8 +75,8 @@ std::string render_status(const proto::Status& x, unix_ms now, size_t columns) {
            "hours.\n";
   else
     out += render_work(x) + "What has ended counts for 24 hours.\n";
-  if (std::any_of(x.work().begin(), x.work().end(), fails))
-    out += "Which tasks failed: coppice tasks --state failed --since 24h\n";
+  if (x.has_failures() || std::any_of(x.work().begin(), x.work().end(), fails))
+    out += "Which tasks failed: coppice tasks --failed --since 24h\n";
   if (x.sleeping() > 0)
     out += std::to_string(x.sleeping())
            + " more are paused or wait for their time.\n";

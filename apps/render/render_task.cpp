@@ -53,7 +53,20 @@ void add_progress(page& out, const proto::Task& x) {
   add_stages(out, x.progress().stages(), 0);
 }
 
+void add_checkpoint(page& out, const proto::Task& x, unix_ms now) {
+  if (auto& saved = x.checkpoint(); x.has_checkpoint())
+    out.add("checkpoint", render_bytes(saved.size_bytes()) + ", saved "
+                            + render_age(saved.saved_ms(), now)
+                            + " ago by attempt "
+                            + std::to_string(saved.attempt()));
+  if (!x.checkpoint_refused().empty())
+    out.add("checkpoint", "the last was refused: " + x.checkpoint_refused());
+}
+
 void add_outcome(page& out, const proto::Task& x) {
+  out.add("cause", x.cause());
+  if (!x.cause_path().empty())
+    out.add("output", "coppice logs " + x.cause_path());
   if (x.has_error())
     out.add("error", render_error(x.error()));
   if (x.exit_status() != 0)
@@ -73,7 +86,9 @@ void add_spec(page& out, const proto::TaskSpec& x) {
 
 std::string attempt_outcome(const proto::Attempt& x) {
   std::string result = state_name(x.outcome());
-  if (auto why = reason_text(x.reason()); !why.empty())
+  // That may have been the timeout of its run.
+  if (auto why = reason_text(x.reason());
+      !why.empty() && x.reason() != proto::CANCEL_REQUESTED)
     result += ", " + why;
   return result;
 }
@@ -92,16 +107,28 @@ std::string memory_text(const proto::Attempt& x) {
          + (x.out_of_memory() ? ", too little" : "");
 }
 
+std::string attempt_error(const proto::Attempt& x) {
+  if (x.has_cause())
+    return x.cause().text();
+  auto out = render_error(x.error());
+  if (!out.empty() && !x.output().line().empty())
+    out += ": " + x.output().line();
+  if (!x.checkpoint_refused().empty())
+    out += (out.empty() ? "" : "; ") + std::string{"checkpoint refused: "}
+           + x.checkpoint_refused();
+  return out;
+}
+
 std::string attempts_table(const proto::Task& x, unix_ms now) {
   std::vector<std::vector<std::string>> rows;
   for (auto& a : x.attempts()) {
     auto begin = a.started_ms() != 0 ? a.started_ms() : a.leased_ms();
     auto end = a.ended_ms() != 0 ? a.ended_ms() : now;
-    rows.push_back(
-      {std::to_string(a.number()), a.node(), std::to_string(a.incarnation()),
-       attempt_outcome(a), render_age(begin, now) + " ago",
-       render_duration(end - begin), resumed_text(a), memory_text(a),
-       a.has_error() ? render_error(a.error()) : ""});
+    rows.push_back({std::to_string(a.number()), a.node(),
+                    std::to_string(a.incarnation()), attempt_outcome(a),
+                    render_age(begin, now) + " ago",
+                    render_duration(end - begin), resumed_text(a),
+                    memory_text(a), attempt_error(a)});
   }
   return render_table({"ATTEMPT", "NODE", "INCARNATION", "OUTCOME", "BEGAN",
                        "TOOK", "RESUMED", "MEMORY", "ERROR"},
@@ -128,6 +155,7 @@ std::string render_task(const proto::Task& x, unix_ms now) {
   out.add(has_ended(x.state()) ? "ended" : "changed",
           render_age(x.changed_ms(), now) + " ago");
   add_progress(out, x);
+  add_checkpoint(out, x, now);
   add_outcome(out, x);
   if (x.has_spec())
     add_spec(out, x.spec());

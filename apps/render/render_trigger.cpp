@@ -3,6 +3,7 @@
 
 #include "apps/render/render_trigger.hpp"
 
+#include "apps/render/render_outcomes.hpp"
 #include "apps/render/text.hpp"
 #include "runtime/duration.hpp"
 #include "runtime/trigger/firing.hpp"
@@ -49,7 +50,8 @@ std::string duration_text(const google::protobuf::Duration& x) {
   return ms.count() == 0 ? "" : format_duration(ms);
 }
 
-std::string joined(const google::protobuf::RepeatedPtrField<std::string>& xs) {
+std::string
+with_commas(const google::protobuf::RepeatedPtrField<std::string>& xs) {
   std::string out;
   for (auto& x : xs)
     out += (out.empty() ? "" : ", ") + x;
@@ -91,16 +93,16 @@ std::string render_node_firings(const proto::FiringsReply& x) {
 } // namespace
 
 std::string schedule_text(const proto::Schedule& x) {
-  auto out = joined(x.cron());
+  auto out = with_commas(x.cron());
   auto add = [&out](const std::string& text) {
     if (!text.empty())
       out += (out.empty() ? "" : ", ") + text;
   };
   if (x.has_every())
     add("every " + duration_text(x.every()));
-  add(joined(x.at()));
+  add(with_commas(x.at()));
   if (!x.on().empty())
-    add("on " + joined(x.on()));
+    add("on " + with_commas(x.on()));
   return out + (x.zone().empty() ? "" : "  " + x.zone());
 }
 
@@ -112,11 +114,16 @@ std::string render_triggers(const proto::TriggersReply& x, unix_ms now) {
     if (!item.trouble().empty())
       troubles
         += printable("!  " + trigger.name() + " " + item.trouble()) + "\n";
+    troubles += render_last_failure(trigger.name(), item.last());
     rows.push_back({trigger.name(), schedule_text(trigger.schedule()),
-                    next_text(item, now),
-                    clip(printable(action_text(trigger)), longest_action)});
+                    next_text(item, now)});
+    add_last_run(item.last(), rows.back());
+    rows.back().push_back(
+      clip(printable(action_text(trigger)), longest_action));
   }
-  return render_table({"TRIGGER", "WHEN", "NEXT", "STARTS"}, rows)
+  return render_table(
+           {"TRIGGER", "WHEN", "NEXT", "LAST", "ENDED", "TOOK", "STARTS"}, rows,
+           {"TOOK", "STARTS"})
          + (troubles.empty() ? "" : "\n" + troubles);
 }
 
@@ -135,15 +142,15 @@ std::string render_trigger(const proto::TriggersReply::Item& x, unix_ms now) {
          + render_age(row.changed_ms(), now) + " ago\n\n"
          + line("when   ", schedule_text(rules))
          + line("next   ", next_text(x, now)) + line("trouble", x.trouble())
-         + line("if     ", joined(rules.when()))
+         + line("if     ", with_commas(rules.when()))
          + line("starts ", action_text(trigger))
          + line("source ", trigger.source())
          + line("node   ", trigger.task().node())
          + line("where  ", rules.where())
-         + line("label  ", joined(rules.labels()))
+         + line("label  ", with_commas(rules.labels()))
          + line("needs  ", word(shares, rules.needs()))
          + line("ends   ", word(shares, rules.complete()))
-         + line("except ", joined(rules.except()))
+         + line("except ", with_commas(rules.except()))
          + line("jitter ", duration_text(rules.jitter()))
          + line("missed ", word(missed, rules.missed()))
          + line("within ", duration_text(rules.within()))
@@ -172,9 +179,11 @@ std::string render_firings(const proto::FiringsReply& x, unix_ms now) {
                 : run.queued()                    ? run.progress().message()
                 : run.state() == proto::SUCCEEDED ? run.result()
                                                   : reason_text(run.reason());
-    rows.push_back({item.due(), state,
-                    has_run ? render_duration(end - run.submitted_ms()) : "",
-                    run.id(), clip(printable(note), longest_trigger_note)});
+    rows.push_back(
+      {item.due(), state,
+       has_run ? render_duration(end - run.submitted_ms()) : "", run.id(),
+       run.cause().empty() ? clip(printable(note), longest_trigger_note)
+                           : run.cause()});
   }
   return render_table({"DUE", "STATE", "TOOK", "RUN", "NOTE"}, rows);
 }

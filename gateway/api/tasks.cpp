@@ -95,6 +95,11 @@ result<proto::Request> ask_list(const call& x) {
       return state.error();
     list.add_states(state.value());
   }
+  auto failed = flag(x, "failed");
+  if (!failed)
+    return failed.error();
+  if (auto okay = failed.value() ? select_failed(list) : ok(); !okay)
+    return error{ec::invalid_argument, "'failed' " + okay.error().message};
   return request;
 }
 
@@ -325,9 +330,9 @@ void add_task_routes(std::vector<route>& xs) {
   };
   add("GET", "/v1/tasks", "listTasks", question{ask_tasks, answer_tasks})
     .parameters
-    = {{"product"}, {"state", true}, {"after"}, {"limit"},   {"stale"},
-       {"newest"},  {"since"},       {"of"},    {"afterMs"}, {"flow"},
-       {"kind"},    {"node"},        {"text"},  {"id", true}};
+    = {{"product"}, {"state", true}, {"after"}, {"limit"},    {"stale"},
+       {"newest"},  {"since"},       {"of"},    {"afterMs"},  {"flow"},
+       {"kind"},    {"node"},        {"text"},  {"id", true}, {"failed"}};
   add("GET", "/v1/tasks/counts", "countTasks",
       question{ask_counts, answer_counts});
   add("POST", "/v1/tasks/cancel", "cancelTasks",

@@ -209,6 +209,14 @@ std::vector<std::string> explain_state(const proto::Task& x, int64_t now_ms) {
         out.push_back("this version of Coppice does not know its state");
         break;
       }
+      if (!x.cause().empty()) {
+        out.push_back(std::string{"it "}
+                      + (x.state() == proto::CANCELLED ? "was " : "")
+                      + state_name(x.state()) + ": " + x.cause());
+        if (!x.cause_path().empty())
+          out.push_back("its output: coppice logs " + x.cause_path());
+        break;
+      }
       out.push_back(
         std::string{"it has ended: "} + describe(x.reason())
         + (x.error().message().empty() ? "" : ": " + x.error().message()));

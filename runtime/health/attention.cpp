@@ -36,6 +36,10 @@ public:
     x.set_about(std::move(about));
   }
 
+  void add(proto::Concern x) {
+    all_.push_back(std::move(x));
+  }
+
   std::vector<proto::Concern> sorted() && {
     std::stable_sort(all_.begin(), all_.end(), [](auto& x, auto& y) {
       return std::pair{-x.weight(), x.since_ms()}
@@ -299,7 +303,7 @@ std::vector<proto::Concern> attention(const cluster_look& x) {
   look_at_regenerations(x, out);
   look_at_work(x, out);
   for (auto& y : x.triggers)
-    out.add(y.weight(), y.since_ms(), y.text(), y.hint(), y.about());
+    out.add(y);
   return std::move(out).sorted();
 }
 

@@ -3,6 +3,8 @@
 
 #include "runtime/health/survey.hpp"
 
+#include "runtime/request/request_rules.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -18,6 +20,9 @@ constexpr size_t most_reasons = 100;
 
 /// Number of events in which to look for starts of nodes.
 constexpr uint32_t most_events = 300;
+
+/// As long as ended tasks are counted.
+constexpr int64_t failure_life_ms = 24 * int64_t{3'600'000};
 
 } // namespace
 
@@ -65,6 +70,9 @@ void survey::take(const proto::Request& asked, const proto::Reply& said) {
       return ask_for_reasons();
     case proto::Reply::kTriggers:
       return take_triggers(said.triggers());
+    case proto::Reply::kList:
+      has_failures_ = !said.list().tasks().empty();
+      return;
     case proto::Reply::kExplain:
       if (said.explain().stuck() && said.explain().lines_size() > 0)
         look_.reasons[asked.explain().id()] = said.explain().lines(0);
@@ -87,6 +95,10 @@ void survey::ask_about_cluster() {
   // All kinds, because to choose some the leader reads every event it has.
   open_.emplace_back().mutable_events()->set_limit(most_events);
   open_.emplace_back().mutable_counts();
+  auto& failed = *open_.emplace_back().mutable_list();
+  static_cast<void>(select_failed(failed));
+  failed.set_max_age_ms(failure_life_ms);
+  failed.set_limit(1);
   // The first page has the concerns of all.
   open_.emplace_back().mutable_triggers()->set_limit(with_triggers_ ? 0 : 1);
 }
@@ -128,6 +140,7 @@ proto::Status survey::status() const {
     concern.set_text(x);
   }
   *out.mutable_work() = look_.counts.items();
+  out.set_has_failures(has_failures_);
   out.set_sleeping(look_.counts.sleeping());
   for (auto& x : next_)
     *out.add_next() = x;

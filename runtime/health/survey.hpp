@@ -55,6 +55,8 @@ private:
 
   bool with_triggers_;
 
+  bool has_failures_ = false;
+
   std::vector<proto::Request> open_;
 
   std::vector<proto::Status::Firing> next_;

@@ -114,4 +114,21 @@ uint32_t page_limit(const proto::ListRequest& x) {
                         : std::min(x.limit(), max_page_tasks);
 }
 
+result<> select_failed(proto::ListRequest& x) {
+  auto is_by_id = !x.after().empty() && x.after_ms() == 0 && x.of().empty();
+  if (!x.states().empty() || is_by_id)
+    return error{ec::invalid_argument,
+                 std::string{"cannot be combined with "}
+                   + (is_by_id ? "'after' alone: it lists by time"
+                               : "'state': it selects the states itself")};
+  x.add_states(proto::FAILED);
+  x.add_states(proto::TIMED_OUT);
+  // Parts keep their own order.
+  if (x.of().empty()) {
+    x.set_newest_first(true);
+    x.set_by_end(true);
+  }
+  return ok();
+}
+
 } // namespace coppice

@@ -48,4 +48,9 @@ bool was_untouched(const proto::Request& x, const error& why);
 /// Returns the maximum number of tasks in the answer to *x*.
 uint32_t page_limit(const proto::ListRequest& x);
 
+/// Makes *x* ask for the tasks that failed or timed out, the latest end first.
+/// Older managers order them by their submit instead.
+/// @returns A clause that says with what that cannot be combined.
+result<> select_failed(proto::ListRequest& x);
+
 } // namespace coppice

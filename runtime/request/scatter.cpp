@@ -116,7 +116,9 @@ task_id id_of(const std::string& text) {
 
 /// Returns the date that a list is ordered by. Runs of a trigger are ordered by
 /// when they were due.
-int64_t date_of(const proto::Task& x) {
+int64_t date_of(const proto::Task& x, bool by_end) {
+  if (by_end)
+    return x.changed_ms();
   return x.scheduled_ms() > 0 ? x.scheduled_ms() : x.submitted_ms();
 }
 
@@ -219,13 +221,16 @@ proto::Reply merge_lists(std::vector<proto::Reply> answers, uint32_t limit,
   std::optional<submission> end;
   std::vector<std::pair<submission, proto::Task*>> tasks;
   out.set_newest_first(newest_first);
+  out.set_by_end(!answers.empty() && std::ranges::all_of(answers, [](auto& x) {
+    return x.list().by_end();
+  }));
   for (auto& x : answers) {
     note_age(result, x);
     auto& page = *x.mutable_list();
     if (!page.newest_first())
       out.set_newest_first(false); // An earlier version sent it.
     for (auto& task : *page.mutable_tasks())
-      tasks.emplace_back(place(date_of(task), task.id()), &task);
+      tasks.emplace_back(place(date_of(task, page.by_end()), task.id()), &task);
     if (page.next().empty())
       continue;
     auto next = place(page.next_ms(), page.next());

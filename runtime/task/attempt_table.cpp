@@ -3,8 +3,11 @@
 
 #include "runtime/task/attempt_table.hpp"
 
+#include "runtime/utf8.hpp"
+
 #include <algorithm>
 #include <map>
+#include <utility>
 
 namespace coppice {
 
@@ -20,12 +23,14 @@ attempt_table::verdict attempt_table::admit(const attempt_key& key) {
                                             : verdict::admitted;
 }
 
-void attempt_table::started(const attempt_key& key, int64_t started_ms) {
+void attempt_table::started(const attempt_key& key, int64_t started_ms,
+                            int64_t resumed_bytes) {
   auto i = running_.find(key);
   if (i == running_.end())
     return;
   auto& x = i->second;
   x.started_ms = started_ms;
+  x.resumed_bytes = resumed_bytes;
   if (!x.fresh) {
     x.fresh = true;
     ++urgent_starts_;
@@ -41,6 +46,25 @@ void attempt_table::progress(const attempt_key& key, proto::Progress progress) {
   mark_changed(key, i->second);
 }
 
+void attempt_table::wrote(const attempt_key& key, proto::OutputEnd x) {
+  auto i = running_.find(key);
+  if (i == running_.end())
+    return;
+  i->second.output = std::move(x);
+  i->second.has_written = true;
+  mark_changed(key, i->second);
+}
+
+void attempt_table::checkpoint_refused(const attempt_key& key,
+                                       const std::string& why) {
+  constexpr size_t max_why = 1'000;
+  auto i = running_.find(key);
+  if (i == running_.end() || i->second.checkpoint_refused == why)
+    return;
+  i->second.checkpoint_refused = clean_utf8(why, max_why);
+  mark_changed(key, i->second);
+}
+
 bool attempt_table::finish(const attempt_key& key,
                            proto::FinishCommand::Item item) {
   auto i = running_.find(key);
@@ -51,6 +75,10 @@ bool attempt_table::finish(const attempt_key& key,
     item.set_started_ms(x.started_ms);
   if (x.progress.changed_ms() != 0)
     *item.mutable_progress() = std::move(x.progress);
+  if (x.output && item.outcome() != proto::SUCCEEDED)
+    *item.mutable_output() = std::move(*x.output);
+  if (!x.checkpoint_refused.empty())
+    item.set_checkpoint_refused(std::move(x.checkpoint_refused));
   urgent_starts_ -= x.fresh ? 1 : 0;
   running_.erase(i);
   add_finished(key, std::move(item));
@@ -109,6 +137,7 @@ void attempt_table::connection_lost() {
   std::sort(due_.begin(), due_.end());
   for (auto& [key, x] : running_) {
     x.changed = false;
+    x.has_written = x.output.has_value();
     x.fresh = x.started_ms != 0;
     urgent_starts_ += x.fresh ? 1 : 0;
     if (x.fresh || x.progress.changed_ms() != 0)
@@ -181,7 +210,8 @@ void attempt_table::mark_changed(const attempt_key& key, running_attempt& x) {
 
 void attempt_table::fill_attempts(proto::Report& x) {
   size_t taken = 0;
-  while (taken < changed_.size()
+  size_t bytes = 0;
+  while (taken < changed_.size() && bytes < max_report_bytes
          && static_cast<size_t>(x.attempts_size()) < max_report_items) {
     auto& key = changed_[taken++];
     auto i = running_.find(key);
@@ -196,6 +226,13 @@ void attempt_table::fill_attempts(proto::Report& x) {
     out.set_started_ms(i->second.started_ms);
     if (i->second.progress.changed_ms() != 0)
       *out.mutable_progress() = i->second.progress;
+    if (i->second.resumed_bytes >= 0)
+      out.set_resumed_bytes(i->second.resumed_bytes);
+    if (std::exchange(i->second.has_written, false))
+      *out.mutable_output() = *i->second.output;
+    if (!i->second.checkpoint_refused.empty())
+      out.set_checkpoint_refused(i->second.checkpoint_refused);
+    bytes += out.ByteSizeLong();
   }
   changed_.erase(changed_.begin(),
                  changed_.begin() + static_cast<std::ptrdiff_t>(taken));

@@ -48,7 +48,7 @@ public:
   /// Maximum number of running attempts, and of finishes, in a report.
   static constexpr size_t max_report_items = 512;
 
-  /// Size at which a report takes no further finish.
+  /// Size at which a report takes no further finish, or running attempt.
   static constexpr size_t max_report_bytes = 192 << 10;
 
   // -- modifiers --------------------------------------------------------------
@@ -57,12 +57,20 @@ public:
   verdict admit(const attempt_key& key);
 
   /// Records that the code of *key* started at Unix time *started_ms*.
-  void started(const attempt_key& key, int64_t started_ms);
+  /// @param resumed_bytes See `Attempt`.
+  void started(const attempt_key& key, int64_t started_ms,
+               int64_t resumed_bytes = -1);
+
+  /// Records the end of a running attempt's output.
+  void wrote(const attempt_key& key, proto::OutputEnd x);
+
+  /// Records why the last checkpoint was not saved; empty if it was.
+  void checkpoint_refused(const attempt_key& key, const std::string& why);
 
   /// Records progress of a running attempt.
   void progress(const attempt_key& key, proto::Progress x);
 
-  /// Ends a running attempt; its start and last progress are added to *item*.
+  /// Ends a running attempt; what was recorded of it is added to *item*.
   /// @returns False if it is not running.
   bool finish(const attempt_key& key, proto::FinishCommand::Item item);
 
@@ -140,7 +148,12 @@ private:
 
   struct running_attempt {
     int64_t started_ms = 0;
+    int64_t resumed_bytes = -1;
     proto::Progress progress;
+    std::optional<proto::OutputEnd> output;
+    std::string checkpoint_refused;
+    /// Whether *output* must still be reported.
+    bool has_written = false;
     /// Whether it is in `changed_`.
     bool changed = false;
     /// Whether its start must still be reported.

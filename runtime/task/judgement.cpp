@@ -59,6 +59,13 @@ item_type judgement(const attempt_key& key, const lease_book::held& x,
   auto item = make_item(key, why);
   item.set_started(!is_loss(why) || may_have_started(x, earlier));
   item.set_started_ms(x.started_ms);
+  if (x.progress.changed_ms() != 0)
+    *item.mutable_progress() = x.progress;
+  if (x.output)
+    *item.mutable_output() = *x.output;
+  if (x.resumed_bytes >= 0)
+    item.set_resumed_bytes(x.resumed_bytes);
+  item.set_checkpoint_refused(x.checkpoint_refused);
   switch (why) {
     case proto::TOTAL_TIMEOUT:
     case proto::CANCEL_REQUESTED:
@@ -78,13 +85,24 @@ item_type judgement(const attempt_key& key, const lease_book::held& x,
   return item;
 }
 
+void add_checkpoint(const proto::CheckpointHead& head, item_type& x) {
+  if (!x.has_progress())
+    *x.mutable_progress() = head.progress();
+  if (x.resumed_bytes() == 0 && x.started() && head.attempt() < x.attempt())
+    x.set_resumed_bytes(static_cast<int64_t>(head.size()));
+}
+
 item_type never_started(const attempt_key& key) {
   return make_item(key, proto::NEVER_STARTED);
 }
 
 item_type judge_missing(const attempt_key& key, const lease_book::held* x) {
-  return x && x->started ? judgement(key, *x, proto::LEASE_EXPIRED, {})
-                         : never_started(key);
+  if (!x || !x->started)
+    return never_started(key);
+  auto item = judgement(key, *x, proto::LEASE_EXPIRED, {});
+  item.mutable_error()->set_message("node '" + x->worker.node
+                                    + "' no longer has the attempt");
+  return item;
 }
 
 item_type judge_obsolete(const attempt_key& key, const std::string& node) {

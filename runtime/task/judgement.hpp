@@ -59,6 +59,11 @@ enum class node_evidence : uint8_t {
 /// stopped, refused or lost, or if its leader gave it up.
 node_evidence evidence_of(const proto::FinishCommand::Item& x);
 
+/// Completes a `judgement` from the task's checkpoint: a new leader has heard
+/// nothing from a node that died before it took over.
+void add_checkpoint(const proto::CheckpointHead& head,
+                    proto::FinishCommand::Item& x);
+
 /// Returns why an attempt failed, as a one-line clause for users.
 std::string cause_of(const proto::FinishCommand::Item& x);
 

@@ -139,6 +139,19 @@ bool lease_book::progress(const attempt_key& key, proto::Progress x,
   return true;
 }
 
+void lease_book::details(const attempt_key& key,
+                         const proto::AttemptReport& x) {
+  auto i = entries_.find(key);
+  if (i == entries_.end())
+    return;
+  auto& facts = i->second.facts;
+  if (x.has_output())
+    facts.output = x.output();
+  if (x.has_resumed_bytes())
+    facts.resumed_bytes = x.resumed_bytes();
+  facts.checkpoint_refused = x.checkpoint_refused();
+}
+
 bool lease_book::stopping(const attempt_key& key, proto::Reason reason,
                           time_point now) {
   auto i = entries_.find(key);

@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "proto/cluster.pb.h"
 #include "proto/task.pb.h"
 #include "runtime/dispatch/worker_key.hpp"
 #include "runtime/task/attempt_key.hpp"
@@ -77,6 +78,10 @@ public:
     bool adopted = false;
     /// Last progress that was reported.
     proto::Progress progress;
+    /// See `AttemptReport`.
+    std::optional<proto::OutputEnd> output;
+    int64_t resumed_bytes = -1;
+    std::string checkpoint_refused;
     /// Why its worker was, or must be, asked to stop it.
     std::optional<proto::Reason> stopping;
     /// Whether a final expiry was reported, or it ended for another reason.
@@ -129,6 +134,10 @@ public:
   /// in more than its time. Unknown keys are ignored.
   /// @returns Whether it differs.
   bool progress(const attempt_key& key, proto::Progress x, time_point now);
+
+  /// Records the parts of a report that matter if the attempt is lost. Unknown
+  /// keys are ignored.
+  void details(const attempt_key& key, const proto::AttemptReport& x);
 
   /// Records that the worker is asked to stop *key*, e.g. because of a cancel.
   /// If it is not erased within the grace, a final expiry with *reason* is

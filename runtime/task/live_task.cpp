@@ -12,6 +12,7 @@ void merge_live(const lease_book::held* held, proto::Task& x) {
     x.set_state(proto::RUNNING);
   if (held->progress.changed_ms() != 0)
     *x.mutable_progress() = held->progress;
+  x.set_checkpoint_refused(held->checkpoint_refused);
   if (x.attempts_size() == 0)
     return;
   auto& last = *x.mutable_attempts(x.attempts_size() - 1);
@@ -19,6 +20,8 @@ void merge_live(const lease_book::held* held, proto::Task& x) {
     return;
   last.set_started_ms(held->started_ms);
   last.set_outcome(x.state());
+  if (held->resumed_bytes >= 0)
+    last.set_resumed_bytes(held->resumed_bytes);
   *last.mutable_progress() = held->progress;
 }
 

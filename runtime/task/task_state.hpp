@@ -18,4 +18,9 @@ const char* state_name(proto::TaskState x) noexcept;
 /// task *is* running, *has* failed, *was* cancelled.
 const char* state_verb(proto::TaskState x) noexcept;
 
+/// Returns whether *x* is FAILED or TIMED_OUT.
+constexpr bool has_failed(proto::TaskState x) noexcept {
+  return x == proto::FAILED || x == proto::TIMED_OUT;
+}
+
 } // namespace coppice

@@ -8,6 +8,7 @@
 #include "runtime/name_rule.hpp"
 #include "runtime/proto_json.hpp"
 #include "runtime/spelling.hpp"
+#include "runtime/trigger/failed_events.hpp"
 #include "runtime/utf8.hpp"
 
 #include <google/protobuf/struct.pb.h>
@@ -187,6 +188,8 @@ result<> check_own_event(const std::string& name) {
 }
 
 result<> check_event(const std::string& name) {
+  if (name.starts_with(failed_prefix))
+    return check_failed_event(name);
   auto& own = own_events();
   if (name.starts_with(ended_prefix)
       || std::find(own.begin(), own.end(), name) != own.end())

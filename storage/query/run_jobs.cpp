@@ -49,6 +49,9 @@ void run_jobs::reopen(const proto::TaskRow& run, const proto::TaskRow& row,
   out.set_state(proto::WAITING);
   out.set_reason(proto::AFTER_OTHERS);
   out.clear_error();
+  out.clear_cause();
+  out.clear_cause_id();
+  out.clear_cause_path();
   out.clear_result();
   out.clear_result_lost();
   out.clear_progress();
@@ -102,8 +105,9 @@ proto::Task run_jobs::unreached(const proto::TaskRow& run) {
   proto::Task out;
   auto is_over = has_ended(run.state());
   out.set_state(is_over ? proto::SKIPPED : proto::WAITING);
-  auto why
-    = run.state() == proto::SKIPPED ? run.reason() : proto::CANCEL_REQUESTED;
+  auto why = run.state() == proto::SKIPPED || run.state() == proto::TIMED_OUT
+               ? run.reason()
+               : proto::CANCEL_REQUESTED;
   out.set_reason(is_over ? why : proto::AFTER_OTHERS);
   return out;
 }

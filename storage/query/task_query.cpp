@@ -9,10 +9,13 @@
 #include "runtime/spelling.hpp"
 #include "runtime/task/task_state.hpp"
 #include "runtime/trigger/firing.hpp"
+#include "storage/query/cause_query.hpp"
 #include "storage/query/newest_walk.hpp"
 #include "storage/query/run_jobs.hpp"
+#include "storage/rows/failed_rows.hpp"
 #include "storage/rows/spec_reader.hpp"
 #include "storage/rows/task_tables.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -24,6 +27,9 @@ namespace {
 
 /// Maximum number of rows that one list reads: readers must be short.
 constexpr size_t max_rows = 5'000;
+
+/// The same for keys, which are much cheaper.
+constexpr size_t max_keys = 200'000;
 
 /// Total size of specs and dependencies at which a page is full.
 constexpr size_t max_bytes = size_t{1} << 20;
@@ -128,6 +134,13 @@ void add_latest(const table_view& view, const task_id& id,
   out.set_exit_status(last->exit_status());
   out.set_result(last->result());
   out.set_result_lost(last->result_lost());
+  out.set_checkpoint_refused(last->checkpoint_refused());
+}
+
+void add_cause(proto::Cause x, proto::Task& out) {
+  out.set_cause(std::move(*x.mutable_text()));
+  out.set_cause_id(std::move(*x.mutable_id()));
+  out.set_cause_path(std::move(*x.mutable_path()));
 }
 
 proto::Task assemble(const table_view& view, const task_id& id,
@@ -140,6 +153,8 @@ proto::Task assemble(const table_view& view, const task_id& id,
     out.set_kind(task_class->kind());
   copy_row(view, row, out);
   add_latest(view, id, row, out);
+  if (has_ended(row.state()) && row.state() != proto::SUCCEEDED)
+    add_cause(find_cause(view, id, row), out);
   if (row.has_job())
     add_parts(view, id, row, out);
   if (row.parent() == 0)
@@ -171,7 +186,7 @@ bool selected(const table_view& view, const proto::ListRequest& what,
 /// Returns whether a task matches the *text* that a user searches for.
 bool is_about(const proto::Task& x, std::string_view text) {
   for (auto* said : {&x.id(), &x.product(), &x.name(), &x.command(),
-                     &x.progress().message(), &x.error().message()})
+                     &x.progress().message(), &x.error().message(), &x.cause()})
     if (mentions(*said, text))
       return true;
   return false;
@@ -237,7 +252,7 @@ public:
     if (task.name().empty() || task.has_spec())
       name_work(view_, id, specs_, task);
     if (is_about(task, what_.text())) {
-      bytes_ += task.spec().ByteSizeLong();
+      bytes_ += task.spec().ByteSizeLong() + task.cause().size();
       for (auto& before : task.after())
         bytes_ += before.size();
       *out_.add_tasks() = std::move(task);
@@ -379,6 +394,25 @@ void list_fired(const table_view& view, const proto::ListRequest& what,
       return;
 }
 
+/// Lists the tasks that failed or timed out, the latest end first.
+void list_failed(const table_view& view, uint32_t product,
+                 const submission& after, int64_t oldest, page_filler& page,
+                 proto::ListReply& out) {
+  out.set_by_end(true);
+  size_t keys = 0;
+  for_each_failed(view, after, [&](const submission& x) {
+    if (x.date_ms < oldest)
+      return false;
+    auto row = product == 0 || x.id.product == product ? get_task(view, x.id)
+                                                       : std::nullopt;
+    if (!(row && page.is_full_with(x.id, *row)) && ++keys < max_keys)
+      return true;
+    out.set_next(to_string(x.id));
+    out.set_next_ms(x.date_ms);
+    return false;
+  });
+}
+
 } // namespace
 
 result<proto::Task> read_task(const table_view& view, const task_id& id,
@@ -412,6 +446,12 @@ result<proto::Task> read_task(const table_view& view, const task_id& id,
     *out.add_attempts() = std::move(attempt);
   if (row->state() == proto::LEASED)
     *out.add_attempts() = open_attempt(view, *row);
+  if (auto head = get_checkpoint(view, id)) {
+    auto& saved = *out.mutable_checkpoint();
+    saved.set_size_bytes(head->size());
+    saved.set_saved_ms(head->saved_ms());
+    saved.set_attempt(head->attempt());
+  }
   return out;
 }
 
@@ -452,6 +492,8 @@ void list_newest_tasks(const table_view& view, const proto::ListRequest& what,
   page_filler page{view, what, amend, out};
   if (!what.trigger().empty())
     return list_fired(view, what, *product, page);
+  if (what.by_end() && get_format(view) >= causes_format)
+    return list_failed(view, *product, after, oldest, page, out);
   newest_walk walk{view, *product, after, list_with(what)};
   for (auto x = walk.next(); x && x->first.date_ms >= oldest; x = walk.next()) {
     if (!page.is_full_with(x->first.id, x->second))

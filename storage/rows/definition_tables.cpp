@@ -104,6 +104,11 @@ void put_definition(table_view& view, const proto::DefinitionRow& x) {
   put_message(view, table::definition, definition_key(x), x);
 }
 
+bool has_definition(const table_view& view, definition_kind what,
+                    std::string_view name) {
+  return view.get(table::definition, key_of(what, name)).has_value();
+}
+
 void erase_definition(table_view& view, definition_kind what,
                       std::string_view name) {
   view.erase(table::definition, key_of(what, name));

@@ -33,6 +33,9 @@ void for_each_definition(
 
 void put_definition(table_view& view, const proto::DefinitionRow& x);
 
+bool has_definition(const table_view& view, definition_kind what,
+                    std::string_view name);
+
 void erase_definition(table_view& view, definition_kind what,
                       std::string_view name);
 

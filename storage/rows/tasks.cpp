@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "storage/rows/codec.hpp"
+#include "storage/rows/failed_rows.hpp"
 #include "storage/rows/task_tables.hpp"
 
 #include <algorithm>
@@ -118,6 +119,7 @@ void erase_task(table_view& view, const task_id& id) {
   for (auto list :
        {task_list::failed_pieces, task_list::unsuccessful, task_list::all_runs})
     erase_listed(view, list, id);
+  erase_failed(view, id);
   view.erase(table::spec, to_bytes(id));
   view.erase(table::task, to_bytes(id));
 }

@@ -348,4 +348,10 @@ void set_error(proto::Error& to, ec code, std::string message);
 /// Returns progress without the parts that exceed what a row may hold.
 proto::Progress bounded(const proto::Progress& x);
 
+// -- last runs ----------------------------------------------------------------
+
+/// Records the last runs of *command*, and forgets those of what it removes.
+/// @pre Its definitions have been changed.
+void change_last_runs(context ctx, const proto::DefinitionCommand& command);
+
 } // namespace coppice::state_machine

@@ -240,6 +240,7 @@ void apply_definition(context ctx, const proto::DefinitionCommand& command,
     return;
   if (get_format(ctx.view) >= backlog_format)
     change_backlogs(ctx, command);
+  change_last_runs(ctx, command);
   using count = definition_count;
   raise_count(ctx.view, count::handled_event, command.handled_event());
   if (command.followed_event() != 0)

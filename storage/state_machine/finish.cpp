@@ -19,6 +19,13 @@ using item_type = proto::FinishCommand::Item;
 /// More than any machine has.
 constexpr uint64_t max_memory_bytes = uint64_t{1} << 50;
 
+/// Output is kept of this many of a task's latest attempts, ...
+constexpr uint32_t outputs_of_task = 10;
+
+/// ... and in each round of a distributed job, of this many pieces that failed,
+/// and as many other attempts.
+constexpr uint32_t outputs_of_job = 100;
+
 /// Returns the outcome of the attempt. An unknown one from a newer peer counts
 /// as a failure: whatever it means, it is not success.
 proto::TaskState outcome_of(const item_type& x) {
@@ -106,6 +113,49 @@ proto::Attempt to_attempt(context ctx, const proto::TaskRow& row,
     x.set_out_of_memory(ran_out_of_memory(row, item));
   }
   return x;
+}
+
+/// Returns whether there is room for the output of an attempt that has ended.
+/// In a distributed job in which everything fails, the first few say it all.
+bool has_room_for_output(context ctx, const task_id& id,
+                         const proto::TaskRow& row) {
+  auto* whole = is_piece(row) ? find_whole(ctx, id, row) : nullptr;
+  if (!whole)
+    return true;
+  auto& job = *whole->mutable_job();
+  if (has_failed(row.state())) {
+    if (job.first_failed() == 0)
+      job.set_first_failed(id.sequence);
+    return job.failed() <= outputs_of_job;
+  }
+  job.set_outputs(std::min(job.outputs(), outputs_of_job) + 1);
+  return job.outputs() <= outputs_of_job;
+}
+
+/// Adds what tells users why an attempt did not succeed.
+/// @param row Already in the state that follows the attempt.
+void add_evidence(context ctx, const task_id& id, const proto::TaskRow& row,
+                  const item_type& item, proto::Attempt& out) {
+  out.set_checkpoint_refused(
+    std::string{utf8_prefix(item.checkpoint_refused(), max_message_bytes)});
+  if (out.outcome() == proto::SUCCEEDED)
+    return;
+  auto has_room = has_room_for_output(ctx, id, row);
+  if (item.has_output()) {
+    auto& from = item.output();
+    auto& to = *out.mutable_output();
+    to.set_size(from.size());
+    to.set_line(std::string{utf8_prefix(from.line(), max_message_bytes)});
+    if (has_room && from.data().size() <= max_message_bytes)
+      to.set_data(from.data());
+  }
+  auto old = out.number() > outputs_of_task
+               ? get_attempt(ctx.view, id, out.number() - outputs_of_task)
+               : std::nullopt;
+  if (old && !old->output().data().empty()) {
+    old->mutable_output()->clear_data();
+    put_attempt(ctx.view, id, *old);
+  }
 }
 
 /// Makes the task wait for *pause*, which is 0 or more.
@@ -216,7 +266,7 @@ void finish(context ctx, const item_type& item,
 void end_attempt(context ctx, const task_id& id, proto::TaskRow& row,
                  const proto::FinishCommand::Item& item,
                  std::string_view node_name, proto::FinishOutcome::Item& out) {
-  put_attempt(ctx.view, id, to_attempt(ctx, row, item, node_name));
+  auto attempt = to_attempt(ctx, row, item, node_name);
   erase_live(ctx.view, {row.node(), id, row.attempt()});
   count_in_pools(ctx, id, row, false);
   touch(ctx, row);
@@ -228,6 +278,10 @@ void end_attempt(context ctx, const task_id& id, proto::TaskRow& row,
     row.set_tries(row.tries() + 1);
     end_task(ctx, id, row, outcome, reason_of(item));
   }
+  if ((outcome != proto::SUCCEEDED || !item.checkpoint_refused().empty())
+      && get_format(ctx.view) >= causes_format)
+    add_evidence(ctx, id, row, item, attempt);
+  put_attempt(ctx.view, id, attempt);
   sweep_checkpoints(ctx, id, row.state() == proto::SUCCEEDED);
   store_task(ctx, id, row);
   out.set_state(row.state());

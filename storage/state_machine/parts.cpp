@@ -91,6 +91,8 @@ void begin_round(context ctx, const task_id& id, proto::TaskRow& row,
                  bool all) {
   auto& x = *row.mutable_job();
   x.set_failed(0);
+  x.clear_first_failed();
+  x.clear_outputs();
   if (x.flow()) {
     x.set_blocked(0);
     x.set_only(false);

@@ -114,6 +114,8 @@ bool end_run(context ctx, const task_id& id, proto::TaskRow& row,
   x.set_result(item.result());
   if (get_format(ctx.view) >= scripts_format)
     x.set_result_lost(item.result_lost());
+  if (item.has_cause() && get_format(ctx.view) >= causes_format)
+    *x.mutable_cause() = item.cause();
   put_attempt(ctx.view, id, x);
   row.set_tries(row.tries() + 1);
   row.mutable_job()->clear_queued_ms();

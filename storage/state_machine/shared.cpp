@@ -1,7 +1,9 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
+#include "runtime/task/task_state.hpp"
 #include "runtime/utf8.hpp"
+#include "storage/rows/failed_rows.hpp"
 #include "storage/state_machine/commands.hpp"
 #include "storage/tables/formats.hpp"
 
@@ -21,13 +23,17 @@ bool is_unsuccessful(proto::TaskState x) {
 /// Updates the lists that serve users' queries, before *row* changes its state.
 void list_whole(context ctx, const task_id& id, const proto::TaskRow& row,
                 proto::TaskState to) {
-  auto was = is_unsuccessful(row.state());
-  if (row.parent() != 0 || was == is_unsuccessful(to))
+  if (row.parent() != 0)
     return;
   auto& format = ctx.effects.format;
   if (!format)
     format = get_format(ctx.view);
-  if (*format < counts_format)
+  if (has_failed(row.state()))
+    erase_failed(ctx.view, id);
+  if (has_failed(to) && *format >= causes_format)
+    put_failed(ctx.view, id, ctx.date_ms);
+  auto was = is_unsuccessful(row.state());
+  if (was == is_unsuccessful(to) || *format < counts_format)
     return;
   if (was)
     return erase_listed(ctx.view, task_list::unsuccessful, id);

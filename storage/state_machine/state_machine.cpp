@@ -5,6 +5,7 @@
 
 #include "runtime/key_codec.hpp"
 #include "runtime/message_text.hpp"
+#include "storage/rows/failed_rows.hpp"
 #include "storage/rows/task_tables.hpp"
 #include "storage/state_machine/commands.hpp"
 #include "storage/tables/tables.hpp"
@@ -93,6 +94,8 @@ void raise_format(table_view& view, uint32_t next) {
       put_listed(view, task_list::unlisted, last);
   if (before < backlog_format && next >= backlog_format)
     index_events(view);
+  if (before < causes_format && next >= causes_format)
+    index_failed(view);
   if (next > before)
     put_format(view, next);
 }

@@ -45,8 +45,12 @@ inline constexpr uint32_t adoption_format = 11;
 /// Adds deploys of services, and their keys for wear, overlap and visitors.
 inline constexpr uint32_t deploys_format = 12;
 
+/// Adds the end of failed attempts' output, causes of runs, failed tasks by
+/// their end, and the last runs of flows and triggers.
+inline constexpr uint32_t causes_format = 13;
+
 /// Newest format that this version knows. An entry of the log raises the tables
 /// of a group to it once all managers know it.
-inline constexpr uint32_t tables_format = deploys_format;
+inline constexpr uint32_t tables_format = causes_format;
 
 } // namespace coppice

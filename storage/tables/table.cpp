@@ -89,6 +89,10 @@ const char* to_string(table x) noexcept {
       return "backlog_size";
     case table::backlog_started:
       return "backlog_started";
+    case table::failed:
+      return "failed";
+    case table::last_run:
+      return "last_run";
   }
   return "unknown";
 }

@@ -54,11 +54,13 @@ enum class table : uint8_t {
   backlog_event,
   backlog_size,
   backlog_started,
+  failed,
+  last_run,
 };
 
 /// Number of tables.
 /// @relates table
-inline constexpr size_t table_count = 41;
+inline constexpr size_t table_count = 43;
 
 /// @relates table
 inline constexpr size_t to_index(table x) noexcept {

@@ -4,6 +4,8 @@
 #pragma once
 
 #include "runtime/key_codec.hpp"
+#include "runtime/task/task_state.hpp"
+#include "storage/rows/failed_rows.hpp"
 #include "storage/rows/service_tables.hpp"
 #include "storage/tables/formats.hpp"
 #include "tests/storage/machine.hpp"
@@ -84,6 +86,19 @@ private:
       if (row.parent() == 0 && row.state() != proto::SUCCEEDED)
         expected.push_back(id);
     demand(listed == expected, "what did not succeed is listed");
+    if (get_format(view) < causes_format)
+      return;
+    auto failed = std::ranges::count_if(
+      expected, [&](auto& id) { return has_failed(now.at(id).state()); });
+    demand(raw_rows(view, table::failed) == 2 * static_cast<size_t>(failed),
+           "what failed is listed by its end");
+    for_each_failed(view, {}, [&](const submission& x) {
+      auto& row = now.at(x.id);
+      demand(has_failed(row.state())
+               && x.date_ms == row.changed_ms() + row.changed_shift_ms(),
+             "a failure is listed at the date of its end");
+      return true;
+    });
   }
 
   static size_t raw_rows(const table_view& view, table where) {

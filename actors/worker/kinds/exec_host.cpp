@@ -26,6 +26,9 @@ using namespace std::chrono_literals;
 /// Minimum interval between rounds of checks on the output.
 constexpr auto look_interval = 50ms;
 
+/// Maximum interval between checks on the output of one command.
+constexpr auto longest_look_interval = 500ms;
+
 /// After this many notes on unsaved checkpoints, the log gets one a minute.
 constexpr uint64_t max_unsaved_notes = 10;
 
@@ -120,8 +123,10 @@ void exec_host_state::on_checkpoint_read(checkpoint_read& read) {
   auto* x = find(read.id);
   if (!x)
     return;
-  for (auto& why : read.content.problems)
+  for (auto& why : read.content.problems) {
     note_unsaved(*x, why);
+    say(*x, run_unsaved{why});
+  }
   if (read.content.bytes)
     say(*x, run_checkpoint{std::move(*read.content.bytes), x->progress});
   x->is_reading = false;
@@ -135,8 +140,11 @@ void exec_host_state::on_tick() {
   next_tick = time_point::max();
   auto first = time_point::max();
   for (auto& [id, x] : attempts) {
-    if (x.look_at <= now)
-      x.look_at = now + x.guard.look();
+    if (x.look_at <= now) {
+      x.look_at = now + std::min(x.guard.look(), longest_look_interval);
+      if (auto news = x.output.news(now))
+        say(x, run_wrote{std::move(*news)});
+    }
     first = std::min(first, x.look_at);
   }
   look_by(std::max(first, now + look_interval));
@@ -210,6 +218,8 @@ void exec_host_state::go_on(exec_attempt& x) {
     if (!options.threads || !run_in_own_thread(read))
       read();
   } else if (x.end) {
+    if (x.is_stopped || x.end->outcome() != proto::SUCCEEDED)
+      say(x, run_wrote{x.output.read()});
     say(x, run_ended{std::move(*x.end)});
     attempts.erase(id);
   }
@@ -256,6 +266,8 @@ exec_host(observed_pointer<exec_host_actor, exec_host_state> self,
     [self](launch_event& x) { self->state.on_event(x.event); },
     [self](start_exec& x) { self->state.on_start(x); },
     [self](const stop_command& x) {
+      if (auto* attempt = self->state.find(x.stop.id()))
+        attempt->is_stopped = true;
       self->send(self->state.options.launcher, x);
     },
     [self](const want_checkpoint& x) { self->state.on_want_checkpoint(x.id); },

@@ -7,6 +7,7 @@
 #include "actors/worker/kinds/checkpoint_file.hpp"
 #include "actors/worker/kinds/exec_command.hpp"
 #include "actors/worker/launcher_link.hpp"
+#include "actors/worker/output_watch.hpp"
 #include "actors/worker/task_run.hpp"
 #include "actors/worker/task_run_log.hpp"
 
@@ -69,11 +70,15 @@ struct exec_attempt {
   explicit exec_attempt(start_exec x)
     : observer(std::move(x.observer)),
       start(std::move(x.start)),
-      guard(start.log_file, start.output) {}
+      guard(start.log_file, start.output),
+      output(start.log_file) {}
 
   run_observer observer;
   run_start start;
   output_guard guard;
+  output_watch output;
+  /// Whether it was told to stop: then exit status 0 is no success.
+  bool is_stopped = false;
   /// When to check the size of its output.
   caf::actor_clock::time_point look_at;
   /// Number of OOM kills on this machine before it started.

@@ -6,6 +6,8 @@
 #include "apps/render/render.hpp"
 #include "runtime/health/survey.hpp"
 
+#include <algorithm>
+
 namespace po = boost::program_options;
 
 namespace coppice {
@@ -13,7 +15,8 @@ namespace coppice {
 namespace {
 
 void declare_status(po::options_description& x) {
-  x.add_options()("json", "print one JSON object");
+  x.add_options()("json", "print one JSON object")(
+    "check", "exit with 1 if there is a problem; remarks do not count");
 }
 
 /// This is what users type first in an outage, so it must not wait for long.
@@ -22,7 +25,7 @@ client_options hasty(client_options x) {
   return x;
 }
 
-exit_code show_status(context& ctx, bool json) {
+exit_code show_status(context& ctx, bool json, bool checks) {
   // Never destroyed: CAF would wait for peers that may hang, and the process is
   // about to end.
   auto& asker = *new client{hasty(ctx.connection())};
@@ -45,14 +48,18 @@ exit_code show_status(context& ctx, bool json) {
     ctx.out << to_json(status) << "\n";
   else
     ctx.out << render_status(status, now_ms(), ctx.out_screen().columns);
-  return exit_code::success;
+  auto is_problem
+    = [](auto& x) { return x.weight() != proto::Concern::NOTICE; };
+  return checks && std::ranges::any_of(status.concerns(), is_problem)
+           ? exit_code::work_failed
+           : exit_code::success;
 }
 
 result<action> prepare_status(const arguments& args) {
   if (auto okay = expect_words(args, 0, 0, ""); !okay)
     return okay.error();
-  return action{
-    [json = args.has("json")](context& ctx) { return show_status(ctx, json); }};
+  return action{[json = args.has("json"), checks = args.has("check")](
+                  context& ctx) { return show_status(ctx, json, checks); }};
 }
 
 } // namespace
@@ -68,7 +75,7 @@ const command status_command_info{
     "are due next.\n"
     "\n"
     "Example: coppice status\n"
-    "         coppice status --json\n",
+    "         coppice status --check --json\n",
   .declare = declare_status,
   .prepare = prepare_status,
 };

@@ -7,6 +7,7 @@
 #include "apps/commands/task/watch.hpp"
 #include "apps/render/json.hpp"
 #include "apps/render/render_flow.hpp"
+#include "apps/render/render_outcomes.hpp"
 #include "apps/render/text.hpp"
 #include "runtime/flow/definition_review.hpp"
 #include "runtime/flow/flow_start.hpp"
@@ -138,7 +139,7 @@ exit_code list_runs(context& ctx, const std::string& flow, size_t limit,
     for (auto& x : runs)
       ctx.out << to_json(x) << "\n";
   else
-    ctx.out << render_tasks(runs, now_ms());
+    ctx.out << render_runs(runs, now_ms());
   return code;
 }
 
@@ -227,7 +228,7 @@ result<action> prepare_skip(const arguments& args) {
   }};
 }
 
-result<action> prepare_status(const arguments& args) {
+result<action> prepare_run_status(const arguments& args) {
   auto ids = args;
   ids.words.erase(ids.words.begin());
   if (auto okay = task_ids(ids, 1); !okay)
@@ -261,7 +262,7 @@ result<action> prepare_flow(const arguments& args) {
         }};
       }}},
     {"start", {"the name of the flow", 1, prepare_start}},
-    {"status", {"the id of the run", 1, prepare_status}},
+    {"status", {"the id of the run", 1, prepare_run_status}},
     {"history", {"the name of the flow", 1, prepare_runs}},
     {"backfill", {"the name of the flow", 1, prepare_backfill}},
     {"skip", {"the id of the run", 999, prepare_skip}},

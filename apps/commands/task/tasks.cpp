@@ -4,7 +4,9 @@
 #include "apps/cli/command_list.hpp"
 #include "apps/render/json.hpp"
 #include "apps/render/render.hpp"
+#include "apps/render/render_outcomes.hpp"
 #include "runtime/duration.hpp"
+#include "runtime/request/request_rules.hpp"
 
 namespace po = boost::program_options;
 
@@ -17,6 +19,7 @@ struct list_order {
   bool all = false;
   bool stale = false;
   bool json = false;
+  bool shows_causes = false;
 };
 
 void declare_tasks(po::options_description& x) {
@@ -28,16 +31,21 @@ void declare_tasks(po::options_description& x) {
     "limit", text_value("N"), "show at most N tasks, 1 to 1000 (default 100)")(
     "of", text_value("ID"),
     "the pieces of this distributed job, or the jobs of this run")(
-    "all", "show all tasks")("newest", "show the newest first")(
+    "failed",
+    "only tasks that failed or timed out, with the cause, the latest "
+    "end first")("all", "show all tasks")("newest", "show the newest first")(
     "since", text_value("TIME"),
-    "only tasks submitted within this time, e.g. 24h, the newest first")(
-    "json", "print one JSON object per line")("stale", stale_help);
+    "only tasks submitted within this time, e.g. 24h, the newest first; with "
+    "--failed: that ended within it")("json", "print one JSON object per line")(
+    "stale", stale_help);
 }
 
 void print(context& ctx, const list_order& what, const proto::ListReply& page) {
   if (what.json) {
     for (auto& x : page.tasks())
       ctx.out << to_json(x) << "\n";
+  } else if (what.shows_causes) {
+    ctx.out << render_failed({page.tasks().begin(), page.tasks().end()});
   } else {
     ctx.out << render_tasks({page.tasks().begin(), page.tasks().end()},
                             now_ms());
@@ -61,6 +69,10 @@ exit_code list(context& ctx, list_order what) {
     }
     if (first)
       ctx.note_age(reply);
+    if (first && what.request.by_end() && !reply.list().by_end()
+        && !reply.list().tasks().empty())
+      ctx.complain("these are listed by their submit, until all managers have "
+                   "run this version for cluster.upgrade_after");
     print(ctx, what, reply.list());
     // A heading without rows would look as if something was missing.
     if (reply.list().tasks().empty() && !what.json)
@@ -117,6 +129,10 @@ result<action> prepare_tasks(const arguments& args) {
       return usage_error("--state: " + state.error().message);
     what.request.add_states(state.value());
   }
+  what.shows_causes = args.has("failed");
+  if (args.has("failed"))
+    if (auto okay = select_failed(what.request); !okay)
+      return usage_error("--failed " + okay.error().message);
   return action{[what](context& ctx) { return list(ctx, what); }};
 }
 
@@ -129,7 +145,7 @@ const command tasks_command_info{
   .text = "Lists tasks in the order in which they were accepted.\n"
           "\n"
           "Example: coppice tasks --product=reports --state=running\n"
-          "         coppice tasks --since 24h --state=failed\n",
+          "         coppice tasks --failed --since 24h\n",
   .declare = declare_tasks,
   .prepare = prepare_tasks,
 };

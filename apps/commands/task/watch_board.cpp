@@ -29,8 +29,12 @@ layout layout_for(size_t columns) {
 
 std::string failure_line(const proto::Task& x, unix_ms now) {
   auto line = x.id() + " " + render_standing(x, now);
-  if (x.has_error())
+  if (!x.cause().empty())
+    line += ": " + printable(x.cause());
+  else if (x.has_error())
     line += ": " + render_error(x.error());
+  if (!x.cause_path().empty())
+    return line + "; for its output: coppice logs " + printable(x.cause_path());
   // Without an attempt it was cancelled before it could write any output.
   if (x.has_jobs())
     line += "; for its jobs: coppice flow status " + x.id();

@@ -1,0 +1,38 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/task.pb.h"
+
+#include <chrono>
+#include <cstdint>
+#include <filesystem>
+#include <optional>
+
+namespace coppice {
+
+/// Reads the end of an attempt's output while it runs, so that the managers
+/// have it if its node dies. Blocks on the disk.
+class output_watch {
+public:
+  using time_point = std::chrono::steady_clock::time_point;
+
+  explicit output_watch(std::filesystem::path file) : file_(std::move(file)) {}
+
+  /// Returns the end if the output has grown and a report is due: at most once
+  /// a second, and less often for an attempt that never stops writing.
+  std::optional<proto::OutputEnd> news(time_point now);
+
+  /// Returns the end as it is; empty if there is no output.
+  proto::OutputEnd read() const;
+
+private:
+  std::filesystem::path file_;
+  uint64_t size_ = 0;
+  /// Number of reports in a row that had news.
+  uint32_t streak_ = 0;
+  time_point due_{};
+};
+
+} // namespace coppice

@@ -1,0 +1,77 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/render/render_outcomes.hpp"
+
+#include "apps/render/text.hpp"
+#include "runtime/task/task_state.hpp"
+
+namespace coppice {
+
+namespace {
+
+constexpr size_t longest_work = 40;
+constexpr size_t longest_result = 80;
+
+/// Older managers send no cause.
+std::string cause_or_error(const proto::Task& x) {
+  return x.cause().empty() ? render_error(x.error()) : x.cause();
+}
+
+std::string note_of_run(const proto::Task& x) {
+  if (has_failed(x.state()))
+    return cause_or_error(x);
+  if (x.state() == proto::SUCCEEDED)
+    return clip(printable(x.result()), longest_result);
+  return has_ended(x.state()) ? reason_text(x.reason())
+                              : x.progress().message();
+}
+
+} // namespace
+
+std::string render_failed(const std::vector<proto::Task>& xs) {
+  std::vector<std::vector<std::string>> rows;
+  for (auto& x : xs)
+    rows.push_back(
+      {x.id(), x.product(),
+       clip(printable(x.name().empty() ? x.command() : x.name()), longest_work),
+       state_name(x.state()), render_time(x.changed_ms()), cause_or_error(x)});
+  return render_table({"ID", "PRODUCT", "WORK", "STATE", "ENDED", "CAUSE"},
+                      rows, {"STATE", "PRODUCT"});
+}
+
+std::string render_runs(const std::vector<proto::Task>& xs, unix_ms now) {
+  std::vector<std::vector<std::string>> rows;
+  for (auto& x : xs) {
+    auto has_run = x.began_ms() != 0 && x.state() != proto::SKIPPED;
+    auto end = has_ended(x.state()) ? x.changed_ms() : now;
+    rows.push_back({x.id(), x.paused() ? "paused" : shown_state(x),
+                    render_time(x.submitted_ms()),
+                    has_run ? render_duration(end - x.began_ms()) : "",
+                    note_of_run(x)});
+  }
+  return render_table({"ID", "STATE", "SUBMITTED", "TOOK", "NOTE"}, rows);
+}
+
+void add_last_run(const proto::LastRun& x, std::vector<std::string>& row) {
+  auto is_missed = x.state() == proto::SKIPPED;
+  row.emplace_back(x.ended_ms() == 0 ? "-"
+                   : is_missed       ? "missed"
+                                     : state_name(x.state()));
+  row.push_back(x.ended_ms() == 0
+                  ? "-"
+                  : render_time(is_missed ? x.scheduled_ms() : x.ended_ms()));
+  row.push_back(
+    x.began_ms() == 0 ? "-" : render_duration(x.ended_ms() - x.began_ms()));
+}
+
+std::string render_last_failure(const std::string& name,
+                                const proto::LastRun& x) {
+  if (!has_failed(x.state()))
+    return {};
+  return printable("!  " + name + ' ' + state_name(x.state()) + ": "
+                   + x.cause())
+         + "\n";
+}
+
+} // namespace coppice

@@ -1,0 +1,34 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/task.pb.h"
+
+#include <string>
+
+// The one sentence that says why work failed.
+
+namespace coppice {
+
+/// Returns what ended an attempt: "exit 1", or the message of its error.
+std::string describe_failure(const proto::Attempt& x);
+
+/// Returns the cause of the task *id*, whose last attempt is *x*.
+/// @param what What ended it.
+proto::Cause cause_in_attempt(const std::string& id, const proto::Attempt& x,
+                              const std::string& what);
+
+/// A job of a run, or a piece of a distributed job.
+struct named_part {
+  /// Id of the run or the distributed job.
+  std::string whole;
+  /// Its step in a path: "price", "5". Empty for the only job of a trigger.
+  std::string step;
+  bool is_piece = false;
+};
+
+/// Turns the cause of a part into that of the whole.
+proto::Cause cause_in_part(const named_part& part, proto::Cause x);
+
+} // namespace coppice

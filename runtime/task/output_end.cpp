@@ -1,0 +1,112 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "runtime/task/output_end.hpp"
+
+#include "runtime/utf8.hpp"
+
+#include <algorithm>
+#include <array>
+#include <vector>
+
+namespace coppice {
+
+namespace {
+
+constexpr size_t max_telling_line = 300;
+
+constexpr std::string_view blanks = " \t";
+
+/// Begin lines that runtimes print after the error itself.
+constexpr std::array<std::string_view, 4> afterwords{
+  "coppice: ", "Node.js v", "note: run with `RUST_BACKTRACE",
+  "Execution halted"};
+
+/// Begin the indented frames of a stack trace.
+constexpr std::array<std::string_view, 3> frames{"at ", "... ", "from "};
+
+/// Returns the size of the escape sequence that *x* begins with.
+size_t escape_size(std::string_view x) {
+  if (x.starts_with("\x1b]")) {
+    auto end = x.find_first_of("\a\x1b\n", 2);
+    return end != x.npos && x[end] == '\a' ? end + 1 : std::min(end, x.size());
+  }
+  auto is_csi = x.starts_with("\x1b[");
+  size_t n = is_csi ? 2 : 1;
+  while (n < x.size() && x[n] >= ' ' && x[n] < (is_csi ? '@' : '0'))
+    ++n;
+  return n < x.size() && x[n] > ' ' ? n + 1 : n;
+}
+
+/// Returns the lines that are more than blanks or a rule. A carriage return
+/// ends a line, too.
+std::vector<std::string> plain_lines(std::string_view x) {
+  std::vector<std::string> out(1);
+  while (!x.empty()) {
+    auto c = x.front();
+    if (c == '\n' || c == '\r')
+      out.emplace_back();
+    else if (c == '\t' || static_cast<unsigned char>(c) >= ' ')
+      out.back() += c == '\t' ? ' ' : c;
+    x.remove_prefix(c == '\x1b' ? escape_size(x) : 1);
+  }
+  std::erase_if(out, [](auto& line) {
+    return line.find_first_not_of(" -=*~^_#") == line.npos;
+  });
+  return out;
+}
+
+std::string_view without_blanks(std::string_view x) {
+  x.remove_prefix(x.find_first_not_of(blanks));
+  return x.substr(0, x.find_last_not_of(blanks) + 1);
+}
+
+bool begins_with_any(std::string_view x, const auto& beginnings) {
+  return std::ranges::any_of(beginnings,
+                             [x](auto y) { return x.starts_with(y); });
+}
+
+} // namespace
+
+std::string telling_line(std::string_view output) {
+  auto lines = plain_lines(output);
+  // JavaScript prints the properties of an error after its frames.
+  auto is_in_block = false;
+  for (auto i = lines.rbegin(); i != lines.rend(); ++i) {
+    auto text = without_blanks(*i);
+    is_in_block |= *i == "}";
+    auto is_detail
+      = i->starts_with(' ') && (is_in_block || begins_with_any(text, frames));
+    if (*i != "}" && !is_detail && !begins_with_any(*i, afterwords))
+      return clean_utf8(text, max_telling_line);
+  }
+  return lines.empty()
+           ? ""
+           : clean_utf8(without_blanks(lines.back()), max_telling_line);
+}
+
+std::optional<proto::LogReply> read_kept(const proto::OutputEnd& x,
+                                         const proto::LogRequest& what,
+                                         bool has_ended) {
+  std::string_view data = x.data();
+  auto is_dropped = data.empty() && x.size() > 0;
+  if (is_dropped || x.size() < data.size()
+      || (!has_ended && what.offset() >= x.size()))
+    return std::nullopt;
+  auto first = x.size() - data.size();
+  auto from = std::max(what.offset(), first);
+  data.remove_prefix(std::min<uint64_t>(from - first, data.size()));
+  if (what.limit() > 0)
+    data = data.substr(0, what.limit());
+  proto::LogReply out;
+  out.set_is_kept_end(true);
+  out.set_attempt(what.attempt());
+  out.set_data(std::string{data});
+  out.set_left_out(from - what.offset());
+  out.set_next(from + data.size());
+  out.set_size(x.size());
+  out.set_complete(has_ended && out.next() >= x.size());
+  return out;
+}
+
+} // namespace coppice

@@ -1,0 +1,37 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/schedule.pb.h"
+#include "runtime/error.hpp"
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+// The events "failed:*", "failed:PRODUCT/*" and "failed:PRODUCT/NAME".
+
+namespace coppice {
+
+inline constexpr std::string_view failed_prefix = "failed:";
+
+/// Checks an event name that begins with `failed_prefix`.
+result<> check_failed_event(const std::string& name);
+
+/// Returns the events that follow a failed run of the flow or trigger *of*, the
+/// widest first.
+std::vector<std::string> failed_events(const std::string& of);
+
+/// Returns whether *rules* also wait for a wider event that comes with *event*,
+/// so that one failure would start two runs.
+bool has_wider_event(const proto::Schedule& rules, const std::string& event);
+
+/// Returns whether a trigger waits for failures.
+bool is_alert(const proto::Schedule& rules);
+
+/// Returns whether the data of an event tell of a failure, or of the end of a
+/// run that started for one.
+bool is_about_failure(const std::string& event_data);
+
+} // namespace coppice

@@ -1,0 +1,22 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/api.pb.h"
+#include "runtime/trigger/time_zones.hpp"
+
+#include <cstdint>
+
+namespace coppice {
+
+/// Returns whether the last run of a trigger failed, timed out or was missed.
+bool needs_attention(const proto::LastRun& x);
+
+/// Says so, with times as its trigger's schedule has them.
+/// @param now Unix time in seconds.
+/// @pre `needs_attention(x)`
+proto::Concern concern_of(const proto::LastRun& x, const time_zone& zone,
+                          int64_t now);
+
+} // namespace coppice

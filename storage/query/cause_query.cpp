@@ -1,0 +1,127 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "storage/query/cause_query.hpp"
+
+#include "runtime/duration.hpp"
+#include "runtime/spec/spec_check.hpp"
+#include "runtime/task/cause.hpp"
+#include "runtime/task/task_state.hpp"
+#include "storage/rows/spec_reader.hpp"
+#include "storage/rows/task_tables.hpp"
+
+#include <optional>
+#include <utility>
+
+namespace coppice {
+
+namespace {
+
+/// Number of parts in which to look for one that has no record as the cause.
+constexpr size_t most_searched = 2'000;
+
+using found_part = std::optional<std::pair<task_id, proto::TaskRow>>;
+
+/// Returns the part that failed first or, for a job that was stopped, one that
+/// was running.
+found_part find_guilty_part(const table_view& view, const task_id& id,
+                            const proto::TaskRow& whole) {
+  auto parts = parts_of(id, whole);
+  task_id first{id.product, id.binding, whole.job().first_failed()};
+  if (auto row = parts.contains(first) ? get_task(view, first) : std::nullopt;
+      row && has_failed(row->state()))
+    return {{first, std::move(*row)}};
+  found_part out;
+  size_t rows = 0;
+  auto look = [&](const task_id& part, const proto::TaskRow& row) {
+    auto was_stopped = row.state() == proto::CANCELLED && row.attempt() > 0;
+    if (parts.contains(part)
+        && (has_failed(row.state()) || (was_stopped && !out)))
+      out = {part, row};
+    return parts.contains(part) && !has_failed(row.state())
+           && ++rows < most_searched;
+  };
+  if (whole.job().flow()) {
+    for_each_task(view, parts.before(), id.product, look);
+    return out;
+  }
+  for (auto& part : get_listed(view, task_list::failed_pieces, parts.before(),
+                               parts.last(), most_searched))
+    if (auto row = get_task(view, part); row && !look(part, *row))
+      break;
+  return out;
+}
+
+std::optional<proto::Cause> cause_of_parts(const table_view& view,
+                                           const task_id& id,
+                                           const proto::TaskRow& whole) {
+  auto found = find_guilty_part(view, id, whole);
+  if (!found)
+    return std::nullopt;
+  auto& [part, row] = *found;
+  auto number = part.sequence - parts_of(id, whole).first.sequence;
+  auto step = is_piece(row) ? std::to_string(number)
+                            : peek_name(get_spec(view, part).value_or(""));
+  return cause_in_part({to_string(id), step, is_piece(row)},
+                       find_any_cause(view, part, row));
+}
+
+/// Says what ended a task itself, whose last attempt is *last*.
+std::string describe_end(const table_view& view, const task_id& id,
+                         const proto::TaskRow& row,
+                         const proto::Attempt& last) {
+  auto is_late = row.state() == proto::TIMED_OUT;
+  if (!has_failed(row.state()) || (is_late && row.job().flow())) {
+    auto late = describe_late_run(view, id, row);
+    return late.empty() ? "somebody cancelled it" : late;
+  }
+  return is_late && last.outcome() != proto::TIMED_OUT
+           ? "it timed out while it waited"
+           : describe_failure(last);
+}
+
+} // namespace
+
+std::string describe_late_run(const table_view& view, task_id id,
+                              proto::TaskRow row) {
+  std::string out;
+  for (;;) {
+    if (row.job().flow() && row.reason() == proto::TOTAL_TIMEOUT) {
+      auto total = read_rules(view, id, row).timeouts().total();
+      out
+        = "the run timed out after " + format_duration(to_milliseconds(total));
+    }
+    auto parent = get_parent(view, id, row);
+    if (!parent)
+      return out;
+    id = job_of(id, row);
+    row = std::move(*parent);
+  }
+}
+
+proto::Cause find_any_cause(const table_view& view, const task_id& id,
+                            const proto::TaskRow& row) {
+  // The attempts of a skipped job are of earlier rounds.
+  auto number = row.state() == proto::SKIPPED ? 0 : row.attempt();
+  auto last = get_attempt(view, id, number).value_or(proto::Attempt{});
+  if (last.has_cause())
+    return last.cause();
+  if (row.has_job() && number != 0 && row.reason() != proto::BAD_INPUT)
+    if (auto out = cause_of_parts(view, id, row))
+      return *out;
+  return cause_in_attempt(to_string(id), last,
+                          describe_end(view, id, row, last));
+}
+
+proto::Cause find_cause(const table_view& view, const task_id& id,
+                        const proto::TaskRow& row) {
+  auto is_late = [&] {
+    return has_ended(row.state()) && row.parent() != 0
+           && row.reason() == proto::CANCEL_REQUESTED
+           && !describe_late_run(view, id, row).empty();
+  };
+  return has_failed(row.state()) || is_late() ? find_any_cause(view, id, row)
+                                              : proto::Cause{};
+}
+
+} // namespace coppice

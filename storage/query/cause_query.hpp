@@ -1,0 +1,28 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/command.pb.h"
+#include "runtime/task/task_id.hpp"
+#include "storage/tables/table_view.hpp"
+
+#include <string>
+
+namespace coppice {
+
+/// Returns why a task failed, timed out, or was stopped because its run timed
+/// out. Otherwise the text is empty.
+proto::Cause find_cause(const table_view& view, const task_id& id,
+                        const proto::TaskRow& row);
+
+/// Like `find_cause`, but also for a task that a user has cancelled.
+proto::Cause find_any_cause(const table_view& view, const task_id& id,
+                            const proto::TaskRow& row);
+
+/// Says that the task, if it is a run, or a run that it is part of has timed
+/// out; empty if none has.
+std::string describe_late_run(const table_view& view, task_id id,
+                              proto::TaskRow row);
+
+} // namespace coppice

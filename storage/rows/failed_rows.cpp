@@ -1,0 +1,96 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "storage/rows/failed_rows.hpp"
+
+#include "runtime/task/task_state.hpp"
+#include "storage/rows/codec.hpp"
+#include "storage/rows/task_tables.hpp"
+
+#include <limits>
+#include <vector>
+
+namespace coppice {
+
+using namespace row_codec;
+
+namespace {
+
+/// Begin the two kinds of keys.
+constexpr char by_end_mark = 'e';
+constexpr char by_id_mark = 'i';
+
+/// Number of tasks that `index_failed` reads at most. It decides what replicas
+/// store, so it never changes.
+constexpr size_t most_indexed = 1'000'000;
+
+/// Reverses the order of keys, since cursors only go forward.
+std::string inverted(std::string_view x) {
+  std::string out{x};
+  for (auto& c : out)
+    c = static_cast<char>(~c);
+  return out;
+}
+
+std::string end_key(const submission& x) {
+  return by_end_mark
+         + inverted(to_bytes(static_cast<uint64_t>(x.date_ms))
+                    + to_bytes(x.id));
+}
+
+} // namespace
+
+void put_failed(table_view& view, const task_id& id, int64_t date_ms) {
+  view.put(table::failed, end_key({date_ms, id}), {});
+  view.put(table::failed, by_id_mark + to_bytes(id),
+           to_bytes(static_cast<uint64_t>(date_ms)));
+}
+
+void erase_failed(table_view& view, const task_id& id) {
+  auto key = by_id_mark + to_bytes(id);
+  auto date = get_number<uint64_t>(view, table::failed, key);
+  if (!date)
+    return;
+  view.erase(table::failed, end_key({static_cast<int64_t>(*date), id}));
+  view.erase(table::failed, key);
+}
+
+void for_each_failed(const table_view& view, const submission& after,
+                     const std::function<bool(const submission&)>& fun) {
+  constexpr auto date_size = sizeof(uint64_t);
+  table_cursor cursor{view, table::failed};
+  auto first
+    = after == submission{} ? std::string{by_end_mark} : end_key(after) + '\0';
+  for (auto row = cursor.seek(first);
+       row && row->first.starts_with(by_end_mark); row = cursor.next()) {
+    auto key = inverted(row->first.substr(1));
+    if (key.size() != date_size + task_key_size)
+      return fail_row(view, table::failed, row->first);
+    if (!fun({static_cast<int64_t>(read_big_endian<uint64_t>(key, 0)),
+              task_id_from_key(std::string_view{key}.substr(date_size))}))
+      return;
+  }
+}
+
+void index_failed(table_view& view) {
+  std::vector<submission> found;
+  size_t rows = 0;
+  auto look = [&](const task_id& id, const proto::TaskRow& row) {
+    if (row.parent() == 0 && has_failed(row.state()))
+      found.push_back({row.changed_ms() + row.changed_shift_ms(), id});
+    return ++rows < most_indexed;
+  };
+  constexpr auto top = std::numeric_limits<uint32_t>::max();
+  constexpr task_id last{top, top, std::numeric_limits<uint64_t>::max()};
+  // The list lacks the tasks that are older than itself.
+  if (!get_listed(view, task_list::unlisted, {}, last, 1).empty())
+    for_each_task(view, {}, 0, look);
+  for (auto& id :
+       get_listed(view, task_list::unsuccessful, {}, last, most_indexed))
+    if (auto row = get_task(view, id))
+      look(id, *row);
+  for (auto& x : found)
+    put_failed(view, x.id, x.date_ms);
+}
+
+} // namespace coppice

@@ -1,0 +1,66 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// How the last run of each flow and trigger ended.
+
+#include "runtime/flow/flow_plan.hpp"
+#include "storage/rows/last_run_rows.hpp"
+#include "storage/state_machine/commands.hpp"
+#include "storage/tables/formats.hpp"
+
+namespace coppice::state_machine {
+
+namespace {
+
+/// Returns whether *x* is the last run of its trigger. Runs end in any order:
+/// a backfill of last week says nothing about last night.
+bool is_later(const proto::LastRun& x, const proto::LastRun& known) {
+  // A new leader may believe that a time was missed which had its run.
+  return x.state() == proto::SKIPPED && x.id().empty()
+           ? x.scheduled_ms() > known.scheduled_ms()
+           : x.scheduled_ms() >= known.scheduled_ms();
+}
+
+void record(context ctx, proto::LastRun x) {
+  auto is_trigger = !x.trigger().empty();
+  auto what = is_trigger ? definition_kind::trigger : definition_kind::flow;
+  auto name = is_trigger ? x.trigger() : x.flow();
+  if (name.size() > max_flow_name_bytes
+      || !(has_definition(ctx.view, what, name)
+           || has_definition(ctx.view, definition_kind::flow, name)))
+    return;
+  auto known = get_last_run(ctx.view, what, name).value_or(proto::LastRun{});
+  // It would hide all runs until the clock has caught up with it.
+  if (known.scheduled_ms() > ctx.date_ms + 60'000)
+    known.clear_scheduled_ms();
+  if (is_trigger && !is_later(x, known))
+    return;
+  x.set_ended_ms(ctx.date_ms);
+  x.set_succeeded_ms(x.state() == proto::SUCCEEDED ? ctx.date_ms
+                                                   : known.succeeded_ms());
+  put_last_run(ctx.view, x);
+}
+
+} // namespace
+
+void change_last_runs(context ctx, const proto::DefinitionCommand& command) {
+  if (get_format(ctx.view) < causes_format)
+    return;
+  auto forget_trigger = [&](const std::string& name) {
+    if (!get_trigger(ctx.view, name))
+      erase_last_run(ctx.view, definition_kind::trigger, name);
+  };
+  for (auto& x : command.put())
+    if (!x.has_trigger())
+      forget_trigger(x.name());
+  for (auto& name : command.remove_triggers())
+    forget_trigger(name);
+  for (auto& name : command.remove()) {
+    erase_last_run(ctx.view, definition_kind::flow, name);
+    forget_trigger(name);
+  }
+  for (auto& x : command.last_runs())
+    record(ctx, x);
+}
+
+} // namespace coppice::state_machine

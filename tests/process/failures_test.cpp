@@ -1,0 +1,87 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// What users are told about work that failed on a worker that is gone.
+
+#include "tests/process/support/one_node.hpp"
+
+#include <caf/test/unit_test.hpp>
+
+#include <fstream>
+#include <string>
+#include <vector>
+
+using namespace coppice;
+using namespace coppice::test;
+
+namespace {
+
+struct fixture : one_node {
+  fixture()
+    : one_node({{"node.roles", std::string{"manager"}},
+                {"lease.duration", std::string{"3s"}}}),
+      worker(folder.path(), "w2",
+             {{"node.roles", std::string{"worker"}},
+              {"worker.managers", node.address()}}) {
+    worker.start();
+  }
+
+  bool says(std::vector<std::string> words, const std::string& text) {
+    auto said = run(std::move(words));
+    return (said.out + said.err).find(text) != std::string::npos;
+  }
+
+  real_node worker;
+};
+
+} // namespace
+
+CAF_TEST_FIXTURE_SCOPE(failures_tests, fixture)
+
+CAF_TEST(one sentence says why a flow failed) {
+  const std::string cause = "price, piece 1, on w2, exit 1: row 7 has no price";
+  apply("flow = 'etl/nightly'\n[trigger]\ncron = '0 2 1 1 *'\n[jobs.price]\n"
+        "split = 2\nattempts = 1\n"
+        "script = '[ $COPPICE_PIECE = 0 ] || ! echo row 7 has no price'\n");
+  apply("[trigger.'ops/alert']\non = 'failed:*'\nattempts = 1\n"
+        "command = ['sh', '-c', 'echo \"$0\" >>"
+        + path("alerts") + "; exit 1', '{{event.cause}}']\n");
+  CAF_CHECK(eventually([&] { return run({"status", "--check"}).code == 0; }));
+  CAF_CHECK(says({"trigger", "fire", "--wait", "etl/nightly"}, cause));
+  CAF_CHECK(eventually([&] { return says({"status"}, "ops/alert failed"); }));
+  worker.kill_both();
+  for (auto& words : std::vector<std::vector<std::string>>{
+         {"status", "--json"},
+         {"explain", "1.1.1"},
+         {"task", "1.1.1"},
+         {"tasks", "--failed"},
+         {"flow", "list"},
+         {"flow", "history", "etl/nightly"},
+         {"trigger", "list"},
+         {"trigger", "history", "etl/nightly"}})
+    CAF_CHECK(says(words, cause));
+  CAF_CHECK(says({"status"}, "> coppice logs 1.1.1/price/1"));
+  CAF_CHECK_EQUAL(run({"status", "--check"}).code, 1);
+  CAF_CHECK(says({"logs", "1.1.1/price/1"}, "row 7 has no price"));
+  CAF_CHECK(lines("alerts") == std::vector{cause});
+}
+
+CAF_TEST(a lost attempt keeps its output and its progress) {
+  std::ofstream{path("job")} << R"(
+    [ -n "$COPPICE_CHECKPOINT" ] || {
+      echo 6 >s; echo checkpoint s >&$COPPICE_PROGRESS_FD; exit 1; }
+    echo resumed; echo progress 60 >&$COPPICE_PROGRESS_FD
+    truncate -s 20M m
+    sleep 1; echo checkpoint m >&$COPPICE_PROGRESS_FD; sleep 60
+  )";
+  auto id = id_of({"run", "--attempts", "2", "--", "sh", path("job")});
+  CAF_CHECK(eventually([&] { return says({"task", id}, "was refused"); }));
+  CAF_CHECK(says({"task", id}, "2 B, saved"));
+  worker.kill_both();
+  CAF_CHECK(says({"watch", id}, "last output: resumed"));
+  CAF_CHECK(says({"logs", id}, "resumed\n"));
+  for (auto* text : {R"("resumedBytes":"2")", R"("percent":60)", "Refused"})
+    CAF_CHECK(says({"task", id, "--json"}, text));
+}
+
+CAF_TEST_FIXTURE_SCOPE_END()
