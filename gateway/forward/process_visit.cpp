@@ -14,7 +14,7 @@ std::optional<process_visit> process_visit::begin(const local_services& all,
     return std::nullopt;
   process_visit x{*what};
   // Whoever stops the process removes it first, and then checks the count.
-  if (!all.find(who, epoch))
+  if (!all.has({who, epoch}))
     return std::nullopt;
   return x;
 }
@@ -34,7 +34,7 @@ process_visit::~process_visit() {
   if (!state_.in_flight)
     return;
   // The clock of a gateway on another node began a little earlier.
-  if (!state_.is_answered
+  if (!state_.is_answered && !state_.awaits_client
       && clock::now() - state_.since >= state_.timeout / 10 * 9)
     state_.answers->judge(false);
   --*state_.in_flight;

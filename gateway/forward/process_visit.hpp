@@ -41,6 +41,12 @@ public:
   /// thread of their own may outlive the others.
   void made_progress();
 
+  /// Records whether the next part of an upload is missing. A timeout is then
+  /// the client's fault.
+  void set_awaits_client(bool x) noexcept {
+    state_.awaits_client = x;
+  }
+
   /// Returns whether a WebSocket or an event stream must end, because the
   /// process is leaving.
   bool must_end_stream() const noexcept {
@@ -68,6 +74,7 @@ private:
     /// Whether the process had no other request when this one began.
     bool is_alone = false;
     bool is_answered = false;
+    bool awaits_client = false;
   };
 
   state state_;

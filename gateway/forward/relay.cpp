@@ -23,12 +23,16 @@ void relay::on_room() {
     return;
   if (visit_ && has_input_ && !is_stream_)
     visit_->made_progress();
+  if (visit_)
+    visit_->set_awaits_client(true);
   client_->receive([self = shared_from_this()](http::input x) {
     self->on_input(std::move(x));
   });
 }
 
 void relay::on_input(http::input x) {
+  if (visit_ && x.then != http::input::state::broken)
+    visit_->set_awaits_client(false);
   if (!client_)
     return;
   has_input_ = true;

@@ -20,6 +20,9 @@ namespace beast = boost::beast;
 void connection::receive(uint64_t number, exchange::receiver got) {
   if (number != number_ || !is_answering() || inflow_ == inflow::nothing)
     return;
+  // The first part may be large, and counts until it has been passed on.
+  if (inflow_ == inflow::upload && parser_->body.empty())
+    release_body();
   receiver_ = std::move(got);
   auto is_usable = invite_body();
   asio::post(core_.io, [self = shared_from_this(), is_usable] {
@@ -59,7 +62,6 @@ void connection::pass_upload() {
     return break_input(code);
   if (parser_->body.empty() && !parser_->is_done())
     return read_input();
-  release_body();
   input x{std::exchange(parser_->body, {})};
   if (parser_->is_done()) {
     x.then = input::state::last;

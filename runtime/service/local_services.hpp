@@ -161,6 +161,11 @@ public:
     return found->second.what;
   }
 
+  bool has(const instance_key& key) const {
+    std::lock_guard guard{mutex_};
+    return all_.contains(key);
+  }
+
   process_findings findings_of(const instance_key& key) const {
     std::lock_guard guard{mutex_};
     auto found = all_.find(key);

@@ -157,7 +157,7 @@ public:
 
   /// Returns whether the server closes the connection without sending more.
   bool is_closed() {
-    return input_.empty() && !more();
+    return input_.empty() && !more() && has_ended_;
   }
 
   void stop_sending() {
@@ -184,7 +184,8 @@ private:
       return false;
     char buffer[16 * 1024];
     auto n = ::recv(fd_, buffer, sizeof(buffer), 0);
-    if (n <= 0)
+    has_ended_ = n <= 0;
+    if (has_ended_)
       return false;
     input_.append(buffer, static_cast<size_t>(n));
     return true;
@@ -192,6 +193,7 @@ private:
 
   int fd_;
   bool connected_ = false;
+  bool has_ended_ = false;
   std::string input_;
 };
 

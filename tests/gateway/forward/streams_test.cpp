@@ -5,6 +5,7 @@
 
 #include "gateway/forward/websocket_frames.hpp"
 #include "tests/gateway/forward/both_paths.hpp"
+#include "tests/support/skip.hpp"
 
 #include <sys/resource.h>
 
@@ -212,6 +213,9 @@ CAF_TEST(a thousand long polls and a thousand WebSockets block nobody) {
   ::setrlimit(RLIMIT_NOFILE, &files);
   // All six ends of each are in this process.
   auto n = std::min<size_t>(1'000, (files.rlim_cur - 200) / 12);
+  if (n < 1'000)
+    skip_part("the limit of open files allows only " + std::to_string(n)
+              + " of the thousand idle connections");
   on_both_paths([n](visited_process& x) {
     x.limits.connections = 3 * n;
     x.set_timeout(600'000);

@@ -71,7 +71,7 @@ class Changes:
     def judge(self, step, must_fail=0, may_fail=0, may_wait=0):
         answers, held, failures = self.load.answers(), self.cluster.held(), self.load.take_failures()
         print(f"  {step}: {answers - self.answers} requests answered, {len(failures)} failed, {held - self.held} held;"
-              f" {self.version} serves")
+              f" the slowest took {self.load.take_slowest():.2f} s; {self.version} serves")
         require(len(failures) <= may_fail and all(x.startswith("502 for POST") for x in failures),
                 "\n".join([f"{step}: requests failed", *failures[:10]]))
         require(len(failures) >= must_fail, f"{step}: no request was in the process, so it failed for another reason")

@@ -11,6 +11,7 @@ import json
 import re
 import subprocess
 import threading
+import time
 import urllib.parse
 
 import servers
@@ -35,6 +36,7 @@ class Visitor:
         self.cookies = http.cookies.SimpleCookie()
         self.token = ""
         self.answers = 0
+        self.slowest = 0.0
         self.signature = None
         self.failures = []
 
@@ -59,7 +61,9 @@ class Visitor:
         while not ended.wait(PAUSE):
             try:
                 form = {"csrfmiddlewaretoken": self.token} if self.answers % 2 else None
+                began = time.monotonic()
                 self.signature = parse_signature(self.request("/work", form))
+                self.slowest = max(self.slowest, time.monotonic() - began)
                 self.answers += 1
             except (RuntimeError, OSError, http.client.HTTPException) as why:
                 self.failures.append(f"{type(why).__name__}: {why}" if type(why) is not RuntimeError else str(why))
@@ -102,6 +106,13 @@ class Load:
     def signatures(self):
         """Returns who has given each visitor the last answer."""
         return {x.signature for x in self.visitors}
+
+    def take_slowest(self):
+        """Returns the longest time for an answer since the last call, in seconds."""
+        slowest = max(x.slowest for x in self.visitors)
+        for x in self.visitors:
+            x.slowest = 0.0
+        return slowest
 
     def take_failures(self):
         """Returns the failures since the last call."""

@@ -7,6 +7,7 @@ BINARY is the program coppice.
 """
 
 import argparse
+import http.client
 import json
 import pathlib
 import re
@@ -107,7 +108,7 @@ class Trial:
             while not over.wait(0.02):
                 try:
                     answers.add(self.status(self.site.public, "/s/far/"))
-                except OSError as why:
+                except (OSError, http.client.HTTPException) as why:
                     answers.add(repr(why))
 
         visitor = threading.Thread(target=keep_asking)
