@@ -2,9 +2,11 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 // Components shared by several pages.
-import { html, useEffect, useRef, useState } from './base.js';
-import { act, may, newKey, useLive } from './api.js';
-import { date, stateWord, took } from './words.js';
+import { html, useEffect, useLayoutEffect, useRef, useState } from './base.js';
+import { act, may, newKey, notify, useLive } from './api.js';
+import { causeOf, date, day, hasEnded, minute, stateWord, took } from './words.js';
+
+/** @typedef {import('./words.js').Json} Json */
 
 // The state is shown by shape and word as well as by colour.
 const shapes = {
@@ -80,36 +82,73 @@ export const Empty = ({ children }) => html`<p class="empty">${children}</p>`;
 export const Trouble = ({ why }) => why && html`
   <p class="trouble" role="alert"><${Mark} state="bad" /> ${why.message}</p>`;
 
-/// A button that explains what it will do and asks for confirmation.
-/// @param role Minimum role that sees the button.
-export function Action({ name, role = 'OPERATOR', path, body, what, method, done, danger }) {
+/** The outcome of a task in one sentence, with a link to the output that belongs to it. @param {{of: Json}} props */
+export const Cause = ({ of }) => causeOf(of) && html`
+  <a class="cause" href=${(of.causeId || of.id) && `#/tasks/${of.causeId || of.id}`}>${causeOf(of)}</a>`;
+
+/** @param {{ms: number | string}} props */
+export const When = ({ ms }) => html`<time title=${date(ms)}>${day(ms)} ${minute(ms)}</time>`;
+
+/** Cells with the outcome, date and duration of a `LastRun`. @param {{last?: Json, href?: string}} props */
+export function LastRunCells({ last, href }) {
+  if (!last) return html`<td class="soft whole">never ran</td><td></td><td></td>`;
+  const { state, beganMs, endedMs, scheduledMs } = last;
+  const isMissed = state === 'SKIPPED';
+  return html`<td><a href=${href}><${State} state=${isMissed ? 'bad' : state} word=${isMissed ? 'missed' : undefined} />
+    </a></td><td><${When} ms=${beganMs ?? scheduledMs ?? endedMs} /></td>
+    <td class="num">${beganMs && took((endedMs ?? Date.now()) - beganMs)}</td>`;
+}
+
+/** A row below that of a flow or trigger, if it has a cause. @param {{of?: Json, columns: number}} props */
+export const CauseRow = ({ of, columns }) => of?.cause && html`
+  <tr class="below"><td colspan=${columns}><${Cause} of=${of} /></td></tr>`;
+
+/**
+ * @typedef {object} ActionProps
+ * @property {string} name @property {string} what Explains what it will do.
+ * @property {string} path @property {string} [method] @property {Json} [body]
+ * @property {string} [role] Minimum role that sees the button.
+ * @property {(reply: Json) => void} [done] @property {boolean} [danger]
+ * @property {unknown} [children] Fields to fill in.
+ */
+
+/** @param {ActionProps & {onClose: () => void}} props */
+function Confirmation({ name, what, path, method, body, done, danger, children, onClose }) {
   const box = useRef();
-  const [state, set] = useState({});
-  if (!may(role)) return null;
-  const { key } = state;
-  const go = async () => {
-    set({ key, busy: true });
+  // A retry after a lost answer uses the same key, so it takes effect once.
+  const [key] = useState(newKey);
+  const [state, set] = useState(/** @type {{busy?: boolean, why?: unknown}} */ ({}));
+  useLayoutEffect(() => box.current.showModal(), []);
+  const go = async (/** @type {Event} */ event) => {
+    event.preventDefault();
+    set({ busy: true });
     try {
-      await act(key, path, body, method);
-      box.current.close();
-      done?.();
+      const reply = await act(key, path, body, method);
+      box.current?.close();
+      notify(reply.warning ?? null);
+      done?.(reply);
     } catch (why) {
-      set({ key, why });
+      set({ why });
     }
   };
-  const open = () => {
-    // A retry after a lost answer uses the same key, so it takes effect once.
-    set({ key: newKey() });
-    box.current.showModal();
-  };
-  const style = danger ? 'danger' : '';
-  return html`<button class=${style} onClick=${open}>${name}</button>
-    <dialog ref=${box} aria-label=${name}>
-      <p>${what}</p><${Trouble} why=${state.why} />
-      <footer><button onClick=${() => box.current.close()}>Leave it</button>
-        <button class="go ${style}" disabled=${state.busy} onClick=${go}>${name}</button></footer>
-    </dialog>`;
+  return html`<dialog ref=${box} aria-label=${name} onClose=${onClose}><form onSubmit=${go}>
+    <p>${what}</p>${children}<${Trouble} why=${state.why} />
+    <footer><button type="button" onClick=${() => box.current.close()}>Leave it</button>
+      <button class="go ${danger ? 'danger' : ''}" disabled=${state.busy}>${name}</button></footer></form></dialog>`;
 }
+
+/** A button that explains what it will do and asks for confirmation. @param {ActionProps} props */
+export function Action(props) {
+  const [isOpen, setOpen] = useState(false);
+  if (!may(props.role ?? 'OPERATOR')) return null;
+  return html`<button class=${props.danger ? 'danger' : ''} onClick=${() => setOpen(true)}>${props.name}</button>
+    ${isOpen && html`<${Confirmation} ...${props} onClose=${() => setOpen(false)} />`}`;
+}
+
+/** Reruns a job of a run, once it has run. @param {{job: Json, done?: () => void}} props */
+export const Rerun = ({ job, done }) => hasEnded(job.state) && job.state !== 'SKIPPED' && html`<${Action}
+  name="Rerun from here" done=${done} path="v1/tasks/${job.parent}/retry?from=${encodeURIComponent(job.name)}"
+  what="'${job.name}' runs again in run ${job.parent}, and so do all jobs that depend on it." />`;
 
 /// The title of a page, with its actions beside it.
 export const Title = ({ children, actions, sub }) => {

@@ -4,12 +4,10 @@
 // Did tonight's runs go through?
 import { html } from '../base.js';
 import { usePolled } from '../api.js';
-import { Done, Empty, Section, State, Trouble, look } from '../parts.js';
-import { date, hasEnded, plural, shownState, stateWord, took, until } from '../words.js';
+import { CauseRow, Done, Empty, LastRunCells, Section, Trouble, look } from '../parts.js';
+import { date, durationOf, hasEnded, hasFailed, plural, shownState, stateWord, took, until } from '../words.js';
 
 const shown = 30;
-
-const durationOf = (x) => (hasEnded(x.state) ? Number(x.changedMs) : Date.now()) - x.submittedMs;
 
 /// The last runs of a flow as bars; the height shows the duration.
 const Runs = ({ runs }) => {
@@ -19,21 +17,26 @@ const Runs = ({ runs }) => {
     style=${{ height: `${3 + (21 * durationOf(x)) / longest}px` }}></a>`)}</span>`;
 };
 
-function Row({ name, runs, due }) {
-  const last = runs.at(-1);
+/// Describes a run as a `LastRun` does.
+const asLast = (x) => x && {
+  ...x, state: shownState(x), beganMs: x.submittedMs, endedMs: hasEnded(x.state) ? x.changedMs : undefined,
+};
+
+function Row({ name, runs, last, due }) {
   const ended = runs.filter((x) => x.state === 'SUCCEEDED').map(durationOf).sort((a, b) => a - b);
-  const isOpen = last && !hasEnded(last.state) && !last.queued;
-  return html`<tr><td>${last ? html`<a href="#/flows/${last.id}"><b>${name}</b></a>` : html`<b>${name}</b>`}</td>
-    <td>${last ? html`<${State} state=${shownState(last)} />` : html`<span class="soft">never ran</span>`}</td>
-    <td>${isOpen && html`<${Done} percent=${last.progress?.percent} width="130px" />`}</td>
+  return html`<tr><td><a href="#/flows/${name}"><b>${name}</b></a></td>
+    <${LastRunCells} last=${last} href=${last?.id && `#/flows/${last.id}`} />
+    <td class="wide">${last?.state === 'RUNNING'
+      && html`<${Done} percent=${last.progress?.percent} width="130px" />`}</td>
     <td><${Runs} runs=${runs} /></td>
-    <td class="num">${ended.length > 0 && took(ended[ended.length >> 1])}</td>
-    <td>${due ? until(due) : html`<span class="soft">manually, or on an event</span>`}</td></tr>`;
+    <td class="num wide">${ended.length > 0 && took(ended[ended.length >> 1])}</td>
+    <td class="wide">${due ? until(due) : html`<span class="soft">manually, or on an event</span>`}</td></tr>
+    <${CauseRow} of=${last} columns=${8} />`;
 }
 
 /// Summarizes the problems of the last runs in a sentence.
 function summaryOf(rows) {
-  const failed = rows.filter(({ runs }) => ['FAILED', 'TIMED_OUT'].includes(runs.at(-1)?.state));
+  const failed = rows.filter(({ last }) => hasFailed(last?.state));
   const open = rows.filter(({ runs }) => runs.length && !hasEnded(runs.at(-1).state)).length;
   if (!failed.length && open) return `${plural(open, 'flow')} under way; no other failed last time.`;
   if (!failed.length) return 'No flow failed last time.';
@@ -52,13 +55,17 @@ export function Flows() {
     const name = `${x.product}/${x.name}`;
     runs.set(name, [x, ...(runs.get(name) ?? [])].slice(-shown));
   }
-  const names = new Set([...(flows?.flows ?? []).map((x) => x.definition.flow.name), ...runs.keys()]);
-  const rows = [...names].sort().map((name) => ({ name, runs: runs.get(name) ?? [], due: due.get(name) }));
+  // The cluster knows the last run of a flow even if it is not among the recent ones.
+  const ended = new Map((flows?.flows ?? []).map((x) => [x.definition.flow.name, x.last]));
+  const rows = [...new Set([...ended.keys(), ...runs.keys()])].sort().map((name) => ({
+    name, runs: runs.get(name) ?? [], last: asLast(runs.get(name)?.at(-1)) ?? ended.get(name), due: due.get(name),
+  }));
   return html`<main><${Trouble} why=${why} />
     ${rows.length > 0 && html`<section class="why"><p>${summaryOf(rows)}</p></section>`}
     <${Section} title="Flows">
       ${flows && !rows.length && html`<${Empty}>There are none. 'coppice apply FILE' defines them.<//>`}
-      <div class="wrap"><table><thead><tr><th>Flow</th><th>Last run</th><th></th>
-        <th>Recent runs (height: duration)</th><th class="num">Usually</th><th>Next</th></tr></thead>
+      <div class="wrap"><table><thead><tr><th>Flow</th><th>Last run</th><th>Started</th><th class="num">Took</th>
+        <th class="wide"></th><th>Recent runs (height: duration)</th><th class="num wide">Usually</th>
+        <th class="wide">Next</th></tr></thead>
       <tbody>${rows.map((x) => html`<${Row} key=${x.name} ...${x} />`)}</tbody></table></div><//></main>`;
 }

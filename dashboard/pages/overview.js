@@ -3,9 +3,9 @@
 
 // Is anything wrong, and what is going on?
 import { html } from '../base.js';
-import { memoryOf, useLive, usePolled, useTraffic } from '../api.js';
+import { askTasks, memoryOf, useLive, usePolled, useTraffic } from '../api.js';
 import { Ago, Bars, Done, Empty, Mark, Section, Spark, Taken, Trouble } from '../parts.js';
-import { bytes, clock, count, plural, titleOf, until } from '../words.js';
+import { bytes, causeOf, clock, count, plural, titleOf, until } from '../words.js';
 import { eventText } from './events.js';
 import { nodeState } from './nodes.js';
 import { readyOf, serviceState } from './services.js';
@@ -16,11 +16,12 @@ const hour = 3_600_000;
 /// Returns the page for a path of the API.
 function linkOf(about = '') {
   const page = about.replace('/v1/', '#/');
-  return /^#\/((tasks|nodes|services)\/|triggers$)/.test(page) ? page : '#/nodes';
+  return /^#\/(tasks|flows|triggers|nodes|services)\b/.test(page) ? page : '#/nodes';
 }
 
 const Concern = ({ x }) => html`<a class="look" href=${linkOf(x.about)} title=${x.hint}>
-  <${Mark} state=${x.weight} /><span>${x.text}</span>${Number(x.sinceMs) > 0 && html`<${Ago} ms=${x.sinceMs} />`}</a>`;
+  <${Mark} state=${x.weight} /><span>${x.text}</span>
+  ${Number(x.sinceMs) > 0 && !x.isDated && html`<${Ago} ms=${x.sinceMs} />`}</a>`;
 
 function Concerns({ live }) {
   const all = live.status.concerns ?? [];
@@ -30,6 +31,17 @@ function Concerns({ live }) {
     ${all.slice(0, most).map((x) => html`<${Concern} key=${x.text} x=${x} />`)}
     ${all.length > most && html`<p class="look soft"><span></span>
       and ${all.length - most} more: 'coppice status' lists all</p>`}<//>`;
+}
+
+function Failures() {
+  const [failed, why] = usePolled('v1/tasks?failed=true&since=24h&limit=5', 3000, askTasks);
+  const tasks = failed?.tasks ?? [];
+  return (tasks.length > 0 || why?.status === 400) && html`
+    <${Section} title="Latest failures" more=${html`<a href="#/tasks?state=failed">all failures</a>`}>
+      <${Trouble} why=${why} />
+      ${tasks.map((x) => html`<a class="look short" key=${x.id} href="#/tasks/${x.id}" title=${causeOf(x)}>
+        <${Mark} state=${x.state} /><span><b>${titleOf(x)}</b> <span class="soft">${causeOf(x)}</span></span>
+        <${Ago} ms=${x.changedMs} /></a>`)}<//>`;
 }
 
 const Fact = ({ href, value, of, name, children }) => html`<a href=${href}><span class="soft">${name}</span>
@@ -107,7 +119,7 @@ export function Overview() {
   const nodes = (live.nodes.nodes ?? []).filter((x) => x.state !== 'left');
   const services = live.services.services ?? [];
   const leads = (live.shards.shards ?? []).map((x) => `${x.group} led by ${x.leader || 'nobody'}`);
-  return html`<main><${Concerns} live=${live} /><${Facts} live=${live} />
+  return html`<main><${Concerns} live=${live} /><${Failures} /><${Facts} live=${live} />
     <div class="two"><div><${Running} /><${LatestEvents} live=${live} /></div><div>
       <${Section} title="Nodes" more=${html`<a href="#/nodes">all nodes</a>`}><table><tbody>
         ${nodes.slice(0, most).map((x) => html`<${NodeRow} key=${x.name} x=${x} />`)}</tbody></table><//>

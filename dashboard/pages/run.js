@@ -3,24 +3,13 @@
 
 // What is holding up a run of a flow?
 import { html, useEffect, useState } from '../base.js';
-import { ask, usePolled } from '../api.js';
-import { Action, Section, State, Title, Trouble, look } from '../parts.js';
+import { askTasks, usePolled } from '../api.js';
+import { CauseOutput } from '../output.js';
+import { Action, Cause, Rerun, Section, State, Title, Trouble, When, look } from '../parts.js';
 import { Graph, groupJobs, inOrder, longestWay } from '../graph.js';
-import { clock, count, hasEnded, plural, stateWord, took } from '../words.js';
+import { causeOf, clock, count, hasEnded, hasFailed, plural, stateWord, took } from '../words.js';
 
-const mostJobs = 3000;
-
-/// Returns all jobs of a run, page by page.
-async function askJobs(id, signal) {
-  const jobs = [];
-  let after = '';
-  do {
-    const page = await ask(`v1/tasks/${id}/jobs?limit=1000${after}`, { signal });
-    jobs.push(...(page.tasks ?? []));
-    after = page.next ? `&after=${page.next}` : '';
-  } while (after && jobs.length < mostJobs);
-  return jobs;
-}
+const jobsPath = (id) => `v1/tasks/${id}/jobs?limit=3000`;
 
 const tookMs = (x) => (hasEnded(x.state) && Number(x.beganMs) ? x.changedMs - x.beganMs : 0);
 
@@ -30,36 +19,14 @@ function useUsual(flow) {
   useEffect(() => {
     const over = new AbortController();
     const poll = async () => {
-      const found = await ask(`v1/tasks?flow=${flow}&state=succeeded&newest=true&limit=1`, { signal: over.signal });
-      const last = found.tasks?.[0];
-      if (last) set(new Map((await askJobs(last.id, over.signal)).map((x) => [x.name, tookMs(x)])));
+      const list = async (path) => (await askTasks(path, { signal: over.signal })).tasks;
+      const [last] = await list(`v1/tasks?flow=${flow}&state=succeeded&newest=true&limit=1`);
+      if (last) set(new Map((await list(jobsPath(last.id))).map((x) => [x.name, tookMs(x)])));
     };
     if (flow) poll().catch(() => {}); // Without it, no estimate of the end is shown.
     return () => over.abort();
   }, [flow]);
   return usual;
-}
-
-function useJobs(id) {
-  const [state, set] = useState([null, null]);
-  useEffect(() => {
-    const over = new AbortController();
-    let timer = 0;
-    const poll = async () => {
-      try {
-        if (!document.hidden) set([await askJobs(id, over.signal), null]);
-      } catch (why) {
-        if (why.name !== 'AbortError') set(([known]) => [known, why]);
-      }
-      if (!over.signal.aborted) timer = setTimeout(poll, 1000);
-    };
-    poll();
-    return () => {
-      over.abort();
-      clearTimeout(timer);
-    };
-  }, [id]);
-  return state;
 }
 
 /// Converts a job for the pictures: see graph.js.
@@ -90,12 +57,14 @@ function Span({ group, begin, end }) {
 function noteOf({ jobs }) {
   const [only] = jobs;
   const done = jobs.filter((x) => hasEnded(x.state)).length;
+  const failed = jobs.find((x) => hasFailed(x.state));
+  if (failed) return html`<${Cause} of=${failed} />`;
   if (jobs.length > 1) return `${done} have ended, ${jobs.filter((x) => x.state === 'RUNNING').length} run`;
   if (only.person) return 'waits for approval';
-  if (only.error) return only.error.message;
+  if (causeOf(only)) return causeOf(only);
   if (!only.pieces) return only.result || only.progress?.message;
-  const { succeeded, running, failed, count: all } = only.pieces;
-  return `${count(succeeded)} of ${count(all)}, ${count(running)} running${failed ? `, ${count(failed)} failed` : ''}`;
+  const { succeeded, running, failed: bad, count: all } = only.pieces;
+  return `${count(succeeded)} of ${count(all)}, ${count(running)} running${bad ? `, ${count(bad)} failed` : ''}`;
 }
 
 function Row({ group, begin, end }) {
@@ -103,14 +72,16 @@ function Row({ group, begin, end }) {
   const [only] = jobs;
   const done = jobs.filter((x) => hasEnded(x.state)).length;
   const isOpen = done < jobs.length && (done > 0 || jobs.some((x) => x.state === 'RUNNING'));
-  const state = jobs.find((x) => ['FAILED', 'TIMED_OUT'].includes(x.state))?.state ?? (isOpen ? 'RUNNING' : only.state);
+  const failed = jobs.find((x) => hasFailed(x.state));
+  const state = failed?.state ?? (isOpen ? 'RUNNING' : only.state);
   const ran = only.startedMs > 0 && only.state !== 'SKIPPED';
-  return html`<tr><td><a href="#/tasks/${only.id}">${group.name}</a>
+  return html`<tr><td><a href="#/tasks/${(failed ?? only).id}">${group.name}</a>
       ${jobs.length > 1 && html` <span class="soft">×${jobs.length}</span>`}</td>
     <td><${State} state=${state} /></td><td><${Span} group=${group} begin=${begin} end=${end} /></td>
     <td class="num">${ran && took((only.endedMs || Date.now()) - only.startedMs)}</td>
     <td class="num wide soft">${only.usualMs > 0 && took(only.usualMs)}</td>
-    <td class="wide soft">${noteOf(group)}</td></tr>`;
+    <td class="wide soft long-text">${noteOf(group)}</td>
+    <td class="wide buttons">${jobs.length === 1 && html`<${Rerun} job=${only} />`}</td></tr>`;
 }
 
 const Actions = ({ id, run, person }) => {
@@ -131,9 +102,9 @@ const Actions = ({ id, run, person }) => {
 };
 
 /// Describes what is holding up the run, and when it may end.
-function Story({ run, jobs, way, endMs }) {
+/// @param failed The run, or its first job that failed while it goes on.
+function Story({ run, jobs, failed, way, endMs }) {
   const ended = jobs.filter((x) => hasEnded(x.state)).length;
-  const failed = jobs.find((x) => ['FAILED', 'TIMED_OUT'].includes(x.state));
   const person = jobs.find((x) => x.person);
   const holds = jobs.find((x) => way.has(x.name) && x.state === 'RUNNING') ?? jobs.find((x) => x.state === 'RUNNING');
   let text = `The run has ${stateWord(run.state)}`;
@@ -141,10 +112,10 @@ function Story({ run, jobs, way, endMs }) {
   else if (run.queued) text = 'It has not begun: it waits for other runs of its flow or trigger';
   else if (run.reason === 'TOO_LATE') text = 'No job started within the time that its trigger allows';
   else if (!hasEnded(run.state)) text = `${ended} of ${plural(jobs.length, 'job')} have ended`;
-  if (failed) text += `; '${failed.name}' failed: ${failed.error?.message ?? 'see its page'}`;
-  else if (person) text += `; '${person.name}' waits for approval`;
+  if (failed && failed !== run) text += `; '${failed.name}' failed`;
+  if (person) text += `; '${person.name}' waits for approval`;
   else if (holds) text += `; '${holds.name}' has been holding it up for ${took(Date.now() - holds.startedMs)}`;
-  return html`<section class="why"><p>${text}.</p>
+  return html`<section class="why"><p>${text}.</p>${failed && html`<p><${Cause} of=${failed} /></p>`}
     ${endMs > Date.now() && !person && html`
       <p class="soft">Expected to end at ${clock(endMs)}, judging by its last run.</p>`}
   </section>`;
@@ -152,7 +123,8 @@ function Story({ run, jobs, way, endMs }) {
 
 export function Run({ name: id }) {
   const [run, why] = usePolled(`v1/tasks/${id}`, 1000);
-  const [found, trouble] = useJobs(id);
+  const [list, trouble] = usePolled(jobsPath(id), 1000, askTasks);
+  const found = list?.tasks;
   const flow = run?.spec?.flow;
   const usual = useUsual(flow?.flow?.name);
   if (!run || !found) return html`<main><${Trouble} why=${why ?? trouble} /></main>`;
@@ -163,17 +135,20 @@ export function Run({ name: id }) {
   const isOpen = !hasEnded(run.state);
   const endMs = isOpen && usual.size && !run.queued ? begin + sum : 0;
   const end = isOpen ? Math.max(endMs, Date.now()) : Number(run.changedMs);
+  const failed = run.cause ? run : jobs.find((x) => hasFailed(x.state));
   const parameters = Object.entries(flow?.parameters ?? {}).map(([k, v]) => `${k}=${v}`).join(' ');
   return html`<main>
-    <${Title} sub=${html`run <a href="#/tasks/${id}">${id}</a>, started at ${clock(begin)} ${parameters}`}
+    <${Title} sub=${html`run <a href="#/tasks/${id}">${id}</a>, started <${When} ms=${begin} />
+      ${parameters && `, with ${parameters}`}`}
       actions=${html`<${Actions} id=${id} run=${run} person=${jobs.find((x) => x.person)} />`}>
-      ${flow?.flow?.name ?? run.name}<//>
-    <${Trouble} why=${why ?? trouble} /><${Story} run=${run} jobs=${jobs} way=${way} endMs=${endMs} />
+      ${flow?.flow?.name ? html`<a href="#/flows/${flow.flow.name}">${flow.flow.name}</a>` : run.name}<//>
+    <${Trouble} why=${why ?? trouble} />
+    <${Story} run=${run} jobs=${jobs} failed=${failed} way=${way} endMs=${endMs} /><${CauseOutput} of=${failed} />
     <${Section} title="Jobs" more=${html`<span>thick: critical path</span>`}>
       <${Graph} jobs=${jobs} way=${way} /><//>
     <${Section} title="Timeline" more=${html`<span>${clock(begin)} to ${clock(end)}</span>`}>
       <div class="wrap"><table><thead><tr><th>Job</th><th>State</th><th class="line"></th><th class="num">Took</th>
-        <th class="num wide">Last time</th><th class="wide">Note</th></tr></thead>
+        <th class="num wide">Last time</th><th class="wide">Note</th><th class="wide"></th></tr></thead>
       <tbody>${groupJobs(jobs).map((x) => html`<${Row} key=${x.key} group=${x} begin=${begin} end=${end} />`)}
       </tbody></table></div><//></main>`;
 }

@@ -2,12 +2,14 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 // Does it answer, and is it wearing out?
-import { html } from '../base.js';
+import { html, useState } from '../base.js';
 import { memoryOf, useLive, usePolled, useTraffic } from '../api.js';
+import { ServiceOutput } from '../output.js';
 import { Action, Ago, Empty, Section, Spark, State, Title } from '../parts.js';
 import { History } from '../plot.js';
 import { bytes, plural, took } from '../words.js';
 import { Regenerations } from './regenerations.js';
+import { Revisions } from './revisions.js';
 
 // An instance has two places while it overlaps with its successor.
 const ready = (x) => new Set(x.places?.filter((y) => y.status === 'SERVICE_READY').map((y) => y.instance ?? 0)).size;
@@ -35,6 +37,7 @@ function Row({ x, regenerations, traffic }) {
   const memory = memoryOf(`service:${name}`);
   return html`<tr><td><a href="#/services/${name}"><b>${name}</b></a></td>
     <td><${State} state=${serviceState(x)} word=${readyOf(x)} /></td>
+    <td class="wide">${x.revision}${x.failed && html` <span class="cause">${x.failed.revision} failed</span>`}</td>
     <td class="wide soft">${x.places?.map((y) => y.node || y.why).join(', ')}</td>
     <td class="num">${rateOf(traffic)}</td><td class="num wide">${traffic?.ms > 0 && took(traffic.ms)}</td>
     <td class="num">${memory && bytes(memory.vital.value)}</td>
@@ -49,9 +52,9 @@ export function Services() {
   return html`<main>${all.length > 0 && html`<section class="why"><p>${summaryOf(all)}</p></section>`}
     <${Section} title="Services" more=${html`<span>requests: through this gateway</span>`}>
     ${live.at > 0 && !all.length && html`<${Empty}>There are none. 'coppice service apply FILE' creates some.<//>`}
-    <div class="wrap"><table><thead><tr><th>Service</th><th>Ready</th><th class="wide">Where</th>
-      <th class="num">Requests</th><th class="num wide">Took</th><th class="num">Memory</th><th></th>
-      <th>Regenerated</th></tr></thead><tbody>${all.map((x) => html`<${Row} key=${x.spec.name} x=${x}
+    <div class="wrap"><table><thead><tr><th>Service</th><th>Ready</th><th class="wide">Revision</th>
+      <th class="wide">Where</th><th class="num">Requests</th><th class="num wide">Took</th><th class="num">Memory</th>
+      <th></th><th>Regenerated</th></tr></thead><tbody>${all.map((x) => html`<${Row} key=${x.spec.name} x=${x}
         regenerations=${live.regenerations.regenerations ?? []} traffic=${traffic.get(x.spec.name)} />`)}
     </tbody></table></div><//></main>`;
 }
@@ -74,6 +77,18 @@ function storyOf(x, vitals, traffic) {
   return `${parts.join(', ')}.`;
 }
 
+/// The output of one instance, on its node or on the one that had it before.
+function Logs({ x }) {
+  const [chosen, choose] = useState('0');
+  const former = (x.places ?? []).filter((y) => y.formerNode).map((y) => `${y.instance ?? 0} ${y.formerNode}`);
+  const sources = [...new Set([...Array.from({ length: wanted(x) }, (_, i) => `${i}`), ...former, chosen])];
+  const [instance, node] = chosen.split(' ');
+  return html`<${ServiceOutput} key=${chosen} name=${x.spec.name} instance=${instance} node=${node}>
+    ${sources.length > 1 && html`<select aria-label="Instance" value=${chosen}
+      onChange=${(e) => choose(e.target.value)}>${sources.map((y) => html`
+        <option value=${y}>instance ${y.replace(' ', ', earlier on ')}</option>`)}</select>`}<//>`;
+}
+
 export function Service({ name }) {
   const live = useLive();
   const [history] = usePolled(`v1/history?of=service:${name}`, 2000);
@@ -89,11 +104,13 @@ export function Service({ name }) {
       <${Action} name="Move" path="v1/services/${name}/move"
         what="Its instances move to other nodes, if there are any. Nothing is lost." />`}>
       <${State} state=${serviceState(x)} word=${name} /><//>
-    <section class="why"><p>${storyOf(x, history?.series ?? [], traffic)}</p></section>
+    <section class="why"><p>${storyOf(x, history?.series ?? [], traffic)}</p>
+      ${x.lastFailure && html`<p class="soft">Last failure: ${x.lastFailure}</p>`}</section>
     ${isNative(x) ? html`<p class="soft">A native service is part of its node, and shares its memory.</p>`
     : html`<${History} series=${history?.series} cuts=${rows} limit=${Number(x.spec.memoryLimit ?? 0)} />`}
     <${Section} title="Instances"><div class="wrap"><table><thead><tr><th>No.</th><th>State</th><th>Node</th>
       <th>For</th><th>Revision</th><th class="wide">Epoch</th><th class="wide">Address</th></tr></thead>
       <tbody>${x.places?.map((y) => html`<${Place} key=${y.epoch} x=${y} />`)}</tbody></table></div><//>
+    <${Revisions} service=${x} />${!isNative(x) && html`<${Logs} x=${x} />`}
     <${Section} title="Regenerations"><${Regenerations} rows=${rows} /><//></main>`;
 }

@@ -6,12 +6,12 @@ import { html, useCallback, useEffect, useRef, useState } from '../base.js';
 import { ask, useLive } from '../api.js';
 import { Action, Ago, Done, Empty, State, Trouble } from '../parts.js';
 import { LongList } from '../table.js';
-import { count, hasEnded, plural, shownState, titleOf, took } from '../words.js';
+import { causeOf, count, hasEnded, plural, shownState, titleOf, took } from '../words.js';
 
-// The filter of each tab, its label, its states, and their names in the counts.
+// The filter of each tab, its label, its states, and their names in the counts. Failures have a list of their own.
 const tabs = [
   ['', 'all', [], []], ['running', 'running', ['running', 'leased'], ['running']],
-  ['waiting', 'waiting', ['waiting'], ['waiting']], ['failed', 'failed', ['failed', 'timed_out'], ['failed']],
+  ['waiting', 'waiting', ['waiting'], ['waiting']], ['failed', 'failed', [], ['failed']],
   ['succeeded', 'succeeded', ['succeeded'], ['succeeded']], ['cancelled', 'cancelled', ['cancelled'], ['cancelled']],
 ];
 const page = 500;
@@ -21,7 +21,7 @@ const Row = (x) => html`<${State} state=${shownState(x)} /><span class="mono sof
   <span role="cell">${titleOf(x)}</span><span class="soft" role="cell">${x.product}</span>
   ${hasEnded(x.state) && x.state !== 'FAILED' ? html`<span role="cell"></span>`
     : html`<${Done} percent=${x.progress?.percent} state=${x.state} />`}
-  <span class="soft" role="cell">${x.error?.message ?? x.progress?.message}</span>
+  <span class="soft" role="cell" title=${causeOf(x)}>${causeOf(x) ?? x.progress?.message}</span>
   <span class="soft" role="cell">${x.node}</span>
   <span class="num" role="cell">${hasEnded(x.state) ? took(x.changedMs - x.submittedMs)
     : html`<${Ago} ms=${x.submittedMs} />`}</span>`;
@@ -36,7 +36,7 @@ function useTasks(filter, round) {
     Object.assign(current, { busy: true, from });
     try {
       const behind = from ? `&after=${from.next}&afterMs=${from.nextMs}` : '';
-      const x = await ask(`v1/tasks?newest=true&${filter}&limit=${page}${behind}`);
+      const x = await ask(`v1/tasks?${filter}&limit=${page}${behind}`);
       if (current === now.current) {
         const next = x.next ? { next: x.next, nextMs: x.nextMs } : undefined;
         set((old) => ({ rows: (from ? old.rows : []).concat(x.tasks ?? []), next, why: null }));
@@ -94,7 +94,8 @@ export function Tasks({ query }) {
   };
   const states = tabs.find(([x]) => x === state)?.[2] ?? [];
   const chosen = [...states.map((x) => ['state', x]), ['product', product], ['text', text]].filter(([, x]) => x);
-  const [{ rows, next, why }, load, seen] = useTasks(new URLSearchParams(chosen).toString(), round);
+  const order = [state === 'failed' ? 'failed' : 'newest', 'true'];
+  const [{ rows, next, why }, load, seen] = useTasks(new URLSearchParams([order, ...chosen]).toString(), round);
   const work = (live.counts.items ?? []).filter((x) => !product || x.product === product);
   const total = (names) => work.reduce((n, x) => n + names.reduce((m, name) => m + Number(x[name] ?? 0), 0), 0);
   const products = [...new Set([product, ...(live.counts.items ?? []).map((x) => x.product)])].filter(Boolean).sort();
@@ -107,8 +108,8 @@ export function Tasks({ query }) {
       <${Filter} text=${text} onChange=${(x) => { location.hash = go({ text: x }); }} />
       <${ForAll} state=${state} rows=${rows} again=${() => again((n) => n + 1)} /></div>
     <${Trouble} why=${why} />
-    <section class="fill">
-      ${next === undefined && !rows.length && !why && html`<${Empty}>${chosen.length ? 'No task matches.'
+    <section class="fill ${state === 'failed' ? 'failures' : ''}">
+      ${next === undefined && !rows.length && !why && html`<${Empty}>${state || chosen.length ? 'No task matches.'
     : "There are no tasks yet. 'coppice run -- COMMAND' starts one."}<//>`}
       <${LongList} rows=${rows} row=${Row} href=${(x) => `#/tasks/${x.id}`} more=${next ? () => load(next) : null}
         seen=${seen} label="Tasks" head=${columns.map((x) => html`

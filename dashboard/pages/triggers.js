@@ -2,10 +2,10 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 // Did everything fire, and what fires next?
-import { html } from '../base.js';
+import { html, useEffect, useRef } from '../base.js';
 import { usePolled } from '../api.js';
-import { Action, Empty, Mark, Section, Trouble, look } from '../parts.js';
-import { date, shownState, spanOf, stateWord, took, until } from '../words.js';
+import { Action, CauseRow, Empty, LastRunCells, Mark, Section, Trouble, look } from '../parts.js';
+import { date, hasFailed, plural, shownState, spanOf, stateWord, took, until } from '../words.js';
 
 const most = 200;
 
@@ -18,8 +18,8 @@ function whenOf({ cron = [], every, at = [], on = [], zone }) {
   return { text: [clockwise, events].filter(Boolean).join('; '), zone: clockwise && zone !== 'UTC' ? zone : '' };
 }
 
-const doesOf = (x) => (x.flow ? `flow ${x.flow}` : x.task?.exec?.script ?? x.task?.exec?.argv?.join(' ')
-  ?? x.task?.kind);
+const doesOf = (x) => (x.flow ? html`<a href="#/flows/${x.flow}">flow ${x.flow}</a>`
+  : x.task?.exec?.script ?? x.task?.exec?.argv?.join(' ') ?? x.task?.kind);
 
 /// Returns the outcome of a firing: of its run, of one run per node, or that it was missed.
 function outcomeOf(x) {
@@ -27,7 +27,7 @@ function outcomeOf(x) {
   if (x.state) return x.state;
   const states = (x.nodes ?? []).map((y) => y.state);
   if (!states.length) return 'MISSED';
-  return states.find((y) => ['FAILED', 'TIMED_OUT'].includes(y)) ?? states[0];
+  return states.find(hasFailed) ?? states[0];
 }
 
 const Past = ({ name }) => {
@@ -36,21 +36,26 @@ const Past = ({ name }) => {
   return html`<span class="runs">${past.map((x) => {
     const outcome = outcomeOf(x);
     const missed = outcome === 'MISSED';
+    const note = x.run?.cause ?? x.note;
     return html`<a key=${x.dueMs} class=${missed ? 'bad' : look(outcome)} href=${x.run ? `#/tasks/${x.run.id}` : null}
-      title="${date(x.dueMs)}: ${missed ? 'missed' : stateWord(outcome)}${x.note ? `: ${x.note}` : ''}"
+      title="${date(x.dueMs)}: ${missed ? 'missed' : stateWord(outcome)}${note ? `: ${note}` : ''}"
       style=${{ height: missed ? '20px' : '12px' }}></a>`;
   })}</span>`;
 };
 
-function Row({ item, again }) {
-  const { definition, nextMs, trouble } = item;
+function Row({ item, isNamed, again }) {
+  const { definition, nextMs, trouble, last } = item;
+  const row = useRef();
+  useEffect(() => { if (isNamed) row.current.scrollIntoView({ block: 'center' }); }, [isNamed]);
   const trigger = triggerOf(definition);
   const { name, schedule = {} } = trigger;
   const when = whenOf(schedule);
   const path = `v1/triggers/${name}`;
   const next = Number(nextMs) ? html`<span title=${date(nextMs)}>${until(nextMs)}</span>`
     : html`<span class="soft">${trouble ? '' : 'on its event'}</span>`;
-  return html`<tr><td><b>${name}</b>${trouble && html`<div class="soft">${trouble}</div>`}</td>
+  return html`<tr ref=${row} aria-current=${isNamed ? 'true' : null}>
+    <td><b>${name}</b>${trouble && html`<div class="soft">${trouble}</div>`}</td>
+    <${LastRunCells} last=${last} href=${last?.id && `#/tasks/${last.id}`} />
     <td class="whole"><code>${when.text}</code> <span class="soft">${when.zone}</span></td>
     <td class="soft cut">${doesOf(trigger)}</td>
     <td class="wide soft whole">${schedule.where || 'any node'}</td>
@@ -62,7 +67,7 @@ function Row({ item, again }) {
     : html`<${Action} name="Pause" path="${path}/pause" done=${again}
         what="It does not start anything until it is resumed." />`}
       <${Action} name="Fire" path="${path}/fire" done=${again} what="It fires once now, in addition to its schedule." />
-    </td></tr>`;
+    </td></tr><${CauseRow} of=${last} columns=${10} />`;
 }
 
 function summaryOf(all) {
@@ -70,19 +75,25 @@ function summaryOf(all) {
   const paused = all.filter((x) => x.definition.paused).length;
   const next = due ? `The next one is ${triggerOf(due.definition).name}, ${until(due.nextMs)}.`
     : 'None is due at a known time.';
-  return paused ? `${next} ${paused} paused.` : next;
+  const bad = all.filter((x) => hasFailed(x.last?.state) || x.last?.state === 'SKIPPED').length;
+  return [bad && `${plural(bad, 'trigger')} failed or missed last time.`, next, paused && `${paused} paused.`]
+    .filter(Boolean).join(' ');
 }
 
-export function Triggers() {
+/// @param name The trigger to point out, even if the list is too long for it.
+export function Triggers({ name }) {
   const [reply, why, again] = usePolled('v1/triggers', 5000);
   const all = reply?.triggers ?? [];
+  const isNamed = (x) => triggerOf(x.definition).name === name;
   return html`<main><${Trouble} why=${why} />
     ${all.length > 0 && html`<section class="why"><p>${summaryOf(all)}</p></section>`}
     <${Section} title="Triggers" more=${html`<span>tall and red: missed</span>`}>
       ${reply && !all.length && html`<${Empty}>There are none. 'coppice apply FILE' defines them.<//>`}
-      <div class="wrap"><table><thead><tr><th>Trigger</th><th>When</th><th>Does</th><th class="wide">Where</th>
-        <th>Last firings</th><th>Next</th><th></th></tr></thead>
-      <tbody>${all.slice(0, most).map((x) => html`
-        <${Row} key=${triggerOf(x.definition).name} item=${x} again=${again} />`)}</tbody></table></div>
+      <div class="wrap"><table><thead><tr><th>Trigger</th><th>Last run</th><th>Started</th><th class="num">Took</th>
+        <th>When</th><th>Does</th><th class="wide">Where</th><th>Last firings</th><th>Next</th><th></th>
+      </tr></thead>
+      <tbody>${all.filter((x, i) => i < most || isNamed(x)).map((x) => html`
+        <${Row} key=${triggerOf(x.definition).name} item=${x} isNamed=${isNamed(x)} again=${again} />`)}</tbody>
+      </table></div>
       ${all.length > most && html`<p class="empty">and more: 'coppice trigger list' lists all</p>`}<//></main>`;
 }

@@ -3,7 +3,10 @@
 
 // Uses the dashboard in Chromium as users do: dashboard.mjs ADDRESS COPPICE.
 // The cluster is that of demonstration.py.
+import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import http from 'node:http';
 import { connect, createServer } from 'node:net';
 import { startBrowser } from './browser.mjs';
 
@@ -26,7 +29,7 @@ async function open(hash, options = {}, at = address) {
     complain('a script of a task ran');
     x.dismiss();
   });
-  page.on('request', (x) => x.url().startsWith(at) || strangers.add(x.url()));
+  page.on('request', (x) => x.url().startsWith(at) || x.url().startsWith('blob:') || strangers.add(x.url()));
   await page.goto(at + hash);
   return page;
 }
@@ -56,9 +59,14 @@ const send = (path, body) => ask(path, {
 const run = (...words) => execFileSync(coppice, words, { encoding: 'utf8' });
 const taskCalled = async (text) => (await ask(`v1/tasks?newest=true&text=${text}`)).tasks[0].id;
 
+const [pricing] = (await ask('v1/tasks?flow=bank/pricing&newest=true')).tasks;
+const priceJob = (await ask(`v1/tasks/${pricing.id}/jobs`)).tasks.find((x) => x.name === 'price').id;
+const cause = /price, piece 5, on w1, exit 1: ValueError: row 4711 has no price/;
+const traceback = (page) => page.locator('.output', { hasText: /Traceback[^]*ValueError: row 4711 has no price/ });
+
 const pages = ['#/', '#/tasks', `#/tasks/${await taskCalled('atlas')}`, '#/flows',
   `#/flows/${(await ask('v1/tasks?flow=bank/nightly&newest=true')).tasks[0].id}`, '#/triggers', '#/services',
-  '#/services/sessions', '#/nodes', '#/nodes/a', '#/events'];
+  '#/services/sessions', '#/nodes', '#/nodes/a', '#/events', '#/flows/bank/pricing', `#/tasks/${priceJob}`];
 
 /// Calls *look* on each page, until it finds something.
 async function visitAll(options, look) {
@@ -122,10 +130,119 @@ await check('texts can be read, dark and light', async () => {
 await check('what a task calls itself and writes is text', async () => {
   const page = await open(`#/tasks/${await taskCalled('hostile')}`);
   await page.locator('.output', { hasText: '<img src=x onerror=alert(1)>' }).first().waitFor();
-  await page.locator('.output', { hasText: '\\x1b[31mred' }).first().waitFor();
+  await page.locator('.output .red', { hasText: /^red$/ }).waitFor();
+  await page.locator('h1', { hasText: '\\x1b[31mred' }).waitFor();
   const made = await page.locator('main img, main script, main b[onmouseover]').count();
   await page.close();
   return made ? `${made} elements were made of it` : undefined;
+});
+
+await check('the overview leads to the traceback of a piece whose worker is dead', async () => {
+  assert.equal((await ask('v1/nodes/w1')).state, 'down');
+  const page = await open('#/');
+  await page.locator('section', { hasText: 'Needs attention' }).getByRole('link', { name: cause }).click();
+  await traceback(page).waitFor({ timeout: patience });
+  assert.match(await page.locator('h1').textContent(), /piece 5/);
+  assert.match(await traceback(page).textContent(), /an hour\n█{17}░{3} 680\/800 rows\nERROR/);
+  assert.equal(await page.locator('.output .red.bold').textContent(), 'ERROR');
+  await page.close();
+});
+
+await check('the overview leads to the output of a plain task that failed', async () => {
+  const page = await open('#/');
+  await page.getByRole('link', { name: 'all failures' }).click();
+  await page.locator('a.row', { hasText: /import prices\.csv.*exit 2/ }).click();
+  await page.locator('.output', { hasText: 'expected 7 columns' }).waitFor({ timeout: patience });
+  await page.close();
+});
+
+await check('lists of flows and triggers give the cause, and lead to it', async () => {
+  const page = await open('#/flows');
+  await page.getByRole('link', { name: cause }).waitFor();
+  await page.getByRole('link', { name: 'Triggers' }).click();
+  await page.locator('tr', { hasText: /bank\/pricing\s*failed.*\d\d:\d\d.*\dm?s/ }).waitFor();
+  await page.getByRole('link', { name: cause }).click();
+  await traceback(page).waitFor();
+  await page.close();
+});
+
+await check('a split job lists its pieces in pages, the failed ones first', async () => {
+  const page = await open(`#/tasks/${priceJob}`);
+  const pieces = page.locator('.pieces tbody tr');
+  await pieces.filter({ hasText: /piece 5.*ValueError/ }).waitFor();
+  assert.equal(await pieces.count(), 1);
+  assert.equal(await page.locator('a[href*="undefined"]').count(), 0);
+  const id = run('run', '--wait', '--product=checks', '--split=60', '--', 'true').trim();
+  await page.goto(`${address}#/tasks/${id}`);
+  await page.getByRole('link', { name: 'Next page' }).click();
+  await pieces.filter({ hasText: 'piece 59' }).waitFor();
+  assert.equal(await pieces.count(), 10);
+  await page.close();
+});
+
+await check('of a long output the end is shown and searched, and all is downloaded', async () => {
+  const id = run('run', '--wait', '--product=checks', '--', 'seq', '-f', 'row %0100.0f', '30000').trim();
+  const page = await open(`#/tasks/${id}`);
+  await page.locator('.output', { hasText: /are left out here[^]*030000\n$/ }).waitFor();
+  await page.keyboard.press('/');
+  await page.keyboard.insertText('002500');
+  await page.getByText('1 of 10', { exact: true }).waitFor();
+  await page.keyboard.press('Enter');
+  await page.locator('.current', { hasText: /25001$/ }).waitFor();
+  const [box, match] = await Promise.all(['.output', '.current .found'].map((x) => page.locator(x).boundingBox()));
+  assert.ok(match.y > box.y && match.y < box.y + box.height, 'the match is out of view');
+  const saved = page.waitForEvent('download');
+  await page.getByRole('button', { name: 'Download' }).click();
+  assert.equal(readFileSync(await (await saved).path()).length, 30_000 * 105);
+  await page.close();
+});
+
+/// Serves the dashboard below /ops/. Like nginx with only proxy_pass, it replaces the header Host.
+async function startProxy() {
+  const server = http.createServer((near, back) => {
+    const headers = { ...near.headers, host: new URL(address).host };
+    const far = http.request(address + near.url.replace('/ops/', ''), { method: near.method, headers }, (reply) => {
+      reply.pipe(back.writeHead(reply.statusCode, reply.headers));
+    });
+    near.pipe(far).on('error', () => back.destroy());
+    back.on('close', () => far.destroy());
+  });
+  await new Promise((go) => { server.listen(0, '127.0.0.1', go); });
+  return `http://127.0.0.1:${server.unref().address().port}/ops/`;
+}
+
+await check('behind a proxy, a flow is started with parameters and rerun from a job', async () => {
+  const jobs = [['a', []], ['b', ['a']], ['c', ['b']]].map(([name, after]) => ({
+    name, after, task: { kind: 'exec', exec: { argv: ['echo', '{{who}} {{day}}'] } },
+  }));
+  const body = JSON.stringify({ parameters: { who: '', day: '{{date}}' }, jobs });
+  await ask('v1/flows/checks/chain', { method: 'PUT', headers: { 'Content-Type': 'application/json' }, body });
+  const page = await open('#/flows/checks/chain', {}, await startProxy());
+  await page.getByRole('button', { name: 'Start' }).click();
+  await page.getByLabel('who').fill('Ann & Bo');
+  await page.keyboard.press('Enter');
+  await page.locator('.why', { hasText: 'The run has succeeded' }).waitFor();
+  const id = page.url().split('/').pop();
+  await page.getByRole('link', { name: 'checks/chain' }).click();
+  await page.getByRole('button', { name: `b in ${id}: succeeded` }).click();
+  await page.getByRole('button', { name: 'Rerun from here' }).click();
+  await page.locator('dialog[open] .go').click();
+  await page.locator('dialog[open]').waitFor({ state: 'detached' });
+  await page.close();
+  run('watch', id);
+  const { tasks } = await ask(`v1/tasks/${id}/jobs`);
+  assert.deepEqual(tasks.map((x) => x.attempt), [1, 2, 2]);
+  assert.match(run('logs', tasks[2].id), /^Ann & Bo \d{4}-\d\d-\d\d\n$/);
+});
+
+await check('a service shows its revision, and its output as it comes', async () => {
+  const page = await open('#/services/quotes');
+  await page.locator('section', { hasText: 'Revisions' }).locator('tr', { hasText: /1\s*current\s*2/ }).waitFor();
+  await page.getByLabel('Instance').selectOption('1');
+  await page.locator('.output', { hasText: '"GET / HTTP' }).waitFor({ timeout: patience });
+  const before = await page.locator('.output').textContent();
+  await page.waitForFunction((x) => document.querySelector('.output').textContent !== x, before);
+  await page.close();
 });
 
 await check('a task is found and cancelled without a mouse', async () => {
@@ -256,7 +373,7 @@ await check('a gateway that is killed is said, and it goes on by itself', async 
   const { pid } = await ask('v1/nodes/a');
   const why = await watchOutage(page, () => process.kill(Number(pid), 'SIGKILL'), () => {});
   const before = await task.locator('.output').first().textContent();
-  await task.waitForFunction((x) => !['', x].includes(document.querySelector('.output').textContent), before);
+  await task.waitForFunction((x) => !['', x].includes(document.querySelector('.output')?.textContent ?? ''), before);
   await task.close();
   return why;
 }, true);

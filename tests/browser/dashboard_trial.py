@@ -18,6 +18,8 @@ def run(options, folder):
     shown = Demonstration(options.binary, folder)
     try:
         shown.start()
+        shown.fail_pricing(good_runs=1)
+        shown.kill_worker()
         shown.fill()
         page = f"http://127.0.0.1:{shown.page}/"
         done = subprocess.run(["node", HERE / "dashboard.mjs", page, options.binary], check=False, timeout=280,

@@ -3,6 +3,7 @@
 """A demonstration cluster with real work, flows, triggers, and services that wear out."""
 
 import http.client
+import json
 import os
 import pathlib
 import subprocess
@@ -66,8 +67,8 @@ class Demonstration:
             own.update({"cluster.managers": ",".join(f"{x}={at}" for x, at in managers.items())} if name in managers
                        else {"worker.managers": ",".join(managers.values())})
         self.nodes = [Node(binary, folder, name, port, {**common, **settings[name]}) for name, port in places.items()]
-        # Jobs call the program by its name.
-        os.environ["PATH"] = f"{pathlib.Path(binary).resolve().parent}:{os.environ['PATH']}"
+        # Jobs call programs by their names.
+        os.environ["PATH"] = f"{pathlib.Path(binary).resolve().parent}:{os.environ['PATH']}:{HERE / 'work'}"
         self.environment = {**os.environ, "COPPICE_ADDRESS": ",".join(managers.values())}
         self.over = threading.Event()
 
@@ -84,6 +85,18 @@ class Demonstration:
             node.set_clock(0)
             node.start()
         eventually(lambda: self.run("nodes").count("healthy") >= 4, "four healthy nodes")
+
+    def fail_pricing(self, good_runs: int) -> None:
+        """Runs bank/pricing with success, and then by its trigger, when one piece fails on the separate worker."""
+        self.run("apply", HERE / "work/pricing.toml")
+        for _ in range(good_runs):
+            self.run("flow", "start", "--wait", "bank/pricing", "-p", "missing=0")
+        run = self.run("trigger", "fire", "bank/pricing").split()[0]
+        eventually(lambda: json.loads(self.run("task", "--json", run))["state"] == "FAILED", "the failed run")
+
+    def kill_worker(self) -> None:
+        self.nodes[-1].kill()
+        eventually(lambda: "down" in self.run("nodes"), "a node that is down")
 
     def fill(self, hostile=True):
         """Starts work, some of which fails.

@@ -127,6 +127,9 @@ set_tests_properties(process.visitor_trial PROPERTIES LABELS process TIMEOUT 300
 # The npm modules are there if scripts/browser-modules has run.
 get_property(has_dashboard GLOBAL PROPERTY COPPICE_HAS_DASHBOARD)
 if(has_dashboard)
+  add_test(NAME unit.terminal_test COMMAND node terminal_test.mjs
+    WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}/tests/browser")
+  set_tests_properties(unit.terminal_test PROPERTIES LABELS unit TIMEOUT 60)
   add_test(NAME process.dashboard_trial COMMAND dashboard_trial.py
     $<TARGET_FILE:coppice> "${PROJECT_SOURCE_DIR}/build/browser"
     WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}/tests/browser")

@@ -1,0 +1,47 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// Which revision of a service runs, what did it change, and did a deploy fail?
+import { html } from '../base.js';
+import { Section, State, When } from '../parts.js';
+
+/** @typedef {import('../words.js').Json} Json */
+
+/** @param {unknown} x */
+const valueOf = (x) => (Array.isArray(x) && typeof x[0] === 'string' ? x.join(' ') : JSON.stringify(x) ?? 'default');
+
+/** Lists the settings in which *earlier* differs from *current*. @param {{earlier: Json, current: Json}} props */
+function Differences({ earlier, current }) {
+  const keys = Object.keys({ ...earlier, ...current })
+    .filter((x) => JSON.stringify(earlier[x]) !== JSON.stringify(current[x]));
+  if (!keys.length) return html`<span class="soft">the same settings; the environment is not shown</span>`;
+  return keys.map((x) => html`<div key=${x}><span class="soft">${x}</span> <code>${valueOf(earlier[x])}</code>
+    <span class="soft"> → </span><code>${valueOf(current[x])}</code></div>`);
+}
+
+/** @param {{service: Json, revision: string, state: string, word: string, children?: unknown}} props */
+const Revision = ({ service, revision, state, word, children }) => html`<tr><td>${revision}</td>
+  <td><${State} state=${state} word=${word} /></td>
+  <td class="num">
+    ${(service.places ?? []).filter((/** @type {Json} */ x) => x.node && x.revision === revision).length}</td>
+  <td class="long-text">${children}</td></tr>`;
+
+/** The cluster keeps the current revision, the last good ones, and one that failed. @param {{service: Json}} props */
+export function Revisions({ service }) {
+  const { spec, revision, deploy, previous, failed, places = [] } = service;
+  const proven = places.filter((/** @type {Json} */ x) => x.isProven && x.revision === revision).length;
+  const earlier = (/** @type {Json} */ x, /** @type {string} */ word) => html`
+    <${Revision} service=${service} revision=${x.revision} state="off" word=${word}>
+      <${Differences} earlier=${x.spec} current=${spec} /><//>`;
+  return html`<${Section} title="Revisions"><div class="wrap"><table><thead><tr><th>No.</th><th>State</th>
+    <th class="num">Instances</th><th class="rest">Details</th></tr></thead><tbody>
+    ${failed && html`<${Revision} service=${service} revision=${failed.revision} state="bad" word="failed">
+      <${When} ms=${failed.atMs} /> <span class="cause">${failed.why}</span><//>`}
+    <${Revision} service=${service} revision=${revision} state=${deploy ? 'run' : 'ok'}
+        word=${deploy ? 'being deployed' : 'current'}>
+      ${deploy && html`<div>${proven} of ${spec.instances ?? 1} instances have proven it</div>`}
+      <code>${spec.command?.join(' ') ?? spec.nativeClass}</code><//>
+    ${deploy?.good && earlier(deploy.good, 'being replaced')}
+    ${previous && previous.revision !== deploy?.good?.revision && earlier(previous, 'previous')}
+  </tbody></table></div><//>`;
+}
