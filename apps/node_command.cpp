@@ -12,6 +12,7 @@
 #include "gateway/gateway.hpp"
 #include "gateway/request_sender.hpp"
 #include "gateway/service_listener.hpp"
+#include "runtime/os/journal.hpp"
 #include "runtime/os/unique_fd.hpp"
 #include "runtime/spec/spec_check.hpp"
 
@@ -31,7 +32,7 @@ namespace {
 constexpr int usage = 2;
 
 int complain(const error& why) {
-  std::fprintf(stderr, "coppice node: %s\n", why.message.c_str());
+  log::print(log::level::error, "coppice node: " + why.message);
   return usage;
 }
 
@@ -200,7 +201,7 @@ int run_node_command(const program_call& call, node_code code) {
   if (auto checked = check_kinds(code, config.value().doubts); !checked)
     return complain(checked.error());
   for (auto& doubt : config.value().doubts)
-    std::fprintf(stderr, "coppice node: %s\n", doubt.c_str());
+    log::print(log::level::warn, "coppice node: " + doubt);
   auto only_looks = parsed.value().check;
   if (only_looks && !former)
     return 0;
@@ -226,7 +227,7 @@ int run_node_command(const program_call& call, node_code code) {
     return 0;
   if (former)
     for (auto& line : news_since(*former, now))
-      std::fprintf(stderr, "coppice node: took %s\n", line.c_str());
+      log::print(log::level::info, "coppice node: took " + line);
   start.hand_over = [&](keeper_estate estate) {
     estate.version = now.version;
     estate.settings = now.settings;

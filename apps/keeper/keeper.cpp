@@ -10,6 +10,7 @@
 #include "apps/keeper/signal_watch.hpp"
 #include "config/node/data_folder.hpp"
 #include "runtime/health/regeneration/regeneration_rules.hpp"
+#include "runtime/os/journal.hpp"
 #include "runtime/os/unique_fd.hpp"
 #include "runtime/supervise/restart_backoff.hpp"
 
@@ -493,9 +494,8 @@ int run_keeper(const node_config& config, keeper_start start,
   if (!start.lock || !is_locked_by(config.data.dir, start.lock.get())) {
     auto lock = take_data_folder(config);
     if (!lock) {
-      std::fprintf(stderr, "coppice node: %s: %s\n",
-                   config.where("data.dir").c_str(),
-                   lock.error().message.c_str());
+      log::print(log::level::error, "coppice node: " + config.where("data.dir")
+                                      + ": " + lock.error().message);
       return node_exit::usage;
     }
     start.lock = std::move(lock.value());

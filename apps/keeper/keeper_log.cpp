@@ -3,12 +3,13 @@
 
 #include "apps/keeper/keeper_log.hpp"
 
+#include "runtime/os/journal.hpp"
 #include "runtime/printable.hpp"
 
 #include <array>
 #include <chrono>
-#include <cstdio>
 #include <ctime>
+#include <string_view>
 
 namespace coppice {
 
@@ -23,8 +24,12 @@ void keeper_log(const char* level, const std::string& text) {
   localtime_r(&seconds, &local);
   std::array<char, 32> stamp{};
   std::strftime(stamp.data(), stamp.size(), "%F %T", &local);
-  std::fprintf(stderr, "%s.%03d %s [keeper] %s\n", stamp.data(),
-               static_cast<int>(ms), level, printable(text).c_str());
+  std::string_view name = level;
+  log::print(name == "error"  ? log::level::error
+             : name == "warn" ? log::level::warn
+                              : log::level::info,
+             fmt::format("{}.{:03} {} [keeper] {}", stamp.data(), ms, name,
+                         printable(text)));
 }
 
 } // namespace coppice

@@ -6,6 +6,7 @@
 #include "actors/replies.hpp"
 #include "actors/worker/task_run_log.hpp"
 #include "apps/launcher/exec_failure.hpp"
+#include "runtime/os/journal.hpp"
 #include "runtime/os/launch_id.hpp"
 #include "runtime/utf8.hpp"
 
@@ -123,6 +124,9 @@ variable_map inherited_variables() {
   // Only the keeper talks to the service manager.
   for (auto* name : {"NOTIFY_SOCKET", "WATCHDOG_PID", "WATCHDOG_USEC"})
     out.erase(name);
+  // The output of a command goes to a file. Many programs only look whether
+  // this is set, and then write for the journal, or to it.
+  out.erase(log::journal_variable);
   // Python buffers what it writes to a file, and loses that when it is stopped.
   out.emplace("PYTHONUNBUFFERED", "1");
   return out;

@@ -8,6 +8,7 @@
 #include "apps/launcher/process_tree.hpp"
 #include "runtime/os/boot_time.hpp"
 #include "runtime/os/files.hpp"
+#include "runtime/os/journal.hpp"
 
 #include <fcntl.h>
 #include <poll.h>
@@ -20,7 +21,6 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <cstdio>
 #include <cstring>
 #include <string>
 #include <thread>
@@ -191,8 +191,9 @@ private:
     if (file && all.SerializeToFileDescriptor(file.get()))
       execl(program.c_str(), "coppice", launcher_word, resume_flag,
             number.c_str(), nullptr);
-    std::fprintf(stderr, "%s: stays the former program: %s\n", launcher_name,
-                 std::strerror(errno));
+    log::print(log::level::warn,
+               fmt::format("{}: stays the former program: {}", launcher_name,
+                           std::strerror(errno)));
     set_inheritable(all, false);
     commands_.keep_estate();
   }
@@ -253,7 +254,9 @@ int resume_launcher(int file) {
   proto::LauncherEstate estate;
   if (lseek(file, 0, SEEK_SET) != 0 || !estate.ParseFromFileDescriptor(file)
       || estate.keeper() != getppid()) {
-    std::fprintf(stderr, "%s: only a launcher can start this\n", launcher_name);
+    log::print(
+      log::level::error,
+      fmt::format("{}: only a launcher can start this", launcher_name));
     return 2;
   }
   close(file);

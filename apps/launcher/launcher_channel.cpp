@@ -4,13 +4,13 @@
 #include "apps/launcher/launcher_channel.hpp"
 
 #include "apps/launcher/launcher.hpp"
+#include "runtime/os/journal.hpp"
 
 #include <poll.h>
 #include <sys/socket.h>
 
 #include <array>
 #include <cerrno>
-#include <cstdio>
 #include <utility>
 
 namespace coppice {
@@ -74,7 +74,7 @@ void launcher_channel::flush() {
 }
 
 void launcher_channel::distrust(const char* why) {
-  std::fprintf(stderr, "%s: %s\n", launcher_name, why);
+  log::print(log::level::error, fmt::format("{}: {}", launcher_name, why));
   is_distrusted_ = true;
   socket_.reset();
 }

@@ -3,6 +3,7 @@
 
 #include "runtime/os/log.hpp"
 
+#include "runtime/os/journal.hpp"
 #include "runtime/printable.hpp"
 
 #include <fmt/format.h>
@@ -37,6 +38,23 @@ public:
 
   std::unique_ptr<spdlog::custom_flag_formatter> clone() const override {
     return std::make_unique<level_name>();
+  }
+};
+
+/// Writes the severity for the journal.
+class journal_level : public spdlog::custom_flag_formatter {
+public:
+  void format(const spdlog::details::log_msg& x, const tm&,
+              spdlog::memory_buf_t& out) override {
+    auto text = journal_prefix(x.level >= spdlog::level::err    ? level::error
+                               : x.level == spdlog::level::warn ? level::warn
+                               : x.level == spdlog::level::info ? level::info
+                                                                : level::debug);
+    out.append(text.data(), text.data() + text.size());
+  }
+
+  std::unique_ptr<spdlog::custom_flag_formatter> clone() const override {
+    return std::make_unique<journal_level>();
   }
 };
 
@@ -101,7 +119,9 @@ void write(level severity, fmt::string_view format, fmt::format_args args) {
 std::unique_ptr<spdlog::formatter> line_format(const std::string& who) {
   auto result = std::make_unique<spdlog::pattern_formatter>();
   result->add_flag<level_name>('*').add_flag<printable_text>('v');
-  result->set_pattern("%Y-%m-%d %H:%M:%S.%e %* [" + who + "] %v");
+  result->add_flag<journal_level>('j');
+  result->set_pattern(std::string{goes_to_journal() ? "%j" : ""}
+                      + "%Y-%m-%d %H:%M:%S.%e %* [" + who + "] %v");
   return result;
 }
 
