@@ -57,6 +57,8 @@ struct group_roster {
   std::vector<proto::ShardRow> shards;
   /// Format of the group's tables.
   uint32_t format = 1;
+  /// The members that vote.
+  std::vector<uint64_t> voters{};
 };
 
 /// Facts from the cluster group for the actors of a shard.
@@ -107,6 +109,8 @@ struct leader_address {
   size_t connected = 0;
   /// Managers that are missing for the first start; empty once that is over.
   std::string awaited{};
+  /// See `explain_lost_data`; set only for the cluster group.
+  std::string lost_data{};
 
   friend bool operator==(const leader_address&, const leader_address&)
     = default;

@@ -194,11 +194,18 @@ void directory_state::give_up(uint64_t number) {
 
 // -- the groups ---------------------------------------------------------------
 
+std::string directory_state::lost_data() const {
+  auto cluster = leaders.find(cluster_group);
+  return cluster == leaders.end() ? std::string{} : cluster->second.lost_data;
+}
+
 proto::Reply directory_state::not_leader(const std::string& group) const {
   if (!options.is_manager)
     return refusal(ec::not_leader, "node " + options.node
                                      + " is not a manager; connect to one of "
                                      + options.managers + " (--connect)");
+  if (auto loss = lost_data(); !loss.empty())
+    return refusal(ec::not_leader, loss);
   auto first = leaders.find(cluster_group);
   if (first != leaders.end() && !first->second.awaited.empty())
     return refusal(ec::not_leader, "waiting for " + first->second.awaited
@@ -238,7 +245,12 @@ void directory_state::ask(const std::string& group, proto::Request x,
                           reply_handler f) {
   auto lead = leads.find(group);
   if (x.stale() && lead != leads.end() && lead->second.replicator)
-    return deliver(lead->second.replicator, std::move(x), std::move(f));
+    return deliver(lead->second.replicator, std::move(x),
+                   [loss = lost_data(), f = std::move(f)](proto::Reply& reply) {
+                     if (reply.has_managers())
+                       reply.mutable_managers()->set_lost_data(loss);
+                     f(reply);
+                   });
   if (lead != leads.end() && lead->second.leads && !x.stale())
     return ask_here(lead->second, std::move(x), f);
   auto other = leaders.find(group);

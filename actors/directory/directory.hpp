@@ -124,6 +124,9 @@ struct directory_state {
 
   // -- parts: the groups (directory.cpp) --------------------------------------
 
+  /// See `explain_lost_data`.
+  std::string lost_data() const;
+
   /// Returns a refusal that says why nobody answers for a group.
   proto::Reply not_leader(const std::string& group) const;
 

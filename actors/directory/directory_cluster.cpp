@@ -269,6 +269,7 @@ proto::Reply directory_state::shards() const {
   auto& out = *reply.mutable_shards();
   for (auto& trouble : options.troubles->get())
     out.add_troubles(std::move(trouble));
+  out.set_lost_data(lost_data());
   for (auto& [group, own] : leads) {
     auto& x = *out.add_shards();
     x.set_group(group);

@@ -68,6 +68,8 @@ void state_replicator_state::tell_roster() {
   x.format = format;
   for (auto& y : members.value()) {
     x.members.push_back(y.id);
+    if (y.votes)
+      x.voters.push_back(y.id);
     x.votes = x.votes || (y.id == options.raft.id && y.votes);
   }
   if (is_cluster()) {

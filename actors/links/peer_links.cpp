@@ -8,6 +8,7 @@
 #include "runtime/group_name.hpp"
 #include "runtime/os/log.hpp"
 #include "storage/consensus/founding.hpp"
+#include "storage/consensus/lost_data.hpp"
 #include "storage/consensus/membership.hpp"
 #include "storage/tables/tables.hpp"
 
@@ -136,6 +137,7 @@ void peer_links_state::on_roster(group_roster& x) {
   if (x.group == cluster_group) {
     managers = std::move(x.managers);
     format = x.format;
+    voters = std::move(x.voters);
   }
   for (auto& row : managers) {
     // A removed manager stays connected while it is a member: it may lead.
@@ -251,7 +253,16 @@ proto::ManagerHello peer_links_state::introduction() const {
     x.add_groups(group);
   if (auto own = lineage())
     x.set_lineage(*own);
+  x.mutable_voters()->Add(voters.begin(), voters.end());
   return x;
+}
+
+std::vector<proto::ManagerHello> peer_links_state::hellos() const {
+  std::vector<proto::ManagerHello> out;
+  for (auto& [whom, x] : peers)
+    if (x.hello)
+      out.push_back(*x.hello);
+  return out;
 }
 
 std::optional<error> peer_links_state::learn(const proto::ManagerHello& x,
@@ -310,7 +321,16 @@ std::optional<error> peer_links_state::learn(const proto::ManagerHello& x,
   return std::nullopt;
 }
 
+void peer_links_state::look_for_lost_data() {
+  auto all = hellos();
+  all.push_back(introduction());
+  auto before = std::exchange(lost_data, explain_lost_data(std::move(all)));
+  if (!lost_data.empty() && lost_data != before)
+    log::error("{}", lost_data);
+}
+
 void peer_links_state::tell_leaders() {
+  look_for_lost_data();
   auto is_there = [](auto& x) { return x.second.hello.has_value(); };
   auto connected = std::count_if(peers.begin(), peers.end(), is_there) + 1;
   for (auto& [group, lead] : leads) {
@@ -318,6 +338,8 @@ void peer_links_state::tell_leaders() {
     now.group = group;
     now.managers = peers.size() + 1;
     now.connected = static_cast<size_t>(connected);
+    if (group == cluster_group)
+      now.lost_data = lost_data;
     for (auto& [whom, x] : peers)
       if (x.hello && x.hello->member() == lead.leader) {
         now.node = whom;
@@ -382,11 +404,7 @@ void peer_links_state::dial_later(const std::string& whom,
 void peer_links_state::try_found() {
   if (waiting.empty())
     return;
-  std::vector<proto::ManagerHello> known;
-  for (auto& [whom, x] : peers)
-    if (x.hello)
-      known.push_back(*x.hello);
-  auto founders = who_founds(options.member, known, peers.size());
+  auto founders = who_founds(options.member, hellos(), peers.size());
   tell_awaited(!founders);
   if (!founders)
     return;

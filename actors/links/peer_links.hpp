@@ -125,6 +125,9 @@ struct peer_links_state {
 
   proto::ManagerHello introduction() const;
 
+  /// Returns the introductions of the peers that are connected.
+  std::vector<proto::ManagerHello> hellos() const;
+
   /// Records a peer's introduction, or returns why the peer is refused.
   std::optional<error> learn(const proto::ManagerHello& x,
                              const directory_actor& from,
@@ -161,6 +164,9 @@ struct peer_links_state {
   /// @param waits Whether the first start is still waiting.
   void tell_awaited(bool waits);
 
+  /// Updates `lost_data`, and logs a loss that is news.
+  void look_for_lost_data();
+
   /// Tells the DIRECTORY which managers lead, if that has changed.
   void tell_leaders();
 
@@ -188,6 +194,12 @@ struct peer_links_state {
   uint32_t format = 1;
 
   std::map<std::string, std::vector<uint64_t>> members; ///< By group.
+
+  /// Members that vote in the cluster group.
+  std::vector<uint64_t> voters;
+
+  /// See `explain_lost_data`.
+  std::string lost_data;
 
   /// All middlemen, which must end with this actor.
   std::shared_ptr<std::vector<caf::io::middleman_actor>> middlemen

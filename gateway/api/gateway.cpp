@@ -43,6 +43,8 @@ http::response answer_ready(const call&, const proto::Reply& x) {
   for (auto& shard : x.shards().shards())
     if (shard.leader().empty())
       health.add_notes(shard.group() + " has no known leader");
+  if (!x.shards().lost_data().empty())
+    health.add_notes(x.shards().lost_data());
   auto ready = health.notes().empty();
   // With these troubles it still answers, and services do not need its disk.
   for (auto& trouble : x.shards().troubles())

@@ -74,8 +74,11 @@ std::string words_on(const proto::Node& x, const std::string& what) {
 
 void look_at_groups(const proto::ShardsReply& x, const proto::NodesReply& nodes,
                     concerns& out) {
+  if (!x.lost_data().empty())
+    out.add(proto::Concern::TROUBLE, 0, x.lost_data(), "coppice restore --help",
+            "/v1/shards");
   for (auto& shard : x.shards())
-    if (shard.leader().empty())
+    if (shard.leader().empty() && x.lost_data().empty())
       out.add(proto::Concern::TROUBLE, 0,
               shard.group()
                 + " has no leader: nothing in it can change until a majority "
@@ -296,8 +299,10 @@ std::vector<proto::Concern> attention(const cluster_look& x) {
   for (auto& node : x.nodes.nodes())
     look_at_node(node, out);
   look_at_crashes(x, out);
-  for (auto& note : x.nodes.notes())
-    out.add(proto::Concern::WARNING, 0, note);
+  // Each question that nobody could answer repeats a loss of data.
+  for (auto& loss = x.shards.lost_data(); auto& note : x.nodes.notes())
+    if (loss.empty() || note.find(loss) == std::string::npos)
+      out.add(proto::Concern::WARNING, 0, note);
   for (auto& service : x.services)
     look_at_service(service, out);
   look_at_regenerations(x, out);

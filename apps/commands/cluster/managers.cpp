@@ -37,6 +37,8 @@ exit_code show(context& ctx, bool json, const proto::Request& request) {
   } else {
     ctx.out << render_managers(reply.managers());
   }
+  if (!reply.managers().lost_data().empty())
+    ctx.complain(reply.managers().lost_data());
   return code;
 }
 

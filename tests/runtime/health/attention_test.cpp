@@ -67,6 +67,18 @@ CAF_TEST(a group that nobody leads is trouble) {
                             "until a majority of the managers has elected one");
 }
 
+CAF_TEST(lost data is told once and not as an election) {
+  auto x = healthy();
+  x.shards.mutable_shards(0)->clear_leader();
+  x.shards.add_shards()->set_group("shard-0");
+  x.shards.set_lost_data("most data is lost");
+  x.nodes.add_notes("No leader of the cluster answers: most data is lost.");
+  auto all = attention(x);
+  CAF_REQUIRE_EQUAL(all.size(), 1u);
+  CAF_CHECK_EQUAL(all[0].weight(), proto::Concern::TROUBLE);
+  CAF_CHECK_EQUAL(all[0].text(), "most data is lost");
+}
+
 CAF_TEST(a node that is down is said in its own words) {
   auto x = healthy();
   auto& node = *x.nodes.add_nodes();

@@ -1,0 +1,83 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "storage/consensus/lost_data.hpp"
+
+#include "storage/consensus/membership.hpp"
+
+#include <algorithm>
+#include <optional>
+
+namespace coppice {
+
+namespace {
+
+/// The connected managers, as the log of one of them sees them.
+struct roll_call {
+  size_t voters = 0;
+  /// Names of the managers that vote.
+  std::vector<std::string> survivors;
+  /// Names of the managers that voted with another data folder.
+  std::vector<std::string> emptied;
+};
+
+roll_call call_roll(const proto::ManagerHello& witness,
+                    const std::vector<proto::ManagerHello>& managers) {
+  roll_call out;
+  auto& voters = witness.voters();
+  out.voters = static_cast<size_t>(voters.size());
+  for (auto& x : managers)
+    if (std::ranges::count(voters, x.member()) != 0)
+      out.survivors.push_back(x.node());
+    else if (std::ranges::count(voters, tag_of(x.member()), tag_of) != 0)
+      out.emptied.push_back(x.node());
+  return out;
+}
+
+/// Returns whether a manager that names no voters has none to name. Others are
+/// still starting, or too old to tell.
+bool has_no_state(const proto::ManagerHello& x) {
+  return x.blank() || (!x.groups().empty() && !x.has_lineage());
+}
+
+std::string list_managers(const std::vector<std::string>& names,
+                          const char* before_last) {
+  std::string out;
+  for (size_t i = 0; i < names.size(); ++i)
+    out += (i == 0                  ? ""
+            : i + 1 == names.size() ? before_last
+                                    : ", ")
+           + names[i];
+  return out;
+}
+
+std::string describe_loss(const roll_call& x) {
+  auto is_one = x.emptied.size() == 1;
+  return std::to_string(x.emptied.size()) + " of " + std::to_string(x.voters)
+         + (is_one ? " managers has lost its" : " managers have lost their")
+         + " data: " + list_managers(x.emptied, " and ") + " came back with "
+         + (is_one ? "an empty data folder" : "empty data folders")
+         + ", which leaves no majority. Put the data back if it still exists; "
+           "otherwise 'coppice restore' creates a new cluster from "
+         + (x.survivors.empty()
+              ? "a backup"
+              : "the data of node " + list_managers(x.survivors, " or "));
+}
+
+} // namespace
+
+std::string explain_lost_data(std::vector<proto::ManagerHello> managers) {
+  std::ranges::sort(managers, {}, &proto::ManagerHello::node);
+  std::optional<roll_call> found;
+  // All logs must agree: one that is out of date has voters that were replaced.
+  for (auto& witness : managers) {
+    if (witness.voters().empty() && has_no_state(witness))
+      continue;
+    found = call_roll(witness, managers);
+    if (found->emptied.empty() || 2 * found->emptied.size() < found->voters)
+      return {};
+  }
+  return found ? describe_loss(*found) : std::string{};
+}
+
+} // namespace coppice
