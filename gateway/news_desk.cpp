@@ -25,6 +25,7 @@ proto::NodesReply calm(proto::NodesReply x) {
   for (auto& node : *x.mutable_nodes()) {
     node.clear_heard_ms();
     node.clear_suspicion();
+    node.clear_disk();
   }
   return x;
 }

@@ -237,7 +237,10 @@ void directory_state::count(const proto::Request& x, const reply_handler& f) {
     for (auto& answer : answers) {
       if (answer.has_error())
         return answer;
-      merge_counts(*out.mutable_counts(), answer.counts());
+      if (out.has_counts())
+        merge_counts(*out.mutable_counts(), answer.counts());
+      else
+        out.mutable_counts()->Swap(answer.mutable_counts());
     }
     return out;
   };

@@ -168,8 +168,10 @@ information_centre_state::on_keep_alive(const proto::KeepAlive& x) {
       && (known == subscribers.end()
           || known->second.incarnation != x.incarnation()))
     said = admission::fresh;
-  if (known != subscribers.end())
+  if (known != subscribers.end()) {
     known->second.troubles.assign(x.troubles().begin(), x.troubles().end());
+    known->second.disk = x.disk();
+  }
   // The node is told why when it tries to register.
   if (said == admission::known && may_be_deposed())
     said = admission::fresh;
@@ -464,10 +466,14 @@ proto::Reply information_centre_state::list_nodes() const {
     }
     for (auto& note : list->explain(row.start.node, now()))
       node.add_notes(std::move(note));
-    if (auto i = subscribers.find(row.start.node); i != subscribers.end())
-      for (auto& trouble : i->second.troubles)
-        out.add_notes("Node " + row.start.node + ": " + trouble
-                      + (trouble.ends_with('?') ? "" : "."));
+    auto i = subscribers.find(row.start.node);
+    if (i == subscribers.end())
+      continue;
+    for (auto& trouble : i->second.troubles)
+      out.add_notes("Node " + row.start.node + ": " + trouble
+                    + (trouble.ends_with('?') ? "" : "."));
+    if (row.state == node_state::healthy && i->second.disk.size_bytes() > 0)
+      *node.mutable_disk() = i->second.disk;
   }
   if (auto why = list->book().brake().explain(); !why.empty())
     out.add_notes(std::move(why));

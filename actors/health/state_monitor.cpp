@@ -210,6 +210,7 @@ void state_monitor_state::on_tick(uint64_t which) {
   if (now() >= next_look) {
     next_look = now() + look_interval;
     options.troubles->set(options.find_troubles());
+    disk = options.measure_disk();
   }
   if (at != phase::registered)
     return;
@@ -223,6 +224,8 @@ void state_monitor_state::keep_alive() {
   x.set_incarnation(options.start.incarnation);
   for (auto& trouble : options.troubles->get())
     x.add_troubles(std::move(trouble));
+  if (disk)
+    *x.mutable_disk() = *disk;
   auto asked = now();
   // A centre that hangs soon has a successor, which gives this node one limit
   // to be heard from: waiting must not use that up.

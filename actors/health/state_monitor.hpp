@@ -77,6 +77,9 @@ struct state_monitor_options {
     = [] { return std::vector<std::string>{}; };
   /// Its latest result, for other parts of this node.
   std::shared_ptr<node_troubles> troubles = std::make_shared<node_troubles>();
+  /// Returns the space on the disk of this node, if that can be found out.
+  std::function<std::optional<proto::DiskSpace>()> measure_disk
+    = [] { return std::optional<proto::DiskSpace>{}; };
   /// How long it may take to record that the node leaves.
   std::chrono::milliseconds leave_timeout{1'000};
   /// Called when the cluster accepts this start of the node.
@@ -182,6 +185,9 @@ struct state_monitor_state {
 
   /// When to check next what is wrong with this node.
   time_point next_look{};
+
+  /// What `options.measure_disk` returned last.
+  std::optional<proto::DiskSpace> disk;
 
   node_place place;
 

@@ -233,18 +233,20 @@ private:
     options.registered = [this] { is_registered_ = true; };
     options.over = [this] { give_up(); };
     options.troubles = troubles_;
-    options.find_troubles =
-      [this, dir = config_.data.dir,
-       reserve = config_.node.roles.manager ? config_.storage.reserve_bytes : 0,
-       known = start_.trouble] {
-        auto all = troubles_of(dir, reserve);
-        if (!known.empty())
-          all.push_back(known);
-        if (lacks_own_cluster_)
-          all.emplace_back(
-            "it cannot start triggers by itself; its log says why");
-        return all;
-      };
+    auto reserve
+      = config_.node.roles.manager ? config_.storage.reserve_bytes : 0;
+    options.measure_disk
+      = [dir = config_.data.dir, reserve] { return disk_space(dir, reserve); };
+    options.find_troubles
+      = [this, dir = config_.data.dir, reserve, known = start_.trouble] {
+          auto all = troubles_of(dir, reserve);
+          if (!known.empty())
+            all.push_back(known);
+          if (lacks_own_cluster_)
+            all.emplace_back(
+              "it cannot start triggers by itself; its log says why");
+          return all;
+        };
     options.stop = start_.stop;
     options.parts = tree_.root();
     if (config_.node.roles.worker) {

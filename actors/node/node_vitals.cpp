@@ -96,6 +96,19 @@ vital_limits vital_limits_of(const node_config::ageing_section& x) {
   return out;
 }
 
+std::optional<proto::DiskSpace> disk_space(const std::filesystem::path& dir,
+                                           uint64_t reserve_bytes) {
+  std::error_code failed;
+  auto space = std::filesystem::space(dir, failed);
+  if (failed)
+    return std::nullopt;
+  proto::DiskSpace out;
+  out.set_size_bytes(space.capacity);
+  out.set_free_bytes(space.available);
+  out.set_reserve_bytes(reserve_bytes);
+  return out;
+}
+
 node_vitals::node_vitals(const vital_limits& limits,
                          std::shared_ptr<const local_services> services)
   : limits_(limits),

@@ -13,8 +13,10 @@
 
 #include <chrono>
 #include <cstdint>
+#include <filesystem>
 #include <map>
 #include <memory>
+#include <optional>
 #include <vector>
 
 namespace coppice {
@@ -93,5 +95,9 @@ private:
 
   std::map<instance_key, watched> instances_;
 };
+
+/// Measures the file system that has *dir*; `nullopt` if that fails.
+std::optional<proto::DiskSpace> disk_space(const std::filesystem::path& dir,
+                                           uint64_t reserve_bytes);
 
 } // namespace coppice

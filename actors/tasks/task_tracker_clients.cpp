@@ -92,8 +92,10 @@ caf::result<proto::Reply> task_tracker_state::on_request(proto::Request& x) {
     case proto::Request::kNodes:
       return nodes();
     case proto::Request::kCounts:
-      return read_tables(*store, [](const table_view& view, auto& reply) {
+      return read_tables(*store, [&](const table_view& view, auto& reply) {
         *reply.mutable_counts() = count_work(view, wall_clock_ms());
+        if (x.counts().by_product())
+          count_products(view, state_now(), *reply.mutable_counts());
         return ok();
       });
     case proto::Request::kCancel:

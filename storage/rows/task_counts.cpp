@@ -5,8 +5,10 @@
 
 #include "storage/rows/codec.hpp"
 #include "storage/rows/task_tables.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <algorithm>
+#include <limits>
 #include <string>
 #include <tuple>
 #include <vector>
@@ -27,6 +29,13 @@ constexpr uint32_t hours_kept = 24;
 constexpr size_t most_counted = 10'000;
 
 constexpr int most_first = 10;
+
+/// Tasks of one queue and priority among which the oldest is sought. Queues are
+/// ordered by id, so only tasks that came back can be ahead of an older one.
+constexpr size_t most_aged = 32;
+
+/// The hour under which the totals are stored.
+constexpr uint32_t totals_hour = 0;
 
 constexpr size_t ended_key_size = 3 * sizeof(uint32_t);
 
@@ -56,19 +65,55 @@ std::string encode_ended(const ended_work& x) {
   return out;
 }
 
+std::string ended_key(uint32_t hour, const ended_works::key_type& name) {
+  return to_bytes(hour) + to_bytes(name.first) + to_bytes(name.second);
+}
+
+/// Calls *fun* with hour, product and class, and counts of the rows from the
+/// hour *first* on, until it returns false.
+template <class F>
+void for_each_ended(const table_view& view, uint32_t first, F fun) {
+  table_cursor cursor{view, table::ended};
+  for (auto row = cursor.seek(to_bytes(first)); row; row = cursor.next()) {
+    auto& [key, value] = *row;
+    if (key.size() != ended_key_size || value.size() != ended_row_size)
+      return fail_row(view, table::ended, key);
+    ended_works::key_type name{read_big_endian<uint32_t>(key, 4),
+                               read_big_endian<uint32_t>(key, 8)};
+    if (!fun(read_big_endian<uint32_t>(key, 0), name, decode_ended(value)))
+      return;
+  }
+}
+
+/// @returns Whether the row is new.
+bool add_ended(table_view& view, const std::string& key, ended_work more) {
+  auto row = view.get(table::ended, key);
+  if (row && row->size() != ended_row_size)
+    return fail_row(view, table::ended, key), false;
+  if (row)
+    more += decode_ended(*row);
+  view.put(table::ended, key, encode_ended(more));
+  return !row;
+}
+
 /// Erases the counts before *hour*, a bounded number of rows at a time.
 void forget_before(table_view& view, uint32_t hour) {
+  auto keeps_totals = get_format(view) >= causes_format;
   std::vector<std::string> old;
-  for_each_row(view, table::ended, {}, [&](auto key, auto) {
-    if (key.size() != ended_key_size)
-      return fail_row(view, table::ended, key), false;
-    if (read_big_endian<uint32_t>(key, 0) >= hour || old.size() == 1'000)
-      return false;
-    old.emplace_back(key);
-    return true;
-  });
+  std::map<uint32_t, ended_work> totals;
+  for_each_ended(view, keeps_totals ? totals_hour + 1 : 0,
+                 [&](uint32_t when, auto& name, const ended_work& x) {
+                   if (when >= hour || old.size() == 1'000)
+                     return false;
+                   old.push_back(ended_key(when, name));
+                   if (keeps_totals)
+                     totals[name.first] += x;
+                   return true;
+                 });
   for (auto& key : old)
     view.erase(table::ended, key);
+  for (auto& [product, x] : totals)
+    add_ended(view, ended_key(totals_hour, {product, 0}), x);
 }
 
 void add_hour(ended_hour& to, uint64_t succeeded, uint64_t failed,
@@ -125,6 +170,50 @@ void count_waiting(const table_view& view, work_table& all) {
   }
 }
 
+/// Returns since when the oldest task of a queue waits, in state time.
+int64_t oldest_in(const table_view& view, const queue_name& name) {
+  auto oldest = std::numeric_limits<int64_t>::max();
+  for (std::optional<queued_task> after;;) {
+    auto first = get_queued(view, name, most_aged, after);
+    for (auto& x : first)
+      if (auto row = get_task(view, x.id))
+        oldest = std::min(oldest, row->changed_ms());
+    if (first.size() < most_aged)
+      return oldest;
+    // Goes on with the next priority.
+    after = first.front();
+    after->id.binding = std::numeric_limits<uint32_t>::max();
+    after->id.sequence = std::numeric_limits<uint64_t>::max();
+  }
+}
+
+using product_counts = std::map<std::string, proto::CountsReply::Product>;
+
+void add_product(product_counts& all, const proto::CountsReply::Product& x) {
+  auto& to = all[x.name()];
+  to.set_name(x.name());
+  to.set_longest_wait_ms(std::max(to.longest_wait_ms(), x.longest_wait_ms()));
+  to.set_succeeded(to.succeeded() + x.succeeded());
+  to.set_failed(to.failed() + x.failed());
+  to.set_cancelled(to.cancelled() + x.cancelled());
+}
+
+void set_products(proto::CountsReply& out, product_counts all) {
+  out.clear_products();
+  for (auto& [name, x] : all)
+    *out.add_products() = std::move(x);
+}
+
+void merge_products(proto::CountsReply& to, const proto::CountsReply& more) {
+  product_counts all;
+  for (auto& x : to.products())
+    add_product(all, x);
+  for (auto& x : more.products())
+    add_product(all, x);
+  set_products(to, std::move(all));
+  to.set_has_totals(to.has_totals() && more.has_totals());
+}
+
 } // namespace
 
 void ended_work::add(proto::TaskState x) {
@@ -142,20 +231,9 @@ ended_work& ended_work::operator+=(const ended_work& x) {
 
 void count_ended(table_view& view, int64_t date_ms, const ended_works& more) {
   auto hour = hour_of(date_ms);
-  for (auto& [name, x] : more) {
-    auto key = to_bytes(hour);
-    append_big_endian(key, name.first);
-    append_big_endian(key, name.second);
-    auto row = view.get(table::ended, key);
-    auto sum = x;
-    if (row && row->size() != ended_row_size)
-      return fail_row(view, table::ended, key);
-    if (row)
-      sum += decode_ended(*row);
-    else if (hour > hours_kept)
+  for (auto& [name, x] : more)
+    if (add_ended(view, ended_key(hour, name), x) && hour > hours_kept)
       forget_before(view, hour - hours_kept);
-    view.put(table::ended, key, encode_ended(sum));
-  }
 }
 
 proto::CountsReply count_work(const table_view& view, int64_t now_ms) {
@@ -168,15 +246,11 @@ proto::CountsReply count_work(const table_view& view, int64_t now_ms) {
       item.set_running(item.running() + 1);
     }
   auto now = hour_of(now_ms);
-  for_each_row(view, table::ended, {}, [&](auto key, auto value) {
-    if (key.size() != ended_key_size || value.size() != ended_row_size)
-      return fail_row(view, table::ended, key), false;
-    auto when = read_big_endian<uint32_t>(key, 0);
-    if (when > now || when + hours_kept <= now)
-      return true;
-    auto& item = all.at(read_big_endian<uint32_t>(key, 4),
-                        read_big_endian<uint32_t>(key, 8));
-    auto x = decode_ended(value);
+  auto first = now < hours_kept ? 0 : now - hours_kept + 1;
+  for_each_ended(view, first, [&](uint32_t when, auto& name, ended_work x) {
+    if (when > now)
+      return false;
+    auto& item = all.at(name.first, name.second);
     item.set_succeeded(item.succeeded() + x.succeeded);
     item.set_failed(item.failed() + x.failed);
     item.set_cancelled(item.cancelled() + x.cancelled);
@@ -192,7 +266,34 @@ proto::CountsReply count_work(const table_view& view, int64_t now_ms) {
   return out;
 }
 
+void count_products(const table_view& view, int64_t state_ms,
+                    proto::CountsReply& out) {
+  std::map<uint32_t, ended_work> ended;
+  for_each_ended(view, 0, [&](uint32_t, auto& name, const ended_work& x) {
+    ended[name.first] += x;
+    return true;
+  });
+  std::map<uint32_t, int64_t> waits;
+  for (auto& name : get_queues(view)) {
+    auto since = std::min(oldest_in(view, name), state_ms);
+    waits[name.product] = std::max(waits[name.product], state_ms - since);
+  }
+  product_counts all;
+  for (auto& row : get_products(view)) {
+    auto& total = ended[row.number()];
+    auto& x = all[row.name()];
+    x.set_name(row.name());
+    x.set_longest_wait_ms(waits[row.number()]);
+    x.set_succeeded(total.succeeded);
+    x.set_failed(total.failed);
+    x.set_cancelled(total.cancelled);
+  }
+  set_products(out, std::move(all));
+  out.set_has_totals(get_format(view) >= causes_format);
+}
+
 void merge_counts(proto::CountsReply& to, const proto::CountsReply& more) {
+  merge_products(to, more);
   to.set_sleeping(to.sleeping() + more.sleeping());
   for (auto& x : more.hours()) {
     auto& hours = *to.mutable_hours();

@@ -32,12 +32,18 @@ struct ended_work {
 /// Ended tasks by product and class.
 using ended_works = std::map<std::pair<uint32_t, uint32_t>, ended_work>;
 
-/// Adds *more* to the hour of *date_ms*, and erases counts older than a day.
+/// Adds *more* to the hour of *date_ms*. Counts older than a day are erased,
+/// and from `causes_format` on added to the total of their product.
 void count_ended(table_view& view, int64_t date_ms, const ended_works& more);
 
 /// Counts the work of a shard.
 /// @param now_ms Unix time in milliseconds.
 proto::CountsReply count_work(const table_view& view, int64_t now_ms);
+
+/// Adds the totals of each product, and how long its tasks have waited.
+/// @param state_ms The state time of the shard.
+void count_products(const table_view& view, int64_t state_ms,
+                    proto::CountsReply& out);
 
 /// Adds the counts of another shard.
 void merge_counts(proto::CountsReply& to, const proto::CountsReply& more);

@@ -117,6 +117,9 @@ void enter_waiting(context ctx, const task_id& id, proto::TaskRow& row,
   row.set_paused_due_ms(paused ? due_ms : 0);
   if (paused)
     due_ms = never_due_ms;
+  // A pause does not count as waiting for a node.
+  if (row.due_ms() != 0 && due_ms == 0 && get_format(ctx.view) >= causes_format)
+    touch(ctx, row);
   row.set_due_ms(due_ms);
   if (due_ms == 0 && row.has_job())
     begin_round(ctx, id, row, true);

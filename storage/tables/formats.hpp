@@ -46,7 +46,7 @@ inline constexpr uint32_t adoption_format = 11;
 inline constexpr uint32_t deploys_format = 12;
 
 /// Adds the end of failed attempts' output, causes of runs, failed tasks by
-/// their end, and the last runs of flows and triggers.
+/// their end, the last runs of flows and triggers, and totals of ended tasks.
 inline constexpr uint32_t causes_format = 13;
 
 /// Newest format that this version knows. An entry of the log raises the tables

@@ -15,9 +15,9 @@ namespace {
 constexpr int64_t hour_ms = 3'600'000;
 
 struct counted_machine : test::machine {
-  counted_machine() {
+  explicit counted_machine(uint32_t format = counts_format) {
     test::unwrap(store().apply(
-      [](table_view& view) { put_format(view, counts_format); }, {{1, 1}, {}}));
+      [&](table_view& view) { put_format(view, format); }, {{1, 1}, {}}));
     date_ms = 1'000 * hour_ms;
     enrol("n1", 1);
   }
@@ -32,6 +32,20 @@ struct counted_machine : test::machine {
     auto all = count();
     CAF_REQUIRE_EQUAL(all.items_size(), 1);
     return all.items(0);
+  }
+
+  proto::CountsReply products() const {
+    return read([&](const table_view& view) {
+      proto::CountsReply out;
+      count_products(view, now_ms, out);
+      return out;
+    });
+  }
+
+  proto::CountsReply::Product product() const {
+    auto all = products();
+    CAF_REQUIRE_EQUAL(all.products_size(), 1);
+    return all.products(0);
   }
 
   void end_one(proto::TaskState how) {
@@ -115,4 +129,69 @@ CAF_TEST(the same work of two shards is one row) {
   CAF_CHECK_EQUAL(all.items(1).waiting(), 6u);
   CAF_CHECK_EQUAL(all.items(1).failed(), 2u);
   CAF_CHECK_EQUAL(all.items(1).first(0), "1.1.1");
+}
+
+CAF_TEST(totals outlast the hours that they were counted in) {
+  CAF_CHECK(!counted_machine{}.products().has_totals());
+  counted_machine x{causes_format};
+  for (uint64_t day = 1; day <= 4; ++day) {
+    x.end_one(proto::FAILED);
+    x.end_one(proto::SUCCEEDED);
+    x.cancel(x.submit().id());
+    auto total = x.product();
+    CAF_CHECK(total.failed() == day && total.succeeded() == day
+              && total.cancelled() == day);
+    CAF_CHECK(x.only().failed() == 1);
+    x.date_ms += 30 * hour_ms;
+  }
+  CAF_CHECK(x.products().has_totals());
+  CAF_CHECK(x.count().items().empty());
+  auto rows = 0;
+  for (auto& [key, value] : test::dump(x.store()))
+    rows += key.starts_with("ended/") ? 1 : 0;
+  CAF_CHECK_EQUAL(rows, 2);
+}
+
+CAF_TEST(the oldest task is found behind any number of urgent ones) {
+  counted_machine x{causes_format};
+  auto oldest = x.submit().id();
+  x.now_ms += 5'000;
+  auto urgent = test::machine::item();
+  urgent.set_priority(7);
+  for (auto i = 0; i < 100; ++i)
+    x.submit(urgent);
+  x.now_ms += 1'000;
+  CAF_CHECK(x.product().longest_wait_ms() == 6'000);
+  x.lease(oldest, 1);
+  CAF_CHECK(x.product().longest_wait_ms() == 1'000);
+}
+
+CAF_TEST(a pause is no waiting) {
+  counted_machine x{causes_format};
+  auto later = test::machine::item();
+  later.set_delay_ms(hour_ms);
+  auto id = x.submit(later).id();
+  x.now_ms += hour_ms;
+  CAF_CHECK(x.product().longest_wait_ms() == 0);
+  x.wake(id);
+  x.now_ms += 2'000;
+  CAF_CHECK(x.product().longest_wait_ms() == 2'000);
+}
+
+CAF_TEST(a product on two shards has one total and the longer wait) {
+  proto::CountsReply more;
+  more.set_has_totals(true);
+  auto& x = *more.add_products();
+  x.set_name("p");
+  x.set_failed(2);
+  x.set_longest_wait_ms(70);
+  auto all = more;
+  x.set_longest_wait_ms(30);
+  merge_counts(all, more);
+  CAF_REQUIRE_EQUAL(all.products_size(), 1);
+  CAF_CHECK(all.products(0).failed() == 4);
+  CAF_CHECK(all.products(0).longest_wait_ms() == 70);
+  CAF_CHECK(all.has_totals());
+  merge_counts(all, {});
+  CAF_CHECK(!all.has_totals());
 }
