@@ -6,6 +6,8 @@
 #include "actors/node_news.hpp"
 #include "dashboard/files.hpp"
 #include "gateway/api/access.hpp"
+#include "gateway/api/access_line.hpp"
+#include "gateway/api/access_log.hpp"
 #include "gateway/api/handlers.hpp"
 #include "gateway/api/metrics.hpp"
 #include "gateway/forward/forwarder.hpp"
@@ -13,6 +15,7 @@
 #include "gateway/http/problem.hpp"
 #include "gateway/http/server.hpp"
 #include "gateway/http_bridge.hpp"
+#include "gateway/metrics_desk.hpp"
 #include "gateway/news_desk.hpp"
 #include "gateway/pages.hpp"
 #include "gateway/request_forwarder.hpp"
@@ -64,9 +67,6 @@ http::server_limits limits_of(const node_config& config) {
 
 using shared_book = std::atomic<std::shared_ptr<const api::token_book>>;
 
-using shared_regenerations
-  = std::atomic<std::shared_ptr<const proto::RegenerationsReply>>;
-
 class gateway_part : public node_part {
 public:
   explicit gateway_part(caf::actor_system& sys) : self_(sys) {}
@@ -92,6 +92,10 @@ public:
     node_ = config.node.id;
     http::server_options where;
     where.observe = [this](auto& x) { metrics_.add(x); };
+    if (!config.http.access_log.empty()) {
+      access_log_ = std::make_unique<api::access_log>(config.http.access_log);
+      where.record = [this](auto& x) { access_log_->add(api::access_line(x)); };
+    }
     where.beside = forwarder_;
     where.host = config.http.listen.host;
     where.port = config.http.listen.port;
@@ -124,6 +128,8 @@ public:
     if (server_)
       server_->stop(stop_grace, !comes_back);
     server_.reset();
+    access_log_.reset();
+    end(scrapes_);
     end(news_);
     end(bridge_);
     end(routes_);
@@ -200,16 +206,15 @@ private:
       book->store(std::make_shared<const api::token_book>(x));
       known->release();
     };
-    options.on_regenerations
-      = [to = regenerated_](const proto::RegenerationsReply& x) {
-          to->store(std::make_shared<const proto::RegenerationsReply>(x));
-        };
     bridge_ = here.system.spawn(http_bridge, std::move(options));
     here.hang("http_bridge", caf::actor_cast<caf::actor>(bridge_));
     news_desk_options news;
     news.cluster = here.cluster;
     news_ = here.system.spawn(news_desk, std::move(news));
     here.hang("news_desk", caf::actor_cast<caf::actor>(news_));
+    scrapes_
+      = here.system.spawn(metrics_desk, metrics_desk_options{here.cluster});
+    here.hang("metrics_desk", caf::actor_cast<caf::actor>(scrapes_));
     request_forwarder_options follow;
     follow.cluster = here.cluster;
     follow.file = config.data.dir / "routes";
@@ -329,10 +334,14 @@ private:
                               std::move(to), std::move(may_go_on), operation}));
       return;
     }
-    auto answer
-      = what == api::own_news::metrics ? show_metrics() : show_traffic();
+    auto is_scrape = what == api::own_news::metrics;
+    auto answer = is_scrape ? show_metrics() : show_traffic();
     answer.operation = operation;
-    to->respond(std::move(answer));
+    if (is_scrape)
+      caf::anon_send(scrapes_, std::make_shared<scrape>(
+                                 scrape{std::move(to), std::move(answer)}));
+    else
+      to->respond(std::move(answer));
   }
 
   http::response show_traffic() const {
@@ -375,14 +384,16 @@ private:
   http::response show_metrics() const {
     // The server's thread may get here before `start` has set this.
     auto* server = serving_.load();
-    auto regenerated = regenerated_->load();
+    std::optional<uint64_t> dropped_lines;
+    if (access_log_)
+      dropped_lines = access_log_->dropped();
     return {200,
             "text/plain; version=0.0.4; charset=utf-8",
             {},
             metrics_.render(node_,
                             server ? server->counts() : http::server_counts{},
                             forwarder_->counts(), api::look_at_process(),
-                            regenerated.get(), forwarder_->traffic())};
+                            forwarder_->traffic(), dropped_lines)};
   }
 
   caf::scoped_actor self_;
@@ -399,11 +410,11 @@ private:
   /// Released each time a manager's routes arrive.
   std::shared_ptr<std::counting_semaphore<>> routed_
     = std::make_shared<std::counting_semaphore<>>(0);
-  /// The latest regenerations, shared like the tokens.
-  std::shared_ptr<shared_regenerations> regenerated_
-    = std::make_shared<shared_regenerations>();
+  /// Null unless the configuration asks for one.
+  std::unique_ptr<api::access_log> access_log_;
   http_bridge_impl bridge_;
   news_desk_impl news_;
+  metrics_desk_actor scrapes_;
   request_forwarder_impl routes_;
   /// Others lock it only briefly.
   std::shared_ptr<http::server> server_;

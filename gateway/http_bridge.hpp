@@ -55,7 +55,7 @@ using http_bridge_actor = caf::typed_actor<caf::reacts_to<api_call_ptr>,
 /// HTTP_BRIDGE with its messages to itself.
 using http_bridge_impl
   = http_bridge_actor::extend<caf::reacts_to<bridge_resume>,
-                              // Polls tokens and regenerations.
+                              // Polls tokens.
                               caf::reacts_to<caf::tick_atom>>;
 
 /// Start options of HTTP_BRIDGE.
@@ -67,8 +67,6 @@ struct http_bridge_options {
   /// as long as a manager answers; may be null.
   std::function<void(const proto::TokensReply&)> on_tokens;
   std::chrono::milliseconds refresh{2'000};
-  /// Called as often with the number of regenerations by outcome; may be null.
-  std::function<void(const proto::RegenerationsReply&)> on_regenerations;
 };
 
 /// The state of HTTP_BRIDGE.
@@ -103,8 +101,6 @@ struct http_bridge_state {
 
   void ask_tokens();
 
-  void ask_regenerations();
-
   void answer_question(const api_call_ptr& x, const api::question& how);
 
   void begin_stream(const api_call_ptr& x, const api::streaming& how);
@@ -134,9 +130,6 @@ struct http_bridge_state {
 
   /// Whether the last such question failed, which was logged.
   bool lacks_tokens = false;
-
-  /// Whether a question for regenerations is unanswered.
-  bool asks_regenerations = false;
 
   std::map<uint64_t, streaming> streams;
 

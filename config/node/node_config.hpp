@@ -85,6 +85,8 @@ struct node_config {
     std::optional<host_port> public_listen{};
     /// Maximum number of connections; more are turned away.
     uint32_t max_connections = 10'000;
+    /// File that gets a line for each request; empty for none.
+    std::filesystem::path access_log{};
   };
 
   struct data_section {

@@ -141,6 +141,19 @@ void add_node(std::vector<option>& xs) {
                              "Each takes an open file, and a second one while "
                              "it uses a service."},
     {1, 1'000'000}, [](auto& x) -> auto& { return x.http.max_connections; }));
+  xs.push_back(make(
+    {"http.access_log",
+     "File to which a gateway appends a line of JSON for each request; or "
+     "none. Its folder must exist. It may be rotated at any time."},
+    "FILE|none", "", [](auto& x) -> auto& { return x.http.access_log; },
+    [](std::string_view x) -> result<std::string> {
+      if (x == "none")
+        return std::string{};
+      return expand_home(std::string{x});
+    },
+    [](const std::filesystem::path& x) {
+      return x.empty() ? std::string{"none"} : x.string();
+    }));
 }
 
 void add_data(std::vector<option>& xs) {

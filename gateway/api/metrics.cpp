@@ -3,64 +3,26 @@
 
 #include "gateway/api/metrics.hpp"
 
+#include "gateway/api/metrics_page.hpp"
+
 #include <sys/resource.h>
 #include <unistd.h>
 
 #include <chrono>
-#include <cstdio>
 #include <filesystem>
 #include <fstream>
-#include <sstream>
 #include <utility>
 
 namespace coppice::api {
 
 namespace {
 
-std::string show(double x) {
-  char buffer[32];
-  std::snprintf(buffer, sizeof(buffer), "%.12g", x);
-  return buffer;
-}
-
-/// Writes families of metrics, each with its heading.
-class page {
-public:
-  void family(const char* name, const char* type, const char* help) {
-    name_ = name;
-    text_ += "# HELP " + name_ + ' ' + help + "\n# TYPE " + name_ + ' ' + type
-             + '\n';
-  }
-
-  void add(const std::string& labels, const std::string& value,
-           const char* suffix = "") {
-    text_ += name_ + suffix;
-    if (!labels.empty())
-      text_ += '{' + labels + '}';
-    text_ += ' ' + value + '\n';
-  }
-
-  void single(const char* name, const char* type, const char* help,
-              const std::string& value) {
-    family(name, type, help);
-    add({}, value);
-  }
-
-  std::string take() {
-    return std::move(text_);
-  }
-
-private:
-  std::string name_;
-  std::string text_;
-};
-
 /// Requests that were refused early have no operation.
 std::string operation_label(std::string_view x) {
-  return "operation=\"" + std::string{x.empty() ? "none" : x} + '"';
+  return metric_label("operation", x.empty() ? "none" : x);
 }
 
-void add_forwarder(page& out, const forward::forward_counts& x) {
+void add_forwarder(metrics_page& out, const forward::forward_counts& x) {
   auto counter = [&](const char* name, const char* help, uint64_t n) {
     out.single(name, "counter", help, std::to_string(n));
   };
@@ -102,13 +64,33 @@ void add_forwarder(page& out, const forward::forward_counts& x) {
           x.abandoned);
 }
 
-void add_services(page& out, const std::vector<forward::service_traffic>& xs) {
-  auto label = [](auto& x) { return "service=\"" + x.name + '"'; };
+/// @param x A key of `service_traffic::statuses`.
+std::string code_label(unsigned x) {
+  return metric_label("code", x == 0   ? "none"
+                              : x < 10 ? std::to_string(x) + "xx"
+                                       : std::to_string(x));
+}
+
+void add_services(metrics_page& out, std::vector<forward::service_traffic> xs) {
+  auto left_out = keep_first(xs, most_subjects, [](auto& x) {
+    return -static_cast<double>(x.answered + x.held);
+  });
+  out.single("coppice_forward_left_out_services", "gauge",
+             "Services whose requests have no series of their own, because"
+             " there are too many.",
+             std::to_string(left_out));
+  auto label = [](auto& x) { return metric_label("service", x.name); };
+  out.family("coppice_service_requests_total", "counter",
+             "Requests to a service that were answered, by status; 'none': the"
+             " client was gone.");
+  for (auto& x : xs)
+    for (auto& [status, n] : x.statuses)
+      out.add(label(x) + ',' + code_label(status), std::to_string(n));
   out.family("coppice_service_request_duration_seconds", "summary",
              "From when a request to a service came to the end of its answer,"
              " in seconds.");
   for (auto& x : xs) {
-    out.add(label(x), show(x.took.count()), "_sum");
+    out.add(label(x), metric_number(x.took.count()), "_sum");
     out.add(label(x), std::to_string(x.answered), "_count");
   }
   out.family("coppice_service_held_requests", "gauge",
@@ -117,31 +99,10 @@ void add_services(page& out, const std::vector<forward::service_traffic>& xs) {
     out.add(label(x), std::to_string(x.held));
 }
 
-/// Numbers of the whole cluster, which are the same on each gateway.
-void add_regenerations(page& out, const proto::RegenerationsReply& x) {
-  auto count_of = [&](proto::RegenerationEnd outcome) {
-    uint64_t n = 0;
-    for (auto& y : x.counts())
-      n += y.outcome() == outcome ? y.count() : 0;
-    return std::to_string(n);
-  };
-  out.family("coppice_cluster_regenerations_total", "counter",
-             "Regenerations of nodes and services in the cluster that have"
-             " ended, by what they came to.");
-  for (auto& [outcome, label] : {std::pair{proto::REGENERATED, "regenerated"},
-                                 std::pair{proto::NOT_CURED, "not_cured"},
-                                 std::pair{proto::ROLLED_BACK, "rolled_back"},
-                                 std::pair{proto::LOST, "lost"}})
-    out.add(std::string{"outcome=\""} + label + '"', count_of(outcome));
-  out.single("coppice_cluster_regenerations_in_progress", "gauge",
-             "Regenerations in the cluster that are under way.",
-             count_of(proto::UNDER_WAY));
-}
-
-void add_process(page& out, const process_numbers& x) {
+void add_process(metrics_page& out, const process_numbers& x) {
   out.single("process_cpu_seconds_total", "counter",
              "Processor time of the node process, in seconds.",
-             show(x.cpu_seconds));
+             metric_number(x.cpu_seconds));
   out.single("process_resident_memory_bytes", "gauge",
              "Resident memory of the node process, in bytes.",
              std::to_string(x.resident_bytes));
@@ -192,14 +153,15 @@ void metrics_book::add(const http::answered& x) {
   all.sum += seconds;
 }
 
-std::string metrics_book::render(
-  std::string_view node, const http::server_counts& counts,
-  const forward::forward_counts& forwarded, const process_numbers& process,
-  const proto::RegenerationsReply* regenerated,
-  const std::vector<forward::service_traffic>& services) const {
-  page out;
+std::string metrics_book::render(std::string_view node,
+                                 const http::server_counts& counts,
+                                 const forward::forward_counts& forwarded,
+                                 const process_numbers& process,
+                                 std::vector<forward::service_traffic> services,
+                                 std::optional<uint64_t> dropped_lines) const {
+  metrics_page out;
   out.family("coppice_node_info", "gauge", "Who answers; always 1.");
-  out.add("node=\"" + std::string{node} + '"', "1");
+  out.add(metric_label("node", node), "1");
   out.family("coppice_http_requests_total", "counter",
              "HTTP requests that were answered.");
   for (auto& [key, n] : requests_)
@@ -214,10 +176,10 @@ std::string metrics_book::render(
     uint64_t count = 0;
     for (size_t i = 0; i < x.buckets.size(); ++i) {
       count += x.buckets[i];
-      auto bound = i < bounds.size() ? show(bounds[i]) : "+Inf";
+      auto bound = i < bounds.size() ? metric_number(bounds[i]) : "+Inf";
       out.add(label + ",le=\"" + bound + '"', std::to_string(count), "_bucket");
     }
-    out.add(label, show(x.sum), "_sum");
+    out.add(label, metric_number(x.sum), "_sum");
     out.add(label, std::to_string(count), "_count");
   }
   out.single("coppice_http_connections", "gauge", "Connections that are open.",
@@ -229,14 +191,18 @@ std::string metrics_book::render(
              "Connections that were closed because there were too many.",
              std::to_string(counts.turned_away));
   add_forwarder(out, forwarded);
-  add_services(out, services);
-  if (regenerated)
-    add_regenerations(out, *regenerated);
+  add_services(out, std::move(services));
+  if (dropped_lines)
+    out.single("coppice_access_log_dropped_lines_total", "counter",
+               "Requests that are missing from the access log, because its"
+               " disk was too slow or failed.",
+               std::to_string(*dropped_lines));
   add_process(out, process);
   out.single(
     "process_start_time_seconds", "gauge",
     "When the node process began, Unix time in seconds.",
-    show(std::chrono::duration<double>{began_.time_since_epoch()}.count()));
+    metric_number(
+      std::chrono::duration<double>{began_.time_since_epoch()}.count()));
   return out.take();
 }
 

@@ -5,12 +5,12 @@
 
 #include "gateway/forward/forwarder.hpp"
 #include "gateway/http/server.hpp"
-#include "proto/api.pb.h"
 
 #include <array>
 #include <chrono>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -30,7 +30,7 @@ struct process_numbers {
 /// Returns the numbers of this process.
 process_numbers look_at_process();
 
-/// Counts answers, and renders all numbers of a gateway in the text format of
+/// Counts answers, and renders the gateway's own numbers in the text format of
 /// Prometheus. Names and units follow its conventions. Used by one thread.
 class metrics_book {
 public:
@@ -41,14 +41,12 @@ public:
   // -- properties -------------------------------------------------------------
 
   /// @param node Name of this node.
-  /// @param regenerated Latest answer of the cluster; null if there is none
-  ///                    yet.
+  /// @param dropped_lines See `access_log::dropped`; absent without such a log.
   std::string render(std::string_view node, const http::server_counts& counts,
                      const forward::forward_counts& forwarded,
                      const process_numbers& process,
-                     const proto::RegenerationsReply* regenerated = nullptr,
-                     const std::vector<forward::service_traffic>& services
-                     = {}) const;
+                     std::vector<forward::service_traffic> services = {},
+                     std::optional<uint64_t> dropped_lines = {}) const;
 
 private:
   /// Upper bounds in seconds; one more bucket has the rest.

@@ -68,7 +68,7 @@ struct streaming {
 
 /// Answers from data of the gateway itself.
 enum class own_news {
-  /// Metrics of the gateway.
+  /// Metrics of the gateway and the cluster.
   metrics,
   /// What it did for each service.
   traffic,

@@ -66,9 +66,20 @@ void forward_call::deliver(const service_route_ptr& route,
     send();
 }
 
+void forward_call::note_held(time now) {
+  if (request_.entry)
+    request_.entry->hold(now);
+}
+
 void forward_call::send() {
   if (++deliveries_ > 1)
     ++owner_.counts.redelivered;
+  if (auto& entry = request_.entry) {
+    entry->release(std::chrono::steady_clock::now());
+    entry->deliveries = deliveries_;
+    entry->instance = place_->instance;
+    entry->node = place_->node;
+  }
   delivery x;
   next_hop to{&*place_, service, rest, id, body_ ? body_->size() : 0, true};
   to.is_finite = !owner_.options.clients_reconnect;
@@ -297,6 +308,7 @@ void forward_call::finish(unsigned status) {
   if (!x)
     return;
   ++x->answered;
+  x->count_status(gone_ ? 0 : status);
   x->took += streams_since_.value_or(std::chrono::steady_clock::now()) - came;
   if (x->held.size() == 0)
     return;

@@ -13,6 +13,7 @@
 #include "gateway/forward/process_visit.hpp"
 #include "gateway/forward/relay.hpp"
 #include "gateway/forward/upstream.hpp"
+#include "gateway/http/access_entry.hpp"
 
 #include <boost/asio/steady_timer.hpp>
 
@@ -49,6 +50,9 @@ struct service_state {
   std::optional<route_place> pick(const forward_call& x,
                                   std::chrono::steady_clock::time_point now);
 
+  /// Counts an answer; 0 if the client was gone.
+  void count_status(unsigned status);
+
   service_route_ptr route;
   balance places;
   hold_book held;
@@ -59,6 +63,7 @@ struct service_state {
   /// See `service_traffic`.
   uint64_t answered = 0;
   std::chrono::duration<double> took{};
+  std::map<unsigned, uint64_t> statuses;
 };
 
 /// State that a forwarder and its calls share. Used on the thread of the server
@@ -199,6 +204,9 @@ public:
   void deliver(const service_route_ptr& route, const route_place& to);
 
   void answer(http::response x);
+
+  /// Records that it waits for a place.
+  void note_held(time now);
 
   /// Ends a request that has waited long enough.
   void give_up();

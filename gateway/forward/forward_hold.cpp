@@ -42,6 +42,7 @@ void forwarder::core::admit(const forward_call_ptr& x) {
   }
   x->held_until = until;
   x->was_held = true;
+  x->note_held(now);
   ++counts.held;
   service.calls.emplace(x->number, x);
   // Those before it may wait for another instance.
@@ -69,6 +70,7 @@ void forwarder::core::hold_again(const forward_call_ptr& x) {
     if (auto place = service->pick(*x, now))
       return x->deliver(service->route, *place);
   counts.held += std::exchange(x->was_held, true) ? 0 : 1;
+  x->note_held(now);
   service->held.put_back(x->number, x->bytes(), until);
   service->calls.emplace(x->number, x);
   pump(*service);

@@ -89,6 +89,11 @@ service_state::pick(const forward_call& x,
   return places.pick_sticky(now, sticky_instance(x.headers(), x.service));
 }
 
+void service_state::count_status(unsigned status) {
+  auto has_room = statuses.size() < most_statuses || statuses.contains(status);
+  ++statuses[has_room ? status : std::min(status / 100, 9u)];
+}
+
 // -- forwarder ----------------------------------------------------------------
 
 forwarder::forwarder(forwarder_options options)
@@ -163,7 +168,7 @@ forward_counts forwarder::counts() const {
 std::vector<service_traffic> forwarder::traffic() const {
   std::vector<service_traffic> out;
   for (auto& [name, x] : core_->services)
-    out.push_back({name, x.answered, x.took, x.held.size()});
+    out.push_back({name, x.answered, x.took, x.held.size(), x.statuses});
   return out;
 }
 
@@ -245,17 +250,25 @@ void forwarder::core::serve(service_target target, http::request x,
   auto* service = find(target.name);
   if (!service)
     return turn_down(*to, no_such_service(target.name));
-  if (auto closed = refuse_closed(*service->route))
-    return turn_down(*to, std::move(*closed));
-  if (auto bad = check_request(x, *service->route))
-    return turn_down(*to, std::move(*bad));
+  if (x.entry)
+    x.entry->service = target.name;
+  auto refused = refuse_closed(*service->route);
+  if (!refused)
+    refused = check_request(x, *service->route);
+  if (refused) {
+    service->count_status(refused->status);
+    return turn_down(*to, std::move(*refused));
+  }
   add_forwarded(x, target);
+  auto* entry = x.entry.get();
   auto call = std::make_shared<forward_call>(*this, ++last_number, std::move(x),
                                              std::move(to));
   call->service = std::move(target.name);
   call->rest = std::move(target.rest);
   call->has_client_id = !id.value().empty();
   call->id = call->has_client_id ? std::move(id.value()) : make_id();
+  if (entry)
+    entry->id = call->id;
   ++counts.requests;
   calls.emplace(call->number, call);
   admit(call);

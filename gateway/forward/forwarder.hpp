@@ -13,6 +13,7 @@
 #include <array>
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -55,7 +56,13 @@ struct service_traffic {
   std::chrono::duration<double> took{};
   /// Requests that are held right now.
   uint64_t held = 0;
+  /// Answers by their status, refusals of the gateway included; 0 if the client
+  /// was gone. Beyond `most_statuses`, new ones count under their first digit.
+  std::map<unsigned, uint64_t> statuses{};
 };
+
+/// Number of different statuses that are counted apart for one service.
+inline constexpr size_t most_statuses = 20;
 
 /// Start options of a forwarder.
 struct forwarder_options {

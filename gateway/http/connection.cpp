@@ -160,6 +160,32 @@ void connection::on_timer() {
   socket_.cancel(ignored);
 }
 
+// -- the access log -----------------------------------------------------------
+
+void connection::begin_entry() {
+  if (!core_.record || entry_)
+    return;
+  entry_ = std::make_shared<access_entry>();
+  entry_->peer = peer_;
+  if (!parser_)
+    return;
+  entry_->method = parser_->method;
+  entry_->target = parser_->target;
+  entry_->host = find_header(parser_->headers, "host");
+  entry_->forwarded_for = find_header(parser_->headers, "x-forwarded-for");
+}
+
+void connection::end_entry(bool is_complete) {
+  auto x = std::exchange(entry_, nullptr);
+  if (!x || !core_.record)
+    return;
+  auto now = time::clock::now();
+  x->is_complete = is_complete;
+  x->took = now - x->began;
+  x->release(now);
+  core_.record(*x);
+}
+
 // -- writing ------------------------------------------------------------------
 
 framing connection::frame(std::optional<uint64_t> size) const {
@@ -169,6 +195,8 @@ framing connection::frame(std::optional<uint64_t> size) const {
 }
 
 void connection::observe(const response& x) {
+  if (entry_)
+    entry_->status = x.status;
   if (core_.observe)
     core_.observe(
       {x.operation, x.status, std::chrono::steady_clock::now() - asked_});
@@ -183,8 +211,11 @@ void connection::write_whole(response x) {
   // Keeps its capacity from answer to answer.
   out_.clear();
   out_ += render_head(x, how);
-  if (!is_head_ && !x.without_body && x.status != 204)
+  if (!is_head_ && !x.without_body && x.status != 204) {
     out_ += x.body;
+    if (entry_)
+      entry_->bytes = x.body.size();
+  }
   // Most answers fit into the socket at once, so there is nothing to wait for.
   error_code code;
   auto n = socket_.write_some(asio::buffer(out_), code);
@@ -237,6 +268,8 @@ void connection::send(uint64_t number, std::string part,
       done(false);
     return;
   }
+  if (entry_)
+    entry_->bytes += part.size();
   parts_.push_back(
     {chunked_ ? render_chunk(part) : std::move(part), std::move(done)});
   if (!writing_)
@@ -334,6 +367,7 @@ void connection::watch() {
 void connection::end_stream() {
   phase_ = phase::closing;
   if (cut_) {
+    end_entry(false);
     linger();
     return;
   }
@@ -353,6 +387,7 @@ void connection::end_stream() {
 }
 
 void connection::after_answer(bool stays) {
+  end_entry(true);
   gone_ = nullptr;
   stops_ = nullptr;
   receiver_ = nullptr;
@@ -405,6 +440,7 @@ void connection::close() {
   input_timer_.cancel();
   error_code ignored;
   socket_.close(ignored);
+  end_entry(false);
   fail_parts();
   if (auto got = std::exchange(receiver_, nullptr))
     got({{}, input::state::broken});

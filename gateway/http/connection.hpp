@@ -6,6 +6,7 @@
 // Internal to the server: include this in its .cpp files only, since Boost
 // takes long to compile.
 
+#include "gateway/http/access_entry.hpp"
 #include "gateway/http/parser.hpp"
 #include "gateway/http/server.hpp"
 #include "gateway/http/wire.hpp"
@@ -57,6 +58,7 @@ struct server_core : std::enable_shared_from_this<server_core> {
   handler answer;
   std::function<void(const answered&)> observe;
   std::function<std::optional<body_plan>(const request&)> plan;
+  std::function<void(const access_entry&)> record;
   server_load load;
   server_load public_load;
   bool stopping = false;
@@ -218,6 +220,14 @@ private:
   /// Ends an upload or a tunnel that cannot go on, and answers if it still can.
   void break_input(error_code code);
 
+  // -- the access log ---------------------------------------------------------
+
+  /// Begins `entry_` with what is known of the request, if entries are wanted.
+  void begin_entry();
+
+  /// Hands `entry_` over, if there is one.
+  void end_entry(bool is_complete);
+
   // -- writing ----------------------------------------------------------------
 
   framing frame(std::optional<uint64_t> size) const;
@@ -302,6 +312,8 @@ private:
   /// Whether the body is incomplete, and must not look complete.
   bool cut_ = false;
   time asked_;
+  /// Null between requests, and without `server_core::record`.
+  std::shared_ptr<access_entry> entry_;
   /// Bytes that are being written.
   std::string out_;
   std::deque<outgoing> parts_;

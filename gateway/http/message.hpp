@@ -16,6 +16,8 @@
 
 namespace coppice::http {
 
+struct access_entry;
+
 /// Headers. Those of a request have lower-case names.
 using header_list = std::vector<std::pair<std::string, std::string>>;
 
@@ -47,6 +49,8 @@ struct request {
   bool at_public_port = false;
   /// Set if the body is streamed; *body* is empty then.
   std::optional<upload> streamed{};
+  /// Null unless the server has `server_options::record`. For its thread only.
+  std::shared_ptr<access_entry> entry{};
 };
 
 /// A part of what a client sends after the head of its request.

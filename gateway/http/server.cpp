@@ -85,6 +85,7 @@ struct server::impl {
     core->answer = std::move(f);
     core->observe = std::move(options.observe);
     core->plan = std::move(options.plan);
+    core->record = std::move(options.record);
     beside = std::move(options.beside);
     if (beside)
       beside->begin({core, &core->io});
@@ -291,6 +292,7 @@ struct server::impl {
       beside->end();
     core->answer = nullptr;
     core->plan = nullptr;
+    core->record = nullptr;
     core->io.restart();
     core->io.poll();
   }

@@ -102,6 +102,9 @@ struct server_options {
   std::function<std::optional<body_plan>(const request&)> plan{};
   /// Runs on the thread of the server until the server has stopped.
   std::shared_ptr<companion> beside{};
+  /// Called on the server's thread once for each request, when its answer has
+  /// ended or its client is gone; must not block.
+  std::function<void(const access_entry&)> record{};
 };
 
 /// An HTTP/1.1 server with a thread of its own: keep-alive, pipelining, chunked

@@ -3,6 +3,8 @@
 
 #include "gateway/api/metrics.hpp"
 
+#include "gateway/api/metrics_page.hpp"
+
 #include <caf/test/unit_test.hpp>
 
 #include <regex>
@@ -87,27 +89,24 @@ CAF_TEST(what is held for services is told of) {
   }
 }
 
-CAF_TEST(what was regenerated is told of as soon as it is known) {
-  api::metrics_book book;
-  CAF_CHECK(!contains(book.render("n1", {}, {}, {}), "regenerations"));
-  proto::RegenerationsReply said;
-  auto add = [&](proto::RegenerationEnd outcome, uint64_t n) {
-    auto& x = *said.add_counts();
-    x.set_outcome(outcome);
-    x.set_count(n);
-  };
-  add(proto::REGENERATED, 1'200);
-  add(proto::LOST, 1);
-  add(proto::UNDER_WAY, 2);
-  auto text = book.render("n1", {}, {}, {}, &said);
-  const std::string total = "\ncoppice_cluster_regenerations_total{outcome=";
-  for (auto& part :
-       {total + "\"regenerated\"} 1200\n", total + "\"not_cured\"} 0\n",
-        total + "\"rolled_back\"} 0\n", total + "\"lost\"} 1\n",
-        std::string{"\ncoppice_cluster_regenerations_in_progress 2\n"}}) {
-    CAF_MESSAGE(part);
-    CAF_CHECK(contains(text, part));
-  }
+CAF_TEST(the busiest services have their answers counted by status) {
+  std::vector<forward::service_traffic> all(api::most_subjects + 2);
+  for (size_t i = 0; i < all.size(); ++i)
+    all[i].name = "s" + std::to_string(i);
+  all.back().answered = 10;
+  all.back().statuses = {{0, 1}, {5, 2}, {503, 7}};
+  auto text = api::metrics_book{}.render("n1", {}, {}, {}, all);
+  const std::string total
+    = "\ncoppice_service_requests_total{service=\"s1001\",";
+  CAF_CHECK(contains(text, total + "code=\"none\"} 1\n"));
+  CAF_CHECK(contains(text, total + "code=\"5xx\"} 2\n"));
+  CAF_CHECK(contains(text, total + "code=\"503\"} 7\n"));
+  CAF_CHECK(contains(text, "\ncoppice_forward_left_out_services 2\n"));
+  CAF_CHECK(contains(text, "\"s998\"") && !contains(text, "\"s999\""));
+}
+
+CAF_TEST(a label can end neither its value nor its line) {
+  CAF_CHECK(api::metric_label("a", "ü\"\\\n\xff") == R"(a="ü\"\\\\n\\xFF")");
 }
 
 CAF_TEST(the process knows itself) {

@@ -64,6 +64,7 @@ struct forwarder_fixture {
     http::server_options options;
     options.limits = limits;
     options.beside = forward;
+    options.record = record;
     options.plan = [to = forward.get(), whole = limits.body_bytes](auto& head) {
       auto found = forward::find_destination(head, to->routes(), true);
       return found && found->route
@@ -73,6 +74,7 @@ struct forwarder_fixture {
     auto x = http::server::start(
       std::move(options), [this, to = forward.get()](auto request, auto reply) {
         if (request.target == "/counts") {
+          traffic = to->traffic();
           counting->set_value(to->counts());
           reply->respond({204, {}, {}, {}});
           return;
@@ -146,6 +148,9 @@ struct forwarder_fixture {
   forward::forwarder_options how;
   http::server_limits limits;
   std::promise<forward::forward_counts>* counting = nullptr;
+  /// As of the last call of `counts`.
+  std::vector<forward::service_traffic> traffic;
+  std::function<void(const http::access_entry&)> record;
   std::shared_ptr<forward::forwarder> forward;
   std::unique_ptr<http::server> server;
 };
