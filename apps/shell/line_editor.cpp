@@ -3,10 +3,11 @@
 
 #include "apps/shell/line_editor.hpp"
 
+#include "apps/shell/history_file.hpp"
+
 #include <editline/readline.h>
 #include <poll.h>
 #include <sys/eventfd.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -24,8 +25,6 @@
 namespace coppice {
 
 namespace {
-
-constexpr int most_lines = 1'000;
 
 /// Counts presses of Ctrl-C. The signal may arrive in any thread and at any
 /// time; an event descriptor can be polled, so none is missed.
@@ -113,18 +112,9 @@ line_editor::line_editor(std::string history, completer x)
   rl_attempted_completion_function = complete;
   static char breaks[] = " \t;";
   rl_basic_word_break_characters = breaks;
-  stifle_history(most_lines);
+  stifle_history(max_history_lines);
   if (!history_.empty())
     read_history(history_.c_str());
-}
-
-line_editor::~line_editor() {
-  if (history_.empty())
-    return;
-  // The history may contain private data.
-  auto mask = umask(0077);
-  write_history(history_.c_str());
-  umask(mask);
 }
 
 std::optional<std::string> line_editor::read(const std::string& prompt) {
@@ -141,8 +131,20 @@ std::optional<std::string> line_editor::read(const std::string& prompt) {
   if (!line)
     return std::nullopt;
   if (*line != '\0')
-    add_history(line.get());
+    remember(line.get());
   return std::string{line.get()};
+}
+
+void line_editor::remember(const std::string& line) {
+  add_history(line.c_str());
+  if (history_.empty())
+    return;
+  // At once: a shell may end without warning, and others share the file.
+  if (auto saved = add_to_history(history_, line); !saved) {
+    std::fprintf(stderr, "coppice: the history is not saved: %s\n",
+                 saved.error().message.c_str());
+    history_.clear();
+  }
 }
 
 } // namespace coppice

@@ -21,8 +21,6 @@ public:
   /// @param history File that keeps the lines; empty: they are not kept.
   line_editor(std::string history, completer complete);
 
-  ~line_editor();
-
   line_editor(const line_editor&) = delete;
 
   line_editor& operator=(const line_editor&) = delete;
@@ -31,6 +29,8 @@ public:
   std::optional<std::string> read(const std::string& prompt);
 
 private:
+  void remember(const std::string& line);
+
   std::string history_;
 };
 

@@ -167,6 +167,17 @@ class Trial:
             assert len(line) <= 40, line
         assert shell.end("\x04") == 0
 
+    def check_history(self):
+        """A shell that is killed has saved its history."""
+        shell = self.open()
+        shell.ask("managers # as typed", "a", says="ROLE")
+        os.kill(shell.pid, signal.SIGKILL)
+        shell.end()
+        shell = self.open()
+        shell.type("\x10")
+        shell.expect("managers # as typed")
+        assert shell.end("\x15\x04") == 0
+
     def check_faults(self):
         """A node dies, and one falls silent, while users look at them."""
         eventually(lambda: self.run("inspect", "worker-1/directory").returncode == 0, "the worker")
@@ -207,7 +218,7 @@ def run(options, folder):
     good = False
     try:
         trial.start()
-        for check in trial.check_transcript, trial.check_keys, trial.check_pipes, trial.check_faults:
+        for check in trial.check_transcript, trial.check_keys, trial.check_history, trial.check_pipes, trial.check_faults:
             print(check.__doc__, flush=True)
             check()
         good = not trial.cluster.stop()
