@@ -11,6 +11,7 @@
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
 
+#include <algorithm>
 #include <utility>
 
 namespace coppice {
@@ -131,16 +132,23 @@ void http_bridge_state::begin_stream(const api_call_ptr& x,
 }
 
 void http_bridge_state::advance(uint64_t number) {
-  ask(streams.at(number).what->next(), caf::infinite,
-      [this, number](const proto::Reply& x) { on_part(number, x); });
+  auto request = streams.at(number).what->next();
+  // A submit may be large, and only long polls matter afterwards.
+  auto poll = request.has_submit() ? proto::Request{} : request;
+  ask(std::move(request), caf::infinite,
+      [this, number, poll, asked = self->clock().now()](const proto::Reply& x) {
+        on_part(number, x, pause_after(poll, x, self->clock().now() - asked));
+      });
 }
 
-void http_bridge_state::on_part(uint64_t number, const proto::Reply& reply) {
+void http_bridge_state::on_part(uint64_t number, const proto::Reply& reply,
+                                std::chrono::milliseconds least_pause) {
   auto stream = streams.find(number);
   if (stream == streams.end())
     return;
   auto& to = *stream->second.to;
   auto step = stream->second.what->on_reply(reply);
+  step.pause = std::max(step.pause, least_pause);
   if (step.head) {
     step.head->operation = stream->second.operation;
     if (!step.head->body.empty()) {
@@ -171,6 +179,25 @@ void http_bridge_state::on_part(uint64_t number, const proto::Reply& reply) {
 
 void http_bridge_state::ask(proto::Request x, caf::duration longest,
                             reply_handler f) {
+  if (has_task_paths(x) && check_request(x))
+    look_up(std::make_shared<named_request>(std::move(x)), std::move(f));
+  else
+    ask_as_is(std::move(x), longest, std::move(f));
+}
+
+void http_bridge_state::look_up(const std::shared_ptr<named_request>& x,
+                                reply_handler f) {
+  ask_as_is(x->next(), caf::infinite,
+            [this, x, f = std::move(f)](const proto::Reply& reply) {
+              if (auto last = x->on_reply(reply))
+                f(*last);
+              else
+                look_up(x, f);
+            });
+}
+
+void http_bridge_state::ask_as_is(proto::Request x, caf::duration longest,
+                                  reply_handler f) {
   auto is_read = changes_nothing(x);
   // CLUSTER_LINK always answers, unless it ends.
   self->request(options.cluster, longest, std::move(x))

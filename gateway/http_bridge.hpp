@@ -8,6 +8,7 @@
 #include "gateway/api/routes.hpp"
 #include "gateway/api/stream.hpp"
 #include "gateway/http/message.hpp"
+#include "runtime/request/named_request.hpp"
 
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/atom.hpp>
@@ -108,11 +109,17 @@ struct http_bridge_state {
   /// Asks for the next part of an answer.
   void advance(uint64_t number);
 
-  void on_part(uint64_t number, const proto::Reply& x);
+  void on_part(uint64_t number, const proto::Reply& x,
+               std::chrono::milliseconds least_pause);
 
-  /// Asks the cluster.
+  /// Asks the cluster; paths such as RUN/JOB may stand for ids.
   /// @param f Called once, with the answer or why there is none.
   void ask(proto::Request x, caf::duration longest, reply_handler f);
+
+  /// Takes the next step of a request with paths.
+  void look_up(const std::shared_ptr<named_request>& x, reply_handler f);
+
+  void ask_as_is(proto::Request x, caf::duration longest, reply_handler f);
 
   // -- member variables -------------------------------------------------------
 

@@ -10,6 +10,7 @@
 #include "runtime/health/node_message.hpp"
 #include "runtime/health/node_rules.hpp"
 #include "runtime/os/log.hpp"
+#include "runtime/request/request_rules.hpp"
 
 #include <algorithm>
 #include <cctype>
@@ -348,6 +349,12 @@ state_monitor_state::on_request(const proto::Request& x) {
   if (x.has_service_log())
     return refusal(ec::not_found,
                    "node " + options.start.node + " is not a worker");
+  if (x.has_node_tasks()) {
+    if (auto own = options.own_cluster())
+      return self->delegate(own, request_in(x.node_tasks()));
+    return refusal(ec::not_found, "node " + options.start.node
+                                    + " has not started any trigger by itself");
+  }
   if (x.has_stop_node()) {
     log::info("node {} will stop: a client requested it", options.start.node);
     // The answer has to leave before the connection ends.

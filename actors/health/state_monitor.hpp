@@ -92,6 +92,9 @@ struct state_monitor_options {
   api_actor parts{};
   /// Reads the output of services; invalid unless this node is a worker.
   api_actor service_logs{};
+  /// Returns the actor that answers for the runs that this node starts by
+  /// itself; invalid while there is none.
+  std::function<api_actor()> own_cluster = [] { return api_actor{}; };
   /// Seed for the jitter; 0 picks a random one.
   uint32_t seed = 0;
 };

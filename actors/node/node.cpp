@@ -25,6 +25,7 @@
 #include "config/node/data_folder.hpp"
 #include "config/node/values.hpp"
 #include "runtime/group_name.hpp"
+#include "runtime/guarded.hpp"
 #include "runtime/os/boot_time.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/os/own_thread.hpp"
@@ -43,6 +44,7 @@
 #include <atomic>
 #include <csignal>
 #include <cstdlib>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -249,6 +251,7 @@ private:
         };
     options.stop = start_.stop;
     options.parts = tree_.root();
+    options.own_cluster = [this] { return own_.with(std::identity{}); };
     if (config_.node.roles.worker) {
       options.service_logs = sys_.spawn<caf::detached>(
         service_logs, config_.data.dir / "services");
@@ -414,6 +417,7 @@ private:
       };
       auto started = start_own_cluster(sys_, std::move(own));
       lacks_own_cluster_ = !started;
+      own_.with([&](api_actor& x) { x = started; });
       commands_.settle_own(static_cast<bool>(started));
       return started;
     };
@@ -479,6 +483,7 @@ private:
   worker_node_actor worker_;
   /// Set when TRIGGER_HOST starts the node's own cluster.
   caf::actor own_worker_;
+  guarded<api_actor> own_;
   cluster_link_impl cluster_;
   std::shared_ptr<local_services> services_;
   service_host_impl host_;

@@ -180,6 +180,7 @@ void flow_scheduler_state::propose(proto::FinishCommand ends, batch_size size) {
   self->request(replicator, caf::infinite, std::move(command))
     .then(
       [this, asked, size](const proto::Outcome& outcome) {
+        self->send(tracker, atom::review::value);
         ends_settled(size,
                      outcome.has_error() ? std::move(*asked) : run_news{});
       },

@@ -109,6 +109,8 @@ using local_task_tracker_actor = task_tracker_actor::extend<
   caf::reacts_to<granted_leases>, caf::reacts_to<undelivered_leases>,
   caf::reacts_to<overdue_tasks>, caf::reacts_to<lead_change>,
   caf::reacts_to<cluster_facts>, caf::reacts_to<node_news>,
+  // Tasks may have ended that clients wait for.
+  caf::reacts_to<atom::review>,
   // Sent once, when both exist.
   caf::reacts_to<local_job_scheduler_actor>,
   // Registers a worker; answered when that is durable.

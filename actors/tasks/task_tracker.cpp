@@ -68,6 +68,7 @@ void task_tracker_state::propose(proto::Command x, outcome_handler f) {
       [this, f](proto::Outcome& outcome) {
         mark_ready(ready_after(outcome).items);
         f(outcome);
+        schedule_wait_review();
       },
       [f](caf::error& err) {
         proto::Outcome failed;
@@ -233,6 +234,8 @@ void task_tracker_state::on_undelivered(const undelivered_leases& xs) {
 void task_tracker_state::on_lead(const lead_change& x) {
   alone = x.alone;
   leading = x.ready;
+  if (!leading)
+    refuse_waits();
 }
 
 void task_tracker_state::on_nodes(const node_news& x) {
@@ -271,6 +274,8 @@ void task_tracker_state::on_tick() {
   give_up_unconfirmed();
   wake();
   review_dates();
+  // For the ends that nobody announces, such as those of skipped jobs.
+  schedule_wait_review();
   sweep();
 }
 
@@ -356,6 +361,8 @@ task_tracker(observed_pointer<task_tracker_impl, task_tracker_state> self,
       return self->state.on_hello(x, from);
     },
     [self](atom::tick) { self->state.on_tick(); },
+    [self](atom::review) { self->state.review_waits(); },
+    [self](atom::overdue, uint64_t number) { self->state.answer_wait(number); },
     [self](atom::sweep) { self->state.sweep(); },
   };
 }

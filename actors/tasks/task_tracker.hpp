@@ -34,7 +34,9 @@ namespace coppice {
 /// The TASK_TRACKER, including its timers.
 using task_tracker_impl
   = local_task_tracker_actor::extend<caf::reacts_to<atom::tick>,
-                                     caf::reacts_to<atom::sweep>>;
+                                     caf::reacts_to<atom::sweep>,
+                                     // The wait with this number is over.
+                                     caf::reacts_to<atom::overdue, uint64_t>>;
 
 /// Start options of the TASK_TRACKER.
 struct task_tracker_options {
@@ -48,6 +50,9 @@ struct task_tracker_options {
   std::chrono::milliseconds tick{100};
   /// Timeout for a worker to send its part of a log.
   std::chrono::milliseconds log_timeout{3'000};
+  /// Maximum number of requests that wait for the end of tasks. Further ones
+  /// are answered at once.
+  size_t max_waits = 2'000;
   /// How long tasks are kept after their end, and how many are removed at a
   /// time.
   history_limits history;
@@ -59,8 +64,8 @@ struct task_tracker_options {
 
 /// State of the TASK_TRACKER of one shard: follows leased attempts by the
 /// reports of workers and the three clocks, knows every task, and removes those
-/// that ended long ago. Clocks, workers, clients and history each have their
-/// own file.
+/// that ended long ago. Clocks, workers, clients, waits and history each have
+/// their own file.
 struct task_tracker_state {
   // -- member types -----------------------------------------------------------
 
@@ -90,6 +95,14 @@ struct task_tracker_state {
     std::string why;
   };
 
+  /// A request that waits for the end of tasks.
+  struct end_wait {
+    proto::GetRequest request;
+    /// Those that may not have ended.
+    std::vector<task_id> open;
+    caf::typed_response_promise<proto::Reply> promise;
+  };
+
   using outcome_handler = std::function<void(proto::Outcome&)>;
 
   /// Fills a reply from an outcome.
@@ -99,6 +112,13 @@ struct task_tracker_state {
 
   explicit task_tracker_state(task_tracker_impl::pointer selfptr)
     : self(selfptr) {}
+
+  /// Refuses the waits: CAF would leave them unanswered.
+  ~task_tracker_state();
+
+  task_tracker_state(const task_tracker_state&) = delete;
+
+  task_tracker_state& operator=(const task_tracker_state&) = delete;
 
   // -- initialization ---------------------------------------------------------
 
@@ -166,6 +186,23 @@ struct task_tracker_state {
   /// *otherwise* if that is not known.
   proto::Reply kept_output_or(const task_id& id, const proto::LogRequest& x,
                               proto::Reply otherwise) const;
+
+  // -- handlers: waits (task_tracker_waits.cpp) -------------------------------
+
+  caf::result<proto::Reply> get(proto::GetRequest& x);
+
+  /// Answers the requests whose tasks have all ended.
+  void review_waits();
+
+  void answer_wait(uint64_t number);
+
+  // -- parts: waits -----------------------------------------------------------
+
+  /// Has the waits reviewed after the messages that have already arrived.
+  void schedule_wait_review();
+
+  /// Sends those who wait to the next leader.
+  void refuse_waits();
 
   // -- parts: leases and clocks -----------------------------------------------
 
@@ -340,6 +377,13 @@ struct task_tracker_state {
 
   /// Whether this manager leads, as it does when the TASK_TRACKER starts.
   bool leading = true;
+
+  std::map<uint64_t, end_wait> waits_for_ends;
+
+  uint64_t last_wait = 0;
+
+  /// Whether a review of the waits is in the mailbox.
+  bool reviews_waits = false;
 
   history_walk walk{history_limits{}};
 

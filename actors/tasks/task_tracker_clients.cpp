@@ -88,7 +88,7 @@ caf::result<proto::Reply> task_tracker_state::on_request(proto::Request& x) {
     case proto::Request::kList:
       return list_reply(*store, x.list(), live_amendment());
     case proto::Request::kGet:
-      return get_reply(*store, x.get(), live_amendment());
+      return get(*x.mutable_get());
     case proto::Request::kNodes:
       return nodes();
     case proto::Request::kCounts:

@@ -7,6 +7,7 @@
 #include "config/node/values.hpp"
 #include "runtime/spelling.hpp"
 #include "runtime/task/task_id.hpp"
+#include "runtime/task/task_path.hpp"
 
 #include <boost/program_options/errors.hpp>
 #include <boost/program_options/parsers.hpp>
@@ -144,8 +145,8 @@ result<> expect_words(const arguments& x, size_t least, size_t most,
 }
 
 result<> expect_task_id(const std::string& text) {
-  if (parse_task_id(text))
-    return ok();
+  if (parse_task_id(text.substr(0, text.find('/'))))
+    return check_task_path(text);
   return usage_error(quote(text) + " is not a task id such as 1.1.42");
 }
 
@@ -153,9 +154,8 @@ result<std::vector<std::string>> task_ids(const arguments& x, size_t least) {
   if (x.words.size() < least)
     return usage_error("a task id is missing");
   for (auto& word : x.words)
-    // A slash is followed by the name of a job.
-    if (!parse_task_id(word.substr(0, word.find('/'))))
-      return expect_task_id(word).error();
+    if (auto okay = expect_task_id(word); !okay)
+      return okay.error();
   return x.words;
 }
 

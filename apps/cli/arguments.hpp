@@ -74,11 +74,11 @@ parse_arguments(const std::vector<std::string>& args,
 result<> expect_words(const arguments& x, size_t least, size_t most,
                       const std::string& what);
 
-/// Checks that *text* is a task id.
+/// Checks that *text* is a task id or a path, such as RUN/JOB/PIECE.
+/// `with_tasks` finds the ids of paths.
 result<> expect_task_id(const std::string& text);
 
-/// Checks that there are enough words, and that each is a task id or RUN/JOB.
-/// `with_tasks` finds the ids of jobs.
+/// Checks that there are enough words, and that each passes `expect_task_id`.
 result<std::vector<std::string>> task_ids(const arguments& x, size_t least);
 
 /// Returns an `invalid_argument`.

@@ -15,9 +15,11 @@ namespace coppice {
 using task_action
   = std::function<exit_code(context&, const std::vector<std::string>&)>;
 
-/// Makes *f* a command that also accepts names of jobs: users may write
-/// 1.1.42/post for a job of the run 1.1.42.
-action with_tasks(std::vector<std::string> ids, task_action f);
+/// Makes *f* a command that also accepts paths, such as 1.1.42/price/5: it gets
+/// their ids. Empty texts stay empty.
+/// @param stale See `Request.stale`.
+action with_tasks(std::vector<std::string> paths, task_action f,
+                  bool stale = false);
 
 /// Lists all jobs of a run, or all pieces of a distributed job.
 /// @returns Whether *out* is complete; if not, *code* is set.

@@ -254,7 +254,13 @@ client::call_ptr client::begin(proto::Request request) {
 }
 
 result<proto::Reply> client::ask(proto::Request request) {
-  return finish(begin(std::move(request)));
+  auto x = begin(std::move(request));
+  auto asked = clock::now();
+  auto reply = finish(x);
+  if (reply)
+    std::this_thread::sleep_for(
+      pause_after(*x->request, reply.value(), clock::now() - asked));
+  return reply;
 }
 
 result<proto::Reply> client::finish(const call_ptr& x) {

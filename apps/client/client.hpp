@@ -76,7 +76,8 @@ public:
   /// @returns `unreachable` or `protocol_violation`, like `ask`.
   result<> connect();
 
-  /// Sends a request and waits for the answer.
+  /// Sends a request and waits for the answer. A long poll can be repeated at
+  /// once, even if the manager does not hold it: see `pause_after`.
   /// @returns The answer, which may be a refusal; `unreachable` if nobody
   ///          answers, `protocol_violation` if the peer is no manager,
   ///          `deadline_exceeded` if the node is alive but did not answer.

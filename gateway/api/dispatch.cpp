@@ -4,6 +4,7 @@
 #include "gateway/api/routes.hpp"
 #include "gateway/http/problem.hpp"
 #include "gateway/http/router.hpp"
+#include "runtime/task/task_id.hpp"
 
 #include <boost/algorithm/string/predicate.hpp>
 
@@ -19,6 +20,30 @@ http::router make_router() {
   for (auto& x : routes())
     patterns.push_back({x.method, x.path});
   return http::router{std::move(patterns)};
+}
+
+/// Finds a route, also if the `{id}` of a task spans several segments, as in
+/// /v1/tasks/3.1.13/price/5/logs. The last segment belongs to the route if it
+/// can.
+std::variant<http::route_match, http::route_miss>
+find_route(const http::router& router, std::string_view method,
+           std::vector<std::string> path) {
+  auto join_id = [&] {
+    path[2] += '/' + path[3];
+    path.erase(path.begin() + 3);
+  };
+  if (path.size() < 4 || path[0] != "v1" || path[1] != "tasks"
+      || path.back().empty()
+      || !parse_task_id(path[2].substr(0, path[2].find('/'))))
+    return router.find(method, path);
+  while (path.size() > 4)
+    join_id();
+  auto found = router.find(method, path);
+  auto* miss = std::get_if<http::route_miss>(&found);
+  if (miss == nullptr || !miss->allowed.empty())
+    return found;
+  join_id();
+  return router.find(method, path);
 }
 
 http::response refuse_miss(const http::route_miss& x) {
@@ -103,7 +128,7 @@ route_request(http::request&& x, const token_book* known, int64_t now_ms) {
     auto refused = admit(x, known, now_ms, proto::VIEWER);
     return refused ? std::move(*refused) : http::problem(target.error());
   }
-  auto found = router.find(x.method, target.value().segments);
+  auto found = find_route(router, x.method, target.value().segments);
   // A client that may see nothing must not learn which paths exist, either.
   if (auto* miss = std::get_if<http::route_miss>(&found)) {
     auto refused = admit(x, known, now_ms, proto::VIEWER);
@@ -128,7 +153,7 @@ route_request(http::request&& x, const token_book* known, int64_t now_ms) {
   routed_call result{&what,
                      {std::move(match.values), std::move(target.value().query),
                       std::move(x.headers), std::move(x.body), std::move(by),
-                      role}};
+                      role, x.is_http_1_0}};
   if (!known && is_probe(what)) {
     proto::Reply reply;
     reply.mutable_error()->set_message(tokens_unknown);

@@ -5,7 +5,7 @@
 
 #include "gateway/http/problem.hpp"
 #include "runtime/proto_json.hpp"
-#include "runtime/task/task_id.hpp"
+#include "runtime/task/task_path.hpp"
 
 #include <charconv>
 
@@ -60,8 +60,8 @@ result<bool> flag(const call& x, std::string_view name) {
 
 result<std::string> task(const call& x) {
   auto& text = x.path.at("id");
-  if (auto id = parse_task_id(text); !id)
-    return id.error();
+  if (auto okay = check_task_path(text); !okay)
+    return okay.error();
   return text;
 }
 

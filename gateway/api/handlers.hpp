@@ -26,7 +26,8 @@ result<uint32_t> number(const call& x, std::string_view name, uint32_t most);
 /// Returns whether a parameter of the query is `true`; `false` if missing.
 result<bool> flag(const call& x, std::string_view name);
 
-/// Returns the task id from the path.
+/// Returns the task from the path of the URL: an id, or a path such as RUN/JOB,
+/// which HTTP_BRIDGE looks up.
 result<std::string> task(const call& x);
 
 /// Returns the header Idempotency-Key; empty if it is missing.

@@ -4,7 +4,9 @@
 #include "gateway/api/handlers.hpp"
 #include "gateway/api/stream.hpp"
 #include "gateway/http/problem.hpp"
+#include "runtime/output/output_reader.hpp"
 
+#include <algorithm>
 #include <charconv>
 #include <cstdint>
 #include <utility>
@@ -15,104 +17,162 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// Pause between two looks at output that grows.
+/// Pause after a question that the cluster has not answered.
 constexpr auto output_pause = 250ms;
 
-/// How many looks in a row may fail: enough for a node to restart.
+/// How many questions in a row may fail: enough for a node to restart.
 constexpr int most_output_failures = 40;
 
-/// Maximum difference between the clocks of manager and worker, in ms.
-constexpr int64_t clock_difference = 60'000;
-
-/// How much one question fetches.
+/// How much of a range one question fetches.
 constexpr uint32_t part_bytes = 256 * 1024;
 
-/// What a client wants from the output of a task.
-struct wanted {
-  std::string id;
-  uint32_t attempt = 0;
-  bool follow = false;
-  /// Start of a range that ends before *until*, if one is wanted.
-  std::optional<uint64_t> from;
+/// The header `Range`.
+struct byte_range {
+  uint64_t from = 0;
   uint64_t until = UINT64_MAX;
-  /// Size of a range at the end, if one is wanted.
-  std::optional<uint64_t> last;
+  /// Instead of those: its size, at the end of the output.
+  std::optional<uint64_t> last{};
 };
 
-/// The output of one attempt: the given one, or the latest.
+http::response output_head(unsigned status, uint32_t attempt) {
+  http::response out{status,
+                     "text/plain; charset=utf-8",
+                     {{"Accept-Ranges", "bytes"},
+                      {"Cache-Control", "no-store"},
+                      {"X-Content-Type-Options", "nosniff"}},
+                     {}};
+  if (attempt != 0)
+    out.headers.emplace_back("Coppice-Attempt", std::to_string(attempt));
+  return out;
+}
+
+/// Ends an answer so that it does not look complete.
+stream::step cut_off() {
+  return {std::nullopt, {}, true, 0ms, true};
+}
+
+/// Output as text, with notes in brackets where there is more to say.
 class log_stream : public stream {
 public:
-  explicit log_stream(wanted what)
-    : what_(std::move(what)),
-      offset_(what_.from.value_or(0)) {
+  explicit log_stream(output_order order)
+    : follows_(order.follow != follow_mode::no),
+      reader_(std::move(order)) {
     // nop
   }
 
   proto::Request next() override {
-    proto::Request x;
-    if (looks_at_task_) {
-      x.mutable_get()->add_ids(what_.id);
-      x.mutable_get()->set_full(true);
-      return x;
+    if (!is_incomplete_)
+      return reader_.next();
+    proto::Request nothing;
+    nothing.mutable_get();
+    return nothing;
+  }
+
+  step on_reply(const proto::Reply& x) override {
+    // A step of its own, because a cut drops the part that is on its way.
+    if (is_incomplete_)
+      return cut_off();
+    auto said = reader_.on_reply(x);
+    step out;
+    for (auto& item : said.items)
+      add(item, out.part);
+    if (said.failure && !began_ && out.part.empty())
+      return {problem_of(said), {}, true};
+    failures_ = said.failure ? failures_ + 1 : 0;
+    if (said.failure && (said.ends || failures_ >= most_output_failures)) {
+      add_note(said.failure->message, out.part);
+      is_incomplete_ = true;
+    } else {
+      out.ends = said.ends;
+      out.pause = said.failure ? output_pause : said.pause;
     }
+    auto may_begin = out.ends || !out.part.empty() || reader_.has_waited();
+    if (may_begin && !std::exchange(began_, true)) {
+      out.head = output_head(200, reader_.attempt());
+      out.head->endless = follows_;
+    }
+    return out;
+  }
+
+private:
+  static http::response problem_of(const output_step& x) {
+    return x.is_removed ? http::problem(410, "not_found", x.failure->message)
+                        : http::problem(*x.failure);
+  }
+
+  void add(const output_item& x, std::string& out) {
+    if (x.what == output_item::kind::data) {
+      out += x.text;
+      is_in_line_ = !x.text.ends_with('\n');
+    } else if (x.missing_bytes > 0) {
+      add_note(std::to_string(x.missing_bytes)
+                 + " bytes of the output are left out here: " + x.text,
+               out);
+    } else if (x.what != output_item::kind::remark) {
+      add_note(x.text, out);
+    }
+  }
+
+  void add_note(const std::string& text, std::string& out) {
+    if (std::exchange(is_in_line_, false))
+      out += '\n';
+    out += "[coppice: " + text + "]\n";
+  }
+
+  bool follows_;
+  output_reader reader_;
+  int failures_ = 0;
+  bool began_ = false;
+  bool is_in_line_ = false;
+  /// The note that says why has been sent; the cut follows.
+  bool is_incomplete_ = false;
+};
+
+/// A range of the output of one attempt. Where there is no such output, as for
+/// a distributed job, the answer is that to a request without a range.
+class range_stream : public stream {
+public:
+  range_stream(const output_order& order, byte_range range)
+    : id_(order.name),
+      attempt_(order.attempt),
+      range_(range),
+      whole_(order) {
+    // nop
+  }
+
+  proto::Request next() override {
+    if (is_whole_)
+      return whole_.next();
+    proto::Request x;
     auto& log = *x.mutable_log();
-    log.set_id(what_.id);
-    log.set_attempt(what_.attempt);
-    log.set_offset(offset_);
+    log.set_id(id_);
+    log.set_attempt(attempt_);
+    log.set_offset(range_.from);
     log.set_limit(static_cast<uint32_t>(
-      std::min<uint64_t>(what_.until - offset_, part_bytes)));
+      std::min<uint64_t>(range_.until - range_.from, part_bytes)));
     return x;
   }
 
   step on_reply(const proto::Reply& x) override {
-    if (x.has_error())
-      return on_refusal(x.error());
-    failures_ = 0;
-    if (std::exchange(looks_at_task_, false))
-      return on_task(x.get());
-    return on_output(x.log());
+    if (is_whole_)
+      return whole_.on_reply(x);
+    if (began_)
+      return x.has_error() ? on_refusal(x.error()) : go_on(x.log());
+    auto last = std::exchange(range_.last, std::nullopt);
+    is_whole_
+      = x.has_error() || x.log().missing() || (last && *last >= x.log().size());
+    if (is_whole_)
+      return {};
+    // Stays with this attempt, even if there is a later one.
+    attempt_ = x.log().attempt();
+    if (!last)
+      return begin(x.log());
+    range_.from = x.log().size() - *last;
+    return {};
   }
 
 private:
-  step on_output(const proto::LogReply& x) {
-    // Stays with this attempt, even if there is a later one.
-    what_.attempt = x.attempt();
-    if (x.missing() && range_end_ > 0)
-      return cut_off();
-    if (x.missing()) {
-      removed_until_ = x.removed_until_ms();
-      looks_at_task_ = true;
-      return {};
-    }
-    if (what_.last && find_end(x))
-      return {};
-    if (what_.from)
-      return range_end_ == 0 ? begin_range(x) : go_on_with_range(x);
-    auto result = begin();
-    if (x.left_out() > 0)
-      result.part = "\n[coppice: " + std::to_string(x.left_out())
-                    + " bytes of the output are left out here]\n";
-    result.part += x.data();
-    offset_ = x.next();
-    auto is_all = x.data().empty() && !what_.follow;
-    result.ends = x.complete() || is_all;
-    if (x.data().empty())
-      result.pause = output_pause;
-    return result;
-  }
-
-  /// Finds out where the last *last* bytes begin.
-  /// @returns whether to read again from there.
-  bool find_end(const proto::LogReply& x) {
-    auto last = *std::exchange(what_.last, std::nullopt);
-    if (last >= x.size())
-      return false; // The whole output.
-    offset_ = x.size() - last;
-    what_.from = offset_;
-    return true;
-  }
-
-  step begin_range(const proto::LogReply& x) {
+  step begin(const proto::LogReply& x) {
     auto size = x.data().size();
     if (size == 0) {
       auto refused = http::problem(
@@ -123,117 +183,58 @@ private:
                                    "bytes */" + std::to_string(x.size()));
       return {std::move(refused), {}, true, 0ms};
     }
-    range_end_ = std::max(x.next(), std::min(what_.until, x.size()));
-    offset_ = x.next();
-    auto result = head(206);
+    began_ = true;
+    range_.from = x.next();
+    range_.until = std::max(x.next(), std::min(range_.until, x.size()));
+    auto result = output_head(206, attempt_);
     result.headers.emplace_back("Content-Range",
                                 "bytes " + std::to_string(x.next() - size) + '-'
-                                  + std::to_string(range_end_ - 1) + "/*");
-    if (offset_ < range_end_)
+                                  + std::to_string(range_.until - 1) + "/*");
+    if (range_.from < range_.until)
       return {std::move(result), x.data()};
     result.body = x.data();
     return {std::move(result), {}, true, 0ms};
   }
 
-  step go_on_with_range(const proto::LogReply& x) {
+  step go_on(const proto::LogReply& x) {
     // A range cannot leave out what was not kept.
-    if (x.left_out() > 0 || x.data().empty())
+    if (x.data().empty() || x.next() - x.data().size() != range_.from)
       return cut_off();
-    offset_ = x.next();
-    return {std::nullopt, x.data(), offset_ >= range_end_};
-  }
-
-  /// Ends an answer so that it does not look complete.
-  static step cut_off() {
-    return {std::nullopt, {}, true, 0ms, true};
-  }
-
-  /// The node has no output of the attempt. When the attempt ended tells
-  /// whether it wrote none or it was removed.
-  step on_task(const proto::GetReply& x) {
-    if (x.items_size() != 1)
-      return {http::problem({ec::not_found, "there is no task " + what_.id}),
-              {},
-              true,
-              0ms};
-    if (x.items(0).has_error())
-      return {refused(x.items(0).error()), {}, true, 0ms};
-    int64_t ended_ms = 0;
-    for (auto& attempt : x.items(0).task().attempts())
-      if (attempt.number() == what_.attempt)
-        ended_ms = attempt.ended_ms();
-    if (ended_ms == 0 && what_.follow)
-      return {std::nullopt, {}, false, output_pause};
-    // It may have written output and ended between the two replies.
-    if (ended_ms != 0 && !std::exchange(asked_after_end_, true))
-      return {};
-    auto is_removed
-      = ended_ms != 0 && ended_ms <= removed_until_ + clock_difference;
-    if (is_removed && !began_)
-      return {http::problem(410, "not_found",
-                            "the output of attempt "
-                              + std::to_string(what_.attempt)
-                              + " was removed: its node keeps it for"
-                                " worker.logs_keep, up to worker.logs_max"),
-              {},
-              true,
-              0ms};
-    auto result = begin();
-    result.ends = true;
-    return result;
+    failures_ = 0;
+    auto part = x.data().substr(0, range_.until - range_.from);
+    range_.from += part.size();
+    return {std::nullopt, std::move(part), range_.from == range_.until};
   }
 
   step on_refusal(const proto::Error& x) {
     auto code = static_cast<ec>(x.code());
     auto passes = code == ec::not_leader || code == ec::unreachable
                   || code == ec::deadline_exceeded || code == ec::overloaded;
-    if (!began_ && range_end_ == 0)
-      return {refused(x), {}, true, 0ms};
     if (passes && ++failures_ < most_output_failures)
       return {std::nullopt, {}, false, output_pause};
     return cut_off();
   }
 
-  step begin() {
-    step result;
-    if (!std::exchange(began_, true)) {
-      result.head = head(200);
-      result.head->endless = what_.follow;
-    }
-    return result;
-  }
-
-  http::response head(unsigned status) const {
-    return {status,
-            "text/plain; charset=utf-8",
-            {{"Accept-Ranges", "bytes"},
-             {"Cache-Control", "no-store"},
-             {"X-Content-Type-Options", "nosniff"},
-             {"Coppice-Attempt", std::to_string(what_.attempt)}},
-            {}};
-  }
-
-  wanted what_;
-  uint64_t offset_;
-  /// End of the range that is being sent; 0 if there is none.
-  uint64_t range_end_ = 0;
+  std::string id_;
+  uint32_t attempt_;
+  /// What is left to send.
+  byte_range range_;
+  log_stream whole_;
+  bool is_whole_ = false;
   bool began_ = false;
-  bool looks_at_task_ = false;
-  bool asked_after_end_ = false;
-  int64_t removed_until_ = 0;
   int failures_ = 0;
 };
 
-/// Reads "bytes=FIRST-", "bytes=FIRST-LAST" and "bytes=-COUNT" into *out*. For
-/// other ranges the whole output is sent, as HTTP demands.
-void read_range(std::string_view text, wanted& out) {
+/// Reads "bytes=FIRST-", "bytes=FIRST-LAST" and "bytes=-COUNT". For other
+/// ranges the whole output is sent, as HTTP demands.
+std::optional<byte_range> read_range(std::string_view text) {
   constexpr std::string_view unit = "bytes=";
   if (!text.starts_with(unit))
-    return;
+    return std::nullopt;
   text.remove_prefix(unit.size());
   auto dash = text.find('-');
   if (dash == std::string_view::npos)
-    return;
+    return std::nullopt;
   auto read = [](std::string_view digits) -> std::optional<uint64_t> {
     uint64_t x = 0;
     auto* end = digits.data() + digits.size();
@@ -245,34 +246,61 @@ void read_range(std::string_view text, wanted& out) {
   auto tail = text.substr(dash + 1);
   auto last = tail.empty() ? UINT64_MAX - 1 : read(tail);
   if (!last || *last == UINT64_MAX)
-    return;
-  if (dash == 0 && !tail.empty()) {
-    out.last = last;
-  } else if (first && *first <= *last) {
-    out.from = first;
-    out.until = *last + 1;
-  }
+    return std::nullopt;
+  if (dash == 0 && !tail.empty())
+    return byte_range{.last = last};
+  if (first && *first <= *last)
+    return byte_range{*first, *last + 1};
+  return std::nullopt;
+}
+
+result<output_order> read_output_order(const call& x, std::string name) {
+  output_order out{.name = std::move(name),
+                   .node = std::string{x.parameter("node").value_or("")}};
+  auto attempt = number(x, "attempt", 1'000'000'000);
+  if (!attempt)
+    return attempt.error();
+  out.attempt = attempt.value();
+  auto tail = number(x, "tail", 1'000'000'000);
+  if (!tail)
+    return tail.error();
+  if (x.parameter("tail"))
+    out.tail = tail.value();
+  auto follow = flag(x, "follow");
+  if (!follow)
+    return follow.error();
+  if (follow.value())
+    out.follow = follow_mode::attempt;
+  return out;
+}
+
+stream_ptr open_whole_output(const call& x, output_order order) {
+  return with_life_signs(x, std::make_unique<log_stream>(std::move(order)));
 }
 
 } // namespace
 
 result<stream_ptr> open_logs(const call& x) {
-  wanted what;
   auto id = task(x);
-  if (!id)
-    return id.error();
-  what.id = id.value();
-  auto attempt = number(x, "attempt", 1'000'000'000);
-  if (!attempt)
-    return attempt.error();
-  what.attempt = attempt.value();
-  auto follow = flag(x, "follow");
-  if (!follow)
-    return follow.error();
-  what.follow = follow.value();
-  if (!what.follow)
-    read_range(http::find_header(x.headers, "range"), what);
-  return stream_ptr{std::make_unique<log_stream>(std::move(what))};
+  auto order = id ? read_output_order(x, id.value()) : id.error();
+  if (!order)
+    return order.error();
+  auto& what = order.value();
+  auto range = read_range(http::find_header(x.headers, "range"));
+  if (range && what.follow == follow_mode::no && !what.tail
+      && what.node.empty())
+    return stream_ptr{std::make_unique<range_stream>(what, *range)};
+  return open_whole_output(x, std::move(what));
+}
+
+result<stream_ptr> open_trigger_logs(const call& x) {
+  auto name = x.path.at("product") + '/' + x.path.at("name");
+  if (auto okay = check_output_name(name); !okay)
+    return okay.error();
+  auto order = read_output_order(x, std::move(name));
+  if (!order)
+    return order.error();
+  return open_whole_output(x, std::move(order.value()));
 }
 
 } // namespace coppice::api

@@ -14,7 +14,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// Pause between two looks at a task.
+/// Time between two looks at a task, unless it ends.
 constexpr auto progress_pause = 500ms;
 
 /// Longest silence: only sending shows that a client has gone away.
@@ -36,6 +36,8 @@ public:
   proto::Request next() override {
     proto::Request x;
     x.mutable_get()->add_ids(id_);
+    if (began_)
+      x.mutable_get()->set_wait_ms(progress_pause.count());
     return x;
   }
 
@@ -46,6 +48,7 @@ public:
       return gone(x.get());
     failures_ = 0;
     auto& task = x.get().items(0).task();
+    id_ = task.id(); // In place of a path, which costs more.
     auto result = begin();
     auto text = to_json(task);
     if (text != last_) {
@@ -85,7 +88,6 @@ private:
 
   step begin() {
     step result;
-    result.pause = progress_pause;
     if (!std::exchange(began_, true)) {
       result.head
         = {200, "text/event-stream", {{"Cache-Control", "no-store"}}, {}};

@@ -33,6 +33,7 @@ struct call {
   std::string by{};
   /// See `role_of`.
   proto::TokenRole role = proto::TOKEN_ROLE_UNKNOWN;
+  bool is_http_1_0 = false;
 
   /// Returns a parameter of the query, if it is there.
   std::optional<std::string_view> parameter(std::string_view name) const;

@@ -190,8 +190,8 @@ result<stream_ptr> open_service_output(const call& x) {
   what.set_instance(instance.value());
   if (x.parameter("tail"))
     what.set_tail(tail.value());
-  return stream_ptr{
-    std::make_unique<service_output>(std::move(what), follow.value())};
+  return with_life_signs(
+    x, std::make_unique<service_output>(std::move(what), follow.value()));
 }
 
 } // namespace coppice::api

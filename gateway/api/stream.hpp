@@ -24,7 +24,8 @@ public:
     /// Part to send; may be empty.
     std::string part;
     bool ends = false;
-    /// Pause before the next question, once the part is sent.
+    /// Pause before the next question, once the part is sent. A long poll needs
+    /// none: the caller adds `pause_after`.
     std::chrono::milliseconds pause{0};
     /// With *ends*: the answer is incomplete, and must not look complete.
     bool cut = false;
@@ -39,6 +40,11 @@ public:
   virtual step on_reply(const proto::Reply& x) = 0;
 };
 
+/// Keeps endless text from being silent for so long that a proxy gives up. A
+/// client that accepts gzip gets the text unchanged, and so does one that needs
+/// no signs of life.
+stream_ptr with_life_signs(const call& x, stream_ptr text);
+
 /// Streams the output of a task.
 /// @returns `invalid_argument` that says what is wrong with the call.
 result<stream_ptr> open_logs(const call& x);
@@ -46,6 +52,10 @@ result<stream_ptr> open_logs(const call& x);
 /// Streams the output of one instance of a service.
 /// @returns as `open_logs`.
 result<stream_ptr> open_service_output(const call& x);
+
+/// Streams the output of the last run of a trigger.
+/// @returns as `open_logs`.
+result<stream_ptr> open_trigger_logs(const call& x);
 
 /// Streams the progress of a task as server-sent events.
 /// @returns as `open_logs`.

@@ -25,10 +25,6 @@ using clock = std::chrono::steady_clock;
 /// Longest time that a client may wait for the end of a task it submits.
 constexpr ms longest_wait{60'000};
 
-/// First and longest pause between two looks at the task; it doubles.
-constexpr ms first_pause{2};
-constexpr ms last_pause{200};
-
 /// Maximum size of one message between nodes, unless a single task is larger:
 /// longer ones hold up the heartbeats of the connection.
 constexpr size_t batch_bytes = 1 << 20;
@@ -106,6 +102,8 @@ public:
     proto::Request x;
     x.mutable_get()->add_ids(id_);
     x.mutable_get()->set_full(true);
+    auto wait = std::clamp(time_left(), ms{1}, longest_get_wait);
+    x.mutable_get()->set_wait_ms(static_cast<uint32_t>(wait.count()));
     return x;
   }
 
@@ -116,6 +114,10 @@ public:
 private:
   static step whole(http::response x) {
     return {std::move(x), {}, true};
+  }
+
+  ms time_left() const {
+    return std::chrono::ceil<ms>(ends_ - clock::now());
   }
 
   step on_accepted(const proto::Reply& x) {
@@ -136,12 +138,11 @@ private:
       ended.headers = std::move(accepted_.headers);
       return whole(std::move(ended));
     }
-    auto left = std::chrono::ceil<ms>(ends_ - clock::now());
-    if (left.count() <= 0)
+    // A task that has left the history does not come back.
+    auto is_gone = !known && x.get().items_size() == 1;
+    if (is_gone || time_left().count() <= 0)
       return whole(std::move(accepted_));
-    auto pause
-      = std::min(left, std::exchange(pause_, std::min(pause_ * 2, last_pause)));
-    return {std::nullopt, {}, false, pause};
+    return {};
   }
 
   call call_;
@@ -150,7 +151,6 @@ private:
   http::response accepted_;
   std::string id_;
   clock::time_point ends_;
-  ms pause_ = first_pause;
 };
 
 result<stream_ptr> open_submission(const call& x) {

@@ -9,7 +9,7 @@
 #include "runtime/flow/flow_start.hpp"
 #include "runtime/proto_json.hpp"
 #include "runtime/request/request_rules.hpp"
-#include "runtime/task/task_id.hpp"
+#include "runtime/task/task_path.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -61,13 +61,13 @@ result<proto::Request> ask_list(const call& x) {
   auto& list = *request.mutable_list();
   list.set_product(std::string{x.parameter("product").value_or("")});
   if (auto after = x.parameter("after")) {
-    if (auto id = parse_task_id(*after); !id)
-      return id.error();
+    if (auto okay = check_task_path(*after); !okay)
+      return okay.error();
     list.set_after(std::string{*after});
   }
   if (auto job = x.parameter("of")) {
-    if (auto id = parse_task_id(*job); !id)
-      return id.error();
+    if (auto okay = check_task_path(*job); !okay)
+      return okay.error();
     list.set_of(std::string{*job});
   }
   if (auto flow = x.parameter("flow")) {
@@ -123,8 +123,8 @@ result<proto::Request> ask_tasks(const call& x) {
     if (name != "id")
       return error{ec::invalid_argument,
                    "'id' cannot be combined with other parameters"};
-    if (auto id = parse_task_id(value); !id)
-      return id.error();
+    if (auto okay = check_task_path(value); !okay)
+      return okay.error();
     request.mutable_get()->add_ids(value);
   }
   return request;
@@ -207,8 +207,8 @@ result<proto::TaskIds> read_ids(const call& x) {
   if (ids.ids().empty())
     return error{ec::invalid_argument, "'ids' is empty"};
   for (auto& id : ids.ids())
-    if (auto parsed = parse_task_id(id); !parsed)
-      return parsed.error();
+    if (auto okay = check_task_path(id); !okay)
+      return okay.error();
   return ids;
 }
 
@@ -349,7 +349,7 @@ void add_task_routes(std::vector<route>& xs) {
   add("GET", "/v1/tasks/{id}/explain", "explainTask",
       question{ask_explain, answer_explain});
   add("GET", "/v1/tasks/{id}/logs", "getLogs", streaming{open_logs}).parameters
-    = {{"attempt"}, {"follow"}};
+    = {{"attempt"}, {"follow"}, {"tail"}, {"node"}};
   add("GET", "/v1/tasks/{id}/progress", "watchTask", streaming{open_progress});
   add("GET", "/v1/tasks/{id}/jobs", "listJobs", question{ask_jobs, answer_list})
     .parameters

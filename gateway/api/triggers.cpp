@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "gateway/api/handlers.hpp"
+#include "gateway/api/stream.hpp"
 #include "gateway/http/problem.hpp"
 #include "runtime/proto_json.hpp"
 #include "runtime/spec/idempotency_key.hpp"
@@ -226,6 +227,12 @@ void add_trigger_routes(std::vector<route>& xs) {
       {ask_history, answer_history}, {{"limit"}});
   add("GET", "/v1/triggers/{product}/{name}/next", "getNextTimes", none,
       {ask_trigger, answer_next}, {{"after"}, {"count"}});
+  xs.push_back({"GET",
+                "/v1/triggers/{product}/{name}/logs",
+                "getTriggerLogs",
+                {{"attempt"}, {"follow"}, {"tail"}, {"node"}},
+                none,
+                streaming{open_trigger_logs}});
   add("POST", "/v1/events/{name}", "emitEvent", body_use::optional,
       {ask_emit, answer_emit});
   add("GET", calendar, "getCalendar", none, {ask_calendar, answer_calendar});

@@ -51,6 +51,7 @@ struct request {
   std::optional<upload> streamed{};
   /// Null unless the server has `server_options::record`. For its thread only.
   std::shared_ptr<access_entry> entry{};
+  bool is_http_1_0 = false;
 };
 
 /// A part of what a client sends after the head of its request.
@@ -88,6 +89,7 @@ struct response {
   bool dated = false;
   /// Whether the body comes in parts until the client has enough. Clients
   /// resume where they were cut off, so a server that stops need not wait.
+  /// Proxies are told to pass each part on at once.
   bool endless = false;
 };
 

@@ -102,6 +102,8 @@ std::string render_head(const response& x, const framing& how) {
     add(out, "Content-Type", x.type);
   for (auto& [name, value] : x.headers)
     add(out, name, value);
+  if (x.endless)
+    add(out, "X-Accel-Buffering", "no");
   if (x.status == 101)
     return out + "Connection: Upgrade\r\n\r\n";
   // These never have a body, so without a size there is nothing to say.

@@ -4,6 +4,7 @@
 #include "runtime/request/request_rules.hpp"
 
 #include "runtime/request/request_table.hpp"
+#include "runtime/task/task_state.hpp"
 
 #include <algorithm>
 #include <string>
@@ -13,6 +14,9 @@ namespace coppice {
 namespace {
 
 constexpr uint32_t default_page_tasks = 100;
+
+/// Interval between the requests of a client that waits, if no manager does.
+constexpr std::chrono::milliseconds polling_interval{200};
 
 int count_tasks(const proto::Request& x) {
   switch (x.kind_case()) {
@@ -107,6 +111,46 @@ std::optional<error> passing_refusal(const proto::Reply& reply,
 
 bool was_untouched(const proto::Request& x, const error& why) {
   return x.has_regenerate() && why.code == ec::not_leader;
+}
+
+proto::Request at_node(proto::Request x, const std::string& node) {
+  proto::Request out;
+  auto& inner = *out.mutable_node_tasks();
+  inner.set_node(node);
+  if (x.has_list())
+    inner.mutable_list()->Swap(x.mutable_list());
+  else if (x.has_get())
+    inner.mutable_get()->Swap(x.mutable_get());
+  else if (x.has_log())
+    inner.mutable_log()->Swap(x.mutable_log());
+  return out;
+}
+
+proto::Request request_in(const proto::NodeTasksRequest& x) {
+  proto::Request out;
+  if (x.has_list())
+    *out.mutable_list() = x.list();
+  else if (x.has_get())
+    *out.mutable_get() = x.get();
+  else if (x.has_log())
+    *out.mutable_log() = x.log();
+  return out;
+}
+
+std::chrono::milliseconds pause_after(const proto::Request& x,
+                                      const proto::Reply& reply,
+                                      std::chrono::nanoseconds took) {
+  using std::chrono::milliseconds;
+  auto& get = x.has_node_tasks() ? x.node_tasks().get() : x.get();
+  auto is_settled = [](const proto::GetReply::Item& y) {
+    return y.has_error() || has_ended(y.task().state());
+  };
+  if (get.wait_ms() == 0
+      || (reply.has_get()
+          && std::ranges::all_of(reply.get().items(), is_settled)))
+    return {};
+  auto least = std::min(milliseconds{get.wait_ms()}, polling_interval);
+  return least - std::min(least, std::chrono::ceil<milliseconds>(took));
 }
 
 uint32_t page_limit(const proto::ListRequest& x) {

@@ -6,9 +6,11 @@
 #include "proto/api.pb.h"
 #include "runtime/error.hpp"
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <string>
 
 // Rules for requests, whoever answers them.
 
@@ -19,6 +21,10 @@ inline constexpr size_t max_request_tasks = 1'000;
 
 /// Maximum number of tasks on one page of a list.
 inline constexpr uint32_t max_page_tasks = 1'000;
+
+/// Maximum delay of a reply for `GetRequest.wait_ms`, well below all timeouts
+/// on its way.
+inline constexpr std::chrono::milliseconds longest_get_wait{2'000};
 
 /// Checks what can be checked of a request before anybody handles it.
 /// @returns `ec::invalid_argument` if it has more than `max_request_tasks`.
@@ -44,6 +50,21 @@ std::optional<error> passing_refusal(const proto::Reply& reply,
 /// Returns whether a manager that refused *x* with *why* did nothing of it, so
 /// that asking again is safe, even where `is_repeatable` says no.
 bool was_untouched(const proto::Request& x, const error& why);
+
+/// Redirects a list, get or log request to the runs that *node* has started by
+/// itself.
+proto::Request at_node(proto::Request x, const std::string& node);
+
+/// Undoes `at_node`.
+proto::Request request_in(const proto::NodeTasksRequest& x);
+
+/// Returns how long to pause before *x* is repeated, if it waits for the end of
+/// tasks but got *reply* early: earlier versions do not wait, nor do managers
+/// that hold too many requests.
+/// @param took Time from the request to the reply.
+std::chrono::milliseconds pause_after(const proto::Request& x,
+                                      const proto::Reply& reply,
+                                      std::chrono::nanoseconds took);
 
 /// Returns the maximum number of tasks in the answer to *x*.
 uint32_t page_limit(const proto::ListRequest& x);

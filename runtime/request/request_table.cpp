@@ -55,6 +55,7 @@ constexpr request_rule table[] = {
   {R::kTree,          S::node,       A::information_centre, A::nobody,        barrier, E::none},
   {R::kPart,          S::node,       A::information_centre, A::nobody,        barrier, E::once},
   {R::kServiceLog,    S::cluster,    A::information_centre, A::nobody,        at_once, E::none},
+  {R::kNodeTasks,     S::cluster,    A::information_centre, A::nobody,        at_once, E::none},
   {R::kStopNode,       S::cluster,    A::information_centre, A::nobody,        barrier, E::once},
   {R::kFlows,         S::cluster,    A::directory,          A::nobody,        barrier, E::none},
   {R::kChangeFlows,   S::cluster,    A::trigger_scheduler,  A::nobody,        at_once, E::repeatable},

@@ -33,6 +33,7 @@ void add_id(proto::Request& to, const proto::Request& whole,
   switch (whole.kind_case()) {
     case proto::Request::kGet:
       to.mutable_get()->set_full(whole.get().full());
+      to.mutable_get()->set_wait_ms(whole.get().wait_ms());
       to.set_stale(whole.stale());
       return to.mutable_get()->add_ids(id);
     case proto::Request::kCancel:
@@ -123,6 +124,14 @@ int64_t date_of(const proto::Task& x, bool by_end) {
 }
 
 } // namespace
+
+void refuse_item(proto::Reply& to, int place, const error& why) {
+  auto items = to.get().items_size() + to.cancel().items_size()
+               + to.retry().items_size() + to.hold().items_size();
+  if (place >= items)
+    to.Clear();
+  refuse(to, place, to_proto(why));
+}
 
 std::vector<std::string> ids_of(const proto::Request& x) {
   switch (x.kind_case()) {

@@ -27,6 +27,10 @@ struct shard_request {
 /// Returns the shard that has a task, if the binding in its id exists.
 using shard_finder = std::function<std::optional<uint32_t>(const task_id&)>;
 
+/// Refuses the task at *place* in a reply, or the whole request if the reply
+/// has no such item.
+void refuse_item(proto::Reply& to, int place, const error& why);
+
 /// Returns the ids that *x* names: get, cancel, retry, hold, explain, log,
 /// client_lease.
 std::vector<std::string> ids_of(const proto::Request& x);

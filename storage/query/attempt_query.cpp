@@ -87,7 +87,11 @@ locate_attempt(const table_view& view, const task_id& id, uint32_t attempt) {
     if (auto node = get_node(view, row->node()))
       return std::pair{number, node->name()};
   }
-  if (auto ended = get_attempt(view, id, number))
+  auto ended = get_attempt(view, id, number);
+  if (ended && ended->node().empty())
+    return error{ec::not_found,
+                 "task " + to_string(id) + " never ran, so it has no output"};
+  if (ended)
     return std::pair{number, ended->node()};
   return error{ec::not_found, "task " + to_string(id) + " has no attempt "
                                 + std::to_string(number)};

@@ -111,13 +111,16 @@ add_test(NAME process.node_trigger_trial COMMAND trials/node_trigger_trial.py
   WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
 add_test(NAME process.shell_trial COMMAND trials/shell_trial.py
   $<TARGET_FILE:coppice> WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
+add_test(NAME process.output_trial COMMAND trials/output_trial.py
+  $<TARGET_FILE:coppice> WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
 add_test(NAME process.renewal_trial COMMAND trials/renewal_trial.py
   $<TARGET_FILE:coppice> WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
 add_test(NAME process.adoption_trial COMMAND trials/adoption_trial.py
   $<TARGET_FILE:coppice> --commands 12 --restarts 9 --megabytes 8
   WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
 set_tests_properties(process.trigger_trial process.node_trigger_trial
-  process.shell_trial process.renewal_trial process.adoption_trial PROPERTIES
+  process.shell_trial process.output_trial process.renewal_trial
+  process.adoption_trial PROPERTIES
   LABELS process TIMEOUT 300 RUN_SERIAL ON SKIP_RETURN_CODE 77)
 
 add_test(NAME process.visitor_trial COMMAND trials/visitor_trial.py

@@ -141,6 +141,7 @@ CAF_TEST(output is read in parts and followed) {
                 + "?follow=true HTTP/1.1\r\nHost: localhost\r\n\r\n");
   auto head = follower.read_head();
   CAF_CHECK(head.headers["transfer-encoding"] == "chunked");
+  CAF_CHECK(head.headers["x-accel-buffering"] == "no");
   CAF_CHECK(follower.read_chunk().value_or("") == "one\n");
   std::ofstream{go};
   CAF_CHECK(follower.read_chunk().value_or("") == "two\n");

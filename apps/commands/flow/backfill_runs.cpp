@@ -11,15 +11,14 @@
 #include <algorithm>
 #include <chrono>
 #include <map>
-#include <thread>
 #include <utility>
 
 namespace coppice {
 
 namespace {
 
-/// Interval between checks of the runs in progress.
-constexpr auto look_pause = std::chrono::milliseconds{500};
+/// Interval between checks of the runs in progress, unless all of them end.
+constexpr uint32_t look_interval_ms = 500;
 
 /// Returns whether a run will not change any more by itself.
 bool is_settled_run(const keyed_run& x) {
@@ -110,8 +109,10 @@ private:
 
   /// Waits until at most *most* runs are in progress.
   bool wait_for(size_t most) {
-    while (open_.size() > most) {
+    for (uint32_t wait_ms = 0; open_.size() > most;
+         wait_ms = look_interval_ms) {
       proto::Request request;
+      request.mutable_get()->set_wait_ms(wait_ms);
       for (auto& [id, what] : open_)
         request.mutable_get()->add_ids(id);
       auto ids = request.get().ids();
@@ -121,8 +122,6 @@ private:
       for (auto i = 0; i < std::min(ids.size(), reply.get().items_size()); ++i)
         if (!update(ids[i], reply.get().items(i)))
           return false;
-      if (open_.size() > most)
-        std::this_thread::sleep_for(look_pause);
     }
     return true;
   }

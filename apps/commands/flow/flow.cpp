@@ -171,11 +171,12 @@ exit_code remove_flows(context& ctx, const std::vector<std::string>& flows) {
   return code;
 }
 
-exit_code skip_jobs(context& ctx, const std::vector<std::string>& words) {
+exit_code skip_jobs(context& ctx, const std::string& run,
+                    const std::vector<std::string>& jobs) {
   proto::Request request;
   auto& retry = *request.mutable_retry();
-  retry.add_ids(words[0]);
-  retry.mutable_jobs()->Add(words.begin() + 1, words.end());
+  retry.add_ids(run);
+  retry.mutable_jobs()->Add(jobs.begin(), jobs.end());
   retry.set_how(proto::LEAVE_OUT);
   proto::Reply reply;
   auto code = exit_code::success;
@@ -186,8 +187,8 @@ exit_code skip_jobs(context& ctx, const std::vector<std::string>& words) {
       ctx.complain(item.error().message());
       return exit_code::refused;
     }
-  ctx.out << words[0] << " goes on without "
-          << (words.size() == 2 ? printable(words[1]) : "these jobs") << "\n";
+  ctx.out << run << " goes on without "
+          << (jobs.size() == 1 ? printable(jobs[0]) : "these jobs") << "\n";
   return code;
 }
 
@@ -222,10 +223,10 @@ result<action> prepare_skip(const arguments& args) {
     return okay.error();
   if (args.words.size() < 3)
     return usage_error("the name of the job is missing");
-  return action{[words = std::vector<std::string>{
-                   args.words.begin() + 1, args.words.end()}](context& ctx) {
-    return skip_jobs(ctx, words);
-  }};
+  std::vector<std::string> jobs{args.words.begin() + 2, args.words.end()};
+  return with_tasks({args.words[1]}, [jobs](context& ctx, auto& found) {
+    return skip_jobs(ctx, found.front(), jobs);
+  });
 }
 
 result<action> prepare_run_status(const arguments& args) {

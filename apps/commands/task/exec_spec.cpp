@@ -162,6 +162,7 @@ void declare_run_options(boost::program_options::options_description& x) {
           (std::string{option.brief} + "; may be repeated").c_str());
   declare_split_options(x);
   add("wait,w", "show progress until the task has ended");
+  add("follow,f", "print the output, and exit with the command's status");
   add("json", "print JSON objects instead of the id");
   add("quiet,q", "print only errors, for cron");
 }

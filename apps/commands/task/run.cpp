@@ -3,6 +3,7 @@
 
 #include "apps/cli/command_list.hpp"
 #include "apps/commands/task/exec_spec.hpp"
+#include "apps/commands/task/follow_run.hpp"
 #include "apps/commands/task/watch.hpp"
 #include "apps/render/json.hpp"
 #include "runtime/flow/task_warnings.hpp"
@@ -18,6 +19,7 @@ namespace {
 struct run_order {
   proto::TaskSpec spec;
   bool wait = false;
+  bool follow = false;
   bool json = false;
   bool quiet = false;
 };
@@ -58,25 +60,42 @@ void warn_of_placeholders(context& ctx, const proto::TaskSpec& x) {
     ctx.complain("warning: " + text);
 }
 
-exit_code run(context& ctx, run_order what) {
+/// Submits the task and prints its id.
+/// @returns Whether it was accepted; if not, *code* is set.
+bool submit_run(context& ctx, run_order what, proto::SubmitReply::Item& item,
+                exit_code& code) {
   if (what.spec.idempotency_key().empty())
     what.spec.set_idempotency_key(make_idempotency_key());
   if (!what.quiet)
     warn_of_placeholders(ctx, what.spec);
-  auto code = exit_code::success;
   if (has_script_or_node(what.spec)
       && !ctx.expect_format(scripts_format, "--script or --node", code))
-    return code;
+    return false;
   proto::Request request;
   what.spec.SerializeToString(request.mutable_submit()->add_specs());
-  proto::SubmitReply::Item item;
   if (!start_task(ctx, std::move(request), item, code))
-    return code;
+    return false;
   if (!what.quiet)
-    ctx.out << (what.json ? to_json(item) : item.id()) << std::endl;
+    (what.follow ? ctx.err : ctx.out)
+      << (what.json ? to_json(item) : item.id()) << std::endl;
   if (auto limit = what.spec.exec().limits().memory_bytes(); limit > 0)
     doubt_memory(ctx, limit);
-  if (!what.wait)
+  return true;
+}
+
+exit_code run_followed(context& ctx, const run_order& what) {
+  // First of all, so that no Ctrl-C leaves a task behind.
+  run_follower follower{ctx};
+  proto::SubmitReply::Item item;
+  if (auto code = exit_code::success; !submit_run(ctx, what, item, code))
+    return follow_failed;
+  return follower.follow(item.id(), what.quiet);
+}
+
+exit_code run(context& ctx, const run_order& what) {
+  proto::SubmitReply::Item item;
+  auto code = exit_code::success;
+  if (!submit_run(ctx, what, item, code) || !what.wait)
     return code;
   // Programs only want to read the id.
   code = what.quiet ? watch_quietly(ctx, {item.id()})
@@ -89,10 +108,15 @@ result<action> prepare_run(const arguments& args) {
   auto spec = exec_spec(args);
   if (!spec)
     return spec.error();
-  run_order what{spec.value(), args.has("wait"), args.has("json"),
-                 args.has("quiet")};
+  run_order what{spec.value(), args.has("wait"), args.has("follow"),
+                 args.has("json"), args.has("quiet")};
   if (what.quiet && what.json)
     return usage_error("--quiet and --json contradict each other");
+  if (what.follow && what.json)
+    return usage_error("--follow and --json both need standard output; use "
+                       "'coppice task --json ID' afterwards");
+  if (what.follow)
+    return action{[what](context& ctx) { return run_followed(ctx, what); }};
   return action{[what](context& ctx) { return run(ctx, what); }};
 }
 
@@ -105,7 +129,14 @@ const command run_command_info{
   .text
   = "Prints the id of the task. With --wait, it shows progress on standard\n"
     "error, and exits with 0 if the task succeeded, or 1 if not. Ctrl-C stops\n"
-    "watching, not the task. There is no shell unless you start one:\n"
+    "watching, not the task.\n"
+    "\n"
+    "With --follow, it behaves as if the command ran here: it prints the\n"
+    "output as it comes, and exits with the command's status, or with 124 for\n"
+    "a timeout, 127 if it cannot start, and 125 for trouble in the cluster.\n"
+    "The id goes to standard error, and Ctrl-C cancels the task.\n"
+    "\n"
+    "There is no shell unless you start one:\n"
     "\n"
     "  coppice run -- sh -c 'ls | wc -l'\n"
     "  coppice run --script backup.sh -- ARGUMENT\n"

@@ -73,9 +73,10 @@ result<action> prepare_task(const arguments& args) {
   if (!ids)
     return ids.error();
   task_order how{args.has("json"), args.has("stale")};
-  return with_tasks(ids.value(), [how](context& ctx, auto& found) {
-    return show(ctx, found, how);
-  });
+  return with_tasks(
+    ids.value(),
+    [how](context& ctx, auto& found) { return show(ctx, found, how); },
+    how.stale);
 }
 
 } // namespace

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "apps/cli/command_list.hpp"
+#include "apps/cli/job_names.hpp"
 #include "apps/render/json.hpp"
 #include "apps/render/render.hpp"
 #include "apps/render/render_outcomes.hpp"
@@ -103,13 +104,11 @@ result<action> prepare_tasks(const arguments& args) {
     return limit.error();
   what.request.set_limit(static_cast<uint32_t>(limit.value()));
   what.request.set_product(args.text("product"));
-  what.request.set_after(args.text("after"));
   for (auto* option : {"after", "of"})
     if (args.has(option))
       if (auto okay = expect_task_id(args.text(option)); !okay)
         return usage_error("--" + std::string{option} + ": "
                            + okay.error().message);
-  what.request.set_of(args.text("of"));
   auto since
     = args.duration("since", std::chrono::milliseconds{1}, max_stated_duration);
   if (!since)
@@ -133,7 +132,14 @@ result<action> prepare_tasks(const arguments& args) {
   if (args.has("failed"))
     if (auto okay = select_failed(what.request); !okay)
       return usage_error("--failed " + okay.error().message);
-  return action{[what](context& ctx) { return list(ctx, what); }};
+  auto list_found = [what](context& ctx, auto& ids) {
+    auto order = what;
+    order.request.set_of(ids[0]);
+    order.request.set_after(ids[1]);
+    return list(ctx, std::move(order));
+  };
+  return with_tasks({args.text("of"), args.text("after")}, list_found,
+                    what.stale);
 }
 
 } // namespace

@@ -79,14 +79,24 @@ public:
 
   watcher& operator=(const watcher&) = delete;
 
-  exit_code run() {
-    for (;;) {
+  /// @param interval Longest time between two updates.
+  exit_code run(milliseconds interval,
+                const std::function<void()>& after_look) {
+    for (auto wait = milliseconds{0};;) {
       auto begin = clock::now();
-      if (auto code = look(); code != exit_code::success)
+      if (auto code = look(wait); code != exit_code::success)
         return code;
       view_.draw(board_, {});
-      if (board_.unfinished().empty())
+      auto left = board_.unfinished().size();
+      if (left == 0)
         return judge();
+      if (after_look)
+        after_look();
+      // A manager can wait only for the tasks of one request.
+      if (left <= max_request_tasks) {
+        wait = interval;
+        continue;
+      }
       auto took
         = std::chrono::duration_cast<milliseconds>(clock::now() - begin);
       std::this_thread::sleep_for(
@@ -110,12 +120,13 @@ private:
     view_.draw(board_, "reconnecting: " + x.message);
   }
 
-  exit_code look() {
+  exit_code look(milliseconds wait) {
     auto ids = board_.unfinished();
     for (size_t i = 0; i < ids.size(); i += max_request_tasks) {
       auto end = std::min(ids.size(), i + max_request_tasks);
       if (auto code = look_at({ids.begin() + static_cast<ptrdiff_t>(i),
-                               ids.begin() + static_cast<ptrdiff_t>(end)});
+                               ids.begin() + static_cast<ptrdiff_t>(end)},
+                              wait);
           code != exit_code::success)
         return code;
     }
@@ -125,9 +136,10 @@ private:
     return exit_code::success;
   }
 
-  exit_code look_at(const std::vector<std::string>& ids) {
+  exit_code look_at(const std::vector<std::string>& ids, milliseconds wait) {
     proto::Request request;
     request.mutable_get()->mutable_ids()->Add(ids.begin(), ids.end());
+    request.mutable_get()->set_wait_ms(static_cast<uint32_t>(wait.count()));
     proto::Reply reply;
     auto code = exit_code::success;
     if (!ctx_.ask(std::move(request), reply, code))
@@ -211,12 +223,14 @@ bool start_task(context& ctx, proto::Request request,
 exit_code watch_tasks(context& ctx, const std::vector<std::string>& ids,
                       std::ostream& to, const screen_probe& look) {
   watcher x{ctx, ids, to, look};
-  return x.run();
+  return x.run(shortest_pause, nullptr);
 }
 
-exit_code watch_quietly(context& ctx, const std::vector<std::string>& ids) {
+exit_code watch_quietly(context& ctx, const std::vector<std::string>& ids,
+                        const std::function<void()>& after_look) {
   std::ostream nowhere{nullptr};
-  return watch_tasks(ctx, ids, nowhere, [] { return screen{}; });
+  watcher x{ctx, ids, nowhere, [] { return screen{}; }};
+  return x.run(longest_get_wait, after_look);
 }
 
 const command watch_command_info{

@@ -5,6 +5,7 @@
 
 #include "apps/cli/command.hpp"
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -25,6 +26,8 @@ exit_code watch_tasks(context& ctx, const std::vector<std::string>& ids,
                       std::ostream& to, const screen_probe& look);
 
 /// Like `watch_tasks`, but reports only failures.
-exit_code watch_quietly(context& ctx, const std::vector<std::string>& ids);
+/// @param after_look Called after each update; may be null.
+exit_code watch_quietly(context& ctx, const std::vector<std::string>& ids,
+                        const std::function<void()>& after_look = nullptr);
 
 } // namespace coppice

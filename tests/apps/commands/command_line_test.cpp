@@ -112,6 +112,9 @@ CAF_TEST(what is not understood is named in one line) {
   says({"retry", "x"}, "'x'");
   says({"explain", "1.1.1", "1.1.2"}, "'1.1.2'");
   says({"logs", "1.1.1", "--attempt=-1"}, "'-1'");
+  says({"logs", "nightly"}, "PRODUCT/TRIGGER");
+  says({"cancel", "1.1.1/"}, "RUN/JOB");
+  says({"run", "--follow", "--json", "--", "true"}, "standard output");
   says({"logs", "-x", "1.1.1"}, "-x");
   says({"watch", "--patience=5"}, "'5'");
   says({"nodes", "--connect=nowhere"}, "'nowhere'");

@@ -347,6 +347,19 @@ CAF_TEST(parts are asked for when the one before is sent) {
   CAF_CHECK(x->body.find("SUCCEEDED") != std::string::npos);
 }
 
+CAF_TEST(a manager that does not wait is not asked without pause) {
+  auto m = start_local();
+  proto::Reply accepted;
+  accepted.mutable_submit()->add_items()->set_id("1.1.1");
+  proto::Reply running;
+  running.mutable_get()->add_items()->mutable_task()->set_state(proto::RUNNING);
+  m->says = {accepted, running};
+  auto x = ask("POST", "/v1/tasks?wait=60s", R"({"kind":"a"})");
+  CAF_CHECK_EQUAL(m->asked.size(), 2u);
+  pass(1s);
+  CAF_CHECK(m->asked.size() > 2 && m->asked.size() <= 7);
+}
+
 CAF_TEST(nothing is asked for a client that is gone) {
   auto m = start_local();
   proto::Reply running;

@@ -189,8 +189,9 @@ CAF_TEST(a short task is answered with its end) {
   CAF_CHECK(!step.head && !step.ends);
   auto question = x.value()->next();
   CAF_CHECK_EQUAL(question.get().ids(0), "1.1.7");
+  CAF_CHECK(question.get().wait_ms() > 0);
   step = x.value()->on_reply(task);
-  CAF_CHECK(!step.ends && step.pause.count() > 0);
+  CAF_CHECK(!step.ends);
   step = x.value()->on_reply({}); // There is no leader for a moment.
   CAF_CHECK(!step.ends);
   task.mutable_get()->mutable_items(0)->mutable_task()->set_state(
@@ -263,6 +264,23 @@ CAF_TEST(one task is asked for by its id) {
     static_cast<uint32_t>(ec::not_found));
   auto y = answer(make("GET", "/v1/tasks/1.1.5"), reply);
   CAF_CHECK_EQUAL(y.status, 404u);
+}
+
+CAF_TEST(a path of a task may span segments) {
+  auto named = [](const char* method, const std::string& path) {
+    auto routed = route(make(method, "/v1/tasks/" + path));
+    auto* x = std::get_if<api::routed_call>(&routed);
+    return x ? std::string{x->what->operation} + ' ' + x->x.path.at("id") : "";
+  };
+  CAF_CHECK(named("GET", "1.1.1/price") == "getTask 1.1.1/price");
+  CAF_CHECK(named("GET", "1.1.1/a/b/5/logs") == "getLogs 1.1.1/a/b/5");
+  CAF_CHECK(named("POST", "1.1.1%2Fa/5/retry") == "retryTask 1.1.1/a/5");
+  CAF_CHECK(named("GET", "1.1.1/logs/logs") == "getLogs 1.1.1/logs");
+  CAF_CHECK(named("GET", "1.1.1%2Flogs") == "getTask 1.1.1/logs");
+  CAF_CHECK_EQUAL(status(make("GET", "/v1/tasks/1.1.1/a/cancel")), 405u);
+  CAF_CHECK_EQUAL(status(make("GET", "/v1/tasks/counts/a")), 404u);
+  CAF_CHECK(!ask(make("GET", "/v1/tasks/1.1.1//a")));
+  CAF_CHECK(ask(make("POST", "/v1/tasks/retry", R"({"ids":["1.1.1/a/5"]})")));
 }
 
 CAF_TEST(a retry with the latest flow is a request of its own) {

@@ -53,6 +53,7 @@ proto::Reply task(proto::TaskState state, int64_t ended_ms = 0) {
   y.set_state(state);
   auto& attempt = *y.add_attempts();
   attempt.set_number(2);
+  attempt.set_node("w");
   attempt.set_ended_ms(ended_ms);
   return x;
 }
@@ -90,9 +91,11 @@ CAF_TEST(whoever follows waits for the end of the attempt) {
   auto x = logs({{"follow", "true"}});
   auto step = x->on_reply(output("", 0));
   CAF_REQUIRE(step.head);
-  CAF_CHECK(step.head->endless && !step.ends && step.pause.count() > 0);
+  CAF_CHECK(step.head->endless && !step.ends);
+  CAF_CHECK(x->next().get().wait_ms() > 0);
   step = x->on_reply(refused(ec::not_leader));
   CAF_CHECK(!step.ends && step.pause.count() > 0);
+  x->on_reply(task(proto::RUNNING));
   step = x->on_reply(output("all", 3, true));
   CAF_CHECK(step.ends && !step.cut);
   CAF_CHECK_EQUAL(step.part, "all");
@@ -108,8 +111,35 @@ CAF_TEST(output that cannot be read to its end does not look complete) {
   CAF_CHECK(step.cut);
   x = logs({{"follow", "true"}});
   x->on_reply(output("one", 3));
-  step = x->on_reply(refused(ec::not_found));
+  x->on_reply(refused(ec::unreachable));
+  step = x->on_reply(task(proto::SUCCEEDED, 100'000));
+  CAF_CHECK_EQUAL(step.part, "\n[coppice: the rest, if any, is missing: ]\n");
+  step = x->on_reply({});
   CAF_CHECK(step.ends && step.cut);
+}
+
+CAF_TEST(silent output shows life where that is needed or harmless) {
+  // Returns what a minute of silence adds to the output.
+  auto signs = [](api::call what) {
+    what.query = {{"follow", "true"}};
+    auto x = std::move(api::open_logs(what).value());
+    x->on_reply(output("a\n", 2));
+    std::string out;
+    for (uint32_t waited_ms = 0; waited_ms < 59'000;) {
+      auto question = x->next();
+      waited_ms += question.get().wait_ms();
+      out += x->on_reply(question.has_log() ? output("", 2)
+                                            : task(proto::RUNNING))
+               .part;
+    }
+    return out;
+  };
+  auto what = make();
+  CAF_CHECK(signs(what).empty());
+  what.is_http_1_0 = true;
+  CAF_CHECK(signs(what) == "[coppice: no new output]\n");
+  what.headers = {{"accept-encoding", "br, GZIP"}};
+  CAF_CHECK(signs(what) == std::string("\0\0\0\xff\xff", 5));
 }
 
 CAF_TEST(a range comes whole) {
@@ -173,6 +203,8 @@ CAF_TEST(ranges that are not served are ignored) {
     auto x = logs({}, text);
     CAF_MESSAGE(text);
     auto step = x->on_reply(output("abc", 3, true));
+    if (!step.head) // It had to find the size first.
+      step = x->on_reply(output("abc", 3, true));
     CAF_REQUIRE(step.head);
     CAF_CHECK_EQUAL(step.head->status, 200u);
     CAF_CHECK_EQUAL(step.part, "abc");
@@ -228,7 +260,7 @@ CAF_TEST(a task is told at first and when it has changed) {
   CAF_CHECK(step.part.starts_with("event: task\ndata: {"));
   CAF_CHECK(step.part.ends_with("}\n\n"));
   step = x.on_reply(task(proto::RUNNING));
-  CAF_CHECK(step.part.empty() && !step.ends && step.pause.count() > 0);
+  CAF_CHECK(step.part.empty() && !step.ends && x.next().get().wait_ms() > 0);
   step = x.on_reply(task(proto::SUCCEEDED));
   CAF_CHECK(contains(step.part, "SUCCEEDED"));
   CAF_CHECK(contains(step.part, "event: end\n"));

@@ -12,6 +12,21 @@
 
 using namespace coppice;
 
+CAF_TEST(a long poll that is answered early is followed by a pause) {
+  using namespace std::chrono_literals;
+  proto::Request x;
+  proto::Reply reply;
+  auto& task = *reply.mutable_get()->add_items()->mutable_task();
+  task.set_state(proto::RUNNING);
+  CAF_CHECK(pause_after(x, reply, 0ms) == 0ms);
+  x.mutable_get()->set_wait_ms(2'000);
+  CAF_CHECK(pause_after(x, reply, 50ms) == 150ms);
+  CAF_CHECK(pause_after(at_node(x, "w"), {}, 50ms) == 150ms);
+  CAF_CHECK(pause_after(x, reply, 2s) == 0ms);
+  task.set_state(proto::FAILED);
+  CAF_CHECK(pause_after(x, reply, 0ms) == 0ms);
+}
+
 CAF_TEST(a request has no more than a thousand tasks) {
   auto fill = [](auto& ids) {
     for (auto i = 0; i < 1'000; ++i)

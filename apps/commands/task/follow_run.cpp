@@ -1,0 +1,126 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/commands/task/follow_run.hpp"
+
+#include "apps/commands/task/output_printer.hpp"
+#include "apps/commands/task/watch.hpp"
+#include "runtime/task/task_path.hpp"
+
+#include <unistd.h>
+
+#include <atomic>
+#include <cerrno>
+#include <optional>
+#include <string_view>
+#include <utility>
+
+namespace coppice {
+
+namespace {
+
+// As timeout(1) and shells have them.
+constexpr auto ran_too_long = static_cast<exit_code>(124);
+constexpr auto cannot_be_started = static_cast<exit_code>(127);
+constexpr auto was_terminated = static_cast<exit_code>(128 + SIGTERM);
+
+std::atomic<bool> wants_cancel = false;
+
+void note_ctrl_c(int) {
+  constexpr std::string_view text
+    = "\ncoppice: cancelling the task; press Ctrl-C again to stop waiting\n";
+  auto before = errno;
+  wants_cancel = true;
+  [[maybe_unused]] auto n = ::write(STDERR_FILENO, text.data(), text.size());
+  errno = before;
+}
+
+/// Gets a task, and reports it if that fails.
+std::optional<proto::Task> fetch_task(context& ctx, const std::string& id) {
+  proto::Request request;
+  request.mutable_get()->add_ids(id);
+  proto::Reply reply;
+  if (auto code = exit_code::success; !ctx.ask(std::move(request), reply, code))
+    return std::nullopt;
+  auto task = only_task(reply, id);
+  if (task)
+    return std::move(task.value());
+  ctx.complain(task.error().message);
+  return std::nullopt;
+}
+
+} // namespace
+
+exit_code exit_code_of(const proto::Task& x) {
+  if (x.state() == proto::SUCCEEDED)
+    return exit_code::success;
+  if (x.state() == proto::CANCELLED)
+    return was_terminated;
+  if (x.state() == proto::TIMED_OUT || x.error().code() == "stalled")
+    return ran_too_long;
+  if (x.error().code() == "cannot_start")
+    return cannot_be_started;
+  if (x.exit_status() > 0 && x.exit_status() < 256)
+    return static_cast<exit_code>(x.exit_status());
+  return x.has_pieces() ? exit_code::work_failed : follow_failed;
+}
+
+run_follower::run_follower(context& ctx) : ctx_(ctx) {
+  wants_cancel = false;
+  sigaction(SIGINT, nullptr, &before_);
+  // Shells start commands in the background that way.
+  if (before_.sa_handler == SIG_IGN)
+    return;
+  struct sigaction once {};
+  once.sa_handler = note_ctrl_c;
+  once.sa_flags = static_cast<int>(SA_RESTART | SA_RESETHAND);
+  sigaction(SIGINT, &once, nullptr);
+}
+
+run_follower::~run_follower() {
+  sigaction(SIGINT, &before_, nullptr);
+  // A script goes on after Ctrl-C unless its command dies of that.
+  if (wants_cancel)
+    std::raise(SIGINT);
+}
+
+exit_code run_follower::follow(const std::string& id, bool quiet) {
+  auto printed = print_output(
+    ctx_, {.name = id, .follow = follow_mode::task, .from_first = true},
+    quiet ? output_notes::none : output_notes::headings,
+    [&] { cancel_if_interrupted(id); });
+  if (printed != exit_code::success && printed != exit_code::refused)
+    return follow_failed;
+  // The output may have ended early, with an error.
+  auto watched = watch_quietly(ctx_, {id}, [&] { cancel_if_interrupted(id); });
+  if (watched == exit_code::work_failed)
+    return outcome(id);
+  // Whoever reads the output must not take a part of it for all.
+  return watched == exit_code::success && printed == exit_code::success
+           ? exit_code::success
+           : follow_failed;
+}
+
+void run_follower::cancel_if_interrupted(const std::string& id) {
+  if (!wants_cancel || std::exchange(has_cancelled_, true))
+    return;
+  proto::Request request;
+  request.mutable_cancel()->add_ids(id);
+  proto::Reply reply;
+  // The item is refused only if the task has just ended.
+  if (auto code = exit_code::success;
+      !ctx_.ask(std::move(request), reply, code))
+    ctx_.complain("the task may go on; to stop it: coppice cancel " + id);
+}
+
+exit_code run_follower::outcome(const std::string& id) {
+  auto task = fetch_task(ctx_, id);
+  if (task && task->state() == proto::FAILED && task->has_pieces()
+      && !task->cause_id().empty())
+    task = fetch_task(ctx_, task->cause_id());
+  // Somebody may have retried it since.
+  auto code = task ? exit_code_of(*task) : follow_failed;
+  return code == exit_code::success ? follow_failed : code;
+}
+
+} // namespace coppice

@@ -1,0 +1,50 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "apps/cli/command.hpp"
+#include "proto/task.pb.h"
+
+#include <csignal>
+#include <string>
+
+// `run --follow`: a task behaves like a local command.
+
+namespace coppice {
+
+/// Exit code of `run --follow` if the fault is not the command's. The usual
+/// codes would look like those of the command.
+inline constexpr auto follow_failed = static_cast<exit_code>(125);
+
+/// Returns the exit code that a shell would give for an ended task.
+exit_code exit_code_of(const proto::Task& x);
+
+/// Follows one task. While it exists, the first Ctrl-C cancels the task, and
+/// the second ends the process. Only one may exist at a time.
+class run_follower {
+public:
+  explicit run_follower(context& ctx);
+
+  ~run_follower();
+
+  run_follower(const run_follower&) = delete;
+
+  run_follower& operator=(const run_follower&) = delete;
+
+  /// Prints the output of all attempts until the task has ended, then why it
+  /// failed if it did.
+  /// @param quiet Leaves out the headings of attempts and pieces.
+  exit_code follow(const std::string& id, bool quiet);
+
+private:
+  void cancel_if_interrupted(const std::string& id);
+
+  exit_code outcome(const std::string& id);
+
+  context& ctx_;
+  struct sigaction before_ {};
+  bool has_cancelled_ = false;
+};
+
+} // namespace coppice

@@ -1,0 +1,101 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/commands/task/output_printer.hpp"
+
+#include "apps/render/render.hpp"
+#include "apps/render/text.hpp"
+#include "runtime/output/output_reader.hpp"
+
+#include <thread>
+#include <utility>
+
+namespace coppice {
+
+namespace {
+
+class output_printer {
+public:
+  output_printer(context& ctx, output_notes notes)
+    : ctx_(ctx),
+      notes_(notes),
+      shares_terminal_(ctx.out_screen().is_terminal
+                       && ctx.err_screen().is_terminal) {
+    // nop
+  }
+
+  void print(const output_item& x) {
+    switch (x.what) {
+      case output_item::kind::data:
+        ctx_.out << x.text << std::flush;
+        is_in_line_ = !x.text.ends_with('\n');
+        break;
+      case output_item::kind::gap:
+        complain(x.missing_bytes == 0
+                   ? x.text
+                   : render_bytes(x.missing_bytes)
+                       + " of the output are missing here: " + x.text);
+        break;
+      case output_item::kind::heading:
+        if (notes_ != output_notes::none)
+          note("-- " + x.text + " --");
+        break;
+      case output_item::kind::remark:
+        if (notes_ == output_notes::all)
+          note(x.text);
+        break;
+    }
+  }
+
+  void complain(const std::string& what) {
+    end_line();
+    ctx_.complain(what);
+  }
+
+private:
+  void note(const std::string& text) {
+    end_line();
+    ctx_.err << printable(text) << std::endl;
+  }
+
+  /// Keeps a note from looking like the rest of a line of output.
+  void end_line() {
+    if (std::exchange(is_in_line_, false) && shares_terminal_)
+      ctx_.err << '\n';
+  }
+
+  context& ctx_;
+  output_notes notes_;
+  bool shares_terminal_;
+  bool is_in_line_ = false;
+};
+
+} // namespace
+
+exit_code print_output(context& ctx, output_order order, output_notes notes,
+                       const std::function<void()>& before_print) {
+  output_reader reader{std::move(order)};
+  output_printer printer{ctx, notes};
+  for (;;) {
+    auto reply = ctx.cluster().ask(reader.next());
+    if (!reply)
+      return ctx.complain_of_silence(reply.error());
+    if (before_print)
+      before_print();
+    auto step = reader.on_reply(reply.value());
+    for (auto& x : step.items)
+      printer.print(x);
+    if (!ctx.out)
+      return exit_code::usage;
+    // The client has already waited for failures that may pass.
+    if (step.failure) {
+      printer.complain(step.failure->message);
+      return exit_code::refused;
+    }
+    if (step.ends)
+      return exit_code::success;
+    std::this_thread::sleep_for(step.pause);
+  }
+}
+
+} // namespace coppice

@@ -1,0 +1,103 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "gateway/api/stream.hpp"
+#include "gateway/http/gzip_writer.hpp"
+
+#include <boost/algorithm/string/predicate.hpp>
+
+#include <algorithm>
+#include <string_view>
+#include <utility>
+
+namespace coppice::api {
+
+namespace {
+
+/// nginx gives up after 60 s.
+constexpr std::chrono::seconds longest_text_silence{30};
+
+/// Takes only a plain "gzip" for a yes: without it the answer is still right.
+bool asks_for_gzip(const call& x) {
+  for (auto rest = http::find_header(x.headers, "accept-encoding");
+       !rest.empty();) {
+    auto item = rest.substr(0, rest.find(','));
+    rest.remove_prefix(std::min(item.size() + 1, rest.size()));
+    item.remove_prefix(std::min(item.find_first_not_of(' '), item.size()));
+    if (boost::algorithm::iequals(item, "gzip"))
+      return true;
+  }
+  return false;
+}
+
+/// Breaks the silence of endless text: with an empty block if it is packed,
+/// else with a note.
+class lively_text : public stream {
+public:
+  lively_text(stream_ptr text, bool packs)
+    : text_(std::move(text)),
+      packs_(packs) {
+    // nop
+  }
+
+  proto::Request next() override {
+    auto x = text_->next();
+    silence_ += std::chrono::milliseconds{x.get().wait_ms()
+                                          + x.node_tasks().get().wait_ms()};
+    return x;
+  }
+
+  step on_reply(const proto::Reply& x) override {
+    auto out = text_->on_reply(x);
+    if (out.head)
+      is_endless_ = out.head->endless;
+    if (!is_endless_ || out.cut)
+      return out;
+    silence_ += out.pause;
+    auto is_due = !out.part.empty() || silence_ >= longest_text_silence;
+    if (is_due)
+      silence_ = {};
+    if (packs_)
+      pack(out, is_due);
+    else if (is_due)
+      fill(out);
+    return out;
+  }
+
+private:
+  void pack(step& out, bool is_due) {
+    if (out.head)
+      out.head->headers.emplace_back("Content-Encoding", "gzip");
+    if (is_due || out.head)
+      out.part = gzip_.write(out.part);
+    if (out.ends)
+      out.part += gzip_.finish();
+  }
+
+  void fill(step& out) {
+    if (out.part.empty() && !out.ends)
+      out.part
+        = std::string{is_in_line_ ? "\n" : ""} + "[coppice: no new output]\n";
+    is_in_line_ = !out.part.ends_with('\n');
+  }
+
+  stream_ptr text_;
+  bool packs_;
+  http::gzip_writer gzip_;
+  /// Sum of the waits since the last part.
+  std::chrono::milliseconds silence_{0};
+  bool is_endless_ = false;
+  bool is_in_line_ = false;
+};
+
+} // namespace
+
+stream_ptr with_life_signs(const call& x, stream_ptr text) {
+  auto packs = asks_for_gzip(x);
+  // That is how nginx asks until somebody configures it, timeouts included.
+  if (!packs && !x.is_http_1_0)
+    return text;
+  return std::make_unique<lively_text>(std::move(text), packs);
+}
+
+} // namespace coppice::api

@@ -1,0 +1,74 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "runtime/error.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace coppice {
+
+/// How long a reader goes on.
+enum class follow_mode {
+  /// To the present end of the output.
+  no,
+  /// Until the attempt has ended.
+  attempt,
+  /// Until the task has ended, through further attempts.
+  task,
+};
+
+/// Which output to read.
+struct output_order {
+  /// A path of a task, or PRODUCT/NAME for the last run of a trigger or flow.
+  /// The rest of a path may follow that, too.
+  std::string name{};
+  /// The node that has started the run by itself; empty: the cluster did.
+  std::string node{};
+  /// Only this attempt; 0: the latest.
+  uint32_t attempt = 0;
+  follow_mode follow = follow_mode::no;
+  /// With `follow_mode::task`: begins with the first attempt.
+  bool from_first = false;
+  /// Skips all but this many lines of what each task has written so far.
+  std::optional<uint64_t> tail{};
+};
+
+/// Output, or something to say about it.
+struct output_item {
+  enum class kind {
+    /// Bytes that a task wrote.
+    data,
+    /// Says why output is missing at this place.
+    gap,
+    /// Names the attempt, job or piece whose output follows.
+    heading,
+    /// For people only; the output is complete without it.
+    remark,
+  };
+
+  kind what = kind::data;
+  std::string text;
+  /// Size of a gap; 0 if it is unknown.
+  uint64_t missing_bytes = 0;
+};
+
+/// What a reader has made of a reply.
+struct output_step {
+  std::vector<output_item> items;
+  /// Pause before the next question.
+  std::chrono::milliseconds pause{0};
+  bool ends = false;
+  /// With *ends*: why the output is incomplete. Without: why the cluster gave
+  /// no answer; the same question may get one later.
+  std::optional<error> failure;
+  /// With *failure*: the node has removed the output.
+  bool is_removed = false;
+};
+
+} // namespace coppice

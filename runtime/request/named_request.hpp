@@ -1,0 +1,38 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/api.pb.h"
+#include "runtime/task/task_path.hpp"
+
+#include <optional>
+
+namespace coppice {
+
+/// Returns whether *x* has a path, such as 3.1.13/price, in place of an id.
+bool has_task_paths(const proto::Request& x);
+
+/// A request that has paths in place of ids, which managers do not know. Looks
+/// them up, then makes the request with their ids. Does no I/O.
+class named_request {
+public:
+  /// @pre `has_task_paths(x)`
+  explicit named_request(proto::Request x);
+
+  /// Returns what to ask next.
+  const proto::Request& next() const noexcept {
+    return finder_.is_done() ? request_ : finder_.next();
+  }
+
+  /// Handles the reply to that.
+  /// @returns The reply to the whole request, once there is one. A path that
+  ///          names no task is refused in the same way as an unknown id.
+  std::optional<proto::Reply> on_reply(const proto::Reply& x);
+
+private:
+  proto::Request request_;
+  path_finder finder_;
+};
+
+} // namespace coppice

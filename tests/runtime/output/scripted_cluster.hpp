@@ -1,0 +1,161 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/api.pb.h"
+#include "runtime/error.hpp"
+#include "runtime/request/request_rules.hpp"
+#include "runtime/task/task_id.hpp"
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <utility>
+
+namespace coppice::test {
+
+/// Answers get, list and log requests about tasks that a test has made up.
+class scripted_cluster {
+public:
+  struct written {
+    std::string text;
+    /// How much of its end the managers keep.
+    size_t kept = 0;
+    bool is_reachable = true;
+  };
+
+  static std::string id_of(uint64_t n) {
+    return "1.1." + std::to_string(n);
+  }
+
+  static proto::Reply refusal(ec code, std::string why) {
+    proto::Reply out;
+    out.mutable_error()->set_code(static_cast<uint32_t>(code));
+    out.mutable_error()->set_message(std::move(why));
+    return out;
+  }
+
+  /// Returns a task, which waits if it is new.
+  proto::Task& task(uint64_t n) {
+    auto [at, is_new] = tasks_.try_emplace(n);
+    if (is_new) {
+      at->second.set_id(id_of(n));
+      at->second.set_state(proto::WAITING);
+    }
+    return at->second;
+  }
+
+  /// Makes *n* a running distributed job, or a run.
+  void add_parts(uint64_t n, uint64_t first, uint32_t count, bool is_run) {
+    auto& x = task(n);
+    auto& parts = is_run ? *x.mutable_jobs() : *x.mutable_pieces();
+    parts.set_first(id_of(first));
+    parts.set_count(count);
+    x.set_state(proto::RUNNING);
+    x.set_attempt(1);
+  }
+
+  void add_job(uint64_t run, uint64_t n, std::string name) {
+    task(n).set_parent(id_of(run));
+    task(n).set_name(std::move(name));
+  }
+
+  void add_piece(uint64_t job, uint64_t n, uint32_t piece) {
+    task(n).set_parent(id_of(job));
+    task(n).set_piece(piece);
+  }
+
+  /// Begins another attempt.
+  written& start(uint64_t n, std::string text = {}) {
+    auto& x = task(n);
+    x.set_state(proto::RUNNING);
+    x.set_attempt(x.attempt() + 1);
+    auto& attempt = *x.add_attempts();
+    attempt.set_number(x.attempt());
+    attempt.set_node("w");
+    return outputs_[{n, x.attempt()}] = {std::move(text)};
+  }
+
+  /// Ends the attempt.
+  void end(uint64_t n, proto::TaskState then = proto::SUCCEEDED,
+           proto::Reason why = proto::COMPLETED) {
+    task(n).set_state(then);
+    task(n).mutable_attempts()->rbegin()->set_ended_ms(3'600'000);
+    task(n).mutable_attempts()->rbegin()->set_reason(why);
+  }
+
+  written& finish(uint64_t n, std::string text) {
+    auto& out = start(n, std::move(text));
+    end(n);
+    return out;
+  }
+
+  proto::Reply answer(const proto::Request& x) {
+    ++questions;
+    if (x.has_log())
+      return read(x.log());
+    proto::Reply out;
+    if (x.has_list())
+      list(x.list(), *out.mutable_list());
+    for (auto& id : x.get().ids()) {
+      auto& item = *out.mutable_get()->add_items();
+      if (auto found = tasks_.find(number_of(id)); found != tasks_.end())
+        *item.mutable_task() = found->second;
+      else
+        *item.mutable_error() = refusal(ec::not_found, "no task " + id).error();
+    }
+    return out;
+  }
+
+  size_t questions = 0;
+  size_t bytes_read = 0;
+
+private:
+  static uint64_t number_of(const std::string& id) {
+    auto parsed = parse_task_id(id);
+    return parsed ? parsed.value().sequence : 0;
+  }
+
+  void list(const proto::ListRequest& x, proto::ListReply& out) {
+    for (auto& [n, part] : tasks_) {
+      if (part.parent() != x.of() || n <= number_of(x.after()))
+        continue;
+      if (static_cast<uint32_t>(out.tasks_size()) == page_limit(x))
+        return out.set_next(out.tasks().rbegin()->id());
+      *out.add_tasks() = part;
+    }
+  }
+
+  proto::Reply read(const proto::LogRequest& x) {
+    auto n = number_of(x.id());
+    auto latest = tasks_.contains(n) ? task(n).attempt() : 0;
+    auto number = x.attempt() == 0 ? latest : x.attempt();
+    auto found = outputs_.find({n, number});
+    if (found == outputs_.end())
+      return refusal(ec::not_found, "no output");
+    auto& [text, kept, is_reachable] = found->second;
+    if (!is_reachable && kept == 0)
+      return refusal(ec::unreachable, "w is not connected");
+    auto first = is_reachable ? 0 : text.size() - kept;
+    auto from = std::clamp<size_t>(x.offset(), first, text.size());
+    proto::Reply out;
+    auto& log = *out.mutable_log();
+    log.set_data(text.substr(from, x.limit() == 0 ? 256 * 1024 : x.limit()));
+    log.set_attempt(number);
+    log.set_next(from + log.data().size());
+    log.set_left_out(from - std::min<size_t>(from, x.offset()));
+    log.set_size(text.size());
+    log.set_is_kept_end(!is_reachable);
+    auto& attempt = task(n).attempts(static_cast<int>(number) - 1);
+    log.set_complete(attempt.ended_ms() != 0 && log.next() == text.size());
+    bytes_read += log.data().size();
+    return out;
+  }
+
+  std::map<uint64_t, proto::Task> tasks_;
+  std::map<std::pair<uint64_t, uint32_t>, written> outputs_;
+};
+
+} // namespace coppice::test
