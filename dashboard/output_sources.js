@@ -9,7 +9,7 @@ import { bytes } from './words.js';
 
 /** @typedef {import('./terminal.js').Line} Line */
 /** @typedef {{lines: Line[] | null, why: Error | null}} Shown Without lines, the first answer has not come yet. */
-/** @typedef {{terminal: Terminal, offset: number}} Reader */
+/** @typedef {{terminal: Terminal, offset: number}} Reader The offset is 0 until a range has been read. */
 
 // At most this much of the end is read at a time, so a page keeps up with any task.
 const mostBytes = 1 << 20;
@@ -24,13 +24,30 @@ function rangeOf(reply) {
   return found && { first: Number(found[1]), last: Number(found[2]) };
 }
 
-/** Passes on the part of a chunk that is new. @param {Reader} reader @param {Uint8Array} chunk @param {number} at */
-function take(reader, chunk, at) {
-  let from = Math.max(0, reader.offset - at);
-  // A gap may end in the middle of a character.
-  if (at > reader.offset) while (from < 3 && chunk[from] >> 6 === 2) ++from;
+/**
+ * A reply without a range replaces what is shown. It may contain notes of the gateway, so it gives no offset.
+ * @param {Reader} reader @param {Uint8Array} chunk @param {number} at
+ */
+function takeWhole(reader, chunk, at) {
+  if (at === 0) Object.assign(reader, { terminal: new Terminal(), offset: 0 });
+  reader.terminal.write(chunk);
+}
+
+/**
+ * @param {Reader} reader @param {Uint8Array} chunk @param {number} at
+ * @param {boolean} isLost Whether a gap before *at* is the cluster's, and not the page's own choice.
+ */
+function takePart(reader, chunk, at, isLost) {
+  let from = 0;
+  if (reader.offset === 0) reader.terminal = new Terminal();
+  if (at > reader.offset) {
+    const why = isLost ? 'they were not kept, or their node is gone' : 'the download has them';
+    reader.terminal.gap(`${bytes(at - reader.offset)} are left out here: ${why}`);
+    // A gap may end in the middle of a character.
+    while (from < 3 && chunk[from] >> 6 === 2) ++from;
+  }
   reader.terminal.write(chunk.subarray(from));
-  reader.offset = Math.max(reader.offset, at + chunk.length);
+  reader.offset = at + chunk.length;
 }
 
 /**
@@ -40,19 +57,16 @@ function take(reader, chunk, at) {
  */
 async function readNew(path, reader, over) {
   const signal = AbortSignal.any([over, AbortSignal.timeout(60_000)]);
-  // The last byte tells the size. Empty output has none, and comes as a whole.
+  // The last byte tells the size.
   const end = rangeOf(await askBytes(path, { signal, range: '-1' }, (chunk, at, reply) => {
-    if (!rangeOf(reply)) take(reader, chunk, at);
+    if (!rangeOf(reply)) takeWhole(reader, chunk, at);
   }));
   if (!end || end.last < reader.offset) return true;
   const wanted = Math.max(reader.offset, end.last + 1 - mostBytes);
   await askBytes(path, { signal, range: `${wanted}-${end.last}` }, (chunk, at, reply) => {
-    const first = rangeOf(reply)?.first ?? 0;
-    if (first + at > reader.offset) {
-      const why = first > wanted ? 'they were not kept, or their node is gone' : 'the download has them';
-      reader.terminal.gap(`${bytes(first - reader.offset)} are left out here: ${why}`);
-    }
-    take(reader, chunk, first + at);
+    const range = rangeOf(reply);
+    if (!range) takeWhole(reader, chunk, at);
+    else takePart(reader, chunk, range.first + at, range.first > wanted);
   });
   return reader.offset > end.last;
 }
@@ -89,7 +103,7 @@ export function useTaskOutput(path, isLive) {
     set({ lines: reader.terminal.lines(), why: null });
     return isAll && !isLive;
   }, (why) => {
-    set({ lines: reader.offset ? reader.terminal.lines() : null, why });
+    set({ lines: reader.terminal.lines(), why });
     return isRefusal(why) && !isLive;
   }, [reader, isLive]);
   return shown;
