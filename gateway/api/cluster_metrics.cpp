@@ -3,11 +3,12 @@
 
 #include "gateway/api/cluster_metrics.hpp"
 
+#include "gateway/api/metrics_page.hpp"
 #include "runtime/service/service_rules.hpp"
+#include "runtime/trigger/last_run_concern.hpp"
 
 #include <algorithm>
 #include <map>
-#include <optional>
 #include <tuple>
 #include <utility>
 #include <vector>
@@ -26,6 +27,20 @@ std::string sample_of(uint64_t x) {
 
 std::string seconds_of(int64_t ms) {
   return metric_number(static_cast<double>(ms) / 1'000);
+}
+
+/// Removes all but the *most* elements with the lowest *rank*. Among equals the
+/// first ones stay, so that the same series are there from scrape to scrape.
+/// @returns The number of elements that were removed.
+template <class T, class Rank>
+size_t keep_first(std::vector<T>& xs, size_t most, Rank rank) {
+  if (xs.size() <= most)
+    return 0;
+  std::stable_sort(xs.begin(), xs.end(),
+                   [&](const T& x, const T& y) { return rank(x) < rank(y); });
+  auto left_out = xs.size() - most;
+  xs.erase(xs.begin() + static_cast<ptrdiff_t>(most), xs.end());
+  return left_out;
 }
 
 /// Writes a gauge with one sample for each of *xs*, which have `labels`.
@@ -172,10 +187,7 @@ struct trigger_series {
   const proto::TriggersReply::Item* item;
 
   bool has_failed() const {
-    auto state = item->last().state();
-    return item->has_last()
-           && (state == proto::FAILED || state == proto::TIMED_OUT
-               || state == proto::SKIPPED);
+    return needs_attention(item->last());
   }
 };
 
@@ -256,16 +268,13 @@ void add_memory(metrics_page& out, const std::vector<service_series>& xs,
              [](auto& x) { return metric_number(x.largest); });
 }
 
-size_t add_instances(metrics_page& out, const cluster_numbers& cluster,
-                     size_t most) {
+void add_instances(metrics_page& out, const cluster_numbers& cluster) {
   std::vector<service_series> xs;
   for (auto& x : cluster.services->services())
     if (!x.removed())
       xs.push_back({metric_label("service", x.spec().name()), &x,
                     ready_instances(x),
                     x.stopped() ? 0 : instances_of(x.spec())});
-  auto left_out
-    = keep_first(xs, most, [](auto& x) { return x.ready >= x.wanted; });
   add_gauges(out, xs, "coppice_service_ready_instances",
              "Instances of a service that are ready.",
              [](auto& x) { return sample_of(x.ready); });
@@ -281,7 +290,6 @@ size_t add_instances(metrics_page& out, const cluster_numbers& cluster,
   }
   if (cluster.memory)
     add_memory(out, xs, *cluster.memory);
-  return left_out;
 }
 
 // -- regenerations ------------------------------------------------------------
@@ -323,7 +331,7 @@ std::string render_cluster(const cluster_numbers& x, size_t most) {
   if (x.triggers)
     left_out["triggers"] = add_triggers(out, *x.triggers, most);
   if (x.services)
-    left_out["services"] = add_instances(out, x, most);
+    add_instances(out, x);
   if (x.regenerations)
     add_regenerations(out, *x.regenerations);
   out.family("coppice_cluster_left_out", "gauge",

@@ -4,12 +4,15 @@
 #pragma once
 
 #include "gateway/api/cluster_reading.hpp"
-#include "gateway/api/metrics_page.hpp"
 
 #include <cstddef>
 #include <string>
 
 namespace coppice::api {
+
+/// Maximum number of products, of triggers and of nodes that have series of
+/// their own. A cluster has no more services than that.
+inline constexpr size_t most_subjects = 1'000;
 
 /// Renders the numbers of a cluster for Prometheus. A part that is absent has
 /// no series: an old value or a zero would look like news.

@@ -71,14 +71,8 @@ std::string code_label(unsigned x) {
                                        : std::to_string(x));
 }
 
-void add_services(metrics_page& out, std::vector<forward::service_traffic> xs) {
-  auto left_out = keep_first(xs, most_subjects, [](auto& x) {
-    return -static_cast<double>(x.answered + x.held);
-  });
-  out.single("coppice_forward_left_out_services", "gauge",
-             "Services whose requests have no series of their own, because"
-             " there are too many.",
-             std::to_string(left_out));
+void add_services(metrics_page& out,
+                  const std::vector<forward::service_traffic>& xs) {
   auto label = [](auto& x) { return metric_label("service", x.name); };
   out.family("coppice_service_requests_total", "counter",
              "Requests to a service that were answered, by status; 'none': the"
@@ -153,12 +147,12 @@ void metrics_book::add(const http::answered& x) {
   all.sum += seconds;
 }
 
-std::string metrics_book::render(std::string_view node,
-                                 const http::server_counts& counts,
-                                 const forward::forward_counts& forwarded,
-                                 const process_numbers& process,
-                                 std::vector<forward::service_traffic> services,
-                                 std::optional<uint64_t> dropped_lines) const {
+std::string
+metrics_book::render(std::string_view node, const http::server_counts& counts,
+                     const forward::forward_counts& forwarded,
+                     const process_numbers& process,
+                     const std::vector<forward::service_traffic>& services,
+                     std::optional<uint64_t> dropped_lines) const {
   metrics_page out;
   out.family("coppice_node_info", "gauge", "Who answers; always 1.");
   out.add(metric_label("node", node), "1");
@@ -191,7 +185,7 @@ std::string metrics_book::render(std::string_view node,
              "Connections that were closed because there were too many.",
              std::to_string(counts.turned_away));
   add_forwarder(out, forwarded);
-  add_services(out, std::move(services));
+  add_services(out, services);
   if (dropped_lines)
     out.single("coppice_access_log_dropped_lines_total", "counter",
                "Requests that are missing from the access log, because its"

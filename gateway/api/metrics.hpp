@@ -45,7 +45,7 @@ public:
   std::string render(std::string_view node, const http::server_counts& counts,
                      const forward::forward_counts& forwarded,
                      const process_numbers& process,
-                     std::vector<forward::service_traffic> services = {},
+                     const std::vector<forward::service_traffic>& services = {},
                      std::optional<uint64_t> dropped_lines = {}) const;
 
 private:

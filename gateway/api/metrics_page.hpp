@@ -3,33 +3,11 @@
 
 #pragma once
 
-#include <algorithm>
-#include <cstddef>
-#include <cstdint>
 #include <string>
 #include <string_view>
 #include <utility>
-#include <vector>
 
 namespace coppice::api {
-
-/// Maximum number of products, triggers, services and nodes that have series of
-/// their own, each.
-inline constexpr size_t most_subjects = 1'000;
-
-/// Removes all but the *most* elements with the lowest *rank*. Among equals the
-/// first ones stay, so that the same series are there from scrape to scrape.
-/// @returns The number of elements that were removed.
-template <class T, class Rank>
-size_t keep_first(std::vector<T>& xs, size_t most, Rank rank) {
-  if (xs.size() <= most)
-    return 0;
-  std::stable_sort(xs.begin(), xs.end(),
-                   [&](const T& x, const T& y) { return rank(x) < rank(y); });
-  auto left_out = xs.size() - most;
-  xs.erase(xs.begin() + static_cast<ptrdiff_t>(most), xs.end());
-  return left_out;
-}
 
 /// Returns NAME="VALUE". The value may be any bytes.
 std::string metric_label(std::string_view name, std::string_view value);

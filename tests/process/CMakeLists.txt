@@ -127,6 +127,13 @@ add_test(NAME process.visitor_trial COMMAND trials/visitor_trial.py
   $<TARGET_FILE:coppice> WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
 set_tests_properties(process.visitor_trial PROPERTIES LABELS process TIMEOUT 300)
 
+# promtool is there if scripts/install-prometheus has run.
+add_test(NAME process.monitoring_trial COMMAND trials/monitoring_trial.py
+  $<TARGET_FILE:coppice> "${PROJECT_SOURCE_DIR}/build/prometheus"
+  WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
+set_tests_properties(process.monitoring_trial PROPERTIES
+  LABELS process TIMEOUT 300 SKIP_RETURN_CODE 77)
+
 # The npm modules are there if scripts/browser-modules has run.
 get_property(has_dashboard GLOBAL PROPERTY COPPICE_HAS_DASHBOARD)
 if(has_dashboard)

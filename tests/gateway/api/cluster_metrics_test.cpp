@@ -170,7 +170,6 @@ CAF_TEST(a service has the memory of the instances that run) {
   check(R"(service_wanted_instances{service="gone"})", "");
   check(R"(service_wanted_instances{service="off"})", "0");
   check(R"(service_memory_bytes{service="off"})", "");
-  most = 1;
   check(R"(service_wanted_instances{service="web"})", "3");
   check(R"(service_ready_instances{service="web"})", "1");
   check(R"(service_restarts_total{service="web",cause="failure"})", "4");

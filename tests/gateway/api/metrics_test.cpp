@@ -89,20 +89,15 @@ CAF_TEST(what is held for services is told of) {
   }
 }
 
-CAF_TEST(the busiest services have their answers counted by status) {
-  std::vector<forward::service_traffic> all(api::most_subjects + 2);
-  for (size_t i = 0; i < all.size(); ++i)
-    all[i].name = "s" + std::to_string(i);
-  all.back().answered = 10;
-  all.back().statuses = {{0, 1}, {5, 2}, {503, 7}};
-  auto text = api::metrics_book{}.render("n1", {}, {}, {}, all);
-  const std::string total
-    = "\ncoppice_service_requests_total{service=\"s1001\",";
+CAF_TEST(the answers of a service are counted by status) {
+  forward::service_traffic x;
+  x.name = "web";
+  x.statuses = {{0, 1}, {5, 2}, {503, 7}};
+  auto text = api::metrics_book{}.render("n1", {}, {}, {}, {x});
+  const std::string total = "\ncoppice_service_requests_total{service=\"web\",";
   CAF_CHECK(contains(text, total + "code=\"none\"} 1\n"));
   CAF_CHECK(contains(text, total + "code=\"5xx\"} 2\n"));
   CAF_CHECK(contains(text, total + "code=\"503\"} 7\n"));
-  CAF_CHECK(contains(text, "\ncoppice_forward_left_out_services 2\n"));
-  CAF_CHECK(contains(text, "\"s998\"") && !contains(text, "\"s999\""));
 }
 
 CAF_TEST(a label can end neither its value nor its line) {
