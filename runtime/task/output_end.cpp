@@ -15,8 +15,6 @@ namespace {
 
 constexpr size_t max_telling_line = 300;
 
-constexpr std::string_view blanks = " \t";
-
 /// Begin lines that runtimes print after the error itself.
 constexpr std::array<std::string_view, 4> afterwords{
   "coppice: ", "Node.js v", "note: run with `RUST_BACKTRACE",
@@ -57,8 +55,8 @@ std::vector<std::string> plain_lines(std::string_view x) {
 }
 
 std::string_view without_blanks(std::string_view x) {
-  x.remove_prefix(x.find_first_not_of(blanks));
-  return x.substr(0, x.find_last_not_of(blanks) + 1);
+  x.remove_prefix(x.find_first_not_of(' '));
+  return x.substr(0, x.find_last_not_of(' ') + 1);
 }
 
 bool begins_with_any(std::string_view x, const auto& beginnings) {

@@ -29,7 +29,7 @@ namespace {
 constexpr size_t max_rows = 5'000;
 
 /// The same for keys, which are much cheaper.
-constexpr size_t max_keys = 200'000;
+constexpr size_t max_failed_keys = 200'000;
 
 /// Total size of specs and dependencies at which a page is full.
 constexpr size_t max_bytes = size_t{1} << 20;
@@ -405,7 +405,7 @@ void list_failed(const table_view& view, uint32_t product,
       return false;
     auto row = product == 0 || x.id.product == product ? get_task(view, x.id)
                                                        : std::nullopt;
-    if (!(row && page.is_full_with(x.id, *row)) && ++keys < max_keys)
+    if (!(row && page.is_full_with(x.id, *row)) && ++keys < max_failed_keys)
       return true;
     out.set_next(to_string(x.id));
     out.set_next_ms(x.date_ms);
