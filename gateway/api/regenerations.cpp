@@ -37,7 +37,7 @@ http::response answer_regenerate(const call&, const proto::Reply& x) {
   return json(x.regenerate(), 201);
 }
 
-result<proto::Request> ask_history(const call& x) {
+result<proto::Request> ask_vital_history(const call& x) {
   auto points = number(x, "points", 100'000);
   if (!points)
     return points.error();
@@ -49,7 +49,7 @@ result<proto::Request> ask_history(const call& x) {
   return request;
 }
 
-http::response answer_history(const call&, const proto::Reply& x) {
+http::response answer_vital_history(const call&, const proto::Reply& x) {
   return json(x.history());
 }
 
@@ -68,7 +68,8 @@ void add_regeneration_routes(std::vector<route>& xs) {
                          {ask_regenerate, answer_regenerate});
   regenerate.body = body_use::required;
   regenerate.least = proto::OPERATOR;
-  add("GET", "/v1/history", "getHistory", {ask_history, answer_history})
+  add("GET", "/v1/history", "getHistory",
+      {ask_vital_history, answer_vital_history})
     .parameters
     = {{"of"}, {"vital"}, {"points"}};
 }
