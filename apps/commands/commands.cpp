@@ -50,7 +50,7 @@ po::options_description options_of(const command& x) {
 }
 
 const command* find_command(const std::string& name) {
-  auto& table = command_table();
+  auto& table = all_commands();
   auto i = std::find_if(table.begin(), table.end(),
                         [&](const command& x) { return name == x.name; });
   return i != table.end() ? &*i : nullptr;
@@ -58,7 +58,7 @@ const command* find_command(const std::string& name) {
 
 error unknown_command(const std::string& name) {
   std::vector<std::string> names{"node", "restore", "help", "--version"};
-  for (auto& x : command_table())
+  for (auto& x : all_commands())
     names.emplace_back(x.name);
   auto text = "there is no command " + quote(name);
   if (name.starts_with("-"))
@@ -140,7 +140,7 @@ exit_code report_usage(const error& x, const std::vector<std::string>& args) {
 
 } // namespace
 
-const std::vector<command>& command_table() {
+const std::vector<command>& all_commands() {
   static const std::vector<command> table{
     status_command_info,     run_command_info,           submit_command_info,
     tasks_command_info,      task_command_info,          watch_command_info,
@@ -210,13 +210,13 @@ std::string command_help(const command& x) {
 std::string command_overview() {
   std::ostringstream out;
   size_t width = 0;
-  for (auto& x : command_table())
+  for (auto& x : all_commands())
     width = std::max(width, display_width(x.name) + 2);
   auto add = [&](const char* name, const char* brief) {
     out << "  " << pad(name, width) << brief << "\n";
   };
   auto list = [&add](bool remote) {
-    for (auto& x : command_table())
+    for (auto& x : all_commands())
       if (x.remote == remote)
         add(x.name, x.brief);
   };

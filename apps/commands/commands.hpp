@@ -22,7 +22,7 @@ struct invocation {
 };
 
 /// Returns all commands but `node`, in the order in which help shows them.
-const std::vector<command>& command_table();
+const std::vector<command>& all_commands();
 
 /// Parses a command line: the name of a command and its arguments.
 /// @param args Without the name of the program.

@@ -252,14 +252,14 @@ private:
 
   static std::vector<std::string> names() {
     std::vector<std::string> out{own_commands.begin(), own_commands.end()};
-    for (auto& x : command_table())
+    for (auto& x : all_commands())
       if (x.remote)
         out.emplace_back(x.name);
     return out;
   }
 
   static std::vector<std::string> options(const std::string& name) {
-    for (auto& x : command_table())
+    for (auto& x : all_commands())
       if (x.name == name)
         return option_names(x);
     return {};

@@ -172,7 +172,7 @@ CAF_TEST(an option that does not exist is answered with the nearest one) {
 }
 
 CAF_TEST(every command explains itself with its exit codes and an example) {
-  for (auto& x : command_table()) {
+  for (auto& x : all_commands()) {
     auto invocation = parse({x.name, "--help"});
     CAF_REQUIRE(invocation);
     CAF_CHECK(invocation.value().help);
