@@ -218,7 +218,8 @@ def run(options, folder):
     good = False
     try:
         trial.start()
-        for check in trial.check_transcript, trial.check_keys, trial.check_history, trial.check_pipes, trial.check_faults:
+        for check in (trial.check_transcript, trial.check_keys, trial.check_history, trial.check_pipes,
+                      trial.check_faults):
             print(check.__doc__, flush=True)
             check()
         good = not trial.cluster.stop()
