@@ -91,7 +91,7 @@ export const When = ({ ms }) => html`<time title=${date(ms)}>${day(ms)} ${minute
 
 /** Cells with the outcome, date and duration of a `LastRun`. @param {{last?: Json, href?: string}} props */
 export function LastRunCells({ last, href }) {
-  if (!last) return html`<td class="soft whole">never ran</td><td></td><td></td>`;
+  if (!last) return html`<td class="soft whole">none yet</td><td></td><td></td>`;
   const { state, beganMs, endedMs, scheduledMs } = last;
   const isMissed = state === 'SKIPPED';
   return html`<td><a href=${href}><${State} state=${isMissed ? 'bad' : state} word=${isMissed ? 'missed' : undefined} />

@@ -40,7 +40,8 @@ function Failures() {
     <${Section} title="Latest failures" more=${html`<a href="#/tasks?state=failed">all failures</a>`}>
       <${Trouble} why=${why} />
       ${tasks.map((x) => html`<a class="look short" key=${x.id} href="#/tasks/${x.id}" title=${causeOf(x)}>
-        <${Mark} state=${x.state} /><span><b>${titleOf(x)}</b> <span class="soft">${causeOf(x)}</span></span>
+        <${Mark} state=${x.state} /><span><b>${x.jobs ? `${x.product}/${x.name}` : titleOf(x)}</b>
+          ${' '}<span class="soft">${causeOf(x)}</span></span>
         <${Ago} ms=${x.changedMs} /></a>`)}<//>`;
 }
 

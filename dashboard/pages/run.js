@@ -136,7 +136,7 @@ export function Run({ name: id }) {
   const endMs = isOpen && usual.size && !run.queued ? begin + sum : 0;
   const end = isOpen ? Math.max(endMs, Date.now()) : Number(run.changedMs);
   const failed = run.cause ? run : jobs.find((x) => hasFailed(x.state));
-  const parameters = Object.entries(flow?.parameters ?? {}).map(([k, v]) => `${k}=${v}`).join(' ');
+  const parameters = Object.entries(flow?.parameters ?? {}).map(([k, v]) => `${k}=${v}`).sort().join(' ');
   return html`<main>
     <${Title} sub=${html`run <a href="#/tasks/${id}">${id}</a>, started <${When} ms=${begin} />
       ${parameters && `, with ${parameters}`}`}

@@ -4,7 +4,7 @@
 // Where is my work, and why is it not done?
 import { html, useCallback, useEffect, useRef, useState } from '../base.js';
 import { ask, useLive } from '../api.js';
-import { Action, Ago, Done, Empty, State, Trouble } from '../parts.js';
+import { Action, Ago, Done, Empty, State, Trouble, When } from '../parts.js';
 import { LongList } from '../table.js';
 import { causeOf, count, hasEnded, plural, shownState, titleOf, took } from '../words.js';
 
@@ -15,14 +15,14 @@ const tabs = [
   ['succeeded', 'succeeded', ['succeeded'], ['succeeded']], ['cancelled', 'cancelled', ['cancelled'], ['cancelled']],
 ];
 const page = 500;
-const columns = ['State', 'Id', 'Task', 'Product', 'Done', 'Message', 'Node', 'Took'];
+const columns = ['State', 'Id', 'Task', 'Product', 'Done', 'Message', 'Node, or end', 'Took'];
 
 const Row = (x) => html`<${State} state=${shownState(x)} /><span class="mono soft" role="cell">${x.id}</span>
   <span role="cell">${titleOf(x)}</span><span class="soft" role="cell">${x.product}</span>
   ${hasEnded(x.state) && x.state !== 'FAILED' ? html`<span role="cell"></span>`
     : html`<${Done} percent=${x.progress?.percent} state=${x.state} />`}
   <span class="soft" role="cell" title=${causeOf(x)}>${causeOf(x) ?? x.progress?.message}</span>
-  <span class="soft" role="cell">${x.node}</span>
+  <span class="soft" role="cell">${hasEnded(x.state) ? html`<${When} ms=${x.changedMs} />` : x.node}</span>
   <span class="num" role="cell">${hasEnded(x.state) ? took(x.changedMs - x.submittedMs)
     : html`<${Ago} ms=${x.submittedMs} />`}</span>`;
 

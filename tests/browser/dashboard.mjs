@@ -56,7 +56,7 @@ const ask = async (path, options) => (await fetch(address + path, options)).json
 const send = (path, body) => ask(path, {
   method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body),
 });
-const run = (...words) => execFileSync(coppice, words, { encoding: 'utf8' });
+const run = (...words) => execFileSync(coppice, words, { encoding: 'utf8', stdio: 'pipe' });
 const taskCalled = async (text) => (await ask(`v1/tasks?newest=true&text=${text}`)).tasks[0].id;
 
 const [pricing] = (await ask('v1/tasks?flow=bank/pricing&newest=true')).tasks;
