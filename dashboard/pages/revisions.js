@@ -4,25 +4,34 @@
 // Which revision of a service runs, what did it change, and did a deploy fail?
 import { html } from '../base.js';
 import { Section, State, When } from '../parts.js';
+import { bytes, took } from '../words.js';
 
 /** @typedef {import('../words.js').Json} Json */
 
-/** @param {unknown} x */
-const valueOf = (x) => (Array.isArray(x) && typeof x[0] === 'string' ? x.join(' ') : JSON.stringify(x) ?? 'default');
+/** @param {string} key @param {unknown} x */
+function valueOf(key, x) {
+  if (x === undefined) return 'default';
+  if (key.endsWith('Ms')) return took(Number(x));
+  if (['memoryLimit', 'holdBytes', 'maxBody'].includes(key)) return bytes(x);
+  return [x].flat().map((y) => (typeof y === 'string' ? y : JSON.stringify(y))).join(' ');
+}
+
+/** Turns "healthIntervalMs" into "health interval". @param {string} key */
+const labelOf = (key) => key.replace(/Ms$/, '').replace(/[A-Z]/g, (x) => ` ${x.toLowerCase()}`);
 
 /** Lists the settings in which *earlier* differs from *current*. @param {{earlier: Json, current: Json}} props */
 function Differences({ earlier, current }) {
   const keys = Object.keys({ ...earlier, ...current })
     .filter((x) => JSON.stringify(earlier[x]) !== JSON.stringify(current[x]));
   if (!keys.length) return html`<span class="soft">the same settings; the environment is not shown</span>`;
-  return keys.map((x) => html`<div key=${x}><span class="soft">${x}</span> <code>${valueOf(earlier[x])}</code>
-    <span class="soft"> → </span><code>${valueOf(current[x])}</code></div>`);
+  return keys.map((x) => html`<div key=${x}><span class="soft">${labelOf(x)} was </span>
+    <code>${valueOf(x, earlier[x])}</code><span class="soft">, is </span><code>${valueOf(x, current[x])}</code></div>`);
 }
 
 /** @param {{service: Json, revision: string, state: string, word: string, children?: unknown}} props */
 const Revision = ({ service, revision, state, word, children }) => html`<tr><td>${revision}</td>
   <td><${State} state=${state} word=${word} /></td>
-  <td class="num">
+  <td class="num wide">
     ${(service.places ?? []).filter((/** @type {Json} */ x) => x.node && x.revision === revision).length}</td>
   <td class="long-text">${children}</td></tr>`;
 
@@ -34,7 +43,7 @@ export function Revisions({ service }) {
     <${Revision} service=${service} revision=${x.revision} state="off" word=${word}>
       <${Differences} earlier=${x.spec} current=${spec} /><//>`;
   return html`<${Section} title="Revisions"><div class="wrap"><table><thead><tr><th>No.</th><th>State</th>
-    <th class="num">Instances</th><th class="rest">Details</th></tr></thead><tbody>
+    <th class="num wide">Instances</th><th class="rest">Details</th></tr></thead><tbody>
     ${failed && html`<${Revision} service=${service} revision=${failed.revision} state="bad" word="failed">
       <${When} ms=${failed.atMs} /> <span class="cause">${failed.why}</span><//>`}
     <${Revision} service=${service} revision=${revision} state=${deploy ? 'run' : 'ok'}
