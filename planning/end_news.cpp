@@ -66,8 +66,8 @@ std::set<std::string> alarms_for(const proto::RunEnd& x) {
 }
 
 void add_last_runs(const proto::RunEnd& x, proto::DefinitionCommand& out) {
-  // Its trigger says that the other run counts.
-  if (x.reason() == proto::OVERLAPPED)
+  // Another run counts in its place.
+  if (x.reason() == proto::OVERLAPPED || x.is_nested())
     return;
   proto::LastRun last;
   last.set_id(x.id());
@@ -80,7 +80,9 @@ void add_last_runs(const proto::RunEnd& x, proto::DefinitionCommand& out) {
     last.set_began_ms(x.began_ms());
     (*out.add_last_runs() = last).set_flow(x.flow());
   }
-  if (auto trigger = trigger_of_run(x); !trigger.empty())
+  // A cancel says nothing about the work, and must not hide a failure.
+  if (auto trigger = trigger_of_run(x);
+      !trigger.empty() && x.state() != proto::CANCELLED)
     (*out.add_last_runs() = last).set_trigger(trigger);
 }
 

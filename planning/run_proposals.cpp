@@ -110,25 +110,25 @@ run_proposals::make_end(uint32_t attempts,
 void run_proposals::add_cause(const std::vector<uint32_t>& failed,
                               proto::FinishCommand::Item& out) const {
   auto jobs = parts_of(id, run);
-  auto is_late = out.outcome() == proto::TIMED_OUT;
-  // A timeout is about the jobs that it stopped, not about those that failed.
-  auto rank = [is_late](const proto::TaskRow& x) {
-    return std::tuple{has_failed(x.state()) == is_late, x.attempt() == 0,
-                      x.changed_ms()};
+  // A job that was stopped is the cause only if none has failed by itself.
+  auto rank = [](const proto::TaskRow& x) {
+    return std::tuple{!has_failed(x.state()), x.attempt() == 0, x.changed_ms()};
   };
   std::optional<std::pair<uint32_t, proto::TaskRow>> first;
   for (auto job : failed)
     if (auto row = get_task(view, jobs.at(job));
         row && (!first || rank(*row) < rank(first->second)))
       first = {job, std::move(*row)};
-  if (!first || (is_late && has_failed(first->second.state()))) {
-    out.mutable_cause()->set_text(describe_late_run(view, id, run));
-    return;
-  }
+  auto late = describe_late_run(view, id, run);
+  if (!first)
+    return out.mutable_cause()->set_text(late);
   auto is_only = is_flow_of_task(maker.run().flow());
   *out.mutable_cause() = cause_in_part(
     {to_string(id), is_only ? "" : maker.job(first->first).name()},
     find_any_cause(view, jobs.at(first->first), first->second));
+  if (auto& text = *out.mutable_cause()->mutable_text();
+      text.find(late) == text.npos)
+    text += "; then " + late;
 }
 
 proto::FinishCommand::Item run_proposals::end_as(proto::TaskState state,

@@ -64,18 +64,39 @@ bool begins_with_any(std::string_view x, const auto& beginnings) {
                              [x](auto y) { return x.starts_with(y); });
 }
 
+/// Returns whether a line begins like "ValueError: " or "TypeError [CODE]: ".
+bool names_exception(std::string_view line) {
+  auto word = line.substr(0, line.find_first_of(" :"));
+  return word.ends_with("Error") || word.ends_with("Exception")
+         || line.starts_with("Caused by: ");
+}
+
+/// Returns the first line of an exception whose stack trace is among the last
+/// lines; null if there is none. Its message may have more lines.
+const std::string* find_exception(const std::vector<std::string>& lines) {
+  constexpr size_t longest_report = 30;
+  auto has_frames_below = false;
+  for (auto i = lines.size(); i > 0 && lines.size() - i < longest_report; --i) {
+    auto& line = lines[i - 1];
+    auto has_frames_above = i > 1 && lines[i - 2].starts_with("  ");
+    if (names_exception(line) && (has_frames_above || has_frames_below))
+      return &line;
+    has_frames_below
+      |= line.starts_with(' ') && without_blanks(line).starts_with("at ");
+  }
+  return nullptr;
+}
+
 } // namespace
 
 std::string telling_line(std::string_view output) {
   auto lines = plain_lines(output);
-  // JavaScript prints the properties of an error after its frames.
-  auto is_in_block = false;
+  if (auto* exception = find_exception(lines))
+    return clean_utf8(without_blanks(*exception), max_telling_line);
   for (auto i = lines.rbegin(); i != lines.rend(); ++i) {
     auto text = without_blanks(*i);
-    is_in_block |= *i == "}";
-    auto is_detail
-      = i->starts_with(' ') && (is_in_block || begins_with_any(text, frames));
-    if (*i != "}" && !is_detail && !begins_with_any(*i, afterwords))
+    auto is_frame = i->starts_with(' ') && begins_with_any(text, frames);
+    if (!is_frame && !begins_with_any(*i, afterwords))
       return clean_utf8(text, max_telling_line);
   }
   return lines.empty()

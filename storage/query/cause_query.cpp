@@ -73,7 +73,9 @@ std::string describe_end(const table_view& view, const task_id& id,
   auto is_late = row.state() == proto::TIMED_OUT;
   if (!has_failed(row.state()) || (is_late && row.job().flow())) {
     auto late = describe_late_run(view, id, row);
-    return late.empty() ? "somebody cancelled it" : late;
+    if (late.empty())
+      return "somebody cancelled it";
+    return row.attempt() == 0 ? late + ", before this job began" : late;
   }
   return is_late && last.outcome() != proto::TIMED_OUT
            ? "it timed out while it waited"

@@ -164,6 +164,23 @@ CAF_TEST(nobody has cancelled the jobs of a run that timed out) {
   CAF_CHECK(next.reason() != proto::CANCEL_REQUESTED || !next.cause().empty());
 }
 
+CAF_TEST(a timeout does not hide a failure before it) {
+  cause_fixture x;
+  auto flow = x.flow();
+  flow.mutable_timeout()->set_seconds(600);
+  x.add(flow, "slow");
+  x.add(flow, "bad");
+  auto id = x.start(flow);
+  x.crash(x.job(id, 1));
+  x.pass(600'000);
+  auto run = x.task(id);
+  CAF_CHECK_EQUAL(
+    run.cause(),
+    "bad, on n1, exit 1: no price; then the run timed out after 10m");
+  auto slow = x.task(x.job(id, 0));
+  CAF_CHECK(slow.cause().ends_with("before this job began"));
+}
+
 CAF_TEST(what a user cancels has no cause) {
   cause_fixture x;
   auto flow = x.flow();

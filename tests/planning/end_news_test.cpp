@@ -126,6 +126,7 @@ CAF_TEST(the last run is the one that was due last) {
   pass(3'600);
   tell(end_of("etl/nightly", proto::FAILED));
   tell(older);
+  tell(end_of("etl/nightly", proto::CANCELLED));
   CAF_CHECK(last().succeeded_ms() == succeeded);
   CAF_REQUIRE(needs_attention(last()));
   auto berlin = unwrap(time_zone::find("Europe/Berlin"));

@@ -60,6 +60,8 @@ CAF_TEST(one sentence says why a flow failed) {
          {"trigger", "list"},
          {"trigger", "history", "etl/nightly"}})
     CAF_CHECK(says(words, cause));
+  CAF_CHECK(
+    says({"tasks", "--failed", "--of", "1.1.1/price"}, "  on w2, exit"));
   CAF_CHECK(says({"status"}, "> coppice logs 1.1.1/price/1"));
   CAF_CHECK_EQUAL(run({"status", "--check"}).code, 1);
   CAF_CHECK(says({"logs", "1.1.1/price/1"}, "row 7 has no price"));

@@ -129,6 +129,8 @@ result<action> prepare_tasks(const arguments& args) {
     what.request.add_states(state.value());
   }
   what.shows_causes = args.has("failed");
+  what.request.set_of(args.text("of"));
+  what.request.set_after(args.text("after"));
   if (args.has("failed"))
     if (auto okay = select_failed(what.request); !okay)
       return usage_error("--failed " + okay.error().message);

@@ -40,6 +40,11 @@ CAF_TEST(the line is the error and not what follows it) {
     {"Error: ENOENT\n    at open (node:fs:1) {\n  errno: -2\n}\n\nNode.js "
      "v18\n",
      "Error: ENOENT"},
+    {"  File \"x\"\n    f()\nx.ValueError: 2 faults\nprice\n  See the manual\n",
+     "x.ValueError: 2 faults"},
+    {"Error: no module 'a'\nRequire stack:\n- /n.js\n    at load (x:1)\n",
+     "Error: no module 'a'"},
+    {"Error: tried again\nno disk\n", "no disk"},
     {"no disk\ncoppice: killed the processes\n", "no disk"},
     {"coppice: the only line\n", "coppice: the only line"},
     {"10%\r20%\r\x1b[1;31mbroken\x1b[0m\n=====\n", "broken"},
