@@ -28,9 +28,10 @@ after = ["first"]
 command = ["echo", "piece {{piece}}"]
 split = 3
 """, """
-trigger = "p/rotate"
+[trigger."p/rotate"]
 on = "never"
 where = "every-node"
+attempts = 1
 command = ["sh", "-c", "echo no room; exit 3"]
 """
 
