@@ -9,6 +9,7 @@
 
 #include <caf/test/unit_test.hpp>
 
+#include <sys/resource.h>
 #include <sys/stat.h>
 
 #include <fstream>
@@ -137,6 +138,20 @@ CAF_TEST(lines that cannot be written are counted until the file works) {
   fs::create_directory(file.parent_path());
   out.add("3\n");
   CAF_CHECK(has("3\n"));
+}
+
+CAF_TEST(a line that a full disk has cut does not spoil the next) {
+  rlimit before{};
+  CAF_REQUIRE(::getrlimit(RLIMIT_FSIZE, &before) == 0);
+  api::access_log out{file, limits};
+  rlimit tiny{3, before.rlim_max};
+  ::setrlimit(RLIMIT_FSIZE, &tiny);
+  out.add("first\n");
+  auto is_dropped = comes_true([&] { return out.dropped() == 1; });
+  ::setrlimit(RLIMIT_FSIZE, &before);
+  CAF_CHECK(is_dropped);
+  out.add("second\n");
+  CAF_CHECK(has("fir\nsecond\n"));
 }
 
 CAF_TEST(a disk that hangs blocks neither requests nor the end) {

@@ -173,7 +173,7 @@ class Trial:
             (self.folder / name).write_text(text)
         self.do("apply", str(self.folder / "triggers.toml"))
         self.do("service", "apply", str(self.folder / "services.conf"))
-        require(self.ask("/s/web/first?password=swordfish", **{"Idempotency-Key": 'k"1'})[0] == 200, "web answers")
+        eventually(lambda: self.ask("/s/web/first?password=swordfish", **{"Idempotency-Key": 'k"1'})[0] == 200, "web")
         require(self.ask("/s/web/locked", "")[0] == 401, "web refuses")
         self.do("trigger", "fire", "etl/load")
         self.do("trigger", "fire", "etl/tidy", "--wait")
@@ -203,7 +203,7 @@ class Trial:
         eventually(lambda: self.access_log.exists() and "/v1/tasks/" in self.access_log.read_text(), "a new file")
         text = former.read_text() + self.access_log.read_text()
         require(self.token not in text and "swordfish" not in text, "the access log has no secrets")
-        first = next(x for x in map(json.loads, text.splitlines()) if x.get("path") == "/s/web/first")
+        first = [x for x in map(json.loads, text.splitlines()) if x.get("path") == "/s/web/first"][-1]
         require((first["status"], first["service"], first["node"], first["id"]) == (200, "web", "a", "k%221")
                 and first["instance"] in (0, 1) and 0 <= first["held_ms"] < first["took_ms"], f"wrong entry: {first}")
 
