@@ -28,7 +28,9 @@ std::string render_concern(const proto::Concern& x, unix_ms now,
   auto text = printable(x.text());
   if (x.since_ms() > 0 && !x.is_dated())
     text += ", for " + render_age(x.since_ms(), now);
-  auto out = wrapped(text, columns, 3);
+  // A cause stays on one line, as everywhere else, so that it can be searched
+  // for.
+  auto out = x.is_dated() ? "   " + text + "\n" : wrapped(text, columns, 3);
   out.replace(0, 3, mark(x.weight()));
   return x.hint().empty() ? out : out + "   > " + printable(x.hint()) + "\n";
 }

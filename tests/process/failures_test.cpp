@@ -51,7 +51,7 @@ CAF_TEST(one sentence says why a flow failed) {
   CAF_CHECK(eventually([&] { return says({"status"}, "ops/alert failed"); }));
   worker.kill_both();
   for (auto& words : std::vector<std::vector<std::string>>{
-         {"status", "--json"},
+         {"status"},
          {"explain", "1.1.1"},
          {"task", "1.1.1"},
          {"tasks", "--failed"},

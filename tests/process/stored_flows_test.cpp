@@ -142,7 +142,26 @@ struct fixture : stored_data {
     CAF_CHECK(says({"service", "rollback", "back"}, "of revision 1"));
     CAF_CHECK_EQUAL(node.stop(), 0);
   }
+
+  /// A piece of etl/nightly has failed, and ops/alert has run for that. Then a
+  /// task has timed out.
+  void check_format_13() {
+    const std::string cause = "price, piece 1, on single, exit 1: row 7";
+    start();
+    check_tasks(formats / "13/tasks.json", 3);
+    CAF_CHECK(eventually([&] { return says({"status"}, cause); }));
+    CAF_CHECK(says({"flow", "list"}, cause));
+    CAF_CHECK(says({"tasks", "--failed", "--limit", "1"}, "last output: slow"));
+    CAF_CHECK(eventually([&] {
+      return says({"logs", "1.1.1/price/1"}, "row 7");
+    }));
+    coppice({"trigger", "fire", "etl/nightly"});
+    CAF_CHECK(eventually([&] { return firings_of("ops/alert") == 2; }));
+    CAF_CHECK_EQUAL(node.stop(), 0);
+  }
 };
+
+constexpr int64_t format_13_at = 1'798'270'400;
 
 constexpr int64_t format_12_at = 1'798'255'000;
 
@@ -216,6 +235,18 @@ CAF_TEST(a backup of format 12 opens whole) {
   set_date(format_12_at);
   restore(formats / "12/backup.coppice.zst");
   check_format_12();
+}
+
+CAF_TEST(a data folder of format 13 opens whole) {
+  set_date(format_13_at);
+  unpack(formats / "13/data.tar.zst");
+  check_format_13();
+}
+
+CAF_TEST(a backup of format 13 opens whole) {
+  set_date(format_13_at);
+  restore(formats / "13/backup.coppice.zst");
+  check_format_13();
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

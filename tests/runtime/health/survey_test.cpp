@@ -59,14 +59,14 @@ proto::Reply say(const proto::Request& x) {
 
 CAF_TEST(one look has what is wrong and what comes next) {
   survey x{1'000};
-  CAF_CHECK_EQUAL(answer(x, say), 11);
+  CAF_CHECK_EQUAL(answer(x, say), 12);
   auto status = x.status();
   CAF_REQUIRE_EQUAL(status.concerns_size(), 1);
   CAF_CHECK_EQUAL(status.concerns(0).about(), "/v1/tasks/1.1.1");
   CAF_REQUIRE_EQUAL(status.next_size(), 2);
   CAF_CHECK_EQUAL(status.next(0).due_ms(), 1'000);
   survey without{1'000, false};
-  CAF_CHECK_EQUAL(answer(without, say), 10);
+  CAF_CHECK_EQUAL(answer(without, say), 11);
 }
 
 CAF_TEST(where nobody leads nobody is waited for) {
