@@ -17,7 +17,7 @@ bool contains(const std::string& text, const std::string& part) {
 }
 
 /// Records the requests of a service.
-struct record {
+struct request_record {
   raw_answer operator()(const raw_request& x) {
     std::unique_lock guard{mutex};
     seen.push_back(x);
@@ -78,7 +78,7 @@ struct fixture : forwarder_fixture {
       proto::ServicesReply{}, std::map<std::string, uint64_t>{}, source));
   }
 
-  record asked;
+  request_record asked;
   std::shared_ptr<fake_held_store> disk = std::make_shared<fake_held_store>();
 };
 
