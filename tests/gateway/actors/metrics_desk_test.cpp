@@ -5,7 +5,9 @@
 
 #include <caf/test/dsl.hpp>
 
+#include <functional>
 #include <string>
+#include <utility>
 #include <vector>
 
 using namespace coppice;
@@ -17,9 +19,15 @@ using open_questions = std::vector<caf::typed_response_promise<proto::Reply>>;
 
 /// Leaves each answer to the test.
 api_actor::behavior_type slow_cluster(api_actor::pointer self,
-                                      open_questions* open) {
+                                      open_questions* open,
+                                      std::function<void()>* errand) {
   return {
-    [self, open](const proto::Request&) {
+    [=](const proto::Request&) -> caf::result<proto::Reply> {
+      // Only its own actor may deliver a promise.
+      if (auto f = std::exchange(*errand, nullptr)) {
+        f();
+        return proto::Reply{};
+      }
       return open->emplace_back(self->make_response_promise<proto::Reply>());
     },
   };
@@ -50,7 +58,7 @@ struct scraper : http::exchange {
 
 struct fixture : test_coordinator_fixture<> {
   fixture() {
-    cluster = sys.spawn(slow_cluster, &open);
+    cluster = sys.spawn(slow_cluster, &open, &errand);
     desk = sys.spawn(metrics_desk, metrics_desk_options{cluster});
   }
 
@@ -80,11 +88,13 @@ struct fixture : test_coordinator_fixture<> {
     auto& group = *x.mutable_shards()->add_shards();
     group.set_group("cluster");
     group.set_leader(leader);
-    open.at(question).deliver(std::move(x));
+    errand = [&] { open.at(question).deliver(std::move(x)); };
+    caf::anon_send(cluster, proto::Request{});
     consume_messages();
   }
 
   open_questions open;
+  std::function<void()> errand;
   api_actor cluster;
   metrics_desk_actor desk;
 };
