@@ -143,7 +143,7 @@ CAF_TEST(output is read in parts and followed) {
   CAF_CHECK(head.headers["transfer-encoding"] == "chunked");
   CAF_CHECK(head.headers["x-accel-buffering"] == "no");
   CAF_CHECK(follower.read_chunk().value_or("") == "one\n");
-  std::ofstream{go};
+  std::ofstream{go}.close();
   CAF_CHECK(follower.read_chunk().value_or("") == "two\n");
   CAF_CHECK(!follower.read_chunk());
   await(c, id, proto::SUCCEEDED);
