@@ -57,6 +57,10 @@ void trigger_host_state::on_news(const proto::Reply& x) {
   if (x.follow().version() == 0)
     return self->send(self, atom::review::value);
   options.board->set_format(x.follow().format());
+  // Events count from here, even if the own cluster is not ready for this
+  // reply.
+  if (seen_event == 0)
+    seen_event = x.follow().last_event();
   if (!own)
     own = options.begin();
   if (own)
@@ -80,7 +84,8 @@ void trigger_host_state::mirror(const proto::FollowReply& x) {
         if (!reply.has_mirror())
           return again();
         if (!std::exchange(has_seen, true)) {
-          seen_event = reply.mirror().followed_event();
+          if (auto followed = reply.mirror().followed_event(); followed != 0)
+            seen_event = followed;
           if (x.version() == 0)
             return follow();
         }

@@ -113,7 +113,6 @@ class Trial:
     def check_node_trigger(self):
         """The output of a trigger that a node starts by itself."""
         assert self.run("apply", "-", text=DEFINITIONS[1]).returncode == 0
-        eventually(lambda: "no run in the history" in self.run("logs", "p/rotate", "--node=w1").stderr, "its cluster")
         assert self.run("trigger", "fire", "p/rotate").returncode == 0
         eventually(lambda: self.run("logs", "p/rotate", "--node=w1").stdout == "no room\n", "its output")
         assert self.get("triggers/p/rotate/logs?node=w1") == b"no room\n"
