@@ -92,10 +92,11 @@ class Trial:
 
     def check_ctrl_c(self):
         """Ctrl-C cancels a followed task."""
-        client, task = self.follow("trap 'echo cleaned; exit' TERM; echo begun; sleep 60 & wait")
+        client, task = self.follow("sleep 60 & trap 'echo cleaned; exit' TERM; echo begun; wait; sleep 60")
         assert client.stdout.readline() == "begun\n"
         client.send_signal(signal.SIGINT)
-        assert (client.stdout.read(), client.wait()) == ("cleaned\n", -signal.SIGINT)
+        ended = client.stdout.read(), client.wait()
+        assert ended == ("cleaned\n", -signal.SIGINT), (ended, client.stderr.read())
         assert json.loads(self.run("task", "--json", task).stdout)["state"] == "CANCELLED"
 
     def check_paths(self):
