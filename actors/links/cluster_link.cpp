@@ -114,7 +114,7 @@ void cluster_link_state::on_down(const caf::down_msg& x) {
       lost.push_back(number);
   for (auto number : lost) {
     auto& y = open.at(number);
-    if (again(number, y))
+    if (is_repeatable(y.request) && again(number, y))
       continue;
     settle(number, changes_nothing(y.request)
                      ? refusal(ec::unreachable, no_manager)
@@ -163,7 +163,10 @@ void cluster_link_state::on_reply(uint64_t number, proto::Reply& reply) {
   auto problem = passing_refusal(reply, x.request);
   if (problem && problem->code == ec::not_leader)
     look_elsewhere(x);
-  if (!problem || !again(number, x))
+  auto is_safe
+    = problem
+      && (is_repeatable(x.request) || was_untouched(x.request, *problem));
+  if (!is_safe || !again(number, x))
     settle(number, std::move(reply));
 }
 
@@ -191,7 +194,7 @@ void cluster_link_state::look_elsewhere(const question& x) {
 
 bool cluster_link_state::again(uint64_t number, question& x) {
   auto now = self->clock().now();
-  if (!is_repeatable(x.request) || now + x.pause >= x.patience_ends)
+  if (now + x.pause >= x.patience_ends)
     return false;
   // The last try may have obtained leases, although a late answer to it is
   // ignored. So the next one is not the first.

@@ -114,7 +114,7 @@ struct cluster_link_state {
   bool is_current(uint64_t number, uint32_t attempt) const;
 
   /// Repeats a request after a pause.
-  /// @returns False if that is not safe, or has taken too long.
+  /// @returns False if it has taken too long.
   bool again(uint64_t number, question& x);
 
   /// Ends requests for tasks whose client has stopped waiting.

@@ -106,11 +106,20 @@ std::optional<error> passing_refusal(const proto::Reply& reply,
   for (auto& item : reply.submit().items())
     if (item.has_error() && is_passing(item.error(), x))
       return found(item.error());
+  // A retry is not repeatable, so none of its tasks may have reached a leader.
+  auto& retried = reply.retry().items();
+  if (!retried.empty() && std::ranges::all_of(retried, [](auto& item) {
+        return static_cast<ec>(item.error().code()) == ec::not_leader;
+      }))
+    return found(retried[0].error());
   return std::nullopt;
 }
 
 bool was_untouched(const proto::Request& x, const error& why) {
-  return x.has_regenerate() && why.code == ec::not_leader;
+  // A leader that is deposed in the middle of these says `deadline_exceeded`.
+  return why.code == ec::not_leader
+         && (rule_of(x.kind_case()).effect == request_effect::once
+             || x.service().has_move());
 }
 
 proto::Request at_node(proto::Request x, const std::string& node) {

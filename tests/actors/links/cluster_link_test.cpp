@@ -283,12 +283,12 @@ CAF_TEST(a recall reaches the manager that has the request) {
   }
 }
 
-CAF_TEST(what must not happen twice is asked once) {
-  auto m = start_local({no_leader, products()});
+CAF_TEST(what must not happen twice reaches a leader once) {
+  auto m = start_local({no_leader, lost, products()});
   auto x = ask(retry());
   pass(1s);
-  CAF_CHECK(refused(x, ec::not_leader));
-  CAF_CHECK_EQUAL(m->asked.size(), 1u);
+  CAF_CHECK(refused(x, ec::deadline_exceeded));
+  CAF_CHECK_EQUAL(m->asked.size(), 2u);
 }
 
 CAF_TEST(the owner of a journal hears that nobody knows of an append) {

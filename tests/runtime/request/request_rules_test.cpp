@@ -81,6 +81,23 @@ CAF_TEST(a regeneration that nobody could begin may be asked for again) {
   CAF_CHECK(!was_untouched(x, {ec::deadline_exceeded, ""}));
 }
 
+CAF_TEST(a retry is sent again only if no task has reached a leader) {
+  proto::Request x;
+  x.mutable_retry();
+  proto::Reply reply;
+  auto add = [&](ec code) {
+    reply.mutable_retry()->add_items()->mutable_error()->set_code(
+      static_cast<uint32_t>(code));
+  };
+  add(ec::not_leader);
+  auto why = passing_refusal(reply, x);
+  CAF_CHECK(why && was_untouched(x, *why));
+  add(ec::deadline_exceeded);
+  CAF_CHECK(!passing_refusal(reply, x));
+  reply.mutable_retry()->mutable_items(1)->clear_error();
+  CAF_CHECK(!passing_refusal(reply, x));
+}
+
 CAF_TEST(what changes something is known) {
   std::set<std::string> changing;
   auto* kinds = proto::Request::descriptor()->FindOneofByName("kind");
