@@ -158,10 +158,12 @@ await check('the overview leads to the output of a plain task that failed', asyn
 
 await check('lists of flows and triggers give the cause, and lead to it', async () => {
   const page = await open('#/flows');
-  await page.getByRole('link', { name: cause }).waitFor();
+  // The marks of earlier runs are links with the same words.
+  const lastCause = page.getByRole('link', { name: cause }).and(page.locator('.cause'));
+  await lastCause.waitFor();
   await page.getByRole('link', { name: 'Triggers' }).click();
   await page.locator('tr', { hasText: /bank\/pricing\s*failed.*\d\d:\d\d.*\dm?s/ }).waitFor();
-  await page.getByRole('link', { name: cause }).click();
+  await lastCause.click();
   await traceback(page).waitFor();
   await page.close();
 });
