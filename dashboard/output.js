@@ -123,9 +123,9 @@ export function TaskOutput({ id, attempt = 0, isLive = false, title }) {
 export const CauseOutput = ({ of }) => of?.causeId && html`<${TaskOutput} key="${of.causeId} ${of.changedMs}"
   id=${of.causeId} title=${html`Output of <a href="#/tasks/${of.causeId}">${of.causePath || of.causeId}</a>`} />`;
 
-/** @param {{name: string, instance: number, node?: string, children?: unknown}} props */
-export function ServiceOutput({ name, instance, node, children }) {
-  const path = `v1/services/${name}/logs?instance=${instance}${node ? `&node=${encodeURIComponent(node)}` : ''}`;
+/** @param {{name: string, instance: number, children?: unknown}} props */
+export function ServiceOutput({ name, instance, children }) {
+  const path = `v1/services/${name}/logs?instance=${instance}`;
   return html`<${Output} title="Output" shown=${useServiceOutput(path)} path=${path}
     file="${name}-${instance}.log">${children}<//>`;
 }

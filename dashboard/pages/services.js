@@ -77,16 +77,13 @@ function storyOf(x, vitals, traffic) {
   return `${parts.join(', ')}.`;
 }
 
-/// The output of one instance, on its node or on the one that had it before.
 function Logs({ x }) {
-  const [chosen, choose] = useState('0');
-  const former = (x.places ?? []).filter((y) => y.formerNode).map((y) => `${y.instance ?? 0} ${y.formerNode}`);
-  const sources = [...new Set([...Array.from({ length: wanted(x) }, (_, i) => `${i}`), ...former, chosen])];
-  const [instance, node] = chosen.split(' ');
-  return html`<${ServiceOutput} key=${chosen} name=${x.spec.name} instance=${instance} node=${node}>
-    ${sources.length > 1 && html`<select aria-label="Instance" value=${chosen}
-      onChange=${(e) => choose(e.target.value)}>${sources.map((y) => html`
-        <option value=${y}>instance ${y.replace(' ', ', earlier on ')}</option>`)}</select>`}<//>`;
+  const [instance, choose] = useState(0);
+  const instances = Array.from({ length: Math.max(wanted(x), instance + 1) }, (_, i) => i);
+  return html`<${ServiceOutput} key=${instance} name=${x.spec.name} instance=${instance}>
+    ${instances.length > 1 && html`<select aria-label="Instance" value=${instance}
+      onChange=${(e) => choose(Number(e.target.value))}>${instances.map((i) => html`
+        <option value=${i}>instance ${i}</option>`)}</select>`}<//>`;
 }
 
 export function Service({ name }) {

@@ -5,6 +5,8 @@
 #include "gateway/api/stream.hpp"
 #include "gateway/http/problem.hpp"
 #include "runtime/output/output_reader.hpp"
+#include "runtime/output/service_reader.hpp"
+#include "runtime/service/service_rules.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -52,10 +54,12 @@ stream::step cut_off() {
 }
 
 /// Output as text, with notes in brackets where there is more to say.
+template <class Reader>
 class log_stream : public stream {
 public:
-  explicit log_stream(output_order order)
-    : follows_(order.follow != follow_mode::no),
+  template <class Order>
+  log_stream(Order order, bool follows)
+    : follows_(follows),
       reader_(std::move(order)) {
     // nop
   }
@@ -88,13 +92,19 @@ public:
     }
     auto may_begin = out.ends || !out.part.empty() || reader_.has_waited();
     if (may_begin && !std::exchange(began_, true)) {
-      out.head = output_head(200, reader_.attempt());
+      out.head = output_head(200, attempt());
       out.head->endless = follows_;
     }
     return out;
   }
 
 private:
+  uint32_t attempt() const {
+    if constexpr (requires { reader_.attempt(); })
+      return reader_.attempt();
+    return 0;
+  }
+
   static http::response problem_of(const output_step& x) {
     return x.is_removed ? http::problem(410, "not_found", x.failure->message)
                         : http::problem(*x.failure);
@@ -120,7 +130,7 @@ private:
   }
 
   bool follows_;
-  output_reader reader_;
+  Reader reader_;
   int failures_ = 0;
   bool began_ = false;
   bool is_in_line_ = false;
@@ -136,7 +146,7 @@ public:
     : id_(order.name),
       attempt_(order.attempt),
       range_(range),
-      whole_(order) {
+      whole_(order, false) {
     // nop
   }
 
@@ -219,7 +229,7 @@ private:
   uint32_t attempt_;
   /// What is left to send.
   byte_range range_;
-  log_stream whole_;
+  log_stream<output_reader> whole_;
   bool is_whole_ = false;
   bool began_ = false;
   int failures_ = 0;
@@ -275,7 +285,9 @@ result<output_order> read_output_order(const call& x, std::string name) {
 }
 
 stream_ptr open_whole_output(const call& x, output_order order) {
-  return with_life_signs(x, std::make_unique<log_stream>(std::move(order)));
+  auto follows = order.follow != follow_mode::no;
+  return with_life_signs(
+    x, std::make_unique<log_stream<output_reader>>(std::move(order), follows));
 }
 
 } // namespace
@@ -301,6 +313,24 @@ result<stream_ptr> open_trigger_logs(const call& x) {
   if (!order)
     return order.error();
   return open_whole_output(x, std::move(order.value()));
+}
+
+result<stream_ptr> open_service_output(const call& x) {
+  auto instance = number(x, "instance", max_service_instances - 1);
+  if (!instance)
+    return instance.error();
+  auto read = read_output_order(x, x.path.at("name"));
+  if (!read)
+    return read.error();
+  auto& asked = read.value();
+  service_log_order order{{}, asked.follow != follow_mode::no};
+  order.what.set_service(asked.name);
+  order.what.set_node(asked.node);
+  order.what.set_instance(instance.value());
+  if (asked.tail)
+    order.what.set_tail(static_cast<uint32_t>(*asked.tail));
+  return with_life_signs(
+    x, std::make_unique<log_stream<service_reader>>(order, order.follows));
 }
 
 } // namespace coppice::api

@@ -3,6 +3,7 @@
 
 #include "apps/cli/command_list.hpp"
 #include "apps/commands/cluster/service_verbs.hpp"
+#include "apps/commands/task/output_printer.hpp"
 #include "apps/render/json.hpp"
 #include "apps/render/render.hpp"
 #include "apps/render/text.hpp"
@@ -108,7 +109,7 @@ result<action> prepare_service_logs(const arguments& args) {
     return tail.error();
   if (args.has("tail"))
     x.what.set_tail(static_cast<uint32_t>(tail.value()));
-  return action{[x](context& ctx) { return print_service_logs(ctx, x); }};
+  return action{[x](context& ctx) { return print_output(ctx, x); }};
 }
 
 result<> check_service_options(const arguments& args, const std::string& verb) {

@@ -27,13 +27,4 @@ exit_code apply_services(context& ctx,
 exit_code change_service(context& ctx, const std::string& verb,
                          const std::string& name, bool waits);
 
-/// Which output `service logs` prints.
-struct service_log_order {
-  /// Without marks; without a node, all that have or last had the service.
-  proto::ServiceLogRequest what;
-  bool follows = false;
-};
-
-exit_code print_service_logs(context& ctx, const service_log_order& x);
-
 } // namespace coppice

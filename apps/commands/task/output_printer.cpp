@@ -70,11 +70,9 @@ private:
   bool is_in_line_ = false;
 };
 
-} // namespace
-
-exit_code print_output(context& ctx, output_order order, output_notes notes,
-                       const std::function<void()>& before_print) {
-  output_reader reader{std::move(order)};
+template <class Reader>
+exit_code print_all(context& ctx, Reader reader, output_notes notes,
+                    const std::function<void()>& before_print) {
   output_printer printer{ctx, notes};
   for (;;) {
     auto reply = ctx.cluster().ask(reader.next());
@@ -96,6 +94,18 @@ exit_code print_output(context& ctx, output_order order, output_notes notes,
       return exit_code::success;
     std::this_thread::sleep_for(step.pause);
   }
+}
+
+} // namespace
+
+exit_code print_output(context& ctx, output_order order, output_notes notes,
+                       const std::function<void()>& before_print) {
+  return print_all(ctx, output_reader{std::move(order)}, notes, before_print);
+}
+
+exit_code print_output(context& ctx, service_log_order order) {
+  return print_all(ctx, service_reader{std::move(order)}, output_notes::all,
+                   nullptr);
 }
 
 } // namespace coppice

@@ -5,6 +5,7 @@
 
 #include "apps/cli/command.hpp"
 #include "runtime/output/output_step.hpp"
+#include "runtime/output/service_reader.hpp"
 
 #include <functional>
 
@@ -19,5 +20,8 @@ enum class output_notes { none, headings, all };
 ///          be written.
 exit_code print_output(context& ctx, output_order order, output_notes notes,
                        const std::function<void()>& before_print = nullptr);
+
+/// Does the same for a service, with all notes.
+exit_code print_output(context& ctx, service_log_order order);
 
 } // namespace coppice

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "gateway/api/stream.hpp"
+#include "runtime/output/service_reader.hpp"
 
 #include <caf/test/unit_test.hpp>
 
@@ -48,6 +49,7 @@ proto::Reply web_wrote(const std::string& data, uint64_t next,
 proto::Reply node_is_gone() {
   proto::Reply x;
   x.mutable_error()->set_code(static_cast<uint32_t>(ec::not_found));
+  x.mutable_error()->set_message("gone");
   return x;
 }
 
@@ -88,7 +90,8 @@ CAF_TEST(the output of an instance comes from its node) {
   step = x->on_reply(last);
   CAF_CHECK(!step.head && step.ends && !step.cut);
   CAF_CHECK_EQUAL(step.part,
-                  "\n[coppice: 10 bytes of the output are left out here]\ntwo");
+                  "\n[coppice: 10 bytes of the output are left out here: node "
+                  "a keeps only worker.output_max of web/0]\ntwo");
 }
 
 CAF_TEST(a named node may have the output of an instance that is gone) {
@@ -107,31 +110,49 @@ CAF_TEST(followed output moves with the instance and repeats nothing) {
   CAF_CHECK(next_read(*x) == "services");
   x->on_reply(web_on("b"));
   CAF_CHECK(next_read(*x) == "web/0@a 77:3");
-  step = x->on_reply(web_wrote("bye", 6));
-  CAF_CHECK_EQUAL(step.part,
-                  "bye\n[coppice: the instance has moved to node b]\n");
+  CAF_CHECK(x->on_reply(web_wrote("bye", 6)).part == "bye");
   CAF_CHECK(next_read(*x) == "web/0@b");
-  CAF_CHECK(!x->on_reply(node_is_gone()).ends);
-  x->on_reply(web_on("a"));
-  CAF_CHECK(!x->on_reply(node_is_gone()).ends);
-  CAF_CHECK(next_read(*x) == "web/0@a 77:6");
-  x->on_reply(web_wrote("", 6));
-  step = x->on_reply({});
-  CAF_CHECK(step.ends && !step.cut);
-  CAF_CHECK_EQUAL(step.part, "\n[coppice: there is no service 'web']\n");
+  CAF_CHECK(x->on_reply(web_wrote("hi\n", 3)).part
+            == "\n[coppice: node b]\nhi\n");
+  // Says once that the rest on the former node is missing.
+  for (auto* note : {"[coppice: no output from node b: gone]\n", ""}) {
+    x->on_reply(web_on("a"));
+    CAF_CHECK(next_read(*x) == "web/0@b 77:3");
+    CAF_CHECK(x->on_reply(node_is_gone()).part == note);
+    CAF_CHECK(next_read(*x) == "web/0@a 77:6");
+    CAF_CHECK(!x->on_reply(web_wrote("", 6)).ends);
+  }
+  CAF_CHECK(x->on_reply({}).part.starts_with("[coppice: there is no service"));
+  CAF_CHECK(x->on_reply({}).ends);
 }
 
 CAF_TEST(output of a service that breaks off does not look complete) {
-  for (auto* follow : {"false", "true"}) {
-    auto x = web_output({{"follow", follow}});
-    x->on_reply(web_on("a"));
-    x->on_reply(web_wrote("one", 3, true));
-    auto step = x->on_reply(node_is_gone());
-    for (auto i = 0; i < 1'000 && !step.ends; ++i)
-      step
-        = x->on_reply(x->next().has_services() ? web_on("a") : node_is_gone());
-    CAF_CHECK(step.ends && step.cut);
-  }
+  auto x = web_output();
+  x->on_reply(web_on("a"));
+  x->on_reply(web_wrote("one\n", 4, true));
+  CAF_CHECK(x->on_reply(node_is_gone()).part
+            == "[coppice: no output from node a: gone]\n");
+  auto step = x->on_reply({});
+  CAF_CHECK(step.ends && step.cut);
+}
+
+CAF_TEST(lines of several instances stay whole and name their source) {
+  service_log_order order;
+  order.what.set_service("web");
+  service_reader reader{order};
+  auto two = web_on("a");
+  auto& row = *two.mutable_services()->mutable_services(0);
+  row.mutable_spec()->set_instances(2);
+  row.add_places()->set_node("b");
+  reader.on_reply(two);
+  std::string text;
+  output_step step;
+  for (auto& reply :
+       {web_wrote("one\nt", 5, true), web_wrote("wo\nx", 9), node_is_gone()})
+    for (step = reader.on_reply(reply); auto& item : step.items)
+      text += item.text;
+  CAF_CHECK_EQUAL(text, "web/0@a | one\nweb/0@a | two\nweb/0@a | x\n");
+  CAF_CHECK(step.ends && step.failure);
 }
 
 CAF_TEST(output that a service cannot have is refused) {
