@@ -31,6 +31,12 @@ std::string label_of_part(const std::string& whole, const proto::Task& x) {
   return whole.empty() ? x.name() : whole + '/' + x.name();
 }
 
+/// Returns whether a job or piece failed before any node had it.
+bool failed_without_node(const proto::Task& x) {
+  return has_failed(x.state()) && x.attempt() <= 1 && !x.has_jobs()
+         && !x.has_pieces() && x.cause_id().empty() && !x.cause().empty();
+}
+
 } // namespace
 
 result<> check_output_name(std::string_view text) {
@@ -211,8 +217,14 @@ void output_reader::walk(output_step& out) {
     }
     whole.after = part.id();
     whole.left -= std::min(whole.left, 1u);
-    if (part.attempt() > 0 && part.state() != proto::SKIPPED)
+    if (failed_without_node(part)) {
+      out.items.push_back(
+        {output_item::kind::gap,
+         label_of_part(whole.label, part) + " never ran: " + part.cause()});
+      has_output_ = true;
+    } else if (part.attempt() > 0 && part.state() != proto::SKIPPED) {
       begin_part(part);
+    }
   }
   if (!task_)
     end_walk(out);

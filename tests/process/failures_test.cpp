@@ -65,10 +65,13 @@ CAF_TEST(one sentence says why a flow failed) {
   CAF_CHECK(says({"status"}, "> coppice logs 1.1.1/price/1"));
   CAF_CHECK_EQUAL(run({"status", "--check"}).code, 1);
   CAF_CHECK(says({"logs", "1.1.1/price/1"}, "row 7 has no price"));
+  CAF_CHECK(says({"flow", "history", "etl/nighly"}, "there is no flow"));
+  CAF_CHECK(!says({"flow", "history", "etl/nightly"}, "there is no flow"));
   CAF_CHECK(lines("alerts") == std::vector{cause});
 }
 
 CAF_TEST(a lost attempt keeps its output and its progress) {
+  // Managers have the output of a second ago, so the job works for that long.
   std::ofstream{path("job")} << R"(
     [ -n "$COPPICE_CHECKPOINT" ] || {
       echo 6 >s; echo checkpoint s >&$COPPICE_PROGRESS_FD; exit 1; }

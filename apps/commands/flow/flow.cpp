@@ -114,6 +114,17 @@ exit_code show_run(context& ctx, const std::string& run, bool json) {
   return code;
 }
 
+/// Warns of a name that may be misspelt. It is no error: a flow may be removed.
+void warn_if_unknown(context& ctx, const std::string& flow) {
+  proto::Request request;
+  request.mutable_flows()->add_names(flow);
+  auto reply = ctx.cluster().ask(std::move(request));
+  if (reply && reply.value().has_flows()
+      && reply.value().flows().flows().empty())
+    ctx.complain("warning: there is no flow " + quote(flow)
+                 + "; 'coppice flow list' lists them");
+}
+
 exit_code list_runs(context& ctx, const std::string& flow, size_t limit,
                     bool json) {
   std::vector<proto::Task> runs;
@@ -135,6 +146,8 @@ exit_code list_runs(context& ctx, const std::string& flow, size_t limit,
     what.set_after(reply.list().next());
     what.set_after_ms(reply.list().next_ms());
   } while (!what.after().empty() && runs.size() < limit);
+  if (runs.empty())
+    warn_if_unknown(ctx, flow);
   if (json)
     for (auto& x : runs)
       ctx.out << to_json(x) << "\n";

@@ -313,6 +313,23 @@ CAF_TEST(of the nodes of a trigger one that failed is asked) {
   CAF_CHECK_EQUAL(text, "oops\n");
 }
 
+CAF_TEST(a job that could not start says why) {
+  add_parts(1, 2, 2, true);
+  add_job(1, 2, "a");
+  add_job(1, 3, "b");
+  finish(2, "one\n");
+  task(3).set_state(proto::FAILED);
+  task(3).set_cause("a has no result");
+  task(1).set_state(proto::FAILED);
+  open({.name = "1.1.1"});
+  std::string gaps;
+  for (output_step step; !step.ends;)
+    for (step = reader->on_reply(answer(reader->next())); auto& x : step.items)
+      if (x.what == output_item::kind::gap)
+        gaps += x.text;
+  CAF_CHECK(gaps.ends_with("b never ran: a has no result"));
+}
+
 CAF_TEST(names are checked) {
   for (auto name : {"1.1.1", "1.1.1/a/5", "p/t", "p/t/a/5"})
     CAF_CHECK(check_output_name(name));
