@@ -66,6 +66,7 @@ coppice_add_fuzzer(definition RUNS 2000
 coppice_add_fuzzer(gauge RUNS 10000 SOURCES runtime/service/gauge_text.cpp)
 coppice_add_fuzzer(json RUNS 5000
   SOURCES runtime/json_cutter.cpp runtime/json_shape.cpp)
+coppice_add_fuzzer(output RUNS 10000 SOURCES runtime/task/output_end.cpp)
 coppice_add_fuzzer(placeholders RUNS 10000
   SOURCES runtime/spec/placeholders.cpp runtime/spec/date_form.cpp
     runtime/spec/item_list.cpp runtime/fill/text_filler.cpp

@@ -179,6 +179,19 @@ CAF_TEST(a slow client is no timeout of the process but a full buffer is) {
   });
 }
 
+CAF_TEST(an upload that stalls does not count against the process) {
+  on_both_paths([](visited_process& x) {
+    x.set_timeout(100);
+    x.limits.body = 300ms;
+    begin_with_limit(x, 5'000);
+    auto ends = x.arrive("PUT", with_length(2'000) + "begun");
+    ends.app->take(5);
+    CAF_CHECK(ends.app->is_closed());
+    x.await_no_visits();
+    CAF_CHECK(x.what.answers->timeouts() == 0u);
+  });
+}
+
 CAF_TEST(a client that leaves ends its upload) {
   on_both_paths([](visited_process& x) {
     begin_with_limit(x, 5'000);

@@ -64,6 +64,28 @@ CAF_TEST(a slow body becomes an upload that may not stall) {
   CAF_CHECK(c.read().status == 408);
 }
 
+CAF_TEST(the first part of an upload counts until the next is asked for) {
+  options.limits.bodies_bytes = 30;
+  start();
+  auto begun = "PUT /keep HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n"
+               "\r\n14\r\n"
+               + std::string(20, 'c') + "\r\n";
+  auto first = client();
+  first.send(begun);
+  await_kept(1);
+  CAF_CHECK(receive().bytes.size() == 20u);
+  auto refused = client();
+  refused.send(begun);
+  CAF_CHECK(refused.read().status == 503);
+  refused.stop_sending();
+  CAF_CHECK(refused.is_closed());
+  first.send("1\r\nc\r\n");
+  CAF_CHECK(receive().bytes == "c");
+  auto second = client();
+  second.send(begun);
+  await_kept(2);
+}
+
 CAF_TEST(the rest of a body is never taken for a request) {
   start();
   auto c = client();

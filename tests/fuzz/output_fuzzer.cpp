@@ -1,0 +1,19 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "runtime/task/output_end.hpp"
+#include "runtime/utf8.hpp"
+#include "tests/fuzz/property.hpp"
+
+#include <algorithm>
+
+using namespace coppice;
+using namespace coppice::fuzz;
+
+extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
+  auto line = telling_line(as_text(data, size));
+  require(line.size() <= 300 && is_valid_utf8(line), "the line is short text");
+  require(std::ranges::none_of(line, [](unsigned char c) { return c < ' '; }),
+          "the line has no line end or escape sequence");
+  return 0;
+}
