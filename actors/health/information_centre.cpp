@@ -8,13 +8,10 @@
 #include "runtime/health/node_card.hpp"
 #include "runtime/health/node_message.hpp"
 #include "runtime/os/log.hpp"
-#include "runtime/spelling.hpp"
-#include "runtime/task/lease_rules.hpp"
 #include "storage/rows/node_list_rows.hpp"
 
 #include <pthread.h>
 
-#include <algorithm>
 #include <utility>
 
 namespace coppice {
@@ -23,9 +20,6 @@ namespace {
 
 /// Maximum number of refused nodes that are remembered.
 constexpr size_t max_refusals = 1'000;
-
-/// 10 years.
-constexpr int64_t max_drain_ms = int64_t{3'653} * 24 * 60 * 60 * 1'000;
 
 } // namespace
 
@@ -376,110 +370,6 @@ void information_centre_state::check_lead() {
         others_vote = x.managers().managers_size() > 1;
       },
       [this](const caf::error&) { asked_replicator.reset(); });
-}
-
-// -- clients ------------------------------------------------------------------
-
-caf::result<proto::Reply>
-information_centre_state::on_request(const proto::Request& x) {
-  proto::NodeCommand command;
-  proto::Reply done;
-  switch (x.kind_case()) {
-    case proto::Request::kNodes:
-      return list_nodes();
-    case proto::Request::kTree:
-      return ask_node(x.tree().node(), x);
-    case proto::Request::kPart:
-      return ask_node(x.part().node(), x);
-    case proto::Request::kServiceLog:
-      return ask_node(x.service_log().node(), x);
-    case proto::Request::kNodeTasks:
-      return ask_node(x.node_tasks().node(), x);
-    case proto::Request::kStopNode:
-      return ask_node(x.stop_node().node(), x);
-    case proto::Request::kDrain: {
-      command.set_node(x.drain().node());
-      auto rest = std::clamp<int64_t>(x.drain().deadline_ms(), 0, max_drain_ms);
-      command.set_drained_until_ms(rest == 0 ? 0 : state_now() + rest);
-      done.mutable_drain();
-      break;
-    }
-    case proto::Request::kRelease: {
-      command.set_node(x.release().node());
-      command.set_released(true);
-      auto* row = list->table().find(command.node());
-      done.mutable_release()->set_drained(row && row->hold);
-      break;
-    }
-    case proto::Request::kForgetNode:
-      command.set_node(x.forget_node().node());
-      command.set_forgotten(true);
-      done.mutable_forget_node();
-      break;
-    default:
-      return refusal(ec::protocol_violation,
-                     "the information centre does not know this request");
-  }
-  auto* row = list->table().find(command.node());
-  if (client_of(command.node()))
-    return refusal(ec::not_found,
-                   in_quotes(command.node())
-                     + " is not a node, but a client that leases tasks over "
-                       "HTTP; stop it where it runs");
-  if (!row || row->state == node_state::forgotten)
-    return refusal(ec::not_found, "there is no node "
-                                    + in_quotes(command.node())
-                                    + "; 'coppice nodes' lists them");
-  if (command.forgotten() && row->state == node_state::healthy)
-    return refusal(ec::conflict, "node " + command.node()
-                                   + " is healthy; stop it first, or it "
-                                     "would come back");
-  return change(std::move(command), std::move(done));
-}
-
-caf::result<proto::Reply> information_centre_state::change(proto::NodeCommand x,
-                                                           proto::Reply done) {
-  auto promise = self->make_response_promise<proto::Reply>();
-  propose(std::move(x),
-          [promise, done](const std::optional<proto::Error>& failed) mutable {
-            if (failed) {
-              done.Clear();
-              *done.mutable_error() = *failed;
-            }
-            promise.deliver(std::move(done));
-          });
-  return promise;
-}
-
-proto::Reply information_centre_state::list_nodes() const {
-  proto::Reply reply;
-  auto& out = *reply.mutable_nodes();
-  auto shift_ms = wall_clock_ms() - state_now();
-  for (auto& row : list->table().rows()) {
-    auto& node = *out.add_nodes();
-    describe(row, shift_ms, node);
-    if (auto known = list->book().find(row.start.node, now())) {
-      node.set_suspicion(known->level);
-      node.set_suspected(known->suspected);
-      node.set_heard_ms(
-        wall_clock_ms()
-        - std::chrono::duration_cast<std::chrono::milliseconds>(known->length)
-            .count());
-    }
-    for (auto& note : list->explain(row.start.node, now()))
-      node.add_notes(std::move(note));
-    auto i = subscribers.find(row.start.node);
-    if (i == subscribers.end())
-      continue;
-    for (auto& trouble : i->second.troubles)
-      out.add_notes("Node " + row.start.node + ": " + trouble
-                    + (trouble.ends_with('?') ? "" : "."));
-    if (row.state == node_state::healthy && i->second.disk.size_bytes() > 0)
-      *node.mutable_disk() = i->second.disk;
-  }
-  if (auto why = list->book().brake().explain(); !why.empty())
-    out.add_notes(std::move(why));
-  return reply;
 }
 
 // -- information_centre -------------------------------------------------------

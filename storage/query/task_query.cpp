@@ -3,36 +3,19 @@
 
 #include "storage/query/task_query.hpp"
 
-#include "runtime/flow/flow_start.hpp"
-#include "runtime/request/request_rules.hpp"
 #include "runtime/spec/spec_check.hpp"
-#include "runtime/spelling.hpp"
 #include "runtime/task/task_state.hpp"
-#include "runtime/trigger/firing.hpp"
 #include "storage/query/cause_query.hpp"
-#include "storage/query/newest_walk.hpp"
 #include "storage/query/run_jobs.hpp"
-#include "storage/rows/failed_rows.hpp"
-#include "storage/rows/spec_reader.hpp"
+#include "storage/query/task_assembly.hpp"
 #include "storage/rows/task_tables.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
-#include <limits>
 #include <utility>
 
 namespace coppice {
 
 namespace {
-
-/// Maximum number of rows that one list reads: readers must be short.
-constexpr size_t max_rows = 5'000;
-
-/// The same for keys, which are much cheaper.
-constexpr size_t max_failed_keys = 200'000;
-
-/// Total size of specs and dependencies at which a page is full.
-constexpr size_t max_bytes = size_t{1} << 20;
 
 /// Returns the date of a state time close to the present.
 int64_t to_date(const table_view& view, int64_t state_ms) {
@@ -143,6 +126,8 @@ void add_cause(proto::Cause x, proto::Task& out) {
   out.set_cause_path(std::move(*x.mutable_path()));
 }
 
+} // namespace
+
 proto::Task assemble(const table_view& view, const task_id& id,
                      const proto::TaskRow& row) {
   proto::Task out;
@@ -167,46 +152,6 @@ proto::Task assemble(const table_view& view, const task_id& id,
   return out;
 }
 
-bool selected(const table_view& view, const proto::ListRequest& what,
-              const task_id& id, const proto::Task& x) {
-  if ((!what.kind().empty() && what.kind() != x.kind())
-      || (!what.node().empty() && what.node() != x.node()))
-    return false;
-  if (!what.flow().empty()
-      && (!x.has_jobs()
-          || what.flow()
-               != x.product() + "/"
-                    + peek_name(get_spec(view, id).value_or(""))))
-    return false;
-  auto& states = what.states();
-  return states.empty()
-         || std::find(states.begin(), states.end(), x.state()) != states.end();
-}
-
-/// Returns whether a task matches the *text* that a user searches for.
-bool is_about(const proto::Task& x, std::string_view text) {
-  for (auto* said : {&x.id(), &x.product(), &x.name(), &x.command(),
-                     &x.progress().message(), &x.error().message(), &x.cause()})
-    if (mentions(*said, text))
-      return true;
-  return false;
-}
-
-/// Returns the list that has everything asked for and little else, if there is
-/// one.
-std::optional<task_list> list_with(const proto::ListRequest& what) {
-  if (!what.flow().empty() || what.kind() == flow_kind)
-    return task_list::all_runs;
-  auto& states = what.states();
-  auto succeeded
-    = std::find(states.begin(), states.end(), proto::SUCCEEDED) != states.end();
-  // Ended tasks are on no node.
-  if (!what.node().empty() || (!states.empty() && !succeeded))
-    return task_list::unsuccessful;
-  return std::nullopt;
-}
-
-/// Adds the name and command of a task.
 void name_work(const table_view& view, const task_id& id, spec_reader& specs,
                proto::Task& out) {
   if (auto spec = get_spec(view, id)) {
@@ -217,203 +162,6 @@ void name_work(const table_view& view, const task_id& id, spec_reader& specs,
     out.set_command(peek_command(piece->SerializeAsString()));
   }
 }
-
-/// Returns the number of the requested product, 0 for all; `nullopt` if there
-/// is no such product.
-std::optional<uint32_t> find_wanted(const table_view& view,
-                                    const proto::ListRequest& what) {
-  return what.product().empty() ? std::optional{0u}
-                                : find_product(view, what.product());
-}
-
-/// Fills one page of a list.
-class page_filler {
-public:
-  page_filler(const table_view& view, const proto::ListRequest& what,
-              const task_amendment& amend, proto::ListReply& out)
-    : view_(view),
-      what_(what),
-      amend_(amend),
-      out_(out) {
-    // nop
-  }
-
-  /// Adds a task if it is selected, and returns whether the page is then full.
-  bool is_full_with(const task_id& id, const proto::TaskRow& row) {
-    return is_full_with(id, assemble(view_, id, row));
-  }
-
-  /// @copydoc is_full_with
-  bool is_full_with(const task_id& id, proto::Task task) {
-    amend_(id, task);
-    if (!selected(view_, what_, id, task))
-      return is_full();
-    // A job that has not had its turn has the name that its flow gives it.
-    if (task.name().empty() || task.has_spec())
-      name_work(view_, id, specs_, task);
-    if (is_about(task, what_.text())) {
-      bytes_ += task.spec().ByteSizeLong() + task.cause().size();
-      for (auto& before : task.after())
-        bytes_ += before.size();
-      *out_.add_tasks() = std::move(task);
-    }
-    return is_full();
-  }
-
-  /// Counts a row, and returns whether the page is full or enough rows were
-  /// read.
-  bool is_full() {
-    return ++rows_ == max_rows || bytes_ > max_bytes
-           || static_cast<uint32_t>(out_.tasks_size()) == page_limit(what_);
-  }
-
-private:
-  const table_view& view_;
-  const proto::ListRequest& what_;
-  const task_amendment& amend_;
-  proto::ListReply& out_;
-  size_t rows_ = 0;
-  size_t bytes_ = 0;
-  spec_reader specs_;
-};
-
-/// Returns the last part of the job or run that *id* is part of; *id* itself if
-/// that is gone.
-task_id last_part(const table_view& view, const task_id& id,
-                  const proto::TaskRow& row) {
-  auto parent = get_parent(view, id, row);
-  return parent ? parts_of(job_of(id, row), *parent).last() : id;
-}
-
-/// Lists one task that has a place in a pool, or may soon, if there is any.
-void list_pooled(const table_view& view, uint32_t product, uint32_t binding,
-                 proto::ListReply& out) {
-  task_id last{product, binding - 1, std::numeric_limits<uint64_t>::max()};
-  for (auto& id : get_listed(view, task_list::pooled, {product, 0, 0}, last, 1))
-    out.add_tasks()->set_id(to_string(id));
-}
-
-/// Lists the pieces of a distributed job.
-void list_pieces(const table_view& view, const id_range& pieces,
-                 const task_id& after, page_filler& page,
-                 proto::ListReply& out) {
-  for_each_task(view, std::max(pieces.before(), after), pieces.first.product,
-                [&](auto& id, auto& row) {
-                  if (!pieces.contains(id))
-                    return false;
-                  if (!page.is_full_with(id, row))
-                    return true;
-                  out.set_next(to_string(id));
-                  return false;
-                });
-}
-
-/// Lists the jobs of a run, including those that have not had their turn.
-void list_jobs(const table_view& view, const task_id& run,
-               const proto::TaskRow& row, const task_id& after,
-               page_filler& page, proto::ListReply& out) {
-  auto jobs = run_jobs::read(view, run, row);
-  if (!jobs)
-    return;
-  auto ids = parts_of(run, row);
-  auto begin = after >= ids.first ? after.sequence - ids.first.sequence + 1 : 0;
-  for (auto place = begin; place < ids.count; ++place) {
-    auto id = ids.at(place);
-    auto known = get_task(view, id);
-    auto task = known ? assemble(view, id, *known) : jobs->unreached(row);
-    task.set_id(to_string(id));
-    jobs->describe(static_cast<uint32_t>(place), task);
-    if (known)
-      run_jobs::reopen(row, *known, task);
-    if (auto spec = known ? spec_reader{}.read(view, id) : std::nullopt)
-      *task.mutable_spec() = std::move(*spec);
-    if (page.is_full_with(id, std::move(task)) && place + 1 < ids.count)
-      return out.set_next(to_string(id));
-  }
-}
-
-/// Lists the parts of a task.
-void list_parts(const table_view& view, const task_id& whole,
-                const task_id& after, page_filler& page,
-                proto::ListReply& out) {
-  auto row = get_task(view, whole);
-  if (row && row->job().flow())
-    list_jobs(view, whole, *row, after, page, out);
-  else if (row && row->has_job())
-    list_pieces(view, parts_of(whole, *row), after, page, out);
-}
-
-/// A run and the time for which it was scheduled.
-struct fired_run {
-  int64_t scheduled_ms = 0;
-  task_id id;
-};
-
-/// Returns the last runs started by a trigger, or by users through it, in the
-/// order of their keys. The time span searched grows until there are enough.
-std::vector<fired_run> last_fired(const table_view& view, uint32_t product,
-                                  const std::string& trigger, size_t most) {
-  auto now = get_time(view).date_ms / 1'000;
-  auto prefix = firing_keys_from(trigger, 0);
-  prefix.resize(prefix.rfind('/') + 1);
-  std::vector<fired_run> out;
-  for (int64_t span = 3'600; out.size() < most; span *= 8) {
-    out.clear();
-    auto from = std::max<int64_t>(now - span, 0);
-    for_each_key(view, product, firing_keys_from(trigger, from), prefix,
-                 [&](auto key, auto& id) {
-                   auto time = time_of_firing(std::string{key});
-                   out.push_back({time.value_or(0) * 1'000, id});
-                   return true;
-                 });
-    if (from == 0)
-      break;
-  }
-  return out;
-}
-
-/// Lists the last runs of a trigger by the times they were scheduled for, since
-/// late ones were submitted later. Only the time is known of forgotten runs.
-void list_fired(const table_view& view, const proto::ListRequest& what,
-                uint32_t product, page_filler& page) {
-  std::vector<std::pair<submission, proto::Task>> tasks;
-  for (auto& x : last_fired(view, product, what.trigger(), page_limit(what))) {
-    proto::Task task;
-    task.set_id(to_string(x.id));
-    task.set_submitted_ms(x.scheduled_ms);
-    if (auto row = get_task(view, x.id))
-      task = assemble(view, x.id, *row);
-    task.set_scheduled_ms(x.scheduled_ms == 0 ? task.submitted_ms()
-                                              : x.scheduled_ms);
-    tasks.emplace_back(submission{task.scheduled_ms(), x.id}, std::move(task));
-  }
-  std::sort(tasks.begin(), tasks.end(),
-            [](auto& x, auto& y) { return y.first < x.first; });
-  for (auto& [at, task] : tasks)
-    if (page.is_full_with(at.id, std::move(task)))
-      return;
-}
-
-/// Lists the tasks that failed or timed out, the latest end first.
-void list_failed(const table_view& view, uint32_t product,
-                 const submission& after, int64_t oldest, page_filler& page,
-                 proto::ListReply& out) {
-  out.set_by_end(true);
-  size_t keys = 0;
-  for_each_failed(view, after, [&](const submission& x) {
-    if (x.date_ms < oldest)
-      return false;
-    auto row = product == 0 || x.id.product == product ? get_task(view, x.id)
-                                                       : std::nullopt;
-    if (!(row && page.is_full_with(x.id, *row)) && ++keys < max_failed_keys)
-      return true;
-    out.set_next(to_string(x.id));
-    out.set_next_ms(x.date_ms);
-    return false;
-  });
-}
-
-} // namespace
 
 result<proto::Task> read_task(const table_view& view, const task_id& id,
                               bool full) {
@@ -453,55 +201,6 @@ result<proto::Task> read_task(const table_view& view, const task_id& id,
     saved.set_attempt(head->attempt());
   }
   return out;
-}
-
-void list_tasks(const table_view& view, const proto::ListRequest& what,
-                const task_id& after, const task_amendment& amend,
-                proto::ListReply& out) {
-  auto product = find_wanted(view, what);
-  if (!product)
-    return;
-  page_filler page{view, what, amend, out};
-  if (what.pooled_before() > 0)
-    return list_pooled(view, *product, what.pooled_before(), out);
-  if (auto whole = parse_task_id(what.of()))
-    return list_parts(view, whole.value(), after, page, out);
-  std::optional<task_id> from = after;
-  while (from)
-    for_each_task(view, *std::exchange(from, std::nullopt), *product,
-                  [&](auto& id, auto& row) {
-                    auto is_piece = row.parent() != 0;
-                    auto last = is_piece ? last_part(view, id, row) : id;
-                    if (is_piece ? page.is_full() : page.is_full_with(id, row))
-                      out.set_next(to_string(last));
-                    else if (is_piece)
-                      from = last;
-                    else
-                      return true;
-                    return false;
-                  });
-}
-
-void list_newest_tasks(const table_view& view, const proto::ListRequest& what,
-                       const submission& after, int64_t oldest,
-                       const task_amendment& amend, proto::ListReply& out) {
-  out.set_newest_first(true);
-  auto product = find_wanted(view, what);
-  if (!product)
-    return;
-  page_filler page{view, what, amend, out};
-  if (!what.trigger().empty())
-    return list_fired(view, what, *product, page);
-  if (what.by_end() && get_format(view) >= causes_format)
-    return list_failed(view, *product, after, oldest, page, out);
-  newest_walk walk{view, *product, after, list_with(what)};
-  for (auto x = walk.next(); x && x->first.date_ms >= oldest; x = walk.next()) {
-    if (!page.is_full_with(x->first.id, x->second))
-      continue;
-    out.set_next(to_string(x->first.id));
-    out.set_next_ms(x->first.date_ms);
-    return;
-  }
 }
 
 } // namespace coppice

@@ -1,0 +1,483 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "actors/node/node_actors.hpp"
+
+#include "actors/directory/directory.hpp"
+#include "actors/group/manager.hpp"
+#include "actors/health/state_monitor.hpp"
+#include "actors/links/cluster_link.hpp"
+#include "actors/links/middleman.hpp"
+#include "actors/links/node_prober.hpp"
+#include "actors/links/peer_links.hpp"
+#include "actors/links/worker_link.hpp"
+#include "actors/node/node_commands.hpp"
+#include "actors/node/node_settings.hpp"
+#include "actors/node/node_tree.hpp"
+#include "actors/node/node_vitals.hpp"
+#include "actors/node/own_cluster.hpp"
+#include "actors/node/regeneration_agent.hpp"
+#include "actors/services/counter.hpp"
+#include "actors/services/service_logs.hpp"
+#include "actors/triggers/trigger_host.hpp"
+#include "actors/worker/kinds/checksum.hpp"
+#include "actors/worker/worker.hpp"
+#include "config/node/data_folder.hpp"
+#include "config/node/values.hpp"
+#include "runtime/group_name.hpp"
+#include "runtime/guarded.hpp"
+#include "runtime/os/boot_time.hpp"
+#include "runtime/os/log.hpp"
+#include "runtime/supervise/restart_backoff.hpp"
+#include "storage/consensus/membership.hpp"
+#include "storage/consensus/replica_boot.hpp"
+
+#include <caf/actor_system.hpp>
+#include <caf/scoped_actor.hpp>
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <atomic>
+#include <csignal>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <utility>
+
+namespace coppice {
+
+namespace {
+
+std::string address_list(const std::vector<host_port>& xs) {
+  std::string result;
+  for (auto& x : xs)
+    result += (result.empty() ? "" : ", ") + to_string(x);
+  return result;
+}
+
+/// Returns the row of the whole node in the tree.
+proto::TreePart whole_node(const node_start& x) {
+  proto::TreePart row;
+  row.set_state(proto::TreePart::RUNNING);
+  row.set_restarts(x.restarts);
+  row.set_since_ms(wall_clock_ms());
+  row.set_last_end(x.last_end);
+  return row;
+}
+
+class node final : public node_actors {
+public:
+  node(caf::actor_system& sys, const node_config& config, node_start start,
+       node_code code)
+    : sys_(sys),
+      self_(sys),
+      config_(config),
+      start_(std::move(start)),
+      code_(std::move(code)),
+      tree_(sys, whole_node(start_), config.keeper.stop_timeout,
+            [this](const caf::error&) { give_up(); }) {}
+
+  std::optional<int> start() override {
+    directory_options options;
+    options.node = config_.node.id;
+    options.managers = address_list(config_.worker.managers);
+    options.is_manager = config_.node.roles.manager;
+    options.stop = start_.stop;
+    options.shards = config_.cluster.shards;
+    options.cluster = config_.cluster.name;
+    options.parts = tree_.root();
+    options.troubles = troubles_;
+    directory_ = sys_.spawn(directory, options);
+    tree_.hang("directory", directory_);
+    start_monitor();
+    if (config_.node.roles.manager)
+      if (auto code = start_manager())
+        return code;
+    auto port = publish();
+    if (!port)
+      return node_exit::usage;
+    listening_ = {config_.node.listen.host, *port};
+    start_link();
+    self_->send(monitor_, node_place{card_of(config_, listening_), finder_});
+    if (!start_commands())
+      return node_exit::gave_up;
+    start_services();
+    if (auto code = start_parts())
+      return code;
+    if (config_.node.roles.worker) {
+      start_worker();
+      start_triggers();
+    }
+    start_agent();
+    log::info("node {} (incarnation {}) serves on {}", config_.node.id,
+              start_.incarnation, to_string(listening_));
+    if (start_.ready)
+      start_.ready(*port);
+    return std::nullopt;
+  }
+
+  void stop() override {
+    commands_.successor->has_begun = failure_ == node_exit::regenerate;
+    tree_.close();
+    // First the parts that take client requests, then those that serve them.
+    for (; !parts_.empty(); parts_.pop_back())
+      parts_.back()->stop(failure_ == node_exit::regenerate);
+    tree_.stop({"trigger_host"});
+    // Tell it now, so that the tasks of both workers have the same time to end.
+    if (own_worker_)
+      self_->send_exit(own_worker_, caf::exit_reason::user_shutdown);
+    tree_.stop({"regeneration_agent", "service_host", "worker", "own_worker",
+                "own_directory", "own_manager", "cluster_link", "state_monitor",
+                "service_logs", "worker_link", "directory", "manager",
+                "peer_links"});
+  }
+
+  int failure() const override {
+    return failure_;
+  }
+
+private:
+  /// Ends the process, which the keeper starts again.
+  void give_up() {
+    commands_.successor->has_begun = true;
+    failure_ = node_exit::gave_up;
+    ::kill(::getpid(), SIGTERM);
+  }
+
+  std::optional<int> start_manager() {
+    auto cannot = [&](const error& why) {
+      log::error("node {} cannot open its state: {}", config_.node.id,
+                 to_string(why));
+      return why.code == ec::corrupt_store ? node_exit::usage
+                                           : node_exit::gave_up;
+    };
+    auto member = member_number(config_.data.dir, manager_tag(config_.node.id));
+    if (!member)
+      return cannot(member.error());
+    auto dir = config_.data.dir / groups_folder_name;
+    auto opened = open_groups(dir, config_.storage.map_size_bytes);
+    if (!opened)
+      return cannot(opened.error());
+    manager_options options;
+    options.member = member.value();
+    options.dir = dir;
+    options.map_size_bytes = config_.storage.map_size_bytes;
+    options.groups
+      = group_options_of(config_, member.value(), start_.incarnation);
+    options.groups.observe.probe = net::thread_prober(sys_);
+    options.groups.replicate.troubles = troubles_;
+    if (!config_.cluster.managers.empty())
+      start_peers(member.value(), opened.value().at(cluster_group));
+    group_contacts contacts{directory_, peers_, {}, monitor_};
+    manager_ = sys_.spawn(manager, std::move(options), std::move(contacts),
+                          std::move(opened.value()));
+    tree_.hang("manager", manager_, true);
+    return std::nullopt;
+  }
+
+  void start_peers(uint64_t member, const group_storage& cluster) {
+    peer_links_options options;
+    options.node = config_.node.id;
+    options.cluster = config_.cluster.name;
+    options.member = member;
+    options.incarnation = start_.incarnation;
+    options.blank = cluster.blank();
+    options.founders = founders_of(*cluster.log);
+    options.managers = config_.cluster.managers;
+    options.make_dialler = [this, patience = options.patience] {
+      return net::spawn_middleman(sys_, patience);
+    };
+    peers_ = sys_.spawn(peer_links, std::move(options), directory_);
+    tree_.hang("peer_links", peers_);
+    self_->send(directory_, peers_);
+  }
+
+  std::optional<uint16_t> publish() {
+    auto& where = config_.node.listen;
+    auto port
+      = net::publish(sys_, caf::actor_cast<caf::strong_actor_ptr>(directory_),
+                     sys_.message_types(directory_), where.host, where.port);
+    if (port)
+      return *port;
+    log::error("{}: cannot listen on {}: {}", config_.where("node.listen"),
+               to_string(where), sys_.render(port.error()));
+    return std::nullopt;
+  }
+
+  /// Starts STATE_MONITOR with what an earlier start has saved.
+  void start_monitor() {
+    state_monitor_options options;
+    options.cluster = config_.cluster.name;
+    options.start = {config_.node.id, start_.incarnation};
+    options.limits.limit = config_.keepalive.limit;
+    options.registered = [this] { is_registered_ = true; };
+    options.over = [this] { give_up(); };
+    options.troubles = troubles_;
+    auto reserve
+      = config_.node.roles.manager ? config_.storage.reserve_bytes : 0;
+    options.measure_disk
+      = [dir = config_.data.dir, reserve] { return disk_space(dir, reserve); };
+    options.find_troubles
+      = [this, dir = config_.data.dir, reserve, known = start_.trouble] {
+          auto all = troubles_of(dir, reserve);
+          if (!known.empty())
+            all.push_back(known);
+          if (lacks_own_cluster_)
+            all.emplace_back(
+              "it cannot start triggers by itself; its log says why");
+          return all;
+        };
+    options.stop = start_.stop;
+    options.parts = tree_.root();
+    options.own_cluster = [this] { return own_.with(std::identity{}); };
+    if (config_.node.roles.worker) {
+      options.service_logs = sys_.spawn<caf::detached>(
+        service_logs, config_.data.dir / "services");
+      tree_.hang("service_logs", options.service_logs);
+    }
+    auto dir = config_.data.dir / "view";
+    if (auto opened = cluster_view::open_or_renew(dir)) {
+      auto& x = opened.value();
+      if (x.damage)
+        log::warn("the list of nodes in {} was damaged and is rebuilt: {}",
+                  dir.string(), to_string(*x.damage));
+      options.saved = std::move(x.saved);
+      options.saver = sys_.spawn<caf::detached>(
+        cluster_view_saver, std::shared_ptr<cluster_view>{std::move(x.view)});
+      tree_.hang("view_saver", options.saver);
+    } else {
+      log::warn("cannot save the list of nodes, so this node will know no "
+                "others after a restart: {}",
+                to_string(opened.error()));
+    }
+    // Needs a thread of its own: while it is blocked, this node looks silent.
+    monitor_ = sys_.spawn<caf::detached>(state_monitor, std::move(options));
+    tree_.hang("state_monitor", monitor_);
+    self_->send(directory_, local_state_monitor_actor{monitor_});
+  }
+
+  /// Starts WORKER_LINK, if managers must be found elsewhere.
+  void start_link() {
+    finder_ = caf::actor_cast<manager_finder>(directory_);
+    if (peers_ || config_.worker.managers.empty())
+      return;
+    worker_link_options dial;
+    dial.managers = config_.worker.managers;
+    auto link = sys_.spawn(worker_link, dial,
+                           net::spawn_middleman(sys_, dial.patience));
+    tree_.hang("worker_link", link);
+    self_->send(monitor_, node_listener{link});
+    finder_ = caf::actor_cast<manager_finder>(link);
+  }
+
+  bool start_commands() {
+    if (!config_.node.roles.worker || start_.launcher_fd < 0)
+      return true;
+    auto& managers = config_.worker.managers;
+    auto address = to_string(managers.empty() ? listening_ : managers.front());
+    auto started
+      = commands_.start(sys_, start_.launcher_fd, config_.cluster.name,
+                        {address, config_.task.term_grace});
+    if (!started) {
+      log::error("node {} cannot run commands: {}", config_.node.id,
+                 started.error().message);
+      return false;
+    }
+    tree_.hang("launcher_link", commands_.launcher);
+    tree_.hang("exec_host", commands_.host);
+    return true;
+  }
+
+  /// Starts CLUSTER_LINK and, on a worker, SERVICE_HOST.
+  void start_services() {
+    cluster_link_options ask;
+    // Any manager answers for all of them, so this node's own is as good.
+    ask.finder = config_.node.roles.manager
+                   ? caf::actor_cast<manager_finder>(directory_)
+                   : finder_;
+    cluster_ = sys_.spawn(cluster_link, std::move(ask));
+    tree_.hang("cluster_link", cluster_);
+    if (!config_.node.roles.worker)
+      return;
+    services_ = std::make_shared<local_services>();
+    service_host_options options;
+    options.node = config_.node.id;
+    options.incarnation = start_.incarnation;
+    options.is_registered = registration();
+    options.cluster = caf::actor_cast<api_actor>(cluster_);
+    options.services = services_;
+    options.classes = std::move(code_.services);
+    options.classes.try_emplace("counter",
+                                [] { return std::make_unique<counter>(); });
+    options.launcher = commands_.launcher;
+    options.folder = config_.data.dir / "services";
+    options.output = output_limits_of(config_);
+    options.term_grace = config_.task.term_grace;
+    options.stop_grace
+      = std::min(options.stop_grace, config_.keeper.stop_timeout / 2);
+    options.boot_time = read_boot_time;
+    host_ = sys_.spawn(service_host, std::move(options));
+    tree_.hang("service_host", host_);
+  }
+
+  std::optional<int> start_parts() {
+    node_surroundings here{sys_,
+                           [this](auto& name, auto& x) { tree_.hang(name, x); },
+                           caf::actor_cast<api_actor>(cluster_),
+                           services_,
+                           caf::actor_cast<service_host_actor>(host_),
+                           local_state_monitor_actor{monitor_}};
+    for (auto& make : start_.parts) {
+      auto part = make(here);
+      if (!part) {
+        log::error("{}", part.error().message);
+        return node_exit::usage;
+      }
+      parts_.push_back(std::move(part.value()));
+    }
+    return std::nullopt;
+  }
+
+  void start_worker() {
+    slots_ = std::make_shared<slot_pool>(config_.worker.slots);
+    auto options = executor_options_of(config_, start_.incarnation);
+    options.pool = slots_;
+    options.kinds = kinds("");
+    commands_.equip(options, false);
+    options.finder = finder_;
+    options.is_registered = registration();
+    worker_ = sys_.spawn(worker_node, std::move(options));
+    tree_.hang("worker", worker_, true);
+  }
+
+  /// Returns the kinds of tasks that are C++ functions.
+  /// @param name Keeps task ids apart from those of other clusters.
+  std::vector<task_kind> kinds(const std::string& name) const {
+    auto out = code_.kinds;
+    out.push_back(checksum_kind());
+    auto is_known = [&](auto& x) {
+      return std::any_of(out.begin(), out.end(), [&](auto& y) {
+        return y.info.name() == x.info.name();
+      });
+    };
+    for (auto& part : parts_)
+      for (auto& kind : part->kinds(name))
+        if (!is_known(kind))
+          out.push_back(std::move(kind));
+    return out;
+  }
+
+  /// Starts TRIGGER_HOST, which lets this node start triggers by itself.
+  void start_triggers() {
+    trigger_host_options options;
+    options.node = config_.node.id;
+    options.is_registered = registration();
+    options.cluster = caf::actor_cast<api_actor>(cluster_);
+    auto labels = executor_options_of(config_, start_.incarnation).labels;
+    options.board
+      = std::make_shared<firing_board>(config_.node.id, labels, services_);
+    options.has_begun = has_own_cluster(config_);
+    if (!options.has_begun)
+      commands_.settle_own(false);
+    options.begin = [this, board = options.board] {
+      own_cluster_options own;
+      own.config = config_;
+      own.incarnation = start_.incarnation;
+      own.kinds = kinds(config_.node.id);
+      own.equip = [this](auto& x) { commands_.equip(x, true); };
+      own.board = board;
+      own.cluster = caf::actor_cast<api_actor>(cluster_);
+      own.troubles = troubles_;
+      own.hang = [this](auto& name, auto& x, bool has_parts) {
+        tree_.hang(name, x, has_parts);
+        if (name == "own_worker")
+          own_worker_ = x;
+      };
+      auto started = start_own_cluster(sys_, std::move(own));
+      lacks_own_cluster_ = !started;
+      own_.with([&](api_actor& x) { x = started; });
+      commands_.settle_own(static_cast<bool>(started));
+      return started;
+    };
+    auto host = sys_.spawn<caf::detached>(trigger_host, std::move(options));
+    tree_.hang("trigger_host", host);
+    self_->send(monitor_, caf::actor_cast<node_listener>(host));
+  }
+
+  /// Starts REGENERATION_AGENT.
+  void start_agent() {
+    regeneration_agent_options options;
+    options.start = {config_.node.id, start_.incarnation};
+    options.is_registered = registration();
+    options.cluster = caf::actor_cast<api_actor>(cluster_);
+    options.manager = manager_;
+    options.slots = slots_;
+    options.successor = commands_.successor;
+    if (commands_.launcher)
+      options.next_adopts = start_.next_adopts;
+    auto vitals = std::make_shared<node_vitals>(vital_limits_of(config_.ageing),
+                                                services_);
+    options.trouble = start_.trouble;
+    options.tree = tree_.root();
+    options.measure = [vitals](auto& x) { vitals->measure(x); };
+    options.calm = std::min(options.calm, config_.ageing.resolution / 4);
+    for (auto& part : parts_)
+      if (auto gate = part->gate())
+        options.gate = std::move(gate);
+    options.restart = [this] {
+      failure_ = node_exit::regenerate;
+      ::kill(::getpid(), SIGTERM);
+    };
+    agent_ = sys_.spawn(regeneration_agent, std::move(options));
+    tree_.hang("regeneration_agent", agent_);
+    self_->send(monitor_, caf::actor_cast<node_listener>(agent_));
+    if (manager_)
+      self_->send(monitor_, caf::actor_cast<node_listener>(manager_));
+  }
+
+  registration_check registration() const {
+    return [this] { return is_registered_.load(); };
+  }
+
+  caf::actor_system& sys_;
+  caf::scoped_actor self_;
+  const node_config& config_;
+  node_start start_;
+  node_code code_;
+  node_commands commands_;
+  node_tree tree_;
+  host_port listening_;
+  std::atomic<int> failure_ = 0;
+  /// The cluster has accepted this start of the node.
+  std::atomic<bool> is_registered_ = false;
+  std::atomic<bool> lacks_own_cluster_ = false;
+  std::shared_ptr<node_troubles> troubles_ = std::make_shared<node_troubles>();
+
+  directory_impl directory_;
+  peer_links_actor peers_;
+  manager_actor manager_;
+  manager_finder finder_;
+  node_monitor_actor monitor_;
+  worker_node_actor worker_;
+  /// Set when TRIGGER_HOST starts the node's own cluster.
+  caf::actor own_worker_;
+  guarded<api_actor> own_;
+  cluster_link_impl cluster_;
+  std::shared_ptr<local_services> services_;
+  service_host_impl host_;
+  /// Slots of the worker; null if there is none.
+  std::shared_ptr<slot_pool> slots_;
+  regeneration_agent_actor agent_;
+  std::vector<std::unique_ptr<node_part>> parts_;
+};
+
+} // namespace
+
+std::unique_ptr<node_actors>
+make_node_actors(caf::actor_system& sys, const node_config& config,
+                 node_start start, node_code code) {
+  return std::make_unique<node>(sys, config, std::move(start), std::move(code));
+}
+
+} // namespace coppice

@@ -1,0 +1,23 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/api.pb.h"
+#include "runtime/task/task_id.hpp"
+#include "storage/rows/spec_reader.hpp"
+#include "storage/rows/task_tables.hpp"
+
+// What `read_task` and the lists share.
+
+namespace coppice {
+
+/// Makes a task of its row, without name, spec and attempts.
+proto::Task assemble(const table_view& view, const task_id& id,
+                     const proto::TaskRow& row);
+
+/// Adds the name and command of a task.
+void name_work(const table_view& view, const task_id& id, spec_reader& specs,
+               proto::Task& out);
+
+} // namespace coppice
