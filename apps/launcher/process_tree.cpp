@@ -20,8 +20,6 @@
 
 namespace coppice {
 
-namespace fs = std::filesystem;
-
 namespace {
 
 std::string proc_folder(pid_t pid) {
@@ -38,8 +36,8 @@ std::string read_all(const std::string& file) {
 std::vector<std::string> names_in(const std::string& folder) {
   std::vector<std::string> result;
   std::error_code err;
-  for (fs::directory_iterator i{folder, err}, end; !err && i != end;
-       i.increment(err))
+  for (std::filesystem::directory_iterator i{folder, err}, end;
+       !err && i != end; i.increment(err))
     result.push_back(i->path().filename().string());
   return result;
 }
