@@ -15,7 +15,7 @@ namespace coppice {
 namespace {
 
 /// Deeper than any node: limits what a peer can make us do.
-constexpr int max_depth = 16;
+constexpr int max_tree_depth = 16;
 
 std::string render_wait(const proto::TreePart& x) {
   if (!x.has_answer_us())
@@ -42,7 +42,7 @@ struct tree_renderer {
   /// @param above The path of *x*, with a slash; empty for the node.
   void add_parts(const proto::TreePart& x, const std::string& indent,
                  const std::string& above, int depth) {
-    if (depth == max_depth)
+    if (depth == max_tree_depth)
       return;
     for (auto i = 0; i < x.parts_size(); ++i) {
       auto& part = x.parts(i);
