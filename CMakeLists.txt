@@ -42,6 +42,7 @@ find_package(spdlog REQUIRED)
 # (scripts/check-layers enforces it for includes).
 add_subdirectory(proto)
 add_subdirectory(runtime)
+add_subdirectory(tls)
 add_subdirectory(storage)
 add_subdirectory(planning)
 add_subdirectory(config)

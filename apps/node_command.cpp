@@ -8,6 +8,7 @@
 #include "apps/keeper/listening.hpp"
 #include "apps/launcher/launcher.hpp"
 #include "config/node/data_folder.hpp"
+#include "config/node/node_credential.hpp"
 #include "config/node/options.hpp"
 #include "gateway/gateway.hpp"
 #include "gateway/request_sender.hpp"
@@ -51,6 +52,14 @@ int serve(const node_config& config, const node_environment& environment,
           const node_code& code, std::function<bool()> next_adopts) {
   raise_file_limit();
   node_start start;
+  // Read again by each process: the last one may have renewed the credential.
+  auto security = load_security(config);
+  if (!security)
+    return complain(security.error());
+  // Without its credential, the node must not open its port to everyone.
+  if (auto valid = validate(config); !valid)
+    return complain(valid.error());
+  start.security = std::move(security.value());
   start.next_adopts = std::move(next_adopts);
   start.incarnation = environment.incarnation;
   start.launcher_fd = environment.launcher;
@@ -200,6 +209,8 @@ int run_node_command(const program_call& call, node_code code) {
     return complain(config.error());
   if (auto checked = check_kinds(code, config.value().doubts); !checked)
     return complain(checked.error());
+  if (auto security = load_security(config.value()); !security)
+    return complain(security.error());
   for (auto& doubt : config.value().doubts)
     log::print(log::level::warn, "coppice node: " + doubt);
   auto only_looks = parsed.value().check;

@@ -25,7 +25,7 @@ file(GLOB http_sources CONFIGURE_DEPENDS "http/*.cpp" "api/*.cpp"
 coppice_add_layer(http ${http_sources} "${out}/description.cpp")
 # Otherwise make could run the generator for both targets at once.
 add_dependencies(coppice_http coppice_openapi)
-target_link_libraries(coppice_http PUBLIC coppice::storage)
+target_link_libraries(coppice_http PUBLIC coppice::storage coppice::tls)
 if(COPPICE_SANITIZE STREQUAL "thread")
   # Asio's fences are beside its locks, and ThreadSanitizer does not know them.
   target_compile_definitions(coppice_http PRIVATE BOOST_ASIO_DISABLE_FENCED_BLOCK)

@@ -65,6 +65,17 @@ http::server_limits limits_of(const node_config& config) {
   return x;
 }
 
+http::server_security security_of(const node_config& config,
+                                  const node_security& x) {
+  http::server_security out;
+  if (x.web)
+    out.context = [web = x.web] { return web->get(); };
+  else if (x.keys)
+    out.context = [keys = x.keys] { return keys->get()->for_web; };
+  out.takes_plain = config.http.plain || config.node.insecure;
+  return out;
+}
+
 using shared_book = std::atomic<std::shared_ptr<const api::token_book>>;
 
 class gateway_part : public node_part {
@@ -80,8 +91,7 @@ public:
 
   result<> start(const node_config& config, gateway_sockets sockets,
                  node_surroundings here) {
-    if (auto opened = open_forwarder(config.data.dir / "held", here.services);
-        !opened)
+    if (auto opened = open_forwarder(config.data.dir / "held", here); !opened)
       return opened;
     start_actors(config, here);
     // Without tokens and routes, requests are refused. Clients that connect
@@ -102,6 +112,8 @@ public:
     where.socket = sockets.api;
     where.public_socket = sockets.visitors;
     where.limits = limits_of(config);
+    where.security = security_of(config, here.security);
+    has_https_ = where.security.context != nullptr;
     where.plan = [this, whole = where.limits.body_bytes](auto& head) {
       return plan(head, whole);
     };
@@ -150,9 +162,9 @@ public:
 
 private:
   void say_ports(const node_config& config) const {
-    if (!is_loopback(config.http.listen))
-      log::warn("node {} serves HTTP to other machines without encryption: put "
-                "a TLS proxy in front of {}",
+    if (!is_loopback(config.http.listen) && !has_https_)
+      log::warn("node {} serves HTTP to other machines without encryption: set "
+                "http.certificate, or put a TLS proxy in front of {}",
                 config.node.id, to_string(config.http.listen));
     log::info("node {} serves HTTP on {}", config.node.id,
               to_string({config.http.listen.host, server_->port()}));
@@ -168,7 +180,8 @@ private:
     if (dashboard_files().empty())
       log::info("this program was built without the dashboard");
     else if (port)
-      log::info("node {} serves the dashboard on http://{}/", node_,
+      log::info("node {} serves the dashboard on {}://{}/", node_,
+                has_https_ && !is_loopback(where) ? "https" : "http",
                 to_string({where.host, port.value()}));
     else
       log::warn("node {} has no dashboard: http.dashboard: cannot listen on {}:"
@@ -178,7 +191,7 @@ private:
 
   /// Requests on disk are a promise: without them, the gateway does not start.
   result<> open_forwarder(const std::filesystem::path& dir,
-                          std::shared_ptr<const local_services> local) {
+                          const node_surroundings& here) {
     auto opened = lmdb_held_store::open(dir);
     if (!opened)
       return error{opened.error().code,
@@ -194,7 +207,8 @@ private:
     forward::forwarder_options options;
     options.store = std::move(x.store);
     options.found = std::move(x.found);
-    options.local = std::move(local);
+    options.local = here.services;
+    options.keys = here.security.keys;
     forwarder_ = std::make_shared<forward::forwarder>(std::move(options));
     return ok();
   }
@@ -297,6 +311,7 @@ private:
       return to->respond(refuse_visitor());
     http::request who{
       {}, {}, {}, {}, x.from_loopback, x.peer, x.at_second_port};
+    who.is_https = x.is_https;
     auto routed = api::route_request(std::move(x), known.get(), now_ms());
     if (auto* refused = std::get_if<http::response>(&routed)) {
       // A refused request was not moved from.
@@ -398,6 +413,7 @@ private:
 
   caf::scoped_actor self_;
   std::string node_;
+  bool has_https_ = false;
   /// Used on the thread of the server only.
   api::metrics_book metrics_;
   std::shared_ptr<forward::forwarder> forwarder_;

@@ -5,6 +5,7 @@
 
 #include "actors/replies.hpp"
 #include "gateway/api/handlers.hpp"
+#include "runtime/access/client_rights.hpp"
 #include "runtime/proto_json.hpp"
 
 #include <caf/actor_cast.hpp>
@@ -135,7 +136,7 @@ void news_desk_state::put_look() {
   if (all->refusals().empty()) {
     proto::ServicesReply services;
     for (auto& x : found.services)
-      *services.add_services() = api::without_secrets(x);
+      *services.add_services() = without_secrets(x);
     board.put("services", to_json(services));
     board.put("regenerations", to_json(found.regenerations));
     board.put("counts", to_json(found.counts));

@@ -148,6 +148,7 @@ private:
       return;
     forward::forwarder_options options;
     options.local = here_.services;
+    options.keys = here_.security.keys;
     options.clients_reconnect = false;
     forwarder_ = std::make_shared<forward::forwarder>(std::move(options));
     request_forwarder_options follow;

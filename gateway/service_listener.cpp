@@ -62,6 +62,9 @@ public:
     how.limits = limits_for_gateways();
     how.plan = forward::service_desk::plan;
     how.beside = desk;
+    if (auto keys = here.security.keys)
+      how.security = {[keys] { return keys->get()->for_cluster; }, keys,
+                      keys->takes_plain()};
     auto server = http::server::start(std::move(how), [desk](auto x, auto to) {
       desk->serve(std::move(x), std::move(to));
     });
@@ -76,8 +79,7 @@ public:
     auto own_machine_only = config.serves_own_machine_only();
     if (own_machine_only)
       log::warn("{}: services of node {} can only be reached from its own "
-                "machine; set an address that the other machines reach, and "
-                "node.insecure = yes if you trust everyone on that network",
+                "machine; set an address that the other machines reach",
                 config.where("worker.service_listen"), config.node.id);
     caf::anon_send(here.service_host,
                    listener_address{reachable(where), own_machine_only});

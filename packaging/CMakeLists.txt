@@ -29,7 +29,7 @@ install(FILES "${PROJECT_SOURCE_DIR}/LICENSE" DESTINATION share/doc/coppice RENA
 # -- the SDK ----------------------------------------------------------------------
 
 # One archive of all that is ours, and of what Debian has as an archive only.
-set(parts proto runtime storage planning config actors dashboard http gateway apps sdk)
+set(parts proto runtime tls storage planning config actors dashboard http gateway apps sdk)
 set(script "CREATE libcoppice.a\n")
 foreach(part IN LISTS parts)
   string(APPEND script "ADDLIB $<TARGET_FILE:coppice_${part}>\n")

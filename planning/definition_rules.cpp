@@ -7,6 +7,7 @@
 #include "runtime/flow/flow_plan.hpp"
 #include "runtime/flow/flow_start.hpp"
 #include "runtime/flow/flow_values.hpp"
+#include "runtime/spec/secret_names.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spelling.hpp"
 #include "runtime/trigger/event_data.hpp"
@@ -330,6 +331,11 @@ error no_such_definition(const table_view& view, const std::string& name,
 }
 
 uint32_t format_of(const proto::DefinitionCommand& x) {
+  auto needs_secrets = [](auto& y) { return has_secrets(y); };
+  if (std::ranges::any_of(x.put(), needs_secrets)
+      || std::ranges::any_of(x.put_triggers(), needs_secrets,
+                             &proto::Trigger::task))
+    return trust_format;
   if (std::ranges::any_of(x.put(), is_alert, &proto::Flow::trigger)
       || std::ranges::any_of(x.put_triggers(), is_alert,
                              &proto::Trigger::schedule))

@@ -62,7 +62,7 @@ if(COPPICE_SANITIZE STREQUAL "thread")
 endif()
 
 coppice_add_tests(runtime_tests LABEL unit TIMEOUT 600
-  FOLDERS runtime config LIBRARIES coppice::config)
+  FOLDERS runtime tls config LIBRARIES coppice::config)
 coppice_add_tests(storage_tests LABEL unit TIMEOUT 600
   FOLDERS storage planning LIBRARIES coppice::planning coppice::config)
 coppice_add_tests(http_tests LABEL unit TIMEOUT 600

@@ -10,6 +10,7 @@
 #include "runtime/health/node_troubles.hpp"
 #include "runtime/request/scatter.hpp"
 #include "runtime/task/product_route.hpp"
+#include "tls/keyring.hpp"
 
 #include <caf/actor_addr.hpp>
 #include <caf/response_promise.hpp>
@@ -55,6 +56,12 @@ struct directory_options {
   /// Known problems of this node.
   std::shared_ptr<const node_troubles> troubles
     = std::make_shared<const node_troubles>();
+  /// Null without TLS.
+  std::shared_ptr<const tls::keyring> keys{};
+  /// TRUST_KEEPER; invalid without TLS.
+  api_actor trust_keeper{};
+  /// `tls.validity`.
+  std::chrono::milliseconds validity{0};
 };
 
 /// The state of the DIRECTORY: handles of the actors that answer, here and on
@@ -179,6 +186,18 @@ struct directory_state {
 
   void bind(const lead_info& to, const proto::BindRequest& x,
             const reply_handler& f);
+
+  // -- parts: credentials (directory_trust.cpp) -------------------------------
+
+  void invite(proto::Request& x, const reply_handler& f);
+
+  /// Answers a request for the credentials, or for a change of the trust.
+  void answer_trust(const lead_info& to, const proto::Request& x,
+                    const reply_handler& f);
+
+  proto::Reply renew(const proto::RenewRequest& x) const;
+
+  proto::Reply check_in(const lead_info& to, const proto::CheckInRequest& x);
 
   // -- parts: retries (directory_retries.cpp) ---------------------------------
 

@@ -54,6 +54,8 @@ void directory_state::route(proto::Request& x, const reply_handler& f) {
   }
   switch (rule_of(x.kind_case()).scope) {
     case request_scope::here: {
+      if (x.has_invite() && options.is_manager)
+        return invite(x, f);
       auto reply = options.is_manager ? shards() : not_leader(cluster_group);
       return f(reply);
     }

@@ -3,6 +3,7 @@
 
 #include "actors/links/guarded_scribe.hpp"
 
+#include <algorithm>
 #include <atomic>
 #include <utility>
 
@@ -20,14 +21,43 @@ caf::io::connection_handle next_handle() {
   return caf::io::connection_handle::from_int(++last);
 }
 
+link_policy::rw_state state_after(tls::progress x) {
+  return x == tls::progress::closed || x == tls::progress::failed
+           ? link_policy::rw_state::failure
+           : link_policy::rw_state::success;
+}
+
 } // namespace
 
+link_policy::rw_state link_policy::read_some(size_t& count, native_socket fd,
+                                             void* to, size_t size) {
+  return tls_.is_secure() ? state_after(tls_.read(to, size, count))
+                          : plain_.read_some(count, fd, to, size);
+}
+
+link_policy::rw_state link_policy::write_some(size_t& count, native_socket fd,
+                                              const void* from, size_t size) {
+  if (!tls_.is_secure())
+    return plain_.write_some(count, fd, from, size);
+  // Each call writes one record. After so many, other connections have a turn.
+  constexpr size_t most_at_once = 256 << 10;
+  auto state = tls::progress::done;
+  size_t n = 0;
+  for (count = 0;
+       count < std::min(size, most_at_once) && state == tls::progress::done;
+       count += n)
+    state = tls_.write(static_cast<const char*>(from) + count, size - count, n);
+  return state_after(state);
+}
+
 guarded_scribe::guarded_scribe(caf::io::network::default_multiplexer& mx,
-                               caf::io::network::native_socket fd,
-                               frame_guard::side side)
+                               tls::link line,
+                               std::optional<frame_guard::side> side,
+                               std::function<void()> on_tls_wanted)
   : caf::io::scribe(next_handle()),
-    stream_(mx, fd),
-    guard_(side) {
+    stream_(mx, line.socket.release(), std::move(line.io)),
+    guard_(side),
+    on_tls_wanted_(std::move(on_tls_wanted)) {
   // nop
 }
 
@@ -78,7 +108,11 @@ void guarded_scribe::remove_from_loop() {
 
 bool guarded_scribe::consume(caf::execution_unit* ctx, const void* data,
                              size_t size) {
-  if (!guard_.admit(static_cast<const char*>(data), size))
+  auto* bytes = static_cast<const char*>(data);
+  if (auto tell = std::exchange(on_tls_wanted_, nullptr);
+      tell && *bytes == tls::alert_byte)
+    tell();
+  if (guard_ && !guard_->admit(bytes, size))
     rd_buf().front() = no_operation;
   return scribe::consume(ctx, data, size);
 }

@@ -5,6 +5,7 @@
 
 #include "actors/links/frame_guard.hpp"
 #include "actors/links/read_ahead.hpp"
+#include "tls/session.hpp"
 
 #include <caf/io/network/default_multiplexer.hpp>
 #include <caf/io/network/stream_impl.hpp>
@@ -13,10 +14,34 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
 namespace coppice::net {
+
+/// Reads and writes for CAF, with TLS or without.
+class link_policy {
+public:
+  using native_socket = caf::io::network::native_socket;
+  using rw_state = caf::io::network::rw_state;
+
+  explicit link_policy(tls::session x) : tls_(std::move(x)) {}
+
+  rw_state read_some(size_t& count, native_socket fd, void* to, size_t size);
+
+  rw_state write_some(size_t& count, native_socket fd, const void* from,
+                      size_t size);
+
+  bool must_read_more(native_socket fd, size_t size) const {
+    return plain_.must_read_more(fd, size) || tls_.has_input();
+  }
+
+private:
+  read_ahead plain_;
+  tls::session tls_;
+};
 
 /// A connection whose input is checked before CAF acts on it.
 ///
@@ -27,8 +52,11 @@ namespace coppice::net {
 /// when it ends. Guarded connections therefore have unique names.
 class guarded_scribe : public caf::io::scribe {
 public:
-  guarded_scribe(caf::io::network::default_multiplexer& mx,
-                 caf::io::network::native_socket fd, frame_guard::side side);
+  /// @param side Absent if it does not speak BASP.
+  /// @param on_tls_wanted Called if the other end asks for TLS; may be null.
+  guarded_scribe(caf::io::network::default_multiplexer& mx, tls::link line,
+                 std::optional<frame_guard::side> side,
+                 std::function<void()> on_tls_wanted = nullptr);
 
   void configure_read(caf::io::receive_policy::config x) override;
 
@@ -54,8 +82,10 @@ public:
                size_t size) override;
 
 private:
-  caf::io::network::stream_impl<read_ahead> stream_;
-  frame_guard guard_;
+  caf::io::network::stream_impl<link_policy> stream_;
+  std::optional<frame_guard> guard_;
+  /// Null after the first input.
+  std::function<void()> on_tls_wanted_;
   bool launched_ = false;
 };
 

@@ -6,6 +6,7 @@
 #include "actors/links/guarded_scribe.hpp"
 #include "actors/links/tcp_dial.hpp"
 #include "actors/messages.hpp"
+#include "tls/dial.hpp"
 
 #include <caf/actor_cast.hpp>
 #include <caf/io/basp_broker.hpp>
@@ -15,7 +16,9 @@
 #include <caf/io/network/doorman_impl.hpp>
 #include <caf/make_counted.hpp>
 #include <caf/scoped_actor.hpp>
+#include <caf/send.hpp>
 
+#include <algorithm>
 #include <random>
 #include <string>
 #include <utility>
@@ -51,6 +54,13 @@ constexpr size_t max_throughput = 300;
 
 using caf::io::network::default_multiplexer;
 
+/// Minimum time for a handshake, however short the time for dialling is.
+constexpr std::chrono::milliseconds least_handshake{1'000};
+
+tls::link plain_link(int fd) {
+  return {unique_fd{fd}, tls::session{fd}};
+}
+
 /// A port whose connections are guarded.
 class guarded_doorman : public caf::io::network::doorman_impl {
 public:
@@ -59,7 +69,7 @@ public:
   bool new_connection() override {
     auto& mx = acceptor_.backend();
     auto connection = caf::make_counted<guarded_scribe>(
-      mx, acceptor_.accepted_socket(), frame_guard::side::accepted);
+      mx, plain_link(acceptor_.accepted_socket()), frame_guard::side::accepted);
     auto hdl = connection->hdl();
     parent()->add_scribe(std::move(connection));
     return doorman::new_connection(&mx, hdl);
@@ -69,9 +79,10 @@ public:
 class middleman : public caf::io::middleman_actor_impl {
 public:
   middleman(caf::actor_config& cfg, caf::actor broker,
-            std::chrono::milliseconds deadline)
+            std::chrono::milliseconds deadline, dial_security security)
     : middleman_actor_impl(cfg, std::move(broker)),
-      deadline_(deadline) {}
+      deadline_(deadline),
+      security_(std::move(security)) {}
 
   const char* name() const override {
     return "middleman";
@@ -80,12 +91,27 @@ public:
 protected:
   caf::expected<caf::io::scribe_ptr> connect(const std::string& host,
                                              uint16_t port) override {
-    auto fd = tcp_dial(host, port, deadline_);
-    if (!fd)
+    auto complain = [tell = security_.complain,
+                     address = host + ':' + std::to_string(port)](auto why) {
+      if (tell)
+        tell(address, why);
+    };
+    auto& keys = security_.keys;
+    auto line = dial(host, port, keys != nullptr);
+    if (!line && line.error().code == ec::conflict && keys->takes_plain())
+      line = dial(host, port, false);
+    if (!line) {
+      if (line.error().code != ec::unreachable)
+        complain(line.error().message);
       return caf::make_error(caf::sec::cannot_connect_to_node,
-                             fd.error().message);
+                             line.error().message);
+    }
     return caf::io::scribe_ptr{caf::make_counted<guarded_scribe>(
-      multiplexer(), fd.value(), frame_guard::side::dialled)};
+      multiplexer(), std::move(line.value()), frame_guard::side::dialled,
+      [complain] {
+        complain("it accepts only TLS, and there is no credential here; ask "
+                 "for an invitation ('coppice tls invite')");
+      })};
   }
 
   caf::expected<caf::io::doorman_ptr> open(uint16_t port, const char* address,
@@ -98,12 +124,34 @@ protected:
   }
 
 private:
+  /// @returns The errors of `tls::session::failure`.
+  result<tls::link> dial(const std::string& host, uint16_t port,
+                         bool with_tls) const {
+    auto fd = tcp_dial(host, port, deadline_);
+    if (!fd)
+      return fd.error();
+    auto line = plain_link(fd.value());
+    if (!with_tls)
+      return line;
+    auto& keys = *security_.keys;
+    line.io = {keys.get()->for_cluster, fd.value(), tls::node_protocol};
+    auto end
+      = tls::deadline::clock::now() + std::max(deadline_, least_handshake);
+    if (auto greeted = tls::greet(line.io, end); !greeted)
+      return greeted.error();
+    if (auto admitted = keys.admit(line.io, tls::node_protocol); !admitted)
+      return admitted.error();
+    line.io.read_ahead();
+    return line;
+  }
+
   /// CAF has no other one, except in its own tests.
   default_multiplexer& multiplexer() {
     return static_cast<default_multiplexer&>(system().middleman().backend());
   }
 
   std::chrono::milliseconds deadline_;
+  dial_security security_;
 };
 
 } // namespace
@@ -116,11 +164,12 @@ void configure(caf::actor_system_config& cfg, liveness x) {
 }
 
 caf::io::middleman_actor spawn_middleman(caf::actor_system& sys,
-                                         std::chrono::milliseconds deadline) {
+                                         std::chrono::milliseconds deadline,
+                                         dial_security security) {
   auto broker
     = sys.middleman().named_broker<caf::io::basp_broker>(caf::atom("BASP"));
-  auto hdl
-    = sys.spawn<middleman, caf::detached + caf::hidden>(broker, deadline);
+  auto hdl = sys.spawn<middleman, caf::detached + caf::hidden>(
+    broker, deadline, std::move(security));
   return caf::actor_cast<caf::io::middleman_actor>(hdl);
 }
 
@@ -139,6 +188,18 @@ caf::expected<uint16_t> publish(caf::actor_system& sys,
              [&](caf::error& err) { result = std::move(err); });
   self->send_exit(opener, caf::exit_reason::kill);
   return result;
+}
+
+void adopt(caf::actor_system& sys, tls::link line, uint16_t port,
+           const caf::strong_actor_ptr& whom,
+           const std::set<std::string>& interface) {
+  auto& io = sys.middleman();
+  caf::io::scribe_ptr connection = caf::make_counted<guarded_scribe>(
+    static_cast<default_multiplexer&>(io.backend()), std::move(line),
+    frame_guard::side::accepted);
+  caf::anon_send(io.named_broker<caf::io::basp_broker>(caf::atom("BASP")),
+                 caf::publish_atom::value, std::move(connection), port, whom,
+                 interface);
 }
 
 } // namespace coppice::net

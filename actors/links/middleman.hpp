@@ -3,12 +3,15 @@
 
 #pragma once
 
+#include "tls/keyring.hpp"
+
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>
 #include <caf/io/middleman_actor.hpp>
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <set>
 #include <string>
 
@@ -26,6 +29,15 @@ struct liveness {
 /// version, and a limit that keeps one connection from starving the others.
 void configure(caf::actor_system_config& cfg, liveness x);
 
+/// Whether and how a middleman uses TLS.
+struct dial_security {
+  /// Null for none.
+  tls::keyring_ptr keys{};
+  /// Told of mistakes with TLS, on any thread; may be null.
+  std::function<void(const std::string& address, const std::string& why)>
+    complain{};
+};
+
 /// Starts a middleman that gives up dialling after *deadline*. Its connections
 /// survive garbage and are not mistaken for each other.
 ///
@@ -36,7 +48,8 @@ void configure(caf::actor_system_config& cfg, liveness x);
 /// `caf::exit_reason::kill` before the actor system ends.
 /// @pre The module `caf::io::middleman` is loaded.
 caf::io::middleman_actor spawn_middleman(caf::actor_system& sys,
-                                         std::chrono::milliseconds deadline);
+                                         std::chrono::milliseconds deadline,
+                                         dial_security security = {});
 
 /// Publishes *whom* at a port, like `caf::io::middleman::publish`, but with
 /// connections like those of `spawn_middleman`.
@@ -45,5 +58,11 @@ caf::expected<uint16_t> publish(caf::actor_system& sys,
                                 caf::strong_actor_ptr whom,
                                 std::set<std::string> interface,
                                 const std::string& host, uint16_t port);
+
+/// Hands a connection that another listener has accepted to CAF, as if it had
+/// come to a port of `publish`. Any thread.
+void adopt(caf::actor_system& sys, tls::link line, uint16_t port,
+           const caf::strong_actor_ptr& whom,
+           const std::set<std::string>& interface);
 
 } // namespace coppice::net

@@ -8,6 +8,7 @@
 #include "actors/node/node_code.hpp"
 #include "actors/services/service_host.hpp"
 #include "config/node/node_config.hpp"
+#include "config/node/node_credential.hpp"
 #include "runtime/error.hpp"
 #include "runtime/service/local_services.hpp"
 
@@ -61,6 +62,7 @@ struct node_surroundings {
   service_host_actor service_host{};
   /// Knows which nodes are healthy.
   local_state_monitor_actor monitor{};
+  node_security security{};
 };
 
 /// Starts a part.
@@ -72,6 +74,7 @@ using node_part_maker
 struct node_start {
   /// Number of this start; higher than all before.
   uint64_t incarnation = 0;
+  node_security security{};
   /// Socket to the launcher, which starts commands for this process. If there
   /// is none (-1), the kind `exec` is not offered.
   int launcher_fd = -1;

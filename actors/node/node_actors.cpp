@@ -7,11 +7,11 @@
 #include "actors/group/manager.hpp"
 #include "actors/health/state_monitor.hpp"
 #include "actors/links/cluster_link.hpp"
-#include "actors/links/middleman.hpp"
 #include "actors/links/node_prober.hpp"
 #include "actors/links/peer_links.hpp"
 #include "actors/links/worker_link.hpp"
 #include "actors/node/node_commands.hpp"
+#include "actors/node/node_port.hpp"
 #include "actors/node/node_settings.hpp"
 #include "actors/node/node_tree.hpp"
 #include "actors/node/node_vitals.hpp"
@@ -75,6 +75,7 @@ public:
       config_(config),
       start_(std::move(start)),
       code_(std::move(code)),
+      port_(sys, config, start_.security),
       tree_(sys, whole_node(start_), config.keeper.stop_timeout,
             [this](const caf::error&) { give_up(); }) {}
 
@@ -88,21 +89,30 @@ public:
     options.cluster = config_.cluster.name;
     options.parts = tree_.root();
     options.troubles = troubles_;
+    options.keys = start_.security.keys;
+    options.validity = config_.tls.validity;
+    options.trust_keeper = port_.start_keeper();
+    if (options.trust_keeper)
+      tree_.hang("trust_keeper", options.trust_keeper);
     directory_ = sys_.spawn(directory, options);
     tree_.hang("directory", directory_);
     start_monitor();
     if (config_.node.roles.manager)
       if (auto code = start_manager())
         return code;
-    auto port = publish();
+    auto port = port_.listen(directory_);
     if (!port)
-      return node_exit::usage;
-    listening_ = {config_.node.listen.host, *port};
+      return cannot_listen(port.error());
+    host_port listening{config_.node.listen.host, port.value()};
     start_link();
-    self_->send(monitor_, node_place{card_of(config_, listening_), finder_});
+    auto card = card_of(config_, listening, start_.security);
+    self_->send(monitor_, node_place{card, finder_});
     if (!start_commands())
       return node_exit::gave_up;
     start_services();
+    auto cluster = caf::actor_cast<api_actor>(cluster_);
+    if (auto serves = port_.serve({cluster, card.address()}); !serves)
+      return cannot_listen(serves.error());
     if (auto code = start_parts())
       return code;
     if (config_.node.roles.worker) {
@@ -111,9 +121,9 @@ public:
     }
     start_agent();
     log::info("node {} (incarnation {}) serves on {}", config_.node.id,
-              start_.incarnation, to_string(listening_));
+              start_.incarnation, to_string(listening));
     if (start_.ready)
-      start_.ready(*port);
+      start_.ready(listening.port);
     return std::nullopt;
   }
 
@@ -128,9 +138,9 @@ public:
     if (own_worker_)
       self_->send_exit(own_worker_, caf::exit_reason::user_shutdown);
     tree_.stop({"regeneration_agent", "service_host", "worker", "own_worker",
-                "own_directory", "own_manager", "cluster_link", "state_monitor",
-                "service_logs", "worker_link", "directory", "manager",
-                "peer_links"});
+                "own_directory", "own_manager", "trust_keeper", "cluster_link",
+                "state_monitor", "service_logs", "worker_link", "directory",
+                "manager", "peer_links"});
   }
 
   int failure() const override {
@@ -186,23 +196,17 @@ private:
     options.founders = founders_of(*cluster.log);
     options.managers = config_.cluster.managers;
     options.make_dialler = [this, patience = options.patience] {
-      return net::spawn_middleman(sys_, patience);
+      return port_.make_dialler(patience);
     };
     peers_ = sys_.spawn(peer_links, std::move(options), directory_);
     tree_.hang("peer_links", peers_);
     self_->send(directory_, peers_);
   }
 
-  std::optional<uint16_t> publish() {
-    auto& where = config_.node.listen;
-    auto port
-      = net::publish(sys_, caf::actor_cast<caf::strong_actor_ptr>(directory_),
-                     sys_.message_types(directory_), where.host, where.port);
-    if (port)
-      return *port;
+  int cannot_listen(const error& why) const {
     log::error("{}: cannot listen on {}: {}", config_.where("node.listen"),
-               to_string(where), sys_.render(port.error()));
-    return std::nullopt;
+               to_string(config_.node.listen), why.message);
+    return node_exit::usage;
   }
 
   /// Starts STATE_MONITOR with what an earlier start has saved.
@@ -226,6 +230,7 @@ private:
           if (lacks_own_cluster_)
             all.emplace_back(
               "it cannot start triggers by itself; its log says why");
+          add_troubles(config_, start_.security, all);
           return all;
         };
     options.stop = start_.stop;
@@ -233,7 +238,7 @@ private:
     options.own_cluster = [this] { return own_.with(std::identity{}); };
     if (config_.node.roles.worker) {
       options.service_logs = sys_.spawn<caf::detached>(
-        service_logs, config_.data.dir / "services");
+        service_logs, config_.data.dir / "services", rights().secrets);
       tree_.hang("service_logs", options.service_logs);
     }
     auto dir = config_.data.dir / "view";
@@ -264,8 +269,8 @@ private:
       return;
     worker_link_options dial;
     dial.managers = config_.worker.managers;
-    auto link = sys_.spawn(worker_link, dial,
-                           net::spawn_middleman(sys_, dial.patience));
+    auto link
+      = sys_.spawn(worker_link, dial, port_.make_dialler(dial.patience));
     tree_.hang("worker_link", link);
     self_->send(monitor_, node_listener{link});
     finder_ = caf::actor_cast<manager_finder>(link);
@@ -274,11 +279,9 @@ private:
   bool start_commands() {
     if (!config_.node.roles.worker || start_.launcher_fd < 0)
       return true;
-    auto& managers = config_.worker.managers;
-    auto address = to_string(managers.empty() ? listening_ : managers.front());
-    auto started
-      = commands_.start(sys_, start_.launcher_fd, config_.cluster.name,
-                        {address, config_.task.term_grace});
+    auto started = commands_.start(
+      sys_, start_.launcher_fd, config_.cluster.name,
+      {port_.address_for_commands(), config_.task.term_grace, rights()});
     if (!started) {
       log::error("node {} cannot run commands: {}", config_.node.id,
                  started.error().message);
@@ -313,6 +316,7 @@ private:
     options.launcher = commands_.launcher;
     options.folder = config_.data.dir / "services";
     options.output = output_limits_of(config_);
+    options.rights = rights();
     options.term_grace = config_.task.term_grace;
     options.stop_grace
       = std::min(options.stop_grace, config_.keeper.stop_timeout / 2);
@@ -327,7 +331,8 @@ private:
                            caf::actor_cast<api_actor>(cluster_),
                            services_,
                            caf::actor_cast<service_host_actor>(host_),
-                           local_state_monitor_actor{monitor_}};
+                           local_state_monitor_actor{monitor_},
+                           start_.security};
     for (auto& make : start_.parts) {
       auto part = make(here);
       if (!part) {
@@ -344,7 +349,7 @@ private:
     auto options = executor_options_of(config_, start_.incarnation);
     options.pool = slots_;
     options.kinds = kinds("");
-    commands_.equip(options, false);
+    equip(options, false);
     options.finder = finder_;
     options.is_registered = registration();
     worker_ = sys_.spawn(worker_node, std::move(options));
@@ -385,7 +390,7 @@ private:
       own.config = config_;
       own.incarnation = start_.incarnation;
       own.kinds = kinds(config_.node.id);
-      own.equip = [this](auto& x) { commands_.equip(x, true); };
+      own.equip = [this](auto& x) { equip(x, true); };
       own.board = board;
       own.cluster = caf::actor_cast<api_actor>(cluster_);
       own.troubles = troubles_;
@@ -436,6 +441,15 @@ private:
       self_->send(monitor_, caf::actor_cast<node_listener>(manager_));
   }
 
+  void equip(executor_options& x, bool is_own) const {
+    commands_.equip(x, is_own);
+    set_rights(config_, rights(), is_own, x);
+  }
+
+  const command_rights& rights() const {
+    return start_.security.commands;
+  }
+
   registration_check registration() const {
     return [this] { return is_registered_.load(); };
   }
@@ -445,9 +459,9 @@ private:
   const node_config& config_;
   node_start start_;
   node_code code_;
+  node_port port_;
   node_commands commands_;
   node_tree tree_;
-  host_port listening_;
   std::atomic<int> failure_ = 0;
   /// The cluster has accepted this start of the node.
   std::atomic<bool> is_registered_ = false;

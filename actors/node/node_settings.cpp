@@ -27,6 +27,14 @@ std::vector<std::string> label_list(const node_config& x) {
   return result;
 }
 
+std::vector<std::string> secret_labels(const command_rights& x) {
+  std::vector<std::string> result;
+  if (x.secrets)
+    for (auto& name : x.secrets->names())
+      result.push_back(std::string{secret_label_prefix} + name);
+  return result;
+}
+
 state_replicator_options replication(const node_config& x, uint64_t member,
                                      uint64_t incarnation) {
   state_replicator_options options;
@@ -113,6 +121,15 @@ executor_options executor_options_of(const node_config& x,
   return options;
 }
 
+void set_rights(const node_config& x, const command_rights& rights, bool is_own,
+                executor_options& out) {
+  out.secrets = rights.secrets;
+  for (auto& label : secret_labels(rights))
+    out.labels.push_back(label);
+  if (rights.user)
+    out.work_dir = x.work_folder() / (is_own ? "own-" : "");
+}
+
 output_limits output_limits_of(const node_config& x) {
   output_limits out;
   out.most_bytes = x.worker.output_max_bytes;
@@ -120,7 +137,8 @@ output_limits output_limits_of(const node_config& x) {
   return out;
 }
 
-proto::NodeCard card_of(const node_config& x, host_port listening) {
+proto::NodeCard card_of(const node_config& x, host_port listening,
+                        const node_security& security) {
   char host[256] = {};
   ::gethostname(host, sizeof(host) - 1);
   if (listening.host == "0.0.0.0" || listening.host == "::")
@@ -132,9 +150,13 @@ proto::NodeCard card_of(const node_config& x, host_port listening) {
   if (x.node.roles.worker) {
     for (auto& label : label_list(x))
       card.add_labels(label);
+    for (auto& label : secret_labels(security.commands))
+      card.add_labels(label);
     card.set_slots(x.worker.slots);
     card.set_adopts(true);
   }
+  if (security.keys)
+    card.set_tls(x.node.insecure ? proto::TLS_OR_PLAIN : proto::ONLY_TLS);
   card.set_host(host);
   card.set_pid(static_cast<uint64_t>(::getpid()));
   card.set_memory_bytes(memory_room(control_groups()).limit);

@@ -6,6 +6,7 @@
 #include "actors/group/group.hpp"
 #include "actors/worker/executor_options.hpp"
 #include "config/node/node_config.hpp"
+#include "config/node/node_credential.hpp"
 #include "proto/api.pb.h"
 
 #include <cstdint>
@@ -30,6 +31,12 @@ output_limits output_limits_of(const node_config& x);
 /// Returns how the node of this process introduces itself to others.
 /// @param listening Address that it listens on. If the host means all
 ///                  addresses, others are told the name of the machine.
-proto::NodeCard card_of(const node_config& x, host_port listening);
+proto::NodeCard card_of(const node_config& x, host_port listening,
+                        const node_security& security);
+
+/// Adds what `worker.secrets` and `worker.user` mean for a worker.
+/// @param is_own Whether it is that of the node's own cluster.
+void set_rights(const node_config& x, const command_rights& rights, bool is_own,
+                executor_options& out);
 
 } // namespace coppice

@@ -62,10 +62,13 @@ void process_run_state::init(process_run_options xs) {
     if (port == 0)
       return finish(proto::SERVICE_FAILED, "no port of 127.0.0.1 is free");
   }
+  auto command = start_command_of(options.start, port);
+  auto& wanted = options.start.spec.secrets();
+  if (auto added = add_rights(options.rights, wanted, command); !added)
+    return finish(proto::SERVICE_FAILED, added.error().message);
   restored = !options.keeper;
   await_health();
   id = next_launch_id();
-  auto command = start_command_of(options.start, port);
   command.set_id(id);
   command.set_log_file(log_file.string());
   // They do not linger: the next instance waits for them.
@@ -122,7 +125,8 @@ void process_run_state::on_exited(const proto::CommandExited& x) {
   if (x.stopped())
     return finish(proto::SERVICE_STOPPED, "its node is being stopped");
   auto why = trouble.empty() ? describe(x) : trouble;
-  auto output = last_words.empty() ? end_of_service_log(log_file, log_begins)
+  auto output = last_words.empty() ? end_of_service_log(log_file, log_begins,
+                                                        options.rights.secrets)
                                    : last_words;
   finish(proto::SERVICE_FAILED,
          why + "; its output is in " + log_file.string() + " of its node"
@@ -231,7 +235,7 @@ void process_run_state::await_start(const std::string& unwell) {
             + format_duration(start_timeout_of(options.start.spec))
             + "): " + unwell;
   // What it writes from now on is about being stopped.
-  last_words = end_of_service_log(log_file, log_begins);
+  last_words = end_of_service_log(log_file, log_begins, options.rights.secrets);
   leaving = true;
   options.here.services->erase(options.start.who, options.start.epoch);
   stop(options.term_grace);

@@ -7,6 +7,7 @@
 #include "actors/services/instance.hpp"
 #include "actors/services/state_keeper.hpp"
 #include "actors/worker/launcher_link.hpp"
+#include "runtime/os/command_rights.hpp"
 #include "runtime/os/output_guard.hpp"
 
 #include <caf/atom.hpp>
@@ -41,6 +42,7 @@ struct process_run_options {
   std::filesystem::path folder;
   /// How much output is kept.
   output_limits output;
+  command_rights rights;
   /// Time between SIGTERM and SIGKILL.
   std::chrono::milliseconds term_grace{10'000};
   /// Interval between checks of its health, and of its requests once it leaves.

@@ -200,6 +200,7 @@ instance_actor service_host_state::spawn(instance_start x) {
       how.keeper = spawn_keeper(how.start);
     how.folder = options.folder;
     how.output = options.output;
+    how.rights = options.rights;
     how.term_grace = options.term_grace;
     how.save_patience = options.save_patience;
     return caf::actor_cast<instance_actor>(

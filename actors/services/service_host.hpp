@@ -9,6 +9,7 @@
 #include "actors/services/state_keeper.hpp"
 #include "actors/worker/launcher_link.hpp"
 #include "config/node/node_config.hpp"
+#include "runtime/os/command_rights.hpp"
 #include "runtime/os/output_guard.hpp"
 #include "runtime/service/host_plan.hpp"
 
@@ -69,6 +70,7 @@ struct service_host_options {
   std::filesystem::path folder;
   /// How much output is kept per instance.
   output_limits output;
+  command_rights rights;
   std::chrono::milliseconds term_grace{10'000};
   /// How long the cluster may hold a poll while nothing changes; this is also
   /// how often it hears from this node.

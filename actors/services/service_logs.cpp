@@ -158,8 +158,8 @@ result<uint64_t> prepare_service_log(const std::filesystem::path& file) {
   return uint64_t{code ? size : 0};
 }
 
-std::string end_of_service_log(const std::filesystem::path& file,
-                               uint64_t from) {
+std::string end_of_service_log(const std::filesystem::path& file, uint64_t from,
+                               const secret_store_ptr& secrets) {
   open_log log;
   if (!log.open(file))
     return {};
@@ -167,6 +167,8 @@ std::string end_of_service_log(const std::filesystem::path& file,
   auto own = from <= log.size ? log.size - from : log.size;
   auto n = std::min(own, failure_output_bytes);
   auto text = log.read(log.size - n, n);
+  if (secrets)
+    secrets->mask(text, log.fd.get(), log.size - n);
   // Only whole lines, if there are any.
   if (auto line = text.find('\n');
       own > n && line != text.npos && line + 1 < text.size())
@@ -181,7 +183,8 @@ std::string end_of_service_log(const std::filesystem::path& file,
 
 result<proto::ServiceLogReply>
 read_service_logs(const std::filesystem::path& folder,
-                  const proto::ServiceLogRequest& x) {
+                  const proto::ServiceLogRequest& x,
+                  const secret_store_ptr& secrets) {
   if (auto checked = check_service_name(x.service()); !checked)
     return checked.error();
   proto::ServiceLogReply out;
@@ -196,6 +199,9 @@ read_service_logs(const std::filesystem::path& folder,
       auto& part = *out.add_parts();
       part.set_instance(i);
       read_log_part(log, room, part);
+      if (secrets)
+        secrets->mask(*part.mutable_data(), log.fd.get(),
+                      part.next() - part.data().size());
     }
   }
   out.set_has_more(room == 0);
@@ -204,10 +210,11 @@ read_service_logs(const std::filesystem::path& folder,
 
 api_actor::behavior_type
 service_logs(observed_pointer<api_actor, service_logs_state>,
-             std::filesystem::path folder) {
+             std::filesystem::path folder, secret_store_ptr secrets) {
   return {
-    [folder = std::move(folder)](const proto::Request& x) {
-      auto found = read_service_logs(folder, x.service_log());
+    [folder = std::move(folder),
+     secrets = std::move(secrets)](const proto::Request& x) {
+      auto found = read_service_logs(folder, x.service_log(), secrets);
       if (!found)
         return refusal(found.error());
       proto::Reply reply;

@@ -6,6 +6,7 @@
 #include "actors/messages.hpp"
 #include "actors/observed.hpp"
 #include "runtime/error.hpp"
+#include "runtime/os/secret_store.hpp"
 #include "runtime/service/local_services.hpp"
 
 #include <filesystem>
@@ -24,13 +25,14 @@ std::filesystem::path service_log_file(const std::filesystem::path& folder,
 result<uint64_t> prepare_service_log(const std::filesystem::path& file);
 
 /// Returns the last lines of *file* after the offset *from*, joined into one.
-std::string end_of_service_log(const std::filesystem::path& file,
-                               uint64_t from);
+std::string end_of_service_log(const std::filesystem::path& file, uint64_t from,
+                               const secret_store_ptr& secrets = nullptr);
 
 /// Answers a request for the output in *folder*.
 result<proto::ServiceLogReply>
 read_service_logs(const std::filesystem::path& folder,
-                  const proto::ServiceLogRequest& x);
+                  const proto::ServiceLogRequest& x,
+                  const secret_store_ptr& secrets = nullptr);
 
 /// The state of SERVICE_LOGS.
 struct service_logs_state {
@@ -43,6 +45,6 @@ struct service_logs_state {
 /// @param self The actor itself.
 api_actor::behavior_type
 service_logs(observed_pointer<api_actor, service_logs_state> self,
-             std::filesystem::path folder);
+             std::filesystem::path folder, secret_store_ptr secrets);
 
 } // namespace coppice

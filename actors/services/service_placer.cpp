@@ -259,6 +259,9 @@ service_placer_state::command_of(const proto::ServiceRequest& x) {
       || has_deploy_keys(x.apply()))
     if (auto known = expect_format(*store, deploys_format); !known)
       return known.error();
+  if (x.apply().secrets_size() > 0)
+    if (auto known = expect_format(*store, trust_format); !known)
+      return known.error();
   if (x.has_apply()) {
     if (auto checked = check_service(x.apply()); !checked)
       return error{checked.error().code, "service " + x.apply().name() + ": "

@@ -8,6 +8,7 @@
 #include "actors/tasks/task_reads.hpp"
 #include "runtime/flow/flow_start.hpp"
 #include "runtime/spec/pool_rule.hpp"
+#include "runtime/spec/secret_names.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/submit_item.hpp"
 #include "storage/rows/task_tables.hpp"
@@ -31,6 +32,8 @@ job_scheduler_state::class_needs needs_of(const proto::TaskSpec& x) {
 /// Returns the minimum format of the tables that the spec needs; 0 if any will
 /// do.
 uint32_t format_for(const proto::TaskSpec& x) {
+  if (has_secrets(x))
+    return trust_format;
   if (has_script_or_node(x))
     return scripts_format;
   if (x.has_flow())

@@ -122,7 +122,7 @@ bool read_part(int fd, uint64_t offset, uint64_t limit, std::string& out) {
 // -- attempt_paths ------------------------------------------------------------
 
 fs::path attempt_paths::folder(const attempt_key& x) const {
-  return data_dir / "attempts"
+  return work() / "attempts"
          / (to_string(x.task) + '.' + std::to_string(x.attempt));
 }
 
@@ -144,8 +144,8 @@ void retire_attempt_folders(const attempt_paths& paths,
   for (auto& key : adopted)
     kept.insert(paths.folder(key));
   // One level deeper, because an earlier removal may not have finished.
-  auto to = paths.data_dir / retired / std::to_string(wall_clock_ms());
-  for_each_entry(paths.data_dir / "attempts", [&](const fs::path& from) {
+  auto to = paths.work() / retired / std::to_string(wall_clock_ms());
+  for_each_entry(paths.work() / "attempts", [&](const fs::path& from) {
     std::error_code err;
     if (kept.contains(from))
       return;
@@ -190,6 +190,8 @@ proto::Reply executor_files_state::read(const read_log& x) const {
   if (goes_on.from < goes_on.to)
     limit = std::min(limit, kept.to - kept.from);
   auto good = read_part(fd, kept.from, limit, *out.mutable_data());
+  if (paths.secrets)
+    paths.secrets->mask(*out.mutable_data(), fd, kept.from);
   struct stat facts {};
   if (::fstat(fd, &facts) == 0)
     out.set_size(static_cast<uint64_t>(facts.st_size));
@@ -256,7 +258,7 @@ executor_files_actor::behavior_type executor_files(
   observed_pointer<executor_files_actor, executor_files_state> self,
   attempt_paths paths) {
   std::error_code err;
-  fs::remove_all(paths.data_dir / retired, err);
+  fs::remove_all(paths.work() / retired, err);
   self->state.paths = std::move(paths);
   return {
     [self](const read_log& x) { return self->state.read(x); },

@@ -5,6 +5,7 @@
 
 #include "actors/messages.hpp"
 #include "actors/observed.hpp"
+#include "runtime/os/secret_store.hpp"
 #include "runtime/task/attempt_key.hpp"
 #include "runtime/task/log_bounds.hpp"
 
@@ -22,6 +23,14 @@ namespace coppice {
 /// Paths at which a worker keeps the files of its attempts.
 struct attempt_paths {
   std::filesystem::path data_dir;
+  /// Has the folders of attempts instead, unless it is empty.
+  std::filesystem::path work_dir{};
+  /// What to mask in their output.
+  secret_store_ptr secrets{};
+
+  const std::filesystem::path& work() const noexcept {
+    return work_dir.empty() ? data_dir : work_dir;
+  }
 
   /// Returns the folder of an attempt, kept until its end is acknowledged.
   std::filesystem::path folder(const attempt_key& x) const;

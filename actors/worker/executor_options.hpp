@@ -9,6 +9,7 @@
 #include "actors/worker/task_run.hpp"
 #include "runtime/dispatch/slot_pool.hpp"
 #include "runtime/os/output_guard.hpp"
+#include "runtime/os/secret_store.hpp"
 #include "runtime/task/log_bounds.hpp"
 #include "runtime/task/task_context.hpp"
 
@@ -99,6 +100,9 @@ struct executor_options {
   log_bounds logs;
   /// How much output is kept of one attempt.
   output_limits output;
+  /// See `attempt_paths`. WORKER appends the name of the shard to the folder.
+  std::filesystem::path work_dir;
+  secret_store_ptr secrets;
   /// Interval between checks of all output against `logs`.
   ms prune_interval{60'000};
 

@@ -56,6 +56,8 @@ proto::OutputEnd output_watch::read() const {
   out.set_size(size);
   if (got != static_cast<ssize_t>(data.size()))
     return out;
+  if (secrets_)
+    secrets_->mask(data, fd.get(), size - data.size());
   out.set_line(telling_line(data));
   out.set_data(std::move(data));
   return out;

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "proto/task.pb.h"
+#include "runtime/os/secret_store.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -18,7 +19,10 @@ class output_watch {
 public:
   using time_point = std::chrono::steady_clock::time_point;
 
-  explicit output_watch(std::filesystem::path file) : file_(std::move(file)) {}
+  explicit output_watch(std::filesystem::path file,
+                        secret_store_ptr secrets = nullptr)
+    : file_(std::move(file)),
+      secrets_(std::move(secrets)) {}
 
   /// Returns the end if the output has grown and a report is due: at most once
   /// a second, and less often for an attempt that never stops writing.
@@ -29,6 +33,7 @@ public:
 
 private:
   std::filesystem::path file_;
+  secret_store_ptr secrets_;
   uint64_t size_ = 0;
   /// Number of reports in a row that had news.
   uint32_t streak_ = 0;

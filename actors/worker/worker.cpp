@@ -56,6 +56,8 @@ supervised_child worker_node_state::make_executor(uint32_t shard) {
   own.shard = shard;
   std::erase_if(own.kept, [=](auto& x) { return x.note.shard() != shard; });
   own.data_dir = options.data_dir / "work" / shard_group(shard);
+  if (!own.work_dir.empty())
+    own.work_dir += shard_group(shard);
   auto here = caf::actor_cast<worker_node_actor>(self);
   own.on_shards = [here](uint32_t x) { caf::anon_send(here, x); };
   own.on_slots

@@ -41,6 +41,7 @@ extern const command trigger_command_info;
 extern const command emit_command_info;
 extern const command service_command_info;
 extern const command token_command_info;
+extern const command tls_command_info;
 extern const command tree_command_info;
 extern const command stop_command_info;
 extern const command status_command_info;

@@ -4,6 +4,7 @@
 #include "apps/client/client.hpp"
 
 #include "apps/client/client_link.hpp"
+#include "apps/client/secure_link.hpp"
 #include "config/node/values.hpp"
 
 #include <caf/actor_system.hpp>
@@ -91,13 +92,31 @@ struct client::impl {
     link = system->spawn(client_link, to_string(target));
   }
 
-  /// Tries once. CAF cannot cancel a dial: the next try waits for a pending
-  /// one, until the kernel gives up on a peer that is gone.
+  /// Tries once. A refusal is final only when all managers have had their turn:
+  /// one of them may be on this machine, and need no credential.
   result<> connect_once(time_point deadline) {
+    auto up = dial(deadline);
+    if (up)
+      refusals = 0;
+    else if (up.error().code == ec::protocol_violation
+             && refusals++ < options.others.size())
+      return error{ec::unreachable, up.error().message};
+    return up;
+  }
+
+  /// CAF cannot cancel a dial: the next try waits for a pending one, until the
+  /// kernel gives up on a peer that is gone.
+  result<> dial(time_point deadline) {
     auto left = std::chrono::ceil<milliseconds>(deadline - clock::now());
     auto host = probe(target, std::min(left, probe_timeout));
     if (!host)
       return host.error();
+    auto found = dial_securely(options, target, host.value());
+    if (!found)
+      return found.error();
+    secure = std::move(found.value());
+    if (secure)
+      return ok();
     start();
     if (!dialled) {
       auto x = std::make_shared<link_dial>();
@@ -139,7 +158,10 @@ struct client::impl {
     s->request = x.request;
     x.answer = s->answer.get_future();
     x.sent = true;
-    caf::anon_send(link, std::move(s));
+    if (secure)
+      secure->send(s);
+    else
+      caf::anon_send(link, std::move(s));
   }
 
   /// Returns the deadline for retries that start now. All failures before the
@@ -190,12 +212,17 @@ struct client::impl {
   host_port target;
   /// Index of the target: 0 is `address`, the `others` follow.
   size_t turn = 0;
+  /// Number of dials that were refused since the last connection.
+  size_t refusals = 0;
   trouble_listener on_trouble;
   std::optional<time_point> first_try;
   /// Somebody has answered at least once.
   bool answered = false;
   bool connected = false;
   std::optional<std::future<result<>>> dialled;
+
+  /// Takes the place of *link* if the node has TLS.
+  std::unique_ptr<secure_link> secure;
 
   // Ordered by dependency: the system is destroyed before its config.
   std::unique_ptr<client_system_config> config;

@@ -10,6 +10,7 @@
 #include "runtime/spec/idempotency_key.hpp"
 
 #include <chrono>
+#include <filesystem>
 #include <functional>
 #include <memory>
 #include <string>
@@ -19,6 +20,13 @@ namespace coppice {
 
 /// Returns the user and host of this process, such as "anna@pc".
 std::string user_at_host();
+
+/// Returns where a client keeps its credential: $COPPICE_CREDENTIAL, or a file
+/// in the user's folder for settings. Empty if the user has no such folder.
+std::filesystem::path client_credential_file();
+
+/// Returns that file if it exists, or if the user has named it.
+std::filesystem::path find_client_credential();
 
 /// How a client finds a cluster, and how long it tries.
 struct client_options {
@@ -39,6 +47,8 @@ struct client_options {
   ms answer{30'000};
   /// Who asks, for the list of events.
   std::string by = user_at_host();
+  /// File with a credential for TLS; empty for none.
+  std::filesystem::path credential{};
 };
 
 /// Sends requests to a manager, and turns to another one if that finds no

@@ -10,6 +10,7 @@
 #include <caf/send.hpp>
 
 #include <chrono>
+#include <utility>
 
 namespace coppice {
 
@@ -94,6 +95,9 @@ error client_link_state::lost() const {
 }
 
 error client_link_state::connect_failure(const caf::error& x) const {
+  auto why = tls_refusal->with([](auto& y) { return std::exchange(y, {}); });
+  if (!why.empty())
+    return no_cluster(ec::protocol_violation, why);
   if (x == caf::sec::incompatible_application_ids)
     return no_cluster(ec::protocol_violation,
                       "the program there speaks another version of Coppice's "
@@ -108,7 +112,11 @@ error client_link_state::connect_failure(const caf::error& x) const {
 
 caf::behavior client_link(caf::stateful_actor<client_link_state>* self,
                           std::string address) {
-  auto middleman = net::spawn_middleman(self->system(), connect_timeout);
+  auto note = [to = self->state.tls_refusal](auto&, const std::string& why) {
+    to->with([&](auto& x) { x = why; });
+  };
+  auto middleman
+    = net::spawn_middleman(self->system(), connect_timeout, {nullptr, note});
   self->state.middleman = middleman;
   // A middleman ignores all exit reasons but this one.
   self->attach_functor(

@@ -5,6 +5,7 @@
 
 #include "actors/messages.hpp"
 #include "runtime/error.hpp"
+#include "runtime/guarded.hpp"
 
 #include <caf/actor_system_config.hpp>
 #include <caf/allowed_unsafe_message_type.hpp>
@@ -75,6 +76,10 @@ struct client_link_state {
   std::string address;
 
   caf::io::middleman_actor middleman;
+
+  /// Why the last dial has failed, if the node wants TLS.
+  std::shared_ptr<guarded<std::string>> tls_refusal
+    = std::make_shared<guarded<std::string>>();
 
   api_actor api;
 

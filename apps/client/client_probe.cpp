@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "apps/client/client.hpp"
+#include "tls/local_socket.hpp"
 
 #include <netdb.h>
 #include <netinet/in.h>
@@ -103,6 +104,11 @@ int try_connect(const endpoint& x, milliseconds timeout) {
 } // namespace
 
 result<std::string> probe(const host_port& address, milliseconds timeout) {
+  if (address.host.starts_with('@')) {
+    if (!tls::dial_locally(address.host))
+      return unreachable(address, "nothing is listening there");
+    return address.host;
+  }
   auto deadline = clock::now() + timeout;
   auto found = resolve_within(address, timeout);
   if (!found)

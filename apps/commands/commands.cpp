@@ -78,7 +78,10 @@ result<> read_connection(const arguments& args, client_options& result) {
     source = address_variable;
     text = value != nullptr ? value : to_string(result.address);
   }
-  auto addresses = parse_host_ports(text);
+  result.credential = find_client_credential();
+  // Tasks on a node with TLS get the name of its local socket.
+  auto addresses = text.starts_with('@') ? std::vector{host_port{text, 0}}
+                                         : parse_host_ports(text);
   if (!addresses)
     return usage_error(source + ": " + addresses.error().message);
   if (addresses.value().empty())
@@ -142,21 +145,29 @@ exit_code report_usage(const error& x, const std::vector<std::string>& args) {
 
 const std::vector<command>& all_commands() {
   static const std::vector<command> table{
-    status_command_info,     run_command_info,           submit_command_info,
-    tasks_command_info,      task_command_info,          watch_command_info,
-    logs_command_info,       cancel_command_info,        pause_command_info,
-    resume_command_info,     retry_command_info,         explain_command_info,
-    nodes_command_info,      drain_command_info,         release_command_info,
-    regenerate_command_info, regenerations_command_info, forget_command_info,
-    stop_command_info,       events_command_info,        managers_command_info,
-    manager_command_info,    shards_command_info,        products_command_info,
-    product_command_info,    apply_command_info,         flow_command_info,
-    trigger_command_info,    emit_command_info,          service_command_info,
-    token_command_info,      backup_command_info,        shell_command_info,
-    tree_command_info,       top_command_info,           inspect_command_info,
-    trace_command_info,      restart_command_info,       kill_command_info,
-    send_command_info,       log_command_info,           progress_command_info,
-    stage_command_info,      checkpoint_command_info,    result_command_info,
+    status_command_info,        run_command_info,
+    submit_command_info,        tasks_command_info,
+    task_command_info,          watch_command_info,
+    logs_command_info,          cancel_command_info,
+    pause_command_info,         resume_command_info,
+    retry_command_info,         explain_command_info,
+    nodes_command_info,         drain_command_info,
+    release_command_info,       regenerate_command_info,
+    regenerations_command_info, forget_command_info,
+    stop_command_info,          events_command_info,
+    managers_command_info,      manager_command_info,
+    shards_command_info,        products_command_info,
+    product_command_info,       apply_command_info,
+    flow_command_info,          trigger_command_info,
+    emit_command_info,          service_command_info,
+    token_command_info,         tls_command_info,
+    backup_command_info,        shell_command_info,
+    tree_command_info,          top_command_info,
+    inspect_command_info,       trace_command_info,
+    restart_command_info,       kill_command_info,
+    send_command_info,          log_command_info,
+    progress_command_info,      stage_command_info,
+    checkpoint_command_info,    result_command_info,
   };
   return table;
 }

@@ -219,8 +219,9 @@ std::optional<keeper_estate> inherit() {
 
 std::optional<std::string> obstacle(const keeper_estate& before,
                                     const keeper_estate& now) {
-  // The cluster expects the node that it knows, with its data.
-  for (auto* key : {"node.id", "cluster.name", "data.dir"}) {
+  // The cluster expects the node that it knows, with its data. Commands that go
+  // on have their folders where their user can reach them.
+  for (auto* key : {"node.id", "cluster.name", "data.dir", "worker.user"}) {
     auto was = before.settings.find(key);
     auto is = now.settings.find(key);
     if (was != before.settings.end() && is != now.settings.end()

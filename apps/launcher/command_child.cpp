@@ -59,15 +59,31 @@ void reset_signals() {
               signal_set_bytes);
 }
 
+/// The kernel kills the command if the launcher is killed: nobody else would.
+long die_with_launcher(const child_setup& x) {
+  call_kernel(SYS_prctl, PR_SET_PDEATHSIG, SIGKILL);
+  // The launcher may have been killed before.
+  return call_kernel(SYS_getppid) == x.launcher ? 0 : -ESRCH;
+}
+
+long become_user(const child_setup& x) {
+  auto& [uid, gid, groups] = *x.user;
+  auto done = call_kernel(SYS_setgroups, static_cast<long>(groups.size()),
+                          address_of(groups.data()));
+  if (done == 0)
+    done = call_kernel(SYS_setresgid, gid, gid, gid);
+  if (done == 0)
+    done = call_kernel(SYS_setresuid, uid, uid, uid);
+  // That has cleared the signal.
+  return done == 0 ? die_with_launcher(x) : done;
+}
+
 /// Gives the child a session of its own, and descriptors 0 to 3.
 long set_up_child(const child_setup& x) {
   reset_signals();
-  // The kernel kills the command if the launcher is killed: nobody else would.
-  // The launcher may have been killed before this line.
-  call_kernel(SYS_prctl, PR_SET_PDEATHSIG, SIGKILL);
-  if (call_kernel(SYS_getppid) != x.launcher)
-    return -ESRCH;
-  auto done = call_kernel(SYS_setsid);
+  auto done = die_with_launcher(x);
+  if (done >= 0)
+    done = call_kernel(SYS_setsid);
   long to = 0;
   for (auto from : {x.input, x.log, x.log, x.progress})
     if (done >= 0)
@@ -102,6 +118,9 @@ child_failure become_command(child_setup& x) {
   using enum child_failure::step;
   if (auto done = set_up_child(x); done < 0)
     return {set_up, static_cast<int>(-done)};
+  if (x.user)
+    if (auto done = become_user(x))
+      return {change_user, static_cast<int>(-done)};
   if (!x.folder.empty())
     if (auto done = call_kernel(SYS_chdir, address_of(x.folder.c_str())))
       return {enter_folder, static_cast<int>(-done)};

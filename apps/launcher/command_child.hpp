@@ -52,13 +52,26 @@ struct child_setup {
   std::vector<child_limit> limits;
   /// Absolute nice value; absent: that of the launcher.
   std::optional<int> niceness;
+  /// Absent: those of the launcher.
+  struct user_ids {
+    uid_t uid = 0;
+    gid_t gid = 0;
+    std::vector<gid_t> groups;
+  };
+  std::optional<user_ids> user;
   pid_t launcher = 0;
   alignas(16) std::array<std::byte, 16'384> stack;
 };
 
 /// What a child could not do.
 struct child_failure {
-  enum class step : int { set_up, enter_folder, set_limits, execute };
+  enum class step : int {
+    set_up,
+    enter_folder,
+    set_limits,
+    execute,
+    change_user
+  };
 
   step at = step::set_up;
   /// An `errno`.

@@ -73,6 +73,8 @@ std::string describe_failure(const child_failure& x,
       return "cannot enter the folder '" + command.folder() + "': " + reason;
     case child_failure::step::set_limits:
       return "cannot set the limits: " + reason;
+    case child_failure::step::change_user:
+      return "cannot become worker.user: " + reason;
     case child_failure::step::execute:
       break;
   }
@@ -227,6 +229,19 @@ result<unique_fd> open_log(const std::string& file) {
   return out ? std::move(out) : or_exhausted(out.error());
 }
 
+/// Sets who runs the command. That user gets its output and its pipe, since
+/// /dev/stderr opens the file again.
+result<> set_user(const proto::StartCommand& x, child_setup& out) {
+  auto& user = x.user();
+  out.user
+    = {user.uid(), user.gid(), {user.groups().begin(), user.groups().end()}};
+  if (fchown(out.progress, user.uid(), user.gid()) != 0
+      || (!x.log_file().empty()
+          && fchown(out.log, user.uid(), user.gid()) != 0))
+    return with_errno("cannot give its output to worker.user");
+  return ok();
+}
+
 result<> create_process(const proto::StartCommand& x, rlim_t open_files,
                         launcher_command& out) {
   if (auto checked = check_start(x); !checked)
@@ -251,6 +266,9 @@ result<> create_process(const proto::StartCommand& x, rlim_t open_files,
   setup.launcher = getpid();
   if (x.steps_back())
     setup.niceness = getpriority(PRIO_PROCESS, 0) + niceness;
+  if (x.has_user())
+    if (auto done = set_user(x, setup); !done)
+      return done;
   auto pid = create_child(setup);
   if (pid < 0)
     return with_errno("cannot create a process");

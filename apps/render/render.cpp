@@ -6,6 +6,7 @@
 #include "apps/render/text.hpp"
 #include "config/node/values.hpp"
 #include "runtime/access/token_rules.hpp"
+#include "runtime/access/trust_concerns.hpp"
 #include "runtime/health/node_entry.hpp"
 
 #include <algorithm>
@@ -321,6 +322,13 @@ std::string render_event(const proto::Event& x) {
 }
 
 std::string render_nodes(const proto::NodesReply& xs, unix_ms now) {
+  constexpr auto tls_column = 5;
+  auto has_tls = uses_tls(xs);
+  auto tls_use_name = [](proto::TlsUse x) {
+    return x == proto::ONLY_TLS ? "only"
+           : x == proto::NO_TLS ? "no"
+                                : "or plain";
+  };
   std::vector<std::vector<std::string>> rows;
   std::string notes;
   for (auto& x : xs.nodes()) {
@@ -333,6 +341,9 @@ std::string render_nodes(const proto::NodesReply& xs, unix_ms now) {
        x.version(), std::to_string(x.fenced()), std::to_string(x.incarnation()),
        x.address(), x.host(), std::to_string(x.pid()), joined(x.labels()),
        joined(x.kinds())});
+    if (has_tls)
+      rows.back().insert(rows.back().begin() + tls_column,
+                         tls_use_name(x.tls()));
     if (x.drained_ms() != 0)
       notes += drain_note(x, now) + "\n";
     if (x.state() == "healthy" && !x.suspected() && !x.quarantined())
@@ -342,10 +353,12 @@ std::string render_nodes(const proto::NodesReply& xs, unix_ms now) {
   }
   for (auto& note : xs.notes())
     notes += printable(note) + "\n";
-  return render_table({"NODE", "STATE", "SINCE", "HEARD", "ROLES", "BUSY",
-                       "VERSION", "FENCED", "INCARNATION", "ADDRESS", "HOST",
-                       "PID", "LABELS", "KINDS"},
-                      rows,
+  std::vector<std::string> heading{
+    "NODE",   "STATE",       "SINCE",   "HEARD", "ROLES", "BUSY",   "VERSION",
+    "FENCED", "INCARNATION", "ADDRESS", "HOST",  "PID",   "LABELS", "KINDS"};
+  if (has_tls)
+    heading.insert(heading.begin() + tls_column, "TLS");
+  return render_table(heading, rows,
                       {"KINDS", "FENCED", "INCARNATION", "HOST", "VERSION",
                        "HEARD", "LABELS", "SINCE"})
          + notes;

@@ -156,6 +156,13 @@ std::vector<task_option> command_options() {
   std::vector<task_option> out{
     {"env", "KEY=VALUE", "set an environment variable", add_variable,
      task_option::shape::table},
+    {"secret", "NAME",
+     "set the variable NAME to the file of that name in the node's folder "
+     "worker.secrets",
+     [](spec& to, option_value x) {
+       return set_text(to.mutable_exec()->add_secrets(), x);
+     },
+     task_option::shape::list},
     {"folder", "DIR",
      "working folder on the node (default: a new one for each attempt)",
      [](spec& to, option_value x) {

@@ -8,7 +8,21 @@
 
 namespace coppice {
 
+namespace {
+
+std::filesystem::path beside(const std::filesystem::path& dir,
+                             const char* suffix) {
+  std::error_code ignored;
+  auto out = std::filesystem::absolute(dir, ignored).lexically_normal();
+  return (out.has_filename() ? out : out.parent_path()) += suffix;
+}
+
+} // namespace
+
 std::string to_string(const host_port& x) {
+  // The name of a local socket.
+  if (x.host.starts_with('@'))
+    return x.host;
   auto is_v6 = x.host.find(':') != std::string::npos;
   auto host = is_v6 ? "[" + x.host + "]" : x.host;
   return host + ":" + std::to_string(x.port);
@@ -53,6 +67,14 @@ std::string to_string(const node_roles& x) {
 
 uint32_t core_count() noexcept {
   return std::max(1u, std::thread::hardware_concurrency());
+}
+
+std::filesystem::path node_config::tls_folder() const {
+  return tls.dir.empty() ? beside(data.dir, ".tls") : tls.dir;
+}
+
+std::filesystem::path node_config::work_folder() const {
+  return beside(data.dir, ".work");
 }
 
 host_port node_config::service_address() const {

@@ -71,8 +71,8 @@ struct node_config {
     node_roles roles;
     /// Node port, where nodes and clients connect. Port 0 takes any free one.
     host_port listen{"127.0.0.1", 7401};
-    /// Whether *listen* may be an address that others can reach, although the
-    /// node port trusts whoever connects.
+    /// Whether it accepts connections without TLS although it has a credential,
+    /// or although other machines can reach *listen*.
     bool insecure = false;
   };
 
@@ -87,6 +87,20 @@ struct node_config {
     uint32_t max_connections = 10'000;
     /// File that gets a line for each request; empty for none.
     std::filesystem::path access_log{};
+    /// Files for HTTPS; empty for the node's credential, if it has one.
+    std::filesystem::path certificate{};
+    std::filesystem::path key{};
+    /// Whether other machines may use plain HTTP although there is HTTPS.
+    bool plain = false;
+  };
+
+  struct tls_section {
+    /// Folder of the node's credential; empty for the default of `tls_folder`.
+    std::filesystem::path dir;
+    /// How long the certificates last that this manager signs.
+    ms validity{std::chrono::hours{365 * 24}};
+    /// Names and addresses for HTTPS, besides those that the node knows.
+    std::vector<std::string> hosts;
   };
 
   struct data_section {
@@ -223,6 +237,10 @@ struct node_config {
     /// Address to which gateways send requests for services on this node. The
     /// host defaults to that of `node.listen`; port 0 takes any free one.
     host_port service_listen{"", 0};
+    /// Folder with a file for each secret; empty for none.
+    std::filesystem::path secrets;
+    /// Account that runs the commands; empty for that of the node.
+    std::string user;
   };
 
   struct net_section {
@@ -257,6 +275,14 @@ struct node_config {
   /// its idempotency key is needed.
   ms ended_kept() const;
 
+  /// Returns `tls.dir`, or else `data.dir` with ".tls" appended: a credential
+  /// must outlast the data, which users remove or restore.
+  std::filesystem::path tls_folder() const;
+
+  /// Returns where attempts have their folders if there is a `worker.user`, who
+  /// may not enter the data folder: `data.dir` with ".work" appended.
+  std::filesystem::path work_folder() const;
+
   /// Returns `worker.service_listen` with a host.
   host_port service_address() const;
 
@@ -268,6 +294,7 @@ struct node_config {
 
   node_section node;
   http_section http;
+  tls_section tls;
   data_section data;
   log_section log;
   storage_section storage;

@@ -76,6 +76,28 @@ option count(heading x, count_range allowed, Field field) {
     [](uint64_t value) { return std::to_string(value); });
 }
 
+template <class Field>
+option folder_option(heading x, Field field) {
+  return make(
+    x, "FOLDER", "", field,
+    [](std::string_view value) -> result<std::string> {
+      return expand_home(std::string{value});
+    },
+    [](const std::filesystem::path& value) { return value.string(); });
+}
+
+template <class Field>
+option file_or_none(heading x, Field field) {
+  return make(
+    x, "FILE|none", "", field,
+    [](std::string_view value) -> result<std::string> {
+      return value == "none" ? std::string{} : expand_home(std::string{value});
+    },
+    [](const std::filesystem::path& value) {
+      return value.empty() ? std::string{"none"} : value.string();
+    });
+}
+
 result<std::optional<host_port>> parse_port_or_none(std::string_view x) {
   if (x == "none")
     return std::optional<host_port>{};
@@ -109,16 +131,17 @@ void add_node(std::vector<option>& xs) {
     parse_host_port, [](const host_port& x) { return to_string(x); }));
   xs.push_back(make(
     {"node.insecure",
-     "Allows node.listen to be an address that other machines can reach, "
-     "although the node port trusts everyone who connects: yes or no."},
+     "Trusts everyone who connects without TLS. A node without a credential "
+     "needs it for a node.listen that other machines can reach; one with a "
+     "credential, while its cluster switches to TLS."},
     "YES|NO", "", [](auto& x) -> auto& { return x.node.insecure; }, parse_bool,
     [](bool x) { return std::string{x ? "yes" : "no"}; }));
   xs.back().is_switch = true;
   xs.push_back(make(
     {"http.listen",
      "Address of a gateway's HTTP API. Other machines are served once there "
-     "are tokens ('coppice token'). HTTP is not encrypted: put a TLS proxy in "
-     "front of an address that they can reach. Port 0 picks a free one."},
+     "are tokens ('coppice token'). It speaks HTTPS if the node has a "
+     "credential or http.certificate. Port 0 picks a free one."},
     "HOST:PORT", "", [](auto& x) -> auto& { return x.http.listen; },
     parse_host_port, [](const host_port& x) { return to_string(x); }));
   xs.push_back(make(
@@ -141,30 +164,57 @@ void add_node(std::vector<option>& xs) {
                              "Each takes an open file, and a second one while "
                              "it uses a service."},
     {1, 1'000'000}, [](auto& x) -> auto& { return x.http.max_connections; }));
-  xs.push_back(make(
+  xs.push_back(file_or_none(
     {"http.access_log",
      "File to which a gateway appends a line of JSON for each request; or "
      "none. Its folder must exist. It may be rotated at any time."},
-    "FILE|none", "", [](auto& x) -> auto& { return x.http.access_log; },
-    [](std::string_view x) -> result<std::string> {
-      if (x == "none")
-        return std::string{};
-      return expand_home(std::string{x});
-    },
-    [](const std::filesystem::path& x) {
-      return x.empty() ? std::string{"none"} : x.string();
+    [](auto& x) -> auto& { return x.http.access_log; }));
+}
+
+void add_tls(std::vector<option>& xs) {
+  xs.push_back(file_or_none(
+    {"http.certificate",
+     "PEM file with a gateway's certificate for HTTPS and those of its "
+     "issuers, instead of the node's credential. It is read again when it "
+     "changes."},
+    [](auto& x) -> auto& { return x.http.certificate; }));
+  xs.push_back(file_or_none(
+    {"http.key", "PEM file with the private key of http.certificate, unless "
+                 "that has the key, too."},
+    [](auto& x) -> auto& { return x.http.key; }));
+  xs.push_back(make(
+    {"http.plain",
+     "Whether a gateway with HTTPS also serves plain HTTP to other machines, "
+     "such as a proxy. It always does to its own, and with node.insecure."},
+    "YES|NO", "", [](auto& x) -> auto& { return x.http.plain; }, parse_bool,
+    [](bool x) { return std::string{x ? "yes" : "no"}; }));
+  xs.push_back(folder_option(
+    {"tls.dir", "Folder for the node's credential; with one, it uses TLS. By "
+                "default, data.dir with '.tls' appended."},
+    [](auto& x) -> auto& { return x.tls.dir; }));
+  xs.push_back(duration(
+    {"tls.validity", "How long the credentials last that a manager signs. "
+                     "Holders renew theirs after a third of that."},
+    {10s, 24h * 3650}, [](auto& x) -> auto& { return x.tls.validity; }));
+  xs.push_back(make(
+    {"tls.hosts",
+     "Names and addresses by which a gateway is reached with HTTPS, separated "
+     "by commas. Its id, its host name and the addresses it listens on are "
+     "known already."},
+    "LIST", "", [](auto& x) -> auto& { return x.tls.hosts; }, parse_hosts,
+    [](const std::vector<std::string>& hosts) {
+      std::string out;
+      for (auto& host : hosts)
+        out += (out.empty() ? "" : ", ") + host;
+      return out;
     }));
 }
 
 void add_data(std::vector<option>& xs) {
-  xs.push_back(make(
+  xs.push_back(folder_option(
     {"data.dir", "Folder for this node's data, created if missing. A relative "
                  "path starts at the current folder."},
-    "FOLDER", "", [](auto& x) -> auto& { return x.data.dir; },
-    [](std::string_view x) -> result<std::string> {
-      return expand_home(std::string{x});
-    },
-    [](const std::filesystem::path& x) { return x.string(); }));
+    [](auto& x) -> auto& { return x.data.dir; }));
   xs.push_back(make(
     {"data.create", "Whether to create data.dir if it is missing. With 'no', a "
                     "node whose disk is not mounted does not start empty."},
@@ -374,6 +424,16 @@ void add_worker(std::vector<option>& xs) {
                           "service; beyond that, its beginning and end. 16 MiB "
                           "if less than storage.reserve is free on the disk."},
     {MiB, TiB}, [](auto& x) -> auto& { return x.worker.output_max_bytes; }));
+  xs.push_back(folder_option(
+    {"worker.secrets", "Folder with a file for each secret that tasks and "
+                       "services may ask for. By default there are none."},
+    [](auto& x) -> auto& { return x.worker.secrets; }));
+  xs.push_back(make(
+    {"worker.user",
+     "User who runs the commands of tasks and services; the node "
+     "must run as root. By default, that of the node."},
+    "NAME", "", [](auto& x) -> auto& { return x.worker.user; }, parse_name,
+    [](const std::string& x) { return x; }));
   xs.push_back(make(
     {"worker.service_listen",
      "Address to which gateways send requests for services on this node. Port "
@@ -440,9 +500,9 @@ std::string option::text() const {
 const std::vector<option>& option_table() {
   static const auto table = [] {
     std::vector<option> xs;
-    for (auto add :
-         {add_node, add_data, add_task, add_quarantine, add_regeneration,
-          add_ageing, add_raft, add_cluster, add_worker, add_net, add_keeper})
+    for (auto add : {add_node, add_tls, add_data, add_task, add_quarantine,
+                     add_regeneration, add_ageing, add_raft, add_cluster,
+                     add_worker, add_net, add_keeper})
       add(xs);
     return xs;
   }();

@@ -4,6 +4,7 @@
 #include "config/node/options.hpp"
 
 #include "config/node/data_folder.hpp"
+#include "config/node/node_credential.hpp"
 #include "config/node/option_table.hpp"
 #include "config/node/service_sections.hpp"
 #include "config/node/values.hpp"
@@ -294,20 +295,25 @@ result<> validate(const node_config& x) {
   if (x.data.dir.empty())
     return refuse_at(x.where("data.dir"),
                      "is missing; every node needs its own");
-  if (!x.node.insecure && !is_loopback(x.node.listen))
+  auto may_be_reached = x.node.insecure || has_credential(x);
+  if (!may_be_reached && !is_loopback(x.node.listen))
     return refuse_at(
       x.where("node.listen"),
       in_quotes(to_string(x.node.listen))
         + " can be reached from other machines, and the node port"
-          " trusts whoever connects; set node.insecure = yes if"
+          " trusts whoever connects; turn TLS on with 'coppice tls create' or"
+          " 'coppice tls join', or set node.insecure = yes if"
           " everyone on that network is trusted");
-  if (!x.node.insecure && !is_loopback(x.service_address()))
+  if (!may_be_reached && !is_loopback(x.service_address()))
     return refuse_at(
       x.where("worker.service_listen"),
       in_quotes(to_string(x.service_address()))
         + " can be reached from other machines, and it trusts"
-          " whoever connects; set node.insecure = yes if everyone"
+          " whoever connects; turn TLS on with 'coppice tls join', or"
+          " set node.insecure = yes if everyone"
           " on that network is trusted");
+  if (!x.http.key.empty() && x.http.certificate.empty())
+    return refuse_at(x.where("http.key"), "needs http.certificate");
   if (!x.node.roles.manager && x.worker.managers.empty())
     return refuse_at(x.where("worker.managers"),
                      "is missing; a node without the role manager needs the"

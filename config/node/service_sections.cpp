@@ -116,6 +116,12 @@ result<> set_labels(ServiceSpec& x, std::string_view value) {
   return ok();
 }
 
+result<> set_secrets(ServiceSpec& x, std::string_view value) {
+  for (auto& part : items_of(value))
+    x.add_secrets(part);
+  return ok();
+}
+
 result<> set_hosts(ServiceSpec& x, std::string_view value) {
   for (auto& part : items_of(value)) {
     for (auto& y : part)
@@ -224,6 +230,7 @@ const std::map<std::string, assignment, std::less<>>& assignments() {
     {"access", choice<bool>({"token", false}, {"public", true},
                             [](auto& x, auto y) { x.set_is_public(y); })},
     {"host", set_hosts},
+    {"secret", set_secrets},
     {"sticky", choice<bool>({"none", false}, {"cookie", true},
                             [](auto& x, auto y) { x.set_sticky(y); })},
     {"max_pending",

@@ -8,6 +8,7 @@
 #include "runtime/name_rule.hpp"
 #include "runtime/spec/label_rules.hpp"
 #include "runtime/spelling.hpp"
+#include "tls/certificates.hpp"
 
 #include <array>
 #include <charconv>
@@ -234,6 +235,18 @@ result<std::vector<host_port>> parse_host_ports(std::string_view text) {
       return refuse_value(x, "has port 0, which nobody can connect to");
     result.push_back(std::move(address).value());
   }
+  return result;
+}
+
+result<std::vector<std::string>> parse_hosts(std::string_view text) {
+  constexpr size_t most = tls::max_hosts / 4;
+  std::vector<std::string> result;
+  for (auto x : split(text))
+    if (!tls::is_host(result.emplace_back(x)))
+      return refuse_value(x, "is not a host name or an address");
+  if (result.size() > most)
+    return refuse_value(text,
+                        "has more than " + std::to_string(most) + " hosts");
   return result;
 }
 

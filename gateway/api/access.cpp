@@ -92,14 +92,18 @@ check_token(const http::request& x, const token_book& known, int64_t now_ms,
                    ", error=\"insufficient_scope\", scope=\"" + needed + '"');
 }
 
+std::string own_origin(const http::request& x) {
+  return (x.is_https ? "https://" : "http://")
+         + std::string{http::find_header(x.headers, "host")};
+}
+
 /// Refuses a change that a page of another site asks for.
 std::optional<http::response> refuse_other_site(const http::request& x) {
   if ((x.method == "GET" || x.method == "HEAD") && !forward::wants_websocket(x))
     return std::nullopt;
   auto site = http::find_header(x.headers, "sec-fetch-site");
   auto origin = http::find_header(x.headers, "origin");
-  auto own = "http://" + std::string{http::find_header(x.headers, "host")};
-  if ((origin.empty() || origin == own)
+  if ((origin.empty() || origin == own_origin(x))
       && (site.empty() || site == "same-origin" || site == "none"))
     return std::nullopt;
   return http::problem(403, "forbidden",
@@ -214,8 +218,7 @@ std::optional<http::response> refuse_page(const http::request& x) {
   // The only pages on the second port are our own. A proxy replaces Host, so
   // the browser's word counts. It gives none over plain HTTP to another name,
   // which may be that of a stranger and resolve to the proxy.
-  auto own = "http://" + std::string{http::find_header(x.headers, "host")};
-  if (site.empty() ? origin == own : site == "same-origin")
+  if (site.empty() ? origin == own_origin(x) : site == "same-origin")
     return std::nullopt;
   return http::problem(
     403, "forbidden",

@@ -33,9 +33,6 @@ result<std::string> task(const call& x);
 /// Returns the header Idempotency-Key; empty if it is missing.
 std::string key_in_header(const call& x);
 
-/// Removes what may be secret.
-proto::ServiceRow without_secrets(proto::ServiceRow x);
-
 /// Answers a submit of one task.
 http::response answer_submit(const call& x, const proto::Reply& reply);
 

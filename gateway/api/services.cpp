@@ -4,6 +4,7 @@
 #include "gateway/api/handlers.hpp"
 #include "gateway/api/stream.hpp"
 #include "gateway/http/problem.hpp"
+#include "runtime/access/client_rights.hpp"
 
 #include <string>
 #include <utility>
@@ -44,15 +45,6 @@ http::response answer_move(const call&, const proto::Reply& x) {
 }
 
 } // namespace
-
-proto::ServiceRow without_secrets(proto::ServiceRow x) {
-  x.mutable_spec()->clear_environment();
-  if (x.has_previous())
-    x.mutable_previous()->mutable_spec()->clear_environment();
-  if (x.deploy().has_good())
-    x.mutable_deploy()->mutable_good()->mutable_spec()->clear_environment();
-  return x;
-}
 
 void add_service_routes(std::vector<route>& xs) {
   auto add = [&](auto method, auto path, auto operation, question x) {

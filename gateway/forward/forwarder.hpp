@@ -9,6 +9,7 @@
 #include "gateway/http/message.hpp"
 #include "runtime/service/local_services.hpp"
 #include "storage/local/held_store.hpp"
+#include "tls/keyring.hpp"
 
 #include <array>
 #include <chrono>
@@ -87,6 +88,8 @@ struct forwarder_options {
   /// What runs on the node of this forwarder, if anything: its processes are
   /// asked directly, and not through the listener of the node.
   std::shared_ptr<const local_services> local;
+  /// For TLS to the listeners of nodes; null for none.
+  tls::keyring_ptr keys;
   /// Whether clients reconnect when an event stream ends. If not, it is an
   /// answer like any other.
   bool clients_reconnect = true;

@@ -12,10 +12,11 @@
 namespace coppice::forward {
 
 upstreams::upstreams(std::shared_ptr<boost::asio::io_context> io,
-                     upstream_limits limits)
+                     upstream_limits limits, tls::keyring_ptr keys)
   : core_(std::make_shared<core>()) {
   core_->io = std::move(io);
   core_->limits = limits;
+  core_->keys = std::move(keys);
 }
 
 upstreams::~upstreams() {

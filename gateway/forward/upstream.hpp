@@ -5,6 +5,7 @@
 
 #include "gateway/forward/delivery_rules.hpp"
 #include "gateway/http/message.hpp"
+#include "tls/keyring.hpp"
 
 #include <boost/asio/io_context.hpp>
 
@@ -125,8 +126,9 @@ class upstreams {
 public:
   struct core;
 
+  /// @param keys For TLS to the listeners of nodes; null for none.
   upstreams(std::shared_ptr<boost::asio::io_context> io,
-            upstream_limits limits = {});
+            upstream_limits limits = {}, tls::keyring_ptr keys = nullptr);
 
   ~upstreams();
 

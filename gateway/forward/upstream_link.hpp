@@ -8,6 +8,7 @@
 
 #include "gateway/forward/upstream.hpp"
 #include "gateway/http/parser.hpp"
+#include "gateway/http/secure_socket.hpp"
 
 #include <boost/asio/basic_stream_socket.hpp>
 #include <boost/asio/ip/tcp.hpp>
@@ -34,6 +35,7 @@ struct upstreams::core {
 
   std::shared_ptr<boost::asio::io_context> io;
   upstream_limits limits;
+  tls::keyring_ptr keys;
   std::unordered_set<std::shared_ptr<upstream_link>> all;
   std::chrono::steady_clock::time_point next_sweep{};
   /// By address.
@@ -84,11 +86,6 @@ private:
 
   using error_code = boost::system::error_code;
 
-  /// A concrete executor: Asio's default is type-erased, which costs each time.
-  using tcp_socket
-    = boost::asio::basic_stream_socket<boost::asio::ip::tcp,
-                                       boost::asio::io_context::executor_type>;
-
   enum class phase { fresh, connecting, waiting, body, idle, closed };
 
   /// State of the body of an upload.
@@ -110,6 +107,8 @@ private:
   void connect_to(const boost::asio::ip::tcp::endpoint& where);
 
   void on_connected(error_code code);
+
+  void on_handshake(result<> outcome);
 
   // -- writing ----------------------------------------------------------------
 
@@ -172,7 +171,9 @@ private:
 
   std::shared_ptr<upstreams::core> core_;
   std::string address_;
-  tcp_socket socket_;
+  http::secure_socket socket_;
+  /// The listener has turned out to speak no TLS, and need not.
+  bool does_without_tls_ = false;
   boost::asio::ip::tcp::resolver resolver_;
   boost::beast::flat_buffer buffer_;
   /// Size of the head that is being read.

@@ -94,8 +94,40 @@ void upstream_link::on_connected(error_code code) {
   error_code ignored;
   socket_.set_option(tcp::no_delay{true}, ignored);
   socket_.non_blocking(true, ignored);
+  auto& keys = core_->keys;
+  if (keys && what_.to_listener && !does_without_tls_) {
+    socket_.shake_hands({keys->get()->for_cluster, socket_.native_handle(),
+                         tls::service_protocol},
+                        [self = shared_from_this()](auto x) {
+                          self->on_handshake(std::move(x));
+                        });
+    return;
+  }
   read();
   write();
+}
+
+void upstream_link::on_handshake(result<> outcome) {
+  if (phase_ != phase::connecting)
+    return;
+  if (outcome)
+    outcome = core_->keys->admit(socket_.session(), tls::service_protocol);
+  if (outcome) {
+    read();
+    write();
+    return;
+  }
+  auto& why = outcome.error();
+  if (why.code == ec::conflict && core_->keys->takes_plain()) {
+    error_code ignored;
+    socket_.close(ignored);
+    does_without_tls_ = true;
+    return connect();
+  }
+  if (why.code != ec::unreachable)
+    tls::complain("cannot reach the services at " + address_ + ": "
+                  + why.message);
+  fail(delivery_end::not_connected, why.message);
 }
 
 // -- writing ------------------------------------------------------------------

@@ -120,7 +120,7 @@ void add_forwarded(http::request& x, const service_target& to) {
       x.headers.emplace_back(name, std::move(value));
   };
   offer("x-forwarded-host", std::string{http::find_header(x.headers, "host")});
-  offer("x-forwarded-proto", "http");
+  offer("x-forwarded-proto", x.is_https ? "https" : "http");
   if (!to.is_by_host)
     offer("x-forwarded-prefix", "/s/" + to.name);
 }

@@ -68,9 +68,12 @@ void connection::start() {
   auto peer = socket_.remote_endpoint(ignored);
   if (!ignored)
     peer_ = peer.address().to_string();
-  from_loopback_
-    = !ignored && is_loopback(peer.address()) && port_ != port_kind::visitors;
-  read_idle();
+  auto is_local = !ignored && is_loopback(peer.address());
+  from_loopback_ = is_local && port_ != port_kind::visitors;
+  if (core_.security.context)
+    await_first_byte(is_local);
+  else
+    read_idle();
 }
 
 void connection::turn_away() {
@@ -352,12 +355,10 @@ void connection::watch() {
       self->watch();
       return;
     }
-    char first = 0;
-    auto size = self->socket_.receive(asio::buffer(&first, 1),
-                                      asio::socket_base::message_peek, code);
+    code = self->socket_.peek();
     if (code == asio::error::would_block)
       self->watch();
-    else if (code || size == 0)
+    else if (code)
       self->close();
     // Otherwise the client has sent its next request, and waits for its answer.
   };

@@ -8,6 +8,7 @@
 
 #include "gateway/http/access_entry.hpp"
 #include "gateway/http/parser.hpp"
+#include "gateway/http/secure_socket.hpp"
 #include "gateway/http/server.hpp"
 #include "gateway/http/wire.hpp"
 
@@ -31,12 +32,6 @@ namespace coppice::http {
 
 class connection;
 
-/// A socket with a concrete type of executor: Asio's default executor is
-/// type-erased, which costs in each step.
-using tcp_socket
-  = boost::asio::basic_stream_socket<boost::asio::ip::tcp,
-                                     boost::asio::io_context::executor_type>;
-
 /// The port that a connection came to.
 enum class port_kind : uint8_t { first, second, visitors };
 
@@ -59,6 +54,7 @@ struct server_core : std::enable_shared_from_this<server_core> {
   std::function<void(const answered&)> observe;
   std::function<std::optional<body_plan>(const request&)> plan;
   std::function<void(const access_entry&)> record;
+  server_security security;
   server_load load;
   server_load public_load;
   bool stopping = false;
@@ -154,6 +150,15 @@ private:
   void arm();
 
   void on_timer();
+
+  // -- TLS, see connection_tls.cpp --------------------------------------------
+
+  /// Waits for the first byte, which tells whether the client speaks TLS.
+  void await_first_byte(bool is_local);
+
+  void on_first_byte(bool is_local);
+
+  void on_handshake(result<> outcome);
 
   // -- reading ----------------------------------------------------------------
 
@@ -262,7 +267,7 @@ private:
   // -- member variables -------------------------------------------------------
 
   server_core& core_;
-  tcp_socket socket_;
+  secure_socket socket_;
   boost::asio::steady_timer timer_;
   /// Deadline of the socket. It changes several times with each request, so the
   /// timer is only reset if it would fire too late.

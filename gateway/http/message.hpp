@@ -52,6 +52,7 @@ struct request {
   /// Null unless the server has `server_options::record`. For its thread only.
   std::shared_ptr<access_entry> entry{};
   bool is_http_1_0 = false;
+  bool is_https = false;
 };
 
 /// A part of what a client sends after the head of its request.

@@ -86,6 +86,7 @@ struct server::impl {
     core->observe = std::move(options.observe);
     core->plan = std::move(options.plan);
     core->record = std::move(options.record);
+    core->security = std::move(options.security);
     beside = std::move(options.beside);
     if (beside)
       beside->begin({core, &core->io});

@@ -5,6 +5,7 @@
 
 #include "gateway/http/message.hpp"
 #include "runtime/error.hpp"
+#include "tls/keyring.hpp"
 
 #include <chrono>
 #include <cstddef>
@@ -79,6 +80,17 @@ struct server_place {
   uint16_t port = 0;
 };
 
+/// How a server uses TLS, on all its ports.
+struct server_security {
+  /// Returns the settings for the next connection; null for no TLS.
+  std::function<tls::context()> context{};
+  /// If set, clients must be nodes that it admits. If not, those on this
+  /// machine may always do without TLS.
+  tls::keyring_ptr only_nodes{};
+  /// Whether anyone may do without TLS.
+  bool takes_plain = false;
+};
+
 /// Where and how a server serves.
 struct server_options {
   /// Address, or a name that is resolved once.
@@ -105,6 +117,7 @@ struct server_options {
   /// Called on the server's thread once for each request, when its answer has
   /// ended or its client is gone; must not block.
   std::function<void(const access_entry&)> record{};
+  server_security security{};
 };
 
 /// An HTTP/1.1 server with a thread of its own: keep-alive, pipelining, chunked

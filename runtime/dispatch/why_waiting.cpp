@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "runtime/dispatch/dispatcher.hpp"
+#include "runtime/spec/secret_names.hpp"
 
 #include <algorithm>
 #include <string>
@@ -51,6 +52,11 @@ std::string to_string(const why_waiting& x) {
         return "it is for the node " + x.rule.substr(node_label_prefix.size())
                + ", which is not connected, takes no tasks, or does not run "
                + kind;
+      if (x.rule.starts_with(secret_label_prefix)
+          && x.rule.find(',') == std::string::npos)
+        return "no connected worker has the secret "
+               + x.rule.substr(secret_label_prefix.size())
+               + "; put that file into worker.secrets, and regenerate the node";
       return "no connected worker that runs " + kind
              + " has the labels it asks for: " + x.rule;
     case why_waiting::cause::too_heavy:

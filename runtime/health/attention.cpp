@@ -3,6 +3,7 @@
 
 #include "runtime/health/attention.hpp"
 
+#include "runtime/access/trust_concerns.hpp"
 #include "runtime/health/regeneration/regeneration_rules.hpp"
 #include "runtime/service/service_rules.hpp"
 
@@ -307,8 +308,9 @@ std::vector<proto::Concern> attention(const cluster_look& x) {
     look_at_service(service, out);
   look_at_regenerations(x, out);
   look_at_work(x, out);
-  for (auto& y : x.triggers)
-    out.add(y);
+  for (auto& others : {x.triggers, x.credentials, plain_concerns(x.nodes)})
+    for (auto& y : others)
+      out.add(y);
   return std::move(out).sorted();
 }
 

@@ -27,6 +27,8 @@ struct cluster_look {
   proto::CountsReply counts{};
   /// What is wrong with triggers.
   std::vector<proto::Concern> triggers{};
+  /// What is wrong with credentials.
+  std::vector<proto::Concern> credentials{};
   /// Reasons why no node can run a waiting task, by task id.
   std::map<std::string, std::string> reasons{};
 };

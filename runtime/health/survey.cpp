@@ -3,6 +3,7 @@
 
 #include "runtime/health/survey.hpp"
 
+#include "runtime/access/trust_concerns.hpp"
 #include "runtime/request/request_rules.hpp"
 
 #include <algorithm>
@@ -23,6 +24,12 @@ constexpr uint32_t most_events = 300;
 
 /// As long as ended tasks are counted.
 constexpr int64_t failure_life_ms = 24 * int64_t{3'600'000};
+
+bool has_all_leaders(const proto::ShardsReply& x) {
+  return !x.shards().empty() && std::ranges::none_of(x.shards(), [](auto& y) {
+    return y.leader().empty();
+  });
+}
 
 } // namespace
 
@@ -51,6 +58,12 @@ void survey::take(const proto::Request& asked, const proto::Reply& said) {
       return ask_about_cluster();
     case proto::Reply::kNodes:
       look_.nodes = said.nodes();
+      if (uses_tls(look_.nodes) && has_all_leaders(look_.shards))
+        open_.emplace_back().mutable_credentials()->set_only_concerns(true);
+      return;
+    case proto::Reply::kCredentials:
+      look_.credentials.assign(said.credentials().concerns().begin(),
+                               said.credentials().concerns().end());
       return;
     case proto::Reply::kManagers:
       look_.managers = said.managers();
@@ -85,9 +98,7 @@ void survey::take(const proto::Request& asked, const proto::Reply& said) {
 void survey::ask_about_cluster() {
   open_.emplace_back().mutable_nodes();
   // Without all leaders the rest would only time out.
-  auto& groups = look_.shards.shards();
-  auto is_led = [](auto& x) { return !x.leader().empty(); };
-  if (groups.empty() || !std::all_of(groups.begin(), groups.end(), is_led))
+  if (!has_all_leaders(look_.shards))
     return;
   open_.emplace_back().mutable_managers();
   open_.emplace_back().mutable_services();

@@ -48,6 +48,9 @@ enum class request_effect {
   once,       ///< The second request may do more.
 };
 
+/// Who may ask, if the client has proven who it is. Each includes those before.
+enum class request_role { viewer, op, admin, node };
+
 struct request_rule {
   proto::Request::KindCase kind = proto::Request::KIND_NOT_SET;
   request_scope scope = request_scope::unknown;
@@ -58,6 +61,7 @@ struct request_rule {
   /// propose a command, or have a proof of their own.
   bool barrier = false;
   request_effect effect = request_effect::repeatable;
+  request_role role = request_role::node;
 };
 
 /// Returns the row of *kind*; an unknown one has the scope `unknown`.

@@ -35,6 +35,12 @@ std::string of_token(const proto::TokenCommand& x) {
                          : "revoke token " + x.revoked();
 }
 
+std::string of_trust(const proto::TrustRequest& x) {
+  return x.has_revoke()    ? "revoke the credentials of " + x.revoke()
+         : x.has_replace() ? "replace the CA"
+                           : "end the trust in the former CA";
+}
+
 std::string of_service(const proto::ServiceRequest& x) {
   switch (x.action_case()) {
     case proto::ServiceRequest::kApply:
@@ -130,6 +136,8 @@ std::string wish(const proto::Request& x) {
              + std::to_string(x.bind().shard());
     case proto::Request::kToken:
       return of_token(x.token().change());
+    case proto::Request::kTrust:
+      return of_trust(x.trust());
     case proto::Request::kService:
       return of_service(x.service());
     case proto::Request::kRegenerate:

@@ -5,6 +5,7 @@
 
 #include "runtime/service/gauge_text.hpp"
 #include "runtime/spec/label_rules.hpp"
+#include "runtime/spec/secret_names.hpp"
 #include "runtime/spelling.hpp"
 #include "runtime/task/product_route.hpp"
 
@@ -136,6 +137,7 @@ result<> check_combination(const proto::ServiceSpec& x) {
     {"sticky", x.sticky(), true, true},
     {"drain", x.has_drain_ms(), true, true},
     {"overlap", x.overlap(), true, false},
+    {"secret", x.secrets_size() > 0, true, false},
     {"port", x.without_port(), true, false},
     {"health_path", !x.health_path().empty(), false, true},
     {"state_path", !x.state_path().empty(), false, true},
@@ -234,6 +236,8 @@ result<> check_service(const proto::ServiceSpec& x) {
   for (auto& label : x.labels())
     if (auto rule = parse_label_rule(label); !rule)
       return wrong("labels", rule.error().message);
+  if (auto checked = check_secrets(x.secrets(), x.environment()); !checked)
+    return wrong("secret", checked.error().message);
   if (!is_plain_path(x.health_path()))
     return wrong("health_path", "must begin with '/' and have no spaces");
   for (auto check : {check_form, check_spans, check_service_environment,
@@ -247,6 +251,9 @@ std::vector<label_rule> label_rules_of(const proto::ServiceSpec& spec) {
   std::vector<label_rule> rules;
   for (auto& text : spec.labels())
     if (auto rule = parse_label_rule(text))
+      rules.push_back(std::move(rule.value()));
+  for (auto& name : spec.secrets())
+    if (auto rule = parse_class_rule(std::string{secret_label_prefix} + name))
       rules.push_back(std::move(rule.value()));
   return rules;
 }

@@ -5,6 +5,7 @@
 
 #include "runtime/duration.hpp"
 #include "runtime/flow/flow_start.hpp"
+#include "runtime/spec/secret_names.hpp"
 #include "runtime/utf8.hpp"
 
 #include <algorithm>
@@ -104,6 +105,8 @@ result<> check_exec(const proto::ExecPayload& x) {
     return checked;
   if (auto checked = check_memory(x.limits()); !checked)
     return checked;
+  if (auto checked = check_secrets(x.secrets(), x.env()); !checked)
+    return bad_field("exec.secrets", checked.error().message);
   return check_environment(x);
 }
 

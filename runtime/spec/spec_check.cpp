@@ -10,6 +10,7 @@
 #include "runtime/spec/payload_check.hpp"
 #include "runtime/spec/pool_rule.hpp"
 #include "runtime/spec/script.hpp"
+#include "runtime/spec/secret_names.hpp"
 #include "runtime/spec/split_spec.hpp"
 #include "runtime/spelling.hpp"
 #include "runtime/utf8.hpp"
@@ -75,13 +76,15 @@ result<> check_weight(const proto::TaskSpec& spec) {
 
 result<> check_labels(const proto::TaskSpec& spec) {
   auto own = spec.labels_size();
-  auto others
-    = (spec.node().empty() ? 0 : 1) + (spec.exec().script().empty() ? 0 : 1);
+  auto others = (spec.node().empty() ? 0 : 1)
+                + (spec.exec().script().empty() ? 0 : 1)
+                + spec.exec().secrets_size();
   if (own + others > max_labels)
     return bad_field(
       "labels",
       "has " + std::to_string(own) + " rules; at most 16 are allowed"
-        + (others > 0 ? ", and a script or a node counts as one" : ""));
+        + (others > 0 ? ", and a script or a node counts as one" : "")
+        + (spec.exec().secrets().empty() ? "" : ", as does each secret"));
   if (!spec.node().empty() && !is_name(spec.node(), max_node_name))
     return bad_field("node", "is " + in_quotes(spec.node())
                                + ", which is not the name of a node");
@@ -280,6 +283,8 @@ std::vector<std::string> label_rules_of(const proto::TaskSpec& spec) {
     out.push_back(std::string{node_label_prefix} + spec.node());
   if (!spec.exec().script().empty())
     out.emplace_back(runs_scripts_label);
+  for (auto& name : spec.exec().secrets())
+    out.push_back(std::string{secret_label_prefix} + name);
   return out;
 }
 

@@ -113,6 +113,9 @@ void apply_note(context ctx, const proto::NoteCommand& command,
 void apply_token(context ctx, const proto::TokenCommand& command,
                  proto::TokenOutcome& outcome);
 
+void apply_trust(context ctx, const proto::TrustCommand& command,
+                 proto::TrustOutcome& outcome);
+
 void apply_service(context ctx, const proto::ServiceCommand& command,
                    proto::ServiceOutcome& outcome);
 

@@ -52,6 +52,8 @@ void apply_command(context ctx, const proto::Command& command,
       return apply_note(ctx, command.note(), *out.mutable_note());
     case proto::Command::kToken:
       return apply_token(ctx, command.token(), *out.mutable_token());
+    case proto::Command::kTrust:
+      return apply_trust(ctx, command.trust(), *out.mutable_trust());
     case proto::Command::kService:
       return apply_service(ctx, command.service(), *out.mutable_service());
     case proto::Command::kJournal:

@@ -49,8 +49,11 @@ inline constexpr uint32_t deploys_format = 12;
 /// their end, the last runs of flows and triggers, and totals of ended tasks.
 inline constexpr uint32_t causes_format = 13;
 
+/// Adds credentials with their revocations and CA, and the names of secrets.
+inline constexpr uint32_t trust_format = 14;
+
 /// Newest format that this version knows. An entry of the log raises the tables
 /// of a group to it once all managers know it.
-inline constexpr uint32_t tables_format = causes_format;
+inline constexpr uint32_t tables_format = trust_format;
 
 } // namespace coppice

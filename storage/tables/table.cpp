@@ -93,6 +93,8 @@ const char* to_string(table x) noexcept {
       return "failed";
     case table::last_run:
       return "last_run";
+    case table::credential:
+      return "credential";
   }
   return "unknown";
 }

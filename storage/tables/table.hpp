@@ -56,11 +56,12 @@ enum class table : uint8_t {
   backlog_started,
   failed,
   last_run,
+  credential,
 };
 
 /// Number of tables.
 /// @relates table
-inline constexpr size_t table_count = 43;
+inline constexpr size_t table_count = 44;
 
 /// @relates table
 inline constexpr size_t to_index(table x) noexcept {

@@ -123,7 +123,8 @@ def complaint_about(example, program):
     if example.language == "toml":
         arguments = ["apply", "--check", name]
     else:
-        arguments = ["node", "--check", "--config", name]
+        # An address for other machines needs that, or a credential.
+        arguments = ["node", "--check", "--config", name, "--node.insecure"]
         sections = [match[1] for match in map(SECTION.fullmatch, example.lines) if match]
         # `service apply` has no --check, but a manager reads the same sections.
         if sections and all(section.startswith("service.") for section in sections):

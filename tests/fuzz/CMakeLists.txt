@@ -11,8 +11,8 @@ endif()
 set(sanitizers -fsanitize=fuzzer,address,undefined -fno-sanitize-recover=all
   -fno-sanitize=vptr,function)
 set(libraries)
-foreach(library coppice_config coppice_runtime coppice_proto protobuf::libprotobuf
-    spdlog::spdlog fmt::fmt cctz::cctz OpenSSL::Crypto Boost::program_options)
+foreach(library coppice_config coppice_tls coppice_runtime coppice_proto protobuf::libprotobuf
+    spdlog::spdlog fmt::fmt cctz::cctz OpenSSL::SSL OpenSSL::Crypto Boost::program_options)
   list(APPEND libraries "$<TARGET_FILE:${library}>")
 endforeach()
 
@@ -38,7 +38,7 @@ function(coppice_add_fuzzer name)
   add_custom_command(OUTPUT "${program}"
     COMMAND ${COPPICE_CLANG} ${sanitizers} -Wl,--allow-multiple-definition
       "${program}.o" ${libraries} -o "${program}"
-    DEPENDS "${program}.o" coppice_config coppice_runtime coppice_proto
+    DEPENDS "${program}.o" coppice_config coppice_tls coppice_runtime coppice_proto
     VERBATIM)
   add_custom_target(coppice_${name}_fuzzer ALL DEPENDS "${program}")
   add_dependencies(coppice_fuzz_tests coppice_${name}_fuzzer)
@@ -73,6 +73,8 @@ coppice_add_fuzzer(placeholders RUNS 10000
     runtime/fill/json_members.cpp runtime/flow/run_dates.cpp)
 coppice_add_fuzzer(progress RUNS 10000
   SOURCES runtime/progress/*.cpp runtime/os/line_cutter.cpp)
+coppice_add_fuzzer(stranger RUNS 10000
+  SOURCES tls/invitation.cpp runtime/access/identity.cpp runtime/os/frame.cpp)
 coppice_add_fuzzer(visitor RUNS 10000
   SOURCES gateway/forward/visitor_rules.cpp gateway/forward/websocket_frames.cpp
     gateway/forward/head_rules.cpp gateway/forward/route_table.cpp

@@ -127,6 +127,18 @@ add_test(NAME process.visitor_trial COMMAND trials/visitor_trial.py
   $<TARGET_FILE:coppice> WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
 set_tests_properties(process.visitor_trial PROPERTIES LABELS process TIMEOUT 300)
 
+foreach(part secure renewals switch)
+  add_test(NAME process.tls_${part}_trial COMMAND trials/tls_trial.py
+    $<TARGET_FILE:coppice> ${part} WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
+  set_tests_properties(process.tls_${part}_trial PROPERTIES
+    LABELS process TIMEOUT 300 SKIP_RETURN_CODE 77)
+endforeach()
+
+add_test(NAME process.secrets_trial COMMAND trials/secrets_trial.py
+  $<TARGET_FILE:coppice> WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
+set_tests_properties(process.secrets_trial PROPERTIES
+  LABELS process TIMEOUT 300 SKIP_RETURN_CODE 77)
+
 # promtool is there if scripts/install-prometheus has run.
 add_test(NAME process.monitoring_trial COMMAND trials/monitoring_trial.py
   $<TARGET_FILE:coppice> "${PROJECT_SOURCE_DIR}/build/prometheus"

@@ -159,7 +159,21 @@ struct fixture : stored_data {
     CAF_CHECK(eventually([&] { return firings_of("ops/alert") == 2; }));
     CAF_CHECK_EQUAL(node.stop(), 0);
   }
+
+  /// The client ann is revoked. A task and a service wait for a secret.
+  void check_format_14() {
+    start();
+    check_tasks(formats / "14/tasks.json", 1);
+    CAF_CHECK(says({"tls", "list", "--json"}, R"("isRevoked":true)"));
+    CAF_CHECK(eventually([&] {
+      return says({"explain", "1.1.1"}, "has the secret PASSWORD");
+    }));
+    CAF_CHECK(says({"service", "show", "daemon", "--json"}, "PASSWORD"));
+    CAF_CHECK_EQUAL(node.stop(), 0);
+  }
 };
+
+constexpr int64_t format_14_at = 1'798'282'500;
 
 constexpr int64_t format_13_at = 1'798'270'400;
 
@@ -247,6 +261,18 @@ CAF_TEST(a backup of format 13 opens whole) {
   set_date(format_13_at);
   restore(formats / "13/backup.coppice.zst");
   check_format_13();
+}
+
+CAF_TEST(a data folder of format 14 opens whole) {
+  set_date(format_14_at);
+  unpack(formats / "14/data.tar.zst");
+  check_format_14();
+}
+
+CAF_TEST(a backup of format 14 opens whole) {
+  set_date(format_14_at);
+  restore(formats / "14/backup.coppice.zst");
+  check_format_14();
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

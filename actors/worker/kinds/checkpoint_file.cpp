@@ -26,7 +26,7 @@ bool has_changed_since(const std::filesystem::path& file, int64_t at_ms) {
 checkpoint_content read_checkpoint_files(const checkpoint_files& xs) {
   checkpoint_content out;
   for (auto& path : xs.paths) {
-    auto bytes = read_small_file(path, max_checkpoint_bytes);
+    auto bytes = read_small_file(path, max_checkpoint_bytes, xs.owner);
     if (!bytes) {
       out.problems.push_back(bytes.error().message);
       continue;

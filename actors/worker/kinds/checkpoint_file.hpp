@@ -3,6 +3,8 @@
 
 #pragma once
 
+#include <sys/types.h>
+
 #include <cstdint>
 #include <filesystem>
 #include <optional>
@@ -18,6 +20,8 @@ struct checkpoint_files {
   /// A file that has changed after this time is passed over; Unix time in
   /// milliseconds, 0: none is.
   int64_t named_ms = 0;
+  /// If set, only files of this user count: the node can read more.
+  std::optional<uid_t> owner{};
 };
 
 struct checkpoint_content {

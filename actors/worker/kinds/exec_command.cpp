@@ -9,6 +9,11 @@
 #include "runtime/spelling.hpp"
 #include "runtime/task/attempt_end.hpp"
 
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstring>
 #include <utility>
 
 namespace coppice {
@@ -38,6 +43,26 @@ result<bool> awaits_background(const proto::ExecPayload& x) {
   return error{ec::invalid_argument, "COPPICE_BACKGROUND is "
                                        + in_quotes(found->second)
                                        + "; write wait or stop"};
+}
+
+/// Gives the folder of an attempt to *user*, and opens the way to it.
+result<> give_folder(const std::filesystem::path& dir,
+                     const proto::CommandUser& user) {
+  auto give = [&](const std::filesystem::path& x) {
+    return ::lchown(x.c_str(), user.uid(), user.gid()) == 0 || errno == ENOENT;
+  };
+  auto is_done = ::chmod(dir.c_str(), 0700) == 0 && give(dir / script_file)
+                 && give(dir / "checkpoint") && give(dir);
+  // "attempts", the shard, and `node_config::work_folder`, whatever the umask
+  // is.
+  auto way = dir;
+  for (auto i = 0; i < 3 && is_done; ++i)
+    is_done = ::chmod((way = way.parent_path()).c_str(), 0711) == 0;
+  if (!is_done)
+    return error{ec::system_failure,
+                 "cannot give " + dir.string()
+                   + " to worker.user: " + std::strerror(errno)};
+  return ok();
 }
 
 proto::StartCommand command_for(const run_start& start,
@@ -91,9 +116,13 @@ result<proto::StartCommand> prepare_command(const run_start& x,
     done = write_small_file(x.folder / script_file, script);
   if (done && x.checkpoint)
     done = write_small_file(x.folder / "checkpoint", *x.checkpoint);
+  if (auto& user = settings.rights.user; done && user)
+    done = give_folder(x.folder, user->ids);
+  auto out = command_for(x, settings);
+  if (done)
+    done = add_rights(settings.rights, x.spec->exec().secrets(), out);
   if (!done)
     return done.error();
-  auto out = command_for(x, settings);
   out.mutable_leftovers()->set_are_awaited(awaits.value());
   return out;
 }

@@ -5,6 +5,7 @@
 
 #include "actors/worker/task_run.hpp"
 #include "proto/launcher.pb.h"
+#include "runtime/os/command_rights.hpp"
 
 #include <chrono>
 #include <filesystem>
@@ -21,6 +22,7 @@ struct command_settings {
   std::string client_address;
   /// Time from SIGTERM to SIGKILL for processes that a command leaves behind.
   std::chrono::milliseconds term_grace{10'000};
+  command_rights rights{};
 };
 
 /// Returns where relative paths of the command begin.

@@ -62,6 +62,16 @@ private:
   uint64_t id_;
 };
 
+/// Masks what a command has said. A masked result would be a wrong one.
+void keep_secret(const secret_store& secrets, proto::LaunchEvent& x) {
+  auto result = x.exited().result();
+  secrets.mask(x);
+  if (x.exited().result() == result)
+    return;
+  x.mutable_exited()->clear_result();
+  x.mutable_exited()->set_result_lost("it contains a secret");
+}
+
 /// Adds a note to the output of a command.
 void note_in_log(const exec_attempt& x, std::string_view text) {
   task_log{x.start.log_file, x.start.output}.write("coppice: "
@@ -84,7 +94,9 @@ run_starter exec_starter(exec_host_actor host) {
 
 void exec_host_state::on_start(start_exec& what) {
   auto id = what.start.launch_id;
-  auto& x = attempts.try_emplace(id, std::move(what)).first->second;
+  auto& x
+    = attempts.try_emplace(id, std::move(what), options.commands.rights.secrets)
+        .first->second;
   x.look_at = self->clock().now() + look_interval;
   look_by(x.look_at);
   if (!x.start.is_adopted)
@@ -98,6 +110,8 @@ void exec_host_state::on_event(proto::LaunchEvent& event) {
   auto* x = find(launch_id_of(event));
   if (!x)
     return;
+  if (auto& secrets = options.commands.rights.secrets)
+    keep_secret(*secrets, event);
   if (event.has_started())
     say(*x, run_started{event.started().at_ms()});
   else if (event.has_not_started())
@@ -210,6 +224,8 @@ void exec_host_state::go_on(exec_attempt& x) {
     return;
   if (!x.named.paths.empty()) {
     x.is_reading = true;
+    if (auto& user = options.commands.rights.user)
+      x.named.owner = user->ids.uid();
     auto read = [id, files = std::exchange(x.named, {}),
                  host = caf::actor_cast<exec_host_actor>(self)] {
       caf::anon_send(host, checkpoint_read{id, read_checkpoint_files(files)});

@@ -67,11 +67,11 @@ run_starter exec_starter(exec_host_actor host);
 
 /// An attempt of the kind "exec" whose end has not been passed on.
 struct exec_attempt {
-  explicit exec_attempt(start_exec x)
+  exec_attempt(start_exec x, secret_store_ptr secrets)
     : observer(std::move(x.observer)),
       start(std::move(x.start)),
       guard(start.log_file, start.output),
-      output(start.log_file) {}
+      output(start.log_file, std::move(secrets)) {}
 
   run_observer observer;
   run_start start;

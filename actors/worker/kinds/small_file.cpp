@@ -26,15 +26,19 @@ error failure(const char* what, const std::filesystem::path& path) {
 } // namespace
 
 result<std::string> read_small_file(const std::filesystem::path& path,
-                                    size_t limit) {
+                                    size_t limit, std::optional<uid_t> owner) {
   // Non-blocking, in case it is a pipe.
-  unique_fd fd{::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK)};
+  unique_fd fd{
+    ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY)};
   struct stat facts {};
   if (!fd || ::fstat(fd.get(), &facts) != 0)
     return failure("read", path);
   if (!S_ISREG(facts.st_mode))
     return error{ec::invalid_argument,
                  path.string() + " is not a regular file"};
+  if (owner && facts.st_uid != *owner)
+    return error{ec::invalid_argument,
+                 path.string() + " does not belong to worker.user"};
   std::string bytes;
   // Reads one byte more than allowed, to notice a file that is too large.
   while (bytes.size() <= limit) {
@@ -59,8 +63,9 @@ result<std::string> read_small_file(const std::filesystem::path& path,
 
 result<> write_small_file(const std::filesystem::path& path,
                           std::string_view bytes) {
+  ::unlink(path.c_str());
   unique_fd fd{
-    ::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644)};
+    ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644)};
   if (!fd)
     return failure("write", path);
   while (!bytes.empty()) {

@@ -128,10 +128,12 @@ exit_code apply_services(context& ctx,
     proto::ServiceRequest x;
     *x.mutable_apply() = spec;
     auto code = exit_code::success;
-    auto is_known
-      = !has_deploy_keys(spec)
-        || ctx.expect_format(deploys_format,
-                             "the settings of service " + spec.name(), code);
+    auto format = spec.secrets_size() > 0 ? trust_format
+                  : has_deploy_keys(spec) ? deploys_format
+                                          : 0;
+    auto is_known = format == 0
+                    || ctx.expect_format(
+                      format, "the settings of service " + spec.name(), code);
     if (auto row = is_known ? ask_for_change(ctx, x, code) : std::nullopt) {
       ctx.out << spec.name() << " is applied"
               << (row->stopped() ? ", and stays stopped" : "") << std::endl;

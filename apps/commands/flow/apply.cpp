@@ -156,6 +156,9 @@ exit_code apply_all(context& ctx, apply_order order) {
     return exit_code::usage;
   known_definitions known;
   auto code = exit_code::success;
+  if (format_of(all) == trust_format
+      && !ctx.expect_format(trust_format, "'secret'", code))
+    return code;
   if (format_of(all) == scripts_format
       && !ctx.expect_format(
         scripts_format, "'script', 'node' or options for a nested flow", code))

@@ -59,11 +59,15 @@ unique_fd reopen_pipe(int fd) {
   if (is_pipe(fd, inode))
     return {};
   // After the end of the task, the path may lead to the pipe of another one.
-  unique_fd out{open(text.substr(0, colon).c_str(),
-                     O_WRONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC)};
-  if (!is_pipe(out.get(), inode) || fcntl(out.get(), F_SETFL, 0) != 0)
-    return {};
-  return out;
+  // worker.user cannot use it, but can look at the command's first process.
+  for (auto& path : {text.substr(0, colon), "/proc/" + std::to_string(getsid(0))
+                                              + "/fd/" + std::to_string(fd)}) {
+    unique_fd out{
+      open(path.c_str(), O_WRONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC)};
+    if (is_pipe(out.get(), inode) && fcntl(out.get(), F_SETFL, 0) == 0)
+      return out;
+  }
+  return {};
 }
 
 /// Writes a line with a single write if the pipe has room, so that lines of

@@ -5,6 +5,7 @@
 
 #include "apps/render/json.hpp"
 #include "runtime/json_cutter.hpp"
+#include "runtime/spec/secret_names.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/text_decoder.hpp"
 #include "storage/tables/formats.hpp"
@@ -80,14 +81,16 @@ void bulk_submit::add(size_t line, const std::string& text) {
     ctx_.complain(line_range(line, line) + spec.error().message);
     return;
   }
-  if (auto code = exit_code::success;
-      !knows_scripts_ && has_script_or_node(spec.value())) {
-    knows_scripts_
-      = ctx_.expect_format(scripts_format, "'script' or 'node'", code);
-    if (!knows_scripts_) {
+  auto format = has_secrets(spec.value())          ? trust_format
+                : has_script_or_node(spec.value()) ? scripts_format
+                                                   : 0;
+  if (auto code = exit_code::success; format > known_format_) {
+    auto* what = format == trust_format ? "'secrets'" : "'script' or 'node'";
+    if (!ctx_.expect_format(format, what, code)) {
       ++refused_;
       return;
     }
+    known_format_ = format;
   }
   if (spec.value().idempotency_key().empty())
     spec.value().set_idempotency_key(make_idempotency_key());

@@ -94,8 +94,8 @@ private:
   size_t refused_ = 0;
   size_t unanswered_ = 0;
 
-  /// The cluster has said that it supports scripts and tasks for one node.
-  bool knows_scripts_ = false;
+  /// The cluster has at least this format.
+  uint32_t known_format_ = 0;
 };
 
 } // namespace coppice

@@ -7,6 +7,7 @@
 #include "apps/commands/task/watch.hpp"
 #include "apps/render/json.hpp"
 #include "runtime/flow/task_warnings.hpp"
+#include "runtime/spec/secret_names.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "storage/tables/formats.hpp"
 
@@ -68,6 +69,9 @@ bool submit_run(context& ctx, run_order what, proto::SubmitReply::Item& item,
     what.spec.set_idempotency_key(make_idempotency_key());
   if (!what.quiet)
     warn_of_placeholders(ctx, what.spec);
+  if (has_secrets(what.spec)
+      && !ctx.expect_format(trust_format, "--secret", code))
+    return false;
   if (has_script_or_node(what.spec)
       && !ctx.expect_format(scripts_format, "--script or --node", code))
     return false;

@@ -22,23 +22,13 @@ using namespace coppice;
 
 namespace {
 
-const std::map<std::string, std::string> samples{{"priority", "-3"},
-                                                 {"label", "gpu=yes"},
-                                                 {"node", "w1"},
-                                                 {"weight", "2"},
-                                                 {"pool", "db:5"},
-                                                 {"attempts", "7"},
-                                                 {"backoff", "5m"},
-                                                 {"max_backoff", "1h"},
-                                                 {"final_errors", "2, stalled"},
-                                                 {"timeout", "30d"},
-                                                 {"stall_timeout", "0s"},
-                                                 {"env", "A=b=c"},
-                                                 {"folder", "/srv"},
-                                                 {"stdin", "text"},
-                                                 {"memory", "4G"},
-                                                 {"memory_growth", "1.5"},
-                                                 {"memory_max", "8GB"}};
+const std::map<std::string, std::string> samples{
+  {"priority", "-3"}, {"label", "gpu=yes"},     {"node", "w1"},
+  {"weight", "2"},    {"pool", "db:5"},         {"attempts", "7"},
+  {"backoff", "5m"},  {"max_backoff", "1h"},    {"final_errors", "2, stalled"},
+  {"timeout", "30d"}, {"stall_timeout", "0s"},  {"env", "A=b=c"},
+  {"folder", "/srv"}, {"secret", "TOKEN"},      {"stdin", "text"},
+  {"memory", "4G"},   {"memory_growth", "1.5"}, {"memory_max", "8GB"}};
 
 /// The options for its growth need a limit.
 bool needs_memory(const task_option& x) {

@@ -6,6 +6,7 @@
 #include "gateway/forward/service_desk.hpp"
 #include "tests/gateway/forward/forwarder_fixture.hpp"
 #include "tests/support/listening_socket.hpp"
+#include "tests/tls/tls_fixture.hpp"
 
 namespace coppice::test {
 
@@ -31,6 +32,8 @@ struct visited_process : forwarder_fixture {
     options.limits = limits;
     options.plan = forward::service_desk::plan;
     options.beside = desk;
+    if (auto keys = how.keys)
+      options.security = {[keys] { return keys->get()->for_cluster; }, keys};
     auto x = http::server::start(
       std::move(options), [desk](auto request, auto reply) {
         desk->serve(std::move(request), std::move(reply));
@@ -78,7 +81,8 @@ struct visited_process : forwarder_fixture {
   std::unique_ptr<http::server> node;
 };
 
-/// Runs *f* with a process on the gateway's own node, and on another.
+/// Runs *f* with a process on the gateway's own node, and on another, which is
+/// reached with TLS and without.
 template <class F>
 void on_both_paths(F f) {
   for (auto own_node : {true, false}) {
@@ -86,6 +90,11 @@ void on_both_paths(F f) {
     visited_process x{own_node};
     f(x);
   }
+  CAF_MESSAGE("on another node, with TLS");
+  tls_fixture cluster;
+  visited_process x{false};
+  x.how.keys = cluster.keyring_with(cluster.worker);
+  f(x);
 }
 
 inline bool mentions(const std::string& text, std::string_view part) {

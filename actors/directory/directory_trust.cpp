@@ -1,0 +1,124 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// The part of the DIRECTORY that answers requests about credentials.
+
+#include "actors/directory/directory.hpp"
+#include "actors/replies.hpp"
+#include "actors/tasks/task_reads.hpp"
+#include "runtime/access/identity.hpp"
+#include "runtime/group_name.hpp"
+#include "storage/rows/task_tables.hpp"
+#include "storage/rows/trust_rows.hpp"
+#include "storage/tables/formats.hpp"
+#include "tls/renewal.hpp"
+#include "tls/trust_policy.hpp"
+
+#include <utility>
+#include <vector>
+
+namespace coppice {
+
+namespace {
+
+proto::Reply lacks_credential(const std::string& node) {
+  return refusal(ec::conflict,
+                 "manager " + node
+                   + " runs without TLS; it needs 'coppice tls create' or "
+                     "'coppice tls join', and then a restart");
+}
+
+} // namespace
+
+void directory_state::invite(proto::Request& x, const reply_handler& f) {
+  if (options.trust_keeper)
+    return deliver(options.trust_keeper, std::move(x), f);
+  auto reply = lacks_credential(options.node);
+  f(reply);
+}
+
+void directory_state::answer_trust(const lead_info& to, const proto::Request& x,
+                                   const reply_handler& f) {
+  auto answer = [&f](proto::Reply reply) { f(reply); };
+  auto keys = options.keys ? options.keys->get() : nullptr;
+  tls::trust_view known{keys ? &keys->own : nullptr, {}, {}, {}, tls::now_ms()};
+  auto read = read_cluster([&](const table_view& view) {
+    known.trust = get_trust(view);
+    known.rows = get_credentials(view);
+    for (auto& row : get_managers(view))
+      known.managers.push_back(row.name());
+  });
+  if (!read)
+    return answer(not_leader(cluster_group));
+  if (keys)
+    mark_distrusted(known, keys->trust);
+  if (x.has_credentials()) {
+    proto::Reply reply;
+    *reply.mutable_credentials() = list_credentials(known, x.credentials());
+    return f(reply);
+  }
+  if (auto okay = expect_format(*to.store, trust_format); !okay)
+    return answer(refusal(okay.error()));
+  auto change = plan_change(known, x.trust());
+  if (!change)
+    return answer(refusal(change.error()));
+  proto::Command command;
+  *command.mutable_trust() = std::move(change.value().command);
+  change_cluster(to, std::move(command), f,
+                 [warning = change.value().warning](const proto::Outcome& said,
+                                                    proto::Reply& reply) {
+                   reply.mutable_trust()->set_warning(warning);
+                   return &said.trust().error();
+                 });
+}
+
+proto::Reply directory_state::renew(const proto::RenewRequest& x) const {
+  if (!options.keys)
+    return lacks_credential(options.node);
+  proto::TrustRow trust;
+  if (!read_cluster([&](const table_view& view) { trust = get_trust(view); }))
+    return not_leader(cluster_group);
+  auto keys = options.keys->get();
+  // A restore may have lost some.
+  for (auto& revocation : keys->trust.revoked())
+    add_revocation(trust, revocation);
+  auto granted = tls::answer_renewal(keys->own, x, trust,
+                                     {tls::now_ms(), options.validity});
+  if (!granted)
+    return refusal(granted.error());
+  proto::Reply reply;
+  reply.mutable_renew()->set_grant(std::move(granted.value()));
+  return reply;
+}
+
+proto::Reply directory_state::check_in(const lead_info& to,
+                                       const proto::CheckInRequest& x) {
+  proto::Reply reply;
+  auto& out = *reply.mutable_check_in();
+  std::vector<proto::CredentialRow> news{x.clients().begin(),
+                                         x.clients().end()};
+  news.push_back(x.credential());
+  auto read = read_cluster([&](const table_view& view) {
+    if (auto trust = get_trust(view); trust.version() != x.known())
+      *out.mutable_trust() = std::move(trust);
+    std::erase_if(news, [&](auto& used) {
+      if (!check_identity(used.holder()) || get_format(view) < trust_format)
+        return true;
+      auto known = get_credential(view, used.holder().name());
+      return known && !supersedes(used, *known);
+    });
+  });
+  if (!read)
+    return not_leader(cluster_group);
+  // What is lost comes again with the next check-in or connection.
+  for (auto& used : news) {
+    proto::Command command;
+    *command.mutable_trust()->mutable_used() = std::move(used);
+    change_cluster(
+      to, std::move(command), [](proto::Reply&) {},
+      [](auto& said, auto&) { return &said.trust().error(); });
+  }
+  return reply;
+}
+
+} // namespace coppice

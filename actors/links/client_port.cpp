@@ -1,0 +1,136 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "actors/links/client_port.hpp"
+
+#include "actors/atoms.hpp"
+#include "actors/links/guarded_scribe.hpp"
+#include "actors/replies.hpp"
+#include "proto/client.pb.h"
+#include "runtime/access/client_rights.hpp"
+#include "runtime/message_text.hpp"
+#include "runtime/os/frame.hpp"
+
+#include <caf/io/broker.hpp>
+#include <caf/io/middleman.hpp>
+#include <caf/io/system_messages.hpp>
+#include <caf/make_counted.hpp>
+#include <caf/stateful_actor.hpp>
+
+#include <chrono>
+#include <string>
+#include <utility>
+
+namespace coppice::net {
+
+namespace {
+
+/// Lets the client tell a long poll from a frozen node.
+constexpr std::chrono::milliseconds client_heartbeat{500};
+
+/// Maximum number of unanswered requests of one connection.
+constexpr size_t most_open_requests = 256;
+
+/// A client that leaves so many bytes unread loses its connection.
+constexpr size_t most_unread_bytes = 2 * max_frame_bytes;
+
+struct client_port_state {
+  explicit client_port_state(caf::io::broker* selfptr) : self(selfptr) {}
+
+  void on_input(const std::vector<char>& bytes) {
+    input.append({bytes.data(), bytes.size()});
+    for (;;) {
+      auto next = input.next();
+      if (next && !next.value())
+        return;
+      proto::ClientFrame frame;
+      if (!next || !parse_message(frame, *next.value()) || frame.number() == 0)
+        return self->quit();
+      on_request(frame.number(), *frame.mutable_request());
+    }
+  }
+
+  void on_request(uint64_t number, proto::Request& x) {
+    if (auto admitted = admit_request(client, x); !admitted)
+      return answer(number, refusal(admitted.error()));
+    if (open == most_open_requests)
+      return answer(number,
+                    refusal(ec::overloaded, "too many requests are open"));
+    ++open;
+    // Both answer everything in time, and the client has a deadline.
+    auto& to = x.has_stop() ? contacts.directory : contacts.cluster;
+    self->request(to, caf::infinite, std::move(x))
+      .then(
+        [this, number](proto::Reply& reply) {
+          --open;
+          censor_reply(client, reply);
+          answer(number, std::move(reply));
+        },
+        [this](const caf::error&) { self->quit(); });
+  }
+
+  void answer(uint64_t number, proto::Reply reply) {
+    proto::NodeFrame frame;
+    frame.set_number(number);
+    *frame.mutable_reply() = std::move(reply);
+    send(frame);
+  }
+
+  void send(const proto::NodeFrame& x) {
+    std::string bytes;
+    if (auto fits = append_frame(bytes, x); !fits)
+      return answer(x.number(), refusal(fits.error()));
+    if (self->wr_buf(connection).size() > most_unread_bytes)
+      return self->quit();
+    self->write(connection, bytes.size(), bytes.data());
+    self->flush(connection);
+  }
+
+  static constexpr const char* name = "client_port";
+
+  caf::io::broker* self;
+  caf::io::connection_handle connection;
+  proto::Identity client;
+  client_port_contacts contacts;
+  frame_reader input;
+  size_t open = 0;
+};
+
+caf::behavior
+client_port(caf::stateful_actor<client_port_state, caf::io::broker>* self,
+            const caf::io::scribe_ptr& connection,
+            const proto::Identity& client,
+            const client_port_contacts& contacts) {
+  self->state.connection = connection->hdl();
+  self->state.client = client;
+  self->state.contacts = contacts;
+  self->add_scribe(connection);
+  self->configure_read(connection->hdl(),
+                       caf::io::receive_policy::at_most(16 << 10));
+  self->delayed_send(self, client_heartbeat, atom::tick::value);
+  return {
+    [self](const caf::io::new_data_msg& x) { self->state.on_input(x.buf); },
+    [self](const caf::io::connection_closed_msg&) { self->quit(); },
+    [self](atom::tick) {
+      self->delayed_send(self, client_heartbeat, atom::tick::value);
+      self->state.send({});
+    },
+  };
+}
+
+} // namespace
+
+void serve_client(caf::actor_system& sys, tls::link line,
+                  const proto::Identity& client,
+                  client_port_contacts contacts) {
+  auto& io = sys.middleman();
+  caf::io::scribe_ptr connection = caf::make_counted<guarded_scribe>(
+    static_cast<caf::io::network::default_multiplexer&>(io.backend()),
+    std::move(line), std::nullopt);
+  using pointer = caf::stateful_actor<client_port_state, caf::io::broker>*;
+  io.spawn_broker([=](pointer self) {
+    return client_port(self, connection, client, contacts);
+  });
+}
+
+} // namespace coppice::net

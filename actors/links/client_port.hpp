@@ -1,0 +1,27 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "actors/messages.hpp"
+#include "tls/session.hpp"
+
+#include <caf/fwd.hpp>
+
+namespace coppice::net {
+
+/// Who answers the requests of clients.
+struct client_port_contacts {
+  /// The DIRECTORY of this node.
+  api_actor directory;
+  /// Gets those that are not about this node; the DIRECTORY on a manager.
+  api_actor cluster;
+};
+
+/// Starts a CLIENT_PORT, which serves one connection with the protocol of
+/// `proto/client.proto` and ends with it. The client can reach no other actor,
+/// and its role is checked for each request. Any thread.
+void serve_client(caf::actor_system& sys, tls::link line,
+                  const proto::Identity& client, client_port_contacts contacts);
+
+} // namespace coppice::net

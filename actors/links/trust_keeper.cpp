@@ -1,0 +1,157 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "actors/links/trust_keeper.hpp"
+
+#include "actors/replies.hpp"
+#include "runtime/access/identity.hpp"
+#include "runtime/os/log.hpp"
+
+#include <memory>
+#include <utility>
+
+namespace coppice {
+
+namespace {
+
+/// CLUSTER_LINK answers sooner, whatever the managers do.
+constexpr std::chrono::seconds trust_answer_timeout{60};
+
+result<> use_next(tls::keyring& keys, result<tls::credential> next) {
+  if (!next)
+    return next.error();
+  auto done = keys.replace(next.value());
+  if (done)
+    log::info("the credential is renewed until {}, by CA {}",
+              tls::minute_of(tls::expires_at(next.value().own)),
+              next.value().generation());
+  return done;
+}
+
+} // namespace
+
+tls::invitation_book invitations_of(const tls::keyring& keys) {
+  return tls::invitation_book{keys.dir() / "invitations"};
+}
+
+result<> renew_own(const trust_keeper_options& x) {
+  auto own = x.keys->get()->own;
+  auto now = tls::now_ms();
+  if (!own.issuer_secret || !tls::is_due(own, x.hosts, now))
+    return ok();
+  return use_next(*x.keys, tls::renew_here(own, x.hosts, {now, x.validity}));
+}
+
+proto::Reply trust_keeper_state::on_request(const proto::Request& x) {
+  auto keys = options.keys->get();
+  auto made
+    = invitations_of(*options.keys)
+        .invite(keys->own, x.invite().holder(), keys->trust, tls::now_ms());
+  if (!made)
+    return refusal(made.error());
+  log::info("{} invites {}", x.by(), describe(made.value().holder()));
+  proto::Reply reply;
+  reply.mutable_invite()->set_word(tls::to_word(made.value()));
+  reply.mutable_invite()->set_address(place.address);
+  return reply;
+}
+
+void trust_keeper_state::on_tick() {
+  self->delayed_send(self, options.interval, atom::tick::value);
+  report(options.keys->reload());
+  keep_up();
+  check_in();
+}
+
+void trust_keeper_state::on_trust(const proto::TrustRow& x) {
+  auto saved = options.keys->revoke(x);
+  report(saved);
+  if (saved)
+    known = x.version();
+  succession = x.succession();
+  keep_up();
+}
+
+void trust_keeper_state::keep_up() {
+  auto& keys = *options.keys;
+  auto own = keys.get()->own;
+  auto now = tls::now_ms();
+  auto has_successor = tls::is_successor(own, succession);
+  if (auto next = tls::without_former(own, succession))
+    report(keys.replace(std::move(*next)));
+  else if (own.issuer_secret && has_successor)
+    report(use_next(keys, tls::take_over(own, succession, options.hosts,
+                                         {now, options.validity})));
+  else if (own.issuer_secret)
+    report(renew_own(options));
+  else if (has_successor || tls::is_due(own, options.hosts, now))
+    ask_for_renewal();
+}
+
+void trust_keeper_state::ask_for_renewal() {
+  if (std::exchange(is_renewing, true))
+    return;
+  auto last = options.keys->get()->own;
+  auto renewal = std::make_shared<tls::renewal>(last, options.hosts);
+  proto::Request request;
+  *request.mutable_renew() = renewal->request();
+  self->request(place.cluster, trust_answer_timeout, std::move(request))
+    .then(
+      [this, renewal, last](const proto::Reply& x) {
+        is_renewing = false;
+        // Somebody may have joined again meanwhile.
+        if (options.keys->get()->own.holder().since_ms()
+            != last.holder().since_ms())
+          return;
+        report(x.has_error()
+                 ? result<>{to_error(x.error())}
+                 : use_next(*options.keys, renewal->finish(x.renew().grant())));
+      },
+      [this](const caf::error&) { is_renewing = false; });
+}
+
+void trust_keeper_state::check_in() {
+  if (std::exchange(is_checking_in, true))
+    return;
+  proto::Request request;
+  auto& x = *request.mutable_check_in();
+  *x.mutable_credential() = tls::row_of(options.keys->get()->own.own);
+  x.set_known(known);
+  auto clients = std::exchange(unreported, {});
+  for (auto& [client, credential] : clients)
+    *x.add_clients() = credential;
+  auto done = [this, clients](const proto::Reply& reply) {
+    is_checking_in = false;
+    if (!reply.has_check_in())
+      unreported.insert(clients.begin(), clients.end());
+    if (reply.check_in().has_trust())
+      on_trust(reply.check_in().trust());
+  };
+  self->request(place.cluster, trust_answer_timeout, std::move(request))
+    .then(done, [done](const caf::error&) { done({}); });
+}
+
+void trust_keeper_state::report(const result<>& outcome) {
+  if (!outcome)
+    tls::complain("cannot keep the credential up to date: "
+                  + outcome.error().message);
+}
+
+trust_keeper_actor::behavior_type
+trust_keeper(observed_pointer<trust_keeper_actor, trust_keeper_state> self,
+             trust_keeper_options options) {
+  self->state.options = std::move(options);
+  return {
+    [self](const proto::Request& x) { return self->state.on_request(x); },
+    [self](trust_place& x) {
+      self->state.place = std::move(x);
+      self->state.on_tick();
+    },
+    [self](const client_seen& x) {
+      self->state.unreported[x.credential.holder().name()] = x.credential;
+    },
+    [self](atom::tick) { self->state.on_tick(); },
+  };
+}
+
+} // namespace coppice

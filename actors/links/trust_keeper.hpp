@@ -1,0 +1,94 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "actors/atoms.hpp"
+#include "actors/messages.hpp"
+#include "actors/observed.hpp"
+#include "tls/invitation.hpp"
+#include "tls/keyring.hpp"
+
+#include <caf/allowed_unsafe_message_type.hpp>
+
+#include <chrono>
+#include <map>
+#include <string>
+
+namespace coppice {
+
+/// What is known once the node listens.
+struct trust_place {
+  api_actor cluster;
+  /// Where others reach this node, as HOST:PORT.
+  std::string address;
+};
+
+/// A client has connected with this credential, or somebody has joined for it.
+struct client_seen {
+  proto::CredentialRow credential;
+};
+
+/// TRUST_KEEPER keeps the keyring of its node up to date: it fetches
+/// revocations, renews the credential, and follows a new CA. It also answers
+/// requests for invitations. Needs a thread of its own.
+using trust_keeper_actor
+  = api_actor::extend<caf::reacts_to<trust_place>, caf::reacts_to<client_seen>,
+                      caf::reacts_to<atom::tick>>;
+
+struct trust_keeper_options {
+  tls::keyring_ptr keys;
+  tls::host_list hosts;
+  std::chrono::milliseconds validity{0};
+  /// Interval between questions to the cluster.
+  std::chrono::milliseconds interval{2'000};
+};
+
+/// Returns the invitations of the node that has *keys*.
+tls::invitation_book invitations_of(const tls::keyring& keys);
+
+/// Renews the credential of a manager if that is due.
+result<> renew_own(const trust_keeper_options& x);
+
+struct trust_keeper_state {
+  explicit trust_keeper_state(trust_keeper_actor::pointer selfptr)
+    : self(selfptr) {}
+
+  proto::Reply on_request(const proto::Request& x);
+
+  void on_tick();
+
+  void on_trust(const proto::TrustRow& x);
+
+  /// Does what the dates and `succession` call for.
+  void keep_up();
+
+  void ask_for_renewal();
+
+  void check_in();
+
+  /// Logs a failure of something that the next tick tries again.
+  static void report(const result<>& outcome);
+
+  static constexpr const char* name = "trust_keeper";
+
+  trust_keeper_actor::pointer self;
+  trust_keeper_options options;
+  trust_place place;
+  /// Version of the cluster's trust that is saved.
+  int64_t known = 0;
+  proto::Succession succession;
+  /// Credentials of clients that the cluster has not recorded yet, by name.
+  std::map<std::string, proto::CredentialRow> unreported;
+  bool is_checking_in = false;
+  bool is_renewing = false;
+};
+
+trust_keeper_actor::behavior_type
+trust_keeper(observed_pointer<trust_keeper_actor, trust_keeper_state> self,
+             trust_keeper_options options);
+
+} // namespace coppice
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::trust_place)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::client_seen)

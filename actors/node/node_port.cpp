@@ -1,0 +1,130 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "actors/node/node_port.hpp"
+
+#include "actors/links/client_port.hpp"
+#include "runtime/access/identity.hpp"
+#include "runtime/os/log.hpp"
+#include "tls/local_socket.hpp"
+
+#include <caf/io/network/default_multiplexer.hpp>
+#include <caf/send.hpp>
+
+#include <fcntl.h>
+
+#include <cerrno>
+#include <cstring>
+#include <utility>
+
+namespace coppice {
+
+node_port::node_port(caf::actor_system& sys, const node_config& config,
+                     const node_security& security)
+  : sys_(sys),
+    config_(config),
+    keys_(security.keys) {
+  if (auto& user = security.commands.user)
+    options_.task_user = user->ids.uid();
+}
+
+api_actor node_port::start_keeper() {
+  if (!keys_)
+    return {};
+  trust_keeper_options options{keys_, hosts_of(config_), config_.tls.validity};
+  // Managers are few, and the others reach the cluster through them.
+  if (config_.node.roles.manager)
+    options.interval = std::chrono::milliseconds{500};
+  trust_keeper_state::report(renew_own(options));
+  keeper_ = sys_.spawn<caf::detached>(trust_keeper, std::move(options));
+  return caf::actor_cast<api_actor>(keeper_);
+}
+
+result<uint16_t> node_port::listen(const directory_impl& published) {
+  directory_ = published;
+  auto& [host, port] = config_.node.listen;
+  if (!keys_) {
+    auto number
+      = net::publish(sys_, caf::actor_cast<caf::strong_actor_ptr>(published),
+                     sys_.message_types(published), host, port);
+    if (!number)
+      return error{ec::system_failure, sys_.render(number.error())};
+    return number_ = *number;
+  }
+  auto fd = caf::io::network::new_tcp_acceptor_impl(port, host.c_str(), true);
+  if (!fd)
+    return error{ec::system_failure, sys_.render(fd.error())};
+  options_.port = unique_fd{*fd};
+  auto number = caf::io::network::local_port_of_fd(*fd);
+  if (!number || ::fcntl(*fd, F_SETFL, O_NONBLOCK) != 0)
+    return error{ec::system_failure, std::strerror(errno)};
+  for (auto& name : {address_for_commands(), tls::socket_beside(*fd)}) {
+    auto local = tls::listen_locally(name);
+    if (!local)
+      return local.error();
+    options_.local.push_back(std::move(local.value()));
+  }
+  return number_ = *number;
+}
+
+result<> node_port::serve(const trust_place& place) {
+  if (!keys_)
+    return ok();
+  caf::anon_send(keeper_, place);
+  options_.keys = keys_;
+  options_.on_node = [this](tls::link x) {
+    net::adopt(sys_, std::move(x), number_,
+               caf::actor_cast<caf::strong_actor_ptr>(directory_),
+               sys_.message_types(directory_));
+  };
+  options_.on_client = [this, place](tls::link x, const proto::Identity& who) {
+    auto own = caf::actor_cast<api_actor>(directory_);
+    // Tasks have no credential to reach a manager with.
+    auto forwards = !x.io.is_secure() && !config_.node.roles.manager;
+    if (x.io.is_secure())
+      caf::anon_send(keeper_, client_seen{x.io.peer()});
+    net::serve_client(sys_, std::move(x), who,
+                      {own, forwards ? place.cluster : own});
+  };
+  options_.on_join = [this](auto& x) { return answer_join(x); };
+  auto opened = tls::lobby::open(std::move(options_));
+  if (!opened)
+    return opened.error();
+  lobby_ = std::move(opened.value());
+  return ok();
+}
+
+result<std::string> node_port::answer_join(const proto::JoinRequest& x) const {
+  auto keys = keys_->get();
+  if (!keys->own.issuer_secret)
+    return error{ec::invalid_argument, "this node is not a manager"};
+  auto granted = invitations_of(*keys_).redeem(
+    keys->own, x, keys->trust, {tls::now_ms(), config_.tls.validity});
+  if (!granted)
+    return granted;
+  auto row = tls::row_of(tls::read_certificates(granted.value()).front());
+  log::info("{} has used its invitation", describe(row.holder()));
+  caf::anon_send(keeper_, client_seen{std::move(row)});
+  return granted;
+}
+
+caf::io::middleman_actor
+node_port::make_dialler(std::chrono::milliseconds patience) const {
+  auto complain = [this](const std::string& address, std::string why) {
+    if (!keys_ && has_credential(config_))
+      why = "it accepts only TLS; restart this node, to use its credential";
+    tls::complain("cannot connect to " + address + ": " + why);
+  };
+  return net::spawn_middleman(sys_, patience, {keys_, complain});
+}
+
+std::string node_port::address_for_commands() const {
+  if (keys_)
+    return tls::socket_of_node(config_.data.dir);
+  auto& managers = config_.worker.managers;
+  return to_string(managers.empty()
+                     ? host_port{config_.node.listen.host, number_}
+                     : managers.front());
+}
+
+} // namespace coppice

@@ -1,0 +1,61 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "actors/directory/directory.hpp"
+#include "actors/links/middleman.hpp"
+#include "actors/links/trust_keeper.hpp"
+#include "config/node/node_credential.hpp"
+#include "tls/lobby.hpp"
+
+#include <caf/fwd.hpp>
+
+#include <cstdint>
+#include <memory>
+#include <string>
+
+namespace coppice {
+
+/// The node port, with TLS if the node has a credential. Then it also has the
+/// local sockets, and starts TRUST_KEEPER.
+class node_port {
+public:
+  node_port(caf::actor_system& sys, const node_config& config,
+            const node_security& security);
+
+  /// Renews a credential that needs it before its first use, and starts
+  /// TRUST_KEEPER.
+  /// @returns That actor; invalid without TLS.
+  api_actor start_keeper();
+
+  /// Listens. With TLS, connections wait until `serve`.
+  /// @returns The number of the port.
+  result<uint16_t> listen(const directory_impl& published);
+
+  /// Hands nodes to CAF and clients to a CLIENT_PORT each, and lets the invited
+  /// join. Does nothing without TLS.
+  /// @param place Its *cluster* is CLUSTER_LINK.
+  result<> serve(const trust_place& place);
+
+  /// Starts a middleman that dials as this node.
+  caf::io::middleman_actor
+  make_dialler(std::chrono::milliseconds patience) const;
+
+  /// Returns COPPICE_ADDRESS for the commands of this node.
+  std::string address_for_commands() const;
+
+private:
+  result<std::string> answer_join(const proto::JoinRequest& x) const;
+
+  caf::actor_system& sys_;
+  const node_config& config_;
+  tls::keyring_ptr keys_;
+  trust_keeper_actor keeper_;
+  directory_impl directory_;
+  uint16_t number_ = 0;
+  tls::lobby_options options_;
+  std::unique_ptr<tls::lobby> lobby_;
+};
+
+} // namespace coppice

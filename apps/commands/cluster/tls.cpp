@@ -1,0 +1,242 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/cli/command_list.hpp"
+#include "apps/commands/cluster/tls_enrolment.hpp"
+#include "apps/render/json.hpp"
+#include "apps/render/render.hpp"
+#include "apps/render/text.hpp"
+#include "config/node/values.hpp"
+#include "runtime/access/identity.hpp"
+#include "runtime/access/token_rules.hpp"
+#include "tls/invitation.hpp"
+
+#include <algorithm>
+#include <array>
+
+namespace po = boost::program_options;
+
+namespace coppice {
+
+namespace {
+
+void declare_tls(po::options_description& x) {
+  x.add_options()("config", text_value("FILE"),
+                  "create, join: the config file of this node (default: "
+                  "/etc/coppice/node.conf)")(
+    "force", "finish: also if some credentials are of the former CA")(
+    "json", "list: print one JSON object per line");
+}
+
+/// Returns an action that sends *request*, and lets *print* show the reply.
+template <class F>
+action asking(proto::Request request, F print) {
+  return [request, print](context& ctx) {
+    proto::Reply reply;
+    auto code = exit_code::success;
+    return ctx.ask(request, reply, code) ? print(ctx, reply) : code;
+  };
+}
+
+// -- enrolment ----------------------------------------------------------------
+
+result<action> prepare_tls_create(const arguments& args) {
+  return action{[config = args.text("config")](context& ctx) {
+    return create_credential(ctx, config);
+  }};
+}
+
+result<action> prepare_invite(const arguments& args) {
+  proto::Request request;
+  auto& x = *request.mutable_invite()->mutable_holder();
+  x.set_kind(parse_holder_kind(args.words[1]));
+  x.set_name(args.words[2]);
+  if (args.words.size() > 3) {
+    auto role = parse_role(args.words[3]);
+    if (!role)
+      return usage_error(role.error().message);
+    x.set_role(role.value());
+  } else if (x.kind() == proto::Identity::CLIENT) {
+    x.set_role(proto::VIEWER);
+  }
+  if (auto okay = check_identity(x); !okay)
+    return okay.error();
+  auto whom = describe(x);
+  if (!is_node(x))
+    whom += ", role " + std::string{role_name(x.role())};
+  return asking(request, [whom](context& ctx, const proto::Reply& reply) {
+    ctx.out << printable(reply.invite().word()) << std::endl;
+    ctx.complain("for " + whom + "; good once, for an hour: coppice tls join "
+                 + reply.invite().address() + " WORD");
+    return exit_code::success;
+  });
+}
+
+result<action> prepare_join(const arguments& args) {
+  auto manager = parse_host_port(args.words[1]);
+  if (!manager)
+    return manager.error();
+  auto invitation = tls::parse_word(args.words[2]);
+  if (!invitation)
+    return invitation.error();
+  return action{[at = manager.value(), x = invitation.value(),
+                 config = args.text("config")](context& ctx) {
+    return join_cluster(ctx, at, x, config);
+  }};
+}
+
+// -- lists --------------------------------------------------------------------
+
+std::string render_credentials(const proto::CredentialsReply& xs) {
+  std::vector<std::vector<std::string>> rows;
+  for (auto& x : xs.credentials()) {
+    auto& holder = x.holder();
+    auto state = x.is_revoked()               ? "revoked"
+                 : x.expires_ms() <= now_ms() ? "expired"
+                                              : "valid";
+    if (x.generation() == 0)
+      rows.push_back({holder.name(), "", "", state, "", ""});
+    else
+      rows.push_back(
+        {holder.name(), std::string{kind_name(holder.kind())},
+         std::string{is_node(holder) ? "" : role_name(holder.role())}, state,
+         render_time(x.expires_ms()), std::to_string(x.generation())});
+  }
+  auto out
+    = render_table({"NAME", "KIND", "ROLE", "STATE", "EXPIRES", "CA"}, rows);
+  for (auto& x : xs.concerns())
+    out += printable(x.text()) + '\n';
+  return out;
+}
+
+result<action> prepare_tls_list(const arguments& args) {
+  proto::Request request;
+  request.mutable_credentials();
+  return asking(request, [json = args.has("json")](context& ctx, auto& reply) {
+    if (!json)
+      ctx.out << render_credentials(reply.credentials());
+    else
+      for (auto& x : reply.credentials().credentials())
+        ctx.out << to_json(x) << "\n";
+    return exit_code::success;
+  });
+}
+
+result<action> prepare_ca(const arguments&) {
+  proto::Request request;
+  request.mutable_credentials()->set_only_concerns(true);
+  return asking(request, [](context& ctx, const proto::Reply& reply) {
+    auto& text = reply.credentials().authorities();
+    if (text.empty())
+      ctx.complain("the leading manager runs without TLS");
+    ctx.out << text;
+    return text.empty() ? exit_code::refused : exit_code::success;
+  });
+}
+
+// -- changes ------------------------------------------------------------------
+
+result<action> prepare_trust(const arguments& args) {
+  proto::Request request;
+  auto& x = *request.mutable_trust();
+  std::string done;
+  if (args.words[0] == "revoke") {
+    if (auto okay = check_holder_name(args.words[1]); !okay)
+      return okay.error();
+    x.set_revoke(args.words[1]);
+    done = x.revoke() + " is revoked; all nodes know it in a few seconds";
+  } else if (args.words[0] == "replace") {
+    x.set_replace(true);
+    done
+      = "the cluster has a new CA; once 'coppice tls list' shows it for all, "
+        "run 'coppice tls finish'";
+  } else {
+    x.set_finish(true);
+    x.set_force(args.has("force"));
+    done = "the former CA is no longer trusted; replace your copies of tls.dir "
+           "and of 'coppice tls ca'";
+  }
+  return asking(request, [done](context& ctx, const proto::Reply& reply) {
+    ctx.out << done << std::endl;
+    if (!reply.trust().warning().empty())
+      ctx.complain("warning: " + reply.trust().warning());
+    return exit_code::success;
+  });
+}
+
+// -- tls ----------------------------------------------------------------------
+
+struct tls_verb {
+  std::string_view name;
+  /// Its arguments, and how many of them.
+  const char* what;
+  size_t least;
+  size_t most;
+  /// The option that it takes.
+  std::string_view option;
+  result<action> (*prepare)(const arguments&);
+};
+
+constexpr std::array<tls_verb, 8> tls_verbs{{
+  {"create", "", 0, 0, "config", prepare_tls_create},
+  {"invite", "manager, worker or client, and its name", 2, 3, "",
+   prepare_invite},
+  {"join", "a manager's HOST:PORT and the invitation", 2, 2, "config",
+   prepare_join},
+  {"list", "", 0, 0, "json", prepare_tls_list},
+  {"ca", "", 0, 0, "", prepare_ca},
+  {"revoke", "the name", 1, 1, "", prepare_trust},
+  {"replace", "", 0, 0, "", prepare_trust},
+  {"finish", "", 0, 0, "force", prepare_trust},
+}};
+
+result<action> prepare_tls(const arguments& args) {
+  if (auto okay = expect_words(args, 1, 4, "the action"); !okay)
+    return okay.error();
+  auto& name = args.words[0];
+  auto verb = std::ranges::find(tls_verbs, name, &tls_verb::name);
+  if (verb == tls_verbs.end())
+    return usage_error(quote(name)
+                       + " is not create, invite, join, list, ca, revoke, "
+                         "replace or finish");
+  for (std::string option : {"config", "force", "json"})
+    if (args.has(option) && option != verb->option)
+      return usage_error("--" + option + " does not work with " + name);
+  if (args.has("connect") && verb->option == "config")
+    return usage_error("--connect does not work with " + name);
+  auto counted
+    = expect_words(args, verb->least + 1, verb->most + 1, verb->what);
+  if (!counted)
+    return counted.error();
+  return verb->prepare(args);
+}
+
+} // namespace
+
+const command tls_command_info{
+  .name = "tls",
+  .brief = "encrypt the cluster, and say who may connect",
+  .synopsis = "[options] ACTION [ARGUMENTS]",
+  .text
+  = "Actions:\n"
+    "  create                      on the first manager: make the cluster's "
+    "CA\n"
+    "  invite manager|worker NAME  print an invitation for a node\n"
+    "  invite client NAME [ROLE]   ROLE: viewer (default), operator or admin\n"
+    "  join HOST:PORT WORD         on the invited machine: get the credential\n"
+    "  list                        the credentials that are in use\n"
+    "  revoke NAME                 shut a node or client out\n"
+    "  ca                          print the CA's certificate, for HTTPS\n"
+    "  replace, finish             begin and end the change to a new CA\n"
+    "\n"
+    "A client keeps its credential in $COPPICE_CREDENTIAL, or else in\n"
+    "~/.config/coppice/credential.pem. Credentials are renewed while in use.\n"
+    "\n"
+    "Example: coppice tls create --config node.conf\n"
+    "         coppice tls invite client ann operator\n"
+    "         coppice tls revoke ann\n",
+  .declare = declare_tls,
+  .prepare = prepare_tls,
+};
+
+} // namespace coppice

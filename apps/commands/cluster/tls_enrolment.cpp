@@ -1,0 +1,180 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/commands/cluster/tls_enrolment.hpp"
+
+#include "actors/links/tcp_dial.hpp"
+#include "apps/render/text.hpp"
+#include "config/node/node_credential.hpp"
+#include "config/node/options.hpp"
+#include "runtime/access/identity.hpp"
+#include "tls/dial.hpp"
+#include "tls/invitation.hpp"
+
+#include <thread>
+
+namespace coppice {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr auto packaged_config = "/etc/coppice/node.conf";
+
+constexpr std::chrono::seconds join_patience{5};
+
+exit_code stop_enrolment(context& ctx, const error& why) {
+  ctx.complain(why.message);
+  return exit_code::usage;
+}
+
+result<node_config> config_in(const fs::path& file) {
+  if (std::error_code err; file.empty() && !fs::exists(packaged_config, err))
+    return error{ec::invalid_argument,
+                 "--config FILE is missing: the config file of this node"};
+  // Its address may be one that needs the credential.
+  return load(file.empty() ? packaged_config : file,
+              {{"node.insecure", "yes", "--node.insecure"}});
+}
+
+/// Where the credential for an invitation goes.
+struct enrolment {
+  fs::path file;
+  tls::host_list hosts{};
+};
+
+result<enrolment> plan_enrolment(const proto::Identity& holder,
+                                 const fs::path& config_file) {
+  if (is_node(holder)) {
+    auto config = config_in(config_file);
+    if (!config)
+      return config.error();
+    if (auto fits = check_holder(config.value(), holder); !fits)
+      return error{ec::invalid_argument,
+                   "the invitation: " + fits.error().message};
+    return enrolment{credential_file_of(config.value()),
+                     hosts_of(config.value())};
+  }
+  if (!config_file.empty())
+    return error{ec::invalid_argument, "the invitation is for "
+                                         + describe(holder)
+                                         + ", and --config is for nodes"};
+  if (client_credential_file().empty())
+    return error{ec::invalid_argument,
+                 "set COPPICE_CREDENTIAL to the file for the credential"};
+  return enrolment{client_credential_file()};
+}
+
+/// Keeps a join from destroying the valid credential of somebody else.
+result<> check_replaceable(const fs::path& file, const proto::Invitation& x) {
+  if (std::error_code ignored; !fs::exists(file, ignored))
+    return ok();
+  auto old = tls::load_credential(file);
+  if (old && old.value().holder().name() == x.holder().name()
+      && (!old.value().issuer_secret
+          || tls::pin_of(old.value().issuer) == x.authority()))
+    return ok();
+  return error{
+    ec::conflict,
+    file.string() + " has "
+      + (old ? "another credential, of " + describe(old.value().holder())
+             : "other contents")
+      + "; move it away first"
+      + (is_node(x.holder()) ? ""
+                             : ", or set COPPICE_CREDENTIAL to another file")};
+}
+
+/// Asks until the manager answers: it gives the same key a second answer.
+result<std::string> fetch_grant(const host_port& manager,
+                                const proto::Invitation& invitation,
+                                const proto::JoinRequest& request,
+                                std::chrono::milliseconds patience) {
+  using clock = tls::deadline::clock;
+  for (auto end = clock::now() + patience;;) {
+    auto dialled = net::tcp_dial(manager.host, manager.port, join_patience);
+    unique_fd fd{dialled ? dialled.value() : -1};
+    auto granted = dialled ? tls::join(fd.get(), invitation, request,
+                                       clock::now() + join_patience)
+                           : dialled.error();
+    if (granted || granted.error().code != ec::unreachable
+        || clock::now() >= end)
+      return granted;
+    std::this_thread::sleep_for(std::chrono::milliseconds{200});
+  }
+}
+
+exit_code save_credential(context& ctx, const fs::path& file,
+                          const tls::credential& x) {
+  std::error_code ignored;
+  auto is_first = !fs::exists(file, ignored);
+  if (auto saved = tls::save_private_file(file, to_pem(x)); !saved)
+    return stop_enrolment(ctx, saved.error());
+  ctx.out << describe(x.holder()) << " has its credential in "
+          << printable(file.string()) << "\n";
+  if (is_node(x.holder()) && is_first)
+    ctx.out << "the node uses TLS from its next start or regeneration\n";
+  return exit_code::success;
+}
+
+} // namespace
+
+exit_code create_credential(context& ctx, const fs::path& config_file) {
+  auto config = config_in(config_file);
+  if (!config)
+    return stop_enrolment(ctx, config.error());
+  auto& x = config.value();
+  auto file = credential_file_of(x);
+  if (!x.node.roles.manager)
+    return stop_enrolment(
+      ctx,
+      {ec::invalid_argument,
+       "node " + x.node.id + " is not a manager; it needs 'coppice tls join'"});
+  if (has_credential(x))
+    return stop_enrolment(
+      ctx,
+      {ec::conflict, file.string()
+                       + " exists already; 'coppice tls replace' gives the "
+                         "cluster a new CA"});
+  auto made = tls::found_cluster(x.node.id, hosts_of(x),
+                                 {tls::now_ms(), x.tls.validity});
+  if (!made)
+    return stop_enrolment(ctx, made.error());
+  auto code = save_credential(ctx, file, made.value());
+  if (code == exit_code::success)
+    ctx.out << "then invite all others: coppice tls invite "
+               "manager|worker|client NAME\n";
+  return code;
+}
+
+exit_code join_cluster(context& ctx, const host_port& manager,
+                       const proto::Invitation& invitation,
+                       const fs::path& config) {
+  auto plan = plan_enrolment(invitation.holder(), config);
+  if (!plan)
+    return stop_enrolment(ctx, plan.error());
+  auto& [file, hosts] = plan.value();
+  // Before the invitation is used up.
+  auto ready = check_replaceable(file, invitation);
+  if (ready)
+    ready = tls::prepare_private_file(file);
+  if (!ready)
+    return stop_enrolment(ctx, ready.error());
+  auto secret = tls::make_key();
+  proto::JoinRequest request;
+  request.set_public_key(tls::public_pem(secret));
+  request.mutable_hosts()->Add(hosts.begin(), hosts.end());
+  auto granted
+    = fetch_grant(manager, invitation, request, ctx.connection().patience);
+  auto own
+    = granted
+        ? tls::parse_credential(tls::private_pem(secret) + granted.value())
+        : granted.error();
+  if (own)
+    return save_credential(ctx, file, own.value());
+  ctx.complain("cannot join at " + to_string(manager) + ": "
+               + own.error().message);
+  return own.error().code == ec::invalid_argument ? exit_code::refused
+                                                  : exit_code::no_cluster;
+}
+
+} // namespace coppice

@@ -1,0 +1,127 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "config/node/node_credential.hpp"
+
+#include "config/node/worker_rights.hpp"
+#include "runtime/access/identity.hpp"
+
+#include <ifaddrs.h>
+#include <netdb.h>
+#include <unistd.h>
+
+#include <set>
+#include <string>
+
+namespace coppice {
+
+namespace {
+
+/// Adds the addresses of this machine, but not those of IPv6, which change.
+void add_own_addresses(std::set<std::string>& to) {
+  ifaddrs* all = nullptr;
+  if (::getifaddrs(&all) != 0)
+    return;
+  char host[NI_MAXHOST] = {};
+  for (auto* x = all; x && to.size() < tls::max_hosts / 2; x = x->ifa_next)
+    if (x->ifa_addr && x->ifa_addr->sa_family == AF_INET
+        && ::getnameinfo(x->ifa_addr, sizeof(sockaddr_in), host, sizeof(host),
+                         nullptr, 0, NI_NUMERICHOST)
+             == 0)
+      to.insert(host);
+  ::freeifaddrs(all);
+}
+
+result<tls::keyring_ptr> load_keyring(const node_config& x) {
+  auto keys = tls::keyring::open(x.tls_folder(), x.node.insecure);
+  if (!keys)
+    return keys;
+  auto own = keys.value()->get()->own;
+  auto fits = check_holder(x, own.holder());
+  // A manager can sign itself another one.
+  if (fits && !own.issuer_secret)
+    fits = tls::check_dates(own.own.get(), tls::now_ms());
+  if (!fits)
+    return error{ec::invalid_argument,
+                 credential_file_of(x).string() + ": " + fits.error().message};
+  return keys;
+}
+
+} // namespace
+
+std::filesystem::path credential_file_of(const node_config& x) {
+  return x.tls_folder() / tls::credential_file_name;
+}
+
+bool has_credential(const node_config& x) {
+  // A folder that cannot be read must not turn TLS off.
+  std::error_code err;
+  return std::filesystem::exists(credential_file_of(x), err)
+         || (err && std::filesystem::is_directory(x.tls_folder(), err));
+}
+
+tls::host_list hosts_of(const node_config& x) {
+  if (!x.node.roles.gateway)
+    return {};
+  char name[256] = {};
+  ::gethostname(name, sizeof(name) - 1);
+  std::set<std::string> all{name, x.node.id, "localhost", "127.0.0.1", "::1"};
+  for (auto& place :
+       {std::optional{x.http.listen}, x.http.dashboard, x.http.public_listen}) {
+    if (place && (place->host == "0.0.0.0" || place->host == "::"))
+      add_own_addresses(all);
+    else if (place)
+      all.insert(place->host);
+  }
+  all.insert(x.tls.hosts.begin(), x.tls.hosts.end());
+  std::erase_if(all, [](auto& host) { return !tls::is_host(host); });
+  return {all.begin(), all.end()};
+}
+
+result<> check_holder(const node_config& x, const proto::Identity& holder) {
+  auto is_manager = x.node.roles.manager;
+  if (holder.name() == x.node.id && is_node(holder)
+      && (!is_manager || holder.kind() == proto::Identity::MANAGER))
+    return ok();
+  auto wanted = (is_manager ? "manager " : "worker ") + x.node.id;
+  return error{ec::invalid_argument,
+               "it is for " + describe(holder) + ", but this node is " + wanted
+                 + "; ask for 'coppice tls invite " + wanted + "'"};
+}
+
+result<node_security> load_security(const node_config& x) {
+  auto rights = load_rights(x);
+  if (!rights)
+    return rights.error();
+  node_security out{std::move(rights.value()), nullptr, nullptr};
+  if (has_credential(x)) {
+    auto keys = load_keyring(x);
+    if (!keys)
+      return keys.error();
+    out.keys = std::move(keys.value());
+  }
+  if (x.http.certificate.empty() || !x.node.roles.gateway)
+    return out;
+  auto web = tls::web_certificate::open(
+    {x.http.certificate, x.http.key.empty() ? x.http.certificate : x.http.key});
+  if (!web)
+    return error{ec::invalid_argument,
+                 x.where("http.certificate") + ": " + web.error().message};
+  out.web = std::move(web.value());
+  return out;
+}
+
+void add_troubles(const node_config& config, const node_security& x,
+                  std::vector<std::string>& out) {
+  auto& secrets = x.commands.secrets;
+  for (auto& trouble :
+       {x.web ? x.web->trouble(tls::now_ms()) : std::nullopt,
+        secrets ? secrets->trouble(config.node.id) : std::nullopt})
+    if (trouble)
+      out.push_back(*trouble);
+  if (!x.keys && has_credential(config))
+    out.push_back("it uses its credential only after 'coppice regenerate "
+                  + config.node.id + "'");
+}
+
+} // namespace coppice

@@ -1,0 +1,62 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "config/node/worker_rights.hpp"
+
+#include <unistd.h>
+
+namespace coppice {
+
+namespace {
+
+result<system_user> load_user(const node_config& x) {
+  auto refuse = [](std::string why) {
+    return error{ec::invalid_argument, std::move(why)};
+  };
+  auto user = find_user(x.worker.user);
+  if (!user)
+    return user;
+  if (::geteuid() != 0)
+    return refuse("only a node that runs as root can run commands as another "
+                  "user");
+  if (user.value().ids.uid() == 0)
+    return refuse("that user is root, from whom nothing can be kept; leave the "
+                  "option out");
+  for (auto& dir : {x.data.dir, x.tls_folder(), x.worker.secrets})
+    if (!dir.empty() && can_enter(user.value(), dir))
+      return refuse(x.worker.user + " can enter " + dir.string()
+                    + "; give it to root, with the mode 700");
+  auto around = x.work_folder().parent_path();
+  if (std::error_code ignored; std::filesystem::exists(around, ignored)
+                               && !can_enter(user.value(), around))
+    return refuse(x.worker.user + " cannot enter " + around.string()
+                  + ", where tasks have their folders; give it and its parents "
+                    "the mode 711 or 755");
+  return user;
+}
+
+} // namespace
+
+result<command_rights> load_rights(const node_config& x) {
+  auto at = [&](const char* key, const error& why) {
+    return error{ec::invalid_argument, x.where(key) + ": " + why.message};
+  };
+  command_rights out;
+  if (!x.node.roles.worker)
+    return out;
+  if (!x.worker.user.empty()) {
+    auto user = load_user(x);
+    if (!user)
+      return at("worker.user", user.error());
+    out.user = std::move(user.value());
+  }
+  if (!x.worker.secrets.empty()) {
+    auto secrets = secret_store::open(x.worker.secrets, x.data.dir / "masked");
+    if (!secrets)
+      return at("worker.secrets", secrets.error());
+    out.secrets = std::move(secrets.value());
+  }
+  return out;
+}
+
+} // namespace coppice

@@ -1,0 +1,58 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "runtime/access/client_rights.hpp"
+
+#include "runtime/access/identity.hpp"
+#include "runtime/access/token_rules.hpp"
+
+#include <string>
+#include <utility>
+
+namespace coppice {
+
+request_role role_for(const proto::Request& x) {
+  // With these, a node reports on itself, or a manager forwards.
+  if (!x.services().node().empty() || x.services().reports_size() > 0
+      || !x.group().empty())
+    return request_role::node;
+  return rule_of(x.kind_case()).role;
+}
+
+result<> admit_request(const proto::Identity& client, proto::Request& x) {
+  if (rule_of(x.kind_case()).scope == request_scope::unknown)
+    return error{ec::protocol_violation,
+                 "this version of Coppice does not know this request"};
+  auto wanted = role_for(x);
+  if (wanted == request_role::node)
+    return error{ec::invalid_argument, "only nodes may send this request"};
+  auto least = wanted == request_role::admin ? proto::ADMIN
+               : wanted == request_role::op  ? proto::OPERATOR
+                                             : proto::VIEWER;
+  if (client.role() < least)
+    return error{ec::invalid_argument,
+                 "this needs the role " + std::string{role_name(least)}
+                   + ", and " + describe(client) + " has the role "
+                   + std::string{role_name(client.role())}};
+  x.set_by(describe(client));
+  return ok();
+}
+
+void censor_reply(const proto::Identity& client, proto::Reply& x) {
+  // An operator needs the environment to roll a service back.
+  if (client.role() >= proto::OPERATOR || !x.has_services())
+    return;
+  for (auto& row : *x.mutable_services()->mutable_services())
+    row = without_secrets(std::move(row));
+}
+
+proto::ServiceRow without_secrets(proto::ServiceRow x) {
+  x.mutable_spec()->clear_environment();
+  if (x.has_previous())
+    x.mutable_previous()->mutable_spec()->clear_environment();
+  if (x.deploy().has_good())
+    x.mutable_deploy()->mutable_good()->mutable_spec()->clear_environment();
+  return x;
+}
+
+} // namespace coppice

@@ -1,0 +1,225 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "runtime/os/secret_store.hpp"
+
+#include "runtime/os/files.hpp"
+#include "runtime/os/unique_fd.hpp"
+#include "runtime/spec/secret_names.hpp"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <sstream>
+
+namespace coppice {
+
+namespace {
+
+constexpr size_t max_secrets = 200;
+
+/// Number of texts that are masked after a restart, former ones included.
+constexpr size_t max_remembered = 1'000;
+
+constexpr uintmax_t max_secret_bytes = 64 << 10;
+
+/// Shorter texts occur everywhere by chance, and their masks would betray them.
+constexpr size_t shortest_masked = 6;
+
+/// The same for a single line of a longer secret.
+constexpr size_t shortest_masked_line = 16;
+
+std::string bytes_at(int fd, uint64_t offset, size_t size) {
+  std::string out(size, '\0');
+  auto n = ::pread(fd, out.data(), size, static_cast<off_t>(offset));
+  out.resize(n > 0 ? static_cast<size_t>(n) : 0);
+  return out;
+}
+
+/// Replaces *file* by the texts, each with a zero byte behind it.
+result<> save_texts(const std::filesystem::path& file,
+                    const std::vector<std::string>& texts) {
+  std::string bytes;
+  for (auto& x : texts)
+    bytes += x + '\0';
+  auto next = file.string() + ".tmp";
+  unique_fd fd{
+    ::open(next.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600)};
+  auto failure = [&] {
+    return error{ec::storage_failure,
+                 "cannot write " + file.string() + ": " + std::strerror(errno)};
+  };
+  auto done = fd ? write_all(fd.get(), 0, bytes, next) : failure();
+  if (done)
+    done = sync_file(fd.get(), next);
+  if (done && ::rename(next.c_str(), file.c_str()) != 0)
+    return failure();
+  return done ? sync_folder(file.parent_path()) : done;
+}
+
+} // namespace
+
+result<secret_store_ptr> secret_store::open(std::filesystem::path dir,
+                                            std::filesystem::path memory) {
+  secret_store_ptr x{new secret_store{std::move(dir), std::move(memory)}};
+  auto names = x->list();
+  if (!names)
+    return names.error();
+  // One bad file must not keep the node from running everything else.
+  for (auto& name : names.value())
+    if (x->names_.size() < max_secrets && x->read(name))
+      x->names_.insert(name);
+  auto saved = read_file(x->memory_);
+  std::istringstream texts{saved ? saved.value() : ""};
+  for (std::string text; std::getline(texts, text, '\0');)
+    x->remember(x->handed_out_.emplace_back(std::move(text)));
+  return x;
+}
+
+std::optional<std::string> secret_store::trouble(const std::string& node) {
+  auto all = list();
+  if (!all)
+    return all.error().message;
+  for (auto& name : all.value()) {
+    if (names_.contains(name))
+      continue;
+    if (auto text = read(name); !text)
+      return text.error().message;
+    return names_.size() == max_secrets
+             ? "it offers only the first 200 secrets of " + dir_.string()
+             : "it offers the new secret " + name
+                 + " only after 'coppice regenerate " + node + "'";
+  }
+  return std::nullopt;
+}
+
+result<std::string> secret_store::hand_out(const std::string& name) {
+  auto text = read(name);
+  std::lock_guard guard{mutex_};
+  if (!text || std::ranges::count(handed_out_, text.value()) > 0)
+    return text;
+  auto next = handed_out_;
+  if (next.size() >= max_remembered)
+    next.erase(next.begin());
+  next.push_back(text.value());
+  if (auto saved = save_texts(memory_, next); !saved)
+    return saved.error();
+  handed_out_ = std::move(next);
+  return text;
+}
+
+result<std::string> secret_store::read(const std::string& name) {
+  auto file = dir_ / name;
+  auto refuse = [&](const std::string& why) {
+    return error{ec::invalid_argument,
+                 "the secret " + file.string() + ' ' + why};
+  };
+  if (!is_secret_name(name))
+    return refuse("needs the name of a variable: letters, digits and _");
+  std::error_code err;
+  auto size = std::filesystem::file_size(file, err);
+  if (err)
+    return refuse("cannot be read: " + err.message());
+  if (size > max_secret_bytes)
+    return refuse("is larger than 64 KiB");
+  auto read = read_file(file);
+  if (!read)
+    return read;
+  auto& text = read.value();
+  if (text.find('\0') != std::string::npos)
+    return refuse("has a zero byte, which no variable can; is it UTF-16?");
+  // Editors add these.
+  if (text.starts_with("\xEF\xBB\xBF"))
+    text.erase(0, 3);
+  if (text.ends_with('\n'))
+    text.resize(text.size() - (text.ends_with("\r\n") ? 2 : 1));
+  remember(text);
+  return read;
+}
+
+void secret_store::mask(std::string& text) const {
+  // Secrets may overlap, so all are found before any is overwritten.
+  std::vector<std::pair<size_t, size_t>> found;
+  std::unique_lock guard{mutex_};
+  for (auto& x : masked_)
+    for (auto at = text.find(x); at != text.npos;
+         at = text.find(x, at + x.size()))
+      found.emplace_back(at, x.size());
+  guard.unlock();
+  for (auto [at, size] : found)
+    text.replace(at, size, size, '*');
+}
+
+void secret_store::mask(google::protobuf::Message& x) const {
+  using field_type = google::protobuf::FieldDescriptor;
+  auto& access = *x.GetReflection();
+  std::vector<const field_type*> fields;
+  access.ListFields(x, &fields);
+  auto masked = [this](std::string text) {
+    mask(text);
+    return text;
+  };
+  for (auto* field : fields) {
+    auto is_text = field->cpp_type() == field_type::CPPTYPE_STRING;
+    if (!is_text && field->cpp_type() != field_type::CPPTYPE_MESSAGE)
+      continue;
+    if (!field->is_repeated() && is_text)
+      access.SetString(&x, field, masked(access.GetString(x, field)));
+    else if (!field->is_repeated())
+      mask(*access.MutableMessage(&x, field));
+    else
+      for (auto i = 0; i < access.FieldSize(x, field); ++i)
+        is_text ? access.SetRepeatedString(
+          &x, field, i, masked(access.GetRepeatedString(x, field, i)))
+                : mask(*access.MutableRepeatedMessage(&x, field, i));
+  }
+}
+
+void secret_store::mask(std::string& part, int fd, uint64_t offset) const {
+  std::unique_lock guard{mutex_};
+  auto around = longest_;
+  guard.unlock();
+  if (part.empty() || around == 0)
+    return;
+  auto reach = std::min<uint64_t>(offset, around);
+  auto before = bytes_at(fd, offset - reach, reach);
+  auto all = before + part + bytes_at(fd, offset + part.size(), around);
+  mask(all);
+  part = all.substr(before.size(), part.size());
+}
+
+result<std::set<std::string>> secret_store::list() const {
+  std::set<std::string> out;
+  std::error_code err;
+  for (std::filesystem::directory_iterator i{dir_, err}, end; !err && i != end;
+       i.increment(err)) {
+    auto name = i->path().filename().string();
+    if (std::error_code ignored; !name.starts_with('.') && !name.ends_with('~')
+                                 && !i->is_directory(ignored))
+      out.insert(std::move(name));
+  }
+  if (err)
+    return error{ec::invalid_argument, dir_.string() + ": " + err.message()};
+  return out;
+}
+
+void secret_store::remember(const std::string& whole) {
+  // Programs strip it, and blanks betray nothing.
+  constexpr auto blanks = " \t\r\n";
+  auto text = whole.substr(0, whole.find_last_not_of(blanks) + 1);
+  text.erase(0, text.find_first_not_of(blanks));
+  std::lock_guard guard{mutex_};
+  if (text.size() < shortest_masked || !masked_.insert(text).second)
+    return;
+  longest_ = std::max(longest_, text.size());
+  for (size_t at = 0, end = 0; at < text.size(); at = end + 1) {
+    end = std::min(text.find_first_of("\r\n", at), text.size());
+    if (end - at >= shortest_masked_line)
+      masked_.insert(text.substr(at, end - at));
+  }
+}
+
+} // namespace coppice

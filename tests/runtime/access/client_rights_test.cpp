@@ -1,0 +1,102 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "runtime/access/client_rights.hpp"
+
+#include "runtime/access/identity.hpp"
+
+#include <caf/test/unit_test.hpp>
+
+#include <set>
+#include <string>
+
+using namespace coppice;
+
+namespace {
+
+proto::Identity client_with(proto::TokenRole role) {
+  proto::Identity x;
+  x.set_kind(proto::Identity::CLIENT);
+  x.set_name("ann");
+  x.set_role(role);
+  return x;
+}
+
+using names = std::set<std::string>;
+
+names allowed_to(proto::TokenRole role) {
+  names out;
+  auto* kinds = proto::Request::descriptor()->FindOneofByName("kind");
+  for (auto i = 0; i < kinds->field_count(); ++i) {
+    proto::Request x;
+    proto::Request::GetReflection()->MutableMessage(&x, kinds->field(i));
+    if (admit_request(client_with(role), x))
+      out.insert(kinds->field(i)->name());
+  }
+  return out;
+}
+
+} // namespace
+
+CAF_TEST(each role may send these requests and no others) {
+  names may;
+  CAF_CHECK(allowed_to(proto::TOKEN_ROLE_UNKNOWN) == may);
+  may.insert({"list",     "get",         "explain",       "log",
+              "nodes",    "counts",      "managers",      "products",
+              "events",   "services",    "regenerations", "history",
+              "tree",     "service_log", "node_tasks",    "flows",
+              "triggers", "firings",     "shards",        "credentials",
+              "renew"});
+  CAF_CHECK(allowed_to(proto::VIEWER) == may);
+  may.insert({"submit", "cancel", "retry", "retry_latest", "hold",
+              "lease_tasks", "client_lease", "release", "drain", "service",
+              "regenerate", "change_flows", "fire", "emit", "start_flow"});
+  CAF_CHECK(allowed_to(proto::OPERATOR) == may);
+  may.insert({"forget_node", "manager", "backup", "bind", "tokens", "token",
+              "part", "stop_node", "stop", "invite", "trust"});
+  CAF_CHECK(allowed_to(proto::ADMIN) == may);
+}
+
+CAF_TEST(a client cannot speak for a node or for somebody else) {
+  auto admin = client_with(proto::ADMIN);
+  proto::Request x;
+  x.mutable_services();
+  x.set_by("bob");
+  CAF_CHECK(admit_request(admin, x) && x.by() == "client ann");
+  x.set_group("cluster");
+  CAF_CHECK(!admit_request(admin, x));
+  x.clear_group();
+  x.mutable_services()->set_node("w");
+  CAF_CHECK(!admit_request(admin, x));
+}
+
+CAF_TEST(a viewer does not see the environment of a service) {
+  proto::Reply x;
+  auto& spec = *x.mutable_services()->add_services()->mutable_spec();
+  (*spec.mutable_environment())["PASSWORD"] = "x";
+  censor_reply(client_with(proto::OPERATOR), x);
+  CAF_CHECK(x.services().services(0).spec().environment_size() == 1);
+  censor_reply(client_with(proto::VIEWER), x);
+  CAF_CHECK(x.services().services(0).spec().environment_size() == 0);
+}
+
+CAF_TEST(an identity has one spelling) {
+  auto uri = to_uri(client_with(proto::ADMIN));
+  CAF_CHECK(uri == "coppice:client:ann:admin:0");
+  CAF_CHECK(to_uri(identity_in(uri)) == uri);
+  for (auto* text : {"", "coppice:client:ann::0", "coppice:worker:w:admin:0",
+                     "coppice:client:ann:admin:0:", "x:worker:w::0"})
+    CAF_CHECK(identity_in(text).kind() == proto::Identity::STRANGER);
+}
+
+CAF_TEST(revocations are found in any order and never shortened) {
+  proto::TrustRow trust;
+  proto::Revocation x;
+  for (auto [name, until] : {std::pair{"m", 5}, {"z", 6}, {"a", 7}, {"m", 3}}) {
+    x.set_name(name);
+    x.set_until_ms(until);
+    add_revocation(trust, x);
+  }
+  CAF_CHECK(revoked_until(trust, "m") == 5 && revoked_until(trust, "z") == 6);
+  CAF_CHECK(revoked_until(trust, "a") == 7 && revoked_until(trust, "b") == 0);
+}

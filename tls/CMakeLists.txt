@@ -1,0 +1,8 @@
+# SPDX-FileCopyrightText: 2026 The Coppice contributors
+# SPDX-License-Identifier: BSD-3-Clause
+
+file(GLOB_RECURSE sources CONFIGURE_DEPENDS "*.cpp")
+coppice_add_layer(tls ${sources})
+target_link_libraries(coppice_tls
+  PUBLIC coppice::runtime
+  PRIVATE OpenSSL::SSL OpenSSL::Crypto)

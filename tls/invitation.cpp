@@ -1,0 +1,159 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "tls/invitation.hpp"
+
+#include "runtime/access/identity.hpp"
+#include "runtime/name_rule.hpp"
+#include "runtime/os/files.hpp"
+#include "runtime/sha256.hpp"
+
+#include <openssl/evp.h>
+
+#include <algorithm>
+
+namespace coppice::tls {
+
+namespace {
+
+constexpr std::string_view word_prefix = "invite_";
+constexpr size_t longest_word = 1'000;
+constexpr size_t word_check_bytes = 4;
+constexpr size_t pin_bytes = 20;
+constexpr size_t invitation_secret_bytes = 16;
+
+/// Encodes *x* as base64url without padding.
+std::string to_letters(const std::string& x) {
+  std::string out((x.size() + 2) / 3 * 4 + 1, '\0');
+  EVP_EncodeBlock(reinterpret_cast<unsigned char*>(out.data()),
+                  reinterpret_cast<const unsigned char*>(x.data()),
+                  static_cast<int>(x.size()));
+  out.resize((x.size() * 4 + 2) / 3);
+  std::ranges::replace(out, '+', '-');
+  std::ranges::replace(out, '/', '_');
+  return out;
+}
+
+/// @pre *x* has only characters of base64url.
+std::string from_letters(std::string x) {
+  std::ranges::replace(x, '-', '+');
+  std::ranges::replace(x, '_', '/');
+  auto size = x.size() * 3 / 4;
+  x.resize((x.size() + 3) / 4 * 4, 'A');
+  std::string out(x.size(), '\0');
+  EVP_DecodeBlock(reinterpret_cast<unsigned char*>(out.data()),
+                  reinterpret_cast<const unsigned char*>(x.data()),
+                  static_cast<int>(x.size()));
+  out.resize(size);
+  return out;
+}
+
+error refuse_invitation(const std::string& why) {
+  return {ec::conflict, "the invitation " + why};
+}
+
+} // namespace
+
+std::string to_word(const proto::Invitation& x) {
+  auto bytes = x.SerializeAsString();
+  return std::string{word_prefix}
+         + to_letters(digest(bytes).substr(0, word_check_bytes) + bytes);
+}
+
+result<proto::Invitation> parse_word(std::string_view text) {
+  std::string word{text.substr(0, 2 * longest_word)};
+  std::erase_if(word, [](char c) {
+    return std::string_view{" \t\r\n'\""}.find(c) != std::string_view::npos;
+  });
+  if (!word.starts_with(word_prefix))
+    return error{ec::invalid_argument,
+                 "that is not an invitation: 'coppice tls invite' prints a "
+                 "word that begins with 'invite_'"};
+  auto letters = word.substr(word_prefix.size());
+  auto bytes
+    = is_name(letters, longest_word, "-_") ? from_letters(letters) : "";
+  auto check = bytes.substr(0, word_check_bytes);
+  bytes.erase(0, word_check_bytes);
+  proto::Invitation x;
+  if (check != digest(bytes).substr(0, word_check_bytes)
+      || !x.ParseFromString(bytes) || !check_identity(x.holder())
+      || !check_holder_name(x.issuer()))
+    return error{ec::invalid_argument,
+                 "the invitation was cut or changed when it was copied"};
+  return x;
+}
+
+std::string pin_of(const certificate& x) {
+  auto of = key_of(x);
+  return of ? digest(public_pem(of)).substr(0, pin_bytes) : "none";
+}
+
+result<proto::Invitation>
+invitation_book::invite(const credential& by, proto::Identity holder,
+                        const proto::TrustRow& trust, int64_t now) const {
+  if (auto okay = check_identity(holder); !okay)
+    return okay.error();
+  holder.set_since_ms(std::max(now, revoked_until(trust, holder.name()) + 1));
+  proto::Invitation x;
+  *x.mutable_holder() = std::move(holder);
+  x.set_secret(random_bytes(invitation_secret_bytes));
+  x.set_authority(pin_of(by.issuer));
+  x.set_issuer(by.holder().name());
+  remove_old();
+  if (auto saved = save_private_file(file_of(x.SerializeAsString()), "");
+      !saved)
+    return saved.error();
+  return x;
+}
+
+result<std::string>
+invitation_book::redeem(const credential& by, const proto::JoinRequest& x,
+                        const proto::TrustRow& trust, dates when) const {
+  // A file vouches for all that the invitation says.
+  auto file = file_of(x.invitation());
+  auto used_by = read_file(file);
+  proto::Invitation asked;
+  auto is_known = asked.ParseFromString(x.invitation()) && used_by;
+  auto& holder = asked.holder();
+  if (holder.since_ms() < when.now - invitation_life.count())
+    return refuse_invitation("has expired; 'coppice tls invite' makes another");
+  if (!is_known)
+    return refuse_invitation("is not known to manager " + by.holder().name());
+  if (is_revoked(trust, holder))
+    return refuse_invitation("is revoked");
+  if (!used_by.value().empty() && used_by.value() != x.public_key())
+    return refuse_invitation("has been used; if not by you, run 'coppice tls "
+                             "revoke "
+                             + holder.name() + "'");
+  auto granted = grant(by, {holder,
+                            read_public_key(x.public_key()),
+                            {x.hosts().begin(), x.hosts().end()},
+                            when.now,
+                            when.validity});
+  if (!granted)
+    return granted;
+  if (auto saved = save_private_file(file, x.public_key()); !saved)
+    return saved.error();
+  return granted;
+}
+
+std::filesystem::path
+invitation_book::file_of(const std::string& encoded) const {
+  sha256 hash;
+  hash.update(encoded);
+  return dir_ / hash.finish();
+}
+
+void invitation_book::remove_old() const {
+  namespace fs = std::filesystem;
+  auto oldest = fs::file_time_type::clock::now() - 2 * invitation_life;
+  // What stays is harmless: it has expired.
+  std::error_code listing;
+  std::error_code ignored;
+  for (fs::directory_iterator i{dir_, listing}, end; !listing && i != end;
+       i.increment(listing))
+    if (i->last_write_time(ignored) < oldest)
+      fs::remove(i->path(), ignored);
+}
+
+} // namespace coppice::tls

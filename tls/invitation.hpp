@@ -1,0 +1,53 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "tls/renewal.hpp"
+
+#include <chrono>
+#include <filesystem>
+#include <string>
+#include <string_view>
+
+namespace coppice::tls {
+
+inline constexpr std::chrono::milliseconds invitation_life
+  = std::chrono::hours{1};
+
+/// Returns the one word that users copy.
+std::string to_word(const proto::Invitation& x);
+
+/// Reads such a word, also with blanks, line ends or quotes from copying.
+/// @returns `invalid_argument`, also if it is cut or mistyped.
+result<proto::Invitation> parse_word(std::string_view text);
+
+/// Returns what an invitation says of the CA that has the key in *x*.
+std::string pin_of(const certificate& x);
+
+/// The invitations of one manager. Each is a file that is named by its hash, so
+/// they need no leader: managers can join before their cluster has begun.
+class invitation_book {
+public:
+  explicit invitation_book(std::filesystem::path dir) : dir_(std::move(dir)) {}
+
+  /// Makes an invitation, and removes old ones. Blocks on the disk.
+  /// @param holder Its time is ignored.
+  result<proto::Invitation> invite(const credential& by, proto::Identity holder,
+                                   const proto::TrustRow& trust,
+                                   int64_t now) const;
+
+  /// Answers with a grant. The same key may ask again, in case that is lost.
+  /// Blocks on the disk; for one thread at a time.
+  result<std::string> redeem(const credential& by, const proto::JoinRequest& x,
+                             const proto::TrustRow& trust, dates when) const;
+
+private:
+  std::filesystem::path file_of(const std::string& encoded) const;
+
+  void remove_old() const;
+
+  std::filesystem::path dir_;
+};
+
+} // namespace coppice::tls

@@ -1,0 +1,267 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "tls/lobby.hpp"
+
+#include "runtime/os/frame.hpp"
+#include "tls/local_socket.hpp"
+
+#include <netdb.h>
+#include <poll.h>
+#include <pthread.h>
+#include <sys/eventfd.h>
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <map>
+#include <system_error>
+
+namespace coppice::tls {
+
+struct lobby::guest {
+  enum class stage { silent, shaking_hands, joining };
+
+  link line;
+  std::string address;
+  deadline leaves;
+  stage at = stage::silent;
+  short awaits = POLLIN;
+  frame_reader input{};
+
+  /// Records what *x* waits for. Logs a failure.
+  /// @returns Whether the guest stays.
+  bool waits(progress x) {
+    awaits = x == progress::wants_write ? POLLOUT : POLLIN;
+    if (x == progress::failed && line.io.failure().code != ec::unreachable)
+      return refuse(line.io.failure().message);
+    return x == progress::wants_read || x == progress::wants_write;
+  }
+
+  bool refuse(const std::string& why) const {
+    complain("refuses a connection from " + address + ": " + why);
+    return false;
+  }
+};
+
+namespace {
+
+/// First byte that a node or client without TLS sends.
+constexpr char basp_byte = '\x01';
+
+/// A refusal of TLS, padded to the size of the header that BASP waits for.
+constexpr std::array<char, 32> tls_wanted{alert_byte, 3, 3, 0, 2, 2, 70};
+
+/// Number of connections that are accepted before the guests have their turn.
+constexpr int accepted_at_once = 16;
+
+/// Returns the next connection; none if there is none, or no descriptor for it.
+unique_fd take_connection(int listener, sockaddr_storage* from = nullptr) {
+  socklen_t size = sizeof(sockaddr_storage);
+  unique_fd fd{::accept4(listener, reinterpret_cast<sockaddr*>(from),
+                         from ? &size : nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK)};
+  // The listener stays readable.
+  if (!fd && (errno == EMFILE || errno == ENFILE))
+    std::this_thread::sleep_for(std::chrono::milliseconds{50});
+  return fd;
+}
+
+std::string host_in(const sockaddr_storage& x) {
+  char host[NI_MAXHOST] = {};
+  ::getnameinfo(reinterpret_cast<const sockaddr*>(&x), sizeof(x), host,
+                sizeof(host), nullptr, 0, NI_NUMERICHOST);
+  return host;
+}
+
+/// A new socket takes a small frame at once.
+bool send_now(session& to, const google::protobuf::MessageLite& x) {
+  return send_frame(to, x, deadline{}).has_value();
+}
+
+/// Reads what has arrived: closing the socket would else reset the connection,
+/// and the other end might lose the reason.
+void drop_input(int fd) {
+  std::array<char, 16'384> bytes;
+  static_cast<void>(::recv(fd, bytes.data(), bytes.size(), 0));
+}
+
+} // namespace
+
+lobby::lobby(lobby_options x)
+  : options_(std::move(x)),
+    stop_(::eventfd(0, EFD_CLOEXEC)),
+    thread_([this] { run(); }) {
+  // nop
+}
+
+result<std::unique_ptr<lobby>> lobby::open(lobby_options x) {
+  try {
+    return std::unique_ptr<lobby>{new lobby{std::move(x)}};
+  } catch (const std::system_error& why) {
+    return error{ec::system_failure,
+                 std::string{"cannot start a thread: "} + why.what()};
+  }
+}
+
+lobby::~lobby() {
+  ::eventfd_write(stop_.get(), 1);
+  thread_.join();
+}
+
+void lobby::run() {
+  ::pthread_setname_np(::pthread_self(), "lobby");
+  for (std::vector<pollfd> fds;; fds.clear()) {
+    for (auto& x : guests_)
+      fds.push_back({x.line.socket.get(), x.awaits, 0});
+    for (auto& x : options_.local)
+      fds.push_back({x.get(), POLLIN, 0});
+    fds.push_back({options_.port.get(), POLLIN, 0});
+    fds.push_back({stop_.get(), POLLIN, 0});
+    ::poll(fds.data(), fds.size(), guests_.empty() ? -1 : 100);
+    if (fds.back().revents != 0)
+      return;
+    auto next = fds.begin();
+    auto now = deadline::clock::now();
+    guests_.remove_if([&](guest& x) {
+      if ((next++)->revents != 0 && !serve(x)) {
+        drop_input(x.line.socket.get());
+        return true;
+      }
+      return now >= x.leaves && !x.refuse("it has not said who it is in time");
+    });
+    for (auto& x : options_.local)
+      if ((next++)->revents != 0)
+        accept_local(x.get());
+    if (next->revents != 0)
+      accept_guests();
+  }
+}
+
+void lobby::accept_guests() {
+  for (auto i = 0; i < accepted_at_once; ++i) {
+    sockaddr_storage from{};
+    auto fd = take_connection(options_.port.get(), &from);
+    if (!fd)
+      return;
+    make_room();
+    session plain{fd.get()};
+    guests_.push_back({{std::move(fd), std::move(plain)},
+                       host_in(from),
+                       deadline::clock::now() + options_.patience});
+  }
+}
+
+void lobby::accept_local(int listener) {
+  auto fd = take_connection(listener);
+  if (!fd)
+    return;
+  session plain{fd.get()};
+  auto user = local_user(fd.get(), options_.task_user);
+  if (send_now(plain, greeting_for(user ? result<>{ok()} : user.error()))
+      && user)
+    options_.on_client({std::move(fd), std::move(plain)}, user.value());
+}
+
+void lobby::make_room() {
+  if (guests_.size() < options_.most_guests)
+    return;
+  std::map<std::string_view, size_t> counts;
+  for (auto& x : guests_)
+    ++counts[x.address];
+  auto oldest = std::ranges::max_element(
+    guests_, {}, [&](const guest& x) { return counts[x.address]; });
+  oldest->refuse("too many wait to say who they are");
+  guests_.erase(oldest);
+}
+
+bool lobby::serve(guest& x) {
+  if (x.at == guest::stage::silent)
+    return listen_to(x);
+  if (x.at == guest::stage::joining)
+    return read_join(x);
+  auto state = x.line.io.shake_hands();
+  return state == progress::done ? admit(x) : x.waits(state);
+}
+
+bool lobby::listen_to(guest& x) {
+  auto fd = x.line.socket.get();
+  char first = 0;
+  // Probes hang up without a word.
+  if (auto n = ::recv(fd, &first, 1, MSG_PEEK); n != 1)
+    return n < 0 && errno == EAGAIN;
+  if (first == handshake_byte) {
+    x.line.io = session{options_.keys->get()->for_cluster, fd};
+    x.at = guest::stage::shaking_hands;
+    return serve(x);
+  }
+  if (first == basp_byte && options_.keys->takes_plain()) {
+    options_.on_node(std::move(x.line));
+    return false;
+  }
+  size_t sent = 0;
+  x.line.io.write(tls_wanted.data(), tls_wanted.size(), sent);
+  return x.refuse("it speaks no TLS");
+}
+
+bool lobby::admit(guest& x) {
+  auto& io = x.line.io;
+  if (io.protocol() == join_protocol) {
+    x.at = guest::stage::joining;
+    return read_join(x);
+  }
+  auto is_client = io.protocol() == client_protocol;
+  auto admitted
+    = options_.keys->admit(io, is_client ? client_protocol : node_protocol);
+  auto is_there = send_now(io, greeting_for(admitted));
+  if (!admitted)
+    return x.refuse(admitted.error().message);
+  if (!is_there)
+    return false;
+  io.read_ahead();
+  if (auto peer = io.peer().holder(); is_client)
+    options_.on_client(std::move(x.line), peer);
+  else
+    options_.on_node(std::move(x.line));
+  return false;
+}
+
+bool lobby::read_join(guest& x) {
+  std::array<char, 16'384> bytes;
+  size_t n = 0;
+  auto state = x.line.io.read(bytes.data(), bytes.size(), n);
+  if (state != progress::done)
+    return x.waits(state);
+  x.input.append({bytes.data(), n});
+  auto is_small = x.input.pending_bytes() <= max_greeting_bytes;
+  auto frame = x.input.next();
+  if (is_small && frame && !frame.value())
+    return true;
+  proto::JoinRequest request;
+  if (!is_small || !frame
+      || !request.ParseFromString(std::string{*frame.value()}))
+    return x.refuse("it has sent garbage instead of an invitation");
+  proto::JoinReply reply;
+  if (auto granted = options_.on_join(request)) {
+    reply.set_grant(std::move(granted.value()));
+  } else {
+    reply.set_refusal(granted.error().message);
+    x.refuse(reply.refusal());
+  }
+  send_now(x.line.io, reply);
+  return false;
+}
+
+proto::Greeting lobby::greeting_for(const result<>& admitted) const {
+  proto::Greeting x;
+  if (!admitted) {
+    x.set_refusal(admitted.error().message);
+    return x;
+  }
+  auto keys = options_.keys->get();
+  x.set_generation(keys->own.generation());
+  x.set_trusts_former(keys->own.former != nullptr);
+  return x;
+}
+
+} // namespace coppice::tls

@@ -1,0 +1,108 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "tls/local_socket.hpp"
+
+#include "runtime/sha256.hpp"
+
+#include <netdb.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstddef>
+#include <cstring>
+
+namespace coppice::tls {
+
+namespace {
+
+/// Calls `bind` or `connect` for a new socket.
+template <class F>
+unique_fd open_local_socket(const std::string& name, F attach) {
+  sockaddr_un address{AF_UNIX, {}};
+  auto size = name.copy(address.sun_path, sizeof(address.sun_path));
+  address.sun_path[0] = '\0';
+  unique_fd fd{
+    ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)};
+  if (fd
+      && attach(fd.get(), reinterpret_cast<sockaddr*>(&address),
+                static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + size))
+           == 0)
+    return fd;
+  return {};
+}
+
+std::string socket_for(const std::string& host, const std::string& port) {
+  return "@coppice-" + host + '-' + port;
+}
+
+bool is_own_address(const std::string& host) {
+  addrinfo hints{};
+  hints.ai_flags = AI_NUMERICHOST;
+  hints.ai_socktype = SOCK_STREAM;
+  addrinfo* found = nullptr;
+  if (::getaddrinfo(host.c_str(), nullptr, &hints, &found) != 0)
+    return false;
+  unique_fd fd{::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0)};
+  auto is_own = ::bind(fd.get(), found->ai_addr, found->ai_addrlen) == 0;
+  ::freeaddrinfo(found);
+  return is_own;
+}
+
+} // namespace
+
+std::string socket_of_node(const std::filesystem::path& data_dir) {
+  sha256 hash;
+  hash.update(data_dir.string());
+  return "@coppice-" + hash.finish().substr(0, 16);
+}
+
+std::string socket_beside(int listener) {
+  sockaddr_storage address{};
+  socklen_t size = sizeof(address);
+  auto* own = reinterpret_cast<sockaddr*>(&address);
+  char host[NI_MAXHOST] = {};
+  char port[NI_MAXSERV] = {};
+  ::getsockname(listener, own, &size);
+  ::getnameinfo(own, size, host, sizeof(host), port, sizeof(port),
+                NI_NUMERICHOST | NI_NUMERICSERV);
+  return socket_for(host, port);
+}
+
+result<unique_fd> listen_locally(const std::string& name) {
+  auto fd = open_local_socket(name, ::bind);
+  if (!fd || ::listen(fd.get(), SOMAXCONN) != 0)
+    return error{ec::system_failure, "cannot listen on the local socket " + name
+                                       + ": " + std::strerror(errno)};
+  return fd;
+}
+
+unique_fd dial_locally(const std::string& name) {
+  return open_local_socket(name, ::connect);
+}
+
+unique_fd dial_beside(const std::string& host, uint16_t port) {
+  for (auto* bound : {host.c_str(), "0.0.0.0", "::"})
+    if (auto fd = dial_locally(socket_for(bound, std::to_string(port))))
+      return is_own_address(host) ? std::move(fd) : unique_fd{};
+  return {};
+}
+
+result<proto::Identity> local_user(int fd, std::optional<uid_t> task_user) {
+  ucred peer{};
+  socklen_t size = sizeof(peer);
+  if (::getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0
+      || (peer.uid != 0 && peer.uid != ::geteuid() && peer.uid != task_user))
+    return error{ec::protocol_violation, "this user needs a credential"};
+  proto::Identity x;
+  x.set_kind(proto::Identity::CLIENT);
+  x.set_name(peer.uid == 0           ? "root"
+             : peer.uid == task_user ? "worker.user"
+                                     : "uid-" + std::to_string(peer.uid));
+  x.set_role(peer.uid == task_user ? proto::OPERATOR : proto::ADMIN);
+  return x;
+}
+
+} // namespace coppice::tls

@@ -1,0 +1,42 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/tls.pb.h"
+#include "runtime/error.hpp"
+#include "runtime/os/unique_fd.hpp"
+
+#include <cstdint>
+#include <filesystem>
+#include <optional>
+#include <string>
+
+// The Unix sockets through which users and tasks reach a node with TLS on their
+// own machine. They are abstract: like ports, they need no file and end with
+// their process. Their names begin with '@'.
+
+namespace coppice::tls {
+
+/// Returns the name that stays the same when a node gets another port.
+std::string socket_of_node(const std::filesystem::path& data_dir);
+
+/// Returns the name that stands for the port that *listener* listens on.
+std::string socket_beside(int listener);
+
+/// @returns A socket that does not block, or `system_failure`.
+result<unique_fd> listen_locally(const std::string& name);
+
+/// @returns A socket that does not block; none if nobody listens.
+unique_fd dial_locally(const std::string& name);
+
+/// Does the same for the node that has this port on this machine.
+/// @param host A numeric address.
+unique_fd dial_beside(const std::string& host, uint16_t port);
+
+/// Returns the user at the other end of such a socket as a client: an admin if
+/// it is root or runs the node, an operator if it is *task_user*.
+/// @returns `protocol_violation` if that user has no role.
+result<proto::Identity> local_user(int fd, std::optional<uid_t> task_user);
+
+} // namespace coppice::tls

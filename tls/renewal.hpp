@@ -1,0 +1,78 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "tls/credential.hpp"
+
+#include <optional>
+#include <string>
+#include <vector>
+
+// How credentials are made and renewed, and how a CA is replaced. No I/O.
+
+namespace coppice::tls {
+
+using host_list = std::vector<std::string>;
+
+/// The time, and how long new certificates last.
+struct dates {
+  int64_t now = 0;
+  std::chrono::milliseconds validity{0};
+};
+
+/// Makes the CA of a new cluster, and the credential of its first manager.
+result<credential> found_cluster(const std::string& manager,
+                                 const host_list& hosts, dates when);
+
+/// Signs a certificate.
+/// @returns The grant for its holder, with the CA's key for a manager.
+/// @pre *by* is a manager's.
+result<std::string> grant(const credential& by, const terms& x);
+
+/// Returns whether a third of the time of *x* has passed, or it lacks a host.
+bool is_due(const credential& x, const host_list& hosts, int64_t now);
+
+/// Returns a manager's own next credential, even if the last has expired.
+result<credential> renew_here(const credential& x, const host_list& hosts,
+                              dates when);
+
+/// One renewal of a credential that cannot sign.
+class renewal {
+public:
+  renewal(const credential& x, const host_list& hosts);
+
+  const proto::RenewRequest& request() const noexcept {
+    return request_;
+  }
+
+  /// Returns the next credential.
+  result<credential> finish(const std::string& granted) const;
+
+private:
+  key secret_ = make_key();
+  proto::RenewRequest request_;
+};
+
+/// Answers a request for a renewal with a grant.
+/// @pre *by* is a manager's.
+result<std::string> answer_renewal(const credential& by,
+                                   const proto::RenewRequest& x,
+                                   const proto::TrustRow& trust, dates when);
+
+/// Makes the CA that follows that of a manager's credential.
+proto::Succession make_succession(const credential& x, int64_t now);
+
+/// Returns whether *next* replaces the CA that has signed *x*.
+bool is_successor(const credential& x, const proto::Succession& next);
+
+/// Returns a manager's credential under the next CA.
+/// @pre `is_successor(x, next)`
+result<credential> take_over(const credential& x, const proto::Succession& next,
+                             const host_list& hosts, dates when);
+
+/// Returns *x* without its former CA if *last* says so.
+std::optional<credential> without_former(const credential& x,
+                                         const proto::Succession& last);
+
+} // namespace coppice::tls

@@ -1,0 +1,110 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "runtime/os/unique_fd.hpp"
+#include "tls/context.hpp"
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace coppice::tls {
+
+/// First byte of a handshake, and of a refusal of one.
+inline constexpr char handshake_byte = '\x16';
+inline constexpr char alert_byte = '\x15';
+
+/// The outcome of a step on a socket that does not block.
+enum class progress : uint8_t { done, wants_read, wants_write, closed, failed };
+
+/// Reads and writes a socket that does not block, with TLS or without. It does
+/// not own the socket, and must end before that is closed. It raises no
+/// SIGPIPE.
+class session {
+public:
+  /// Without TLS.
+  explicit session(int fd = -1);
+
+  /// Takes the part of the server.
+  session(const context& how, int fd);
+
+  /// Takes the part of the client.
+  session(const context& how, int fd, std::string_view protocol);
+
+  session(session&&) noexcept;
+
+  session& operator=(session&&) noexcept;
+
+  ~session();
+
+  /// Continues the handshake.
+  progress shake_hands();
+
+  /// @param n Gets the number of bytes, which is above 0 with `done`.
+  progress read(void* to, size_t size, size_t& n);
+
+  /// Returns whether there is something to read, and leaves it there.
+  progress peek();
+
+  /// Writes some of the bytes. If it has to wait, the next call must begin with
+  /// the same bytes.
+  progress write(const void* from, size_t size, size_t& n);
+
+  /// Says that nothing more is written, if the socket takes that at once.
+  void say_goodbye();
+
+  /// Reads all that has arrived with each system call from here on. The socket
+  /// then does not announce all input: see `has_input`.
+  void read_ahead();
+
+  /// Keeps *x* until the session ends.
+  void hold(std::shared_ptr<void> x);
+
+  /// Returns whether input has left the socket and was not read.
+  bool has_input() const;
+
+  bool is_secure() const noexcept {
+    return state_ != nullptr;
+  }
+
+  int fd() const noexcept {
+    return fd_;
+  }
+
+  /// Explains `closed` or `failed`: `unreachable` if trying again may help,
+  /// `conflict` if the other end speaks no TLS, or else `protocol_violation`.
+  error failure() const;
+
+  // -- after the handshake, with TLS ------------------------------------------
+
+  std::string_view protocol() const;
+
+  /// Returns who has proven to be at the other end.
+  proto::CredentialRow peer() const;
+
+  /// Returns the number of the trusted CA that vouches for it.
+  uint32_t peer_authority() const;
+
+  /// Returns the certificates that a server has shown, checked or not.
+  std::vector<certificate> shown() const;
+
+  struct state;
+
+private:
+  progress outcome_of(int code);
+
+  int fd_;
+  std::unique_ptr<state> state_;
+};
+
+/// A socket and its session.
+struct link {
+  unique_fd socket;
+  session io;
+};
+
+} // namespace coppice::tls

@@ -1,0 +1,46 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/api.pb.h"
+#include "runtime/access/trust_concerns.hpp"
+#include "tls/credential.hpp"
+
+#include <string>
+#include <vector>
+
+// What the leader of the cluster group makes of requests about trust. No I/O.
+
+namespace coppice::tls {
+
+/// What the leader knows.
+struct trust_view {
+  /// Null if it has no credential.
+  const credential* own = nullptr;
+  proto::TrustRow trust;
+  credential_rows rows;
+  /// Names of the managers.
+  std::vector<std::string> managers;
+  int64_t now = 0;
+};
+
+/// Marks the rows that the leader refuses although the table does not say so:
+/// those of a former CA, and revocations that a restore has lost.
+/// @pre It has a credential.
+void mark_distrusted(trust_view& view, const proto::TrustRow& remembered);
+
+struct trust_change {
+  proto::TrustCommand command;
+  /// See `proto::TrustReply`.
+  std::string warning;
+};
+
+/// @returns The refusal if *x* would do harm, or has nothing to do.
+result<trust_change> plan_change(const trust_view& view,
+                                 const proto::TrustRequest& x);
+
+proto::CredentialsReply list_credentials(const trust_view& view,
+                                         const proto::CredentialsRequest& x);
+
+} // namespace coppice::tls

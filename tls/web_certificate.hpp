@@ -1,0 +1,54 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "tls/context.hpp"
+
+#include <chrono>
+#include <filesystem>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <utility>
+
+namespace coppice::tls {
+
+/// A certificate for HTTPS in files that others write. For any thread.
+class web_certificate {
+public:
+  struct files {
+    /// The certificate, followed by those of its issuers.
+    std::filesystem::path chain;
+    std::filesystem::path key;
+  };
+
+  /// @returns An error that names a file.
+  static result<std::shared_ptr<web_certificate>> open(files x);
+
+  /// Returns the last usable contents of the files. Reads them at most once a
+  /// second.
+  context get();
+
+  /// Says if the files are unusable, or the certificate expires soon.
+  std::optional<std::string> trouble(int64_t now);
+
+private:
+  explicit web_certificate(files x) : files_(std::move(x)) {}
+
+  void look();
+
+  result<> read();
+
+  files files_;
+  std::mutex mutex_;
+  std::chrono::steady_clock::time_point next_look_{};
+  /// What was read last.
+  std::string text_;
+  context context_;
+  certificate own_;
+  result<> outcome_ = ok();
+};
+
+} // namespace coppice::tls
