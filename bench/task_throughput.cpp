@@ -12,7 +12,8 @@
 //
 //   task_throughput [TASKS] [--shapes 1,3,3x2] [--rounds N] [--folder DIR]
 //
-// A shape is the number of managers, and the number of shards if not 1.
+// A shape is the number of managers, and the number of shards if not 1. With a
+// "t" behind it, all connections have TLS.
 
 #include "bench/support/bench_cluster.hpp"
 #include "bench/support/options.hpp"

@@ -5,6 +5,8 @@
 
 #include "bench/support/workload.hpp"
 #include "runtime/task/product_route.hpp"
+#include "tls/keyring.hpp"
+#include "tls/renewal.hpp"
 
 #include <algorithm>
 #include <map>
@@ -48,14 +50,15 @@ proto::TaskSpec first_task(const std::string& product) {
 } // namespace
 
 shape parse_shape(const std::string& x) {
-  for (auto& known : {shape{1, 1}, shape{1, 2}, shape{3, 1}, shape{3, 2}})
+  for (auto& known : {shape{1, 1}, shape{1, 2}, shape{3, 1}, shape{3, 2},
+                      shape{1, 1, true}, shape{3, 1, true}})
     if (to_string(known) == x)
       return known;
-  throw std::runtime_error{"'" + x + "' is none of 1, 1x2, 3 and 3x2"};
+  throw std::runtime_error{"'" + x + "' is none of 1, 1x2, 3, 3x2, 1t and 3t"};
 }
 
 std::string to_string(const shape& x) {
-  auto managers = std::to_string(x.managers);
+  auto managers = std::to_string(x.managers) + (x.has_tls ? "t" : "");
   return x.shards == 1 ? managers : managers + "x" + std::to_string(x.shards);
 }
 
@@ -65,6 +68,8 @@ bench_cluster::bench_cluster(const shape& x)
   : shape_(x),
     products_(spread_products(x.shards)),
     managers_(manager_settings(x), manager_names(x)) {
+  if (x.has_tls)
+    make_credentials();
   managers_.start();
   client_ = managers_.connect_to_all();
   worker_ = std::make_unique<real_node>(
@@ -105,8 +110,34 @@ void bench_cluster::connect_to_leader() {
   for (auto& x : managers_.nodes)
     if (x.get() != &first)
       others.push_back({"127.0.0.1", x->port()});
-  client_ = connect(first, std::move(others));
+  auto options = connect(first, std::move(others))->options();
+  if (shape_.has_tls)
+    options.credential = folder() / "client.tls" / tls::credential_file_name;
+  client_ = std::make_unique<client>(std::move(options));
   await_end(*client_, submit(*client_, {first_task(products_.front())}).at(0));
+}
+
+void bench_cluster::make_credentials() {
+  tls::dates when{tls::now_ms(), std::chrono::hours{24}};
+  auto first = tls::found_cluster("a", {}, when).value();
+  auto make = [&](proto::Identity::Kind kind, const std::string& name) {
+    proto::Identity holder;
+    holder.set_kind(kind);
+    holder.set_name(name);
+    if (kind == proto::Identity::CLIENT)
+      holder.set_role(proto::ADMIN);
+    auto key = tls::make_key();
+    auto granted
+      = tls::grant(first, {holder, key, {}, when.now, when.validity});
+    tls::save_private_file(folder() / (name + ".tls")
+                             / tls::credential_file_name,
+                           tls::private_pem(key) + granted.value())
+      .value();
+  };
+  for (auto& name : manager_names(shape_))
+    make(proto::Identity::MANAGER, name);
+  make(proto::Identity::WORKER, "worker");
+  make(proto::Identity::CLIENT, "client");
 }
 
 // -- properties ---------------------------------------------------------------

@@ -16,9 +16,11 @@ namespace coppice::bench {
 struct shape {
   size_t managers = 1;
   uint32_t shards = 1;
+  bool has_tls = false;
 };
 
-/// Parses "1", "3", or "3x2": managers, and shards if there are several.
+/// Parses "1", "3", or "3x2": managers, and shards if there are several. "1t"
+/// and "3t" have TLS, also for the client.
 /// @throws std::runtime_error for anything else.
 /// @relates shape
 shape parse_shape(const std::string& x);
@@ -75,6 +77,8 @@ private:
   bool at_rest(client& c) const;
 
   void connect_to_leader();
+
+  void make_credentials();
 
   shape shape_;
 
