@@ -141,7 +141,7 @@ CAF_TEST(status warns of what is not renewed) {
   };
   CAF_CHECK(concerns(119) == 0 && concerns(121) == 2);
   // The node, and then the CA.
-  CAF_CHECK(concerns(181) == 1 && concerns(3'300 * 24 * 60) == 2);
+  CAF_CHECK(concerns(181) == 1 && concerns(int64_t{3'300} * 24 * 60) == 2);
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()
