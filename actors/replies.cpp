@@ -8,7 +8,6 @@
 #include <caf/error.hpp>
 #include <caf/sec.hpp>
 
-#include <chrono>
 #include <utility>
 
 namespace coppice {
@@ -61,12 +60,6 @@ std::string other_cluster(const std::string& own, const std::string& node,
   return "this is cluster '" + own + "', and node " + node
          + " belongs to cluster '" + named
          + "': see cluster.name in their config files";
-}
-
-int64_t wall_clock_ms() {
-  using namespace std::chrono;
-  return duration_cast<milliseconds>(system_clock::now().time_since_epoch())
-    .count();
 }
 
 proto::TaskRef to_ref(const task_id& x) {

@@ -5,6 +5,7 @@
 
 #include "proto/api.pb.h"
 #include "runtime/error.hpp"
+#include "runtime/os/wall_clock.hpp"
 #include "runtime/task/task_id.hpp"
 
 #include <caf/fwd.hpp>
@@ -35,9 +36,6 @@ proto::Error lost_read(const caf::error& why);
 /// Returns the message for a node that belongs to another cluster.
 std::string other_cluster(const std::string& own, const std::string& node,
                           const std::string& named);
-
-/// Returns the wall-clock time as Unix time in milliseconds.
-int64_t wall_clock_ms();
 
 proto::TaskRef to_ref(const task_id& x);
 

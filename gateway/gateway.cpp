@@ -21,6 +21,7 @@
 #include "gateway/request_forwarder.hpp"
 #include "proto/http.pb.h"
 #include "runtime/os/log.hpp"
+#include "runtime/os/wall_clock.hpp"
 #include "storage/local/lmdb_held_store.hpp"
 
 #include <caf/actor_system.hpp>
@@ -312,7 +313,8 @@ private:
     http::request who{
       {}, {}, {}, {}, x.from_loopback, x.peer, x.at_second_port};
     who.is_https = x.is_https;
-    auto routed = api::route_request(std::move(x), known.get(), now_ms());
+    auto routed
+      = api::route_request(std::move(x), known.get(), wall_clock_ms());
     if (auto* refused = std::get_if<http::response>(&routed)) {
       // A refused request was not moved from.
       // NOLINTNEXTLINE(bugprone-use-after-move)
@@ -343,7 +345,7 @@ private:
       who.headers = call.x.headers;
       auto may_go_on = [book = book_, who = std::move(who)] {
         auto known = book->load();
-        return !api::admit(who, known.get(), now_ms(), proto::VIEWER);
+        return !api::admit(who, known.get(), wall_clock_ms(), proto::VIEWER);
       };
       caf::anon_send(news_, std::make_shared<news_reader>(news_reader{
                               std::move(to), std::move(may_go_on), operation}));
@@ -377,7 +379,7 @@ private:
     auto& target = found.target;
     std::optional<http::response> refused;
     if (!found.is_public())
-      refused = api::admit_to_service(x, known, now_ms(),
+      refused = api::admit_to_service(x, known, wall_clock_ms(),
                                       target && target.value().is_by_host);
     if (!refused && !target)
       refused = http::problem(target.error());
@@ -388,12 +390,6 @@ private:
     }
     api::strip_tokens(x, known, found.is_public());
     forwarder_->serve(std::move(target.value()), std::move(x), std::move(to));
-  }
-
-  static int64_t now_ms() {
-    using namespace std::chrono;
-    auto now = system_clock::now().time_since_epoch();
-    return duration_cast<milliseconds>(now).count();
   }
 
   http::response show_metrics() const {

@@ -113,12 +113,6 @@ result<> check_terms(const terms& x) {
 
 } // namespace
 
-int64_t now_ms() {
-  using namespace std::chrono;
-  return duration_cast<milliseconds>(system_clock::now().time_since_epoch())
-    .count();
-}
-
 bool is_host(const std::string& x) {
   return is_name(x, 253, "._-:")
          && (is_address(x) || (is_name(x, 253) && x.front() != '.'));

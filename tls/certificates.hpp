@@ -17,9 +17,6 @@
 
 namespace coppice::tls {
 
-/// Returns the time on the wall clock.
-int64_t now_ms();
-
 /// Maximum number of hosts in a certificate.
 inline constexpr size_t max_hosts = 100;
 

@@ -5,6 +5,7 @@
 
 #include "runtime/access/identity.hpp"
 #include "runtime/os/frame.hpp"
+#include "runtime/os/wall_clock.hpp"
 #include "tls/invitation.hpp"
 
 #include <poll.h>
@@ -55,7 +56,7 @@ result<> check_issuer(const session& x, const proto::Invitation& invitation) {
     return error{ec::protocol_violation,
                  "that is " + describe(holder) + "; only manager "
                    + invitation.issuer() + " accepts this invitation"};
-  return check_dates(shown[0].get(), now_ms());
+  return check_dates(shown[0].get(), wall_clock_ms());
 }
 
 } // namespace
@@ -75,12 +76,10 @@ result<> receive_frame(session& from, google::protobuf::MessageLite& x,
                        deadline end) {
   const error garbage{ec::protocol_violation,
                       "the other end speaks another protocol"};
-  std::string bytes(4, '\0');
+  std::string bytes(frame_length_bytes, '\0');
   if (auto done = receive_bytes(from, bytes, end); !done)
     return done;
-  size_t size = 0;
-  for (auto i = bytes.rbegin(); i != bytes.rend(); ++i)
-    size = size << 8 | static_cast<unsigned char>(*i);
+  auto size = frame_length(bytes);
   if (size > max_greeting_bytes)
     return garbage;
   bytes.resize(size);

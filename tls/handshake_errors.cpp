@@ -4,6 +4,7 @@
 #include "tls/handshake_errors.hpp"
 
 #include "runtime/access/identity.hpp"
+#include "runtime/os/wall_clock.hpp"
 #include "tls/certificates.hpp"
 
 #include <openssl/err.h>
@@ -18,7 +19,7 @@ error explain_certificate(int reason, X509* x) {
   switch (reason) {
     case X509_V_ERR_CERT_HAS_EXPIRED:
     case X509_V_ERR_CERT_NOT_YET_VALID:
-      if (auto valid = check_dates(x, now_ms()); !valid)
+      if (auto valid = check_dates(x, wall_clock_ms()); !valid)
         return valid.error();
       break;
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
@@ -55,7 +56,7 @@ error explain_failure(unsigned long code) {
     case SSL_R_SSLV3_ALERT_BAD_CERTIFICATE:
       return refuse("by the clock of the other end, the credential here has "
                     "expired or is not valid yet; here it is "
-                    + minute_of(now_ms()));
+                    + minute_of(wall_clock_ms()));
     case SSL_R_TLSV1_ALERT_UNKNOWN_CA:
       return explain_certificate(X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT, nullptr);
     case SSL_R_SSLV3_ALERT_UNSUPPORTED_CERTIFICATE:

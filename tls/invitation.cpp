@@ -4,11 +4,10 @@
 #include "tls/invitation.hpp"
 
 #include "runtime/access/identity.hpp"
+#include "runtime/base64url.hpp"
 #include "runtime/name_rule.hpp"
 #include "runtime/os/files.hpp"
 #include "runtime/sha256.hpp"
-
-#include <openssl/evp.h>
 
 #include <algorithm>
 
@@ -22,32 +21,6 @@ constexpr size_t word_check_bytes = 4;
 constexpr size_t pin_bytes = 20;
 constexpr size_t invitation_secret_bytes = 16;
 
-/// Encodes *x* as base64url without padding.
-std::string to_letters(const std::string& x) {
-  std::string out((x.size() + 2) / 3 * 4 + 1, '\0');
-  EVP_EncodeBlock(reinterpret_cast<unsigned char*>(out.data()),
-                  reinterpret_cast<const unsigned char*>(x.data()),
-                  static_cast<int>(x.size()));
-  out.resize((x.size() * 4 + 2) / 3);
-  std::ranges::replace(out, '+', '-');
-  std::ranges::replace(out, '/', '_');
-  return out;
-}
-
-/// @pre *x* has only characters of base64url.
-std::string from_letters(std::string x) {
-  std::ranges::replace(x, '-', '+');
-  std::ranges::replace(x, '_', '/');
-  auto size = x.size() * 3 / 4;
-  x.resize((x.size() + 3) / 4 * 4, 'A');
-  std::string out(x.size(), '\0');
-  EVP_DecodeBlock(reinterpret_cast<unsigned char*>(out.data()),
-                  reinterpret_cast<const unsigned char*>(x.data()),
-                  static_cast<int>(x.size()));
-  out.resize(size);
-  return out;
-}
-
 error refuse_invitation(const std::string& why) {
   return {ec::conflict, "the invitation " + why};
 }
@@ -57,7 +30,7 @@ error refuse_invitation(const std::string& why) {
 std::string to_word(const proto::Invitation& x) {
   auto bytes = x.SerializeAsString();
   return std::string{word_prefix}
-         + to_letters(digest(bytes).substr(0, word_check_bytes) + bytes);
+         + to_base64url(digest(bytes).substr(0, word_check_bytes) + bytes);
 }
 
 result<proto::Invitation> parse_word(std::string_view text) {
@@ -71,7 +44,7 @@ result<proto::Invitation> parse_word(std::string_view text) {
                  "word that begins with 'invite_'"};
   auto letters = word.substr(word_prefix.size());
   auto bytes
-    = is_name(letters, longest_word, "-_") ? from_letters(letters) : "";
+    = is_name(letters, longest_word, "-_") ? from_base64url(letters) : "";
   auto check = bytes.substr(0, word_check_bytes);
   bytes.erase(0, word_check_bytes);
   proto::Invitation x;

@@ -8,6 +8,7 @@
 #include "actors/tasks/task_reads.hpp"
 #include "runtime/access/identity.hpp"
 #include "runtime/group_name.hpp"
+#include "runtime/os/wall_clock.hpp"
 #include "storage/rows/task_tables.hpp"
 #include "storage/rows/trust_rows.hpp"
 #include "storage/tables/formats.hpp"
@@ -41,7 +42,8 @@ void directory_state::answer_trust(const lead_info& to, const proto::Request& x,
                                    const reply_handler& f) {
   auto answer = [&f](proto::Reply reply) { f(reply); };
   auto keys = options.keys ? options.keys->get() : nullptr;
-  tls::trust_view known{keys ? &keys->own : nullptr, {}, {}, {}, tls::now_ms()};
+  tls::trust_view known{
+    keys ? &keys->own : nullptr, {}, {}, {}, wall_clock_ms()};
   auto read = read_cluster([&](const table_view& view) {
     known.trust = get_trust(view);
     known.rows = get_credentials(view);
@@ -83,7 +85,7 @@ proto::Reply directory_state::renew(const proto::RenewRequest& x) const {
   for (auto& revocation : keys->trust.revoked())
     add_revocation(trust, revocation);
   auto granted = tls::answer_renewal(keys->own, x, trust,
-                                     {tls::now_ms(), options.validity});
+                                     {wall_clock_ms(), options.validity});
   if (!granted)
     return refusal(granted.error());
   proto::Reply reply;

@@ -6,6 +6,7 @@
 #include "actors/replies.hpp"
 #include "runtime/access/identity.hpp"
 #include "runtime/os/log.hpp"
+#include "runtime/os/wall_clock.hpp"
 
 #include <memory>
 #include <utility>
@@ -36,7 +37,7 @@ tls::invitation_book invitations_of(const tls::keyring& keys) {
 
 result<> renew_own(const trust_keeper_options& x) {
   auto own = x.keys->get()->own;
-  auto now = tls::now_ms();
+  auto now = wall_clock_ms();
   if (!own.issuer_secret || !tls::is_due(own, x.hosts, now))
     return ok();
   return use_next(*x.keys, tls::renew_here(own, x.hosts, {now, x.validity}));
@@ -46,7 +47,7 @@ proto::Reply trust_keeper_state::on_request(const proto::Request& x) {
   auto keys = options.keys->get();
   auto made
     = invitations_of(*options.keys)
-        .invite(keys->own, x.invite().holder(), keys->trust, tls::now_ms());
+        .invite(keys->own, x.invite().holder(), keys->trust, wall_clock_ms());
   if (!made)
     return refusal(made.error());
   log::info("{} invites {}", x.by(), describe(made.value().holder()));
@@ -75,7 +76,7 @@ void trust_keeper_state::on_trust(const proto::TrustRow& x) {
 void trust_keeper_state::keep_up() {
   auto& keys = *options.keys;
   auto own = keys.get()->own;
-  auto now = tls::now_ms();
+  auto now = wall_clock_ms();
   auto has_successor = tls::is_successor(own, succession);
   if (auto next = tls::without_former(own, succession))
     report(keys.replace(std::move(*next)));

@@ -6,6 +6,7 @@
 #include "actors/links/client_port.hpp"
 #include "runtime/access/identity.hpp"
 #include "runtime/os/log.hpp"
+#include "runtime/os/wall_clock.hpp"
 #include "tls/local_socket.hpp"
 
 #include <caf/io/network/default_multiplexer.hpp>
@@ -99,7 +100,7 @@ result<std::string> node_port::answer_join(const proto::JoinRequest& x) const {
   if (!keys->own.issuer_secret)
     return error{ec::invalid_argument, "this node is not a manager"};
   auto granted = invitations_of(*keys_).redeem(
-    keys->own, x, keys->trust, {tls::now_ms(), config_.tls.validity});
+    keys->own, x, keys->trust, {wall_clock_ms(), config_.tls.validity});
   if (!granted)
     return granted;
   auto row = tls::row_of(tls::read_certificates(granted.value()).front());

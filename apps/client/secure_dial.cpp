@@ -7,6 +7,7 @@
 #include "apps/client/secure_link.hpp"
 #include "runtime/access/identity.hpp"
 #include "runtime/os/journal.hpp"
+#include "runtime/os/wall_clock.hpp"
 #include "tls/local_socket.hpp"
 #include "tls/renewal.hpp"
 
@@ -62,7 +63,7 @@ result<greeted_link> dial_with(const tls::credential& own,
 }
 
 bool needs_renewal(const tls::credential& own, const proto::Greeting& node) {
-  return tls::is_due(own, {}, tls::now_ms())
+  return tls::is_due(own, {}, wall_clock_ms())
          || own.generation() < node.generation()
          || (own.generation() == node.generation() && own.former
              && !node.trusts_former());
@@ -97,7 +98,7 @@ load_client_credential(const std::filesystem::path& file) {
   auto own = tls::load_credential(file);
   if (!own)
     return own;
-  auto usable = tls::check_dates(own.value().own.get(), tls::now_ms());
+  auto usable = tls::check_dates(own.value().own.get(), wall_clock_ms());
   if (is_node(own.value().holder()))
     usable
       = error{ec::invalid_argument,

@@ -8,6 +8,7 @@
 #include "runtime/access/token_rules.hpp"
 #include "runtime/access/trust_concerns.hpp"
 #include "runtime/health/node_entry.hpp"
+#include "runtime/os/wall_clock.hpp"
 
 #include <algorithm>
 #include <array>
@@ -56,9 +57,7 @@ bool is_plain(char c) {
 } // namespace
 
 unix_ms now_ms() {
-  using namespace std::chrono;
-  return duration_cast<milliseconds>(system_clock::now().time_since_epoch())
-    .count();
+  return wall_clock_ms();
 }
 
 std::string reason_text(proto::Reason x) {

@@ -4,6 +4,7 @@
 #include "bench/support/bench_cluster.hpp"
 
 #include "bench/support/workload.hpp"
+#include "runtime/os/wall_clock.hpp"
 #include "runtime/task/product_route.hpp"
 #include "tls/keyring.hpp"
 #include "tls/renewal.hpp"
@@ -118,7 +119,7 @@ void bench_cluster::connect_to_leader() {
 }
 
 void bench_cluster::make_credentials() {
-  tls::dates when{tls::now_ms(), std::chrono::hours{24}};
+  tls::dates when{wall_clock_ms(), std::chrono::hours{24}};
   auto first = tls::found_cluster("a", {}, when).value();
   auto make = [&](proto::Identity::Kind kind, const std::string& name) {
     proto::Identity holder;

@@ -65,21 +65,7 @@ std::optional<uint64_t> read_number(const fs::path& file) {
 
 /// Replaces *name* so that a crash leaves the old number or the new one.
 result<> write_number(const fs::path& dir, const char* name, uint64_t x) {
-  auto file = dir / name;
-  auto temporary = file;
-  temporary += ".tmp";
-  unique_fd fd{
-    open(temporary.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600)};
-  if (!fd)
-    return storage_error(temporary, "cannot be written");
-  auto text = std::to_string(x) + "\n";
-  if (auto done = write_all(fd.get(), 0, text, temporary); !done)
-    return done;
-  if (auto done = sync_file(fd.get(), temporary); !done)
-    return done;
-  if (rename(temporary.c_str(), file.c_str()) != 0)
-    return storage_error(file, "cannot be replaced");
-  return sync_folder(dir);
+  return replace_file(dir / name, std::to_string(x) + "\n");
 }
 
 /// Returns whether *name* may be left of a half-created data folder.

@@ -5,6 +5,7 @@
 
 #include "config/node/worker_rights.hpp"
 #include "runtime/access/identity.hpp"
+#include "runtime/os/wall_clock.hpp"
 
 #include <ifaddrs.h>
 #include <netdb.h>
@@ -40,7 +41,7 @@ result<tls::keyring_ptr> load_keyring(const node_config& x) {
   auto fits = check_holder(x, own.holder());
   // A manager can sign itself another one.
   if (fits && !own.issuer_secret)
-    fits = tls::check_dates(own.own.get(), tls::now_ms());
+    fits = tls::check_dates(own.own.get(), wall_clock_ms());
   if (!fits)
     return error{ec::invalid_argument,
                  credential_file_of(x).string() + ": " + fits.error().message};
@@ -115,7 +116,7 @@ void add_troubles(const node_config& config, const node_security& x,
                   std::vector<std::string>& out) {
   auto& secrets = x.commands.secrets;
   for (auto& trouble :
-       {x.web ? x.web->trouble(tls::now_ms()) : std::nullopt,
+       {x.web ? x.web->trouble(wall_clock_ms()) : std::nullopt,
         secrets ? secrets->trouble(config.node.id) : std::nullopt})
     if (trouble)
       out.push_back(*trouble);

@@ -7,6 +7,7 @@
 #include "gateway/forward/head_rules.hpp"
 #include "gateway/http/problem.hpp"
 #include "runtime/os/log.hpp"
+#include "runtime/os/wall_clock.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -40,12 +41,6 @@ public:
     return false;
   }
 };
-
-int64_t now_ms() {
-  using namespace std::chrono;
-  auto now = system_clock::now().time_since_epoch();
-  return duration_cast<milliseconds>(now).count();
-}
 
 http::request to_request(proto::HeldRequest& x) {
   http::request y;
@@ -95,7 +90,7 @@ void forwarder::core::restore(held_rows found) {
       log::warn("dropped a request to service {} (id {}) that arrived {} s "
                 "ago: it was being delivered when this gateway ended, so the "
                 "service may have handled it, and must not get it twice",
-                y.service(), y.id(), (now_ms() - y.came_ms()) / 1000);
+                y.service(), y.id(), (wall_clock_ms() - y.came_ms()) / 1000);
       ++counts.abandoned;
       ++reported;
       if (writer)
@@ -170,7 +165,7 @@ proto::HeldRequest forward_call::to_row() const {
   }
   if (body_)
     x.set_body(*body_);
-  x.set_came_ms(now_ms());
+  x.set_came_ms(wall_clock_ms());
   return x;
 }
 

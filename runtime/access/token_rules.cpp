@@ -3,6 +3,8 @@
 
 #include "runtime/access/token_rules.hpp"
 
+#include "runtime/base64url.hpp"
+
 #include <openssl/crypto.h>
 #include <openssl/sha.h>
 
@@ -82,19 +84,7 @@ result<proto::TokenRole> parse_role(std::string_view text) {
 }
 
 std::string render_token(std::string_view secret) {
-  constexpr std::string_view digits
-    = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
-  std::string out{token_prefix};
-  uint32_t bits = 0;
-  auto n = 0;
-  for (auto c : secret) {
-    bits = bits << 8 | static_cast<unsigned char>(c);
-    for (n += 8; n >= 6; n -= 6)
-      out += digits[bits >> (n - 6) & 63];
-  }
-  if (n > 0)
-    out += digits[bits << (6 - n) & 63];
-  return out;
+  return std::string{token_prefix} + to_base64url(secret);
 }
 
 std::string hash_token(std::string_view token) {

@@ -12,6 +12,7 @@
 #include <array>
 #include <cerrno>
 #include <chrono>
+#include <cstdio>
 #include <cstring>
 #include <system_error>
 #include <thread>
@@ -91,6 +92,22 @@ result<> sync_folder(const std::filesystem::path& dir) {
   if (!fd)
     return refusal(dir, "cannot be opened");
   return sync_file(fd.get(), dir);
+}
+
+result<> replace_file(const std::filesystem::path& file,
+                      std::string_view bytes) {
+  auto next = file.string() + ".tmp";
+  unique_fd fd{
+    ::open(next.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600)};
+  if (!fd)
+    return refusal(next, "cannot be written");
+  if (auto done = write_all(fd.get(), 0, bytes, next); !done)
+    return done;
+  if (auto done = sync_file(fd.get(), next); !done)
+    return done;
+  if (::rename(next.c_str(), file.c_str()) != 0)
+    return refusal(file, "cannot be replaced");
+  return sync_folder(file.has_parent_path() ? file.parent_path() : ".");
 }
 
 } // namespace coppice

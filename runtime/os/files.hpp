@@ -36,4 +36,10 @@ result<> sync_file(int fd, const std::filesystem::path& file);
 /// @returns `storage_failure` if the disk refuses.
 result<> sync_folder(const std::filesystem::path& dir);
 
+/// Replaces *file* durably and in one step, by way of *file*.tmp. Only its
+/// owner can read it.
+/// @returns `storage_failure` if the disk refuses.
+result<> replace_file(const std::filesystem::path& file,
+                      std::string_view bytes);
+
 } // namespace coppice

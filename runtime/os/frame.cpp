@@ -3,22 +3,14 @@
 
 #include "runtime/os/frame.hpp"
 
-#include <cstdint>
-
 namespace coppice {
 
-namespace {
-
-constexpr size_t length_bytes = 4;
-
-uint32_t read_length(std::string_view bytes) {
-  uint32_t x = 0;
-  for (size_t i = 0; i < length_bytes; ++i)
-    x |= uint32_t{static_cast<unsigned char>(bytes[i])} << (8 * i);
+size_t frame_length(std::string_view bytes) {
+  size_t x = 0;
+  for (size_t i = 0; i < frame_length_bytes; ++i)
+    x |= size_t{static_cast<unsigned char>(bytes[i])} << (8 * i);
   return x;
 }
-
-} // namespace
 
 result<> append_frame(std::string& out,
                       const google::protobuf::MessageLite& x) {
@@ -26,7 +18,7 @@ result<> append_frame(std::string& out,
   if (size > max_frame_bytes)
     return error{ec::invalid_argument, "a message of " + std::to_string(size)
                                          + " bytes does not fit into a frame"};
-  for (size_t i = 0; i < length_bytes; ++i)
+  for (size_t i = 0; i < frame_length_bytes; ++i)
     out.push_back(static_cast<char>((size >> (8 * i)) & 0xFF));
   x.AppendToString(&out);
   return ok();
@@ -42,16 +34,16 @@ void frame_reader::append(std::string_view bytes) {
 
 result<std::optional<std::string_view>> frame_reader::next() {
   auto rest = std::string_view{buffer_}.substr(taken_);
-  if (rest.size() < length_bytes)
+  if (rest.size() < frame_length_bytes)
     return std::optional<std::string_view>{};
-  size_t length = read_length(rest);
+  auto length = frame_length(rest);
   if (length > max_frame_bytes)
     return error{ec::protocol_violation, "a frame of " + std::to_string(length)
                                            + " bytes is above the limit"};
-  if (rest.size() < length_bytes + length)
+  if (rest.size() < frame_length_bytes + length)
     return std::optional<std::string_view>{};
-  taken_ += length_bytes + length;
-  return std::optional{rest.substr(length_bytes, length)};
+  taken_ += frame_length_bytes + length;
+  return std::optional{rest.substr(frame_length_bytes, length)};
 }
 
 } // namespace coppice

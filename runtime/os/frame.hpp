@@ -18,6 +18,12 @@ namespace coppice {
 /// the other one buffer.
 inline constexpr size_t max_frame_bytes = size_t{32} << 20;
 
+inline constexpr size_t frame_length_bytes = 4;
+
+/// Returns the length that a frame begins with.
+/// @pre *bytes* has at least `frame_length_bytes`.
+size_t frame_length(std::string_view bytes);
+
 /// Appends *x* to *out* as one frame: 32-bit little-endian length, message.
 /// @returns `invalid_argument` if *x* is larger than `max_frame_bytes`; *out*
 ///          is unchanged then.

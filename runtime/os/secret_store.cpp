@@ -4,15 +4,11 @@
 #include "runtime/os/secret_store.hpp"
 
 #include "runtime/os/files.hpp"
-#include "runtime/os/unique_fd.hpp"
 #include "runtime/spec/secret_names.hpp"
 
-#include <fcntl.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
-#include <cstring>
 #include <sstream>
 
 namespace coppice {
@@ -45,19 +41,7 @@ result<> save_texts(const std::filesystem::path& file,
   std::string bytes;
   for (auto& x : texts)
     bytes += x + '\0';
-  auto next = file.string() + ".tmp";
-  unique_fd fd{
-    ::open(next.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600)};
-  auto failure = [&] {
-    return error{ec::storage_failure,
-                 "cannot write " + file.string() + ": " + std::strerror(errno)};
-  };
-  auto done = fd ? write_all(fd.get(), 0, bytes, next) : failure();
-  if (done)
-    done = sync_file(fd.get(), next);
-  if (done && ::rename(next.c_str(), file.c_str()) != 0)
-    return failure();
-  return done ? sync_folder(file.parent_path()) : done;
+  return replace_file(file, bytes);
 }
 
 } // namespace

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "runtime/access/identity.hpp"
+#include "runtime/os/wall_clock.hpp"
 #include "tests/support/temp_folder.hpp"
 #include "tls/keyring.hpp"
 #include "tls/renewal.hpp"
@@ -63,7 +64,7 @@ struct tls_fixture {
 
   temp_folder folder;
   int keyrings = 0;
-  int64_t now = tls::now_ms();
+  int64_t now = wall_clock_ms();
   tls::credential manager = tls::found_cluster("a", {}, after(0)).value();
   tls::credential worker
     = signed_by(manager, who(proto::Identity::WORKER, "w"));

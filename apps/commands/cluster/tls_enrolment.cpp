@@ -8,6 +8,7 @@
 #include "config/node/node_credential.hpp"
 #include "config/node/options.hpp"
 #include "runtime/access/identity.hpp"
+#include "runtime/os/wall_clock.hpp"
 #include "tls/dial.hpp"
 #include "tls/invitation.hpp"
 
@@ -136,7 +137,7 @@ exit_code create_credential(context& ctx, const fs::path& config_file) {
                        + " exists already; 'coppice tls replace' gives the "
                          "cluster a new CA"});
   auto made = tls::found_cluster(x.node.id, hosts_of(x),
-                                 {tls::now_ms(), x.tls.validity});
+                                 {wall_clock_ms(), x.tls.validity});
   if (!made)
     return stop_enrolment(ctx, made.error());
   auto code = save_credential(ctx, file, made.value());

@@ -18,6 +18,7 @@
 //                                                  default 200 regenerations
 
 #include "runtime/health/regeneration/regeneration_rules.hpp"
+#include "runtime/os/wall_clock.hpp"
 #include "tests/process/trials/counting.hpp"
 #include "tests/process/trials/regeneration_place.hpp"
 
@@ -92,12 +93,6 @@ struct disturbance {
   trial_clock::time_point from{};
   trial_clock::time_point to{};
 };
-
-int64_t wall_clock_ms() {
-  return std::chrono::duration_cast<std::chrono::milliseconds>(
-           std::chrono::system_clock::now().time_since_epoch())
-    .count();
-}
 
 /// Returns the memory of a process without files, in KiB.
 double memory_kib(pid_t pid) {
