@@ -47,6 +47,11 @@ CAF_TEST(a secret is the same however its file was saved) {
   CAF_CHECK(open()->trouble("n").value_or("").ends_with("is it UTF-16?"));
 }
 
+CAF_TEST(former secrets that cannot be read are an error) {
+  std::filesystem::create_directory(folder.path() / ".masked");
+  CAF_CHECK(!secret_store::open(folder.path(), folder.path() / ".masked"));
+}
+
 CAF_TEST(only files with the names of variables are secrets) {
   for (auto* name : {"A", "A~", ".A.swp", "1A", "COPPICE_A"})
     write(name, "x");
