@@ -158,4 +158,22 @@ std::optional<credential> without_former(const credential& x,
   return out;
 }
 
+upkeep next_upkeep(const credential& x, const proto::Succession& last,
+                   const host_list& hosts, int64_t now) {
+  if (without_former(x, last))
+    return upkeep::drop_former;
+  if (is_successor(x, last))
+    return x.issuer_secret ? upkeep::take_over : upkeep::ask;
+  if (is_due(x, hosts, now))
+    return x.issuer_secret ? upkeep::renew_here : upkeep::ask;
+  return upkeep::none;
+}
+
+bool needs_renewal(const credential& x, const proto::Greeting& node,
+                   int64_t now) {
+  return is_due(x, {}, now) || x.generation() < node.generation()
+         || (x.generation() == node.generation() && x.former
+             && !node.trusts_former());
+}
+
 } // namespace coppice::tls

@@ -75,4 +75,15 @@ result<credential> take_over(const credential& x, const proto::Succession& next,
 std::optional<credential> without_former(const credential& x,
                                          const proto::Succession& last);
 
+/// What a node must do next about its credential.
+enum class upkeep : uint8_t { none, drop_former, take_over, renew_here, ask };
+
+/// @param last The latest replacement of the CA that the cluster has told of.
+upkeep next_upkeep(const credential& x, const proto::Succession& last,
+                   const host_list& hosts, int64_t now);
+
+/// Returns whether a client must renew *x* after this greeting of a node.
+bool needs_renewal(const credential& x, const proto::Greeting& node,
+                   int64_t now);
+
 } // namespace coppice::tls

@@ -77,16 +77,21 @@ void trust_keeper_state::keep_up() {
   auto& keys = *options.keys;
   auto own = keys.get()->own;
   auto now = wall_clock_ms();
-  auto has_successor = tls::is_successor(own, succession);
-  if (auto next = tls::without_former(own, succession))
-    report(keys.replace(std::move(*next)));
-  else if (own.issuer_secret && has_successor)
-    report(use_next(keys, tls::take_over(own, succession, options.hosts,
-                                         {now, options.validity})));
-  else if (own.issuer_secret)
-    report(renew_own(options));
-  else if (has_successor || tls::is_due(own, options.hosts, now))
-    ask_for_renewal();
+  switch (tls::next_upkeep(own, succession, options.hosts, now)) {
+    case tls::upkeep::drop_former:
+      return report(
+        keys.replace(tls::without_former(own, succession).value_or(own)));
+    case tls::upkeep::take_over:
+      return report(
+        use_next(keys, tls::take_over(own, succession, options.hosts,
+                                      {now, options.validity})));
+    case tls::upkeep::renew_here:
+      return report(renew_own(options));
+    case tls::upkeep::ask:
+      return ask_for_renewal();
+    case tls::upkeep::none:
+      return;
+  }
 }
 
 void trust_keeper_state::ask_for_renewal() {

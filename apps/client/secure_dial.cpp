@@ -62,13 +62,6 @@ result<greeted_link> dial_with(const tls::credential& own,
     {tls::cluster_context(own), fd.value(), tls::client_protocol}, target);
 }
 
-bool needs_renewal(const tls::credential& own, const proto::Greeting& node) {
-  return tls::is_due(own, {}, wall_clock_ms())
-         || own.generation() < node.generation()
-         || (own.generation() == node.generation() && own.former
-             && !node.trusts_former());
-}
-
 /// Renews a credential, and saves it.
 result<tls::credential> renew(secure_link& link, const tls::credential& own,
                               const std::filesystem::path& file) {
@@ -117,7 +110,8 @@ result<greeted_link> dial_with_file(const std::filesystem::path& file,
   if (!own)
     return own.error();
   auto x = dial_with(own.value(), target, host);
-  if (!x || !needs_renewal(own.value(), x.value().greeting))
+  if (!x
+      || !tls::needs_renewal(own.value(), x.value().greeting, wall_clock_ms()))
     return x;
   auto next = renew(*x.value().link, own.value(), file);
   // Connecting with the next one tells the cluster that it is saved.

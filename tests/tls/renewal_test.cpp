@@ -112,6 +112,38 @@ CAF_TEST(each manager of the cluster can follow a new CA and no other) {
             && !take_over(other, next, {}, after(0)));
 }
 
+CAF_TEST(a node follows the CA before it looks at its dates) {
+  auto step
+    = [&](const credential& x, const proto::Succession& last, int hours) {
+        return next_upkeep(x, last, {}, after(hours).now);
+      };
+  CAF_CHECK(step(manager, {}, 0) == upkeep::none);
+  CAF_CHECK(step(manager, {}, 1) == upkeep::renew_here);
+  CAF_CHECK(step(worker, {}, 1) == upkeep::ask);
+  auto next = make_succession(manager, now);
+  CAF_CHECK(step(manager, next, 1) == upkeep::take_over);
+  CAF_CHECK(step(worker, next, 0) == upkeep::ask);
+  auto renewed = take_over(manager, next, {}, after(0)).value();
+  CAF_CHECK(step(renewed, next, 0) == upkeep::none);
+  next.set_is_finished(true);
+  CAF_CHECK(step(renewed, next, 1) == upkeep::drop_former);
+}
+
+CAF_TEST(a client follows a node to a new CA but never back) {
+  auto needs = [&](const credential& x, uint32_t generation, bool has_former) {
+    proto::Greeting node;
+    node.set_generation(generation);
+    node.set_trusts_former(has_former);
+    return needs_renewal(x, node, now);
+  };
+  CAF_CHECK(!needs(client, 1, false) && needs(client, 2, true));
+  CAF_CHECK(needs_renewal(client, {}, after(1).now));
+  auto next = take_over(manager, make_succession(manager, now), {}, after(0));
+  auto renewed = signed_by(next.value(), client.holder());
+  CAF_CHECK(!needs(renewed, 1, false) && !needs(renewed, 2, true));
+  CAF_CHECK(needs(renewed, 2, false));
+}
+
 CAF_TEST(a replacement is finished once all have followed) {
   trust_view view{&manager, {}, {row_of(worker.own)}, {"a"}, now};
   proto::TrustRequest replace;
