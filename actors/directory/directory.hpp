@@ -197,7 +197,13 @@ struct directory_state {
 
   proto::Reply renew(const proto::RenewRequest& x) const;
 
-  proto::Reply check_in(const lead_info& to, const proto::CheckInRequest& x);
+  /// An answer without news of the trust says that all credentials are
+  /// recorded.
+  void check_in(const lead_info& to, const proto::CheckInRequest& x,
+                const reply_handler& f);
+
+  void record_uses(const lead_info& to, std::vector<proto::CredentialRow> xs,
+                   const reply_handler& f);
 
   // -- parts: retries (directory_retries.cpp) ---------------------------------
 

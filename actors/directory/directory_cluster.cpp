@@ -188,9 +188,10 @@ void directory_state::answer_own(const lead_info& to, const proto::Request& x,
     return change_token(to, x.token(), f);
   if (x.has_credentials() || x.has_trust())
     return answer_trust(to, x, f);
+  if (x.has_check_in())
+    return check_in(to, x.check_in(), f);
   auto reply = x.has_events()          ? events(x.events())
                : x.has_renew()         ? renew(x.renew())
-               : x.has_check_in()      ? check_in(to, x.check_in())
                : x.has_flows()         ? flows(x.flows())
                : x.has_regenerations() ? regenerations(x.regenerations())
                : x.has_tokens()        ? tokens()

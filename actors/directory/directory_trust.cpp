@@ -93,34 +93,49 @@ proto::Reply directory_state::renew(const proto::RenewRequest& x) const {
   return reply;
 }
 
-proto::Reply directory_state::check_in(const lead_info& to,
-                                       const proto::CheckInRequest& x) {
-  proto::Reply reply;
-  auto& out = *reply.mutable_check_in();
-  std::vector<proto::CredentialRow> news{x.clients().begin(),
-                                         x.clients().end()};
+void directory_state::check_in(const lead_info& to,
+                               const proto::CheckInRequest& x,
+                               const reply_handler& f) {
+  auto answer = [&f](proto::Reply reply) { f(reply); };
+  if (auto okay = expect_format(*to.store, trust_format); !okay)
+    return answer(refusal(okay.error()));
+  proto::TrustRow trust;
+  credential_rows news{x.clients().begin(), x.clients().end()};
   news.push_back(x.credential());
   auto read = read_cluster([&](const table_view& view) {
-    if (auto trust = get_trust(view); trust.version() != x.known())
-      *out.mutable_trust() = std::move(trust);
+    trust = get_trust(view);
     std::erase_if(news, [&](auto& used) {
-      if (!check_identity(used.holder()) || get_format(view) < trust_format)
+      if (!check_identity(used.holder()))
         return true;
       auto known = get_credential(view, used.holder().name());
       return known && !supersedes(used, *known);
     });
   });
   if (!read)
-    return not_leader(cluster_group);
-  // What is lost comes again with the next check-in or connection.
-  for (auto& used : news) {
-    proto::Command command;
-    *command.mutable_trust()->mutable_used() = std::move(used);
-    change_cluster(
-      to, std::move(command), [](proto::Reply&) {},
-      [](auto& said, auto&) { return &said.trust().error(); });
+    return answer(not_leader(cluster_group));
+  if (trust.version() == x.known())
+    return record_uses(to, std::move(news), f);
+  // Revocations must not wait for a write. The credentials come again.
+  proto::Reply reply;
+  *reply.mutable_check_in()->mutable_trust() = std::move(trust);
+  f(reply);
+}
+
+void directory_state::record_uses(const lead_info& to, credential_rows xs,
+                                  const reply_handler& f) {
+  if (xs.empty()) {
+    proto::Reply reply;
+    reply.mutable_check_in();
+    return f(reply);
   }
-  return reply;
+  proto::Command command;
+  *command.mutable_trust()->mutable_used() = std::move(xs.back());
+  xs.pop_back();
+  auto go_on = [this, to, rest = std::move(xs), f](proto::Reply& reply) {
+    reply.has_error() ? f(reply) : record_uses(to, rest, f);
+  };
+  change_cluster(to, std::move(command), go_on,
+                 [](auto& said, auto&) { return &said.trust().error(); });
 }
 
 } // namespace coppice

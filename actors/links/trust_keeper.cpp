@@ -128,7 +128,8 @@ void trust_keeper_state::check_in() {
     *x.add_clients() = credential;
   auto done = [this, clients](const proto::Reply& reply) {
     is_checking_in = false;
-    if (!reply.has_check_in())
+    // Only an empty answer says that they are recorded.
+    if (!reply.has_check_in() || reply.check_in().has_trust())
       unreported.insert(clients.begin(), clients.end());
     if (reply.check_in().has_trust())
       on_trust(reply.check_in().trust());
