@@ -13,6 +13,8 @@
 #include <cerrno>
 #include <cstddef>
 #include <cstring>
+#include <set>
+#include <vector>
 
 namespace coppice::tls {
 
@@ -83,11 +85,22 @@ unique_fd dial_locally(const std::string& name) {
   return open_local_socket(name, ::connect);
 }
 
-unique_fd dial_beside(const std::string& host, uint16_t port) {
-  for (auto* bound : {host.c_str(), "0.0.0.0", "::"})
-    if (auto fd = dial_locally(socket_for(bound, std::to_string(port))))
-      return is_own_address(host) ? std::move(fd) : unique_fd{};
-  return {};
+result<unique_fd> dial_beside(const std::string& host, uint16_t port) {
+  std::set<std::string> places{host, "::"};
+  if (host.find(':') == std::string::npos)
+    places.insert("0.0.0.0");
+  std::vector<unique_fd> found;
+  for (auto& place : places)
+    if (auto fd = dial_locally(socket_for(place, std::to_string(port))))
+      found.push_back(std::move(fd));
+  if (found.empty() || !is_own_address(host))
+    return unique_fd{};
+  // Only one can have the port, but any user can take a name that is free.
+  if (found.size() > 1)
+    return error{ec::protocol_violation,
+                 "a process on this machine pretends to be that node; 'ss -xlp "
+                 "| grep @coppice' shows it"};
+  return std::move(found.front());
 }
 
 result<proto::Identity> local_user(int fd, std::optional<uid_t> task_user) {

@@ -32,7 +32,8 @@ unique_fd dial_locally(const std::string& name);
 
 /// Does the same for the node that has this port on this machine.
 /// @param host A numeric address.
-unique_fd dial_beside(const std::string& host, uint16_t port);
+/// @returns `protocol_violation` if several sockets stand for that port.
+result<unique_fd> dial_beside(const std::string& host, uint16_t port);
 
 /// Returns the user at the other end of such a socket as a client: an admin if
 /// it is root or runs the node, an operator if it is *task_user*.

@@ -153,9 +153,13 @@ dial_securely(const client_options& options, const host_port& target,
   if (!is_local) {
     x = dial_with_file(options.credential, target, host);
   } else if (auto fd = is_socket ? tls::dial_locally(target.host)
-                                 : tls::dial_beside(host, target.port)) {
-    tls::session plain{fd.get()};
-    x = await_greeting(std::move(fd), std::move(plain), target);
+                                 : tls::dial_beside(host, target.port);
+             !fd) {
+    x = fd.error();
+    is_socket = true;
+  } else if (fd.value()) {
+    tls::session plain{fd.value().get()};
+    x = await_greeting(std::move(fd.value()), std::move(plain), target);
     // Not refused: the node is there, and BASP would not get further.
     is_socket = is_socket || (!x && x.error().code == ec::unreachable);
   }

@@ -144,6 +144,10 @@ def check_mistakes(cluster):
     cluster.refuses("it is for worker w; a client needs its own", "nodes", client="node")
     cluster.credential("once").chmod(0o644)
     cluster.refuses("chmod 600", "nodes", client="once")
+    with socket.socket(socket.AF_UNIX) as pretender:
+        pretender.bind(f"\0coppice-0.0.0.0-{place_of(first)[1]}")
+        pretender.listen()
+        cluster.refuses("pretends to be that node", "nodes", "-c", first.address)
     stray = cluster.add_worker("stray", {"node.listen": "127.0.0.1:0"})
     cluster.refuses("ask for 'coppice tls invite worker stray'", "tls", "join", first.address,
                     cluster.invite("worker", "other"), "--config", stray.conf)
