@@ -37,14 +37,16 @@ struct byte_range {
 };
 
 http::response output_head(unsigned status, uint32_t attempt) {
-  http::response out{status,
-                     "text/plain; charset=utf-8",
-                     {{"Accept-Ranges", "bytes"},
-                      {"Cache-Control", "no-store"},
-                      {"X-Content-Type-Options", "nosniff"}},
-                     {}};
-  if (attempt != 0)
+  http::response out{
+    status,
+    "text/plain; charset=utf-8",
+    {{"Cache-Control", "no-store"}, {"X-Content-Type-Options", "nosniff"}},
+    {}};
+  // Only the output of an attempt has ranges.
+  if (attempt != 0) {
+    out.headers.emplace_back("Accept-Ranges", "bytes");
     out.headers.emplace_back("Coppice-Attempt", std::to_string(attempt));
+  }
   return out;
 }
 
