@@ -3,6 +3,7 @@
 
 #include "config/node/option_table.hpp"
 
+#include "config/node/option_kinds.hpp"
 #include "config/node/quoting.hpp"
 #include "config/node/values.hpp"
 #include "runtime/duration.hpp"
@@ -14,104 +15,12 @@ namespace coppice {
 
 namespace {
 
+using namespace option_kinds;
 using namespace std::chrono_literals;
 
 constexpr uint64_t KiB = uint64_t{1} << 10;
 constexpr uint64_t MiB = uint64_t{1} << 20;
 constexpr uint64_t TiB = uint64_t{1} << 40;
-
-// -- kinds of options ---------------------------------------------------------
-
-/// Key and description of an option.
-struct heading {
-  const char* key;
-  const char* brief;
-};
-
-/// @param field Returns a reference to the field, for const and other configs.
-/// @param parse Converts text to a `result` that the field accepts.
-/// @param print Converts the value of the field to text.
-template <class Field, class Parse, class Print>
-option make(heading x, const char* value_name, std::string allowed, Field field,
-            Parse parse, Print print) {
-  auto assign = [=](node_config& config, std::string_view text) -> result<> {
-    auto parsed = parse(text);
-    if (!parsed)
-      return parsed.error();
-    auto& target = field(config);
-    using type = std::remove_reference_t<decltype(target)>;
-    target = static_cast<type>(std::move(parsed).value());
-    return ok();
-  };
-  auto show = [=](const node_config& config) { return print(field(config)); };
-  return {x.key, value_name, x.brief, std::move(allowed), false, assign, show};
-}
-
-template <class Field>
-option duration(heading x, duration_range allowed, Field field) {
-  auto text
-    = format_duration(allowed.least) + " to " + format_duration(allowed.most);
-  return make(
-    x, "DURATION", text, field,
-    [=](std::string_view value) { return parse_duration(value, allowed); },
-    format_duration);
-}
-
-template <class Field>
-option size(heading x, size_range allowed, Field field) {
-  auto text = show_size(allowed.least) + " to " + show_size(allowed.most);
-  return make(
-    x, "SIZE", text, field,
-    [=](std::string_view value) { return parse_size(value, allowed); },
-    show_size);
-}
-
-template <class Field>
-option count(heading x, count_range allowed, Field field) {
-  auto text
-    = std::to_string(allowed.least) + " to " + std::to_string(allowed.most);
-  return make(
-    x, "NUMBER", text, field,
-    [=](std::string_view value) { return parse_count(value, allowed); },
-    [](uint64_t value) { return std::to_string(value); });
-}
-
-template <class Field>
-option folder_option(heading x, Field field) {
-  return make(
-    x, "FOLDER", "", field,
-    [](std::string_view value) -> result<std::string> {
-      return expand_home(std::string{value});
-    },
-    [](const std::filesystem::path& value) { return value.string(); });
-}
-
-template <class Field>
-option file_or_none(heading x, Field field) {
-  return make(
-    x, "FILE|none", "", field,
-    [](std::string_view value) -> result<std::string> {
-      return value == "none" ? std::string{} : expand_home(std::string{value});
-    },
-    [](const std::filesystem::path& value) {
-      return value.empty() ? std::string{"none"} : value.string();
-    });
-}
-
-result<std::optional<host_port>> parse_port_or_none(std::string_view x) {
-  if (x == "none")
-    return std::optional<host_port>{};
-  auto place = parse_host_port(x);
-  if (!place)
-    return place.error();
-  return std::optional{place.value()};
-}
-
-std::string show_port_or_none(const std::optional<host_port>& x) {
-  return x ? to_string(*x) : std::string{"none"};
-}
-
-// -- sections -----------------------------------------------------------------
 
 void add_node(std::vector<option>& xs) {
   xs.push_back(make(
@@ -129,13 +38,12 @@ void add_node(std::vector<option>& xs) {
      "Address for other nodes and clients. Port 0 picks a free one."},
     "HOST:PORT", "", [](auto& x) -> auto& { return x.node.listen; },
     parse_host_port, [](const host_port& x) { return to_string(x); }));
-  xs.push_back(make(
+  xs.push_back(yes_or_no(
     {"node.insecure",
      "Trusts everyone who connects without TLS. A node without a credential "
      "needs it for a node.listen that other machines can reach; one with a "
      "credential, while its cluster switches to TLS."},
-    "YES|NO", "", [](auto& x) -> auto& { return x.node.insecure; }, parse_bool,
-    [](bool x) { return std::string{x ? "yes" : "no"}; }));
+    [](auto& x) -> auto& { return x.node.insecure; }));
   xs.back().is_switch = true;
   xs.push_back(make(
     {"http.listen",
@@ -182,12 +90,11 @@ void add_tls(std::vector<option>& xs) {
     {"http.key", "PEM file with the private key of http.certificate, unless "
                  "that has the key, too."},
     [](auto& x) -> auto& { return x.http.key; }));
-  xs.push_back(make(
+  xs.push_back(yes_or_no(
     {"http.plain",
      "Whether a gateway with HTTPS also serves plain HTTP to other machines, "
      "such as a proxy. It always does to its own, and with node.insecure."},
-    "YES|NO", "", [](auto& x) -> auto& { return x.http.plain; }, parse_bool,
-    [](bool x) { return std::string{x ? "yes" : "no"}; }));
+    [](auto& x) -> auto& { return x.http.plain; }));
   xs.push_back(folder_option(
     {"tls.dir", "Folder for the node's credential; with one, it uses TLS. By "
                 "default, data.dir with '.tls' appended."},
@@ -215,11 +122,10 @@ void add_data(std::vector<option>& xs) {
     {"data.dir", "Folder for this node's data, created if missing. A relative "
                  "path starts at the current folder."},
     [](auto& x) -> auto& { return x.data.dir; }));
-  xs.push_back(make(
+  xs.push_back(yes_or_no(
     {"data.create", "Whether to create data.dir if it is missing. With 'no', a "
                     "node whose disk is not mounted does not start empty."},
-    "YES|NO", "", [](auto& x) -> auto& { return x.data.create; }, parse_bool,
-    [](bool x) { return std::string{x ? "yes" : "no"}; }));
+    [](auto& x) -> auto& { return x.data.create; }));
   xs.push_back(make(
     {"log.level", "Lowest level that is logged: debug, info, warn or error."},
     "LEVEL", "", [](auto& x) -> auto& { return x.log.level; }, parse_log_level,
@@ -287,12 +193,11 @@ void add_quarantine(std::vector<option>& xs) {
 }
 
 void add_regeneration(std::vector<option>& xs) {
-  xs.push_back(make(
+  xs.push_back(yes_or_no(
     {"regeneration.automatic",
      "Whether to regenerate worn nodes and services without being asked. In "
      "this section, only the managers' settings count."},
-    "YES|NO", "", [](auto& x) -> auto& { return x.regeneration.automatic; },
-    parse_bool, [](bool x) { return std::string{x ? "yes" : "no"}; }));
+    [](auto& x) -> auto& { return x.regeneration.automatic; }));
   xs.push_back(count(
     {"regeneration.max_parallel",
      "Maximum number of nodes regenerated at once."},
