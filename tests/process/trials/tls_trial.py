@@ -217,19 +217,29 @@ def check_revocation(cluster):
     cluster.await_health()
 
 
-def check_restore(cluster):
-    """Credentials and revocations outlast the loss of all data."""
-    cluster.ask("tls", "revoke", "bob")
-    cluster.ask("backup", cluster.folder / "backup", client="eve")
-    assert b"PRIVATE KEY" not in (cluster.folder / "backup").read_bytes()
+def restore(cluster, source):
     for name in "abc":
         cluster.nodes[name].kill()
+    shutil.rmtree(cluster.folder / "left", ignore_errors=True)
+    (cluster.folder / "a").rename(cluster.folder / "left")
+    for name in "bc":
         shutil.rmtree(cluster.folder / name)
-    cluster.ask("restore", cluster.folder / "backup", "--config", cluster.first.conf)
+    cluster.ask("restore", cluster.folder / source, "--config", cluster.first.conf)
     for name in "abc":
         cluster.nodes[name].start()
     cluster.ask("run", "--wait", "--patience=30s", "--node", "w", "--", "true", client="ann")
     assert cluster.rows("tls", "list")["bob"]["isRevoked"]
+    cluster.refuses("client bob is revoked", "nodes", client="bob")
+
+
+def check_restore(cluster):
+    """Credentials and revocations outlast a lost majority, and the restore of an older backup."""
+    cluster.ask("backup", cluster.folder / "backup", client="eve")
+    assert b"PRIVATE KEY" not in (cluster.folder / "backup").read_bytes()
+    cluster.ask("tls", "revoke", "bob")
+    eventually(lambda: all(b"bob" in (cluster.folder / f"{x}.tls/revoked").read_bytes() for x in "abc"), "all know it")
+    restore(cluster, "left")
+    restore(cluster, "backup")
 
 
 def run_secure(binary, folder, _):
@@ -249,7 +259,12 @@ def run_renewals(binary, folder, validity):
         cluster.found()
         for name in "ann", "idle":
             cluster.enrol_client(name, "operator")
-        with Load(cluster, "ann"):
+        with Load(cluster, "ann"), cluster.credential("idle").open() as idle:
+            # Not even root can write to this folder.
+            stuck = {**cluster.environment(), "COPPICE_CREDENTIAL": f"/proc/{os.getpid()}/fd/{idle.fileno()}"}
+            eventually(lambda: "and cannot be renewed" in subprocess.run(
+                [binary, "nodes"], env=stuck, capture_output=True, text=True, check=True).stderr,
+                "the client's warning", validity, 0.3)
             eventually(lambda: "credential of client idle" in cluster.ask("status"), "the warning", validity, 0.3)
             eventually(lambda: "expired" in cluster.ask("tls", "list"), "the end", validity, 0.3)
             cluster.refuses("the credential of client idle expired at", "nodes", client="idle")
