@@ -98,7 +98,7 @@ void directory_state::check_in(const lead_info& to,
                                const reply_handler& f) {
   auto answer = [&f](proto::Reply reply) { f(reply); };
   if (auto okay = expect_format(*to.store, trust_format); !okay)
-    return answer(refusal(okay.error()));
+    return answer(refusal(ec::conflict, okay.error().message));
   proto::TrustRow trust;
   credential_rows news{x.clients().begin(), x.clients().end()};
   news.push_back(x.credential());
