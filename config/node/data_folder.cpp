@@ -4,9 +4,7 @@
 #include "config/node/data_folder.hpp"
 
 #include "runtime/os/files.hpp"
-#include "runtime/os/unique_fd.hpp"
 
-#include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
