@@ -72,8 +72,8 @@ const SearchField = ({ search: { text, found, index, type, step } }) => html`
 function Lines({ lines, search: { pattern, found, current } }) {
   const box = useRef();
   const isAtEnd = useRef(true);
-  const onScroll = () => {
-    const x = box.current;
+  // The last event may come when the box is gone.
+  const onScroll = (/** @type {Json} */ { currentTarget: x }) => {
     isAtEnd.current = x.scrollHeight - x.scrollTop - x.clientHeight < 30;
   };
   useLayoutEffect(() => {
