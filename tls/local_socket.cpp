@@ -90,9 +90,12 @@ result<unique_fd> dial_beside(const std::string& host, uint16_t port) {
   if (host.find(':') == std::string::npos)
     places.insert("0.0.0.0");
   std::vector<unique_fd> found;
-  for (auto& place : places)
-    if (auto fd = dial_locally(socket_for(place, std::to_string(port))))
+  for (auto& place : places) {
+    auto fd = dial_locally(socket_for(place, std::to_string(port)));
+    // A socket with a full backlog counts, or a flood would hide the real one.
+    if (fd || errno == EAGAIN)
       found.push_back(std::move(fd));
+  }
   if (found.empty() || !is_own_address(host))
     return unique_fd{};
   // Only one can have the port, but any user can take a name that is free.
