@@ -54,8 +54,9 @@ std::vector<char*> to_argv(std::vector<std::string>& words) {
   return out;
 }
 
-/// Reads until the end of file, or for as long as a check may take.
-std::string read_answer(int fd) {
+/// Reads until the end of file; `nullopt` if that takes longer than a check
+/// may.
+std::optional<std::string> read_answer(int fd) {
   std::string out;
   std::array<char, 4096> part{};
   auto deadline = std::chrono::steady_clock::now() + check_patience;
@@ -64,7 +65,7 @@ std::string read_answer(int fd) {
       deadline - std::chrono::steady_clock::now());
     pollfd x{fd, POLLIN, 0};
     if (left.count() <= 0 || poll(&x, 1, static_cast<int>(left.count())) <= 0)
-      return out;
+      return std::nullopt;
     auto n = read(fd, part.data(), part.size());
     if (n <= 0)
       return out;
@@ -96,13 +97,16 @@ std::optional<error> ask_program(const program_call& x, const char* command,
     return error{ec::system_failure, std::strerror(failed)};
   if (failed != 0)
     return error{ec::invalid_argument, x.path + " does not run here"};
-  auto said = read_answer(from.get());
+  auto answer = read_answer(from.get());
   kill(child, SIGKILL); // It has ended, or takes too long.
   auto status = 0;
   while (waitpid(child, &status, 0) < 0 && errno == EINTR)
     ;
   if (WIFEXITED(status) && WEXITSTATUS(status) == 0)
     return std::nullopt;
+  if (!answer)
+    return error{ec::invalid_argument, x.path + " did not answer in time"};
+  auto& said = *answer;
   // The last line is the reason; earlier lines are only warnings.
   while (said.ends_with('\n'))
     said.pop_back();
