@@ -32,6 +32,15 @@ endif()
 add_test(NAME bench.ageing COMMAND ageing 14 1)
 set_tests_properties(bench.ageing PROPERTIES LABELS bench TIMEOUT 400)
 
+# Needs no cluster either.
+add_executable(placement placement.cpp)
+target_link_libraries(placement PRIVATE coppice::runtime)
+if(COPPICE_TESTS)
+  add_dependencies(coppice_bench_tests placement)
+endif()
+add_test(NAME bench.placement COMMAND placement 400 1)
+set_tests_properties(bench.placement PROPERTIES LABELS bench TIMEOUT 400)
+
 # Benchmarks of whole processes; they need the harness of the process tests.
 if(COPPICE_TESTS)
   add_library(coppice_bench_support STATIC

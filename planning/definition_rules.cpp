@@ -9,6 +9,7 @@
 #include "runtime/flow/flow_values.hpp"
 #include "runtime/spec/secret_names.hpp"
 #include "runtime/spec/spec_check.hpp"
+#include "runtime/spec/task_resources.hpp"
 #include "runtime/spelling.hpp"
 #include "runtime/trigger/event_data.hpp"
 #include "runtime/trigger/failed_events.hpp"
@@ -331,6 +332,11 @@ error no_such_definition(const table_view& view, const std::string& name,
 }
 
 uint32_t format_of(const proto::DefinitionCommand& x) {
+  auto needs_room = [](auto& y) { return asks_for_resources(y); };
+  if (std::ranges::any_of(x.put(), needs_room)
+      || std::ranges::any_of(x.put_triggers(), needs_room,
+                             &proto::Trigger::task))
+    return resources_format;
   auto needs_secrets = [](auto& y) { return has_secrets(y); };
   if (std::ranges::any_of(x.put(), needs_secrets)
       || std::ranges::any_of(x.put_triggers(), needs_secrets,

@@ -165,6 +165,8 @@ information_centre_state::on_keep_alive(const proto::KeepAlive& x) {
   if (known != subscribers.end()) {
     known->second.troubles.assign(x.troubles().begin(), x.troubles().end());
     known->second.disk = x.disk();
+    if (x.has_resources())
+      known->second.resources = x.resources();
   }
   // The node is told why when it tries to register.
   if (said == admission::known && may_be_deposed())

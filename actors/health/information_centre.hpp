@@ -85,6 +85,7 @@ struct information_centre_state {
     std::vector<std::string> troubles{};
     /// Has no size until the node reports one.
     proto::DiskSpace disk{};
+    std::optional<proto::NodeResources> resources{};
   };
 
   /// A node that is dialled until it is heard from or refuses.

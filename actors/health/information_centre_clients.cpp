@@ -118,6 +118,8 @@ proto::Reply information_centre_state::list_nodes() const {
                     + (trouble.ends_with('?') ? "" : "."));
     if (row.state == node_state::healthy && i->second.disk.size_bytes() > 0)
       *node.mutable_disk() = i->second.disk;
+    if (row.state == node_state::healthy && i->second.resources)
+      *node.mutable_resources() = *i->second.resources;
   }
   if (auto why = list->book().brake().explain(); !why.empty())
     out.add_notes(std::move(why));

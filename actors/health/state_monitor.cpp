@@ -227,6 +227,8 @@ void state_monitor_state::keep_alive() {
     x.add_troubles(std::move(trouble));
   if (disk)
     *x.mutable_disk() = *disk;
+  if (options.measure_resources)
+    *x.mutable_resources() = options.measure_resources();
   auto asked = now();
   // A centre that hangs soon has a successor, which gives this node one limit
   // to be heard from: waiting must not use that up.

@@ -80,6 +80,9 @@ struct state_monitor_options {
   /// Returns the space on the disk of this node, if that can be found out.
   std::function<std::optional<proto::DiskSpace>()> measure_disk
     = [] { return std::optional<proto::DiskSpace>{}; };
+
+  /// Returns what a worker has and uses; empty on other nodes.
+  std::function<proto::NodeResources()> measure_resources;
   /// How long it may take to record that the node leaves.
   std::chrono::milliseconds leave_timeout{1'000};
   /// Called when the cluster accepts this start of the node.

@@ -237,6 +237,10 @@ private:
     options.parts = tree_.root();
     options.own_cluster = [this] { return own_.with(std::identity{}); };
     if (config_.node.roles.worker) {
+      options.measure_resources
+        = [pool = commands_.pool, used = commands_.used_bytes] {
+            return resources_of(*pool, *used);
+          };
       options.service_logs = sys_.spawn<caf::detached>(
         service_logs, config_.data.dir / "services", rights().secrets);
       tree_.hang("service_logs", options.service_logs);
@@ -345,9 +349,7 @@ private:
   }
 
   void start_worker() {
-    slots_ = std::make_shared<slot_pool>(config_.worker.slots);
     auto options = executor_options_of(config_, start_.incarnation);
-    options.pool = slots_;
     options.kinds = kinds("");
     equip(options, false);
     options.finder = finder_;
@@ -417,7 +419,7 @@ private:
     options.is_registered = registration();
     options.cluster = caf::actor_cast<api_actor>(cluster_);
     options.manager = manager_;
-    options.slots = slots_;
+    options.slots = commands_.pool;
     options.successor = commands_.successor;
     if (commands_.launcher)
       options.next_adopts = start_.next_adopts;
@@ -460,7 +462,8 @@ private:
   node_start start_;
   node_code code_;
   node_port port_;
-  node_commands commands_;
+  node_commands commands_{config_.node.roles.worker ? make_slot_pool(config_)
+                                                    : nullptr};
   node_tree tree_;
   std::atomic<int> failure_ = 0;
   /// The cluster has accepted this start of the node.
@@ -480,8 +483,6 @@ private:
   cluster_link_impl cluster_;
   std::shared_ptr<local_services> services_;
   service_host_impl host_;
-  /// Slots of the worker; null if there is none.
-  std::shared_ptr<slot_pool> slots_;
   regeneration_agent_actor agent_;
   std::vector<std::unique_ptr<node_part>> parts_;
 };

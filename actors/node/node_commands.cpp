@@ -18,18 +18,24 @@ result<> node_commands::start(caf::actor_system& sys, int socket,
     return listed.error();
   launcher = sys.spawn<caf::detached>(launcher_link, socket);
   host = sys.spawn<caf::detached>(
-    exec_host, exec_host_options{launcher, std::move(settings)});
+    exec_host,
+    exec_host_options{launcher, std::move(settings), true, used_bytes});
   for (auto& item : listed.value().items()) {
     kept_attempt x{item.id(), {}, item.stop()};
-    if (!x.note.ParseFromString(item.note()) || x.note.spec().kind() != "exec")
+    if (!x.note.ParseFromString(item.note())
+        || x.note.spec().kind() != "exec") {
       caf::anon_send(launcher, forget_commands{{item.id()}});
-    else
-      (x.note.cluster() == cluster ? kept_ : own_kept_).push_back(std::move(x));
+      continue;
+    }
+    auto is_own = x.note.cluster() != cluster;
+    (is_own ? own_pool_ : pool)->occupy(x.booked());
+    (is_own ? own_kept_ : kept_).push_back(std::move(x));
   }
   return ok();
 }
 
 void node_commands::equip(executor_options& x, bool is_own) const {
+  x.pool = is_own ? own_pool_ : pool;
   if (!launcher)
     return;
   x.starters.emplace("exec", exec_starter(host));
@@ -42,8 +48,10 @@ void node_commands::equip(executor_options& x, bool is_own) const {
 
 void node_commands::settle_own(bool are_adopted) {
   for (auto& x : std::exchange(own_kept_, {}))
-    if (!are_adopted)
+    if (!are_adopted) {
       caf::anon_send(launcher, forget_commands{{x.launch_id}});
+      own_pool_->give_back(x.booked());
+    }
 }
 
 } // namespace coppice

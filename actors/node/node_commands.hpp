@@ -7,8 +7,10 @@
 #include "actors/worker/handover.hpp"
 #include "actors/worker/kinds/exec_host.hpp"
 
+#include <atomic>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace coppice {
@@ -17,20 +19,31 @@ namespace coppice {
 /// incarnations have left. The node's two workers share them.
 class node_commands {
 public:
-  /// Asks the launcher what it has kept, and starts LAUNCHER_LINK and
-  /// EXEC_HOST.
+  /// @param main Pool of the real cluster; null unless the node is a worker.
+  explicit node_commands(std::shared_ptr<slot_pool> main)
+    : pool(std::move(main)),
+      own_pool_(pool ? pool->with_own_slots() : nullptr) {}
+
+  /// Asks the launcher what it has kept, books that, and starts LAUNCHER_LINK
+  /// and EXEC_HOST.
   /// @param socket The socket to the launcher.
   /// @param cluster Name of the real cluster.
   result<> start(caf::actor_system& sys, int socket, const std::string& cluster,
                  command_settings settings);
 
   /// Lets the worker of the real cluster, or of the node's own, run commands
-  /// and adopt its share. Does nothing without `start`.
+  /// and adopt its share. Without `start` it only gets its pool.
   void equip(executor_options& x, bool is_own) const;
 
   /// Ends the claim of the node's own cluster on its kept commands.
   /// @param are_adopted False kills them.
   void settle_own(bool are_adopted);
+
+  std::shared_ptr<slot_pool> pool;
+
+  /// Memory that the commands of tasks use.
+  std::shared_ptr<std::atomic<uint64_t>> used_bytes
+    = std::make_shared<std::atomic<uint64_t>>();
 
   launcher_actor launcher;
 
@@ -39,6 +52,8 @@ public:
   std::shared_ptr<handover> successor = std::make_shared<handover>();
 
 private:
+  std::shared_ptr<slot_pool> own_pool_;
+
   std::vector<kept_attempt> kept_;
 
   std::vector<kept_attempt> own_kept_;

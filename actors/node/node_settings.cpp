@@ -3,8 +3,10 @@
 
 #include "actors/node/node_settings.hpp"
 
-#include "actors/node/shared_room.hpp"
 #include "config/node/values.hpp"
+#include "runtime/os/gpu_devices.hpp"
+#include "runtime/os/log.hpp"
+#include "runtime/os/shared_room.hpp"
 
 #include <unistd.h>
 
@@ -119,6 +121,36 @@ executor_options executor_options_of(const node_config& x,
   options.logs = {x.worker.logs_keep, x.worker.logs_max_bytes};
   options.output = output_limits_of(x);
   return options;
+}
+
+std::shared_ptr<slot_pool> make_slot_pool(const node_config& x) {
+  constexpr auto most_reserve = uint64_t{4} << 30;
+  auto all = memory_room(control_groups()).limit;
+  auto ram
+    = x.worker.ram_bytes.value_or(all - std::min(all / 10, most_reserve));
+  if (ram > all)
+    log::warn(
+      "{}: this node has only {} MiB, so the kernel may kill tasks that "
+      "stay within their ram",
+      x.where("worker.ram"), all >> 20);
+  auto gpus = x.worker.gpus ? *x.worker.gpus : find_gpus();
+  if (!x.worker.gpus && gpus.empty())
+    log::warn("{}: no GPU was found", x.where("worker.gpus"));
+  return std::make_shared<slot_pool>(x.worker.slots, ram >> 20,
+                                     std::move(gpus));
+}
+
+proto::NodeResources resources_of(const slot_pool& pool, uint64_t used_bytes) {
+  auto offer = pool.share();
+  auto promised = offer.total.less(offer.idle);
+  proto::NodeResources out;
+  out.set_ram_bytes(offer.total.ram_mib << 20);
+  out.set_promised_ram_bytes(promised.ram_mib << 20);
+  out.set_used_ram_bytes(used_bytes);
+  out.set_gpus(offer.total.gpus);
+  out.set_promised_gpus(promised.gpus);
+  out.set_promised_slots(promised.slots);
+  return out;
 }
 
 void set_rights(const node_config& x, const command_rights& rights, bool is_own,

@@ -39,4 +39,11 @@ proto::NodeCard card_of(const node_config& x, host_port listening,
 void set_rights(const node_config& x, const command_rights& rights, bool is_own,
                 executor_options& out);
 
+/// Returns what the worker offers, and warns of options that do not fit this
+/// machine.
+std::shared_ptr<slot_pool> make_slot_pool(const node_config& x);
+
+/// @param used_bytes The memory that the commands of the worker use.
+proto::NodeResources resources_of(const slot_pool& pool, uint64_t used_bytes);
+
 } // namespace coppice

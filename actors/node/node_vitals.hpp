@@ -3,12 +3,12 @@
 
 #pragma once
 
-#include "actors/node/shared_room.hpp"
 #include "config/node/node_config.hpp"
 #include "proto/api.pb.h"
 #include "runtime/health/ageing/ageing_watch.hpp"
 #include "runtime/health/ageing/latency_watch.hpp"
 #include "runtime/os/process_meter.hpp"
+#include "runtime/os/shared_room.hpp"
 #include "runtime/service/local_services.hpp"
 
 #include <chrono>

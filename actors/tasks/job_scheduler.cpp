@@ -7,14 +7,17 @@
 #include "actors/tasks/table_queue_reader.hpp"
 #include "actors/tasks/task_reads.hpp"
 #include "runtime/dispatch/explain.hpp"
+#include "runtime/dispatch/offer_messages.hpp"
 #include "runtime/health/node_rules.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/spec/spec_check.hpp"
+#include "runtime/spec/task_resources.hpp"
 #include "storage/query/task_query.hpp"
 #include "storage/rows/task_tables.hpp"
 #include "storage/tables/formats.hpp"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 namespace coppice {
@@ -35,16 +38,16 @@ std::vector<pool_limit> limits_of(const proto::ClassRow& x) {
   return out;
 }
 
-/// Moves assignments into messages, and counts the slots that each takes.
+/// Moves assignments into messages, and sums up what each takes.
 auto cut_delivery(job_scheduler_state::delivery& x, batch_limit limit) {
-  std::vector<std::pair<proto::Assignments, uint32_t>> out;
+  std::vector<std::pair<proto::Assignments, resources>> out;
   batch_room room{limit};
-  auto slots = x.slots.begin();
+  auto size = x.sizes.begin();
   for (auto& item : *x.message.mutable_items()) {
     if (room.begins_batch(item.ByteSizeLong()))
       out.emplace_back();
     *out.back().first.add_items() = std::move(item);
-    out.back().second += *slots++;
+    out.back().second += *size++;
   }
   return out;
 }
@@ -73,19 +76,27 @@ result<> job_scheduler_state::init(job_scheduler_options xs,
   tracker = std::move(task_tracker);
   load_kinds();
   return store->read([this](const table_view& view, uint64_t) {
-    for (uint32_t number = 1; auto row = get_class(view, number); ++number) {
-      class_needs needs{row->kind(), strings(row->labels()),
-                        std::max(row->weight(), 1u), limits_of(*row)};
-      add_class(number, needs);
-    }
+    for (uint32_t number = 1; load_class(view, number);)
+      ++number;
     for (auto& waiting : get_queues(view))
       queue.mark_ready(waiting.product, waiting.task_class);
   });
 }
 
+bool job_scheduler_state::load_class(const table_view& view, uint32_t number) {
+  auto row = get_class(view, number);
+  if (row)
+    add_class(number,
+              {row->kind(),
+               strings(row->labels()),
+               {std::max(row->weight(), 1u), row->ram_mib(), row->gpus()},
+               limits_of(*row)});
+  return row.has_value();
+}
+
 void job_scheduler_state::add_class(uint32_t number, const class_needs& needs) {
   if (classes.try_emplace(needs, number).second)
-    queue.define_class(number, needs.kind, needs.labels, needs.weight,
+    queue.define_class(number, needs.kind, needs.labels, needs.size,
                        needs.pools);
 }
 
@@ -135,6 +146,7 @@ void job_scheduler_state::on_pull(proto::Pull& x, worker_actor& from) {
   auto [i, added] = workers.try_emplace(key);
   auto& w = i->second;
   if (!added && w.connection != x.connection()) {
+    queue.withdraw(key); // Its savings ended with the connection.
     i->second = worker{};
     added = true;
   }
@@ -146,14 +158,9 @@ void job_scheduler_state::on_pull(proto::Pull& x, worker_actor& from) {
     self->monitor(from);
     load_kinds();
   }
-  slot_offer slots{x.free()};
-  // The oldest workers say only how many slots are free.
-  if (x.slots() > 0) {
-    slots.idle = x.idle();
-    slots.total = x.slots();
-  }
-  w.credit.pulled(slots, x.seen());
+  w.credit.pulled(read_offer(x), x.seen());
   refresh_offer(key);
+  queue.hear(key, read_saving_news(x));
   schedule_dispatch();
 }
 
@@ -221,11 +228,18 @@ void job_scheduler_state::on_down(const caf::down_msg& x) {
 }
 
 void job_scheduler_state::on_ready(const ready_queues& xs) {
-  for (auto& x : xs.items)
-    if (x.task_class == 0)
+  for (auto& x : xs.items) {
+    if (x.task_class == 0) {
       queue.pool_freed(x.product);
-    else
-      queue.mark_ready(x.product, x.task_class, x.first);
+      continue;
+    }
+    // A task whose memory has grown may be the first of its class.
+    if (!queue.known_class(x.task_class))
+      std::ignore = store->read([&](const table_view& view, uint64_t) {
+        load_class(view, x.task_class);
+      });
+    queue.mark_ready(x.product, x.task_class, x.first);
+  }
   schedule_dispatch();
 }
 
@@ -240,6 +254,8 @@ void job_scheduler_state::schedule_dispatch() {
 
 void job_scheduler_state::on_dispatch() {
   dispatch_scheduled = false;
+  queue.set_time(std::chrono::duration_cast<std::chrono::milliseconds>(
+    self->clock().now().time_since_epoch()));
   auto round = std::make_shared<lease_round>();
   proto::Command command;
   auto& items = *command.mutable_lease();
@@ -258,6 +274,7 @@ void job_scheduler_state::on_dispatch() {
       item->set_incarnation(pick.worker.incarnation);
     }
   });
+  tell_savings();
   if (!read)
     return lease_failed(*round, to_string(read.error()));
   if (round->picks.empty())
@@ -288,7 +305,7 @@ void job_scheduler_state::leased(lease_round& round, proto::Outcome& outcome) {
       auto spec = specs.read(view, pick.id);
       if (!spec)
         continue; // The view failed; the lease will expire.
-      limit_memory(*spec, said.memory_bytes());
+      limit_memory(*spec, said);
       auto& to = out[pick.worker];
       add_lease(to, pick.id, attempt, pick.worker, *spec,
                 said.first_leased_ms());
@@ -304,6 +321,7 @@ void job_scheduler_state::leased(lease_round& round, proto::Outcome& outcome) {
     log::error("{} cannot read the tasks that it leased: {}", options.group,
                to_string(read.error()));
   deliver(out);
+  tell_savings();
   if (again)
     on_ready(ready_after(outcome));
 }
@@ -316,7 +334,7 @@ void job_scheduler_state::add_lease(delivery& to, const task_id& task,
       == quarantine::standing::trial_due)
     bad_nodes.begin_trial(who.node, task);
   auto* kind = kinds.find(spec.kind());
-  to.slots.push_back(weight_of(spec));
+  to.sizes.push_back(size_of(spec));
   to.leases.push_back({task, attempt, who.node, who.incarnation,
                        kind ? effective_clocks(spec, *kind) : clocks{},
                        first_leased_ms});
@@ -345,11 +363,23 @@ void job_scheduler_state::deliver(deliveries& xs) {
       continue;
     }
     self->send(tracker, granted_leases{std::move(x.leases)});
-    for (auto& [message, slots] : cut_delivery(x, options.max_assignments)) {
+    for (auto& [message, size] : cut_delivery(x, options.max_assignments)) {
       message.set_can_adopt(can_adopt);
-      message.set_number(w->second.credit.send(slots));
+      message.set_number(w->second.credit.send(size));
       self->send(w->second.handle, std::move(message));
     }
+  }
+}
+
+void job_scheduler_state::tell_savings() {
+  for (auto& [key, all] : queue.take_orders()) {
+    auto w = workers.find(key);
+    if (w == workers.end() || !w->second.handle)
+      continue;
+    proto::Assignments message;
+    write_savings(all, *message.mutable_savings()->mutable_items());
+    message.set_number(w->second.credit.send({}));
+    self->send(w->second.handle, std::move(message));
   }
 }
 

@@ -78,7 +78,7 @@ struct job_scheduler_state {
     std::string kind;
     /// Sorted.
     std::vector<std::string> labels;
-    uint32_t weight = 1;
+    resources size = 1;
     /// Sorted.
     std::vector<pool_limit> pools{};
 
@@ -120,8 +120,8 @@ struct job_scheduler_state {
   struct delivery {
     proto::Assignments message;
     std::vector<granted_lease> leases;
-    /// Slots that each lease takes.
-    std::vector<uint32_t> slots;
+    /// What each lease takes.
+    std::vector<resources> sizes;
   };
 
   using deliveries = std::map<worker_key, delivery>;
@@ -233,6 +233,9 @@ struct job_scheduler_state {
   /// Sends what was leased, first to the TASK_TRACKER, then to the workers.
   void deliver(deliveries& xs);
 
+  /// Tells workers whose savings have changed.
+  void tell_savings();
+
   void schedule_dispatch();
 
   void refresh_offer(const worker_key& key);
@@ -247,6 +250,9 @@ struct job_scheduler_state {
   void learn_kind(const std::string& kind);
 
   void add_class(uint32_t number, const class_needs& needs);
+
+  /// Reads a class from the tables. Returns false if there is no such class.
+  bool load_class(const table_view& view, uint32_t number);
 
   // -- member variables -------------------------------------------------------
 

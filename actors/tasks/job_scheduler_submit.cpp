@@ -11,6 +11,7 @@
 #include "runtime/spec/secret_names.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/submit_item.hpp"
+#include "runtime/spec/task_resources.hpp"
 #include "storage/rows/task_tables.hpp"
 
 #include <algorithm>
@@ -21,8 +22,7 @@ namespace coppice {
 namespace {
 
 job_scheduler_state::class_needs needs_of(const proto::TaskSpec& x) {
-  job_scheduler_state::class_needs out{x.kind(), label_rules_of(x),
-                                       weight_of(x)};
+  job_scheduler_state::class_needs out{x.kind(), label_rules_of(x), size_of(x)};
   std::sort(out.labels.begin(), out.labels.end());
   for (auto& pool : pools_of(x))
     out.pools.push_back({pool.name(), pool.places()});
@@ -32,6 +32,8 @@ job_scheduler_state::class_needs needs_of(const proto::TaskSpec& x) {
 /// Returns the minimum format of the tables that the spec needs; 0 if any will
 /// do.
 uint32_t format_for(const proto::TaskSpec& x) {
+  if (asks_for_resources(x))
+    return resources_format;
   if (has_secrets(x))
     return trust_format;
   if (has_script_or_node(x))

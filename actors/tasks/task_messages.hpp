@@ -62,10 +62,12 @@ struct ready_queues {
 /// pool.
 inline ready_queues ready_after(const proto::Outcome& x) {
   ready_queues out;
-  for (auto& y : x.ready())
-    out.items.push_back({y.product(), y.task_class(),
-                         queue_position{y.priority(), y.first().binding(),
-                                        y.first().sequence()}});
+  for (auto& y : x.ready()) {
+    out.items.push_back({y.product(), y.task_class()});
+    if (y.has_first())
+      out.items.back().first
+        = {y.priority(), y.first().binding(), y.first().sequence()};
+  }
   return out;
 }
 

@@ -27,6 +27,7 @@ executor_state::~executor_state() {
   if (!options.pool)
     return; // It was never initialized.
   options.pool->leave();
+  save_room({});
   auto exclusive = false;
   for (auto& [key, x] : live) {
     // Its end is not reported: the manager will find that this node does not
@@ -34,9 +35,9 @@ executor_state::~executor_state() {
     if (x.control && !stays(x))
       x.control->stop({}, proto::NODE_STOPPED);
     if (x.control && x.adoptable)
-      options.pool->count_adoptable(-int64_t{x.weight});
+      options.pool->count_adoptable(-int64_t{x.booked.size.slots});
     if (x.at != held_attempt::phase::wants_slot)
-      options.pool->give_back(x.weight);
+      options.pool->give_back(x.booked);
     exclusive = exclusive || (x.exclusive && x.control);
   }
   if (!live.empty())

@@ -30,6 +30,7 @@
 #include <optional>
 #include <random>
 #include <string>
+#include <tuple>
 #include <unordered_map>
 #include <utility>
 #include <vector>
@@ -72,8 +73,8 @@ struct held_attempt {
   bool exclusive = false;
   /// The launcher keeps its command for the next incarnation.
   bool adoptable = false;
-  /// Slots that it takes.
-  uint32_t weight = 1;
+  /// What it takes; the devices are known once it has a slot.
+  booking booked;
 
   /// When it is given back if it has no slot.
   caf::actor_clock::time_point slot_deadline;
@@ -120,6 +121,11 @@ struct executor_state {
 
   enum class phase { searching, greeting, connected };
 
+  /// What is worth a pull when it changes: the offer, the savings, whether
+  /// other shards have the offer, too, and the number of the last assignments.
+  using pull_state
+    = std::tuple<slot_offer, std::vector<saving>, bool, uint64_t>;
+
   /// The connection to a manager.
   struct connection {
     phase state = phase::searching;
@@ -133,8 +139,8 @@ struct executor_state {
     size_t in_flight = 0;
     /// Number of the last assignments received.
     uint64_t seen = 0;
-    /// Slots and number of the last assignments in the last pull.
-    std::optional<std::pair<slot_offer, uint64_t>> pulled;
+    /// What the last pull said.
+    std::optional<pull_state> pulled;
     /// When the last message known to have renewed all leases was sent, on the
     /// clock that keeps running while the machine is suspended.
     std::chrono::nanoseconds renewed{0};
@@ -225,6 +231,11 @@ struct executor_state {
 
   /// Returns the slots that the manager may use, given the assignments so far.
   slot_offer free_slots() const;
+
+  pull_state state_to_pull() const;
+
+  /// Replaces the savings of this shard.
+  void save_room(const std::vector<saving>& xs);
 
   bool connected() const {
     return link.state == phase::connected;

@@ -6,7 +6,6 @@
 
 #include "actors/worker/executor.hpp"
 #include "runtime/os/log.hpp"
-#include "runtime/spec/spec_check.hpp"
 
 #include <set>
 #include <utility>
@@ -23,7 +22,7 @@ void executor_state::adopt_all() {
       adopt(std::move(x));
       continue;
     }
-    options.pool->give_back(weight_of(x.note.spec()));
+    options.pool->give_back(x.booked());
     options.forget({x.launch_id});
   }
   if (!live.empty())
@@ -37,7 +36,7 @@ void executor_state::adopt(kept_attempt what) {
   auto& x = i->second;
   x.at = held_attempt::phase::runs;
   x.spec = std::make_shared<proto::TaskSpec>(what.note.spec());
-  x.weight = weight_of(*x.spec);
+  x.booked = what.booked();
   x.adoptable = x.has_started = true;
   x.resumed_bytes = what.note.resumed_bytes();
   x.stop = what.stop;
@@ -57,9 +56,15 @@ proto::AttemptNote executor_state::note_of(const attempt_key& key,
   out.set_resumed_bytes(x.resumed_bytes);
   auto& spec = *out.mutable_spec();
   spec.set_kind(x.spec->kind());
-  spec.set_weight(x.weight);
+  spec.set_weight(x.booked.size.slots);
   *spec.mutable_timeouts() = x.spec->timeouts();
   spec.mutable_exec()->set_folder(x.spec->exec().folder());
+  if (auto& exec = x.spec->exec(); exec.has_limits())
+    *spec.mutable_exec()->mutable_limits() = exec.limits();
+  if (auto& exec = x.spec->exec(); exec.has_resources())
+    *spec.mutable_exec()->mutable_resources() = exec.resources();
+  for (auto& device : x.booked.devices)
+    out.add_devices(device);
   return out;
 }
 

@@ -7,9 +7,10 @@
 #include "actors/worker/executor.hpp"
 #include "actors/worker/kinds/sleep.hpp"
 #include "actors/worker/launcher_link.hpp"
+#include "runtime/dispatch/offer_messages.hpp"
 #include "runtime/duration.hpp"
 #include "runtime/os/log.hpp"
-#include "runtime/spec/spec_check.hpp"
+#include "runtime/spec/task_resources.hpp"
 #include "runtime/task/attempt_end.hpp"
 
 #include <algorithm>
@@ -39,6 +40,8 @@ void executor_state::on_assignments(const proto::Assignments& x) {
     link.seen = x.number();
     for (auto& it : x.items())
       assign(it, x.can_adopt());
+    if (x.has_savings())
+      save_room(read_savings(x.savings().items()));
   }
   schedule_flush();
 }
@@ -64,6 +67,8 @@ void executor_state::on_run_event(run_event& x) {
     save_checkpoint(i, std::move(*saving));
   } else if (auto* wrote = std::get_if<run_wrote>(&x.what)) {
     table.wrote(x.key, std::move(wrote->output));
+  } else if (auto* used = std::get_if<run_used>(&x.what)) {
+    table.used(x.key, used->peak_bytes);
   } else if (auto* unsaved = std::get_if<run_unsaved>(&x.what)) {
     table.checkpoint_refused(x.key, unsaved->why);
   } else if (auto* over = std::get_if<run_ended>(&x.what)) {
@@ -122,7 +127,7 @@ void executor_state::assign(const proto::Assignment& x, bool can_adopt) {
   i->second.adoptable = can_adopt && spec->kind() == "exec"
                         && !i->second.exclusive
                         && !spec->exec().ends_with_node();
-  i->second.weight = weight_of(*spec);
+  i->second.booked.size = size_of(*spec);
   i->second.spec = std::move(spec);
   i->second.slot_deadline = self->clock().now() + options.slot_patience;
   if (x.has_checkpoint() && x.checkpoint().chunks() > 0)
@@ -134,14 +139,17 @@ void executor_state::assign(const proto::Assignment& x, bool can_adopt) {
 void executor_state::begin_slotless() {
   while (!slotless.empty() && !stopping && drain == proto::NO_DRAIN) {
     auto i = live.find(slotless.front());
-    auto waits = i != live.end() && i->second.at == attempt_phase::wants_slot;
+    if (i == live.end() || i->second.at != attempt_phase::wants_slot) {
+      slotless.pop_front();
+      continue;
+    }
+    auto& x = i->second;
+    auto booked = options.pool->take(x.booked.size);
     // It was asked for ahead, or another shard's leader used the same offer.
-    if (waits && !options.pool->take(i->second.weight))
+    if (!booked)
       return;
     slotless.pop_front();
-    if (!waits)
-      continue;
-    auto& x = i->second;
+    x.booked = std::move(*booked);
     x.at = attempt_phase::prepares;
     x.got_slot_at = self->clock().now();
     options.on_slots();
@@ -163,8 +171,11 @@ void executor_state::give_back_slotless(time_point now) {
     if (x.at == attempt_phase::wants_slot && now >= x.slot_deadline)
       late.push_back(key);
   for (auto& key : late) {
-    table.finish(key, refused_by_node("all slots of the node were taken"));
-    erase(live.find(key));
+    auto i = live.find(key);
+    table.finish(key, refused_by_node(i->second.booked.size.is_plain()
+                                        ? "all slots of the node were taken"
+                                        : "another task took its room"));
+    erase(i);
   }
 }
 
@@ -215,6 +226,8 @@ void executor_state::start(attempt_map::iterator i) {
   }
   run_start what;
   what.checkpoint = std::exchange(x.checkpoint, std::nullopt);
+  if (options.pool->has_gpus())
+    what.devices = x.booked.devices;
   if (x.exclusive)
     what.lease = exclusive_end;
   if (x.adoptable) {
@@ -238,7 +251,7 @@ void executor_state::run(attempt_map::iterator i, run_start what) {
   if (!x.control)
     ended(i, refused_by_node("the node has reached its limit of processes"));
   else if (x.adoptable)
-    options.pool->count_adoptable(x.weight);
+    options.pool->count_adoptable(x.booked.size.slots);
 }
 
 void executor_state::start_sleep(attempt_map::iterator i) {
@@ -399,9 +412,11 @@ void executor_state::finish(const attempt_key& key, held_attempt& x, item end) {
   if (x.stop != proto::REASON_UNSPECIFIED) {
     auto status = end.exit_status();
     auto peak = end.peak_memory_bytes();
+    auto cpu_ms = end.cpu_ms();
     end = stopped(x.stop, clocks_of(x));
     end.set_exit_status(status);
     end.set_peak_memory_bytes(peak);
+    end.set_cpu_ms(cpu_ms);
   }
   auto has_run
     = x.at == attempt_phase::runs && end.reason() != proto::REFUSED_BY_NODE;
@@ -416,9 +431,9 @@ void executor_state::erase(attempt_map::iterator i) {
   if (i->second.dropped)
     release({i->first});
   if (i->second.control && i->second.adoptable)
-    options.pool->count_adoptable(-int64_t{i->second.weight});
+    options.pool->count_adoptable(-int64_t{i->second.booked.size.slots});
   if (i->second.at != attempt_phase::wants_slot) {
-    options.pool->give_back(i->second.weight);
+    options.pool->give_back(i->second.booked);
     options.on_slots();
   }
   live.erase(i);

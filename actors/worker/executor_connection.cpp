@@ -4,6 +4,7 @@
 // The part of the EXECUTOR that talks to its manager.
 
 #include "actors/worker/executor.hpp"
+#include "runtime/dispatch/offer_messages.hpp"
 #include "runtime/group_name.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/spec/label_rules.hpp"
@@ -217,6 +218,7 @@ void executor_state::forget_handles() {
   next.renewed = link.renewed;
   link = std::move(next);
   table.connection_lost();
+  save_room({});
   keep_words();
   for (auto& [key, x] : live)
     x.transfer_in_flight = false;
@@ -235,7 +237,7 @@ void executor_state::schedule_flush() {
 void executor_state::send_news() {
   while (table.urgent() && link.in_flight < max_reports_in_flight)
     send_report();
-  if (link.pulled != std::pair{free_slots(), link.seen})
+  if (link.pulled != state_to_pull())
     send_pull();
 }
 
@@ -308,7 +310,7 @@ void executor_state::on_ack(uint64_t number, const proto::ReportAck& x,
   note_shards(x.shards());
   follow(x);
   release(table.acknowledged(number));
-  if (table.urgent() || link.pulled != std::pair{free_slots(), link.seen})
+  if (table.urgent() || link.pulled != state_to_pull())
     schedule_flush();
   if (stopping)
     quit_if_done(self->clock().now());
@@ -318,10 +320,10 @@ void executor_state::send_pull() {
   proto::Pull x;
   x.set_node(options.node);
   x.set_incarnation(options.incarnation);
+  // In this order: a saving ends only after its task has taken the room.
+  auto news = options.pool->news_for(options.shard);
   auto slots = free_slots();
-  x.set_free(slots.free);
-  x.set_idle(slots.idle);
-  x.set_slots(slots.total);
+  write_offer(slots, news, x);
   x.set_seen(link.seen);
   x.set_connection(link.serial);
   for (auto& [kind, info] : kinds)
@@ -329,9 +331,20 @@ void executor_state::send_pull() {
   for (auto& label : options.labels)
     x.add_labels(label);
   x.add_labels(std::string{runs_scripts_label});
-  link.pulled.emplace(slots, x.seen());
+  x.add_labels(std::string{books_resources_label});
+  link.pulled.emplace(slots, std::move(news.line), news.is_shared, x.seen());
   pulled_at = self->clock().now();
   self->send(link.scheduler, std::move(x), caf::actor_cast<worker_actor>(self));
+}
+
+executor_state::pull_state executor_state::state_to_pull() const {
+  auto news = options.pool->news_for(options.shard);
+  return {free_slots(), std::move(news.line), news.is_shared, link.seen};
+}
+
+void executor_state::save_room(const std::vector<saving>& xs) {
+  if (options.pool->save(options.shard, xs))
+    options.on_slots();
 }
 
 slot_offer executor_state::free_slots() const {
@@ -342,7 +355,7 @@ slot_offer executor_state::free_slots() const {
     out.free += short_commands.ahead(options.slots, self->clock().now());
   for (auto& key : slotless)
     if (auto i = live.find(key); i != live.end())
-      out = out.less(i->second.weight);
+      out = out.less(i->second.booked.size);
   if (stopping || full || drain != proto::NO_DRAIN)
     out.free = 0;
   return out;

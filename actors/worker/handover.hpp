@@ -4,6 +4,8 @@
 #pragma once
 
 #include "proto/launcher.pb.h"
+#include "runtime/dispatch/slot_pool.hpp"
+#include "runtime/spec/task_resources.hpp"
 
 #include <atomic>
 #include <cstdint>
@@ -16,6 +18,11 @@ namespace coppice {
 
 /// A command that an earlier incarnation has left with the launcher.
 struct kept_attempt {
+  booking booked() const {
+    return {size_of(note.spec()),
+            {note.devices().begin(), note.devices().end()}};
+  }
+
   uint64_t launch_id = 0;
   proto::AttemptNote note;
   /// Why it was told to stop, if it was.

@@ -140,6 +140,12 @@ void launcher_link_state::on_renew(const renew_command& x) {
   std::ignore = send(request);
 }
 
+void launcher_link_state::on_memory(const note_memory& x) {
+  proto::LaunchRequest request;
+  *request.mutable_memory() = x.memory;
+  std::ignore = send(request);
+}
+
 void launcher_link_state::on_adopt(const adopt_command& x) {
   observers.with([&](auto& all) { all.emplace(x.id, x.observer); });
   proto::LaunchRequest request;
@@ -178,6 +184,7 @@ launcher_link(observed_pointer<launcher_link_impl, launcher_link_state> self,
     [self](launch_command& x) { self->state.on_launch(x); },
     [self](const stop_command& x) { self->state.on_stop(x); },
     [self](const renew_command& x) { self->state.on_renew(x); },
+    [self](const note_memory& x) { self->state.on_memory(x); },
     [self](const adopt_command& x) { self->state.on_adopt(x); },
     [self](const forget_commands& x) { self->state.on_forget(x); },
     [self](launcher_closed) { self->state.give_up("it closed its socket"); },

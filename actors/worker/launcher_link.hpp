@@ -66,11 +66,16 @@ struct renew_command {
   proto::RenewCommand renew;
 };
 
+/// Says how much memory a command uses.
+struct note_memory {
+  proto::NoteMemory memory;
+};
+
 /// The LAUNCHER_LINK of a node: its end of the socket to the launcher.
 using launcher_actor = caf::typed_actor<
   caf::reacts_to<launch_command>, caf::reacts_to<stop_command>,
   caf::reacts_to<renew_command>, caf::reacts_to<adopt_command>,
-  caf::reacts_to<forget_commands>>;
+  caf::reacts_to<forget_commands>, caf::reacts_to<note_memory>>;
 
 /// The launcher has closed its socket, or sent garbage.
 struct launcher_closed {};
@@ -95,6 +100,8 @@ struct launcher_link_state {
   void on_stop(const stop_command& x);
 
   void on_renew(const renew_command& x);
+
+  void on_memory(const note_memory& x);
 
   void on_adopt(const adopt_command& x);
 
@@ -151,3 +158,4 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::forget_commands)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::renew_command)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::stop_command)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::launcher_closed)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::note_memory)

@@ -26,6 +26,7 @@
 #include <string>
 #include <utility>
 #include <variant>
+#include <vector>
 
 namespace coppice {
 
@@ -53,6 +54,11 @@ struct run_wrote {
   proto::OutputEnd output;
 };
 
+/// The attempt has used more memory than ever.
+struct run_used {
+  uint64_t peak_bytes = 0;
+};
+
 /// A checkpoint of the attempt could not be read.
 struct run_unsaved {
   std::string why;
@@ -66,7 +72,7 @@ struct run_ended {
 /// What an attempt reports to the EXECUTOR.
 struct run_event {
   attempt_key key;
-  std::variant<run_started, run_progressed, run_checkpoint, run_wrote,
+  std::variant<run_started, run_progressed, run_checkpoint, run_wrote, run_used,
                run_unsaved, run_ended>
     what;
 };
@@ -107,6 +113,8 @@ struct run_start {
   std::filesystem::path log_file;
   /// How much output is kept.
   output_limits output;
+  /// Its GPUs; absent on a node that offers none.
+  std::optional<std::vector<std::string>> devices;
   /// Only for an exclusive attempt: when it must stop by itself.
   lease_end_ptr lease;
   /// Only for a command that can be adopted: its id with the launcher, and what

@@ -5,7 +5,6 @@
 
 #include "runtime/group_name.hpp"
 #include "runtime/os/log.hpp"
-#include "runtime/spec/spec_check.hpp"
 
 #include <caf/actor_cast.hpp>
 #include <caf/sec.hpp>
@@ -126,12 +125,9 @@ worker_node(observed_pointer<worker_node_actor, worker_node_state> self,
             executor_options options) {
   if (!options.pool)
     options.pool = std::make_shared<slot_pool>(options.slots);
-  // Before any executor offers a slot.
   uint32_t shards = 1;
-  for (auto& x : options.kept) {
-    options.pool->occupy(weight_of(x.note.spec()));
+  for (auto& x : options.kept)
     shards = std::max(shards, x.note.shard() + 1);
-  }
   self->state.options = std::move(options);
   self->set_exit_handler([self](caf::exit_msg& x) { self->state.on_exit(x); });
   self->set_down_handler(

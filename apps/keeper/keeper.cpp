@@ -8,6 +8,7 @@
 #include "apps/keeper/keeper_log.hpp"
 #include "apps/keeper/keeper_notify.hpp"
 #include "apps/keeper/signal_watch.hpp"
+#include "apps/launcher/delegation.hpp"
 #include "config/node/data_folder.hpp"
 #include "runtime/health/regeneration/regeneration_rules.hpp"
 #include "runtime/os/journal.hpp"
@@ -500,6 +501,9 @@ int run_keeper(const node_config& config, keeper_start start,
     }
     start.lock = std::move(lock.value());
   }
+  if (config.node.roles.worker)
+    if (auto claimed = claim_control_group(); !claimed)
+      keeper_log("warn", claimed.error().message);
   return keeper{config, run_node, std::move(start)}.run();
 }
 

@@ -118,6 +118,10 @@ child_failure become_command(child_setup& x) {
   using enum child_failure::step;
   if (auto done = set_up_child(x); done < 0)
     return {set_up, static_cast<int>(-done)};
+  if (x.group >= 0)
+    if (auto done = call_kernel(SYS_write, x.group, address_of("0"), 1);
+        done < 0)
+      return {enter_group, static_cast<int>(-done)};
   if (x.user)
     if (auto done = become_user(x))
       return {change_user, static_cast<int>(-done)};

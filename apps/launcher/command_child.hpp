@@ -47,6 +47,8 @@ struct child_setup {
   int input = -1;
   int log = -1;
   int progress = -1;
+  /// `cgroup.procs` of its control group, or -1.
+  int group = -1;
   /// Gets a `child_failure`, or is closed by the exec.
   int status = -1;
   std::vector<child_limit> limits;
@@ -70,7 +72,8 @@ struct child_failure {
     enter_folder,
     set_limits,
     execute,
-    change_user
+    change_user,
+    enter_group
   };
 
   step at = step::set_up;

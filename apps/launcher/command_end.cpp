@@ -28,6 +28,12 @@ constexpr auto leftover_interval = std::chrono::seconds{1};
 
 constexpr int max_named_leftovers = 10;
 
+/// In a control group the kernel judges, which counts shared memory otherwise.
+bool is_over_limit(const command_record& x) {
+  return x.started().guard() == proto::NOTES && x.ram_bytes() > 0
+         && x.started().peak_bytes() > x.ram_bytes();
+}
+
 int64_t deadline_after(launch_time now, uint64_t ms) {
   constexpr auto longest = uint64_t{24} * 3600 * 1000;
   return (now + std::chrono::milliseconds{std::min(ms, longest)}).count();
@@ -135,6 +141,19 @@ void request_stop(command_record& x, uint64_t grace_ms, launch_time now) {
                       ? std::min(at, x.deadline_ns())
                       : at);
   x.set_phase(command_record::TERMINATED);
+}
+
+void record_memory(command_record& x, uint64_t bytes, launch_time now) {
+  if (!x.has_started() || bytes <= x.started().peak_bytes())
+    return;
+  x.mutable_started()->set_peak_bytes(bytes);
+  if (is_over_limit(x))
+    request_stop(x, 0, now);
+}
+
+void report_memory(command_record& x) {
+  x.mutable_exited()->set_peak_bytes(x.started().peak_bytes());
+  x.mutable_exited()->set_exceeded_ram(is_over_limit(x));
 }
 
 void record_exit(command_record& x, int wait_status, const rusage& usage,

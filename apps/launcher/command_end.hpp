@@ -17,6 +17,13 @@ namespace coppice {
 /// Begins to stop a command, or shortens its grace period.
 void request_stop(proto::CommandRecord& x, uint64_t grace_ms, launch_time now);
 
+/// Records how much memory a command uses, and begins to kill it if that is too
+/// much.
+void record_memory(proto::CommandRecord& x, uint64_t bytes, launch_time now);
+
+/// Adds to the exit what `record_memory` has seen.
+void report_memory(proto::CommandRecord& x);
+
 /// Records the end of the main process.
 void record_exit(proto::CommandRecord& x, int wait_status, const rusage& usage,
                  launch_time now);

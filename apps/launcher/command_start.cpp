@@ -5,6 +5,7 @@
 
 #include "actors/replies.hpp"
 #include "actors/worker/task_run_log.hpp"
+#include "apps/launcher/delegation.hpp"
 #include "apps/launcher/exec_failure.hpp"
 #include "runtime/os/journal.hpp"
 #include "runtime/os/launch_id.hpp"
@@ -75,6 +76,8 @@ std::string describe_failure(const child_failure& x,
       return "cannot set the limits: " + reason;
     case child_failure::step::change_user:
       return "cannot become worker.user: " + reason;
+    case child_failure::step::enter_group:
+      return "cannot enter its control group: " + reason;
     case child_failure::step::execute:
       break;
   }
@@ -124,7 +127,8 @@ variable_map inherited_variables() {
       out.emplace(text.substr(0, equals), text.substr(equals + 1));
   }
   // Only the keeper talks to the service manager.
-  for (auto* name : {"NOTIFY_SOCKET", "WATCHDOG_PID", "WATCHDOG_USEC"})
+  for (auto* name :
+       {"NOTIFY_SOCKET", "WATCHDOG_PID", "WATCHDOG_USEC", claim_variable})
     out.erase(name);
   // The output of a command goes to a file. Many programs only look whether
   // this is set, and then write for the journal, or to it.
@@ -243,7 +247,7 @@ result<> set_user(const proto::StartCommand& x, child_setup& out) {
 }
 
 result<> create_process(const proto::StartCommand& x, rlim_t open_files,
-                        launcher_command& out) {
+                        command_groups& groups, launcher_command& out) {
   if (auto checked = check_start(x); !checked)
     return checked;
   auto progress = open_pipe(out.progress);
@@ -269,6 +273,8 @@ result<> create_process(const proto::StartCommand& x, rlim_t open_files,
   if (x.has_user())
     if (auto done = set_user(x, setup); !done)
       return done;
+  auto group = x.wants_group() ? groups.create(out.record) : unique_fd{};
+  setup.group = group.get();
   auto pid = create_child(setup);
   if (pid < 0)
     return with_errno("cannot create a process");
@@ -289,15 +295,16 @@ void lower_session(pid_t pid) {
 
 } // namespace
 
-launcher_command start_command(const proto::StartCommand& x,
-                               rlim_t open_files) {
+launcher_command start_command(const proto::StartCommand& x, rlim_t open_files,
+                               command_groups& groups) {
   launcher_command out;
+  out.record.set_ram_bytes(x.limits().ram_bytes());
   out.record.set_id(x.id());
   out.record.set_note(x.note());
   out.record.set_ends_at_ns(x.ends_at_ns());
   out.record.set_folder(x.working_folder());
   *out.record.mutable_leftovers() = x.leftovers();
-  if (auto created = create_process(x, open_files, out); !created)
+  if (auto created = create_process(x, open_files, groups, out); !created)
     set_not_started(out.record, created.error());
   return out;
 }
@@ -316,6 +323,8 @@ bool read_exec_status(launcher_command& x) {
   started.set_id(x.record.id());
   started.set_pid(x.record.pid());
   started.set_at_ms(wall_clock_ms());
+  started.set_guard(x.record.group().empty() ? proto::NOTES
+                                             : proto::CONTROL_GROUP);
   // The session of a child that was killed early may still be ours.
   if (x.setup && x.setup->niceness && getsid(started.pid()) == started.pid())
     lower_session(started.pid());

@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "apps/launcher/command_groups.hpp"
 #include "apps/launcher/launcher_command.hpp"
 
 #include <sys/resource.h>
@@ -13,7 +14,8 @@ namespace coppice {
 /// @param open_files The command's limit of open files if *x* has none.
 /// @returns The command, whose exec may still fail. If there is no child, its
 ///          record has `not_started`.
-launcher_command start_command(const proto::StartCommand& x, rlim_t open_files);
+launcher_command start_command(const proto::StartCommand& x, rlim_t open_files,
+                               command_groups& groups);
 
 /// Checks whether the exec of *x* has happened. If so, the record gets
 /// `started` or `not_started`, and the caller must close `exec_status`.

@@ -5,6 +5,7 @@
 
 #include "apps/launcher/command_end.hpp"
 #include "apps/launcher/command_start.hpp"
+#include "apps/launcher/delegation.hpp"
 #include "runtime/os/boot_time.hpp"
 
 #include <fcntl.h>
@@ -32,7 +33,10 @@ command_table::command_table(launcher_channel& node,
     is_stopping_(std::move(is_stopping)),
     open_files_(estate.open_files()),
     pipes_(epoll_create1(EPOLL_CLOEXEC)),
+    groups_(claimed_control_group()),
     last_id_(estate.last_id()) {
+  if (estate.items().empty())
+    groups_.remove_all();
   for (auto& x : estate.items())
     add(launcher_command{x});
 }
@@ -47,6 +51,8 @@ void command_table::handle(const proto::LaunchRequest& x) {
       return stop(x.stop());
     case proto::LaunchRequest::kRenew:
       return renew(x.renew());
+    case proto::LaunchRequest::kMemory:
+      return note(x.memory());
     case proto::LaunchRequest::kList:
       return list();
     case proto::LaunchRequest::kAdopt:
@@ -84,12 +90,15 @@ void command_table::start(const proto::StartCommand& x) {
   if (commands_.contains(x.id()))
     return node_.distrust("the node used an id twice");
   last_id_ = std::max(last_id_, x.id());
-  auto command = start_command(x, open_files_);
+  rank_.raise(true);
+  auto command = start_command(x, open_files_, groups_);
   command.is_watched = true;
-  if (command.record.has_not_started())
-    send_end(command);
-  else
-    add(std::move(command));
+  if (command.record.has_not_started()) {
+    groups_.close(command.record);
+    return send_end(command);
+  }
+  before_exec_.insert(x.id());
+  add(std::move(command));
 }
 
 void command_table::stop(const proto::StopCommand& x) {
@@ -107,6 +116,14 @@ void command_table::renew(const proto::RenewCommand& x) {
   if (!command || command->record.ends_at_ns() <= read_boot_time().count())
     return;
   command->record.set_ends_at_ns(x.ends_at_ns());
+  check_soon(*command);
+}
+
+void command_table::note(const proto::NoteMemory& x) {
+  auto* command = find(x.id());
+  if (!command || command->is_over())
+    return;
+  record_memory(command->record, x.bytes(), read_boot_time());
   check_soon(*command);
 }
 
@@ -194,6 +211,7 @@ void command_table::check_exec(launcher_command& x) {
   if (!x.exec_status || !read_exec_status(x))
     return;
   close_pipe(x.exec_status);
+  before_exec_.erase(x.record.id());
   send_start(x);
   if (x.record.phase() == proto::CommandRecord::TERMINATED)
     check_soon(x);
@@ -234,6 +252,7 @@ launch_time command_table::attend() {
     i = next == launch_time::max() ? timed_.erase(i) : std::next(i);
   }
   owners_.kill_unknown();
+  rank_.raise(!before_exec_.empty());
   return first;
 }
 
@@ -265,7 +284,10 @@ void command_table::finish(launcher_command& x) {
   auto id = x.record.id();
   close_pipe(x.exec_status);
   close_pipe(x.progress);
+  before_exec_.erase(id);
   owners_.remove(id, x.record.pid());
+  report_memory(x.record);
+  groups_.close(x.record);
   // The signal may have reached the commands first, and ended them.
   x.record.mutable_exited()->set_stopped(is_stopping_());
   if (x.is_watched && x.has_news)
@@ -308,7 +330,8 @@ void command_table::send_end(const launcher_command& x) {
 
 // -- the next program ---------------------------------------------------------
 
-void command_table::bequeath(proto::LauncherEstate& out) const {
+void command_table::bequeath(proto::LauncherEstate& out) {
+  rank_.raise(false);
   out.set_last_id(last_id_);
   for (auto& [id, x] : commands_)
     *out.add_items() = x.bequeath();

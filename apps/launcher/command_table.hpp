@@ -3,8 +3,10 @@
 
 #pragma once
 
+#include "apps/launcher/command_groups.hpp"
 #include "apps/launcher/launcher_channel.hpp"
 #include "apps/launcher/launcher_command.hpp"
+#include "apps/launcher/oom_rank.hpp"
 #include "apps/launcher/process_owners.hpp"
 
 #include <cstdint>
@@ -44,7 +46,7 @@ public:
   void lose_node();
 
   /// Saves all commands for the next program.
-  void bequeath(proto::LauncherEstate& out) const;
+  void bequeath(proto::LauncherEstate& out);
 
   /// Undoes `bequeath`, because there is no next program.
   void keep_estate() const;
@@ -72,6 +74,8 @@ private:
   void stop(const proto::StopCommand& x);
 
   void renew(const proto::RenewCommand& x);
+
+  void note(const proto::NoteMemory& x);
 
   void list();
 
@@ -116,7 +120,14 @@ private:
   /// Commands that have something to wait for: a check, or their next news.
   std::set<uint64_t> timed_;
 
-  process_owners owners_;
+  command_groups groups_;
+
+  process_owners owners_{groups_};
+
+  oom_rank rank_;
+
+  /// Commands whose exec has neither succeeded nor failed yet.
+  std::set<uint64_t> before_exec_;
 
   /// Whether `owners_` was refreshed in this `attend`.
   bool knows_orphans_ = false;

@@ -69,6 +69,8 @@ std::vector<pid_t> process_owners::orphans_of(uint64_t id) const {
 }
 
 std::optional<uint64_t> process_owners::find_owner(pid_t pid) const {
+  if (auto id = groups_.owner_of(pid))
+    return id;
   if (auto i = sessions_.find(getsid(pid)); i != sessions_.end())
     return i->second;
   auto id = launch_id_of(pid);

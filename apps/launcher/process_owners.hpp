@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "apps/launcher/command_groups.hpp"
 #include "apps/launcher/process_tree.hpp"
 
 #include <sys/types.h>
@@ -15,10 +16,12 @@
 namespace coppice {
 
 /// Knows which command each child of the launcher belongs to. A process whose
-/// parent ends becomes such a child, an *orphan*. Its session tells its
-/// command, or else its environment, or else where it writes.
+/// parent ends becomes such a child, an *orphan*. Its control group tells
+/// its command, or else its session, its environment, or where it writes.
 class process_owners {
 public:
+  explicit process_owners(const command_groups& groups) : groups_(groups) {}
+
   /// Adds a command whose main process is *pid*.
   /// @param runs Whether that process has not been reaped.
   /// @param outputs Its log file and its progress pipe.
@@ -45,6 +48,8 @@ private:
 
   /// Returns the only command to whose outputs *pid* writes.
   std::optional<uint64_t> find_writer(pid_t pid) const;
+
+  const command_groups& groups_;
 
   /// Orphans of each command that is not over.
   std::unordered_map<uint64_t, std::vector<pid_t>> orphans_;

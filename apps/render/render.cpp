@@ -320,8 +320,32 @@ std::string render_event(const proto::Event& x) {
   return render_time(x.at_ms()) + "  " + what + by;
 }
 
+namespace {
+
+/// Renders used, promised and total memory in GiB.
+std::string ram_cell(const proto::Node& node) {
+  auto gib = [](uint64_t bytes) {
+    return format("%.1f", static_cast<double>(bytes) / (1 << 30));
+  };
+  auto& x = node.resources();
+  return !node.has_resources()
+           ? ""
+           : gib(x.used_ram_bytes()) + "/" + gib(x.promised_ram_bytes()) + "/"
+               + gib(x.ram_bytes()) + "G";
+}
+
+std::string gpus_cell(const proto::NodeResources& x) {
+  return x.gpus() == 0
+           ? ""
+           : std::to_string(x.promised_gpus()) + "/" + std::to_string(x.gpus());
+}
+
+} // namespace
+
 std::string render_nodes(const proto::NodesReply& xs, unix_ms now) {
   constexpr auto tls_column = 5;
+  auto has_gpus = std::ranges::any_of(
+    xs.nodes(), [](auto& x) { return x.resources().gpus() > 0; });
   auto has_tls = uses_tls(xs);
   auto tls_use_name = [](proto::TlsUse x) {
     return x == proto::ONLY_TLS ? "only"
@@ -339,7 +363,7 @@ std::string render_nodes(const proto::NodesReply& xs, unix_ms now) {
                   : "",
        x.version(), std::to_string(x.fenced()), std::to_string(x.incarnation()),
        x.address(), x.host(), std::to_string(x.pid()), joined(x.labels()),
-       joined(x.kinds())});
+       joined(x.kinds()), ram_cell(x), gpus_cell(x.resources())});
     if (has_tls)
       rows.back().insert(rows.back().begin() + tls_column,
                          tls_use_name(x.tls()));
@@ -353,13 +377,16 @@ std::string render_nodes(const proto::NodesReply& xs, unix_ms now) {
   for (auto& note : xs.notes())
     notes += printable(note) + "\n";
   std::vector<std::string> heading{
-    "NODE",   "STATE",       "SINCE",   "HEARD", "ROLES", "BUSY",   "VERSION",
-    "FENCED", "INCARNATION", "ADDRESS", "HOST",  "PID",   "LABELS", "KINDS"};
+    "NODE", "STATE",   "SINCE",  "HEARD",       "ROLES",
+    "BUSY", "VERSION", "FENCED", "INCARNATION", "ADDRESS",
+    "HOST", "PID",     "LABELS", "KINDS",       "RAM"};
+  if (has_gpus)
+    heading.emplace_back("GPUS");
   if (has_tls)
     heading.insert(heading.begin() + tls_column, "TLS");
   return render_table(heading, rows,
                       {"KINDS", "FENCED", "INCARNATION", "HOST", "VERSION",
-                       "HEARD", "LABELS", "SINCE"})
+                       "HEARD", "LABELS", "SINCE", "PID"})
          + notes;
 }
 

@@ -6,6 +6,8 @@
 #include "apps/render/text.hpp"
 #include "runtime/spec/script.hpp"
 
+#include <algorithm>
+
 // The page of `coppice task`.
 
 namespace coppice {
@@ -63,6 +65,20 @@ void add_checkpoint(page& out, const proto::Task& x, unix_ms now) {
     out.add("checkpoint", "the last was refused: " + x.checkpoint_refused());
 }
 
+std::string cpu_text(uint64_t ms) {
+  return render_duration(static_cast<int64_t>(ms));
+}
+
+void add_usage(page& out, const proto::Pieces& x) {
+  if (!x.has_median())
+    return;
+  out.add("memory", "median " + render_bytes(x.median().peak_memory_bytes())
+                      + ", largest "
+                      + render_bytes(x.largest().peak_memory_bytes()));
+  out.add("cpu", "median " + cpu_text(x.median().cpu_ms()) + ", largest "
+                   + cpu_text(x.largest().cpu_ms()));
+}
+
 void add_outcome(page& out, const proto::Task& x) {
   out.add("cause", x.cause());
   if (!x.cause_path().empty())
@@ -100,10 +116,12 @@ std::string resumed_text(const proto::Attempt& x) {
            : "-";
 }
 
-std::string memory_text(const proto::Attempt& x) {
+std::string memory_text(const proto::Attempt& x, const proto::TaskSpec& spec) {
+  auto ram = std::max(x.ram_bytes(), spec.exec().resources().ram_bytes());
   if (x.peak_memory_bytes() == 0)
     return "-";
   return render_bytes(x.peak_memory_bytes())
+         + (ram > 0 ? " of " + render_bytes(ram) : "")
          + (x.out_of_memory() ? ", too little" : "");
 }
 
@@ -124,14 +142,14 @@ std::string attempts_table(const proto::Task& x, unix_ms now) {
   for (auto& a : x.attempts()) {
     auto begin = a.started_ms() != 0 ? a.started_ms() : a.leased_ms();
     auto end = a.ended_ms() != 0 ? a.ended_ms() : now;
-    rows.push_back({std::to_string(a.number()), a.node(),
-                    std::to_string(a.incarnation()), attempt_outcome(a),
-                    render_age(begin, now) + " ago",
-                    render_duration(end - begin), resumed_text(a),
-                    memory_text(a), attempt_error(a)});
+    rows.push_back(
+      {std::to_string(a.number()), a.node(), std::to_string(a.incarnation()),
+       attempt_outcome(a), render_age(begin, now) + " ago",
+       render_duration(end - begin), resumed_text(a), memory_text(a, x.spec()),
+       a.cpu_ms() > 0 ? cpu_text(a.cpu_ms()) : "-", attempt_error(a)});
   }
   return render_table({"ATTEMPT", "NODE", "INCARNATION", "OUTCOME", "BEGAN",
-                       "TOOK", "RESUMED", "MEMORY", "ERROR"},
+                       "TOOK", "RESUMED", "MEMORY", "CPU", "ERROR"},
                       rows);
 }
 
@@ -156,6 +174,7 @@ std::string render_task(const proto::Task& x, unix_ms now) {
           render_age(x.changed_ms(), now) + " ago");
   add_progress(out, x);
   add_checkpoint(out, x, now);
+  add_usage(out, x.pieces());
   add_outcome(out, x);
   if (x.has_spec())
     add_spec(out, x.spec());

@@ -128,6 +128,11 @@ void task_reader::finish(const std::string& path) {
   if (auto* x = find_key(section_, "script"); x && out_.exec().script().empty())
     in_.refuse(path + ".script", *x, "is empty");
   drop_overruled(defaults_, out_);
+  // A maximum from the defaults is only for jobs that start below it.
+  if (auto& x = out_.exec().resources();
+      x.ram_max_bytes() > 0 && !find_key(section_, "ram_max")
+      && (x.ram_bytes() == 0 || x.ram_bytes() > x.ram_max_bytes()))
+    out_.mutable_exec()->mutable_resources()->clear_ram_max_bytes();
   complete_options(out_);
 }
 

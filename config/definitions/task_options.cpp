@@ -8,8 +8,10 @@
 #include "runtime/duration.hpp"
 #include "runtime/spec/kind_table.hpp"
 #include "runtime/spec/label_rules.hpp"
+#include "runtime/spec/task_resources.hpp"
 
 #include <algorithm>
+#include <charconv>
 #include <cstdlib>
 #include <sstream>
 
@@ -20,9 +22,6 @@ namespace {
 using spec = proto::TaskSpec;
 
 using option_value = const std::string&;
-
-/// More than any machine has.
-constexpr uint64_t most_memory = uint64_t{1024} << 40;
 
 /// Passes a value to *set*, or returns why there is none.
 template <class T, class Set>
@@ -58,6 +57,24 @@ result<double> parse_growth(option_value text) {
   return growth;
 }
 
+/// Parses a size such as 512M, 1.5G or "64 MB"; "none" is 0.
+result<uint64_t> parse_ram(option_value text) {
+  if (text == "none")
+    return uint64_t{0};
+  auto digits = std::min(text.find_first_not_of("0123456789."), text.size());
+  auto unit = parse_size("1" + std::string{trim(text.substr(digits))},
+                         {1, most_ram_bytes});
+  double n = 0;
+  auto [end, code] = std::from_chars(text.data(), text.data() + digits, n);
+  auto bytes = unit ? n * static_cast<double>(unit.value()) : 0;
+  if (code != std::errc{} || end != text.data() + digits
+      || trim(text.substr(digits)).find_first_of("0123456789") == 0
+      || bytes < least_ram_bytes || bytes > most_ram_bytes)
+    return refuse_value(text, "is not a size from 8M to 1024T with its unit, "
+                              "such as 512M or 1.5G");
+  return static_cast<uint64_t>(bytes);
+}
+
 result<> add_variable(spec& to, option_value text) {
   auto equals = text.find('=');
   if (equals == 0 || equals == std::string::npos)
@@ -82,6 +99,10 @@ result<> add_final_errors(spec& to, option_value text) {
 
 proto::ExecLimits& limits_in(spec& x) {
   return *x.mutable_exec()->mutable_limits();
+}
+
+proto::TaskResources& resources_in(spec& x) {
+  return *x.mutable_exec()->mutable_resources();
 }
 
 std::vector<task_option> placement_options() {
@@ -154,6 +175,32 @@ std::vector<task_option> retry_options() {
 
 std::vector<task_option> command_options() {
   std::vector<task_option> out{
+    {"cpus", "N",
+     "processors that it uses: it takes N slots, and gets OMP_NUM_THREADS=N",
+     [](spec& to, option_value x) {
+       return set_parsed(parse_up_to_1000(x),
+                         [&](auto n) { resources_in(to).set_cpus(n); });
+     }},
+    {"ram", "SIZE",
+     "memory for all its processes together, e.g. 512M or 8G; it waits for "
+     "that much, and fails if it uses more",
+     [](spec& to, option_value x) {
+       return set_parsed(parse_ram(x),
+                         [&](auto n) { resources_in(to).set_ram_bytes(n); });
+     }},
+    {"ram_max", "SIZE",
+     "after an attempt that used more, give the next one twice as much, up to "
+     "this",
+     [](spec& to, option_value x) {
+       return set_parsed(
+         parse_ram(x), [&](auto n) { resources_in(to).set_ram_max_bytes(n); });
+     }},
+    {"gpus", "N", "GPUs that it has to itself, named in CUDA_VISIBLE_DEVICES",
+     [](spec& to, option_value x) {
+       return set_parsed(parse_count(x, {0, 1'000}), [&](auto n) {
+         resources_in(to).set_gpus(static_cast<uint32_t>(n));
+       });
+     }},
     {"env", "KEY=VALUE", "set an environment variable", add_variable,
      task_option::shape::table},
     {"secret", "NAME",
@@ -175,9 +222,10 @@ std::vector<task_option> command_options() {
        return set_text(to.mutable_exec()->mutable_stdin(), x);
      }},
     {"memory", "SIZE",
-     "address space limit for each process, e.g. 512MiB or 4G",
+     "address space limit for each process, e.g. 4G; most programs map far "
+     "more than they use, so you probably want --ram",
      [](spec& to, option_value x) {
-       return set_parsed(parse_size(x, {1, most_memory}),
+       return set_parsed(parse_size(x, {1, most_ram_bytes}),
                          [&](auto n) { limits_in(to).set_memory_bytes(n); });
      }},
     {"memory_growth", "X",
@@ -190,7 +238,7 @@ std::vector<task_option> command_options() {
     {"memory_max", "SIZE",
      "limit for that growth; alone, it implies a growth of 2",
      [](spec& to, option_value x) {
-       return set_parsed(parse_size(x, {1, most_memory}), [&](auto n) {
+       return set_parsed(parse_size(x, {1, most_ram_bytes}), [&](auto n) {
          limits_in(to).set_memory_max_bytes(n);
        });
      }},
@@ -198,6 +246,14 @@ std::vector<task_option> command_options() {
   for (auto& x : out)
     x.is_for_commands = true;
   return out;
+}
+
+/// Returns how many attempts it takes to reach the most memory.
+uint32_t count_ram_sizes(const proto::TaskResources& x) {
+  uint32_t n = 1;
+  for (auto at = x.ram_bytes(); next_ram(x, at) > at; at = next_ram(x, at))
+    ++n;
+  return n;
 }
 
 bool labels_contradict(const std::string& x, const std::string& y) {
@@ -255,9 +311,13 @@ void complete_options(proto::TaskSpec& x) {
   // Other kinds have a maximum of their own.
   static const auto built_in = built_in_kinds();
   auto* kind = built_in.find(x.kind());
-  if (!kind || x.retry().has_max_backoff())
+  if (!kind)
     return;
-  if (auto rule = effective_retry(x, *kind); rule.backoff > rule.max_backoff)
+  auto rule = effective_retry(x, *kind);
+  if (auto n = count_ram_sizes(x.exec().resources());
+      x.retry().attempts() == 0 && n > rule.attempts)
+    x.mutable_retry()->set_attempts(n);
+  if (!x.retry().has_max_backoff() && rule.backoff > rule.max_backoff)
     *x.mutable_retry()->mutable_max_backoff() = x.retry().backoff();
 }
 

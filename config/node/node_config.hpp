@@ -226,6 +226,10 @@ struct node_config {
     std::vector<host_port> managers;
     /// Number of attempts that can run at the same time.
     uint32_t slots = core_count();
+    /// Memory that attempts may book; absent for most of what the machine has.
+    std::optional<uint64_t> ram_bytes;
+    /// Names of the GPUs that attempts may book; absent for all that are found.
+    std::optional<std::vector<std::string>> gpus{std::in_place};
     /// Labels that the rules in a task's spec (`gpu=yes`) are matched against.
     std::map<std::string, std::string> labels;
     /// How long output is kept, from the end of its attempt.

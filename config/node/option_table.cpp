@@ -312,6 +312,28 @@ void add_worker(std::vector<option>& xs) {
                      "number of processor cores."},
     {1, 4096}, [](auto& x) -> auto& { return x.worker.slots; }));
   xs.push_back(make(
+    {"worker.ram",
+     "Memory that tasks can book with --ram. 'auto' is what the machine or its "
+     "control group has, less a tenth, but at most 4 GiB less."},
+    "SIZE|auto", "", [](auto& x) -> auto& { return x.worker.ram_bytes; },
+    [](std::string_view x) -> result<std::optional<uint64_t>> {
+      if (x == "auto")
+        return std::optional<uint64_t>{};
+      auto bytes = parse_size(x, {0, 1'024 * TiB});
+      if (!bytes)
+        return bytes.error();
+      return std::optional{bytes.value()};
+    },
+    [](const std::optional<uint64_t>& x) {
+      return x ? show_size(*x) : "auto";
+    }));
+  xs.push_back(make(
+    {"worker.gpus",
+     "GPUs that tasks can book with --gpus: their indexes or UUIDs, separated "
+     "by commas, or 'auto' for all. Other tasks then see none."},
+    "LIST|auto|none", "", [](auto& x) -> auto& { return x.worker.gpus; },
+    parse_devices, show_devices));
+  xs.push_back(make(
     {"worker.labels",
      "Labels that tasks can require, as key=value, separated by commas."},
     "LIST", "", [](auto& x) -> auto& { return x.worker.labels; }, parse_labels,

@@ -10,6 +10,7 @@
 #include "runtime/spelling.hpp"
 #include "tls/certificates.hpp"
 
+#include <algorithm>
 #include <array>
 #include <charconv>
 #include <limits>
@@ -206,6 +207,36 @@ result<std::map<std::string, std::string>> parse_labels(std::string_view text) {
       return refuse_value(key, "is the key of two labels");
   }
   return result;
+}
+
+result<device_list> parse_devices(std::string_view text) {
+  device_list out{std::in_place};
+  if (text == "auto")
+    out.reset();
+  if (text == "auto" || text == "none")
+    return out;
+  for (auto x : split(text)) {
+    auto is_uuid = (x.starts_with("GPU-") || x.starts_with("MIG-"))
+                   && is_name(x, 128, "-/");
+    auto index = parse_digits(x);
+    if (!is_uuid && !index)
+      return refuse_value(x, "is not the index or UUID of a GPU; write 0,1 for "
+                             "the first two, or auto");
+    auto name = index ? std::to_string(*index) : std::string{x};
+    if (std::ranges::count(*out, name) > 0)
+      return refuse_value(x, "is in the list twice");
+    out->push_back(name);
+  }
+  return out;
+}
+
+std::string show_devices(const device_list& xs) {
+  if (!xs || xs->empty())
+    return xs ? "none" : "auto";
+  std::string out;
+  for (auto& x : *xs)
+    out += (out.empty() ? "" : ",") + x;
+  return out;
 }
 
 // -- addresses ----------------------------------------------------------------

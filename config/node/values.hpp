@@ -93,4 +93,12 @@ std::string show_managers(const std::vector<node_config::manager_address>& xs);
 /// Renders *xs* as `parse_labels` reads it.
 std::string show_labels(const std::map<std::string, std::string>& xs);
 
+/// Names of GPUs; absent for "auto".
+using device_list = std::optional<std::vector<std::string>>;
+
+/// Parses "auto", "none", or indexes and UUIDs with commas between them.
+result<device_list> parse_devices(std::string_view text);
+
+std::string show_devices(const device_list& xs);
+
 } // namespace coppice

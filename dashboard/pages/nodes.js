@@ -24,13 +24,20 @@ function summaryOf(nodes) {
     + `${unwell.length > 5 ? ` and ${unwell.length - 5} others need attention` : ''}.`;
 }
 
-function Row({ x, leads }) {
+/** @param {import('../words.js').Json} x The resources of a worker. */
+const describeResources = (x) => `Memory of tasks: ${bytes(x.usedRamBytes)} used, ${bytes(x.promisedRamBytes)} promised`
+  + ` of ${bytes(x.ramBytes)}.${x.gpus ? ` GPUs: ${x.promisedGpus ?? 0} promised of ${x.gpus}.` : ''}`;
+
+function Row({ x, leads, withGpus }) {
   const memory = x.state === 'healthy' && memoryOf(`node:${x.name}`);
   return html`<tr><td><a href="#/nodes/${x.name}"><b>${x.name}</b></a></td>
     <td><${State} state=${nodeState(x)} word=${nodeState(x)} /></td>
     <td><${Ago} ms=${x.changedMs} /></td><td><${Taken} node=${x} /></td>
-    <td class="num">${memory && bytes(memory.vital.value)}</td>
-    <td><${Spark} values=${memory?.values} label="memory" /></td>
+    ${['usedRamBytes', 'promisedRamBytes', 'ramBytes'].map((key) => html`
+      <td class="num whole">${x.resources && bytes(x.resources[key])}</td>`)}
+    ${withGpus && html`<td>${x.resources?.gpus && `${x.resources.promisedGpus ?? 0}/${x.resources.gpus}`}</td>`}
+    <td class="wide" title=${memory && bytes(memory.vital.value)}>
+      <${Spark} values=${memory?.values} label="memory" /></td>
     <td class="wide soft">${leads || (x.manager ? 'nothing' : 'a worker')}</td>
     <td class="wide soft">${x.labels?.join(' ')}</td><td class="wide soft">${x.version}</td>
     <td class="wide mono soft">${x.address}</td></tr>`;
@@ -41,13 +48,17 @@ export function Nodes() {
   const nodes = live.nodes.nodes ?? [];
   const shards = live.shards.shards ?? [];
   const leads = (name) => shards.filter((x) => x.leader === name).map((x) => x.group).join(', ');
+  const withGpus = nodes.some((x) => x.resources?.gpus);
   return html`<main>
     ${nodes.length > 0 && html`<section class="why"><p>${summaryOf(nodes)}</p>
       ${live.nodes.notes?.map((x) => html`<p class="soft">${x}</p>`)}</section>`}
     <${Section} title="Nodes"><div class="wrap"><table><thead><tr><th>Node</th><th>State</th><th>For</th><th>Slots</th>
-      <th class="num">Memory</th><th></th><th class="wide">Leads</th><th class="wide">Labels</th>
+      <th class="num">RAM used</th><th class="num">Promised</th><th class="num">Total</th>
+      ${withGpus && html`<th>GPUs</th>`}<th class="wide">Own memory</th>
+      <th class="wide">Leads</th><th class="wide">Labels</th>
       <th class="wide">Version</th><th class="wide">Address</th></tr></thead>
-      <tbody>${nodes.map((x) => html`<${Row} key=${x.name} x=${x} leads=${leads(x.name)} />`)}</tbody></table></div><//>
+      <tbody>${nodes.map((x) => html`<${Row} key=${x.name} x=${x} leads=${leads(x.name)}
+        withGpus=${withGpus} />`)}</tbody></table></div><//>
     <${Section} title="Regenerations"><${Regenerations} rows=${live.regenerations.regenerations ?? []} /><//></main>`;
 }
 
@@ -109,7 +120,8 @@ export function Node({ name }) {
   return html`<main>
     <${Title} sub="${roles}, process ${node.pid ?? '?'} on ${node.host}, ${node.address}"
       actions=${html`<${Actions} name=${name} state=${state} />`}><${State} state=${state} word=${name} /><//>
-    <section class="why">${notes.map((x) => html`<p>${x}</p>`)}</section>
+    <section class="why">${notes.map((x) => html`<p>${x}</p>`)}
+      ${node.resources && html`<p class="soft">${describeResources(node.resources)}</p>`}</section>
     <div class="two"><div><${History} series=${history?.series} cuts=${rows} /><${RunsHere} name=${name} /></div>
       <div>${state !== 'down' && html`<${Parts} name=${name} />`}</div></div></main>`;
 }

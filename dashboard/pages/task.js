@@ -46,6 +46,8 @@ const Attempt = ({ x, choose }) => html`<tr>
   <td class="whole" title=${date(x.leasedMs)}><${Ago} ms=${x.leasedMs} /> ago</td>
   <td>${took((Number(x.endedMs) || Date.now()) - x.leasedMs)}</td>
   ${choose && html`<td class="wide soft">${x.resumedBytes > 0 ? `checkpoint, ${bytes(x.resumedBytes)}` : 'start'}</td>`}
+  ${choose && html`<td class="num whole">${x.peakMemoryBytes && bytes(x.peakMemoryBytes)}</td>
+    <td class="wide num">${x.cpuMs && took(Number(x.cpuMs))}</td>`}
   <td class="soft long-text">${endOf(x)}</td></tr>`;
 
 function Attempts({ task, choose }) {
@@ -53,7 +55,8 @@ function Attempts({ task, choose }) {
   return html`<${Section} title=${choose ? 'Attempts' : 'Rounds'}
       more=${choose && html`<span>${count(task.tries)}${allowed && ` of ${allowed}`} used</span>`}>
     <div class="wrap"><table><thead><tr><th>No.</th><th>Outcome</th>${choose && html`<th>Node</th>`}<th>Started</th>
-      <th>Took</th>${choose && html`<th class="wide">Resumed from</th>`}<th>Why it ended</th></tr></thead>
+      <th>Took</th>${choose && html`<th class="wide">Resumed from</th><th class="num">Peak memory</th>
+        <th class="wide num">Processor time</th>`}<th>Why it ended</th></tr></thead>
     <tbody>${task.attempts.map((x) => html`<${Attempt} key=${x.number} x=${x} choose=${choose} />`)}</tbody></table>
     </div><//>`;
 }
@@ -72,6 +75,12 @@ const Checkpoint = ({ task: { checkpoint, checkpointRefused } }) => html`
     ${` of ${bytes(checkpoint.sizeBytes)} `}<${Ago} ms=${checkpoint.savedMs} /> ago.</p>`}
   ${checkpointRefused && html`<p>Its last checkpoint was not saved: ${checkpointRefused}</p>`}`;
 
+/** @param {{pieces?: import('../words.js').Json}} props */
+const Usage = ({ pieces }) => pieces?.median && html`<p class="soft">
+  ${`The median piece used ${bytes(pieces.median.peakMemoryBytes)} and ${took(Number(pieces.median.cpuMs))}`}
+  ${` of processor time; the most were ${bytes(pieces.largest.peakMemoryBytes)}`}
+  ${` and ${took(Number(pieces.largest.cpuMs))}.`}</p>`;
+
 /// Describes the state of a task in sentences.
 function Story({ task, reasons }) {
   // The progress of a whole counts the parts that failed, too.
@@ -86,7 +95,7 @@ function Story({ task, reasons }) {
       ${(task.state === 'WAITING' || task.queued) && reasons?.lines?.map((x) => html`<p class="soft">${x}</p>`)}
       ${task.result && html`<p>Result: ${task.result}</p>`}
       ${task.resultLost && html`<p>The result is lost: ${task.resultLost}</p>`}
-      <${Checkpoint} task=${task} /><${Relatives} task=${task} /></div>
+      <${Usage} pieces=${task.pieces} /><${Checkpoint} task=${task} /><${Relatives} task=${task} /></div>
     ${stages.length ? html`<${Stages} stages=${stages} />`
     : percent > 0 && html`<div class="inside"><${Bar} percent=${percent} state=${task.state} /></div>`}</section>`;
 }

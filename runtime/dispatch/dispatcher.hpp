@@ -3,11 +3,17 @@
 
 #pragma once
 
+#include "runtime/dispatch/pool_limit.hpp"
+#include "runtime/dispatch/queue_reader.hpp"
+#include "runtime/dispatch/saving.hpp"
 #include "runtime/dispatch/slot_offer.hpp"
+#include "runtime/dispatch/why_waiting.hpp"
 #include "runtime/dispatch/worker_key.hpp"
 #include "runtime/spec/label_rules.hpp"
 #include "runtime/task/task_id.hpp"
 
+#include <array>
+#include <chrono>
 #include <compare>
 #include <cstdint>
 #include <map>
@@ -20,112 +26,6 @@
 
 namespace coppice {
 
-/// Position of a waiting task in the queue of its product and class. Less comes
-/// first: the higher priority, then the older task.
-struct queue_position {
-  int priority = 0;
-  uint32_t binding = 0;
-  uint64_t sequence = 0;
-
-  bool operator==(const queue_position&) const = default;
-
-  std::strong_ordering operator<=>(const queue_position& x) const {
-    if (auto c = x.priority <=> priority; c != 0)
-      return c;
-    if (auto c = binding <=> x.binding; c != 0)
-      return c;
-    return sequence <=> x.sequence;
-  }
-};
-
-/// Reads the durable queue. Implemented over the tables of a shard.
-class queue_reader {
-public:
-  virtual ~queue_reader() = default;
-
-  /// Returns the first waiting task of *product* in *task_class* after *after*
-  /// (or of all, if that is empty), or `nullopt` if there is none. Takes one
-  /// seek: the cost must not depend on how many tasks wait.
-  virtual std::optional<queue_position>
-  first_after(uint32_t product, uint32_t task_class,
-              const std::optional<queue_position>& after)
-    = 0;
-
-  /// Returns the number of leased tasks in a pool of *product*.
-  virtual uint32_t leased_in(uint32_t product, const std::string& pool) = 0;
-
-  /// Returns the nodes on which the last few attempts of a task have failed.
-  /// @pre `first_after` has just returned the task.
-  virtual std::vector<std::string> failed_on(const task_id&) {
-    return {};
-  }
-};
-
-/// A pool of a class: limits how many of its tasks run at a time, per product.
-struct pool_limit {
-  std::string name;
-  uint32_t places = 1;
-
-  auto operator<=>(const pool_limit&) const = default;
-};
-
-/// Counts the tasks of *product* in *task_class* that come before *position*,
-/// up to *limit*, with one read for each.
-/// @relates dispatcher
-size_t count_ahead(queue_reader& queue, uint32_t product, uint32_t task_class,
-                   const queue_position& position, size_t limit);
-
-/// Why tasks of a class are not running.
-struct why_waiting {
-  enum class cause {
-    /// The class was never defined here.
-    unknown_class,
-    /// No worker offers anything.
-    no_worker,
-    /// There are workers, but none runs this kind.
-    no_such_kind,
-    /// Workers run the kind, but none has the labels.
-    no_such_labels,
-    /// Workers match, but none has as many slots as a task takes.
-    too_heavy,
-    /// Workers match, but none has a free slot.
-    all_busy,
-    /// Workers match and have free slots, but none has enough of them.
-    not_together,
-    /// A slot is free: the task is about to run, or others come first.
-    free_slots,
-  };
-
-  cause why = cause::unknown_class;
-  std::string kind;
-  /// Number of workers that offer anything.
-  size_t workers = 0;
-  /// Number of workers that could run the class.
-  size_t matching_workers = 0;
-  /// Free slots of the matching workers.
-  uint64_t free_slots = 0;
-  /// Slots that a task of the class takes.
-  uint32_t weight = 1;
-  /// Most slots that any matching worker has.
-  uint32_t most_slots = 0;
-  /// With `no_such_labels`: first rule that no worker meets, or all rules
-  /// together if each is met by some worker.
-  std::string rule;
-
-  /// Returns whether none of these workers could ever run it.
-  bool is_stuck() const noexcept {
-    return why >= cause::no_worker && why <= cause::too_heavy;
-  }
-};
-
-/// Renders *x* as a sentence for users, without a full stop.
-/// @relates why_waiting
-std::string to_string(const why_waiting& x);
-
-/// Tells users that a pool is full, in a sentence without a full stop.
-/// @relates pool_limit
-std::string describe_full(const pool_limit& x);
-
 /// Decides which waiting task goes to which worker.
 ///
 /// Pure, and owned by the leader of a shard (JOB_SCHEDULER). It keeps no object
@@ -133,14 +33,20 @@ std::string describe_full(const pool_limit& x);
 /// cursor into the queue for each, and the picks that are not committed yet.
 /// Products take turns, one task each, however many classes their tasks are in:
 /// the class whose product was served longest ago is next. Within a product the
-/// classes take turns, and within a class the order of the queue decides.
+/// classes take turns, and within a class the order of the queue decides. All
+/// classes with GPUs share one turn, and go by that order, too; so do all other
+/// classes with memory.
 ///
 /// A task goes to a node on which it has failed only if no other has room.
 ///
-/// Tasks that take several slots cannot starve: the first class in turn that
-/// finds no worker with enough free slots gets one reserved, which is given
-/// nothing else until it has enough. There is only one such reservation, as in
-/// EASY backfilling (D. Lifka, The ANL/IBM SP Scheduling System, 1995).
+/// Large tasks cannot starve: classes that find no room queue up for a
+/// `saving`, like the reservation in EASY backfilling (D. Lifka, The ANL/IBM SP
+/// Scheduling System, 1995). Kept room is idle, so only a few have one at a
+/// time. Workers pass the savings on to the other shards.
+///
+/// All shards see the same free room. So a pick of more than a single slot on a
+/// shared worker is first a *bid*: it joins the worker's line of savings, and
+/// is returned only if those ahead of it leave enough.
 class dispatcher {
 public:
   // -- member types -----------------------------------------------------------
@@ -153,6 +59,9 @@ public:
 
     bool operator==(const pick&) const = default;
   };
+
+  /// All savings of this shard on a worker.
+  using saving_orders = std::map<worker_key, std::vector<saving>>;
 
   // -- constructors, destructors, and assignment operators --------------------
 
@@ -167,10 +76,10 @@ public:
   /// Defines what *task_class* needs: a kind, and rules such as "gpu=yes" for
   /// the labels of nodes. Does nothing if the class is known: classes never
   /// change. No node meets a rule that cannot be parsed.
-  /// @param weight Slots that a task takes; 0 counts as 1.
+  /// @param size What a task takes; 0 slots count as 1.
   /// @param pools Pools that must each have a free place when a task starts.
   void define_class(uint32_t task_class, const std::string& kind,
-                    const std::vector<std::string>& labels, uint32_t weight = 1,
+                    const std::vector<std::string>& labels, resources size = 1,
                     const std::vector<pool_limit>& pools = {});
 
   /// Records that tasks of *product* may wait in *task_class*.
@@ -194,6 +103,9 @@ public:
   void offer(const worker_key& worker, const std::vector<std::string>& kinds,
              const std::vector<std::string>& labels, const slot_offer& slots);
 
+  /// Records what a worker that has an offer says about savings.
+  void hear(const worker_key& worker, const saving_news& news);
+
   /// Forgets the offer of *worker*. Picks for it stay in flight until they are
   /// settled.
   void withdraw(const worker_key& worker);
@@ -213,6 +125,10 @@ public:
   void claim_settled(uint32_t task_class, const worker_key& worker,
                      bool granted);
 
+  /// Sets the time, on any steady clock. Without it, no saving ends because
+  /// nothing happens.
+  void set_time(std::chrono::milliseconds now);
+
   /// Picks up to *limit* waiting tasks for free slots, and keeps both reserved
   /// until `settled`.
   std::vector<pick> pick_all(queue_reader& queue, size_t limit);
@@ -224,6 +140,11 @@ public:
   /// @returns Whether other tasks may start now, because this one took two
   ///          places in a pool until then.
   bool settled(const task_id& id, bool granted);
+
+  /// Returns the workers whose savings have changed since the last call. Tell
+  /// them only after the assignments of all settled picks, or another shard may
+  /// take the room.
+  saving_orders take_orders();
 
   // -- properties -------------------------------------------------------------
 
@@ -276,6 +197,8 @@ private:
     uint64_t product_served = 0;
     /// When the class itself was last served.
     uint64_t class_served = 0;
+    /// For classes with memory or GPUs: about where its next task is.
+    std::optional<queue_position> after{};
     uint32_t task_class = 0;
 
     auto operator<=>(const turn&) const = default;
@@ -283,12 +206,24 @@ private:
 
   struct profile;
 
+  struct worker_state;
+
+  /// The saving of a class.
+  struct class_saving {
+    /// Null if it has none.
+    worker_state* on = nullptr;
+    uint64_t number = 0;
+    /// Value of `starts_` at which it counts as stuck.
+    uint64_t until = 0;
+    std::chrono::milliseconds since{0};
+  };
+
   struct class_state {
     bool matches(const std::vector<std::string>& kinds,
                  const std::vector<std::string>& labels) const;
 
     std::string kind;
-    uint32_t weight = 1;
+    resources size;
     std::vector<label_rule> rules;
     /// Rule that could not be parsed, so no node meets it.
     std::string bad_rule;
@@ -301,14 +236,27 @@ private:
     std::set<profile*> matching;
     /// Entry in `turns_` while it is ready and not set aside.
     turn at{};
+    class_saving saved;
+    /// Number of its savings that got stuck since it was last served.
+    uint32_t stuck = 0;
+    /// Time before which it gets no saving.
+    std::chrono::milliseconds rests_until{0};
+    /// Value of `starts_` since which it is among the first without room.
+    std::optional<uint64_t> blocked_at;
+    /// Key in `wanting_`; 0 if it is not there.
+    uint64_t ticket = 0;
+    /// Value of `shapes_` when no worker was large enough.
+    std::optional<uint64_t> too_large_at;
   };
 
-  struct worker_state;
-
-  /// Order in which workers are chosen: most free slots, then longest unused.
+  /// Order in which workers are chosen: most room, then longest unused.
   struct most_free {
     bool operator()(const worker_state* x, const worker_state* y) const;
+
+    resource by = resource::slots;
   };
+
+  using worker_order = std::set<worker_state*, most_free>;
 
   /// What workers with the same kinds and labels have in common.
   struct profile {
@@ -316,8 +264,11 @@ private:
     std::vector<std::string> kinds;
     std::vector<std::string> labels;
     size_t workers = 0;
-    /// Workers with a free slot.
-    std::set<worker_state*, most_free> free;
+    /// Workers with a free slot, ordered by each resource.
+    std::array<worker_order, all_resources.size()> free{
+      worker_order{most_free{resource::slots}},
+      worker_order{most_free{resource::ram}},
+      worker_order{most_free{resource::gpus}}};
     /// Number of ready classes that match.
     size_t ready_classes = 0;
   };
@@ -330,23 +281,35 @@ private:
     /// Entry in `profiles_`; null after the worker withdrew.
     profile* what = nullptr;
     slot_offer offered;
-    /// Slots that are reserved for picks and claims.
-    uint32_t reserved = 0;
+    /// Reserved for picks and claims.
+    resources reserved;
     /// When it was last chosen, counted in choices.
     uint64_t chosen = 0;
+    saving_news news;
+    /// Highest number that it has had in its line.
+    uint64_t heard = 0;
+    /// Savings whose task is picked, but not assigned yet.
+    std::vector<saving> served;
+    /// The tasks of those that are only bids, by number.
+    std::map<uint64_t, task_id> bids;
+    /// Its part of `busy_`.
+    uint32_t busy = 0;
+    /// `room_for(0)`.
+    slot_offer room;
 
-    slot_offer left() const {
-      return offered.less(reserved);
-    }
+    /// Returns the room for the task of a saving; 0: for any other.
+    slot_offer room_for(uint64_t number) const;
   };
 
   struct flight {
     uint32_t task_class;
     queue_position position;
     worker_key worker;
+    /// The saving that it has used, or 0.
+    uint64_t saving = 0;
   };
 
-  // -- member functions -------------------------------------------------------
+  // -- workers (dispatcher_workers.cpp) ---------------------------------------
 
   profile* join_profile(std::vector<std::string> kinds,
                         std::vector<std::string> labels);
@@ -356,9 +319,10 @@ private:
 
   void leave_profile(worker_state& x);
 
-  /// Applies *change* to the numbers of *x* and moves it to its new place.
-  template <class F>
-  void update(worker_state& x, F change);
+  /// Removes *x* from the orders of its profile, before its numbers change.
+  void unlist(worker_state& x);
+
+  void relist(worker_state& x);
 
   /// Returns the worker for the next task of *x*, or null if none has room.
   /// @param only_unwanted Leave out workers that ready classes could use.
@@ -366,13 +330,62 @@ private:
   worker_state* best_worker(const class_state& x, bool only_unwanted,
                             const std::vector<std::string>& avoided = {}) const;
 
-  /// Returns the worker to reserve for the next task of *x*, or null: of those
-  /// with enough slots in all, the one with the most free slots.
-  worker_state* worker_to_save(const class_state& x) const;
+  void reserve(worker_state& x, const resources& size);
 
-  void reserve(worker_state& x, uint32_t weight);
+  void release(const worker_key& worker, const resources& size, bool granted);
 
-  void release(const worker_key& worker, uint32_t weight, bool granted);
+  /// Explains why a class waits although workers match it.
+  void explain_room(const class_state& x, why_waiting& out) const;
+
+  // -- savings (dispatcher_savings.cpp) ---------------------------------------
+
+  /// Queues a class that found no room for a saving.
+  /// @param wanted How many classes of each product came before it.
+  void want_saving(queue_reader& queue, class_state& x,
+                   std::map<uint32_t, size_t>& wanted);
+
+  /// Returns how many classes may save at a time.
+  size_t most_savings() const;
+
+  /// Returns whether a class with memory or GPUs goes without a saving for now,
+  /// because other such tasks of its product start. Most find room by
+  /// themselves, and saving for each would keep a tenth of the GPUs idle.
+  bool may_wait(class_state& x, uint32_t product);
+
+  /// Ends a saving that keeps out a task of *x*, if that has a higher priority
+  /// in the same product. Returns whether it did.
+  bool overrule_saving(queue_reader& queue, class_state& x);
+
+  /// Gives savings to the first classes that want one, within the limit.
+  void grant_savings(queue_reader& queue);
+
+  /// Drops the savings that no task waits for, and moves those that are stuck.
+  void review_savings(queue_reader& queue);
+
+  bool is_stuck(const class_state& x) const;
+
+  /// Makes a bid for a pick, unless it needs none.
+  /// @returns Whether the pick must wait for the answer.
+  bool bid(class_state& x, worker_state& worker, const task_id& id);
+
+  /// Ends the bids that are in the *line* of a worker.
+  void decide_bids(worker_state& x, const std::vector<saving>& line);
+
+  /// Returns whether *x* may save room on *worker*.
+  static bool may_save(const class_state& x, const worker_state& worker);
+
+  /// Returns the worker that is closest to having room among the first *n*
+  /// after *after* on which *x* may save; null if there is none.
+  worker_state* worker_to_save(class_state& x, const worker_key& after, int n);
+
+  void begin_saving(class_state& x, worker_state& on);
+
+  /// Ends the saving of *x*, or its wait for one.
+  /// @param picked The worker that a task of it has got, if any.
+  /// @returns The number of the saving if it was on that worker, else 0.
+  uint64_t end_saving(class_state& x, const worker_state* picked = nullptr);
+
+  // -- turns (dispatcher.cpp) -------------------------------------------------
 
   /// Returns the product of a ready class that was served longest ago.
   uint32_t next_product(class_state& x);
@@ -401,11 +414,14 @@ private:
   next_waiting(queue_reader& queue, uint32_t task_class, uint32_t product,
                ready_product& x) const;
 
-  /// Returns whether a task of the class waits that is not in flight.
-  bool has_waiting(queue_reader& queue, uint32_t task_class, class_state& x);
+  /// Returns the product and position of the next task of a class that is not
+  /// in flight.
+  std::optional<std::pair<uint32_t, queue_position>> peek(queue_reader& queue,
+                                                          class_state& x);
 
-  std::optional<pick> pick_one(queue_reader& queue, uint32_t task_class,
-                               class_state& x);
+  /// Picks a task for `to_lease_`, or makes a bid for it.
+  /// @returns False if it found no task or no room.
+  bool pick_one(queue_reader& queue, uint32_t task_class, class_state& x);
 
   // -- member variables -------------------------------------------------------
 
@@ -419,6 +435,9 @@ private:
 
   uint64_t picks_ = 0;
 
+  /// When any class with memory, or any with GPUs, was last served.
+  std::map<resource, uint64_t> sized_served_;
+
   std::map<profile_key, profile> profiles_;
 
   std::map<worker_key, worker_state> workers_;
@@ -427,6 +446,9 @@ private:
   std::set<std::string> named_;
 
   std::unordered_map<task_id, flight> flights_;
+
+  /// Picks that `pick_all` has not returned yet.
+  std::vector<pick> to_lease_;
 
   /// Number of picks in flight in each pool of a product.
   std::map<std::pair<uint32_t, std::string>, uint32_t> picked_;
@@ -437,8 +459,43 @@ private:
 
   uint64_t choices_ = 0;
 
-  /// Worker reserved for a single class, during one `pick_all`.
-  worker_state* saved_ = nullptr;
+  /// Number of orders in `profile::free` that a class needs.
+  size_t orders_ = 1;
+
+  /// Counts the changes of what workers have in all.
+  uint64_t shapes_ = 0;
+
+  /// Classes that have a saving, by its number.
+  std::map<uint64_t, class_state*> savers_;
+
+  /// Classes that wait for a saving, in the order in which they found no room.
+  std::map<uint64_t, class_state*> wanting_;
+
+  /// Last number of a saving or a ticket.
+  uint64_t last_number_ = 0;
+
+  /// Worker of the newest saving; the next search begins after it.
+  worker_key last_saved_;
+
+  /// Workers on which another shard saves for more than one slot.
+  std::set<worker_key> contested_;
+
+  /// Workers that `take_orders` returns.
+  std::set<worker_key> to_tell_;
+
+  /// Number of attempts that all workers have started: the clock of savings.
+  uint64_t starts_ = 0;
+
+  std::chrono::milliseconds now_{0};
+
+  /// When `starts_` last changed, and to what.
+  std::pair<std::chrono::milliseconds, uint64_t> last_start_{};
+
+  /// Value of `starts_` when each product last got memory or GPUs.
+  std::unordered_map<uint32_t, uint64_t> started_at_;
+
+  /// Number of slots that are taken, on all workers.
+  uint64_t busy_ = 0;
 };
 
 } // namespace coppice

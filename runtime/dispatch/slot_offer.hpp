@@ -3,6 +3,8 @@
 
 #pragma once
 
+#include "runtime/dispatch/resources.hpp"
+
 #include <cstdint>
 
 namespace coppice {
@@ -11,28 +13,33 @@ namespace coppice {
 struct slot_offer {
   slot_offer() = default;
 
-  /// Offers *n* slots that are all free, and all for this shard.
-  slot_offer(uint32_t n) : total(n), idle(n), free(n) {} // NOLINT
+  /// Offers *all*: everything is free, and for this shard.
+  slot_offer(const resources& all) // NOLINT
+    : total(all),
+      idle(all),
+      free(all.slots) {}
 
-  /// Returns what is left after *n* more slots are taken.
-  slot_offer less(uint32_t n) const {
+  slot_offer(uint32_t slots) : slot_offer(resources{slots}) {} // NOLINT
+
+  /// Returns what is left after *x* is taken, too.
+  slot_offer less(const resources& x) const {
     auto out = *this;
-    out.idle = idle > n ? idle - n : 0;
-    out.free = free > n ? free - n : 0;
+    out.idle = idle.less(x);
+    out.free = free > x.slots ? free - x.slots : 0;
     return out;
   }
 
-  /// Returns whether a task that takes *weight* slots fits at the moment.
-  bool fits(uint32_t weight) const {
-    return free > 0 && (weight == 1 || idle >= weight);
+  /// Returns whether a task of this size fits at the moment.
+  bool fits(const resources& size) const {
+    return free > 0 && (size.is_plain() || idle.covers(size));
   }
 
   bool operator==(const slot_offer&) const = default;
 
-  /// Number of slots that the worker has.
-  uint32_t total = 0;
-  /// Number of slots that are free.
-  uint32_t idle = 0;
+  /// What the worker has.
+  resources total;
+  /// What is not booked.
+  resources idle;
   /// This shard's share of the free slots. It limits how many tasks the shard
   /// starts; a task that takes several slots takes them from all free ones.
   /// It exceeds *idle* while the worker asks for tasks ahead, see `prefetch`.

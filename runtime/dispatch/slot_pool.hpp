@@ -3,90 +3,98 @@
 
 #pragma once
 
+#include "runtime/dispatch/saving.hpp"
 #include "runtime/dispatch/slot_offer.hpp"
 
 #include <cstdint>
-#include <mutex>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
 
 namespace coppice {
 
-/// The slots of a worker, which several shards share. Each shard has its own
-/// part of the worker (a user), and each user offers its share of the free
-/// slots to the leader of its shard. Two leaders may use the same offer at the
-/// same time: whoever finds no slot then waits a moment for one, and gives the
-/// task back.
+/// What an attempt has taken from a `slot_pool`.
+struct booking {
+  booking(resources taken = {}, std::vector<std::string> gpus = {}) // NOLINT
+    : size(taken),
+      devices(std::move(gpus)) {}
+
+  booking(uint32_t slots) : size(slots) {} // NOLINT
+
+  resources size;
+  /// Names of its GPUs.
+  std::vector<std::string> devices;
+};
+
+/// The slots, memory and GPUs of a worker, which several shards share. Each
+/// shard has its own part of the worker (a user), and each user offers its
+/// share of the free slots to the leader of its shard. Two leaders may use the
+/// same offer at the same time: whoever finds no room then waits a moment, and
+/// gives the task back. So only the pool books anything.
 ///
 /// Thread-safe.
 class slot_pool {
 public:
-  explicit slot_pool(uint32_t slots) : total_(slots) {}
+  /// @param devices Names of the GPUs.
+  explicit slot_pool(uint32_t slots, uint64_t ram_mib = 0,
+                     std::vector<std::string> devices = {});
+
+  /// Returns a pool with as many slots of its own, and the same memory and
+  /// GPUs. For the node's own cluster, which must not wait for a slot.
+  std::shared_ptr<slot_pool> with_own_slots() const;
+
+  // -- modifiers --------------------------------------------------------------
 
   /// Adds a user.
-  void join() {
-    std::lock_guard guard{mutex_};
-    ++users_;
-  }
+  void join();
 
   /// Removes a user. It must have given back everything that it took.
-  void leave() {
-    std::lock_guard guard{mutex_};
-    --users_;
-  }
+  void leave();
 
-  /// Takes *n* slots.
-  /// @returns False if fewer are free; then it takes none.
-  bool take(uint32_t n) {
-    std::lock_guard guard{mutex_};
-    if (idle() < n)
-      return false;
-    taken_ += n;
-    return true;
-  }
+  /// Takes *size*, or nothing if less is free.
+  std::optional<booking> take(const resources& size);
 
-  /// Takes *n* slots for work that already runs, even if there are not so many.
-  void occupy(uint32_t n) {
-    std::lock_guard guard{mutex_};
-    taken_ += n;
-  }
+  /// Takes *x* for work that already runs, even if there is not so much.
+  void occupy(const booking& x);
 
-  void give_back(uint32_t n) {
-    std::lock_guard guard{mutex_};
-    taken_ -= n;
-  }
+  void give_back(const booking& x);
 
   /// Records that work in *n* taken slots can outlive this process, or, with a
   /// negative number, has ended.
-  void count_adoptable(int64_t n) {
-    std::lock_guard guard{mutex_};
-    adoptable_ += n;
-  }
+  void count_adoptable(int64_t n);
+
+  /// Replaces the savings of a shard. New ones go to the end of the line.
+  /// @returns Whether anything has changed.
+  bool save(uint32_t shard, const std::vector<saving>& xs);
+
+  // -- properties -------------------------------------------------------------
 
   /// Returns the number of taken slots.
   /// @param with_adoptable Whether those of `count_adoptable` count.
-  uint32_t taken(bool with_adoptable) const {
-    std::lock_guard guard{mutex_};
-    return taken_ - static_cast<uint32_t>(with_adoptable ? 0 : adoptable_);
-  }
+  uint32_t taken(bool with_adoptable) const;
 
   /// Returns what one user may offer: at least one slot while any is free,
   /// because the others may have no work.
-  slot_offer share() const {
-    std::lock_guard guard{mutex_};
-    slot_offer out{total_};
-    out.idle = idle();
-    out.free = users_ < 2 ? out.idle : (out.idle + users_ - 1) / users_;
-    return out;
-  }
+  slot_offer share() const;
+
+  /// Returns the savings as the leader of *shard* sees them.
+  saving_news news_for(uint32_t shard) const;
+
+  bool has_gpus() const;
 
 private:
-  uint32_t idle() const {
-    return total_ > taken_ ? total_ - taken_ : 0;
-  }
+  /// What pools with their own slots have in common, and the lock for all.
+  struct machine;
 
-  mutable std::mutex mutex_;
+  resources idle() const;
+
+  void book(const booking& x);
+
+  std::shared_ptr<machine> machine_;
   uint32_t total_;
   uint32_t taken_ = 0;
-
   int64_t adoptable_ = 0;
   uint32_t users_ = 0;
 };

@@ -30,6 +30,59 @@ failing_rule(const std::vector<label_rule>& rules,
   return all;
 }
 
+std::string describe_too_large(const why_waiting& x) {
+  if (x.lacking == resource::slots)
+    return "it takes " + std::to_string(x.size.slots)
+           + " slots, and no connected worker that could run it has more than "
+           + std::to_string(x.most);
+  auto out = "it needs " + to_string(x.size) + "; no node is large enough: ";
+  if (!x.lacking)
+    return out + "none has all of that";
+  auto option = x.lacking == resource::ram ? "worker.ram" : "worker.gpus";
+  if (x.most == 0)
+    return out + "none that takes such tasks has " + option;
+  return out + "the most that one has is " + describe_amount(*x.lacking, x.most)
+         + ", on " + x.most_on + " (" + option + ")"
+         + (x.lacking == resource::ram && x.most >= x.size.ram_mib * 8 / 9
+              ? "; sizes are rounded up"
+              : "");
+}
+
+std::string describe_no_room(const why_waiting& x) {
+  auto out = "it needs " + to_string(x.size) + "; ";
+  if (x.is_behind && !x.saved_on.empty())
+    return out + x.saved_on
+           + " keeps room for it, after a task that has waited longer";
+  if (x.is_behind)
+    out += "the free room is kept for a task that has waited longer";
+  else if (!x.lacking)
+    out += "no worker has all of that free at once";
+  else if (x.most == 0 && x.lacking == resource::gpus)
+    out += "no GPU is free";
+  else
+    out += "the most that is free is " + describe_amount(*x.lacking, x.most)
+           + ", on " + x.most_on;
+  return x.saved_on.empty() ? out
+                            : out + "; " + x.saved_on + " keeps room for it";
+}
+
+/// What some workers have, by the names of their nodes.
+using node_amounts = std::vector<std::pair<const std::string*, resources>>;
+
+/// Sets the scarcest resource of which none of *xs* has enough, if there is
+/// one.
+void find_lack(const node_amounts& xs, why_waiting& out) {
+  for (auto what : all_resources) {
+    auto most
+      = std::ranges::max(xs, {}, [&](auto& x) { return x.second[what]; });
+    if (most.second[what] >= out.size[what])
+      continue;
+    out.lacking = what;
+    out.most = most.second[what];
+    out.most_on = *most.first;
+  }
+}
+
 } // namespace
 
 std::string to_string(const why_waiting& x) {
@@ -47,6 +100,9 @@ std::string to_string(const why_waiting& x) {
     case why_waiting::cause::no_such_labels:
       if (x.rule == runs_scripts_label)
         return "no connected worker runs scripts; upgrade the workers";
+      if (x.rule == books_resources_label)
+        return "no connected worker knows cpus, ram and gpus; upgrade the "
+               "workers";
       if (x.rule.starts_with(node_label_prefix)
           && x.rule.find(',') == std::string::npos)
         return "it is for the node " + x.rule.substr(node_label_prefix.size())
@@ -60,15 +116,9 @@ std::string to_string(const why_waiting& x) {
       return "no connected worker that runs " + kind
              + " has the labels it asks for: " + x.rule;
     case why_waiting::cause::too_heavy:
-      return "it takes " + std::to_string(x.weight)
-             + " slots, and no connected worker that could run it has more "
-               "than "
-             + std::to_string(x.most_slots);
+      return describe_too_large(x);
     case why_waiting::cause::not_together:
-      return "it takes " + std::to_string(x.weight)
-             + " slots, and no worker that can run it has that many free at "
-               "once; they are being kept free for such tasks, one worker at a "
-               "time";
+      return describe_no_room(x);
     case why_waiting::cause::all_busy:
       return x.matching_workers == 1
                ? "the only worker that can run it is busy"
@@ -90,24 +140,15 @@ why_waiting dispatcher::explain(uint32_t task_class) const {
     return result;
   auto& x = i->second;
   result.kind = x.kind;
-  result.weight = x.weight;
-  auto fits = false;
+  result.size = x.size;
   std::vector<const std::vector<std::string>*> labels;
   for (auto& [key, what] : profiles_) {
     result.workers += what.workers;
     if (std::binary_search(what.kinds.begin(), what.kinds.end(), x.kind))
       labels.push_back(&what.labels);
   }
-  for (auto* what : x.matching) {
+  for (auto* what : x.matching)
     result.matching_workers += what->workers;
-    for (auto* worker : what->free) {
-      result.free_slots += worker->left().free;
-      fits |= worker->left().fits(x.weight);
-    }
-  }
-  for (auto& [key, worker] : workers_)
-    if (worker.what && x.matching.count(worker.what) > 0)
-      result.most_slots = std::max(result.most_slots, worker.offered.total);
   using cause = why_waiting::cause;
   if (result.workers == 0) {
     result.why = cause::no_worker;
@@ -117,14 +158,40 @@ why_waiting dispatcher::explain(uint32_t task_class) const {
     result.why = cause::no_such_labels;
     result.rule
       = x.bad_rule.empty() ? failing_rule(x.rules, labels) : x.bad_rule;
-  } else if (x.weight > std::max(result.most_slots, 1u)) {
-    result.why = cause::too_heavy;
-  } else if (result.free_slots == 0) {
-    result.why = cause::all_busy;
   } else {
-    result.why = fits ? cause::free_slots : cause::not_together;
+    explain_room(x, result);
   }
   return result;
+}
+
+void dispatcher::explain_room(const class_state& x, why_waiting& out) const {
+  node_amounts totals;
+  node_amounts idle;
+  for (auto& [key, w] : workers_) {
+    if (!x.matching.contains(w.what))
+      continue;
+    totals.emplace_back(&key.node, w.offered.total);
+    if (!x.size.is_plain() && !w.offered.total.covers(x.size))
+      continue;
+    auto left = w.offered.less(w.reserved);
+    idle.emplace_back(&key.node, left.idle);
+    out.free_slots += left.free;
+    out.is_behind |= left.fits(x.size);
+  }
+  using cause = why_waiting::cause;
+  if (x.saved.on)
+    out.saved_on = x.saved.on->key.node;
+  if (idle.empty()) {
+    out.why = cause::too_heavy;
+    find_lack(totals, out);
+  } else if (best_worker(x, false)) {
+    out.why = cause::free_slots;
+  } else {
+    find_lack(idle, out);
+    auto lacks_slots = out.lacking.value_or(resource::slots) == resource::slots;
+    out.why = out.free_slots == 0 && lacks_slots ? cause::all_busy
+                                                 : cause::not_together;
+  }
 }
 
 } // namespace coppice

@@ -11,14 +11,14 @@ void worker_credit::pulled(const slot_offer& slots, uint64_t seen) {
   pulled_ = slots;
   last_number_ = std::max(last_number_, seen); // The leader may have changed.
   while (!sent_.empty() && sent_.front().first <= seen) {
-    unseen_ -= sent_.front().second;
+    unseen_ = unseen_.less(sent_.front().second);
     sent_.pop_front();
   }
 }
 
-uint64_t worker_credit::send(uint32_t n) {
-  unseen_ += n;
-  sent_.emplace_back(++last_number_, n);
+uint64_t worker_credit::send(const resources& size) {
+  unseen_ += size;
+  sent_.emplace_back(++last_number_, size);
   return last_number_;
 }
 

@@ -23,9 +23,9 @@ public:
   /// Records a pull: *slots* are left after the assignments up to *seen*.
   void pulled(const slot_offer& slots, uint64_t seen);
 
-  /// Records that tasks which take *n* slots are sent to the worker.
+  /// Records that tasks which take *size* together are sent to the worker.
   /// @returns The number of the assignment, from 1.
-  uint64_t send(uint32_t n);
+  uint64_t send(const resources& size);
 
   // -- properties -------------------------------------------------------------
 
@@ -34,11 +34,11 @@ public:
 
 private:
   slot_offer pulled_;
-  uint32_t unseen_ = 0;
+  resources unseen_;
   uint64_t last_number_ = 0;
 
   /// Number and size of each assignment that no pull has seen yet.
-  std::deque<std::pair<uint64_t, uint32_t>> sent_;
+  std::deque<std::pair<uint64_t, resources>> sent_;
 };
 
 } // namespace coppice

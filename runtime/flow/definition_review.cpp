@@ -35,7 +35,7 @@ error mistake(const std::string& key, const std::string& what) {
 /// Says with the keys of a file what `check_spec` says with the fields of a
 /// spec.
 error in_words_of_file(const error& x) {
-  constexpr std::array<std::pair<std::string_view, const char*>, 13> keys{{
+  constexpr std::array<std::pair<std::string_view, const char*>, 16> keys{{
     {"labels", "label"},
     {"pools", "pool"},
     {"node", "node"},
@@ -47,6 +47,9 @@ error in_words_of_file(const error& x) {
     {"exec.folder", "folder"},
     {"exec.limits.memory_bytes", "memory"},
     {"exec.limits.memory_max_bytes", "memory_max"},
+    {"exec.resources.ram_bytes", "ram"},
+    {"exec.resources.ram_max_bytes", "ram_max"},
+    {"exec.resources.gpus", "gpus"},
     {"request.", "request"},
     {"split.max_failed", "max_failed"},
   }};

@@ -202,8 +202,10 @@ void keep_only_work(proto::TaskSpec& x) {
   x.clear_retry();
   x.clear_not_before();
   x.clear_delay();
-  if (x.has_exec())
+  if (x.has_exec()) {
     x.mutable_exec()->clear_limits();
+    x.mutable_exec()->clear_resources();
+  }
   // The jobs of a nested run are compared when they have their turns.
   if (x.has_flow()) {
     x.mutable_flow()->clear_flow();

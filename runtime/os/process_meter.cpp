@@ -6,6 +6,8 @@
 #include "runtime/os/launch_id.hpp"
 
 #include <dirent.h>
+#include <linux/kcmp.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -37,6 +39,8 @@ struct process_stat {
   pid_t parent = 0;
   pid_t group = 0;
   pid_t session = 0;
+  uint64_t flags = 0;
+  uint64_t faults = 0;
   uint64_t threads = 0;
   uint64_t start = 0;
 };
@@ -53,11 +57,24 @@ std::optional<process_stat> read_stat(pid_t pid) {
   process_stat x;
   std::string skipped;
   // Fields 3 to 22 of proc(5).
-  rest >> skipped >> x.parent >> x.group >> x.session;
-  for (auto field = 7; field < 20; ++field)
+  rest >> skipped >> x.parent >> x.group >> x.session >> skipped >> skipped
+    >> x.flags >> x.faults;
+  for (auto field = 11; field < 20; ++field)
     rest >> skipped;
   rest >> x.threads >> skipped >> x.start;
   return rest ? std::optional{x} : std::nullopt;
+}
+
+/// Returns whether a process is between vfork and exec: it then seems to have
+/// all of its parent's memory.
+bool borrows_memory(pid_t pid, const process_stat& x) {
+  constexpr uint64_t before_exec = 0x40; // PF_FORKNOEXEC
+  constexpr uint64_t few_faults = 64;
+  if ((x.flags & before_exec) == 0)
+    return false;
+  auto order = syscall(SYS_kcmp, pid, x.parent, KCMP_VM, 0, 0);
+  // Containers may forbid that call. A forked child soon copies pages.
+  return order < 0 ? x.faults < few_faults : order == 0;
 }
 
 /// Returns the sum of the lines with one of *labels* in a file of proc(5), in
@@ -76,12 +93,6 @@ std::optional<uint64_t> sum_of(pid_t pid, const char* file,
       out = out.value_or(0) + kib * 1'024;
   }
   return out;
-}
-
-/// Returns the memory of a process, counting only its part of what it shares;
-/// `nullopt` if this process may not know.
-std::optional<uint64_t> own_part_of_memory(pid_t pid) {
-  return sum_of(pid, "smaps_rollup", {"Pss_Anon:", "Pss_Shmem:", "SwapPss:"});
 }
 
 /// Calls *fun* for the names in a folder that are numbers.
@@ -114,9 +125,7 @@ uint64_t open_files_limit(pid_t pid) {
 
 process_sizes sizes_of(pid_t pid, const process_stat& x) {
   process_sizes out;
-  // Zombies have no such lines.
-  out.memory_bytes
-    = sum_of(pid, "status", {"RssAnon:", "RssShmem:", "VmSwap:"}).value_or(0);
+  out.memory_bytes = memory_of(pid);
   out.threads = x.threads;
   for_each_number(proc(pid, "fd"), [&](pid_t) { ++out.open_files; });
   out.files_limit = open_files_limit(pid);
@@ -131,6 +140,19 @@ double part_of_files(const process_sizes& x) {
 }
 
 } // namespace
+
+uint64_t memory_of(pid_t pid) {
+  // Zombies have no such lines.
+  return sum_of(pid, "status", {"RssAnon:", "RssShmem:", "VmSwap:"})
+    .value_or(0);
+}
+
+uint64_t own_part_of_memory(pid_t pid) {
+  auto part
+    = sum_of(pid, "smaps_rollup", {"Pss_Anon:", "Pss_Shmem:", "SwapPss:"});
+  // This process may not know it of another user's.
+  return part ? *part : memory_of(pid);
+}
 
 /// Finds the commands of the processes that exist at one moment.
 class group_meter::owner_search {
@@ -224,6 +246,17 @@ std::map<pid_t, process_sizes> group_meter::measure(const commands& groups) {
   return out;
 }
 
+std::map<pid_t, std::vector<pid_t>>
+group_meter::processes(const commands& groups) {
+  std::map<pid_t, std::vector<pid_t>> out;
+  owner_search found{groups, strays_};
+  for (auto& [pid, x] : found.all)
+    if (auto group = found.owner_of(pid); group != 0 && !borrows_memory(pid, x))
+      out[group].push_back(pid);
+  strays_ = std::move(found.strays);
+  return out;
+}
+
 void group_meter::count_shared_once(
   std::map<pid_t, process_sizes>& groups,
   const std::map<pid_t, std::map<pid_t, uint64_t>>& memory) {
@@ -239,7 +272,7 @@ void group_meter::count_shared_once(
     } else if (several) {
       double once = 0;
       for (auto& [pid, plain] : processes)
-        once += static_cast<double>(own_part_of_memory(pid).value_or(plain));
+        once += static_cast<double>(own_part_of_memory(pid));
       parts.emplace(group, once / static_cast<double>(all));
     }
     if (several)

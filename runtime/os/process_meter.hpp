@@ -10,6 +10,7 @@
 #include <map>
 #include <optional>
 #include <utility>
+#include <vector>
 
 // Resources that processes of this machine use, according to proc(5).
 
@@ -30,6 +31,13 @@ struct process_sizes {
 /// Returns the resources of a process, or `nullopt` if it is gone.
 std::optional<process_sizes> measure_process(pid_t pid);
 
+/// Returns `memory_bytes` of a process, which is cheap; 0 if it is gone.
+uint64_t memory_of(pid_t pid);
+
+/// Does the same, but counts only its part of what it shares. Takes the system
+/// 10 ms per GiB.
+uint64_t own_part_of_memory(pid_t pid);
+
 /// Measures commands with all their processes: those in their process group or
 /// session, their descendants, and orphans that still have their launch id. Not
 /// thread-safe.
@@ -41,6 +49,9 @@ public:
   /// Returns the total resources of each command, with shared memory counted
   /// once. Reads /proc once, however many commands there are.
   std::map<pid_t, process_sizes> measure(const commands& groups);
+
+  /// Returns the processes of each command that have memory of their own.
+  std::map<pid_t, std::vector<pid_t>> processes(const commands& groups);
 
 private:
   using clock = std::chrono::steady_clock;

@@ -40,6 +40,9 @@ result<label_rule> parse_class_rule(std::string_view text);
 /// Label of the workers that can run scripts.
 inline constexpr std::string_view runs_scripts_label = "@runs=scripts";
 
+/// Label of the workers that know `TaskResources`. They run scripts, too.
+inline constexpr std::string_view books_resources_label = "@books=resources";
+
 /// Begins the label by which the dispatcher finds a node; its name follows.
 inline constexpr std::string_view node_label_prefix = "@node=";
 

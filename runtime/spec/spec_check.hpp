@@ -21,9 +21,6 @@ inline constexpr std::string_view default_product = "default";
 /// Returns the product of *spec*.
 std::string_view effective_product(const proto::TaskSpec& spec);
 
-/// Returns the number of slots that *spec* takes.
-uint32_t weight_of(const proto::TaskSpec& spec);
-
 /// Returns the product of an encoded spec, without parsing anything else.
 /// @returns `ec::invalid_argument` if it is visibly not a spec, or the name of
 ///          the product is invalid.
@@ -45,7 +42,7 @@ std::optional<proto::TaskSpec> peek_rules(std::string_view encoded);
 bool starts_later(const proto::TaskSpec& spec);
 
 /// Returns the rules for the labels of its node: its own, and those that stand
-/// for `node` and a script.
+/// for `node`, a script, resources and secrets.
 std::vector<std::string> label_rules_of(const proto::TaskSpec& spec);
 
 /// Returns whether it, or any job in it, has a script, a node, or options for a

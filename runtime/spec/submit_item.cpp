@@ -7,6 +7,7 @@
 #include "runtime/spec/pool_rule.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/split_spec.hpp"
+#include "runtime/spec/task_resources.hpp"
 
 #include <google/protobuf/util/time_util.h>
 
@@ -19,8 +20,11 @@ void describe_spec(const proto::TaskSpec& x, proto::SubmitCommand::Item& out) {
   out.set_priority(x.priority());
   for (auto& rule : label_rules_of(x))
     out.add_labels(std::move(rule));
-  if (auto weight = weight_of(x); weight > 1)
-    out.set_weight(weight);
+  auto size = size_of(x);
+  if (size.slots > 1)
+    out.set_weight(size.slots);
+  out.set_ram_mib(size.ram_mib);
+  out.set_gpus(size.gpus);
   out.set_idempotency_key(x.idempotency_key());
   if (starts_later(x)) {
     using google::protobuf::util::TimeUtil;

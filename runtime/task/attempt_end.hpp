@@ -13,6 +13,10 @@
 
 namespace coppice {
 
+/// Ends the error message of a command that had an address space limit.
+inline constexpr std::string_view address_space_hint
+  = "; --memory limits address space, and --ram what is really used";
+
 /// Returns the end of an attempt that succeeded. A result that cannot be kept
 /// as it is gets lost, never changed.
 proto::FinishCommand::Item succeeded(std::string_view text);

@@ -55,6 +55,14 @@ void attempt_table::wrote(const attempt_key& key, proto::OutputEnd x) {
   mark_changed(key, i->second);
 }
 
+void attempt_table::used(const attempt_key& key, uint64_t peak_bytes) {
+  auto i = running_.find(key);
+  if (i == running_.end())
+    return;
+  i->second.peak_bytes = peak_bytes;
+  mark_changed(key, i->second);
+}
+
 void attempt_table::checkpoint_refused(const attempt_key& key,
                                        const std::string& why) {
   constexpr size_t max_why = 1'000;
@@ -232,6 +240,7 @@ void attempt_table::fill_attempts(proto::Report& x) {
       *out.mutable_output() = *i->second.output;
     if (!i->second.checkpoint_refused.empty())
       out.set_checkpoint_refused(i->second.checkpoint_refused);
+    out.set_peak_memory_bytes(i->second.peak_bytes);
     bytes += out.ByteSizeLong();
   }
   changed_.erase(changed_.begin(),

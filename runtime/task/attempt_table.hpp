@@ -67,6 +67,9 @@ public:
   /// Records why the last checkpoint was not saved; empty if it was.
   void checkpoint_refused(const attempt_key& key, const std::string& why);
 
+  /// Records the most memory that an attempt has used so far.
+  void used(const attempt_key& key, uint64_t peak_bytes);
+
   /// Records progress of a running attempt.
   void progress(const attempt_key& key, proto::Progress x);
 
@@ -152,6 +155,7 @@ private:
     proto::Progress progress;
     std::optional<proto::OutputEnd> output;
     std::string checkpoint_refused;
+    uint64_t peak_bytes = 0;
     /// Whether *output* must still be reported.
     bool has_written = false;
     /// Whether it is in `changed_`.

@@ -3,6 +3,8 @@
 
 #include "runtime/task/cause.hpp"
 
+#include "runtime/spec/task_resources.hpp"
+#include "runtime/task/attempt_end.hpp"
 #include "runtime/utf8.hpp"
 
 #include <algorithm>
@@ -33,6 +35,8 @@ std::string describe_failure(const proto::Attempt& x) {
                             : "it did not say why";
   auto out = code;
   std::ranges::replace(out, '_', ' ');
+  if (message.ends_with(address_space_hint))
+    out += " under --memory (try --ram)";
   return out + (x.out_of_memory() ? ", out of memory" : "");
 }
 
@@ -43,6 +47,7 @@ proto::Cause cause_in_attempt(const std::string& id, const proto::Attempt& x,
   // Only a command that ended by itself has said why.
   if (auto& line = x.output().line(); !line.empty())
     text += (x.exit_status() != 0 && x.reason() == proto::ATTEMPT_FAILED
+                 && x.error().code() != out_of_memory_code
                ? ": "
                : "; last output: ")
             + line;

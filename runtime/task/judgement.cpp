@@ -66,6 +66,7 @@ item_type judgement(const attempt_key& key, const lease_book::held& x,
   if (x.resumed_bytes >= 0)
     item.set_resumed_bytes(x.resumed_bytes);
   item.set_checkpoint_refused(x.checkpoint_refused);
+  item.set_peak_memory_bytes(x.peak_bytes);
   switch (why) {
     case proto::TOTAL_TIMEOUT:
     case proto::CANCEL_REQUESTED:

@@ -150,6 +150,7 @@ void lease_book::details(const attempt_key& key,
   if (x.has_resumed_bytes())
     facts.resumed_bytes = x.resumed_bytes();
   facts.checkpoint_refused = x.checkpoint_refused();
+  facts.peak_bytes = x.peak_memory_bytes();
 }
 
 bool lease_book::stopping(const attempt_key& key, proto::Reason reason,

@@ -82,6 +82,7 @@ public:
     std::optional<proto::OutputEnd> output;
     int64_t resumed_bytes = -1;
     std::string checkpoint_refused;
+    uint64_t peak_bytes = 0;
     /// Why its worker was, or must be, asked to stop it.
     std::optional<proto::Reason> stopping;
     /// Whether a final expiry was reported, or it ended for another reason.

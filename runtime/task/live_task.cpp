@@ -20,6 +20,7 @@ void merge_live(const lease_book::held* held, proto::Task& x) {
     return;
   last.set_started_ms(held->started_ms);
   last.set_outcome(x.state());
+  last.set_peak_memory_bytes(held->peak_bytes);
   if (held->resumed_bytes >= 0)
     last.set_resumed_bytes(held->resumed_bytes);
   *last.mutable_progress() = held->progress;

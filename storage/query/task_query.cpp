@@ -12,6 +12,7 @@
 
 #include <algorithm>
 #include <utility>
+#include <vector>
 
 namespace coppice {
 
@@ -32,6 +33,7 @@ proto::Attempt open_attempt(const table_view& view, const proto::TaskRow& row) {
   x.set_incarnation(row.incarnation());
   x.set_leased_ms(to_date(view, row.leased_ms()));
   x.set_outcome(proto::LEASED);
+  x.set_ram_bytes(row.ram_bytes());
   return x;
 }
 
@@ -120,6 +122,38 @@ void add_latest(const table_view& view, const task_id& id,
   out.set_checkpoint_refused(last->checkpoint_refused());
 }
 
+/// Adds what the pieces of a distributed job have used.
+void add_usage(const table_view& view, const task_id& id,
+               const proto::TaskRow& row, proto::Pieces& out) {
+  constexpr uint64_t most_samples = 500;
+  if (!row.job().has_largest())
+    return;
+  *out.mutable_largest() = row.job().largest();
+  uint64_t begun = row.job().begun();
+  // Those that wait come last, and may be most of them.
+  auto reached = std::max<uint64_t>(
+    begun - std::min<uint64_t>(begun, row.job().waiting()), 1);
+  auto samples = std::min(reached, most_samples);
+  std::vector<uint64_t> peaks;
+  std::vector<uint64_t> times;
+  for (uint64_t i = 0; i < samples; ++i) {
+    auto piece
+      = parts_of(id, row).at(static_cast<uint32_t>(i * reached / samples));
+    auto part = get_task(view, piece);
+    auto last = part ? get_attempt(view, piece, part->attempt()) : std::nullopt;
+    if (last && last->peak_memory_bytes() > 0) {
+      peaks.push_back(last->peak_memory_bytes());
+      times.push_back(last->cpu_ms());
+    }
+  }
+  if (peaks.empty())
+    return;
+  std::ranges::sort(peaks);
+  std::ranges::sort(times);
+  out.mutable_median()->set_peak_memory_bytes(peaks[peaks.size() / 2]);
+  out.mutable_median()->set_cpu_ms(times[times.size() / 2]);
+}
+
 void add_cause(proto::Cause x, proto::Task& out) {
   out.set_cause(std::move(*x.mutable_text()));
   out.set_cause_id(std::move(*x.mutable_id()));
@@ -190,6 +224,8 @@ result<proto::Task> read_task(const table_view& view, const task_id& id,
     out.set_name(spec->name());
     *out.mutable_spec() = std::move(*spec);
   }
+  if (out.has_pieces())
+    add_usage(view, id, *row, *out.mutable_pieces());
   for (auto& attempt : get_attempts(view, id))
     *out.add_attempts() = std::move(attempt);
   if (row->state() == proto::LEASED)

@@ -46,6 +46,12 @@ std::string canonical(const proto::ClassRow& x) {
     append_text(out, pool.name());
     append_big_endian(out, pool.places());
   }
+  // No text is this long.
+  if (x.ram_mib() > 0 || x.gpus() > 0) {
+    append_big_endian(out, ~uint32_t{0});
+    append_big_endian(out, x.ram_mib());
+    append_big_endian(out, x.gpus());
+  }
   return out;
 }
 

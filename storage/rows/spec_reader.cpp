@@ -83,9 +83,11 @@ proto::TaskSpec read_rules(const table_view& view, const task_id& id,
   return rules.value_or(proto::TaskSpec{});
 }
 
-void limit_memory(proto::TaskSpec& spec, uint64_t bytes) {
-  if (bytes > 0 && spec.has_exec())
-    spec.mutable_exec()->mutable_limits()->set_memory_bytes(bytes);
+void limit_memory(proto::TaskSpec& spec, const proto::LeaseOutcome::Item& x) {
+  if (x.memory_bytes() > 0 && spec.has_exec())
+    spec.mutable_exec()->mutable_limits()->set_memory_bytes(x.memory_bytes());
+  if (x.ram_bytes() > 0 && spec.has_exec())
+    spec.mutable_exec()->mutable_resources()->set_ram_bytes(x.ram_bytes());
 }
 
 } // namespace coppice

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "proto/api.pb.h"
+#include "proto/command.pb.h"
 #include "runtime/spec/split_spec.hpp"
 #include "runtime/task/task_id.hpp"
 #include "storage/tables/table_view.hpp"
@@ -50,6 +51,6 @@ proto::TaskSpec read_rules(const table_view& view, const task_id& id,
 
 /// Overrides the memory limit of a spec for one attempt.
 /// @param bytes 0 keeps the limit of the spec.
-void limit_memory(proto::TaskSpec& spec, uint64_t bytes);
+void limit_memory(proto::TaskSpec& spec, const proto::LeaseOutcome::Item& x);
 
 } // namespace coppice

@@ -357,4 +357,17 @@ proto::Progress bounded(const proto::Progress& x);
 /// @pre Its definitions have been changed.
 void change_last_runs(context ctx, const proto::DefinitionCommand& command);
 
+// -- memory (memory.cpp) ------------------------------------------------------
+
+/// Raises the address space limit of the next attempt.
+void grow_memory(context ctx, const task_id& id, proto::TaskRow& row);
+
+/// Gives the next attempt more RAM, if its spec allows. That changes its class.
+/// @pre The task is in no queue.
+void grow_ram(context ctx, const task_id& id, proto::TaskRow& row);
+
+/// Records in its distributed job what an attempt of a piece has used.
+void count_usage(context ctx, const task_id& id, const proto::TaskRow& row,
+                 const proto::Attempt& x);
+
 } // namespace coppice::state_machine

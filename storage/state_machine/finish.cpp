@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "runtime/spec/kind_table.hpp"
+#include "runtime/spec/task_resources.hpp"
 #include "runtime/task/retry_policy.hpp"
 #include "runtime/utf8.hpp"
 #include "storage/rows/spec_reader.hpp"
@@ -15,9 +16,6 @@ namespace coppice::state_machine {
 namespace {
 
 using item_type = proto::FinishCommand::Item;
-
-/// More than any machine has.
-constexpr uint64_t max_memory_bytes = uint64_t{1} << 50;
 
 /// Output is kept of this many of a task's latest attempts, ...
 constexpr uint32_t outputs_of_task = 10;
@@ -63,21 +61,6 @@ bool ran_out_of_memory(const proto::TaskRow& row, const item_type& x) {
   return x.out_of_memory()
          || (row.memory_bytes() > 0 && reason_of(x) == proto::ATTEMPT_FAILED
              && x.peak_memory_bytes() > row.memory_bytes() / 2);
-}
-
-/// Raises the memory limit of the next attempt.
-void grow_memory(context ctx, const task_id& id, proto::TaskRow& row) {
-  auto spec = spec_reader{}.read(ctx.view, id);
-  if (!spec)
-    return;
-  auto& limits = spec->exec().limits();
-  auto most = limits.memory_max_bytes() > 0 ? limits.memory_max_bytes()
-                                            : max_memory_bytes;
-  auto next = static_cast<double>(row.memory_bytes()) * limits.memory_growth();
-  row.set_memory_bytes(
-    next < static_cast<double>(most)
-      ? std::max(static_cast<uint64_t>(next), row.memory_bytes())
-      : std::max(most, row.memory_bytes()));
 }
 
 proto::Attempt to_attempt(context ctx, const proto::TaskRow& row,
@@ -187,6 +170,9 @@ void follow_failure(context ctx, const task_id& id, proto::TaskRow& row,
   row.set_reason(reason_of(item));
   if (row.memory_bytes() > 0 && ran_out_of_memory(row, item))
     grow_memory(ctx, id, row);
+  if (item.error().code() == out_of_memory_code
+      && get_format(ctx.view) >= resources_format)
+    grow_ram(ctx, id, row);
   if (!counts(item))
     return wait_again(ctx, id, row, uncounted_pause(row));
   row.set_tries(row.tries() + 1);
@@ -267,6 +253,12 @@ void end_attempt(context ctx, const task_id& id, proto::TaskRow& row,
                  const proto::FinishCommand::Item& item,
                  std::string_view node_name, proto::FinishOutcome::Item& out) {
   auto attempt = to_attempt(ctx, row, item, node_name);
+  if (item.peak_memory_bytes() > 0
+      && get_format(ctx.view) >= resources_format) {
+    attempt.set_cpu_ms(item.cpu_ms());
+    attempt.set_ram_bytes(row.ram_bytes());
+    count_usage(ctx, id, row, attempt);
+  }
   erase_live(ctx.view, {row.node(), id, row.attempt()});
   count_in_pools(ctx, id, row, false);
   touch(ctx, row);

@@ -9,6 +9,7 @@
 #include "storage/tables/formats.hpp"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -72,7 +73,7 @@ private:
     if (!row || row->round() == row_.attempt())
       return; // A user has queued it in this round.
     queue_again(ctx_, piece, *row);
-    tell(piece);
+    tell(piece, row->task_class());
   }
 
   /// Queues the next piece that has never been queued.
@@ -89,15 +90,15 @@ private:
     touch(ctx_, row);
     enter_waiting(ctx_, piece, row);
     put_task(ctx_.view, piece, row);
-    tell(piece);
+    tell(piece, row.task_class());
   }
 
-  void tell(const task_id& piece) {
-    if (std::exchange(told_, true))
+  void tell(const task_id& piece, uint32_t task_class) {
+    if (!told_.insert(task_class).second)
       return; // The others follow it.
     auto& x = *ctx_.effects.ready.Add();
     x.set_product(id_.product);
-    x.set_task_class(row_.task_class());
+    x.set_task_class(task_class);
     x.set_priority(row_.priority());
     set_id(*x.mutable_first(), piece);
   }
@@ -112,7 +113,7 @@ private:
 
   proto::JobRow& job_;
 
-  bool told_ = false;
+  std::set<uint32_t> told_;
 };
 
 /// Sets the results of all pieces as a list, unless it is too long, or no piece
@@ -175,13 +176,19 @@ std::vector<task_id> waiting_pieces(context ctx, const task_id& id,
   auto limit = size_t{row.job().waiting()};
   auto out = get_listed(ctx.view, task_list::sleeping_pieces, pieces.before(),
                         pieces.last(), limit);
-  // They are adjacent in the queue, since all have the priority of the job.
-  for (auto& x :
-       get_queued(ctx.view, {id.product, row.task_class()}, limit - out.size(),
-                  to_queued(pieces.before(), row))) {
-    if (x.id > pieces.last() || x.priority != row.priority())
-      break;
-    out.push_back(x.id);
+  auto& grown = row.job().grown_classes();
+  std::set<uint32_t> classes{grown.begin(), grown.end()};
+  classes.insert(row.task_class());
+  // They are adjacent in each queue, since all have the priority of the job.
+  for (auto task_class : classes) {
+    auto before = to_queued(pieces.before(), row);
+    before.task_class = task_class;
+    for (auto& x : get_queued(ctx.view, {id.product, task_class},
+                              limit - out.size(), before)) {
+      if (x.id > pieces.last() || x.priority != row.priority())
+        break;
+      out.push_back(x.id);
+    }
   }
   return out;
 }

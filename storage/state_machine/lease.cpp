@@ -20,6 +20,7 @@ void lease(context ctx, const proto::LeaseCommand::Item& item, uint32_t node,
   out.set_granted(true);
   out.set_first_leased_ms(row->first_leased_ms());
   out.set_memory_bytes(row->memory_bytes());
+  out.set_ram_bytes(row->ram_bytes());
   // The first attempt of a task has no checkpoint to resume from.
   if (row->attempt() > 1)
     if (auto head = get_checkpoint(ctx.view, id))

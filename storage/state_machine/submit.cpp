@@ -111,7 +111,9 @@ private:
     return class_ != 0 && class_row_.kind() == item.kind()
            && std::equal(labels.begin(), labels.end(),
                          class_row_.labels().begin(), class_row_.labels().end())
-           && class_row_.weight() == item.weight() && item.pools().empty()
+           && class_row_.weight() == item.weight()
+           && class_row_.ram_mib() == item.ram_mib()
+           && class_row_.gpus() == item.gpus() && item.pools().empty()
            && class_row_.pools().empty();
   }
 
@@ -119,6 +121,8 @@ private:
     if (!has_same_class(item)) {
       class_row_.set_kind(item.kind());
       class_row_.set_weight(item.weight());
+      class_row_.set_ram_mib(item.ram_mib());
+      class_row_.set_gpus(item.gpus());
       *class_row_.mutable_labels() = item.labels();
       *class_row_.mutable_pools() = item.pools();
       class_ = intern_class(ctx_.view, class_row_);
@@ -186,6 +190,7 @@ private:
     row.set_task_class(class_number(item));
     row.set_pooled(item.pools_size() > 0);
     row.set_memory_bytes(item.memory_bytes());
+    row.clear_ram_bytes();
     if (!item.has_pieces() && !item.has_jobs())
       return;
     row.mutable_job()->set_pieces(item.pieces() + item.jobs());

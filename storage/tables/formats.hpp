@@ -52,8 +52,11 @@ inline constexpr uint32_t causes_format = 13;
 /// Adds credentials with their revocations and CA, and the names of secrets.
 inline constexpr uint32_t trust_format = 14;
 
+/// Adds memory and GPUs to classes, and processor time to attempts.
+inline constexpr uint32_t resources_format = 15;
+
 /// Newest format that this version knows. An entry of the log raises the tables
 /// of a group to it once all managers know it.
-inline constexpr uint32_t tables_format = trust_format;
+inline constexpr uint32_t tables_format = resources_format;
 
 } // namespace coppice

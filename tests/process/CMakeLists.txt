@@ -139,6 +139,10 @@ add_test(NAME process.secrets_trial COMMAND trials/secrets_trial.py
 set_tests_properties(process.secrets_trial PROPERTIES
   LABELS process TIMEOUT 300 SKIP_RETURN_CODE 77)
 
+add_test(NAME process.resources_trial COMMAND trials/resources_trial.py
+  $<TARGET_FILE:coppice> WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
+set_tests_properties(process.resources_trial PROPERTIES LABELS process TIMEOUT 300)
+
 # promtool is there if scripts/install-prometheus has run.
 add_test(NAME process.monitoring_trial COMMAND trials/monitoring_trial.py
   $<TARGET_FILE:coppice> "${PROJECT_SOURCE_DIR}/build/prometheus"

@@ -171,7 +171,21 @@ struct fixture : stored_data {
     CAF_CHECK(says({"service", "show", "daemon", "--json"}, "PASSWORD"));
     CAF_CHECK_EQUAL(node.stop(), 0);
   }
+
+  /// A piece has run out of memory, and waits for more than the node has.
+  void check_format_15() {
+    start();
+    check_tasks(formats / "15/tasks.json", 1);
+    CAF_CHECK(eventually([&] {
+      return says({"explain", "1.1.1/1"}, "it needs 64 MiB and 1 GPU");
+    }));
+    CAF_CHECK(says({"task", "1.1.1/1"}, "of 32.0 MiB, too little"));
+    CAF_CHECK(says({"task", "1.1.1", "--json"}, R"("largest":{"peakMemory)"));
+    CAF_CHECK_EQUAL(node.stop(), 0);
+  }
 };
+
+constexpr int64_t format_15_at = 1'798'305'800;
 
 constexpr int64_t format_14_at = 1'798'282'500;
 
@@ -273,6 +287,18 @@ CAF_TEST(a backup of format 14 opens whole) {
   set_date(format_14_at);
   restore(formats / "14/backup.coppice.zst");
   check_format_14();
+}
+
+CAF_TEST(a data folder of format 15 opens whole) {
+  set_date(format_15_at);
+  unpack(formats / "15/data.tar.zst");
+  check_format_15();
+}
+
+CAF_TEST(a backup of format 15 opens whole) {
+  set_date(format_15_at);
+  restore(formats / "15/backup.coppice.zst");
+  check_format_15();
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

@@ -6,13 +6,16 @@
 #include "actors/worker/kinds/small_file.hpp"
 #include "runtime/os/files.hpp"
 #include "runtime/spec/script.hpp"
+#include "runtime/spec/task_resources.hpp"
 #include "runtime/spelling.hpp"
 #include "runtime/task/attempt_end.hpp"
 
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
+#include <csignal>
 #include <cstring>
 #include <utility>
 
@@ -65,11 +68,57 @@ result<> give_folder(const std::filesystem::path& dir,
   return ok();
 }
 
+/// Tells a command its GPUs.
+void add_devices(const std::vector<std::string>& devices,
+                 proto::StartCommand& to) {
+  std::string names;
+  std::string places;
+  for (size_t i = 0; i < devices.size(); ++i) {
+    names += (i == 0 ? "" : ",") + devices[i];
+    places += (i == 0 ? "" : ",") + std::to_string(i);
+  }
+  for (auto* variable : device_variables)
+    add_variable(to, variable, names);
+  // Without it, HIP applies CUDA's list to what ROCR's has left, and finds
+  // none.
+  add_variable(to, "HIP_VISIBLE_DEVICES", places);
+}
+
+/// Returns the most memory that the processes of a command have used at once.
+uint64_t peak_of(const proto::CommandExited& x,
+                 const proto::ExecPayload& exec) {
+  auto largest = x.max_resident_bytes();
+  // Whether that limit grows depends on the largest process alone.
+  if (exec.limits().memory_bytes() > 0 && !x.exceeded_ram())
+    return largest;
+  // The kernel misses no moment, but also counts the pages of mapped files.
+  auto ram = exec.resources().ram_bytes();
+  auto is_plausible = ram == 0 || largest <= ram || x.peak_bytes() == 0;
+  return std::max(x.peak_bytes(), is_plausible ? largest : 0);
+}
+
+proto::FinishCommand::Item ran_out_of_ram(const proto::CommandExited& x,
+                                          uint64_t ram) {
+  auto text = [](uint64_t bytes) {
+    return std::to_string((bytes + (1u << 20) - 1) >> 20) + " MiB";
+  };
+  auto end
+    = failed(out_of_memory_code,
+             x.peak_bytes() > ram
+               ? "out of memory: it used " + text(x.peak_bytes())
+                   + ", and its ram is " + text(ram)
+               : "out of memory: it needs more than its ram of " + text(ram));
+  end.set_exit_status(128 + SIGKILL);
+  end.set_out_of_memory(true);
+  return end;
+}
+
 proto::StartCommand command_for(const run_start& start,
                                 const command_settings& settings) {
   auto& exec = start.spec->exec();
   proto::StartCommand x;
   x.set_steps_back(true);
+  x.set_wants_group(true);
   if (!exec.script().empty()) {
     for (auto& word : interpreter_of(exec.script()))
       x.add_argv(word);
@@ -77,6 +126,9 @@ proto::StartCommand command_for(const run_start& start,
   }
   for (auto& argument : exec.argv())
     x.add_argv(argument);
+  auto& asked = exec.resources();
+  if (asked.cpus() > 0)
+    add_variable(x, "OMP_NUM_THREADS", std::to_string(asked.cpus()));
   for (auto& [key, value] : exec.env())
     add_variable(x, key, value);
   // After those of the spec: a later entry wins.
@@ -86,11 +138,16 @@ proto::StartCommand command_for(const run_start& start,
                start.checkpoint ? (start.folder / "checkpoint").string() : "");
   add_variable(x, "COPPICE_ATTEMPT_FOLDER", start.folder.string());
   add_variable(x, "COPPICE_ADDRESS", settings.client_address);
+  if (asked.ram_bytes() > 0)
+    add_variable(x, "COPPICE_RAM_MIB", std::to_string(asked.ram_bytes() >> 20));
+  if (start.devices)
+    add_devices(*start.devices, x);
   x.set_working_folder(working_folder_of(start).string());
   x.set_standard_input(exec.stdin());
   x.set_log_file(start.log_file.string());
   auto& limits = *x.mutable_limits();
   limits.set_address_space_bytes(exec.limits().memory_bytes());
+  limits.set_ram_bytes(asked.ram_bytes());
   limits.set_open_files(exec.limits().open_files());
   limits.set_cpu_seconds(exec.limits().cpu_seconds());
   x.mutable_leftovers()->set_linger_ms(linger_ms);
@@ -127,24 +184,31 @@ result<proto::StartCommand> prepare_command(const run_start& x,
   return out;
 }
 
-proto::FinishCommand::Item end_of_command(const proto::CommandExited& x) {
+proto::FinishCommand::Item end_of_command(const proto::CommandExited& x,
+                                          const proto::ExecPayload& exec) {
   proto::FinishCommand::Item end;
-  if (x.stopped()) {
+  std::string hint{exec.limits().memory_bytes() > 0 ? address_space_hint : ""};
+  if (x.exceeded_ram()) {
+    end = ran_out_of_ram(x, exec.resources().ram_bytes());
+  } else if (x.stopped()) {
     end = failed("node_stopping", "the node was stopped");
     end.set_reason(proto::NODE_STOPPED);
   } else if (x.how_case() == proto::CommandExited::kSignal) {
     auto number = std::to_string(x.signal());
-    end = failed("signal_" + number, "signal " + number + " ended the command");
+    end = failed("signal_" + number,
+                 "signal " + number + " ended the command" + hint);
     end.set_exit_status(128 + x.signal());
   } else if (x.code() == 0) {
     end = succeeded("");
   } else {
     auto number = std::to_string(x.code());
     end = failed("exit_" + number,
-                 "the command ended with exit status " + number);
+                 "the command ended with exit status " + number + hint);
     end.set_exit_status(x.code());
   }
-  end.set_peak_memory_bytes(x.max_resident_bytes());
+  end.set_peak_memory_bytes(peak_of(x, exec));
+  end.set_cpu_ms(
+    std::max(x.user_time_us() + x.system_time_us(), x.group_time_us()) / 1'000);
   end.set_result(x.result());
   end.set_result_lost(x.result_lost());
   return end;

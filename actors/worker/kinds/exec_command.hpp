@@ -33,7 +33,8 @@ std::filesystem::path working_folder_of(const run_start& x);
 result<proto::StartCommand> prepare_command(const run_start& x,
                                             const command_settings& settings);
 
-proto::FinishCommand::Item end_of_command(const proto::CommandExited& x);
+proto::FinishCommand::Item end_of_command(const proto::CommandExited& x,
+                                          const proto::ExecPayload& exec);
 
 proto::FinishCommand::Item end_of_command(const proto::CommandNotStarted& x);
 

@@ -7,6 +7,7 @@
 #include "actors/worker/kinds/small_file.hpp"
 #include "runtime/os/own_thread.hpp"
 #include "runtime/progress/progress_digest.hpp"
+#include "runtime/spec/task_resources.hpp"
 #include "runtime/task/attempt_end.hpp"
 #include "runtime/utf8.hpp"
 
@@ -113,7 +114,7 @@ void exec_host_state::on_event(proto::LaunchEvent& event) {
   if (auto& secrets = options.commands.rights.secrets)
     keep_secret(*secrets, event);
   if (event.has_started())
-    say(*x, run_started{event.started().at_ms()});
+    started(*x, event.started());
   else if (event.has_not_started())
     x->end = end_of_command(event.not_started());
   else if (event.has_news())
@@ -161,6 +162,10 @@ void exec_host_state::on_tick() {
     }
     first = std::min(first, x.look_at);
   }
+  if (now >= measure_at)
+    measure();
+  if (!attempts.empty())
+    first = std::min(first, measure_at);
   look_by(std::max(first, now + look_interval));
 }
 
@@ -178,6 +183,11 @@ void exec_host_state::launch(exec_attempt& x) {
     x.end = failed("cannot_start", command.error().message);
     return go_on(x);
   }
+  for (std::string variable : device_variables)
+    if (x.start.devices && x.start.spec->exec().env().count(variable) > 0)
+      note_in_log(x, variable
+                       + " is ignored on a node that hands out its GPUs; "
+                         "ask for them with --gpus");
   x.oom_kills = count_oom_kills_within(1s);
   command.value().set_id(x.start.launch_id);
   if (auto note = std::exchange(x.start.note, std::nullopt)) {
@@ -187,6 +197,18 @@ void exec_host_state::launch(exec_attempt& x) {
   self->send(options.launcher,
              launch_command{std::move(command.value()),
                             caf::actor_cast<launch_observer>(self)});
+}
+
+void exec_host_state::started(exec_attempt& x,
+                              const proto::CommandStarted& how) {
+  x.process = how;
+  say(x, run_started{how.at_ms()});
+  if (how.peak_bytes() > 0)
+    say(x, run_used{how.peak_bytes()});
+  if (!is_policed(x))
+    return;
+  measure_at = std::min(measure_at, measured_at + policing_pause);
+  look_by(std::max(measure_at, self->clock().now() + look_interval));
 }
 
 void exec_host_state::add_news(exec_attempt& x, proto::CommandNews& news) {
@@ -211,10 +233,11 @@ void exec_host_state::exited(exec_attempt& x, const proto::CommandExited& how) {
   x.guard.look(); // It may have outrun the last check.
   for (auto& text : describe_leftovers(how))
     note_in_log(x, text);
-  auto end = end_of_command(how);
+  auto end = end_of_command(how, x.start.spec->exec());
   // Either the command itself was killed, or a process it waited for.
   auto killed = end.exit_status() == 128 + SIGKILL;
-  end.set_out_of_memory(killed && count_oom_kills_within(0s) > x.oom_kills);
+  if (killed && count_oom_kills_within(0s) > x.oom_kills)
+    end.set_out_of_memory(true);
   x.end = std::move(end);
 }
 
@@ -237,6 +260,7 @@ void exec_host_state::go_on(exec_attempt& x) {
     if (x.is_stopped || x.end->outcome() != proto::SUCCEEDED)
       say(x, run_wrote{x.output.read()});
     say(x, run_ended{std::move(*x.end)});
+    *options.used_bytes -= x.used_bytes;
     attempts.erase(id);
   }
 }
@@ -292,6 +316,7 @@ exec_host(observed_pointer<exec_host_actor, exec_host_state> self,
         self->state.note_unsaved(*attempt, x.why);
     },
     [self](checkpoint_read& x) { self->state.on_checkpoint_read(x); },
+    [self](const memory_read& x) { self->state.on_memory_read(x); },
     [self](caf::tick_atom) { self->state.on_tick(); },
   };
 }

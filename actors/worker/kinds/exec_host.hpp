@@ -10,13 +10,16 @@
 #include "actors/worker/output_watch.hpp"
 #include "actors/worker/task_run.hpp"
 #include "actors/worker/task_run_log.hpp"
+#include "runtime/os/memory_meter.hpp"
 
 #include <caf/atom.hpp>
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
+#include <atomic>
 #include <chrono>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -48,18 +51,28 @@ struct checkpoint_read {
   checkpoint_content content;
 };
 
+/// From the thread that has measured the commands.
+struct memory_read {
+  memory_meter::reading reading;
+};
+
 /// The EXEC_HOST of a node: follows all its attempts of the kind "exec".
 using exec_host_actor = launch_observer::extend<
   caf::reacts_to<start_exec>, caf::reacts_to<stop_command>,
   caf::reacts_to<want_checkpoint>, caf::reacts_to<checkpoint_refused>,
-  caf::reacts_to<checkpoint_read>, caf::reacts_to<caf::tick_atom>>;
+  caf::reacts_to<checkpoint_read>, caf::reacts_to<memory_read>,
+  caf::reacts_to<caf::tick_atom>>;
 
 /// Start options of the EXEC_HOST.
 struct exec_host_options {
   launcher_actor launcher;
   command_settings commands;
-  /// Whether to read checkpoints in threads of their own; not in tests.
+  /// Whether to read checkpoints and memory in threads of their own; not in
+  /// tests.
   bool threads = true;
+  /// Gets the memory that all commands use.
+  std::shared_ptr<std::atomic<uint64_t>> used_bytes
+    = std::make_shared<std::atomic<uint64_t>>();
 };
 
 /// Returns the starter for attempts of the kind "exec".
@@ -83,6 +96,10 @@ struct exec_attempt {
   caf::actor_clock::time_point look_at;
   /// Number of OOM kills on this machine before it started.
   uint64_t oom_kills = 0;
+  /// Has no pid until it has started. Its peak is kept up to date.
+  proto::CommandStarted process;
+  /// Its memory when that was last measured.
+  uint64_t used_bytes = 0;
   proto::Progress progress;
   /// Checkpoints that wait while another is read.
   checkpoint_files named;
@@ -115,12 +132,24 @@ struct exec_host_state {
   /// Checks how much output there is.
   void on_tick();
 
+  // -- memory (exec_host_memory.cpp) ------------------------------------------
+
+  /// Begins to measure all commands.
+  void measure();
+
+  void on_memory_read(const memory_read& x);
+
+  /// Returns whether only measuring keeps *x* within its memory.
+  static bool is_policed(const exec_attempt& x);
+
   // -- parts of the handlers --------------------------------------------------
 
   /// Returns an attempt; null if it has ended.
   exec_attempt* find(uint64_t id);
 
   void launch(exec_attempt& x);
+
+  void started(exec_attempt& x, const proto::CommandStarted& how);
 
   void add_news(exec_attempt& x, proto::CommandNews& news);
 
@@ -155,6 +184,18 @@ struct exec_host_state {
 
   time_point next_tick = time_point::max();
 
+  /// Belongs to the thread of `measure` while that runs.
+  std::shared_ptr<memory_meter> meter = std::make_shared<memory_meter>();
+
+  /// When to measure next, and when that last ended.
+  time_point measure_at;
+  time_point measured_at;
+
+  bool is_measuring = false;
+
+  /// Pause between measurements while any command `is_policed`.
+  time_point::duration policing_pause{0};
+
   uint64_t oom_kills = 0;
 
   std::optional<time_point> oom_kills_read_at;
@@ -173,3 +214,4 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::start_exec)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::want_checkpoint)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::checkpoint_refused)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::checkpoint_read)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::memory_read)

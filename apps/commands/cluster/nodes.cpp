@@ -50,10 +50,12 @@ const command nodes_command_info{
   = "STATE is healthy, suspect (silent for longer than usual, or its\n"
     "connection was lost), down, left, draining or drained (by a user),\n"
     "regenerating, or quarantined (healthy, but tasks fail fast on it). SINCE\n"
-    "is the time in that state. BUSY shows attempts and slots, FENCED how\n"
-    "many results and checkpoints of old attempts were refused. Remarks on\n"
-    "unhealthy nodes are below the list. If no manager answers, a node shows\n"
-    "its last copy of the list, and how old that is.\n"
+    "is the time in that state. BUSY shows attempts and slots. RAM shows what\n"
+    "tasks use, what is promised to them, and the total, in GiB; GPUS the "
+    "last\n"
+    "two. FENCED counts the results and checkpoints of old attempts that were\n"
+    "refused. Remarks on unhealthy nodes are below the list. If no manager\n"
+    "answers, a node shows its last copy of the list, and how old that is.\n"
     "\n"
     "Example: coppice nodes --json\n",
   .declare = declare_nodes,

@@ -156,6 +156,9 @@ exit_code apply_all(context& ctx, apply_order order) {
     return exit_code::usage;
   known_definitions known;
   auto code = exit_code::success;
+  if (format_of(all) == resources_format
+      && !ctx.expect_format(resources_format, "'cpus', 'ram' or 'gpus'", code))
+    return code;
   if (format_of(all) == trust_format
       && !ctx.expect_format(trust_format, "'secret'", code))
     return code;

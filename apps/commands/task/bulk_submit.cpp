@@ -7,6 +7,7 @@
 #include "runtime/json_cutter.hpp"
 #include "runtime/spec/secret_names.hpp"
 #include "runtime/spec/spec_check.hpp"
+#include "runtime/spec/task_resources.hpp"
 #include "runtime/text_decoder.hpp"
 #include "storage/tables/formats.hpp"
 
@@ -81,11 +82,14 @@ void bulk_submit::add(size_t line, const std::string& text) {
     ctx_.complain(line_range(line, line) + spec.error().message);
     return;
   }
-  auto format = has_secrets(spec.value())          ? trust_format
+  auto format = asks_for_resources(spec.value())   ? resources_format
+                : has_secrets(spec.value())        ? trust_format
                 : has_script_or_node(spec.value()) ? scripts_format
                                                    : 0;
   if (auto code = exit_code::success; format > known_format_) {
-    auto* what = format == trust_format ? "'secrets'" : "'script' or 'node'";
+    auto* what = format == resources_format ? "'resources'"
+                 : format == trust_format   ? "'secrets'"
+                                            : "'script' or 'node'";
     if (!ctx_.expect_format(format, what, code)) {
       ++refused_;
       return;

@@ -97,9 +97,16 @@ result<> set_options(const arguments& args, proto::TaskSpec& spec) {
         return usage_error("--" + flag + ": " + okay.error().message);
     }
   }
+  if (args.has("memory-max") && args.has("ram") && !args.has("memory"))
+    return usage_error("--memory-max is for --memory; did you mean --ram-max?");
   if (spec.exec().has_limits() && !args.has("memory"))
     return usage_error(
       "--memory is missing: a limit that can grow needs a first value");
+  if (args.has("ram-max") && !args.has("ram"))
+    return usage_error("--ram is missing: --ram-max needs a first value");
+  auto& asked = spec.exec().resources();
+  if (args.has("ram-max") && asked.ram_max_bytes() < asked.ram_bytes())
+    return usage_error("--ram-max is less than --ram");
   complete_options(spec);
   return ok();
 }

@@ -9,9 +9,11 @@
 #include "runtime/flow/task_warnings.hpp"
 #include "runtime/spec/secret_names.hpp"
 #include "runtime/spec/spec_check.hpp"
+#include "runtime/spec/task_resources.hpp"
 #include "storage/tables/formats.hpp"
 
 #include <algorithm>
+#include <vector>
 
 namespace coppice {
 
@@ -52,6 +54,35 @@ void doubt_memory(context& ctx, uint64_t limit) {
                  + "MiB, so this limit has no effect");
 }
 
+/// Warns if a task, or a later attempt of it, would wait for a larger node.
+void doubt_resources(context& ctx, const proto::TaskSpec& spec) {
+  auto& asked = spec.exec().resources();
+  if (asked.ram_max_bytes() > 0 && spec.retry().attempts() == 1)
+    ctx.complain("warning: --ram-max has no effect with a single attempt");
+  proto::Request request;
+  request.mutable_nodes();
+  auto reply = ctx.cluster().ask(std::move(request));
+  std::vector<resources> totals;
+  if (reply)
+    for (auto& x : reply.value().nodes().nodes())
+      if (x.has_resources())
+        totals.emplace_back(x.slots(), x.resources().ram_bytes() >> 20,
+                            x.resources().gpus());
+  auto fits_none = [&](const resources& size) {
+    return !totals.empty() && std::ranges::none_of(totals, [&](auto& x) {
+      return x.covers(size);
+    });
+  };
+  auto size = size_of(spec);
+  if (fits_none(size))
+    return ctx.complain("warning: it books " + to_string(size)
+                        + ", and waits until a node is that large");
+  size.ram_mib = ram_to_book(asked.ram_max_bytes());
+  if (fits_none(size))
+    ctx.complain("warning: no node is large enough for --ram-max, so a later "
+                 "attempt may wait for one");
+}
+
 void warn_of_placeholders(context& ctx, const proto::TaskSpec& x) {
   auto is_of_piece = [&](std::string_view name) {
     return x.has_split()
@@ -69,6 +100,9 @@ bool submit_run(context& ctx, run_order what, proto::SubmitReply::Item& item,
     what.spec.set_idempotency_key(make_idempotency_key());
   if (!what.quiet)
     warn_of_placeholders(ctx, what.spec);
+  if (asks_for_resources(what.spec)
+      && !ctx.expect_format(resources_format, "--cpus, --ram or --gpus", code))
+    return false;
   if (has_secrets(what.spec)
       && !ctx.expect_format(trust_format, "--secret", code))
     return false;
@@ -84,6 +118,8 @@ bool submit_run(context& ctx, run_order what, proto::SubmitReply::Item& item,
       << (what.json ? to_json(item) : item.id()) << std::endl;
   if (auto limit = what.spec.exec().limits().memory_bytes(); limit > 0)
     doubt_memory(ctx, limit);
+  if (!what.quiet && asks_for_resources(what.spec))
+    doubt_resources(ctx, what.spec);
   return true;
 }
 

@@ -47,6 +47,7 @@ inline launcher_actor::behavior_type fake_launcher(launcher_actor::pointer,
     [=](const renew_command& x) { to->renewed.push_back(x.renew); },
     [](const adopt_command&) {},
     [](const forget_commands&) {},
+    [](const note_memory&) {},
   };
 }
 

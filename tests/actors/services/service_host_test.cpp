@@ -37,6 +37,7 @@ launcher_actor::behavior_type fake_launcher(launcher_actor::pointer,
     [](const renew_command&) {},
     [](const adopt_command&) {},
     [](const forget_commands&) {},
+    [](const note_memory&) {},
   };
 }
 

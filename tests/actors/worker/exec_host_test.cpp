@@ -51,6 +51,7 @@ launcher_actor::behavior_type fake_link(launcher_actor::pointer,
     [](const renew_command&) { CAF_ERROR("an attempt has no lease of these"); },
     [log](const adopt_command& x) { log->adopted.push_back(x.id); },
     [](const forget_commands&) {},
+    [](const note_memory&) {},
   };
 }
 

@@ -28,11 +28,14 @@ const std::map<std::string, std::string> samples{
   {"backoff", "5m"},  {"max_backoff", "1h"},    {"final_errors", "2, stalled"},
   {"timeout", "30d"}, {"stall_timeout", "0s"},  {"env", "A=b=c"},
   {"folder", "/srv"}, {"secret", "TOKEN"},      {"stdin", "text"},
-  {"memory", "4G"},   {"memory_growth", "1.5"}, {"memory_max", "8GB"}};
+  {"memory", "4G"},   {"memory_growth", "1.5"}, {"memory_max", "8GB"},
+  {"cpus", "4"},      {"ram", "512m"},          {"ram_max", "64Gi"},
+  {"gpus", "2"}};
 
-/// The options for its growth need a limit.
-bool needs_memory(const task_option& x) {
-  return std::string_view{x.key}.starts_with("memory_");
+/// Returns the limit that an option for its growth needs; empty if none.
+std::string limit_for(const task_option& x) {
+  std::string key = x.key;
+  return key.starts_with("memory_") ? "memory" : key == "ram_max" ? "ram" : "";
 }
 
 proto::TaskSpec from_command_line(const task_option& x, std::string value) {
@@ -42,8 +45,8 @@ proto::TaskSpec from_command_line(const task_option& x, std::string value) {
     value = folder.path() / "in";
   }
   std::vector<std::string> words{"--" + x.flag() + "=" + value, "--", "true"};
-  if (needs_memory(x))
-    words.insert(words.begin(), "--memory=1GiB");
+  if (!limit_for(x).empty())
+    words.insert(words.begin(), "--" + limit_for(x) + "=1GiB");
   boost::program_options::options_description known;
   declare_run_options(known);
   return exec_spec(parse_arguments(words, known, true).value()).value();
@@ -56,7 +59,7 @@ std::string line_of(const task_option& x, std::string value) {
                 + "' }"
             : "'" + value + "'";
   return x.key + (" = " + value)
-         + (needs_memory(x) ? "\nmemory = '1GiB'\n" : "\n");
+         + (limit_for(x).empty() ? "\n" : "\n" + limit_for(x) + " = '1GiB'\n");
 }
 
 proto::TaskSpec from_file(const std::string& text) {
@@ -88,6 +91,28 @@ CAF_TEST(each option gives the same spec in all four places) {
       CAF_CHECK_EQUAL(found, wanted);
     }
   }
+}
+
+CAF_TEST(there are enough attempts to reach the most memory unless given) {
+  const std::string job
+    = "flow = 'p/f'\n[jobs.a]\ncommand = 'true'\nram = '1G'\n";
+  CAF_CHECK(from_file(job + "ram_max = '20G'").retry().attempts() == 6);
+  CAF_CHECK(from_file(job + "ram_max = '2G'").retry().attempts() == 0);
+  CAF_CHECK(from_file(job + "ram_max = '20G'\nattempts = 2").retry().attempts()
+            == 2);
+}
+
+CAF_TEST(a job overrules the memory of the defaults) {
+  auto of = [](const std::string& ram) {
+    return from_file("flow = 'p/f'\n[defaults]\nram = '64M'\nram_max = '1G'\n"
+                     "[jobs.a]\ncommand = 'true'\nram = '"
+                     + ram + "'")
+      .exec()
+      .resources();
+  };
+  CAF_CHECK(of("1.5 GB").ram_bytes() == 1'536u << 20
+            && of("1.5G").ram_max_bytes() == 0);
+  CAF_CHECK(of("none").ByteSizeLong() == 0);
 }
 
 CAF_TEST(the docs have the table of the options) {

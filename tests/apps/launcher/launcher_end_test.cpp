@@ -229,4 +229,19 @@ CAF_TEST(no grace extends a lease) {
   CAF_CHECK(!test::is_alive(test::pid_in(path("member"))));
 }
 
+CAF_TEST(a command is killed when the node has seen it above its memory) {
+  auto x = shell(1, "exec sleep 600");
+  x.mutable_limits()->set_ram_bytes(100);
+  start(x);
+  CAF_CHECK(started().guard() == proto::NOTES);
+  for (uint64_t bytes : {100, 130, 20}) {
+    proto::LaunchRequest request;
+    request.mutable_memory()->set_id(1);
+    request.mutable_memory()->set_bytes(bytes);
+    send_request(request);
+  }
+  auto end = exited();
+  CAF_CHECK(end.exceeded_ram() && end.peak_bytes() == 130);
+}
+
 CAF_TEST_FIXTURE_SCOPE_END()

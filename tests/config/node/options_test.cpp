@@ -3,6 +3,7 @@
 
 #include "config/node/options.hpp"
 
+#include "config/node/values.hpp"
 #include "tests/support/temp_folder.hpp"
 
 #include <caf/test/dsl.hpp>
@@ -98,6 +99,15 @@ CAF_TEST(every mistake is one line with file and line and key) {
   CAF_CHECK_EQUAL(error_of_line("keeper.period = 10"),
                   "test.conf:3: keeper.period: '10' is not a duration from"
                   " 100ms to 7d, such as 500ms, 90s or 1h30m");
+}
+
+CAF_TEST(GPUs are listed by index or UUID and each once) {
+  CAF_CHECK_EQUAL(error_of_line("worker.gpus = 0, 00"),
+                  "test.conf:3: worker.gpus: '00' is in the list twice");
+  CAF_CHECK(error_of_line("worker.gpus = 0-3").find("is not the index or UUID")
+            != std::string::npos);
+  CAF_CHECK(show_devices(parse_devices("1, GPU-8f6a,MIG-GPU-a/1/0").value())
+            == "1,GPU-8f6a,MIG-GPU-a/1/0");
 }
 
 CAF_TEST(mistakes on the command line name the option) {

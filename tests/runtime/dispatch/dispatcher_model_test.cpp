@@ -197,14 +197,14 @@ struct model {
     }
     if (picks.size() < limit) {
       // Nothing is missed: workers with free slots have nothing to run, except
-      // for at most one that is saved.
+      // for one that is saved for each of the two heavy classes.
       auto saved = 0;
       for (auto& [key, w] : workers)
         if (wanted(w, true)) {
           CAF_REQUIRE(may_be_saved(w));
           ++saved;
         }
-      CAF_REQUIRE(saved <= 1);
+      CAF_REQUIRE(saved <= 2);
     }
     CAF_REQUIRE_EQUAL(aut.in_flight(), flights.size());
   }

@@ -42,9 +42,9 @@ CAF_TEST(several slots are taken together or not at all) {
   x.join();
   CAF_CHECK(x.take(3));
   CAF_CHECK(!x.take(3));
-  CAF_CHECK_EQUAL(x.share().idle, 2u);
+  CAF_CHECK_EQUAL(x.share().idle.slots, 2u);
   CAF_CHECK_EQUAL(x.share().free, 1u);
-  CAF_CHECK_EQUAL(x.share().total, 5u);
+  CAF_CHECK_EQUAL(x.share().total.slots, 5u);
   x.give_back(3);
   CAF_CHECK(x.take(5));
 }
@@ -73,4 +73,27 @@ CAF_TEST(no slot is taken twice) {
   CAF_CHECK(most <= 4);
   x.join();
   CAF_CHECK_EQUAL(x.share().free, 4u);
+}
+
+CAF_TEST(both clusters of a node book the same memory and GPUs) {
+  slot_pool x{1, 1'000, {"a", "b", "c"}};
+  auto own = x.with_own_slots();
+  // Adopted, with a device that is no longer offered.
+  x.occupy({{1, 600, 2}, {"a", "z"}});
+  CAF_CHECK(!own->take({1, 500}) && !own->take({1, 0, 3}));
+  auto got = own->take({1, 400, 2});
+  CAF_REQUIRE(got.has_value());
+  CAF_CHECK((got->devices == std::vector<std::string>{"b", "c"}));
+  own->give_back(*got);
+  CAF_CHECK((x.share().idle == resources{0, 400, 2}));
+}
+
+CAF_TEST(a saving keeps its place in the line) {
+  slot_pool x{4};
+  CAF_CHECK(x.save(0, {{1, 2}}) && x.save(1, {{1, 3}}));
+  CAF_CHECK(x.save(0, {{2, 4}, {1, 2}}) && !x.save(0, {{1, 2}, {2, 4}}));
+  CAF_CHECK(
+    (x.news_for(0).line == std::vector<saving>{{1, 2}, {0, 3}, {2, 4}}));
+  CAF_CHECK(x.save(0, {}));
+  CAF_CHECK((x.news_for(1).line == std::vector<saving>{{1, 3}}));
 }

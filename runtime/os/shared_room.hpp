@@ -6,6 +6,8 @@
 #include <cstdint>
 #include <filesystem>
 #include <istream>
+#include <optional>
+#include <string_view>
 #include <vector>
 
 // Resources that the processes of a machine or control group share.
@@ -19,6 +21,10 @@ struct shared_room {
   /// The unused part.
   uint64_t available = 0;
 };
+
+/// Returns the number after *label* in a file with one label per line.
+std::optional<uint64_t> number_in(const std::filesystem::path& file,
+                                  std::string_view label);
 
 /// Returns the folders of the control groups that this process is in, from its
 /// own up to the root: the limits of all of them apply. In version 1, memory

@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-#include "actors/node/shared_room.hpp"
+#include "runtime/os/shared_room.hpp"
 
 #include "tests/support/temp_folder.hpp"
 

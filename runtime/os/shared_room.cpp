@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-#include "actors/node/shared_room.hpp"
+#include "runtime/os/shared_room.hpp"
 
 #include <unistd.h>
 
@@ -18,20 +18,10 @@ namespace fs = std::filesystem;
 namespace {
 
 /// Returns the number in a file; `nullopt` if it says "max" or does not exist.
-std::optional<uint64_t> number_in(const fs::path& file) {
+std::optional<uint64_t> only_number_in(const fs::path& file) {
   std::ifstream in{file};
   uint64_t x = 0;
   return in >> x ? std::optional{x} : std::nullopt;
-}
-
-/// Returns the number after *label* in a file with one label per line.
-std::optional<uint64_t> number_in(const fs::path& file,
-                                  std::string_view label) {
-  std::ifstream in{file};
-  for (std::string word; in >> word;)
-    if (uint64_t x = 0; word == label && in >> x)
-      return x;
-  return std::nullopt;
 }
 
 /// Applies a limit to *x*, of which *taken* is in use.
@@ -42,6 +32,15 @@ void confine(shared_room& x, uint64_t limit, uint64_t taken) {
 }
 
 } // namespace
+
+std::optional<uint64_t> number_in(const fs::path& file,
+                                  std::string_view label) {
+  std::ifstream in{file};
+  for (std::string word; in >> word;)
+    if (uint64_t x = 0; word == label && in >> x)
+      return x;
+  return std::nullopt;
+}
 
 std::vector<fs::path> control_groups(std::istream& membership) {
   std::vector<fs::path> out;
@@ -81,12 +80,13 @@ shared_room memory_room(const std::vector<fs::path>& groups) {
   std::error_code ignored;
   for (auto& group : groups) {
     auto is_old = fs::exists(group / "memory.limit_in_bytes", ignored);
-    auto limit
-      = number_in(group / (is_old ? "memory.limit_in_bytes" : "memory.max"));
+    auto limit = only_number_in(
+      group / (is_old ? "memory.limit_in_bytes" : "memory.max"));
     if (!limit)
       continue;
     auto taken
-      = number_in(group / (is_old ? "memory.usage_in_bytes" : "memory.current"))
+      = only_number_in(group
+                       / (is_old ? "memory.usage_in_bytes" : "memory.current"))
           .value_or(0);
     auto stat = group / "memory.stat";
     // In version 1, fields without "total" leave out the groups below.
@@ -103,8 +103,8 @@ shared_room memory_room(const std::vector<fs::path>& groups) {
 shared_room threads_room(const std::vector<fs::path>& groups) {
   shared_room out;
   for (auto& group : groups)
-    if (auto limit = number_in(group / "pids.max"))
-      confine(out, *limit, number_in(group / "pids.current").value_or(0));
+    if (auto limit = only_number_in(group / "pids.max"))
+      confine(out, *limit, only_number_in(group / "pids.current").value_or(0));
   return out;
 }
 

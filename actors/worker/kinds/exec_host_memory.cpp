@@ -1,0 +1,78 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// The part of the EXEC_HOST that measures the memory of commands.
+
+#include "actors/worker/kinds/exec_host.hpp"
+#include "runtime/os/own_thread.hpp"
+
+#include <caf/actor_cast.hpp>
+#include <caf/send.hpp>
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+namespace coppice {
+
+namespace {
+
+/// Least pause between measurements, with a limit to keep and without.
+constexpr auto limits_pause = std::chrono::milliseconds{100};
+constexpr auto figures_pause = std::chrono::seconds{1};
+
+} // namespace
+
+bool exec_host_state::is_policed(const exec_attempt& x) {
+  return x.process.guard() == proto::NOTES
+         && x.start.spec->exec().resources().ram_bytes() > 0;
+}
+
+void exec_host_state::measure() {
+  std::vector<memory_meter::command> all;
+  for (auto& [id, x] : attempts)
+    if (x.process.guard() != proto::NO_GUARD && !x.end)
+      all.push_back(
+        {id, x.process.pid(), x.process.peak_bytes(), is_policed(x)});
+  measure_at = self->clock().now() + figures_pause;
+  if (all.empty() || std::exchange(is_measuring, true))
+    return;
+  auto read = [meter = meter, all = std::move(all),
+               host = caf::actor_cast<exec_host_actor>(self)] {
+    caf::anon_send(host, memory_read{meter->measure(all)});
+  };
+  // Reading a process blocks while it hangs in a page fault.
+  if (!options.threads || !run_in_own_thread(read))
+    read();
+}
+
+void exec_host_state::on_memory_read(const memory_read& read) {
+  using span = time_point::duration;
+  for (auto [id, bytes] : read.reading.bytes) {
+    auto* x = find(id);
+    if (!x)
+      continue;
+    *options.used_bytes += bytes - std::exchange(x->used_bytes, bytes);
+    if (bytes <= x->process.peak_bytes())
+      continue;
+    x->process.set_peak_bytes(bytes);
+    say(*x, run_used{bytes});
+    note_memory note;
+    note.memory.set_id(id);
+    note.memory.set_bytes(bytes);
+    self->send(options.launcher, std::move(note));
+  }
+  // At most a tenth of a processor for limits, and a hundredth for figures.
+  policing_pause = std::max<span>(limits_pause, 10 * read.reading.took);
+  auto polices = std::ranges::any_of(
+    attempts, [](auto& x) { return is_policed(x.second); });
+  is_measuring = false;
+  measured_at = self->clock().now();
+  measure_at
+    = measured_at
+      + (polices ? policing_pause
+                 : std::max<span>(figures_pause, 100 * read.reading.took));
+  look_by(measure_at);
+}
+
+} // namespace coppice

@@ -1,0 +1,98 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/launcher/delegation.hpp"
+
+#include "runtime/os/files.hpp"
+#include "runtime/os/unique_fd.hpp"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdlib>
+#include <cstring>
+#include <fstream>
+#include <string>
+
+namespace coppice {
+
+namespace {
+
+/// The group of keeper, launcher, node and services.
+constexpr auto node_group = "coppice-node";
+
+bool is_marked(const std::filesystem::path& group, const char* attribute) {
+  char value = 0;
+  return getxattr(group.c_str(), attribute, &value, 1) == 1 && value == '1';
+}
+
+bool is_ours(const std::filesystem::path& group) {
+  struct stat facts {};
+  return stat(group.c_str(), &facts) == 0 && facts.st_uid == geteuid();
+}
+
+bool lists_memory(const std::filesystem::path& file) {
+  std::ifstream in{file};
+  for (std::string word; in >> word;)
+    if (word == "memory")
+      return true;
+  return false;
+}
+
+} // namespace
+
+std::filesystem::path control_group_of(pid_t pid) {
+  std::ifstream in{"/proc/" + std::to_string(pid) + "/cgroup"};
+  for (std::string line; std::getline(in, line);)
+    if (line.starts_with("0::/"))
+      return "/sys/fs/cgroup" + line.substr(3);
+  return {};
+}
+
+bool is_delegated(const std::filesystem::path& group) {
+  return is_marked(group, "user.delegate")
+         || is_marked(group, "trusted.delegate")
+         || (geteuid() != 0 && is_ours(group) && !is_ours(group.parent_path()));
+}
+
+result<> claim_control_group() {
+  auto group = control_group_of(getpid());
+  if (!is_delegated(group) || !lists_memory(group / "cgroup.controllers"))
+    return ok();
+  auto refusal = [&](const std::string& why) {
+    return error{ec::system_failure,
+                 "does not use its control group " + group.string()
+                   + ", and measures the memory of tasks itself: " + why};
+  };
+  auto members = read_file(group / "cgroup.procs");
+  if (!members || members.value() != std::to_string(getpid()) + '\n')
+    return refusal("it has other processes, too");
+  auto own = group / node_group;
+  if ((mkdir(own.c_str(), 0755) != 0 && errno != EEXIST)
+      || !write_control_file(own / "cgroup.procs", "0")
+      || !write_control_file(group / "cgroup.subtree_control", "+memory"))
+    return refusal(std::strerror(errno));
+  setenv(claim_variable, std::to_string(getpid()).c_str(), 1);
+  return ok();
+}
+
+std::filesystem::path claimed_control_group() {
+  // A node that another one runs as a service is in the same group.
+  auto* claimant = std::getenv(claim_variable);
+  auto own = control_group_of(getpid());
+  return claimant && claimant == std::to_string(getppid())
+             && own.filename() == node_group
+           ? own.parent_path()
+           : std::filesystem::path{};
+}
+
+bool write_control_file(const std::filesystem::path& file,
+                        std::string_view text) {
+  unique_fd fd{open(file.c_str(), O_WRONLY | O_CLOEXEC)};
+  return fd && write(fd.get(), text.data(), text.size()) >= 0;
+}
+
+} // namespace coppice

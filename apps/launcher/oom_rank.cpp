@@ -1,0 +1,40 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/launcher/oom_rank.hpp"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <fstream>
+#include <string>
+#include <tuple>
+#include <utility>
+
+namespace coppice {
+
+namespace {
+
+constexpr auto rank_file = "/proc/self/oom_score_adj";
+
+/// A command counts as if it used half of all memory more.
+constexpr int command_handicap = 500;
+
+constexpr int highest_rank = 1'000;
+
+} // namespace
+
+oom_rank::oom_rank() : file_(open(rank_file, O_WRONLY | O_CLOEXEC)) {
+  std::ifstream{rank_file} >> own_;
+}
+
+void oom_rank::raise(bool is_raised) {
+  if (std::exchange(is_raised_, is_raised) == is_raised)
+    return;
+  auto high = std::min(std::max(own_, 0) + command_handicap, highest_rank);
+  auto text = std::to_string(is_raised ? high : own_);
+  std::ignore = pwrite(file_.get(), text.data(), text.size(), 0);
+}
+
+} // namespace coppice

@@ -1,0 +1,29 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/cluster.pb.h"
+#include "runtime/dispatch/saving.hpp"
+#include "runtime/dispatch/slot_offer.hpp"
+
+#include <vector>
+
+// Offers and savings, to and from the messages of workers.
+
+namespace coppice {
+
+using saving_list = google::protobuf::RepeatedPtrField<proto::Saving>;
+
+void write_savings(const std::vector<saving>& xs, saving_list& out);
+
+std::vector<saving> read_savings(const saving_list& xs);
+
+void write_offer(const slot_offer& slots, const saving_news& news,
+                 proto::Pull& out);
+
+slot_offer read_offer(const proto::Pull& x);
+
+saving_news read_saving_news(const proto::Pull& x);
+
+} // namespace coppice

@@ -1,0 +1,63 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "runtime/task/task_id.hpp"
+
+#include <compare>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace coppice {
+
+/// Position of a waiting task in the queue of its product and class. Less comes
+/// first: the higher priority, then the older task.
+struct queue_position {
+  int priority = 0;
+  uint32_t binding = 0;
+  uint64_t sequence = 0;
+
+  bool operator==(const queue_position&) const = default;
+
+  std::strong_ordering operator<=>(const queue_position& x) const {
+    if (auto c = x.priority <=> priority; c != 0)
+      return c;
+    if (auto c = binding <=> x.binding; c != 0)
+      return c;
+    return sequence <=> x.sequence;
+  }
+};
+
+/// Reads the durable queue. Implemented over the tables of a shard.
+class queue_reader {
+public:
+  virtual ~queue_reader() = default;
+
+  /// Returns the first waiting task of *product* in *task_class* after *after*
+  /// (or of all, if that is empty), or `nullopt` if there is none. Takes one
+  /// seek: the cost must not depend on how many tasks wait.
+  virtual std::optional<queue_position>
+  first_after(uint32_t product, uint32_t task_class,
+              const std::optional<queue_position>& after)
+    = 0;
+
+  /// Returns the number of leased tasks in a pool of *product*.
+  virtual uint32_t leased_in(uint32_t product, const std::string& pool) = 0;
+
+  /// Returns the nodes on which the last few attempts of a task have failed.
+  /// @pre `first_after` has just returned the task.
+  virtual std::vector<std::string> failed_on(const task_id&) {
+    return {};
+  }
+};
+
+/// Counts the tasks of *product* in *task_class* that come before *position*,
+/// up to *limit*, with one read for each.
+/// @relates queue_reader
+size_t count_ahead(queue_reader& queue, uint32_t product, uint32_t task_class,
+                   const queue_position& position, size_t limit);
+
+} // namespace coppice

@@ -1,0 +1,79 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include <algorithm>
+#include <array>
+#include <compare>
+#include <cstdint>
+#include <string>
+
+namespace coppice {
+
+/// From the most plentiful to the scarcest.
+enum class resource : uint8_t { slots, ram, gpus };
+
+inline constexpr std::array all_resources{resource::slots, resource::ram,
+                                          resource::gpus};
+
+/// What a task takes, or a worker has.
+struct resources {
+  resources() = default;
+
+  resources(uint32_t n, uint64_t mib = 0, uint32_t devices = 0) // NOLINT
+    : slots(n),
+      gpus(devices),
+      ram_mib(mib) {}
+
+  resources& operator+=(const resources& x) {
+    return *this = {slots + x.slots, ram_mib + x.ram_mib, gpus + x.gpus};
+  }
+
+  /// Returns what is left after *x* is taken; never less than nothing.
+  resources less(const resources& x) const {
+    return {slots - std::min(slots, x.slots),
+            ram_mib - std::min(ram_mib, x.ram_mib),
+            gpus - std::min(gpus, x.gpus)};
+  }
+
+  bool covers(const resources& x) const {
+    return slots >= x.slots && ram_mib >= x.ram_mib && gpus >= x.gpus;
+  }
+
+  /// Returns whether it is a single slot, as for a task that asks for nothing.
+  bool is_plain() const {
+    return slots == 1 && ram_mib == 0 && gpus == 0;
+  }
+
+  /// Returns the scarcest resource of which it has any.
+  resource scarcest() const {
+    return gpus > 0      ? resource::gpus
+           : ram_mib > 0 ? resource::ram
+                         : resource::slots;
+  }
+
+  uint64_t operator[](resource x) const {
+    return x == resource::slots ? slots : x == resource::ram ? ram_mib : gpus;
+  }
+
+  auto operator<=>(const resources&) const = default;
+
+  uint32_t slots = 0;
+  uint32_t gpus = 0;
+  uint64_t ram_mib = 0;
+};
+
+/// Returns the MiB that are booked for a task with *bytes* of RAM: rounded up
+/// to one of eight sizes per doubling, so that there are few classes. Classes
+/// are stored, so the result must never change.
+uint64_t ram_to_book(uint64_t bytes);
+
+/// Renders an amount for users: "3 slots", "8 GiB", "1 GPU".
+std::string describe_amount(resource what, uint64_t amount);
+
+/// Renders what is more than a single slot: "4 slots, 8 GiB and 1 GPU".
+/// @relates resources
+std::string to_string(const resources& x);
+
+} // namespace coppice

@@ -1,0 +1,150 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "runtime/dispatch/slot_pool.hpp"
+
+#include <algorithm>
+#include <mutex>
+#include <set>
+#include <utility>
+
+namespace coppice {
+
+struct slot_pool::machine {
+  struct entry {
+    const slot_pool* pool;
+    uint32_t shard;
+    saving what;
+  };
+
+  std::mutex mutex;
+  uint64_t ram_mib = 0;
+  uint64_t taken_mib = 0;
+  std::vector<std::string> devices;
+  /// An adopted attempt may have one that is not in *devices* any more.
+  std::multiset<std::string> taken_devices;
+  std::vector<entry> line;
+  uint64_t starts = 0;
+  uint32_t users = 0;
+};
+
+slot_pool::slot_pool(uint32_t slots, uint64_t ram_mib,
+                     std::vector<std::string> devices)
+  : machine_(std::make_shared<machine>()),
+    total_(slots) {
+  machine_->ram_mib = ram_mib;
+  machine_->devices = std::move(devices);
+}
+
+std::shared_ptr<slot_pool> slot_pool::with_own_slots() const {
+  auto out = std::make_shared<slot_pool>(total_);
+  out->machine_ = machine_;
+  return out;
+}
+
+// -- modifiers ----------------------------------------------------------------
+
+void slot_pool::join() {
+  std::lock_guard guard{machine_->mutex};
+  ++users_;
+  ++machine_->users;
+}
+
+void slot_pool::leave() {
+  std::lock_guard guard{machine_->mutex};
+  --users_;
+  --machine_->users;
+}
+
+std::optional<booking> slot_pool::take(const resources& size) {
+  std::lock_guard guard{machine_->mutex};
+  if (!idle().covers(size))
+    return std::nullopt;
+  booking out{size};
+  for (auto& x : machine_->devices)
+    if (out.devices.size() < size.gpus && !machine_->taken_devices.contains(x))
+      out.devices.push_back(x);
+  book(out);
+  ++machine_->starts;
+  return out;
+}
+
+void slot_pool::occupy(const booking& x) {
+  std::lock_guard guard{machine_->mutex};
+  book(x);
+}
+
+void slot_pool::book(const booking& x) {
+  taken_ += x.size.slots;
+  machine_->taken_mib += x.size.ram_mib;
+  machine_->taken_devices.insert(x.devices.begin(), x.devices.end());
+}
+
+void slot_pool::give_back(const booking& x) {
+  std::lock_guard guard{machine_->mutex};
+  taken_ -= x.size.slots;
+  machine_->taken_mib -= x.size.ram_mib;
+  for (auto& name : x.devices)
+    machine_->taken_devices.extract(name);
+}
+
+void slot_pool::count_adoptable(int64_t n) {
+  std::lock_guard guard{machine_->mutex};
+  adoptable_ += n;
+}
+
+bool slot_pool::save(uint32_t shard, const std::vector<saving>& xs) {
+  std::lock_guard guard{machine_->mutex};
+  auto& line = machine_->line;
+  auto fresh = xs;
+  auto dropped = std::erase_if(line, [&](auto& x) {
+    return x.pool == this && x.shard == shard && std::erase(fresh, x.what) == 0;
+  });
+  for (auto& x : fresh)
+    line.push_back({this, shard, x});
+  return dropped > 0 || !fresh.empty();
+}
+
+// -- properties ---------------------------------------------------------------
+
+uint32_t slot_pool::taken(bool with_adoptable) const {
+  std::lock_guard guard{machine_->mutex};
+  return taken_ - static_cast<uint32_t>(with_adoptable ? 0 : adoptable_);
+}
+
+slot_offer slot_pool::share() const {
+  std::lock_guard guard{machine_->mutex};
+  slot_offer out{resources{total_, machine_->ram_mib,
+                           static_cast<uint32_t>(machine_->devices.size())}};
+  out.idle = idle();
+  out.free = (out.idle.slots + std::max(users_, 1u) - 1) / std::max(users_, 1u);
+  return out;
+}
+
+saving_news slot_pool::news_for(uint32_t shard) const {
+  std::lock_guard guard{machine_->mutex};
+  saving_news out{{}, machine_->starts, machine_->users > 1};
+  for (auto [pool, owner, what] : machine_->line) {
+    if (pool != this || owner != shard)
+      what.number = 0;
+    if (pool != this)
+      what.size.slots = 0;
+    if (what.size != resources{})
+      out.line.push_back(what);
+  }
+  return out;
+}
+
+bool slot_pool::has_gpus() const {
+  return !machine_->devices.empty();
+}
+
+resources slot_pool::idle() const {
+  auto gpus = std::ranges::count_if(machine_->devices, [this](auto& x) {
+    return !machine_->taken_devices.contains(x);
+  });
+  return resources{total_, machine_->ram_mib, static_cast<uint32_t>(gpus)}.less(
+    {taken_, machine_->taken_mib});
+}
+
+} // namespace coppice

@@ -1,0 +1,69 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "runtime/dispatch/resources.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+namespace coppice {
+
+/// Why tasks of a class are not running.
+struct why_waiting {
+  enum class cause {
+    /// The class was never defined here.
+    unknown_class,
+    /// No worker offers anything.
+    no_worker,
+    /// There are workers, but none runs this kind.
+    no_such_kind,
+    /// Workers run the kind, but none has the labels.
+    no_such_labels,
+    /// Workers match, but none is large enough.
+    too_heavy,
+    /// Workers match, but none has a free slot.
+    all_busy,
+    /// Workers are large enough, but none has enough room.
+    not_together,
+    /// A slot is free: the task is about to run, or others come first.
+    free_slots,
+  };
+
+  cause why = cause::unknown_class;
+  std::string kind;
+  /// Number of workers that offer anything.
+  size_t workers = 0;
+  /// Number of workers that could run the class.
+  size_t matching_workers = 0;
+  /// Free slots of the matching workers.
+  uint64_t free_slots = 0;
+  /// What a task of the class takes.
+  resources size = 1;
+  /// With `too_heavy` or `not_together`: the resource of which no matching
+  /// worker has enough, in all or free. Absent if it is the combination.
+  std::optional<resource> lacking;
+  /// The most that a worker has of it, and that worker.
+  uint64_t most = 0;
+  std::string most_on;
+  /// A worker has the room, but keeps it for a task that waits longer.
+  bool is_behind = false;
+  /// The worker that keeps room for the class, if any.
+  std::string saved_on;
+  /// With `no_such_labels`: first rule that no worker meets, or all rules
+  /// together if each is met by some worker.
+  std::string rule;
+
+  /// Returns whether none of these workers could ever run it.
+  bool is_stuck() const noexcept {
+    return why >= cause::no_worker && why <= cause::too_heavy;
+  }
+};
+
+/// Renders *x* as a sentence for users, without a full stop.
+/// @relates why_waiting
+std::string to_string(const why_waiting& x);
+
+} // namespace coppice

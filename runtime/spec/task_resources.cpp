@@ -1,0 +1,60 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "runtime/spec/task_resources.hpp"
+
+#include "runtime/spec/payload_check.hpp"
+
+#include <algorithm>
+#include <string>
+
+namespace coppice {
+
+bool asks_for_resources(const proto::TaskSpec& x) {
+  if (auto& own = x.exec().resources(); !x.has_flow())
+    return own.cpus() > 0 || own.ram_bytes() > 0 || own.gpus() > 0;
+  return asks_for_resources(x.flow().flow())
+         || std::ranges::any_of(x.flow().flows(),
+                                [](auto& y) { return asks_for_resources(y); });
+}
+
+bool asks_for_resources(const proto::Flow& x) {
+  return std::ranges::any_of(
+    x.jobs(), [](auto& job) { return asks_for_resources(job.task()); });
+}
+
+resources size_of(const proto::TaskSpec& x) {
+  auto& own = x.exec().resources();
+  return {std::max({x.weight(), own.cpus(), 1u}), ram_to_book(own.ram_bytes()),
+          own.gpus()};
+}
+
+uint64_t next_ram(const proto::TaskResources& x, uint64_t bytes) {
+  return std::max(bytes,
+                  std::min({2 * bytes, x.ram_max_bytes(), most_ram_bytes}));
+}
+
+result<> check_resources(const proto::ExecPayload& exec) {
+  constexpr uint32_t most_count = 1'000;
+  auto& x = exec.resources();
+  auto wrong = [](const std::string& field, const std::string& why) {
+    return bad_field("exec.resources." + field, why);
+  };
+  if (x.cpus() > most_count || x.gpus() > most_count)
+    return wrong(x.cpus() > most_count ? "cpus" : "gpus", "is more than 1000");
+  if (x.ram_bytes() == 0 && x.ram_max_bytes() > 0)
+    return wrong("ram_bytes", "is missing: ram_max needs a first value");
+  if (x.ram_bytes() > 0
+      && (x.ram_bytes() < least_ram_bytes || x.ram_bytes() > most_ram_bytes))
+    return wrong("ram_bytes", "is " + std::to_string(x.ram_bytes())
+                                + " bytes; it must be from 8 MiB to 1024 TiB");
+  if (x.ram_max_bytes() > 0 && x.ram_max_bytes() < x.ram_bytes())
+    return wrong("ram_max_bytes", "is less than the ram of the first attempt");
+  for (std::string name : device_variables)
+    if (x.gpus() > 0 && exec.env().count(name) > 0)
+      return wrong("gpus", "lets the node choose the devices; remove " + name
+                             + " from the environment");
+  return ok();
+}
+
+} // namespace coppice

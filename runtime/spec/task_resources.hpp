@@ -1,0 +1,47 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/task.pb.h"
+#include "runtime/dispatch/resources.hpp"
+#include "runtime/error.hpp"
+
+#include <array>
+#include <cstdint>
+#include <string_view>
+
+// The processors, memory and GPUs that a command asks for.
+
+namespace coppice {
+
+/// Less is not enough to start a program.
+inline constexpr uint64_t least_ram_bytes = uint64_t{8} << 20;
+
+/// More than any machine has.
+inline constexpr uint64_t most_ram_bytes = uint64_t{1} << 50;
+
+/// Error code of an attempt that used more than its `ram_bytes`.
+inline constexpr std::string_view out_of_memory_code = "out_of_memory";
+
+/// The variables that name the GPUs of an attempt.
+inline constexpr std::array device_variables{"CUDA_VISIBLE_DEVICES",
+                                             "ROCR_VISIBLE_DEVICES"};
+
+/// Returns whether it, or any job in it, asks for resources. Older managers and
+/// workers would ignore that.
+bool asks_for_resources(const proto::TaskSpec& x);
+
+bool asks_for_resources(const proto::Flow& x);
+
+/// Returns what is booked for an attempt.
+resources size_of(const proto::TaskSpec& x);
+
+/// Returns the memory that follows *bytes* after an attempt ran out of it; the
+/// same if there is no more. Replicas store the result, so it must not change.
+uint64_t next_ram(const proto::TaskResources& x, uint64_t bytes);
+
+/// @returns `ec::invalid_argument`, as `check_spec` does.
+result<> check_resources(const proto::ExecPayload& x);
+
+} // namespace coppice

@@ -1,0 +1,58 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// What attempts have used, and how much memory the next one gets.
+
+#include "runtime/spec/task_resources.hpp"
+#include "storage/rows/spec_reader.hpp"
+#include "storage/state_machine/commands.hpp"
+
+#include <algorithm>
+
+namespace coppice::state_machine {
+
+void grow_memory(context ctx, const task_id& id, proto::TaskRow& row) {
+  auto spec = spec_reader{}.read(ctx.view, id);
+  if (!spec)
+    return;
+  auto& limits = spec->exec().limits();
+  auto most = limits.memory_max_bytes() > 0 ? limits.memory_max_bytes()
+                                            : most_ram_bytes;
+  auto next = static_cast<double>(row.memory_bytes()) * limits.memory_growth();
+  row.set_memory_bytes(
+    next < static_cast<double>(most)
+      ? std::max(static_cast<uint64_t>(next), row.memory_bytes())
+      : std::max(most, row.memory_bytes()));
+}
+
+void grow_ram(context ctx, const task_id& id, proto::TaskRow& row) {
+  auto spec = spec_reader{}.read(ctx.view, id);
+  auto needs = get_class(ctx.view, row.task_class());
+  if (!spec || !needs || needs->ram_mib() == 0)
+    return;
+  auto& asked = spec->exec().resources();
+  auto had = std::max(row.ram_bytes(), asked.ram_bytes());
+  if (next_ram(asked, had) == had)
+    return;
+  row.set_ram_bytes(next_ram(asked, had));
+  needs->set_ram_mib(ram_to_book(row.ram_bytes()));
+  row.set_task_class(intern_class(ctx.view, *needs));
+  auto* whole = is_piece(row) ? find_whole(ctx, id, row) : nullptr;
+  if (whole
+      && std::ranges::count(whole->job().grown_classes(), row.task_class())
+           == 0)
+    whole->mutable_job()->add_grown_classes(row.task_class());
+}
+
+void count_usage(context ctx, const task_id& id, const proto::TaskRow& row,
+                 const proto::Attempt& x) {
+  auto* whole = is_piece(row) ? find_whole(ctx, id, row) : nullptr;
+  if (!whole)
+    return;
+  auto& most = *whole->mutable_job()->mutable_largest();
+  most.set_peak_memory_bytes(
+    std::max(most.peak_memory_bytes(), x.peak_memory_bytes()));
+  most.set_cpu_ms(std::max(most.cpu_ms(), x.cpu_ms()));
+}
+
+} // namespace coppice::state_machine

@@ -1,0 +1,217 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "tests/runtime/dispatch/simulated_placement.hpp"
+#include "tests/support/seeds.hpp"
+
+#include <caf/test/unit_test.hpp>
+
+#include <set>
+
+using namespace coppice;
+
+namespace {
+
+using cluster = test::simulated_placement;
+
+constexpr int64_t minute = 60'000;
+
+void run_until(cluster& x, int64_t ms) {
+  while (x.step(ms))
+    ;
+}
+
+/// Submits so many tasks that some still wait after an hour.
+void flood(cluster& x, const resources& size, uint32_t shard) {
+  for (auto i = 0; i < 1'000; ++i)
+    x.submit({size, minute + i % 7 * 9'000, shard});
+}
+
+/// Returns whether a large task starts in time although small ones flood.
+bool is_served(const resources& small, const resources& large, uint32_t shard) {
+  cluster x{{{8, 8'000, 4}}, 2, 1};
+  flood(x, small, 0);
+  run_until(x, 5 * minute);
+  auto index = x.submit({large, minute, shard, 2});
+  x.keep_alive(15 * minute);
+  run_until(x, 15 * minute);
+  return x.tasks[index].started_ms >= 0;
+}
+
+/// Fails unless what runs on a node fits it, each with GPUs of its own.
+void check_node(const cluster& x, size_t node, const resources& size) {
+  resources sum;
+  std::set<std::string> devices;
+  for (auto& y : x.tasks)
+    if (y.is_running && y.node == node) {
+      sum += y.size;
+      devices.insert(y.has.devices.begin(), y.has.devices.end());
+    }
+  CAF_REQUIRE(size.covers(sum) && devices.size() == sum.gpus);
+}
+
+/// Explains a class of *size* to which the workers w1 and w2 are offered.
+std::string why(const resources& size, const resources& idle) {
+  dispatcher x;
+  x.define_class(1, "exec", {}, size);
+  slot_offer large{resources{8, 16'384, 2}};
+  x.offer({"w1", 1}, {"exec"}, {}, resources{8, 2'048});
+  x.offer({"w2", 1}, {"exec"}, {}, large.less(large.total.less(idle)));
+  return to_string(x.explain(1));
+}
+
+} // namespace
+
+CAF_TEST(no node is overbooked and each task that fits one starts) {
+  for (auto seed : test::seeds(20)) {
+    CAF_MESSAGE("seed " << seed);
+    std::mt19937 rng{seed};
+    auto below = [&](size_t n) { return static_cast<uint32_t>(rng() % n); };
+    std::vector<resources> nodes(1 + below(4));
+    for (auto& size : nodes)
+      size = {1 + below(8), uint64_t{1'024} << below(4), below(3)};
+    auto shards = 1 + below(3);
+    cluster x{nodes, shards, seed};
+    x.on_start = [&](auto& y) { check_node(x, y.node, nodes[y.node]); };
+    for (auto i = 0; i < 150; ++i) {
+      resources size{below(2) == 0 ? 1 : 1 + below(8),
+                     uint64_t{below(3)} * (256u << below(5)),
+                     below(8) / 5 * below(3)};
+      // Some take about as long as a message, so that shards get in each
+      // other's way.
+      cluster::task next{size, 1 + below(i % 2 == 0 ? 40 : 3'000),
+                         below(shards), 1 + below(3)};
+      x.after(below(10'000), [&x, next] { x.submit(next); });
+    }
+    for (auto i = 0; i < 15; ++i) {
+      x.after(below(30'000), [&x, n = below(shards)] { x.fail_over(n); });
+      x.after(below(30'000),
+              [&x, n = below(nodes.size())] { x.restart_node(n); });
+    }
+    run_until(x, 60 * minute);
+    for (auto& y : x.tasks) {
+      auto fits
+        = std::ranges::any_of(nodes, [&](auto& n) { return n.covers(y.size); });
+      CAF_REQUIRE_EQUAL(y.started_ms >= 0, fits);
+    }
+  }
+}
+
+CAF_TEST(small tasks do not starve a large one of any shard) {
+  for (auto shard : {0u, 1u}) {
+    CAF_CHECK(is_served(1, 8, shard));
+    CAF_CHECK(is_served({1, 1'000}, {1, 8'000}, shard));
+    CAF_CHECK(is_served({1, 0, 1}, {1, 0, 4}, shard));
+    CAF_CHECK(is_served(1, {8, 8'000, 4}, shard));
+  }
+}
+
+CAF_TEST(large tasks do not starve the small ones of another shard) {
+  CAF_CHECK(is_served({8, 8'000}, 1, 1));
+}
+
+CAF_TEST(shards do not assign the same memory) {
+  cluster x{{{8, 8'000}, {8, 8'000}}, 3, 1};
+  for (uint32_t shard = 0; shard < 3; ++shard)
+    flood(x, {1, 3'000}, shard);
+  run_until(x, 30 * minute);
+  CAF_CHECK_GREATER(x.tasks.size() - x.waiting, 70u);
+  CAF_CHECK_EQUAL(x.refusals, 0u);
+}
+
+CAF_TEST(a task that waits for a GPU keeps no slot empty) {
+  cluster x{{{2, 8'000, 1}}, 1, 1};
+  for (auto i = 0; i < 2; ++i)
+    x.submit({{1, 4'000, 1}, 60 * minute});
+  run_until(x, minute);
+  auto index = x.submit({{1, 4'000}, minute});
+  run_until(x, 2 * minute);
+  CAF_CHECK(x.tasks[index].started_ms >= 0);
+}
+
+CAF_TEST(a task that never ends does not hold a large one up) {
+  // The first worker has more room, and never enough.
+  cluster x{{{4, 8'000}, {4, 8'000}}, 1, 1};
+  x.submit({{1, 1'000}, 1'000 * minute});
+  run_until(x, 1'000);
+  for (auto i = 0; i < 4; ++i)
+    x.submit({{1, 2'000}, minute});
+  run_until(x, 2'000);
+  flood(x, {1, 2'000}, 0);
+  run_until(x, 3'000);
+  auto index = x.submit({{1, 8'000}, minute, 0, 2});
+  run_until(x, 40 * minute);
+  CAF_CHECK(x.tasks[index].started_ms >= 0);
+}
+
+CAF_TEST(kept room does not block a task that a running one waits for) {
+  for (auto shard : {0u, 1u}) {
+    cluster x{{{4, 1'000}}, 2, 1};
+    x.keep_alive(5 * minute);
+    x.submit({{1, 500}, 1'000 * minute});
+    run_until(x, 1'000);
+    x.submit({{1, 900}, minute});
+    run_until(x, 2'000);
+    auto child = x.submit({{1, 400}, minute, shard});
+    run_until(x, 5 * minute);
+    CAF_CHECK(x.tasks[child].started_ms > minute);
+  }
+}
+
+CAF_TEST(kept room yields to a higher priority of the same product) {
+  dispatcher x;
+  test::memory_queue queue;
+  auto add = [&](const task_id& id, uint32_t mib, int priority) {
+    x.define_class(mib, "exec", {}, {1, mib});
+    queue.waiting[{id.product, mib}].insert({priority, 1, id.sequence});
+    x.mark_ready(id.product, mib);
+    return x.pick_all(queue, 10).size();
+  };
+  x.offer({"w", 1}, {"exec"}, {},
+          slot_offer{resources{4, 1'000}}.less({1, 500}));
+  CAF_CHECK(add({1, 1, 1}, 900, 0) == 0);
+  CAF_CHECK(add({1, 1, 2}, 200, 0) == 0);
+  CAF_CHECK(add({2, 1, 3}, 300, 9) == 0);
+  CAF_CHECK(add({1, 1, 4}, 400, 1) == 1);
+}
+
+CAF_TEST(priority and age decide between sizes) {
+  dispatcher x;
+  test::memory_queue queue;
+  auto add = [&](uint32_t task_class, const queue_position& at) {
+    x.define_class(task_class, "exec", {}, {1, uint64_t{100} * task_class});
+    queue.waiting[{1, task_class}].insert(at);
+    x.mark_ready(1, task_class, at);
+  };
+  add(2, {0, 1, 1});
+  add(1, {0, 1, 2});
+  add(3, {5, 1, 3});
+  x.offer({"w", 1}, {"exec"}, {}, resources{8, 8'000});
+  std::vector<uint64_t> order;
+  for (auto& y : x.pick_all(queue, 10))
+    order.push_back(y.id.sequence);
+  CAF_CHECK((order == std::vector<uint64_t>{3, 1, 2}));
+}
+
+CAF_TEST(it says what is lacking and where the most is) {
+  CAF_CHECK(why({1, 8'192}, {8, 3'072})
+            == "it needs 8 GiB; the most that is free is 3 GiB, on w2");
+  CAF_CHECK(why({2, 8'192, 1}, {8, 9'000})
+            == "it needs 2 slots, 8 GiB and 1 GPU; no GPU is free");
+  CAF_CHECK(
+    why({1, 32'768}, {})
+    == "it needs 32 GiB; no node is large enough: the most that one has "
+       "is 16 GiB, on w2 (worker.ram)");
+}
+
+CAF_TEST(sizes are rounded up by at most an eighth) {
+  std::set<uint64_t> sizes;
+  for (uint64_t mib = 128; mib <= 262'144; mib += 1 + mib / 100) {
+    auto booked = ram_to_book(mib << 20);
+    CAF_REQUIRE(booked >= mib && booked <= mib + mib / 8);
+    sizes.insert(booked);
+  }
+  CAF_CHECK_EQUAL(sizes.size(), 89u);
+  CAF_CHECK(ram_to_book(0) == 0
+            && ram_to_book((uint64_t{1} << 30) + 1) == 1'152);
+}

@@ -1,0 +1,271 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "runtime/dispatch/dispatcher.hpp"
+#include "runtime/dispatch/slot_pool.hpp"
+#include "runtime/dispatch/worker_credit.hpp"
+#include "tests/runtime/dispatch/memory_queue.hpp"
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <random>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace coppice::test {
+
+/// Shards and workers on a virtual clock in milliseconds. Dispatchers, credits
+/// and pools are the real ones; messages are late, but keep their order.
+class simulated_placement {
+public:
+  struct task {
+    resources size;
+    int64_t takes_ms = 0;
+    uint32_t shard = 0;
+    uint32_t product = 1;
+    /// -1 until it has started.
+    int64_t started_ms = -1;
+    /// Where it runs.
+    size_t node = 0;
+    booking has{};
+    bool is_running = false;
+  };
+
+  simulated_placement(const std::vector<resources>& nodes, uint32_t shards,
+                      uint32_t seed)
+    : rng_(seed),
+      shards_(shards) {
+    for (auto& size : nodes)
+      nodes_.push_back({size, nullptr, std::vector<link>(shards)});
+    for (uint32_t i = 0; i < shards; ++i)
+      shards_[i].leader = std::make_unique<dispatcher>();
+    for (size_t i = 0; i < nodes.size(); ++i)
+      restart_node(i);
+  }
+
+  // -- events -----------------------------------------------------------------
+
+  /// Returns the index of the task in `tasks`.
+  size_t submit(task x) {
+    tasks.push_back(std::move(x));
+    ++waiting;
+    enqueue(tasks.size() - 1);
+    return tasks.size() - 1;
+  }
+
+  /// Replaces the leader of a shard by one that knows only the queue.
+  void fail_over(uint32_t number) {
+    auto& x = shards_[number];
+    x.leader = std::make_unique<dispatcher>();
+    ++x.term;
+    for (auto& [size, task_class] : x.classes)
+      x.leader->define_class(task_class, "exec", {}, size);
+    for (auto& [pair, unused] : x.queue.waiting)
+      x.leader->mark_ready(pair.first, pair.second);
+    for (size_t i = 0; i < nodes_.size(); ++i)
+      reconnect(i, number);
+  }
+
+  /// Starts the next incarnation of a node, which adopts what runs there.
+  void restart_node(size_t number) {
+    auto& x = nodes_[number];
+    std::vector<std::string> devices;
+    for (uint32_t i = 0; i < x.size.gpus; ++i)
+      devices.push_back(std::to_string(i));
+    x.pool = std::make_unique<slot_pool>(x.size.slots, x.size.ram_mib, devices);
+    for (auto& y : tasks)
+      if (y.is_running && y.node == number)
+        x.pool->occupy(y.has);
+    for (uint32_t i = 0; i < shards_.size(); ++i)
+      x.pool->join();
+    for (uint32_t i = 0; i < shards_.size(); ++i)
+      reconnect(number, i);
+  }
+
+  /// Handles the next event, unless it is after *until_ms*.
+  bool step(int64_t until_ms) {
+    if (events_.empty() || events_.begin()->first > until_ms)
+      return false;
+    auto next = events_.extract(events_.begin());
+    now_ms = next.key();
+    next.mapped()();
+    return true;
+  }
+
+  /// Makes all nodes pull every second until *until_ms*, as real ones do.
+  void keep_alive(int64_t until_ms) {
+    for (size_t i = 0; i < nodes_.size(); ++i)
+      pull_all(i);
+    if (now_ms < until_ms)
+      after(1'000, [=, this] { keep_alive(until_ms); });
+  }
+
+  void after(int64_t ms, std::function<void()> what) {
+    events_.emplace(now_ms + ms, std::move(what));
+  }
+
+  // -- what happened ----------------------------------------------------------
+
+  std::vector<task> tasks;
+  int64_t now_ms = 0;
+  /// Number of tasks that have not started.
+  size_t waiting = 0;
+  /// What the running tasks take.
+  resources in_use;
+  /// Number of assignments that found no room.
+  size_t refusals = 0;
+  std::function<void(const task&)> on_start = [](const task&) {};
+
+private:
+  /// A connection between a node and a leader.
+  struct link {
+    uint64_t serial = 0;
+    worker_credit credit{};
+    uint64_t seen = 0;
+    /// When the last message arrives, in each direction.
+    int64_t up_ms = 0;
+    int64_t down_ms = 0;
+  };
+
+  struct node {
+    resources size;
+    std::unique_ptr<slot_pool> pool;
+    std::vector<link> links;
+  };
+
+  struct shard {
+    std::unique_ptr<dispatcher> leader;
+    uint64_t term = 0;
+    bool is_due = false;
+    memory_queue queue;
+    std::map<resources, uint32_t> classes;
+  };
+
+  static worker_key key_of(size_t node) {
+    return {std::to_string(node), 1};
+  }
+
+  /// Sends a message behind the one that arrives at *last_ms*.
+  void send(int64_t& last_ms, std::function<void()> what) {
+    last_ms = std::max(last_ms, now_ms + 1 + static_cast<int64_t>(rng_() % 8));
+    events_.emplace(last_ms, std::move(what));
+  }
+
+  void enqueue(size_t index) {
+    auto& x = tasks[index];
+    auto& to = shards_[x.shard];
+    auto next = static_cast<uint32_t>(to.classes.size() + 1);
+    auto task_class = to.classes.try_emplace(x.size, next).first->second;
+    queue_position at{0, 1, index};
+    to.queue.waiting[{x.product, task_class}].insert(at);
+    to.leader->define_class(task_class, "exec", {}, x.size);
+    to.leader->mark_ready(x.product, task_class, at);
+    dispatch_soon(x.shard);
+  }
+
+  void reconnect(size_t n, uint32_t s) {
+    auto& x = nodes_[n].links[s];
+    x = {x.serial + 1};
+    shards_[s].leader->withdraw(key_of(n));
+    nodes_[n].pool->save(s, {});
+    pull_all(n);
+  }
+
+  void pull_all(size_t n) {
+    for (uint32_t s = 0; s < shards_.size(); ++s) {
+      auto& x = nodes_[n].links[s];
+      auto& pool = *nodes_[n].pool;
+      send(x.up_ms, [=, this, &x, serial = x.serial, seen = x.seen,
+                     slots = pool.share(), news = pool.news_for(s)] {
+        if (serial != x.serial)
+          return;
+        x.credit.pulled(slots, seen);
+        shards_[s].leader->offer(key_of(n), {"exec"}, {}, x.credit.available());
+        shards_[s].leader->hear(key_of(n), news);
+        dispatch_soon(s);
+      });
+    }
+  }
+
+  void dispatch_soon(uint32_t s) {
+    if (!std::exchange(shards_[s].is_due, true))
+      after(2, [this, s] { dispatch(s); });
+  }
+
+  void dispatch(uint32_t s) {
+    auto& x = shards_[s];
+    x.is_due = false;
+    x.leader->set_time(std::chrono::milliseconds{now_ms});
+    auto picks = x.leader->pick_all(x.queue, 1'000);
+    tell_savings(s);
+    if (picks.empty())
+      return;
+    after(5, [=, this, &x, term = x.term] {
+      if (term != x.term)
+        return;
+      for (auto& pick : picks) {
+        x.queue.waiting[{pick.id.product, pick.task_class}].erase(
+          {0, 1, pick.id.sequence});
+        x.leader->settled(pick.id, true);
+        assign(std::stoul(pick.worker.node), pick.id.sequence);
+      }
+      tell_savings(s);
+    });
+  }
+
+  void tell_savings(uint32_t s) {
+    for (auto& [key, all] : shards_[s].leader->take_orders()) {
+      auto n = std::stoul(key.node);
+      auto& x = nodes_[n].links[s];
+      send(x.down_ms, [=, this, &x, serial = x.serial, all = all] {
+        if (serial == x.serial && nodes_[n].pool->save(s, all))
+          pull_all(n);
+      });
+    }
+  }
+
+  void assign(size_t n, size_t index) {
+    auto& x = nodes_[n].links[tasks[index].shard];
+    auto number = x.credit.send(tasks[index].size);
+    send(x.down_ms, [=, this, &x, serial = x.serial] {
+      if (serial != x.serial)
+        return enqueue(index);
+      x.seen = number;
+      start(n, index);
+      pull_all(n);
+    });
+  }
+
+  void start(size_t n, size_t index) {
+    auto& x = tasks[index];
+    auto got = nodes_[n].pool->take(x.size);
+    if (!got) {
+      ++refusals;
+      return after(300, [=, this] { enqueue(index); });
+    }
+    x.has = std::move(*got);
+    x.node = n;
+    x.started_ms = now_ms;
+    x.is_running = true;
+    --waiting;
+    in_use += x.size;
+    on_start(x);
+    after(x.takes_ms, [=, this] {
+      tasks[index].is_running = false;
+      in_use = in_use.less(tasks[index].size);
+      nodes_[n].pool->give_back(tasks[index].has);
+      pull_all(n);
+    });
+  }
+
+  std::mt19937 rng_;
+  std::vector<node> nodes_;
+  std::vector<shard> shards_;
+  std::multimap<int64_t, std::function<void()>> events_;
+};
+
+} // namespace coppice::test

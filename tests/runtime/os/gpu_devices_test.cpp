@@ -1,0 +1,35 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "runtime/os/gpu_devices.hpp"
+
+#include "tests/support/temp_folder.hpp"
+
+#include <caf/test/unit_test.hpp>
+
+#include <cstdlib>
+#include <fstream>
+
+using namespace coppice;
+
+CAF_TEST(GPUs are those of the environment or else of a driver) {
+  using names = std::vector<std::string>;
+  test::temp_folder root;
+  auto put = [&](const std::string& name, const char* text) {
+    std::filesystem::create_directories((root.path() / name).parent_path());
+    std::ofstream{root.path() / name} << text;
+  };
+  unsetenv("CUDA_VISIBLE_DEVICES");
+  unsetenv("ROCR_VISIBLE_DEVICES");
+  CAF_CHECK(find_gpus(root.path()).empty());
+  put("sys/class/kfd/kfd/topology/nodes/0/properties", "simd_count 0\n");
+  put("sys/class/kfd/kfd/topology/nodes/1/properties", "a 1\nsimd_count 8\n");
+  CAF_CHECK(find_gpus(root.path()) == names{"0"});
+  // A container has only some, and CUDA counts those from 0.
+  for (auto* name : {"nvidia2", "nvidia5", "nvidiactl", "nvidia-uvm"})
+    put(std::string{"dev/"} + name, "");
+  CAF_CHECK((find_gpus(root.path()) == names{"0", "1"}));
+  setenv("CUDA_VISIBLE_DEVICES", "3, GPU-a,-1,4", 1);
+  CAF_CHECK((find_gpus(root.path()) == names{"3", "GPU-a"}));
+  unsetenv("CUDA_VISIBLE_DEVICES");
+}
