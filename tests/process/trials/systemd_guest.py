@@ -122,7 +122,8 @@ def main():
     neighbour = run("coppice", "run", "--ram=64M", "--", "python3", "-c",
                     "import time; b = b'x' * (30 << 20); time.sleep(9999)")
     eventually(lambda: task(neighbour)["state"] == "RUNNING" and len(groups()) == 1, "the neighbour has a group")
-    for check in check_hog, check_growth, check_files, check_runtimes, check_strays, check_service_limit, check_adoption:
+    for check in (check_hog, check_growth, check_files, check_runtimes, check_strays, check_service_limit,
+                  check_adoption):
         print(check.__doc__)
         check()
     assert (task(neighbour)["state"], task(neighbour)["attempt"]) == ("RUNNING", 1), task(neighbour)

@@ -24,7 +24,7 @@ void run_until(cluster& x, int64_t ms) {
 /// Submits so many tasks that some still wait after an hour.
 void flood(cluster& x, const resources& size, uint32_t shard) {
   for (auto i = 0; i < 1'000; ++i)
-    x.submit({size, minute + i % 7 * 9'000, shard});
+    x.submit({size, minute + int64_t{i % 7} * 9'000, shard});
 }
 
 /// Returns whether a large task starts in time although small ones flood.
