@@ -192,9 +192,9 @@ CAF_TEST(the page of a task shows what is known and nothing else) {
     "true\"]}}\n"
     "\n"
     "ATTEMPT  NODE  INCARNATION  OUTCOME                    BEGAN   TOOK  "
-    "RESUMED  MEMORY  ERROR\n"
+    "RESUMED  MEMORY  CPU  ERROR\n"
     "1        n1    3            failed, its node was gone  2m ago  1m    - "
-    "       -\n");
+    "       -       -\n");
 }
 
 CAF_TEST(where a task stands is one sentence) {
@@ -243,7 +243,7 @@ CAF_TEST(the list of nodes shows who is there) {
   CAF_CHECK_EQUAL(
     render_nodes(xs, now),
     "NODE  STATE    SINCE  HEARD  ROLES   BUSY  VERSION  FENCED  INCARNATION  "
-    "ADDRESS  HOST  PID  LABELS  KINDS\n"
+    "ADDRESS  HOST  PID  LABELS  KINDS      RAM\n"
     "n1    healthy  1m     0s     worker  1/4   1.2.3    0       2            "
     "h:1      h     7    -       exec,noop\n");
 }
