@@ -5,6 +5,7 @@
 
 #include "apps/launcher/delegation.hpp"
 #include "apps/launcher/launcher.hpp"
+#include "runtime/os/journal.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/os/shared_room.hpp"
 
