@@ -127,6 +127,13 @@ void flow_reader::finish() {
     job.set_name(name);
     read_job(in_, x, defaults_, job);
   });
+  auto grows = [](auto& job) {
+    return job.task().exec().resources().ram_max_bytes() > 0;
+  };
+  if (auto* x = defaults_ ? find_key(*defaults_, "ram_max") : nullptr;
+      x && std::ranges::none_of(out_.jobs(), grows))
+    in_.warn("defaults.ram_max", *x,
+             "has no effect: no job has a 'ram' that is less");
 }
 
 } // namespace coppice

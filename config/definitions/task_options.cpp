@@ -11,7 +11,6 @@
 #include "runtime/spec/task_resources.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cstdlib>
 #include <sstream>
 
@@ -61,18 +60,11 @@ result<double> parse_growth(option_value text) {
 result<uint64_t> parse_ram(option_value text) {
   if (text == "none")
     return uint64_t{0};
-  auto digits = std::min(text.find_first_not_of("0123456789."), text.size());
-  auto unit = parse_size("1" + std::string{trim(text.substr(digits))},
-                         {1, most_ram_bytes});
-  double n = 0;
-  auto [end, code] = std::from_chars(text.data(), text.data() + digits, n);
-  auto bytes = unit ? n * static_cast<double>(unit.value()) : 0;
-  if (code != std::errc{} || end != text.data() + digits
-      || trim(text.substr(digits)).find_first_of("0123456789") == 0
-      || bytes < least_ram_bytes || bytes > most_ram_bytes)
+  auto bytes = parse_size(text, {least_ram_bytes, most_ram_bytes});
+  if (!bytes)
     return refuse_value(text, "is not a size from 8M to 1024T with its unit, "
                               "such as 512M or 1.5G");
-  return static_cast<uint64_t>(bytes);
+  return bytes;
 }
 
 result<> add_variable(spec& to, option_value text) {

@@ -65,19 +65,32 @@ bool names_unit(std::string_view text, const unit& x) {
          || (x.factor > 1 && is(std::string{x.name.front(), 'B'}));
 }
 
-std::optional<uint64_t> parse_bytes(std::string_view text) {
-  auto digits = text.find_first_not_of("0123456789");
-  if (digits == std::string_view::npos)
+// Returns the bytes that the digits after a point stand for, rounded down.
+std::optional<uint64_t> fraction_of(std::string_view digits, uint64_t factor) {
+  if (digits.empty() || digits.find('.') != digits.npos || factor == 1)
     return std::nullopt;
-  auto x = parse_digits(text.substr(0, digits));
-  for (auto& y : size_units) {
-    if (!names_unit(text.substr(digits), y))
-      continue;
-    if (!x || *x > std::numeric_limits<uint64_t>::max() / y.factor)
-      return std::nullopt;
-    return *x * y.factor;
-  }
-  return std::nullopt;
+  uint64_t bytes = 0;
+  for (auto i = digits.rbegin(); i != digits.rend(); ++i)
+    bytes = (bytes + static_cast<uint64_t>(*i - '0') * factor) / 10;
+  return bytes;
+}
+
+std::optional<uint64_t> parse_bytes(std::string_view text) {
+  auto number = text.substr(0, text.find_first_not_of("0123456789."));
+  auto y = std::ranges::find_if(size_units, [&](auto& x) {
+    return names_unit(trim(text.substr(number.size())), x);
+  });
+  if (y == size_units.end() || number.empty())
+    return std::nullopt;
+  auto point = std::min(number.find('.'), number.size());
+  auto whole = point == 0 ? 0 : parse_digits(number.substr(0, point));
+  auto part = point + 1 >= number.size() && point > 0
+                ? 0
+                : fraction_of(number.substr(point + 1), y->factor);
+  if (!whole || !part
+      || *whole > std::numeric_limits<uint64_t>::max() / y->factor)
+    return std::nullopt;
+  return *whole * y->factor + *part;
 }
 
 // Returns whether *text* can be a host; the resolver has the last word.

@@ -37,8 +37,8 @@ error refuse_value(std::string_view text, const std::string& why);
 /// Parses a whole number, e.g. `16`.
 result<uint64_t> parse_count(std::string_view text, count_range allowed);
 
-/// Parses a size in bytes with its unit: `64KiB`; B, KiB, MiB, GiB or TiB.
-/// `G`, `GB` and `Gi` mean GiB, and likewise for the others, in any case.
+/// Parses a size in bytes with its unit: `64KiB` or `1.5G`; B, KiB, MiB, GiB or
+/// TiB. `G`, `GB` and `Gi` mean GiB, and likewise for the others, in any case.
 result<uint64_t> parse_size(std::string_view text, size_range allowed);
 
 /// Parses a duration as `parse_duration` of runtime/duration.hpp does.

@@ -102,10 +102,10 @@ result<> set_options(const arguments& args, proto::TaskSpec& spec) {
   if (spec.exec().has_limits() && !args.has("memory"))
     return usage_error(
       "--memory is missing: a limit that can grow needs a first value");
-  if (args.has("ram-max") && !args.has("ram"))
-    return usage_error("--ram is missing: --ram-max needs a first value");
   auto& asked = spec.exec().resources();
-  if (args.has("ram-max") && asked.ram_max_bytes() < asked.ram_bytes())
+  if (asked.ram_max_bytes() > 0 && asked.ram_bytes() == 0)
+    return usage_error("--ram is missing: --ram-max needs a first value");
+  if (asked.ram_max_bytes() > 0 && asked.ram_max_bytes() < asked.ram_bytes())
     return usage_error("--ram-max is less than --ram");
   complete_options(spec);
   return ok();

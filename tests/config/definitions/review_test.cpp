@@ -116,6 +116,9 @@ CAF_TEST(probable mistakes get a warning with their line) {
   check_job("request = 'GET /s/a'\nenv = { A = '1' }",
             "f:6: jobs.a.env: has no effect");
   check_job("flow = 'p/g'\nweight = 2", "f:6: jobs.a.weight: has no effect");
+  check_job("command = 'x'\n[defaults]\nram_max = '1G'",
+            "f:7: defaults.ram_max: has no effect");
+  check_job("command = 'x'\nram = '64M'\n[defaults]\nram_max = '1G'", "");
 }
 
 CAF_TEST(what is read differently than it looks gets a warning) {

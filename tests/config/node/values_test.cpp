@@ -38,15 +38,18 @@ CAF_TEST(a duration is a whole number with its unit) {
     CAF_CHECK(!parse_duration(x, any_duration));
 }
 
-CAF_TEST(a size is a whole number with a binary unit) {
+CAF_TEST(a size is a number with a binary unit) {
   CAF_CHECK_EQUAL(unbox(parse_size("512B", any_size)), 512u);
   CAF_CHECK_EQUAL(unbox(parse_size("64KiB", any_size)), 65536u);
   CAF_CHECK_EQUAL(unbox(parse_size("1MiB", any_size)), 1048576u);
   for (auto x : {"4G", "4g", "4GB", "4gb", "4Gi", "4gib", "4096M", "4194304k"})
     CAF_CHECK(parse_size(x, {uint64_t{4} << 30, uint64_t{4} << 30}));
   CAF_CHECK(parse_size("1T", {uint64_t{1} << 40, uint64_t{1} << 40}));
-  for (auto x : {"", "1", "1BB", "1iB", "1MM", "1Mbit", "1.5M", "MiB", "1 MiB",
-                 "-1MiB", "18446744073709551615TiB"})
+  for (auto x : {"1.5K", "1.50 KiB", "1.5004k", "1536.B"})
+    CAF_CHECK_EQUAL(unbox(parse_size(x, any_size)), 1536u);
+  CAF_CHECK_EQUAL(unbox(parse_size(".25T", any_size)), uint64_t{1} << 38);
+  for (auto x : {"", "1", "1BB", "1iB", "1MM", "1Mbit", "1.5B", "MiB", "1,5M",
+                 ".M", "1.2.3M", "1 0M", "-1MiB", "18446744073709551615TiB"})
     CAF_CHECK(!parse_size(x, any_size));
 }
 
