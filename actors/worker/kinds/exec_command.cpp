@@ -9,6 +9,7 @@
 #include "runtime/spec/task_resources.hpp"
 #include "runtime/spelling.hpp"
 #include "runtime/task/attempt_end.hpp"
+#include "runtime/task/memory_rules.hpp"
 
 #include <sys/stat.h>
 #include <unistd.h>
@@ -82,19 +83,6 @@ void add_devices(const std::vector<std::string>& devices,
   // Without it, HIP applies CUDA's list to what ROCR's has left, and finds
   // none.
   add_variable(to, "HIP_VISIBLE_DEVICES", places);
-}
-
-/// Returns the most memory that the processes of a command have used at once.
-uint64_t peak_of(const proto::CommandExited& x,
-                 const proto::ExecPayload& exec) {
-  auto largest = x.max_resident_bytes();
-  // Whether that limit grows depends on the largest process alone.
-  if (exec.limits().memory_bytes() > 0 && !x.exceeded_ram())
-    return largest;
-  // The kernel misses no moment, but also counts the pages of mapped files.
-  auto ram = exec.resources().ram_bytes();
-  auto is_plausible = ram == 0 || largest <= ram || x.peak_bytes() == 0;
-  return std::max(x.peak_bytes(), is_plausible ? largest : 0);
 }
 
 proto::FinishCommand::Item ran_out_of_ram(const proto::CommandExited& x,

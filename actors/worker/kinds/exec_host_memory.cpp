@@ -5,6 +5,7 @@
 
 #include "actors/worker/kinds/exec_host.hpp"
 #include "runtime/os/own_thread.hpp"
+#include "runtime/task/memory_rules.hpp"
 
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
@@ -14,14 +15,6 @@
 #include <vector>
 
 namespace coppice {
-
-namespace {
-
-/// Least pause between measurements, with a limit to keep and without.
-constexpr auto limits_pause = std::chrono::milliseconds{100};
-constexpr auto figures_pause = std::chrono::seconds{1};
-
-} // namespace
 
 bool exec_host_state::is_policed(const exec_attempt& x) {
   return x.process.guard() == proto::NOTES
@@ -34,7 +27,7 @@ void exec_host_state::measure() {
     if (x.process.guard() != proto::NO_GUARD && !x.end)
       all.push_back(
         {id, x.process.pid(), x.process.peak_bytes(), is_policed(x)});
-  measure_at = self->clock().now() + figures_pause;
+  measure_at = self->clock().now() + pause_after_measuring({}, false);
   if (all.empty() || std::exchange(is_measuring, true))
     return;
   auto read = [meter = meter, all = std::move(all),
@@ -47,7 +40,6 @@ void exec_host_state::measure() {
 }
 
 void exec_host_state::on_memory_read(const memory_read& read) {
-  using span = time_point::duration;
   for (auto [id, bytes] : read.reading.bytes) {
     auto* x = find(id);
     if (!x)
@@ -62,16 +54,12 @@ void exec_host_state::on_memory_read(const memory_read& read) {
     note.memory.set_bytes(bytes);
     self->send(options.launcher, std::move(note));
   }
-  // At most a tenth of a processor for limits, and a hundredth for figures.
-  policing_pause = std::max<span>(limits_pause, 10 * read.reading.took);
+  policing_pause = pause_after_measuring(read.reading.took, true);
   auto polices = std::ranges::any_of(
     attempts, [](auto& x) { return is_policed(x.second); });
   is_measuring = false;
   measured_at = self->clock().now();
-  measure_at
-    = measured_at
-      + (polices ? policing_pause
-                 : std::max<span>(figures_pause, 100 * read.reading.took));
+  measure_at = measured_at + pause_after_measuring(read.reading.took, polices);
   look_by(measure_at);
 }
 

@@ -106,7 +106,8 @@ def check_variables(trial):
     assert printed("echo $CUDA_VISIBLE_DEVICES $ROCR_VISIBLE_DEVICES", "--gpus=2") == "4,7 4,7"
     own = int(pathlib.Path("/proc/self/oom_score_adj").read_text())
     assert int(printed("cat /proc/self/oom_score_adj")) == min(max(own, 0) + 500, 1000)
-    assert int(printed("sleep 0.1; cat /proc/$PPID/oom_score_adj")) == own
+    # The launcher takes its own rank back once the command has started.
+    printed(f'until [ "$(cat /proc/$PPID/oom_score_adj)" = {own} ]; do sleep 0.01; done', "--timeout=20s")
     trial.ask("run", "--wait", "--ram=512M", "--attempts=1", "--", "node", "-e", "setTimeout(() => {}, 300)")
 
 

@@ -73,7 +73,7 @@ def check_runtimes():
 def check_strays():
     """No process escapes, by hiding or as another user."""
     pathlib.Path("/etc/sudoers.d/trial").write_text("coppice ALL=(ALL) NOPASSWD: ALL\n")
-    hide = "setsid env -i /bin/sleep 7777 >/dev/null 2>&1 3>&- & sleep 1"
+    hide = "setsid env -i /bin/sleep 7777 >/dev/null 2>&1 3>&- & until grep -qas 777[7] /proc/$!/cmdline; do :; done"
     for script in hide, f"sudo sh -c '{hide}'":
         assert finish("--attempts=1", "--", "sh", "-c", script)["state"] == "SUCCEEDED"
         eventually(lambda: not run("sh", "-c", "grep -las '777[7]' /proc/[0-9]*/cmdline"), script)

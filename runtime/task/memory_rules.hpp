@@ -1,0 +1,24 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/launcher.pb.h"
+#include "proto/task.pb.h"
+
+#include <chrono>
+#include <cstdint>
+
+// How often a worker measures the memory of commands, and what it reports.
+
+namespace coppice {
+
+/// Returns the pause after a measurement, which then costs at most a tenth of a
+/// processor if limits depend on it, and else a hundredth.
+std::chrono::nanoseconds pause_after_measuring(std::chrono::nanoseconds took,
+                                               bool keeps_limits);
+
+/// Returns the most memory that the processes of a command have used at once.
+uint64_t peak_of(const proto::CommandExited& x, const proto::ExecPayload& exec);
+
+} // namespace coppice
