@@ -94,6 +94,17 @@ bool job_scheduler_state::load_class(const table_view& view, uint32_t number) {
   return row.has_value();
 }
 
+void job_scheduler_state::learn_class(uint32_t number) {
+  auto loaded = store->read(
+    [&](const table_view& view, uint64_t) { load_class(view, number); });
+  if (loaded)
+    return;
+  // Its tasks would wait for ever; the next start reads all queues again.
+  log::error("{} cannot read a class of tasks: {}", options.group,
+             to_string(loaded.error()));
+  self->quit(caf::make_error(caf::sec::runtime_error));
+}
+
 void job_scheduler_state::add_class(uint32_t number, const class_needs& needs) {
   if (classes.try_emplace(needs, number).second)
     queue.define_class(number, needs.kind, needs.labels, needs.size,
@@ -235,9 +246,7 @@ void job_scheduler_state::on_ready(const ready_queues& xs) {
     }
     // A task whose memory has grown may be the first of its class.
     if (!queue.known_class(x.task_class))
-      std::ignore = store->read([&](const table_view& view, uint64_t) {
-        load_class(view, x.task_class);
-      });
+      learn_class(x.task_class);
     queue.mark_ready(x.product, x.task_class, x.first);
   }
   schedule_dispatch();

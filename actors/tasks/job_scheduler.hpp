@@ -243,6 +243,8 @@ struct job_scheduler_state {
   void refresh_offers(const std::string& node);
 
   /// Reads the kinds that workers registered.
+  void learn_class(uint32_t number);
+
   void load_kinds();
 
   /// Looks up a kind that is not in `kinds`: the worker that registered it may
