@@ -6,8 +6,6 @@
 #include "apps/render/text.hpp"
 #include "config/node/values.hpp"
 #include "runtime/access/token_rules.hpp"
-#include "runtime/access/trust_concerns.hpp"
-#include "runtime/health/node_entry.hpp"
 #include "runtime/os/wall_clock.hpp"
 
 #include <algorithm>
@@ -39,13 +37,6 @@ std::string two_units(int64_t large, const char* large_name, int64_t small,
   if (small != 0)
     result += " " + std::to_string(small) + small_name;
   return result;
-}
-
-std::string joined(const google::protobuf::RepeatedPtrField<std::string>& xs) {
-  std::string result;
-  for (auto& x : xs)
-    result += (result.empty() ? "" : ",") + x;
-  return result.empty() ? "-" : result;
 }
 
 bool is_plain(char c) {
@@ -239,175 +230,6 @@ std::string render_tasks(const std::vector<proto::Task>& xs, unix_ms now) {
   return render_table({"ID", "PRODUCT", "KIND", "STATE", "ATTEMPT", "DONE",
                        "AGE", "NODE", "MESSAGE", "WORK"},
                       rows);
-}
-
-namespace {
-
-std::string node_state_name(const proto::Node& x) {
-  if (x.suspected())
-    return "suspect";
-  if (x.regeneration() != proto::NO_PHASE)
-    return "regenerating";
-  if (x.state() == "healthy" && x.drained_ms() != 0)
-    return x.leased() > 0 ? "draining" : "drained";
-  if (x.state() == "healthy" && x.quarantined())
-    return "quarantined";
-  return x.state().empty() ? "unknown" : x.state();
-}
-
-std::string node_roles_of(const proto::Node& x) {
-  std::string result = x.manager() ? "manager" : "";
-  if (x.worker())
-    result += result.empty() ? "worker" : ",worker";
-  return result;
-}
-
-} // namespace
-
-std::string drain_note(const proto::Node& x, unix_ms now) {
-  auto name = printable(x.name());
-  std::string out
-    = "Node " + name + " gets no tasks until 'coppice release " + name + "'; ";
-  if (x.leased() == 0)
-    return out + "nothing runs on it.";
-  out += std::to_string(x.leased())
-         + (x.leased() == 1 ? " attempt runs on it and moves"
-                            : " attempts run on it and move")
-         + " at the next checkpoint";
-  auto deadline = x.drain_deadline_ms();
-  if (deadline == 0)
-    return out + ".";
-  return out
-         + (deadline <= now
-              ? ", or is stopped now."
-              : ", or is stopped in " + render_duration(deadline - now) + ".");
-}
-
-std::string render_event(const proto::Event& x) {
-  auto node = "node " + printable(x.node());
-  auto start = node + " (start " + std::to_string(x.incarnation()) + ")";
-  auto cause = x.cause() == static_cast<uint32_t>(down_cause::refused)
-                 ? down_cause::refused
-                 : down_cause::silent;
-  std::string what = "something that this version does not know";
-  switch (x.kind()) {
-    case proto::Event::REGISTERED:
-      what = start + " has registered";
-      break;
-    case proto::Event::DOWN:
-      what = start + " is down: " + describe(cause);
-      break;
-    case proto::Event::LEFT:
-      what = start + " has left";
-      break;
-    case proto::Event::FORGOTTEN:
-      what = node + " is forgotten";
-      break;
-    case proto::Event::DRAINED:
-      what = node + " is drained";
-      break;
-    case proto::Event::RELEASED:
-      what = node + " is not drained any more";
-      break;
-    case proto::Event::REGENERATION:
-    case proto::Event::NOTE:
-      what = printable(x.text());
-      break;
-    default:
-      break;
-  }
-  auto by = x.by().empty() ? "" : ", says " + printable(x.by());
-  return render_time(x.at_ms()) + "  " + what + by;
-}
-
-namespace {
-
-/// Renders used, promised and total memory in GiB.
-std::string ram_cell(const proto::Node& node) {
-  auto gib = [](uint64_t bytes) {
-    return format("%.1f", static_cast<double>(bytes) / (1 << 30));
-  };
-  auto& x = node.resources();
-  return !node.has_resources()
-           ? ""
-           : gib(x.used_ram_bytes()) + "/" + gib(x.promised_ram_bytes()) + "/"
-               + gib(x.ram_bytes()) + "G";
-}
-
-std::string gpus_cell(const proto::NodeResources& x) {
-  return x.gpus() == 0
-           ? ""
-           : std::to_string(x.promised_gpus()) + "/" + std::to_string(x.gpus());
-}
-
-} // namespace
-
-std::string render_nodes(const proto::NodesReply& xs, unix_ms now) {
-  constexpr auto tls_column = 5;
-  auto has_gpus = std::ranges::any_of(
-    xs.nodes(), [](auto& x) { return x.resources().gpus() > 0; });
-  auto has_tls = uses_tls(xs);
-  auto tls_use_name = [](proto::TlsUse x) {
-    return x == proto::ONLY_TLS ? "only"
-           : x == proto::NO_TLS ? "no"
-                                : "or plain";
-  };
-  std::vector<std::vector<std::string>> rows;
-  std::string notes;
-  for (auto& x : xs.nodes()) {
-    auto state = node_state_name(x);
-    rows.push_back(
-      {x.name(), state, render_age(x.changed_ms(), now),
-       render_age(x.heard_ms(), now), node_roles_of(x),
-       x.worker() ? std::to_string(x.leased()) + "/" + std::to_string(x.slots())
-                  : "",
-       x.version(), std::to_string(x.fenced()), std::to_string(x.incarnation()),
-       x.address(), x.host(), std::to_string(x.pid()), joined(x.labels()),
-       joined(x.kinds()), ram_cell(x), gpus_cell(x.resources())});
-    if (has_tls)
-      rows.back().insert(rows.back().begin() + tls_column,
-                         tls_use_name(x.tls()));
-    if (x.drained_ms() != 0)
-      notes += drain_note(x, now) + "\n";
-    if (x.state() == "healthy" && !x.suspected() && !x.quarantined())
-      continue;
-    for (auto& note : x.notes())
-      notes += printable(note) + "\n";
-  }
-  for (auto& note : xs.notes())
-    notes += printable(note) + "\n";
-  std::vector<std::string> heading{
-    "NODE", "STATE",   "SINCE",  "HEARD",       "ROLES",
-    "BUSY", "VERSION", "FENCED", "INCARNATION", "ADDRESS",
-    "HOST", "PID",     "LABELS", "KINDS",       "RAM"};
-  if (has_gpus)
-    heading.emplace_back("GPUS");
-  if (has_tls)
-    heading.insert(heading.begin() + tls_column, "TLS");
-  return render_table(heading, rows,
-                      {"KINDS", "FENCED", "INCARNATION", "HOST", "VERSION",
-                       "HEARD", "LABELS", "SINCE", "PID"})
-         + notes;
-}
-
-std::string render_news(const proto::Node& before, const proto::Node& now) {
-  std::string out;
-  auto word
-    = [](const std::string& x) { return x.empty() || x == "-" ? "none" : x; };
-  auto compare
-    = [&](const char* what, const std::string& was, const std::string& is) {
-        if (was != is)
-          out += (out.empty() ? "" : ", ") + std::string{what} + " " + word(is)
-                 + " (was " + word(was) + ")";
-      };
-  auto slots = [](auto& x) { return std::to_string(x.slots()); };
-  compare("version", before.version(), now.version());
-  compare("roles", node_roles_of(before), node_roles_of(now));
-  compare("slots", slots(before), slots(now));
-  compare("labels", joined(before.labels()), joined(now.labels()));
-  compare("kinds", joined(before.kinds()), joined(now.kinds()));
-  compare("address", before.address(), now.address());
-  return out.empty() ? "" : "    took " + printable(out) + "\n";
 }
 
 namespace {
