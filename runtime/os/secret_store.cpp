@@ -57,9 +57,11 @@ result<secret_store_ptr> secret_store::open(std::filesystem::path dir,
     if (x->names_.size() < max_secrets && x->read(name))
       x->names_.insert(name);
   auto saved = read_file(x->memory_);
-  // Without it, the output of earlier commands would show former secrets.
-  if (std::error_code err;
-      !saved && (std::filesystem::exists(x->memory_, err) || err))
+  // Without it, the output of earlier commands would show former secrets. Who
+  // may not enter its folder cannot start the node, only check its options.
+  if (std::error_code err; !saved
+                           && (std::filesystem::exists(x->memory_, err)
+                               || (err && err != std::errc::permission_denied)))
     return saved.error();
   std::istringstream texts{saved ? saved.value() : ""};
   for (std::string text; std::getline(texts, text, '\0');)
