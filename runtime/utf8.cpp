@@ -46,6 +46,10 @@ utf8_character first_utf8(std::string_view x) noexcept {
 size_t first_invalid_utf8(std::string_view x) noexcept {
   size_t pos = 0;
   while (pos < x.size()) {
+    if (static_cast<unsigned char>(x[pos]) < 0x80) {
+      ++pos;
+      continue;
+    }
     auto n = sequence_size(x.substr(pos));
     if (n == 0)
       break;

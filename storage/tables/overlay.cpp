@@ -26,8 +26,10 @@ auto& make_maps(std::pmr::memory_resource* arena, std::index_sequence<Is...>) {
 template <class Map, class Iterator>
 Iterator lower_bound(Map& rows, Iterator near, std::string_view key) {
   if (near != rows.end() && near->first < key) {
-    ++near;
-    if (near == rows.end() || key <= near->first)
+    // A step beyond the last row would climb the whole tree.
+    if (near == std::prev(rows.end()))
+      return rows.end();
+    if (key <= (++near)->first)
       return near;
   } else if (near == rows.begin() || std::prev(near)->first < key) {
     return near;
