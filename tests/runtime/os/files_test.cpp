@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include <atomic>
+#include <chrono>
 #include <fstream>
 #include <string>
 #include <thread>
@@ -55,9 +56,14 @@ CAF_TEST(folders are made while others remove empty ones) {
   auto outer = folder.path() / "tasks" / "1.1.1";
   std::atomic<bool> done = false;
   std::thread remover{[&] {
-    while (!done)
+    for (auto round = 1; !done; ++round) {
       for (auto& dir : {outer / "1", outer, outer.parent_path()})
         ::rmdir(dir.c_str());
+      // The kernel hands the lock of a folder to whoever waits, so a remover
+      // that never rests can win every time.
+      if (round % 200 == 0)
+        std::this_thread::sleep_for(std::chrono::milliseconds{1});
+    }
   }};
   auto failures = 0;
   for (auto i = 0; i < 2'000; ++i)
