@@ -27,3 +27,6 @@ add_library(coppice::proto ALIAS coppice_proto)
 set_target_properties(coppice_proto PROPERTIES UNITY_BUILD OFF)
 target_include_directories(coppice_proto SYSTEM PUBLIC "${out}")
 target_link_libraries(coppice_proto PUBLIC protobuf::libprotobuf)
+# Generated code checks its own use of protobuf at each step, and each message
+# calls into the library when it is destroyed. The other builds keep that.
+target_compile_definitions(coppice_proto PRIVATE $<$<CONFIG:Release>:NDEBUG>)
