@@ -25,7 +25,7 @@ CAF_TEST(a file is read whole) {
   auto contents = read_file(file);
   CAF_REQUIRE(contents);
   CAF_CHECK_EQUAL(contents.value(), text);
-  std::ofstream{file, std::ios::trunc};
+  std::ofstream{file, std::ios::trunc}.close();
   contents = read_file(file);
   CAF_REQUIRE(contents);
   CAF_CHECK_EQUAL(contents.value(), "");
