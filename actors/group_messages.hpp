@@ -59,6 +59,8 @@ struct group_roster {
   uint32_t format = 1;
   /// The members that vote.
   std::vector<uint64_t> voters{};
+  /// Founders of the group "files"; set only for the cluster group.
+  std::optional<proto::ShardRow> files{};
 };
 
 /// Facts from the cluster group for the actors of a shard.

@@ -79,7 +79,9 @@ if(COPPICE_TESTS)
     1 --span 4s --pause 1s --rate 20 --proxies no)
   add_test(NAME bench.commands COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/commands.py"
     $<TARGET_FILE:coppice> --commands 300 --rounds 1 --sleepers 50)
-  set_tests_properties(bench.commands bench.task_throughput bench.waiting_tasks
+  add_test(NAME bench.file_transfers
+    COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/file_transfers.py" $<TARGET_FILE:coppice> --files 500)
+  set_tests_properties(bench.file_transfers bench.commands bench.task_throughput bench.waiting_tasks
     bench.distributed_jobs bench.flows bench.triggers bench.failover
     bench.detection bench.node_list_scale bench.forwarder bench.regeneration
     PROPERTIES LABELS bench TIMEOUT 400 RUN_SERIAL ON SKIP_RETURN_CODE 77)

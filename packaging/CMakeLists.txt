@@ -29,7 +29,7 @@ install(FILES "${PROJECT_SOURCE_DIR}/LICENSE" DESTINATION share/doc/coppice RENA
 # -- the SDK ----------------------------------------------------------------------
 
 # One archive of all that is ours, and of what Debian has as an archive only.
-set(parts proto runtime tls storage planning config actors dashboard http gateway apps sdk)
+set(parts proto runtime tls files storage planning config actors dashboard http gateway apps sdk)
 set(script "CREATE libcoppice.a\n")
 foreach(part IN LISTS parts)
   string(APPEND script "ADDLIB $<TARGET_FILE:coppice_${part}>\n")
@@ -82,7 +82,7 @@ set(CPACK_DEBIAN_PROGRAM_PACKAGE_NAME coppice)
 set(CPACK_DEBIAN_PROGRAM_PACKAGE_SECTION admin)
 set(CPACK_DEBIAN_PROGRAM_PACKAGE_DEPENDS "passwd, tzdata")
 # From Debian 13 on, names such as US/Eastern are in a package of their own.
-set(CPACK_DEBIAN_PROGRAM_PACKAGE_RECOMMENDS tzdata-legacy)
+set(CPACK_DEBIAN_PROGRAM_PACKAGE_RECOMMENDS "libcurl4, tzdata-legacy")
 set(CPACK_DEBIAN_PROGRAM_PACKAGE_SUGGESTS systemd)
 set(CPACK_DEBIAN_PROGRAM_PACKAGE_CONTROL_EXTRA "${CMAKE_CURRENT_SOURCE_DIR}/postinst;${CMAKE_CURRENT_SOURCE_DIR}/prerm;${CMAKE_CURRENT_SOURCE_DIR}/postrm")
 set(CPACK_COMPONENT_PROGRAM_DESCRIPTION "cluster runtime for long-running work

@@ -9,6 +9,7 @@
 #include "runtime/flow/flow_values.hpp"
 #include "runtime/spec/secret_names.hpp"
 #include "runtime/spec/spec_check.hpp"
+#include "runtime/spec/task_files.hpp"
 #include "runtime/spec/task_resources.hpp"
 #include "runtime/spelling.hpp"
 #include "runtime/trigger/event_data.hpp"
@@ -332,6 +333,8 @@ error no_such_definition(const table_view& view, const std::string& name,
 }
 
 uint32_t format_of(const proto::DefinitionCommand& x) {
+  if (uses_files(x))
+    return files_format;
   auto needs_room = [](auto& y) { return asks_for_resources(y); };
   if (std::ranges::any_of(x.put(), needs_room)
       || std::ranges::any_of(x.put_triggers(), needs_room,

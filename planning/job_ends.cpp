@@ -44,8 +44,9 @@ job_end_reader end_reader(const table_view& view, const id_range& jobs) {
                   ? get_attempt(view, id, row->attempt())
                   : std::nullopt;
     if (!last)
-      return {row->state()};
-    job_end out{row->state(), last->result(), last->result_lost()};
+      return {.state = row->state(), .id = to_string(id)};
+    job_end out{row->state(), last->result(), last->result_lost(),
+                to_string(id)};
     if (out.result.empty() && out.result_lost.empty() && row->has_job()
         && !row->job().flow())
       out.result_lost = find_loss(view, parts_of(id, *row));

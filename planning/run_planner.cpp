@@ -323,7 +323,7 @@ void run_planner::plan_turns(const table_view& view, const task_id& id,
     auto maker = makers_.get(view, id, work_.bytes);
     auto turn = run_proposals{view, id, run.row, *maker}.make_turn(
       decided.front(), work_.bytes);
-    if (!turn.turn.anew() && !turn.spec.empty())
+    if (!turn.turn.anew() && !turn.spec.empty() && !turn.awaits_outputs)
       turn.turn.set_anew(
         is_outdated(view, run.jobs.at(turn.turn.job()), turn.spec));
     if (view.failure())

@@ -6,6 +6,7 @@
 #include "planning/job_ends.hpp"
 #include "planning/run_ends.hpp"
 #include "runtime/progress/result_text.hpp"
+#include "runtime/spec/task_files.hpp"
 #include "runtime/task/cause.hpp"
 #include "runtime/task/task_state.hpp"
 #include "runtime/trigger/failed_events.hpp"
@@ -60,6 +61,7 @@ job_turn run_proposals::make_turn(const job_decision& x, size_t& work) const {
     turn.set_always(job.run_if() == proto::ALWAYS);
     turn.set_approve(job.approve());
     out.spec = spec.value()->SerializeAsString();
+    out.awaits_outputs = awaits_outputs(*spec.value());
   }
   return out;
 }

@@ -22,6 +22,8 @@ struct job_turn {
   proto::JobTurn turn;
   /// Encoded spec; empty if the job is skipped.
   std::string spec;
+  /// The spec lacks the outputs of earlier jobs; see `gather_inputs`.
+  bool awaits_outputs = false;
 };
 
 /// Turns *x* into a failure of the job, for a reason that no retry can fix.

@@ -159,6 +159,11 @@ bool is_outdated(const table_view& view, const task_id& job,
   auto run = find_outer_run(view, job);
   if (!run || run->row.job().renewed() == 0)
     return false;
+  return has_other_work(view, job, spec);
+}
+
+bool has_other_work(const table_view& view, const task_id& job,
+                    const std::string& spec) {
   auto before = spec_reader{}.read(view, job);
   proto::TaskSpec now;
   return !before || !parse_message(now, spec)

@@ -33,4 +33,8 @@ void add_origins(const table_view& view, proto::RetryReply& out);
 bool is_outdated(const table_view& view, const task_id& job,
                  const std::string& spec);
 
+/// Returns whether a job has had no spec, or one for other work than *spec*.
+bool has_other_work(const table_view& view, const task_id& job,
+                    const std::string& spec);
+
 } // namespace coppice

@@ -14,6 +14,9 @@ namespace coppice {
 /// The group that keeps the managers, the shards and the products.
 inline constexpr const char* cluster_group = "cluster";
 
+/// The group that keeps the files of tasks; it is created at their first use.
+inline constexpr const char* files_group = "files";
+
 /// Returns the name of the group for shard *number*.
 inline std::string shard_group(uint32_t number) {
   return "shard-" + std::to_string(number);

@@ -64,7 +64,7 @@ endif()
 coppice_add_tests(runtime_tests LABEL unit TIMEOUT 600
   FOLDERS runtime tls config LIBRARIES coppice::config)
 coppice_add_tests(storage_tests LABEL unit TIMEOUT 600
-  FOLDERS storage planning LIBRARIES coppice::planning coppice::config)
+  FOLDERS storage planning files LIBRARIES coppice::planning coppice::config)
 coppice_add_tests(http_tests LABEL unit TIMEOUT 600
   FOLDERS gateway/http LIBRARIES coppice::http)
 coppice_add_tests(cluster_tests LABEL cluster TIMEOUT 1200

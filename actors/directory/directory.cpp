@@ -330,7 +330,7 @@ void directory_state::answer(const lead_info& to, proto::Request x,
                              const reply_handler& then) {
   auto& rule = rule_of(x.kind_case());
   auto f = noting(to, x, then);
-  switch (to.group == cluster_group ? rule.in_cluster : rule.in_shard) {
+  switch (answerer_in(to.group, rule)) {
     case request_answerer::directory:
       return answer_own(to, x, f);
     case request_answerer::replicator:
@@ -351,6 +351,8 @@ void directory_state::answer(const lead_info& to, proto::Request x,
       return deliver(to.journals, std::move(x), f);
     case request_answerer::trigger_scheduler:
       return deliver(to.triggers, std::move(x), f);
+    case request_answerer::file_desk:
+      return deliver(to.files, std::move(x), f);
     case request_answerer::nobody:
       break;
   }

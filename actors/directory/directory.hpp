@@ -62,6 +62,8 @@ struct directory_options {
   api_actor trust_keeper{};
   /// `tls.validity`.
   std::chrono::milliseconds validity{0};
+  /// False in a node's own cluster.
+  bool keeps_files = true;
 };
 
 /// The state of the DIRECTORY: handles of the actors that answer, here and on
@@ -205,6 +207,25 @@ struct directory_state {
   void record_uses(const lead_info& to, std::vector<proto::CredentialRow> xs,
                    const reply_handler& f);
 
+  // -- parts: files (directory_files.cpp) -------------------------------------
+
+  bool has_files_group() const;
+
+  /// Asks the group "files", which the first change creates.
+  void ask_files(proto::Request& x, const reply_handler& f);
+
+  /// Calls *then* once the store has promised to keep *trees* for long enough
+  /// that a row can name them; otherwise *f* gets a refusal.
+  void keep_trees(const std::vector<std::string>& trees, const reply_handler& f,
+                  const std::function<void()>& then);
+
+  void attach_files(const proto::Request& x, const reply_handler& f);
+
+  void change_flows(const proto::Request& x, const reply_handler& f);
+
+  /// Tells the store that a backup is in progress.
+  void hold_files();
+
   // -- parts: retries (directory_retries.cpp) ---------------------------------
 
   /// Retries tasks, and warns of those whose flows have changed since.
@@ -346,6 +367,9 @@ struct directory_state {
 
   /// Shard that the next request for tasks begins with.
   size_t next_shard = 0;
+
+  /// When the store was last told of a backup.
+  caf::actor_clock::time_point files_held_at;
 
   /// Invalid if this is the only manager.
   peer_links_actor links;

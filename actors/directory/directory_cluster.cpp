@@ -258,8 +258,11 @@ proto::Reply directory_state::backup_groups() const {
   out.set_node(options.node);
   for (uint32_t i = 0; i < n; ++i)
     out.add_groups(shard_group(i));
-  // Last, so that it knows the product of every task in the other groups.
+  // After them, so that it knows the product of every task.
   out.add_groups(cluster_group);
+  // Last, so that it has the files that any row names.
+  if (has_files_group())
+    out.add_groups(files_group);
   return reply;
 }
 

@@ -62,7 +62,10 @@ void directory_state::route(proto::Request& x, const reply_handler& f) {
     case request_scope::node:
       return ask_node(x, f);
     case request_scope::cluster:
-      return ask(cluster_group, std::move(x), f);
+      return x.has_change_flows() ? change_flows(x, f)
+                                  : ask(cluster_group, std::move(x), f);
+    case request_scope::files:
+      return ask_files(x, f);
     case request_scope::group:
       return route_named(x, f);
     case request_scope::shard:
@@ -70,6 +73,7 @@ void directory_state::route(proto::Request& x, const reply_handler& f) {
     case request_scope::tasks:
       return x.has_retry()          ? retry(x, f)
              : x.has_retry_latest() ? retry_latest(x, f)
+             : x.has_attach_files() ? attach_files(x, f)
                                     : route_ids(x, f);
     case request_scope::submit:
       return submit(*x.mutable_submit(), f);
@@ -101,9 +105,11 @@ void directory_state::route_named(proto::Request& x, const reply_handler& f) {
     auto reply = backup_groups();
     return f(reply);
   }
+  if (x.has_backup())
+    hold_files();
   // At most one of them is set.
-  auto group
-    = x.managers().of_group() + x.manager().of_group() + x.backup().group();
+  auto group = x.managers().of_group() + x.manager().of_group()
+               + x.backup().group() + x.file_marks().group();
   if (group.empty())
     group = cluster_group;
   auto own = leads.find(group);

@@ -43,6 +43,10 @@ struct lead_info {
   regenerator_actor regenerator{};
   /// The TRIGGER_SCHEDULER; set only for the cluster group.
   api_actor triggers{};
+  /// The FILE_DESK.
+  api_actor files{};
+  /// The FILE_COLLECTOR; set only for the group "files".
+  caf::actor collector{};
 };
 
 /// The DIRECTORY, as the other actors of the node see it.

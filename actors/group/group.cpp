@@ -3,6 +3,7 @@
 
 #include "actors/group/group.hpp"
 
+#include "actors/files/file_collector.hpp"
 #include "actors/node_news.hpp"
 #include "actors/replies.hpp"
 #include "actors/triggers/trigger_scheduler.hpp"
@@ -138,6 +139,14 @@ void group_state::begin_to_lead() {
             term);
   led_term = term;
   lead_since_ms = wall_clock_ms();
+  lead.files = caf::actor_cast<api_actor>(
+    self->spawn<caf::linked>(file_desk, options.files, store, replicator,
+                             api_actor{contacts.directory}));
+  if (lead.group == files_group) {
+    lead.collector = caf::actor_cast<caf::actor>(self->spawn<caf::linked>(
+      file_collector, options.files, api_actor{contacts.directory}));
+    return;
+  }
   if (is_cluster()) {
     // Needs a thread of its own: while it is blocked, nodes look silent to it.
     lead.centre = options.threads ? self->spawn<caf::detached + caf::linked>(

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "actors/directory/lead_info.hpp"
+#include "actors/files/file_desk.hpp"
 #include "actors/group/state_replicator.hpp"
 #include "actors/health/information_centre.hpp"
 #include "actors/health/regenerator.hpp"
@@ -55,6 +56,7 @@ struct group_options {
   service_placer_options place;
   regenerator_options regenerate;
   trigger_scheduler_options start;
+  file_options files;
   /// How long the children of a former leader stay alive, to answer requests
   /// that they have received already.
   std::chrono::milliseconds grace{200};

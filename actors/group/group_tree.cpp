@@ -40,6 +40,8 @@ children_of(const lead_info& x) {
   add("service_store", x.journals);
   add("service_placer", x.placer);
   add("regenerator", x.regenerator);
+  add("file_collector", x.collector);
+  add("file_desk", x.files);
   return result;
 }
 

@@ -8,6 +8,7 @@
 #include "runtime/os/log.hpp"
 #include "storage/consensus/lead_balance.hpp"
 #include "storage/consensus/membership.hpp"
+#include "storage/rows/file_rows.hpp"
 #include "storage/rows/task_tables.hpp"
 
 #include <caf/actor_cast.hpp>
@@ -21,6 +22,23 @@ namespace {
 
 bool contains(const std::vector<uint64_t>& xs, uint64_t x) {
   return std::find(xs.begin(), xs.end(), x) != xs.end();
+}
+
+group_founders founders_by_group(const std::vector<proto::ShardRow>& shards,
+                                 const std::optional<proto::ShardRow>& files) {
+  group_founders out;
+  for (auto& x : shards)
+    out[shard_group(x.number())].assign(x.founders().begin(),
+                                        x.founders().end());
+  if (files)
+    out[files_group].assign(files->founders().begin(), files->founders().end());
+  return out;
+}
+
+result<group_founders> read_founders(const tables& cluster) {
+  return cluster.read([](const table_view& view, uint64_t) {
+    return founders_by_group(get_shards(view), get_files_group(view));
+  });
 }
 
 } // namespace
@@ -37,14 +55,11 @@ result<opened_groups> open_groups(const std::filesystem::path& dir,
   };
   if (auto done = open(cluster_group); !done)
     return done.as_failure();
-  auto shards = opened.at(cluster_group)
-                  .store->read([](const table_view& view, uint64_t) {
-                    return get_shards(view);
-                  });
-  if (!shards)
-    return shards.as_failure();
-  for (auto& x : shards.value())
-    if (auto done = open(shard_group(x.number())); !done)
+  auto others = read_founders(*opened.at(cluster_group).store);
+  if (!others)
+    return others.as_failure();
+  for (auto& [group, founders] : others.value())
+    if (auto done = open(group); !done)
       return done.as_failure();
   return opened;
 }
@@ -61,11 +76,10 @@ void manager_state::init(manager_options xs, group_contacts ys,
   self->delayed_send(self, options.balance, atom::tick::value);
   auto& cluster = opened.at(cluster_group);
   if (!cluster.blank() || !contacts.links) {
-    auto shards = cluster.store->read(
-      [](const table_view& view, uint64_t) { return get_shards(view); });
+    auto others = read_founders(*cluster.store);
     start(cluster_group, {options.member});
-    if (shards)
-      start_shards(shards.value());
+    if (others)
+      start_others(others.value());
     return;
   }
   log::info("{} waits for the other managers, to found the cluster with them",
@@ -106,6 +120,9 @@ void manager_state::start(const std::string& group,
   else
     own.replicate.managers = facts.managers;
   own.replicate.format = facts.format;
+  // Its entries are large.
+  if (group == files_group)
+    own.replicate.trim_step = std::min<uint64_t>(own.replicate.trim_step, 64);
   own.reopen
     = [where = group_storage{storage.folder, storage.map_size_bytes, nullptr,
                              nullptr}] { return reopen_tables(where); };
@@ -116,9 +133,9 @@ void manager_state::start(const std::string& group,
   parts[group].since_ms = wall_clock_ms();
 }
 
-void manager_state::start_shards(const std::vector<proto::ShardRow>& xs) {
-  for (auto& x : xs)
-    start(shard_group(x.number()), {x.founders().begin(), x.founders().end()});
+void manager_state::start_others(const group_founders& xs) {
+  for (auto& [group, founders] : xs)
+    start(group, founders);
 }
 
 // -- handlers -----------------------------------------------------------------
@@ -131,7 +148,7 @@ void manager_state::on_roster(const group_roster& x) {
   facts.managers = x.managers;
   facts.shards = static_cast<uint32_t>(x.shards.size());
   facts.format = x.format;
-  start_shards(x.shards);
+  start_others(founders_by_group(x.shards, x.files));
   for (auto& [group, part] : parts)
     if (group != cluster_group && part.handle)
       self->send(part.handle, facts);

@@ -57,6 +57,9 @@ struct manager_options {
   std::chrono::milliseconds settled{5'000};
 };
 
+/// The members that found each group.
+using group_founders = std::map<std::string, std::vector<uint64_t>>;
+
 /// Storage that is open already, by group.
 using opened_groups = std::map<std::string, group_storage>;
 
@@ -120,8 +123,8 @@ struct manager_state {
   ///                 manager is not among them, it waits to be taken in.
   void start(const std::string& group, const std::vector<uint64_t>& founders);
 
-  /// Starts the shards that do not run yet.
-  void start_shards(const std::vector<proto::ShardRow>& xs);
+  /// Starts the groups that do not run yet.
+  void start_others(const group_founders& xs);
 
   /// Returns the managers that may lead a group instead of this one.
   std::vector<uint64_t> heirs(const member_of& part,

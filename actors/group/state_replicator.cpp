@@ -29,7 +29,7 @@ constexpr auto time_mark_interval = std::chrono::minutes{1};
 /// Returns whether *x* adds to the stored data.
 bool grows(const proto::Command& x) {
   return x.has_submit() || x.has_checkpoint() || x.journal().has_append()
-         || x.journal().has_snapshot();
+         || x.journal().has_snapshot() || x.store_files().objects_size() > 0;
 }
 
 proto::Outcome refused(const error& why) {

@@ -279,6 +279,9 @@ struct state_replicator_state {
   /// Creates missing shards.
   void record_shards();
 
+  /// Proposes the group "files"; does not wait for it.
+  proto::Reply found_files();
+
   /// Proposes a command without waiting for the outcome.
   void propose(proto::Command x);
 

@@ -7,6 +7,7 @@
 #include "config/node/values.hpp"
 #include "runtime/os/log.hpp"
 #include "storage/consensus/membership.hpp"
+#include "storage/rows/file_rows.hpp"
 #include "storage/rows/task_tables.hpp"
 
 #include <algorithm>
@@ -55,8 +56,8 @@ std::vector<proto::ManagerRow> state_replicator_state::roster() const {
 
 void state_replicator_state::note_roster(const proto::Entry& x) {
   for (auto& command : x.commands())
-    roster_changed
-      = roster_changed || command.has_manager() || command.has_shard();
+    roster_changed = roster_changed || command.has_manager()
+                     || command.has_shard() || command.has_found_files();
 }
 
 void state_replicator_state::tell_roster() {
@@ -74,8 +75,10 @@ void state_replicator_state::tell_roster() {
   }
   if (is_cluster()) {
     x.managers = roster();
-    auto read = store->read(
-      [&](const table_view& view, uint64_t) { x.shards = get_shards(view); });
+    auto read = store->read([&](const table_view& view, uint64_t) {
+      x.shards = get_shards(view);
+      x.files = get_files_group(view);
+    });
     if (!read)
       log::error("{} cannot read the list of shards: {}", options.group,
                  read.error().message);
@@ -94,6 +97,8 @@ state_replicator_state::on_request(const proto::Request& x) {
       return change_manager(x.manager());
     case proto::Request::kBackup:
       return on_backup(x.backup());
+    case proto::Request::kFoundFiles:
+      return found_files();
     case proto::Request::kList:
     case proto::Request::kGet:
       return stale_tasks(x);
@@ -364,6 +369,20 @@ void state_replicator_state::record_shards() {
         command.mutable_shard()->add_founders(x.id);
     propose(std::move(command));
   }
+}
+
+proto::Reply state_replicator_state::found_files() {
+  if (auto known = expect_format(*store, files_format); !known)
+    return refusal(known.error());
+  auto members = member->members();
+  if (!members)
+    return refusal(members.error());
+  proto::Command command;
+  for (auto& x : members.value())
+    if (x.votes)
+      command.mutable_found_files()->add_founders(x.id);
+  propose(std::move(command));
+  return {};
 }
 
 void state_replicator_state::propose(proto::Command x) {

@@ -49,13 +49,6 @@ namespace coppice {
 
 namespace {
 
-std::string address_list(const std::vector<host_port>& xs) {
-  std::string result;
-  for (auto& x : xs)
-    result += (result.empty() ? "" : ", ") + to_string(x);
-  return result;
-}
-
 /// Returns the row of the whole node in the tree.
 proto::TreePart whole_node(const node_start& x) {
   proto::TreePart row;
@@ -107,6 +100,7 @@ public:
     start_link();
     auto card = card_of(config_, listening, start_.security);
     self_->send(monitor_, node_place{card, finder_});
+    start_cluster_link();
     if (!start_commands())
       return node_exit::gave_up;
     start_services();
@@ -231,6 +225,7 @@ private:
             all.emplace_back(
               "it cannot start triggers by itself; its log says why");
           add_troubles(config_, start_.security, all);
+          commands_.add_troubles(all);
           return all;
         };
     options.stop = start_.stop;
@@ -280,12 +275,26 @@ private:
     finder_ = caf::actor_cast<manager_finder>(link);
   }
 
+  void start_cluster_link() {
+    cluster_link_options ask;
+    // Any manager answers for all of them, so this node's own is as good.
+    ask.finder = config_.node.roles.manager
+                   ? caf::actor_cast<manager_finder>(directory_)
+                   : finder_;
+    cluster_ = sys_.spawn(cluster_link, std::move(ask));
+    tree_.hang("cluster_link", cluster_);
+  }
+
   bool start_commands() {
     if (!config_.node.roles.worker || start_.launcher_fd < 0)
       return true;
-    auto started = commands_.start(
-      sys_, start_.launcher_fd, config_.cluster.name,
-      {port_.address_for_commands(), config_.task.term_grace, rights()});
+    exec_host_options options;
+    options.commands
+      = {port_.address_for_commands(), config_.task.term_grace, rights()};
+    options.cluster = caf::actor_cast<api_actor>(cluster_);
+    options.files = file_access_of(config_);
+    auto started = commands_.start(sys_, start_.launcher_fd,
+                                   config_.cluster.name, std::move(options));
     if (!started) {
       log::error("node {} cannot run commands: {}", config_.node.id,
                  started.error().message);
@@ -296,15 +305,8 @@ private:
     return true;
   }
 
-  /// Starts CLUSTER_LINK and, on a worker, SERVICE_HOST.
+  /// Starts SERVICE_HOST on a worker.
   void start_services() {
-    cluster_link_options ask;
-    // Any manager answers for all of them, so this node's own is as good.
-    ask.finder = config_.node.roles.manager
-                   ? caf::actor_cast<manager_finder>(directory_)
-                   : finder_;
-    cluster_ = sys_.spawn(cluster_link, std::move(ask));
-    tree_.hang("cluster_link", cluster_);
     if (!config_.node.roles.worker)
       return;
     services_ = std::make_shared<local_services>();

@@ -12,14 +12,15 @@ namespace coppice {
 
 result<> node_commands::start(caf::actor_system& sys, int socket,
                               const std::string& cluster,
-                              command_settings settings) {
+                              exec_host_options options) {
   auto listed = list_kept_commands(socket);
   if (!listed)
     return listed.error();
   launcher = sys.spawn<caf::detached>(launcher_link, socket);
-  host = sys.spawn<caf::detached>(
-    exec_host,
-    exec_host_options{launcher, std::move(settings), true, used_bytes});
+  options.launcher = launcher;
+  options.used_bytes = used_bytes;
+  options.troubles = troubles;
+  host = sys.spawn<caf::detached>(exec_host, std::move(options));
   for (auto& item : listed.value().items()) {
     kept_attempt x{item.id(), {}, item.stop()};
     if (!x.note.ParseFromString(item.note())
@@ -36,6 +37,7 @@ result<> node_commands::start(caf::actor_system& sys, int socket,
 
 void node_commands::equip(executor_options& x, bool is_own) const {
   x.pool = is_own ? own_pool_ : pool;
+  x.has_store = !is_own;
   if (!launcher)
     return;
   x.starters.emplace("exec", exec_starter(host));
@@ -44,6 +46,13 @@ void node_commands::equip(executor_options& x, bool is_own) const {
   x.forget = [to = launcher](std::vector<uint64_t> ids) {
     caf::anon_send(to, forget_commands{std::move(ids)});
   };
+}
+
+void node_commands::add_troubles(std::vector<std::string>& out) const {
+  troubles->with([&](auto& all) {
+    if (!all.empty())
+      out.push_back(all.begin()->second);
+  });
 }
 
 void node_commands::settle_own(bool are_adopted) {

@@ -28,8 +28,9 @@ public:
   /// and EXEC_HOST.
   /// @param socket The socket to the launcher.
   /// @param cluster Name of the real cluster.
+  /// @param options Gets the launcher, and what this object shares.
   result<> start(caf::actor_system& sys, int socket, const std::string& cluster,
-                 command_settings settings);
+                 exec_host_options options);
 
   /// Lets the worker of the real cluster, or of the node's own, run commands
   /// and adopt its share. Without `start` it only gets its pool.
@@ -39,11 +40,17 @@ public:
   /// @param are_adopted False kills them.
   void settle_own(bool are_adopted);
 
+  /// Adds why a transfer of files waits, if one does. Thread-safe.
+  void add_troubles(std::vector<std::string>& out) const;
+
   std::shared_ptr<slot_pool> pool;
 
   /// Memory that the commands of tasks use.
   std::shared_ptr<std::atomic<uint64_t>> used_bytes
     = std::make_shared<std::atomic<uint64_t>>();
+
+  std::shared_ptr<transfer_troubles> troubles
+    = std::make_shared<transfer_troubles>();
 
   launcher_actor launcher;
 

@@ -4,9 +4,11 @@
 #include "actors/node/node_settings.hpp"
 
 #include "config/node/values.hpp"
+#include "files/chunk_cache.hpp"
 #include "runtime/os/gpu_devices.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/os/shared_room.hpp"
+#include "runtime/spec/idempotency_key.hpp"
 
 #include <unistd.h>
 
@@ -75,13 +77,48 @@ regenerator_options regeneration(const node_config::regeneration_section& x) {
   return options;
 }
 
+file_options file_options_of(const node_config::files_section& x) {
+  file_options out{
+    .policy = {}, .keys = x.keys, .cleans_restored = x.clean_restored};
+  auto& policy = out.policy;
+  policy.bucket = x.store;
+  if (policy.bucket) {
+    policy.bucket->set_endpoint(x.endpoint);
+    policy.bucket->set_region(x.region);
+    policy.bucket->set_owner(make_idempotency_key().substr(0, 16));
+    policy.max_tree_bytes = uint64_t{100} << 30;
+    policy.grace = std::chrono::days{7};
+  }
+  policy.max_tree_bytes = x.max_size_bytes.value_or(policy.max_tree_bytes);
+  policy.grace = x.grace.value_or(policy.grace);
+  policy.max_own_bytes = x.max_total_bytes;
+  if (!policy.bucket) // More would wait for room for ever.
+    policy.max_tree_bytes = std::min(policy.max_tree_bytes, x.max_total_bytes);
+  return out;
+}
+
 } // namespace
+
+std::string address_list(const std::vector<host_port>& xs) {
+  std::string result;
+  for (auto& x : xs)
+    result += (result.empty() ? "" : ", ") + to_string(x);
+  return result;
+}
+
+file_access file_access_of(const node_config& x) {
+  return {
+    {},
+    x.files.keys,
+    std::make_shared<chunk_cache>(x.data.dir / "cache", x.files.cache_bytes)};
+}
 
 group_options group_options_of(const node_config& x, uint64_t member,
                                uint64_t incarnation) {
   group_options options;
   options.replicate = replication(x, member, incarnation);
   options.regenerate = regeneration(x.regeneration);
+  options.files = file_options_of(x.files);
   options.start.self = {x.node.id, incarnation};
   options.start.dedupe_window = x.dedupe.window;
   options.accept.node = x.node.id;

@@ -46,4 +46,10 @@ std::shared_ptr<slot_pool> make_slot_pool(const node_config& x);
 /// @param used_bytes The memory that the commands of the worker use.
 proto::NodeResources resources_of(const slot_pool& pool, uint64_t used_bytes);
 
+/// Returns addresses for users.
+std::string address_list(const std::vector<host_port>& xs);
+
+/// Returns the keys and a new cache, without a way to the cluster.
+file_access file_access_of(const node_config& x);
+
 } // namespace coppice

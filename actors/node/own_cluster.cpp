@@ -58,6 +58,7 @@ result<api_actor> start(caf::actor_system& sys, own_cluster_options options) {
   front.cluster = config.cluster.name;
   front.stop = [] { /* Only the real one stops a node. */ };
   front.troubles = options.troubles;
+  front.keeps_files = false;
   auto face = sys.spawn(directory, std::move(front));
   manager_options part;
   part.member = member.value();

@@ -8,7 +8,9 @@
 
 #include <caf/actor_cast.hpp>
 
+#include <algorithm>
 #include <chrono>
+#include <iterator>
 #include <utility>
 
 namespace coppice {
@@ -129,6 +131,13 @@ void flow_scheduler_state::propose(std::vector<job_turn> turns,
                                    batch_size size) {
   if (turns.empty())
     return;
+  auto later = std::stable_partition(turns.begin(), turns.end(),
+                                     [](auto& x) { return !x.awaits_outputs; });
+  std::move(later, turns.end(), std::back_inserter(ungathered));
+  turns.erase(later, turns.end());
+  gather();
+  if (turns.empty())
+    return settled({}, size, {});
   auto asked = std::make_shared<std::vector<job_turn>>(turns);
   self->request(scheduler, caf::infinite, job_turns{std::move(turns)})
     .then([this, asked,
@@ -230,6 +239,7 @@ flow_scheduler(observed_pointer<flow_scheduler_impl, flow_scheduler_state> self,
              limits);
   return {
     [self](const run_news& xs) { self->state.on_news(xs); },
+    [self](inputs_gathered& x) { self->state.on_gathered(x); },
     [self](atom::review) { self->state.on_review(); },
     [self](atom::tick) { self->state.on_tick(); },
   };

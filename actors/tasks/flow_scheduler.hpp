@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "actors/files/file_line.hpp"
 #include "actors/observed.hpp"
 #include "actors/tasks/task_messages.hpp"
 #include "planning/run_planner.hpp"
@@ -11,15 +12,25 @@
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
+#include <deque>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 namespace coppice {
 
+/// From the thread that has added the outputs of earlier jobs to a spec.
+struct inputs_gathered {
+  job_turn turn;
+  std::optional<error> failure;
+};
+
 /// The FLOW_SCHEDULER, including its messages to itself.
-using flow_scheduler_impl = run_listener::extend<caf::reacts_to<atom::review>,
-                                                 caf::reacts_to<atom::tick>>;
+using flow_scheduler_impl
+  = run_listener::extend<caf::reacts_to<atom::review>,
+                         caf::reacts_to<atom::tick>,
+                         caf::reacts_to<inputs_gathered>>;
 
 /// State of the FLOW_SCHEDULER of one shard: starts the jobs of runs when it is
 /// their turn. `run_planner` makes the decisions; this actor carries them out.
@@ -76,6 +87,13 @@ struct flow_scheduler_state {
   /// Reviews runs again after a pause.
   void look_again(run_news xs);
 
+  // -- inputs from earlier jobs (flow_scheduler_files.cpp) --------------------
+
+  /// Begins with the next turn in `ungathered`, if there is room.
+  void gather();
+
+  void on_gathered(inputs_gathered& x);
+
   // -- member variables -------------------------------------------------------
 
   static constexpr const char* name = "flow_scheduler";
@@ -96,6 +114,13 @@ struct flow_scheduler_state {
   api_actor front;
 
   run_planner planner{run_limits{}};
+
+  /// Made when it is first needed.
+  std::optional<file_line> line;
+
+  /// Turns that `awaits_outputs`, and the number of those in threads.
+  std::deque<job_turn> ungathered;
+  size_t gathering = 0;
 
   /// Whether it has read which runs were under way at the start.
   bool begun = false;
@@ -124,3 +149,5 @@ flow_scheduler(observed_pointer<flow_scheduler_impl, flow_scheduler_state> self,
                run_limits limits);
 
 } // namespace coppice
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::inputs_gathered)

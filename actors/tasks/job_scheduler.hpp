@@ -96,6 +96,8 @@ struct job_scheduler_state {
     /// The encoded spec; kept for the assignment only if claimed.
     std::string bytes;
     proto::TaskSpec spec;
+    /// Those that the spec names.
+    std::vector<std::string> trees;
     /// Binding of its product.
     proto::ProductRoute product;
     /// Turn in a run, if the task is a job of one.
@@ -201,7 +203,13 @@ struct job_scheduler_state {
   caf::result<proto::Reply> submit(proto::SubmitRequest& request);
 
   /// Proposes the accepted specs, and answers for the refused ones.
-  caf::result<proto::Reply> submit(std::vector<result<accepted>> items);
+  void submit(const std::shared_ptr<submission>& batch,
+              std::vector<result<accepted>> items);
+
+  /// Does so once the store has promised to keep the files of the specs.
+  void keep_and_submit(const std::shared_ptr<submission>& batch,
+                       std::vector<result<accepted>> items,
+                       const std::vector<std::string>& trees);
 
   /// Checks a spec, and claims a slot if one is free for it.
   result<accepted> accept(std::string bytes, const product_routes& products);

@@ -6,15 +6,18 @@
 #include "actors/replies.hpp"
 #include "actors/tasks/job_scheduler.hpp"
 #include "actors/tasks/task_reads.hpp"
+#include "runtime/files/file_object.hpp"
 #include "runtime/flow/flow_start.hpp"
 #include "runtime/spec/pool_rule.hpp"
 #include "runtime/spec/secret_names.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/submit_item.hpp"
+#include "runtime/spec/task_files.hpp"
 #include "runtime/spec/task_resources.hpp"
 #include "storage/rows/task_tables.hpp"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 namespace coppice {
@@ -32,6 +35,8 @@ job_scheduler_state::class_needs needs_of(const proto::TaskSpec& x) {
 /// Returns the minimum format of the tables that the spec needs; 0 if any will
 /// do.
 uint32_t format_for(const proto::TaskSpec& x) {
+  if (uses_files(x))
+    return files_format;
   if (asks_for_resources(x))
     return resources_format;
   if (has_secrets(x))
@@ -69,7 +74,41 @@ job_scheduler_state::submit(proto::SubmitRequest& request) {
   std::vector<result<accepted>> items;
   for (auto& spec : *request.mutable_specs())
     items.push_back(accept(std::move(spec), products));
-  return submit(std::move(items));
+  auto batch = std::make_shared<submission>();
+  batch->promise = self->make_response_promise<proto::Reply>();
+  std::set<std::string> trees;
+  for (auto& x : items)
+    if (x)
+      trees.insert(x.value().trees.begin(), x.value().trees.end());
+  if (trees.empty() || !options.cluster)
+    submit(batch, std::move(items));
+  else
+    keep_and_submit(batch, std::move(items), {trees.begin(), trees.end()});
+  return batch->promise;
+}
+
+void job_scheduler_state::keep_and_submit(
+  const std::shared_ptr<submission>& batch, std::vector<result<accepted>> items,
+  const std::vector<std::string>& trees) {
+  proto::Request touch;
+  touch.mutable_store_files()->mutable_ids()->Assign(trees.begin(),
+                                                     trees.end());
+  auto all = std::make_shared<decltype(items)>(std::move(items));
+  auto go_on = [this, batch, all](const proto::Reply& said) {
+    auto& listed = said.store_files().missing();
+    std::set<std::string> gone{listed.begin(), listed.end()};
+    for (auto& x : *all)
+      for (auto& tree : x ? x.value().trees : std::vector<std::string>{})
+        if (said.has_error() || gone.contains(tree))
+          x = said.has_error() ? to_error(said.error()) : object_is_gone(tree);
+    submit(batch, std::move(*all));
+  };
+  // No deadline: the DIRECTORY is in this process, and has its own.
+  self->request(options.cluster, caf::infinite, std::move(touch))
+    .then([go_on](const proto::Reply& x) { go_on(x); },
+          [go_on](const caf::error& why) {
+            go_on(refusal(to_error(lost_read(why))));
+          });
 }
 
 caf::result<proto::Reply> job_scheduler_state::on_turns(job_turns& xs) {
@@ -101,12 +140,15 @@ caf::result<proto::Reply> job_scheduler_state::on_turns(job_turns& xs) {
     if (items.back())
       items.back().value().turn = std::move(x.turn);
   }
-  return submit(std::move(items));
+  // The rows of the run name the files of its jobs already.
+  auto batch = std::make_shared<submission>();
+  batch->promise = self->make_response_promise<proto::Reply>();
+  submit(batch, std::move(items));
+  return batch->promise;
 }
 
-caf::result<proto::Reply>
-job_scheduler_state::submit(std::vector<result<accepted>> items) {
-  auto batch = std::make_shared<submission>();
+void job_scheduler_state::submit(const std::shared_ptr<submission>& batch,
+                                 std::vector<result<accepted>> items) {
   batch->reply.mutable_submit(); // Also answers an empty submit.
   std::vector<part> parts;
   batch_room room{options.command};
@@ -127,9 +169,8 @@ job_scheduler_state::submit(std::vector<result<accepted>> items) {
          batch->items.back());
   }
   if (parts.empty())
-    return std::move(batch->reply);
+    batch->promise.deliver(std::move(batch->reply));
   batch->open_parts = parts.size();
-  batch->promise = self->make_response_promise<proto::Reply>();
   // No deadline: the leader must learn the outcome, because a command that is
   // applied late still queues or leases its tasks.
   for (auto& x : parts) {
@@ -143,7 +184,6 @@ job_scheduler_state::submit(std::vector<result<accepted>> items) {
           submit_failed(*batch, first, n, unknown_outcome(err));
         });
   }
-  return batch->promise;
 }
 
 result<job_scheduler_state::accepted>
@@ -161,6 +201,11 @@ job_scheduler_state::accept(std::string bytes, const product_routes& products) {
     = check_spec(spec, item.bytes.size(), options.max_payload_bytes, kinds);
   if (!checked)
     return checked.error();
+  if (uses_files(spec)) {
+    if (auto stored = check_stored(spec); !stored)
+      return stored.error();
+    item.trees = trees_of(spec);
+  }
   auto product = products.find(effective_product(spec));
   if (product == products.end())
     return error{ec::protocol_violation,
@@ -177,7 +222,8 @@ job_scheduler_state::accept(std::string bytes, const product_routes& products) {
     if (auto zone = expect_zone(run.zone(), "node " + options.node);
         !zone && needs_zone(run))
       return zone.error();
-  if (starts_later(spec) || spec.has_split() || spec.has_flow())
+  if (starts_later(spec) || spec.has_split() || spec.has_flow()
+      || !item.trees.empty())
     return item; // Not for a worker, or not yet.
   auto known = classes.find(needs_of(spec));
   if (known != classes.end()) {

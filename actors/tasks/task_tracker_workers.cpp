@@ -285,6 +285,7 @@ caf::result<proto::ReportAck> task_tracker_state::on_report(proto::Report& x) {
       continue;
     }
     book.started(key, report.started_ms(), now);
+    book.transfers(key, report.transfer(), now);
     book.details(key, report);
     if (report.has_progress())
       book.progress(key, std::move(*report.mutable_progress()), now);

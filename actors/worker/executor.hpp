@@ -83,6 +83,8 @@ struct held_attempt {
   std::optional<proto::CheckpointHead> head;
   /// Its code has reported that it runs.
   bool has_started = false;
+  /// Only its outputs are left to store.
+  bool is_done = false;
   /// Whether it was dropped: its end is not reported.
   bool dropped = false;
   /// Why it was told to stop.

@@ -59,6 +59,8 @@ void executor_state::on_run_event(run_event& x) {
     return;
   if (auto* started = std::get_if<run_started>(&x.what)) {
     i->second.has_started = true;
+    if (started->lacks_checkpoint)
+      i->second.resumed_bytes = -1;
     table.started(x.key, started->at_ms, i->second.resumed_bytes);
     schedule_flush();
   } else if (auto* further = std::get_if<run_progressed>(&x.what)) {
@@ -71,6 +73,9 @@ void executor_state::on_run_event(run_event& x) {
     table.used(x.key, used->peak_bytes);
   } else if (auto* unsaved = std::get_if<run_unsaved>(&x.what)) {
     table.checkpoint_refused(x.key, unsaved->why);
+  } else if (auto* moving = std::get_if<run_transfers>(&x.what)) {
+    i->second.is_done = moving->is_done;
+    table.transfers(x.key, std::move(moving->what));
   } else if (auto* over = std::get_if<run_ended>(&x.what)) {
     // Only managers that let commands be adopted understand such an offer.
     if (i->second.adoptable)
@@ -130,7 +135,7 @@ void executor_state::assign(const proto::Assignment& x, bool can_adopt) {
   i->second.booked.size = size_of(*spec);
   i->second.spec = std::move(spec);
   i->second.slot_deadline = self->clock().now() + options.slot_patience;
-  if (x.has_checkpoint() && x.checkpoint().chunks() > 0)
+  if (x.checkpoint().chunks() > 0 || !x.checkpoint().tree().empty())
     i->second.head = x.checkpoint();
   slotless.push_back(key);
   begin_slotless();
@@ -226,6 +231,8 @@ void executor_state::start(attempt_map::iterator i) {
   }
   run_start what;
   what.checkpoint = std::exchange(x.checkpoint, std::nullopt);
+  if (x.head)
+    what.checkpoint_tree = x.head->tree();
   if (options.pool->has_gpus())
     what.devices = x.booked.devices;
   if (x.exclusive)
@@ -244,6 +251,7 @@ void executor_state::run(attempt_map::iterator i, run_start what) {
   what.folder = paths.folder(key);
   what.log_file = paths.log_file(key);
   what.output = options.output;
+  what.has_store = options.has_store;
   if (options.starters.contains(x.spec->kind()))
     with_folder.emplace(key, what.launch_id);
   x.control = starters[x.spec->kind()](caf::actor_cast<run_observer>(self),

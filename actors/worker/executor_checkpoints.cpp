@@ -25,6 +25,10 @@ result<> to_result(const proto::Error& x) {
 
 void executor_state::load_checkpoint(attempt_map::iterator i,
                                      const proto::CheckpointHead& head) {
+  if (!head.tree().empty()) {
+    i->second.resumed_bytes = static_cast<int64_t>(head.size());
+    return ready(i); // EXEC_HOST fetches it.
+  }
   auto download = checkpoint_download::start(head);
   if (!download) {
     load_failed(i, download.error());
@@ -118,8 +122,12 @@ void executor_state::save_checkpoint(attempt_map::iterator i,
     x.next_checkpoint = std::move(what);
     return;
   }
-  x.upload.emplace(key, ++x.checkpoint_version, std::move(what.bytes),
-                   std::move(what.progress));
+  if (what.tree)
+    x.upload.emplace(key, ++x.checkpoint_version, std::move(*what.tree),
+                     std::move(what.progress));
+  else
+    x.upload.emplace(key, ++x.checkpoint_version, std::move(what.bytes),
+                     std::move(what.progress));
   send_chunk(i);
 }
 
@@ -179,7 +187,7 @@ void executor_state::checkpoint_done(attempt_map::iterator i,
     log::warn("{} cannot save a checkpoint of {}: {}", label(), to_string(key),
               outcome.error().message);
   // Do not wait for the next checkpoint: there may always be another one.
-  if (outcome && !x.end && order_for(x) != proto::NO_DRAIN) {
+  if (outcome && !x.end && !x.is_done && order_for(x) != proto::NO_DRAIN) {
     stop_attempt(attempt_key{key}, proto::NODE_DRAINED);
     return;
   }

@@ -41,6 +41,8 @@ struct executor_options {
   uint32_t slots = 1;
   /// Pool of the same slots, shared by the executors; created if null.
   std::shared_ptr<slot_pool> pool;
+  /// Whether its cluster has a store of files.
+  bool has_store = true;
   /// Shard that it serves.
   uint32_t shard = 0;
   /// Number of its first connection. After a restart, it must not reuse any

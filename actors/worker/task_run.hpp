@@ -36,6 +36,8 @@ namespace coppice {
 struct run_started {
   /// Unix time in milliseconds.
   int64_t at_ms = 0;
+  /// Its checkpoint is lost, so it starts from scratch.
+  bool lacks_checkpoint = false;
 };
 
 /// The attempt has made progress.
@@ -47,6 +49,16 @@ struct run_progressed {
 struct run_checkpoint {
   std::string bytes;
   proto::Progress progress;
+  /// Instead of *bytes*: it is in the store of files, and attached.
+  std::optional<proto::StoredTree> tree{};
+};
+
+/// The attempt waits for files, or no longer does.
+struct run_transfers {
+  /// For users; empty at the end.
+  std::string what;
+  /// Its command has succeeded, so moving it would only waste that.
+  bool is_done = false;
 };
 
 /// The attempt has written more output.
@@ -73,7 +85,7 @@ struct run_ended {
 struct run_event {
   attempt_key key;
   std::variant<run_started, run_progressed, run_checkpoint, run_wrote, run_used,
-               run_unsaved, run_ended>
+               run_unsaved, run_transfers, run_ended>
     what;
 };
 
@@ -107,6 +119,10 @@ struct run_start {
   std::shared_ptr<const proto::TaskSpec> spec;
   /// Last checkpoint of the earlier attempts.
   std::optional<std::string> checkpoint;
+  /// The same if it is in the store of files; only for a command.
+  std::string checkpoint_tree;
+  /// False in the node's own cluster.
+  bool has_store = true;
   /// A folder of its own; created by whoever needs it.
   std::filesystem::path folder;
   /// File for its output; created by whoever needs it.

@@ -17,6 +17,8 @@ extern const command tasks_command_info;
 extern const command task_command_info;
 extern const command watch_command_info;
 extern const command logs_command_info;
+extern const command files_command_info;
+extern const command get_command_info;
 extern const command cancel_command_info;
 extern const command pause_command_info;
 extern const command resume_command_info;

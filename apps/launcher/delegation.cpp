@@ -92,7 +92,7 @@ std::filesystem::path claimed_control_group() {
 bool write_control_file(const std::filesystem::path& file,
                         std::string_view text) {
   unique_fd fd{open(file.c_str(), O_WRONLY | O_CLOEXEC)};
-  return fd && write(fd.get(), text.data(), text.size()) >= 0;
+  return fd && ::write(fd.get(), text.data(), text.size()) >= 0;
 }
 
 } // namespace coppice

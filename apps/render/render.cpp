@@ -155,17 +155,6 @@ std::string render_time(unix_ms then) {
   return buffer.data();
 }
 
-std::string render_bytes(uint64_t bytes) {
-  constexpr std::array<const char*, 5> units{"KiB", "MiB", "GiB", "TiB", "PiB"};
-  if (bytes < 1024)
-    return std::to_string(bytes) + " B";
-  auto x = static_cast<double>(bytes) / 1024;
-  size_t i = 0;
-  for (; x >= 1024 && i + 1 < units.size(); ++i)
-    x /= 1024;
-  return format("%.1f %s", x, units[i]);
-}
-
 std::string short_percent(double percent) {
   return format("%d%%", static_cast<int>(std::floor(sane(percent))));
 }

@@ -5,6 +5,7 @@
 
 #include "proto/api.pb.h"
 #include "runtime/error.hpp"
+#include "runtime/size_text.hpp"
 #include "runtime/task/task_state.hpp"
 
 #include <cstdint>
@@ -37,9 +38,6 @@ std::string render_age(unix_ms then, unix_ms now);
 
 /// Renders *then* as a date in UTC.
 std::string render_time(unix_ms then);
-
-/// Renders a size: "512 B", "3.4 MiB".
-std::string render_bytes(uint64_t bytes);
 
 /// Renders *percent* for a sentence, rounded down so that only complete work is
 /// at 100: "42%".

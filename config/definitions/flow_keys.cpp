@@ -6,6 +6,7 @@
 #include "config/definitions/task_keys.hpp"
 #include "config/definitions/task_options.hpp"
 #include "runtime/flow/flow_plan.hpp"
+#include "runtime/flow/job_inputs.hpp"
 #include "runtime/proto_json.hpp"
 #include "runtime/spec/split_spec.hpp"
 
@@ -48,6 +49,14 @@ toml_reader::key_readers job_keys(toml_reader& in, proto::FlowJob& job) {
      in.word<proto::RunIf>(rules, "rule", [&](auto x) { job.set_run_if(x); })},
     {"when", in.texts([&](auto x) { job.add_when(x); })},
     {"split", split(in, job)},
+    {"split_files",
+     [&in, &task](auto& key, auto& x) {
+       in.text([&](auto& y) {
+         auto& input = *task.mutable_exec()->mutable_files()->add_inputs();
+         input.set_path(y);
+         input.set_is_split(true);
+       })(key, x);
+     }},
     {"max_failed",
      in.text([&](auto x) { task.mutable_split()->set_max_failed(x); })},
     {"approve", in.flag([&](auto x) { job.set_approve(x); })},
@@ -77,12 +86,16 @@ void read_job(toml_reader& in, const toml_value& x, const toml_value* defaults,
   // A nested flow has defaults of its own.
   if (defaults && !runs_flow)
     task.read_defaults(*defaults);
+  auto default_inputs = job.task().exec().files().inputs_size();
   auto keys = task.keys();
   if (runs_flow)
     keep_flow_options(in, keys);
   std::ranges::move(job_keys(in, job), std::back_inserter(keys));
   in.each(x, path, keys);
   task.finish(path);
+  if (auto* y = find_key(x, "split_files"); y && !task.is_command())
+    in.refuse(path + ".split_files", *y, "only a command or a script has it");
+  read_job_inputs(job, default_inputs);
   if (has_work(job.task()))
     return;
   job.mutable_task()->mutable_split()->set_count(1);

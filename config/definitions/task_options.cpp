@@ -97,6 +97,10 @@ proto::TaskResources& resources_in(spec& x) {
   return *x.mutable_exec()->mutable_resources();
 }
 
+proto::TaskFiles& files_in(spec& x) {
+  return *x.mutable_exec()->mutable_files();
+}
+
 std::vector<task_option> placement_options() {
   using enum task_option::shape;
   return {
@@ -193,6 +197,22 @@ std::vector<task_option> command_options() {
          resources_in(to).set_gpus(static_cast<uint32_t>(n));
        });
      }},
+    {"input", "PATH",
+     "send this file or folder, which the command finds in its own folder",
+     [](spec& to, option_value x) {
+       return set_text(files_in(to).add_inputs()->mutable_path(), x);
+     },
+     task_option::shape::list},
+    {"output", "PATH", "keep this file or folder, which the command must write",
+     [](spec& to, option_value x) {
+       return set_text(files_in(to).add_outputs(), x);
+     },
+     task_option::shape::list},
+    {"exclude", "PATTERN", "leave this out of inputs and outputs, e.g. '*.log'",
+     [](spec& to, option_value x) {
+       return set_text(files_in(to).add_excludes(), x);
+     },
+     task_option::shape::list},
     {"env", "KEY=VALUE", "set an environment variable", add_variable,
      task_option::shape::table},
     {"secret", "NAME",

@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "proto/files.pb.h"
 #include "proto/service.pb.h"
 #include "runtime/health/quarantine.hpp"
 #include "runtime/health/regeneration/regeneration_planner.hpp"
@@ -133,6 +134,20 @@ struct node_config {
     ms keep{std::chrono::hours{7 * 24}};
     /// How long firings of triggers are remembered, so that none starts twice.
     ms firings{std::chrono::hours{400 * 24}};
+  };
+
+  struct files_section {
+    /// Absent: the managers keep the files. Has only name and prefix.
+    std::optional<proto::Bucket> store;
+    std::string endpoint;
+    std::string region = "us-east-1";
+    std::filesystem::path keys;
+    /// Absent: the default of the store.
+    std::optional<uint64_t> max_size_bytes;
+    std::optional<ms> grace;
+    uint64_t max_total_bytes = uint64_t{10} << 30;
+    uint64_t cache_bytes = uint64_t{2} << 30;
+    bool clean_restored = false;
   };
 
   struct dedupe_section {
@@ -304,6 +319,7 @@ struct node_config {
   storage_section storage;
   task_section task;
   history_section history;
+  files_section files;
   dedupe_section dedupe;
   lease_section lease;
   keepalive_section keepalive;

@@ -3,6 +3,7 @@
 
 #include "config/node/node_credential.hpp"
 
+#include "config/node/file_options.hpp"
 #include "config/node/worker_rights.hpp"
 #include "runtime/access/identity.hpp"
 #include "runtime/os/wall_clock.hpp"
@@ -91,6 +92,8 @@ result<> check_holder(const node_config& x, const proto::Identity& holder) {
 }
 
 result<node_security> load_security(const node_config& x) {
+  if (auto okay = check_file_options(x); !okay)
+    return okay.error();
   auto rights = load_rights(x);
   if (!rights)
     return rights.error();

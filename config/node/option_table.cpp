@@ -3,6 +3,7 @@
 
 #include "config/node/option_table.hpp"
 
+#include "config/node/file_options.hpp"
 #include "config/node/option_kinds.hpp"
 #include "config/node/quoting.hpp"
 #include "config/node/values.hpp"
@@ -427,9 +428,9 @@ std::string option::text() const {
 const std::vector<option>& option_table() {
   static const auto table = [] {
     std::vector<option> xs;
-    for (auto add : {add_node, add_tls, add_data, add_task, add_quarantine,
-                     add_regeneration, add_ageing, add_raft, add_cluster,
-                     add_worker, add_net, add_keeper})
+    for (auto add : {add_node, add_tls, add_data, add_task, add_files,
+                     add_quarantine, add_regeneration, add_ageing, add_raft,
+                     add_cluster, add_worker, add_net, add_keeper})
       add(xs);
     return xs;
   }();

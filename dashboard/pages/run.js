@@ -8,6 +8,7 @@ import { CauseOutput } from '../output.js';
 import { Action, Cause, Rerun, Section, State, Title, Trouble, When, look } from '../parts.js';
 import { Graph, groupJobs, inOrder, longestWay } from '../graph.js';
 import { causeOf, clock, count, hasEnded, hasFailed, plural, stateWord, took } from '../words.js';
+import { Files } from './files.js';
 
 const jobsPath = (id) => `v1/tasks/${id}/jobs?limit=3000`;
 
@@ -150,5 +151,6 @@ export function Run({ name: id }) {
       <div class="wrap"><table><thead><tr><th>Job</th><th>State</th><th class="line"></th><th class="num">Took</th>
         <th class="num wide">Last time</th><th class="wide">Note</th><th class="wide"></th></tr></thead>
       <tbody>${groupJobs(jobs).map((x) => html`<${Row} key=${x.key} group=${x} begin=${begin} end=${end} />`)}
-      </tbody></table></div><//></main>`;
+      </tbody></table></div><//>
+    <${Files} task=${run} /></main>`;
 }

@@ -7,6 +7,7 @@ import { usePolled } from '../api.js';
 import { CauseOutput, TaskOutput } from '../output.js';
 import { Action, Ago, Bar, Rerun, Section, State, Title, Trouble } from '../parts.js';
 import { bytes, causeOf, count, date, hasEnded, shownState, took } from '../words.js';
+import { Files } from './files.js';
 import { Pieces } from './pieces.js';
 
 const quoted = (x) => (/^[\w@%+=:,./-]+$/.test(x) ? x : `'${x.replaceAll("'", "'\\''")}'`);
@@ -121,6 +122,7 @@ export function Task({ name, query }) {
       ${titleOf(task)}${isPiece(task) && `, piece ${task.piece}`}<//>
     <${Trouble} why=${why} /><${Story} task=${task} reasons=${reasons} />
     ${hasParts(task) ? html`<${CauseOutput} of=${task} />` : html`<${OwnOutput} task=${task} chosen=${chosen} />`}
+    <${Files} task=${task} />
     ${task.pieces && html`<${Pieces} job=${task} query=${query} />`}
     ${task.attempts && html`<${Attempts} task=${task} choose=${hasParts(task) ? undefined : choose} />`}
     ${task.spec && html`<${Section} title="Specification">

@@ -32,8 +32,8 @@ find_route(const http::router& router, std::string_view method,
     path[2] += '/' + path[3];
     path.erase(path.begin() + 3);
   };
-  if (path.size() < 4 || path[0] != "v1" || path[1] != "tasks"
-      || path.back().empty()
+  if (path.size() < 4 || path[0] != "v1"
+      || (path[1] != "tasks" && path[1] != "files") || path.back().empty()
       || !parse_task_id(path[2].substr(0, path[2].find('/'))))
     return router.find(method, path);
   while (path.size() > 4)

@@ -6,6 +6,7 @@
 #include "runtime/access/identity.hpp"
 #include "runtime/access/token_rules.hpp"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -15,6 +16,11 @@ request_role role_for(const proto::Request& x) {
   // With these, a node reports on itself, or a manager forwards.
   if (!x.services().node().empty() || x.services().reports_size() > 0
       || !x.group().empty())
+    return request_role::node;
+  // The store cannot check what these say of its buckets.
+  if (x.store_files().damaged_size() > 0
+      || std::ranges::any_of(x.store_files().objects(),
+                             [](auto& y) { return y.bucket() != 0; }))
     return request_role::node;
   return rule_of(x.kind_case()).role;
 }

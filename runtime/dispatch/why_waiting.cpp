@@ -100,6 +100,9 @@ std::string to_string(const why_waiting& x) {
     case why_waiting::cause::no_such_labels:
       if (x.rule == runs_scripts_label)
         return "no connected worker runs scripts; upgrade the workers";
+      if (x.rule == moves_files_label)
+        return "no connected worker can fetch and store files; upgrade the "
+               "workers";
       if (x.rule == books_resources_label)
         return "no connected worker knows cpus, ram and gpus; upgrade the "
                "workers";

@@ -12,6 +12,7 @@
 #include "runtime/spec/payload_texts.hpp"
 #include "runtime/spec/placeholders.hpp"
 #include "runtime/spec/spec_check.hpp"
+#include "runtime/spec/task_files.hpp"
 #include "runtime/spelling.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "runtime/trigger/firing_place.hpp"
@@ -35,7 +36,7 @@ error mistake(const std::string& key, const std::string& what) {
 /// Says with the keys of a file what `check_spec` says with the fields of a
 /// spec.
 error in_words_of_file(const error& x) {
-  constexpr std::array<std::pair<std::string_view, const char*>, 16> keys{{
+  constexpr std::array<std::pair<std::string_view, const char*>, 19> keys{{
     {"labels", "label"},
     {"pools", "pool"},
     {"node", "node"},
@@ -50,6 +51,9 @@ error in_words_of_file(const error& x) {
     {"exec.resources.ram_bytes", "ram"},
     {"exec.resources.ram_max_bytes", "ram_max"},
     {"exec.resources.gpus", "gpus"},
+    {"exec.files.inputs", "input"},
+    {"exec.files.outputs", "output"},
+    {"exec.files.excludes", "exclude"},
     {"request.", "request"},
     {"split.max_failed", "max_failed"},
   }};
@@ -62,7 +66,7 @@ error in_words_of_file(const error& x) {
 }
 
 /// Runs the checks of a submit, with a harmless value for each placeholder.
-result<> check_sample_task(proto::TaskSpec x, bool is_split) {
+result<> check_sample_task(proto::TaskSpec x, bool has_pieces) {
   for_each_text(x, [](std::string_view field, std::string& text) {
     auto sample = field.starts_with("checksum.") ? "/0" : "0";
     text
@@ -70,7 +74,7 @@ result<> check_sample_task(proto::TaskSpec x, bool is_split) {
     // Only `{{{{` can have left these.
     std::ranges::replace(text, '{', '(');
   });
-  if (is_split)
+  if (has_pieces)
     x.mutable_split()->set_count(1);
   else
     x.clear_split();
@@ -112,7 +116,7 @@ result<> check_new_job(const proto::FlowJob& x, const flow_finder& find) {
   if (auto okay = check_conditions(x.when()); !okay)
     return okay;
   if (x.has_task())
-    return check_sample_task(x.task(), !x.split().empty());
+    return check_sample_task(x.task(), is_split(x));
   if (auto* inner = find(x.flow()))
     if (auto okay = check_arguments(x, *inner); !okay)
       return okay;
@@ -183,7 +187,7 @@ warning_list job_warnings(const proto::Flow& flow, const proto::FlowJob& x) {
     return is_value_of_run(name)
            || flow.parameters().contains(std::string{name})
            || name.ends_with(".result") || name.ends_with(".state")
-           || (is_of_piece && !x.split().empty());
+           || (is_of_piece && is_split(x));
   });
   warn_of_conditions("when", x.when(), out);
   for (auto& [name, text] : x.task().exec().env())

@@ -5,6 +5,7 @@
 
 #include "runtime/flow/condition.hpp"
 #include "runtime/flow/flow_values.hpp"
+#include "runtime/flow/job_inputs.hpp"
 #include "runtime/flow/job_maker.hpp"
 #include "runtime/name_rule.hpp"
 #include "runtime/spelling.hpp"
@@ -231,6 +232,8 @@ result<flow_plan> plan_flow(const proto::Flow& x) {
   for (auto& job : x.jobs())
     if (auto okay = check_job(job); !okay)
       return okay.error();
+  if (auto okay = check_job_inputs(x); !okay)
+    return okay.error();
   if (auto okay = check_values(x, plan.value()); !okay)
     return okay.error();
   return plan;

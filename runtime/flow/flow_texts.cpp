@@ -4,6 +4,7 @@
 #include "runtime/flow/flow_texts.hpp"
 
 #include "runtime/spec/payload_texts.hpp"
+#include "runtime/spec/task_files.hpp"
 
 namespace coppice {
 
@@ -16,7 +17,7 @@ void visit_job_texts(const proto::FlowJob& x, const flow_text_visitor& visit) {
     visit(key + ".with." + name, text, false);
   auto task = x.task();
   for_each_text(task, [&](const char*, std::string& text) {
-    visit(key, text, !x.split().empty());
+    visit(key, text, is_split(x));
   });
 }
 

@@ -13,6 +13,7 @@
 #include "runtime/flow/run_dates.hpp"
 #include "runtime/spec/item_list.hpp"
 #include "runtime/spec/split_spec.hpp"
+#include "runtime/spec/task_files.hpp"
 #include "runtime/spelling.hpp"
 #include "runtime/task/task_state.hpp"
 #include "runtime/trigger/event_data.hpp"
@@ -128,7 +129,7 @@ result<std::vector<run_graph::rule>> job_maker::rules() const {
     single.set_count(1);
     single.set_max_failed(job.task().split().max_failed());
     auto may_fail
-      = job.may_fail() || (job.split().empty() && count_may_fail(single) > 0);
+      = job.may_fail() || (!is_split(job) && count_may_fail(single) > 0);
     out.push_back({std::move(x.after), job.run_if(), may_fail, x.leading});
   }
   return out;
@@ -140,6 +141,8 @@ job_maker::make(uint32_t place, const job_end_reader& read,
   values known{*this, read};
   text_filler with{std::ref(known), max_bytes_};
   auto out = make_job(job(place), with);
+  if (out && out.value() && has_files(out.value()->exec()))
+    name_sources(read, *out.value()->mutable_exec()->mutable_files());
   work += with.spent() + run_.event().size();
   if (out && out.value())
     work += out.value()->ByteSizeLong();
@@ -165,6 +168,13 @@ job_maker::make_job(const proto::FlowJob& x, text_filler& with) const {
   if (auto okay = set_start(x, out); !okay)
     return okay.error();
   return std::optional{std::move(out)};
+}
+
+void job_maker::name_sources(const job_end_reader& read,
+                             proto::TaskFiles& x) const {
+  for (auto& input : *x.mutable_inputs())
+    if (auto job = places_.find(input.job()); job != places_.end())
+      input.set_job_id(read(job->second, false).id);
 }
 
 result<bool> job_maker::is_needed(const proto::FlowJob& x,
@@ -218,8 +228,9 @@ result<proto::TaskSpec> job_maker::make_task(const proto::FlowJob& x,
                    "split: is a number of pieces, so the script gets no "
                    "COPPICE_ITEM; give a JSON list"};
     *out.mutable_split() = std::move(split.value());
-    out.mutable_split()->set_max_failed(x.task().split().max_failed());
   }
+  if (is_split(x))
+    out.mutable_split()->set_max_failed(x.task().split().max_failed());
   using pass = text_filler::pass;
   if (auto okay
       = with.fill_payload(out, out.has_split() ? pass::job : pass::only);

@@ -26,6 +26,8 @@ struct job_end {
   std::string result{};
   /// Why *result* is empty although the job reported one.
   std::string result_lost{};
+  /// Id of the job.
+  std::string id{};
 };
 
 /// Returns the outcome of a job by its index in the flow.
@@ -84,6 +86,9 @@ private:
 
   result<proto::TaskSpec> make_task(const proto::FlowJob& x,
                                     text_filler& with) const;
+
+  /// Adds the ids of the jobs whose outputs are inputs, if they have any yet.
+  void name_sources(const job_end_reader& read, proto::TaskFiles& x) const;
 
   /// Sets when the job may begin.
   result<> set_start(const proto::FlowJob& x, proto::TaskSpec& out) const;

@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <chrono>
@@ -66,6 +67,23 @@ result<> make_folders(const std::filesystem::path& dir) {
     return ok();
   return error{ec::system_failure,
                "cannot create '" + dir.string() + "': " + err.message()};
+}
+
+result<std::string> read_part(int fd, uint64_t offset, size_t size,
+                              const std::filesystem::path& file) {
+  std::string out(size, '\0');
+  size_t have = 0;
+  while (have < size) {
+    auto n = ::pread(fd, out.data() + have, size - have,
+                     static_cast<off_t>(offset + have));
+    if (n < 0 && errno != EINTR)
+      return refusal(file, "cannot be read");
+    if (n == 0)
+      break;
+    have += static_cast<size_t>(std::max<ssize_t>(n, 0));
+  }
+  out.resize(have);
+  return out;
 }
 
 result<> write_all(int fd, uint64_t offset, std::string_view bytes,

@@ -16,6 +16,12 @@ namespace coppice {
 /// @returns `storage_failure` if it cannot be opened or read to its end.
 result<std::string> read_file(const std::filesystem::path& file);
 
+/// Reads *size* bytes of *fd* from *offset* on, or fewer at its end.
+/// @param file Path of *fd*, for the error message.
+/// @returns `storage_failure` if the disk refuses.
+result<std::string> read_part(int fd, uint64_t offset, size_t size,
+                              const std::filesystem::path& file);
+
 /// Writes all of *bytes* to *fd*, starting at *offset*.
 /// @param file Path of *fd*, for the error message.
 /// @returns `storage_failure` if the disk refuses.

@@ -36,6 +36,8 @@ std::string& task_field(proto::Request& x, int place) {
       return *x.mutable_retry_latest()->mutable_id();
     case proto::Request::kExplain:
       return *x.mutable_explain()->mutable_id();
+    case proto::Request::kOutputs:
+      return *x.mutable_outputs()->mutable_id();
     case proto::Request::kLog:
       return *x.mutable_log()->mutable_id();
     default:

@@ -3,6 +3,8 @@
 
 #include "runtime/request/request_table.hpp"
 
+#include "runtime/group_name.hpp"
+
 #include <algorithm>
 #include <iterator>
 
@@ -73,6 +75,13 @@ constexpr request_rule table[] = {
   {R::kTrust,         S::cluster,    A::directory,          A::nobody,        barrier, E::once,       W::admin},
   {R::kRenew,         S::cluster,    A::directory,          A::nobody,        barrier, E::none,       W::viewer},
   {R::kCheckIn,       S::cluster,    A::directory,          A::nobody,        at_once, E::none,       W::node},
+  {R::kFoundFiles,    S::cluster,    A::replicator,         A::nobody,        at_once, E::confirmed,  W::node},
+  {R::kStoreFiles,    S::files,      A::nobody,             A::file_desk,     at_once, E::confirmed,  W::op},
+  {R::kReadFiles,     S::files,      A::nobody,             A::file_desk,     barrier, E::none,       W::viewer},
+  {R::kSweepFiles,    S::files,      A::nobody,             A::file_desk,     barrier, E::repeatable, W::node},
+  {R::kFileMarks,     S::group,      A::file_desk,          A::file_desk,     barrier, E::none,       W::node},
+  {R::kAttachFiles,   S::tasks,      A::nobody,             A::file_desk,     at_once, E::confirmed,  W::node},
+  {R::kOutputs,       S::tasks,      A::nobody,             A::file_desk,     barrier, E::none,       W::viewer},
   {R::kShards,        S::here,       A::nobody,             A::nobody,        at_once, E::none,       W::viewer},
   {R::kStop,          S::here,       A::nobody,             A::nobody,        at_once, E::once,       W::admin},
 };
@@ -85,6 +94,15 @@ constexpr request_rule unknown;
 const request_rule& rule_of(proto::Request::KindCase kind) noexcept {
   auto i = std::ranges::find(table, kind, &request_rule::kind);
   return i != std::end(table) ? *i : unknown;
+}
+
+request_answerer answerer_in(std::string_view group, const request_rule& x) {
+  if (group == cluster_group)
+    return x.in_cluster;
+  auto is_there = group == files_group
+                    ? x.scope == S::files || x.in_shard == A::replicator
+                    : x.scope != S::files;
+  return is_there ? x.in_shard : A::nobody;
 }
 
 } // namespace coppice

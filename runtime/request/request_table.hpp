@@ -5,6 +5,8 @@
 
 #include "proto/api.pb.h"
 
+#include <string_view>
+
 // The properties of each kind of request: one row for each.
 
 namespace coppice {
@@ -21,6 +23,7 @@ enum class request_scope {
   flow,       ///< The cluster group, then the shards of the flow's product.
   list,       ///< The shards of the product that it names, or all.
   lease,      ///< One shard after the other, until one has tasks.
+  files,      ///< The group "files".
   everywhere, ///< The cluster group and all shards.
   unknown,    ///< A request of a newer version.
 };
@@ -38,6 +41,7 @@ enum class request_answerer {
   client_desk,
   service_store,
   trigger_scheduler,
+  file_desk,
 };
 
 /// The effect of asking twice.
@@ -66,5 +70,9 @@ struct request_rule {
 
 /// Returns the row of *kind*; an unknown one has the scope `unknown`.
 const request_rule& rule_of(proto::Request::KindCase kind) noexcept;
+
+/// Returns who answers in a group. The group "files" has the replicator and the
+/// FILE_DESK of a shard, and nothing else.
+request_answerer answerer_in(std::string_view group, const request_rule& x);
 
 } // namespace coppice

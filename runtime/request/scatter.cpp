@@ -149,6 +149,10 @@ std::vector<std::string> ids_of(const proto::Request& x) {
       return {x.explain().id()};
     case proto::Request::kLog:
       return {x.log().id()};
+    case proto::Request::kOutputs:
+      return {x.outputs().id()};
+    case proto::Request::kAttachFiles:
+      return {x.attach_files().id()};
     case proto::Request::kClientLease:
       return {task_of_lease(x.client_lease())};
     default:

@@ -43,6 +43,9 @@ inline constexpr std::string_view runs_scripts_label = "@runs=scripts";
 /// Label of the workers that know `TaskResources`. They run scripts, too.
 inline constexpr std::string_view books_resources_label = "@books=resources";
 
+/// Label of the workers that fetch and store files. They know resources, too.
+inline constexpr std::string_view moves_files_label = "@moves=files";
+
 /// Begins the label by which the dispatcher finds a node; its name follows.
 inline constexpr std::string_view node_label_prefix = "@node=";
 

@@ -6,6 +6,7 @@
 #include "runtime/duration.hpp"
 #include "runtime/flow/flow_start.hpp"
 #include "runtime/spec/secret_names.hpp"
+#include "runtime/spec/task_files.hpp"
 #include "runtime/spec/task_resources.hpp"
 #include "runtime/utf8.hpp"
 
@@ -107,6 +108,8 @@ result<> check_exec(const proto::ExecPayload& x) {
   if (auto checked = check_memory(x.limits()); !checked)
     return checked;
   if (auto checked = check_resources(x); !checked)
+    return checked;
+  if (auto checked = check_files(x); !checked)
     return checked;
   if (auto checked = check_secrets(x.secrets(), x.env()); !checked)
     return bad_field("exec.secrets", checked.error().message);

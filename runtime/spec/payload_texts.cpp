@@ -14,6 +14,14 @@ void for_each_text(proto::TaskSpec& x,
         fun("exec.argv", word);
       for (auto& [name, value] : *x.mutable_exec()->mutable_env())
         fun("exec.env", value);
+      if (x.exec().has_files()) {
+        auto& files = *x.mutable_exec()->mutable_files();
+        for (auto& input : *files.mutable_inputs())
+          if (!input.job().empty() && input.tree().empty())
+            fun("exec.files.inputs", *input.mutable_path());
+        for (auto& output : *files.mutable_outputs())
+          fun("exec.files.outputs", output);
+      }
       return fun("exec.folder", *x.mutable_exec()->mutable_folder());
     case spec_t::kChecksum:
       fun("checksum.folder", *x.mutable_checksum()->mutable_folder());

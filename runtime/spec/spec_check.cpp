@@ -12,6 +12,7 @@
 #include "runtime/spec/script.hpp"
 #include "runtime/spec/secret_names.hpp"
 #include "runtime/spec/split_spec.hpp"
+#include "runtime/spec/task_files.hpp"
 #include "runtime/spec/task_resources.hpp"
 #include "runtime/spelling.hpp"
 #include "runtime/utf8.hpp"
@@ -77,7 +78,8 @@ result<> check_weight(const proto::TaskSpec& spec) {
 
 result<> check_labels(const proto::TaskSpec& spec) {
   auto own = spec.labels_size();
-  auto books = spec.has_exec() && asks_for_resources(spec);
+  auto books
+    = spec.has_exec() && (asks_for_resources(spec) || uses_files(spec));
   auto others = (spec.node().empty() ? 0 : 1)
                 + (spec.exec().script().empty() && !books ? 0 : 1)
                 + spec.exec().secrets_size();
@@ -86,7 +88,7 @@ result<> check_labels(const proto::TaskSpec& spec) {
       "labels",
       "has " + std::to_string(own) + " rules; at most 16 are allowed"
         + (others > 0 ? ", and a script or a node counts as one" : "")
-        + (books ? ", as do cpus, ram or gpus" : "")
+        + (books ? ", as do cpus, ram, gpus or files" : "")
         + (spec.exec().secrets().empty() ? "" : ", as does each secret"));
   if (!spec.node().empty() && !is_name(spec.node(), max_node_name))
     return bad_field("node", "is " + in_quotes(spec.node())
@@ -284,7 +286,9 @@ std::vector<std::string> label_rules_of(const proto::TaskSpec& spec) {
   std::vector<std::string> out{spec.labels().begin(), spec.labels().end()};
   if (!spec.node().empty())
     out.push_back(std::string{node_label_prefix} + spec.node());
-  if (spec.has_exec() && asks_for_resources(spec))
+  if (spec.has_exec() && uses_files(spec))
+    out.emplace_back(moves_files_label);
+  else if (spec.has_exec() && asks_for_resources(spec))
     out.emplace_back(books_resources_label);
   else if (!spec.exec().script().empty())
     out.emplace_back(runs_scripts_label);

@@ -3,13 +3,16 @@
 
 #include "runtime/spec/split_spec.hpp"
 
+#include "runtime/files/file_object.hpp"
 #include "runtime/fill/text_filler.hpp"
 #include "runtime/spec/payload_check.hpp"
 #include "runtime/spec/payload_texts.hpp"
 #include "runtime/spec/placeholders.hpp"
+#include "runtime/spec/task_files.hpp"
 #include "runtime/spelling.hpp"
 
 #include <algorithm>
+#include <charconv>
 #include <cmath>
 #include <cstdlib>
 #include <optional>
@@ -18,6 +21,8 @@
 namespace coppice {
 
 namespace {
+
+constexpr auto piece_variable = "COPPICE_PIECE";
 
 constexpr size_t max_item = size_t{16} << 10;
 
@@ -45,20 +50,6 @@ std::optional<allowance> parse_allowance(const std::string& text) {
   return out;
 }
 
-result<> check_items(const proto::Split& x) {
-  for (auto i = 0; i < x.items_size(); ++i) {
-    auto field = "split.items[" + std::to_string(i) + "]";
-    if (x.items(i).size() > max_item)
-      return bad_field(field, "is longer than 16 KiB; put large data into a"
-                              " file and name it");
-    if (x.items(i).find('\0') != std::string::npos)
-      return bad_field(field, "has a NUL byte; an item must be text");
-    if (auto checked = check_text(field, x.items(i)); !checked)
-      return checked;
-  }
-  return ok();
-}
-
 /// Checks the placeholders, and that no item alone exceeds the limit of a task.
 result<> check_texts(proto::TaskSpec spec, size_t max_payload) {
   auto& items = spec.split().items();
@@ -67,7 +58,9 @@ result<> check_texts(proto::TaskSpec spec, size_t max_payload) {
     longest = std::max(longest, item.size());
   size_t added = 0;
   auto find = [&](std::string_view name) -> std::optional<std::string_view> {
-    if (name == "item" && spec.split().count() == 0) {
+    if (name == "item"
+        && (spec.split().count() == 0
+            || !spec.split().stored_items().empty())) {
       added += longest;
       return "";
     }
@@ -101,11 +94,37 @@ void make_unsendable(proto::RequestPayload& x, const error& why) {
   x.set_body(why.message);
 }
 
+/// @param item Null if the job has no items.
+void fill_piece(proto::TaskSpec& x, uint32_t number, uint32_t count,
+                const std::string* item) {
+  auto piece = std::to_string(number);
+  auto pieces = std::to_string(count);
+  auto find = [&](std::string_view name) {
+    return name == "piece"    ? piece
+           : name == "pieces" ? pieces
+           : item             ? *item
+                              : "";
+  };
+  // Only a request can fail: other texts are plain, and their size is checked.
+  text_filler with{find, max_filled_bytes};
+  if (auto okay = with.fill_payload(x, text_filler::pass::piece); !okay)
+    make_unsendable(*x.mutable_request(), okay.error());
+  if (!x.has_exec())
+    return;
+  auto& env = *x.mutable_exec()->mutable_env();
+  env[piece_variable] = std::move(piece);
+  env["COPPICE_PIECES"] = std::move(pieces);
+  if (item)
+    env[item_variable] = *item;
+}
+
 /// Checks what all pieces have in common.
 result<> check_sample_piece(proto::TaskSpec job) {
-  // An empty list has no sample. This one fits as a program and as a folder.
+  if (!job.split().stored_items().empty())
+    job.mutable_split()->Clear();
+  // An empty list has no sample. This one fits as a program and as a path.
   if (count_pieces(job.split()) == 0)
-    job.mutable_split()->add_items("/item");
+    job.mutable_split()->add_items(has_files(job.exec()) ? "item" : "/item");
   if (!job.has_request())
     return check_payload(split_spec{std::move(job)}.piece(0));
   // An item that does not fit fails only its own piece, even the first.
@@ -145,24 +164,43 @@ const std::string& split_spec::item(uint32_t number) const {
 
 proto::TaskSpec split_spec::piece(uint32_t number) const {
   auto out = common_;
-  auto piece = std::to_string(number);
-  auto pieces = std::to_string(count_pieces(split_));
-  auto& about = item(number);
-  auto find = [&](std::string_view name) {
-    return name == "piece" ? piece : name == "pieces" ? pieces : about;
-  };
-  // Only a request can fail: other texts are plain, and their size is checked.
-  text_filler with{find, max_filled_bytes};
-  if (auto okay = with.fill_payload(out, text_filler::pass::piece); !okay)
-    make_unsendable(*out.mutable_request(), okay.error());
-  if (out.has_exec()) {
-    auto& env = *out.mutable_exec()->mutable_env();
-    env["COPPICE_PIECE"] = std::move(piece);
-    env["COPPICE_PIECES"] = std::move(pieces);
-    if (split_.items_size() > 0)
-      env["COPPICE_ITEM"] = about;
+  if (split_.stored_items().empty()) {
+    fill_piece(out, number, count_pieces(split_),
+               split_.items_size() > 0 ? &item(number) : nullptr);
+  } else {
+    *out.mutable_split() = split_;
+    (*out.mutable_exec()->mutable_env())[piece_variable]
+      = std::to_string(number);
   }
   return out;
+}
+
+uint32_t piece_number(const proto::TaskSpec& x) {
+  auto found = x.exec().env().find(piece_variable);
+  uint32_t out = 0;
+  if (found != x.exec().env().end())
+    std::from_chars(found->second.data(),
+                    found->second.data() + found->second.size(), out);
+  return out;
+}
+
+void give_item(proto::TaskSpec& x, const std::string& item) {
+  fill_piece(x, piece_number(x), x.split().count(), &item);
+  x.clear_split();
+}
+
+result<> check_items(const proto::Split& x) {
+  for (auto i = 0; i < x.items_size(); ++i) {
+    auto field = "split.items[" + std::to_string(i) + "]";
+    if (x.items(i).size() > max_item)
+      return bad_field(field, "is longer than 16 KiB; put large data into a"
+                              " file and name it");
+    if (x.items(i).find('\0') != std::string::npos)
+      return bad_field(field, "has a NUL byte; an item must be text");
+    if (auto checked = check_text(field, x.items(i)); !checked)
+      return checked;
+  }
+  return ok();
 }
 
 result<> check_sendable(const proto::RequestPayload& x) {
@@ -177,6 +215,11 @@ result<> check_split(const proto::TaskSpec& spec, size_t max_payload) {
   auto& split = spec.split();
   if (split.count() > 0 && split.items_size() > 0)
     return bad_field("split.count", "and split.items cannot both be given");
+  if (!split.stored_items().empty()
+      && !(is_object_id(split.stored_items(), object_kind::tree)
+           && spec.has_exec() && split.items().empty()))
+    return bad_field("split.stored_items",
+                     "must name a stored list for a command, without items");
   if (split.count() > max_pieces)
     return bad_field("split.count", "is " + std::to_string(split.count())
                                       + "; at most 10000000 are allowed");

@@ -15,6 +15,9 @@ namespace coppice {
 /// Maximum number of pieces of a distributed job.
 inline constexpr uint32_t max_pieces = 10'000'000;
 
+/// The variable in which a command gets the item of its piece.
+inline constexpr auto item_variable = "COPPICE_ITEM";
+
 /// Returns the number of pieces.
 uint32_t count_pieces(const proto::Split& x);
 
@@ -28,7 +31,8 @@ public:
   explicit split_spec(proto::TaskSpec job);
 
   /// Returns the spec for an attempt of a piece: one like any other. If
-  /// its item does not fit into a request, `check_sendable` refuses that.
+  /// its item does not fit into a request, `check_sendable` refuses that. If
+  /// the items are stored, the spec keeps its split until `give_item`.
   /// @pre The spec of the job is checked, and has that piece.
   proto::TaskSpec piece(uint32_t number) const;
 
@@ -41,6 +45,15 @@ private:
   /// What all pieces have in common.
   proto::TaskSpec common_;
 };
+
+/// Returns the number of the piece that a command is for.
+uint32_t piece_number(const proto::TaskSpec& x);
+
+/// Completes the spec of a piece whose item was stored.
+void give_item(proto::TaskSpec& x, const std::string& item);
+
+/// @returns `invalid_argument`, as `check_spec` does.
+result<> check_items(const proto::Split& x);
 
 /// Checks the request of a task or piece just before it is sent.
 /// @returns `invalid_argument`

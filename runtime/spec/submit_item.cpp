@@ -7,6 +7,7 @@
 #include "runtime/spec/pool_rule.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/split_spec.hpp"
+#include "runtime/spec/task_files.hpp"
 #include "runtime/spec/task_resources.hpp"
 
 #include <google/protobuf/util/time_util.h>
@@ -41,6 +42,9 @@ void describe_spec(const proto::TaskSpec& x, proto::SubmitCommand::Item& out) {
   }
   for (auto& pool : pools_of(x))
     *out.add_pools() = std::move(pool);
+  if (uses_files(x))
+    for (auto& tree : trees_of(x))
+      out.add_trees(std::move(tree));
   if (may_grow(x))
     out.set_memory_bytes(x.exec().limits().memory_bytes());
 }

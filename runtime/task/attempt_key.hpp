@@ -26,6 +26,7 @@ struct attempt_key {
 template <>
 struct std::hash<coppice::attempt_key> {
   size_t operator()(const coppice::attempt_key& x) const noexcept {
-    return std::hash<coppice::task_id>{}(x.task) + x.attempt;
+    return std::hash<coppice::task_id>{}(x.task)
+           + size_t{x.attempt} * 0x9E3779B1;
   }
 };

@@ -46,6 +46,14 @@ void attempt_table::progress(const attempt_key& key, proto::Progress progress) {
   mark_changed(key, i->second);
 }
 
+void attempt_table::transfers(const attempt_key& key, std::string what) {
+  auto i = running_.find(key);
+  if (i == running_.end())
+    return;
+  i->second.transfer = std::move(what);
+  mark_changed(key, i->second);
+}
+
 void attempt_table::wrote(const attempt_key& key, proto::OutputEnd x) {
   auto i = running_.find(key);
   if (i == running_.end())
@@ -241,6 +249,8 @@ void attempt_table::fill_attempts(proto::Report& x) {
     if (!i->second.checkpoint_refused.empty())
       out.set_checkpoint_refused(i->second.checkpoint_refused);
     out.set_peak_memory_bytes(i->second.peak_bytes);
+    if (!i->second.transfer.empty())
+      out.set_transfer(i->second.transfer);
     bytes += out.ByteSizeLong();
   }
   changed_.erase(changed_.begin(),

@@ -64,6 +64,9 @@ public:
   /// Records the end of a running attempt's output.
   void wrote(const attempt_key& key, proto::OutputEnd x);
 
+  /// Records which files an attempt waits for; empty: none.
+  void transfers(const attempt_key& key, std::string what);
+
   /// Records why the last checkpoint was not saved; empty if it was.
   void checkpoint_refused(const attempt_key& key, const std::string& why);
 
@@ -155,6 +158,7 @@ private:
     proto::Progress progress;
     std::optional<proto::OutputEnd> output;
     std::string checkpoint_refused;
+    std::string transfer;
     uint64_t peak_bytes = 0;
     /// Whether *output* must still be reported.
     bool has_written = false;

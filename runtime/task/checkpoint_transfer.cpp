@@ -20,6 +20,14 @@ checkpoint_upload::checkpoint_upload(attempt_key key, uint32_t version,
     bytes_(std::move(bytes)),
     progress_(std::move(progress)) {}
 
+checkpoint_upload::checkpoint_upload(attempt_key key, uint32_t version,
+                                     proto::StoredTree tree,
+                                     proto::Progress progress)
+  : key_(key),
+    version_(version),
+    tree_(std::move(tree)),
+    progress_(std::move(progress)) {}
+
 bool checkpoint_upload::stored() {
   ++stored_;
   return size_t{stored_} * checkpoint_chunk_bytes >= bytes_.size();
@@ -40,7 +48,8 @@ proto::CheckpointCommand checkpoint_upload::chunk() const {
   x.set_data(bytes_.substr(begin, checkpoint_chunk_bytes));
   if (begin + checkpoint_chunk_bytes >= bytes_.size()) {
     x.set_last(true);
-    x.set_size(bytes_.size());
+    x.set_size(bytes_.size() + tree_.bytes());
+    x.set_tree(tree_.id());
     if (progress_.changed_ms() != 0)
       *x.mutable_progress() = progress_;
   }

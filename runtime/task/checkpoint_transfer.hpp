@@ -26,6 +26,10 @@ public:
   checkpoint_upload(attempt_key key, uint32_t version, std::string bytes,
                     proto::Progress progress);
 
+  /// For a checkpoint that is in the store of files.
+  checkpoint_upload(attempt_key key, uint32_t version, proto::StoredTree tree,
+                    proto::Progress progress);
+
   // -- modifiers --------------------------------------------------------------
 
   /// Records that the chunk was stored.
@@ -48,6 +52,8 @@ private:
   uint32_t version_;
 
   std::string bytes_;
+
+  proto::StoredTree tree_;
 
   proto::Progress progress_;
 

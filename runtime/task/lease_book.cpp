@@ -139,6 +139,15 @@ bool lease_book::progress(const attempt_key& key, proto::Progress x,
   return true;
 }
 
+void lease_book::transfers(const attempt_key& key, const std::string& what,
+                           time_point now) {
+  auto i = entries_.find(key);
+  if (i == entries_.end() || i->second.facts.transfer == what)
+    return;
+  i->second.facts.transfer = what;
+  i->second.changed = to_book(now);
+}
+
 void lease_book::details(const attempt_key& key,
                          const proto::AttemptReport& x) {
   auto i = entries_.find(key);
@@ -279,8 +288,10 @@ lease_book::deadline lease_book::next_deadline(const entry& x) const {
     std::max({x.node->second.heard, x.node->second.excused, x.granted})
       + bounded(x.facts.patience),
     proto::LEASE_EXPIRED};
-  if (limits.stall.count() > 0 && x.changed + bounded(limits.stall) < result.at)
-    result = {x.changed + bounded(limits.stall), proto::STALLED};
+  auto stalls
+    = (x.facts.transfer.empty() ? x.changed : now_) + bounded(limits.stall);
+  if (limits.stall.count() > 0 && stalls < result.at)
+    result = {stalls, proto::STALLED};
   // If both end together, prefer the one that no retry can follow.
   if (x.total <= result.at)
     result = {x.total, proto::TOTAL_TIMEOUT};

@@ -82,6 +82,7 @@ public:
     std::optional<proto::OutputEnd> output;
     int64_t resumed_bytes = -1;
     std::string checkpoint_refused;
+    std::string transfer;
     uint64_t peak_bytes = 0;
     /// Why its worker was, or must be, asked to stop it.
     std::optional<proto::Reason> stopping;
@@ -135,6 +136,11 @@ public:
   /// in more than its time. Unknown keys are ignored.
   /// @returns Whether it differs.
   bool progress(const attempt_key& key, proto::Progress x, time_point now);
+
+  /// Records which files an attempt waits for; empty: none. Its stall clock
+  /// starts over when that ends.
+  void transfers(const attempt_key& key, const std::string& what,
+                 time_point now);
 
   /// Records the parts of a report that matter if the attempt is lost. Unknown
   /// keys are ignored.

@@ -12,6 +12,8 @@ void merge_live(const lease_book::held* held, proto::Task& x) {
     x.set_state(proto::RUNNING);
   if (held->progress.changed_ms() != 0)
     *x.mutable_progress() = held->progress;
+  if (!held->transfer.empty())
+    x.mutable_progress()->set_message(held->transfer);
   x.set_checkpoint_refused(held->checkpoint_refused);
   if (x.attempts_size() == 0)
     return;

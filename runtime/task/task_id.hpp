@@ -53,9 +53,8 @@ task_id task_id_from_key(std::string_view bytes);
 template <>
 struct std::hash<coppice::task_id> {
   size_t operator()(const coppice::task_id& x) const noexcept {
-    // Sequences are dense: spread them over the table (Fibonacci hashing).
-    auto mixed
-      = x.sequence ^ (uint64_t{x.product} << 40) ^ (uint64_t{x.binding} << 20);
-    return static_cast<size_t>(mixed * 0x9E3779B97F4A7C15ULL);
+    // Sequences are dense, so neighbours share cache lines and never collide.
+    auto start = (uint64_t{x.product} << 32) + x.binding;
+    return static_cast<size_t>(x.sequence + start * 0x9E3779B97F4A7C15ULL);
   }
 };

@@ -11,6 +11,7 @@
 #include "runtime/name_rule.hpp"
 #include "runtime/spec/payload_check.hpp"
 #include "runtime/spec/placeholders.hpp"
+#include "runtime/spec/task_files.hpp"
 #include "runtime/spelling.hpp"
 #include "runtime/stable_hash.hpp"
 #include "runtime/trigger/event_data.hpp"
@@ -290,6 +291,9 @@ result<> check_trigger(const proto::Trigger& x, const flow_finder& find) {
       return refuse("with: " + text + "; give it a default");
     return refuse(text.starts_with("command: ") ? text : "with: " + text);
   }
+  if (is_for_nodes(x) && uses_files(run.value()))
+    return refuse("where: nodes start this trigger by themselves, even without "
+                  "a manager, so it cannot have inputs or outputs");
   return ok();
 }
 

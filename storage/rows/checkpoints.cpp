@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "storage/rows/codec.hpp"
+#include "storage/rows/file_rows.hpp"
 #include "storage/rows/task_tables.hpp"
 
 namespace coppice {
@@ -56,10 +57,15 @@ std::optional<proto::CheckpointHead> get_checkpoint(const table_view& view,
 void put_checkpoint(table_view& view, const task_id& id,
                     const proto::CheckpointHead& x) {
   put_message(view, table::checkpoint, to_bytes(id), x);
+  change_task_files(view, id, [&](auto& row) { row.set_checkpoint(x.tree()); });
 }
 
 void erase_checkpoint(table_view& view, const task_id& id) {
   view.erase(table::checkpoint, to_bytes(id));
+  change_task_files(view, id, [](auto& row) {
+    row.clear_checkpoint();
+    row.clear_next_checkpoint();
+  });
 }
 
 std::optional<std::string_view>

@@ -120,6 +120,8 @@ void erase_task(table_view& view, const task_id& id) {
        {task_list::failed_pieces, task_list::unsuccessful, task_list::all_runs})
     erase_listed(view, list, id);
   erase_failed(view, id);
+  if (view.get(table::task_files, to_bytes(id)))
+    view.erase(table::task_files, to_bytes(id));
   view.erase(table::spec, to_bytes(id));
   view.erase(table::task, to_bytes(id));
 }

@@ -1,7 +1,10 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
+#include "runtime/message_text.hpp"
 #include "runtime/spec/spec_check.hpp"
+#include "runtime/spec/task_files.hpp"
+#include "storage/rows/file_rows.hpp"
 #include "storage/rows/run_progress.hpp"
 #include "storage/state_machine/commands.hpp"
 #include "storage/tables/formats.hpp"
@@ -143,6 +146,11 @@ void renew(context ctx, const proto::RetryCommand& command,
   if (out.has_error())
     return;
   put_spec(ctx.view, id, command.spec());
+  if (proto::TaskSpec spec; get_format(ctx.view) >= files_format
+                            && parse_message(spec, command.spec()))
+    change_task_files(ctx.view, id, [trees = trees_of(spec)](auto& x) {
+      x.mutable_inputs()->Assign(trees.begin(), trees.end());
+    });
   auto& run = ctx.effects.jobs.at(id);
   run.mutable_job()->set_renewed(run.attempt());
 }

@@ -1,6 +1,8 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
+#include "runtime/files/file_object.hpp"
+#include "storage/rows/file_rows.hpp"
 #include "storage/state_machine/commands.hpp"
 
 #include <algorithm>
@@ -47,7 +49,25 @@ std::optional<uint64_t> staged_size(context ctx, const task_id& id,
   return size;
 }
 
-/// Makes a staged checkpoint the current one.
+/// Makes the checkpoint that *command* ends the current one.
+void make_current(context ctx, const task_id& id,
+                  const proto::CheckpointCommand& command) {
+  checkpoint_name name{command.attempt(), command.version()};
+  proto::CheckpointHead head;
+  head.set_attempt(name.attempt);
+  head.set_version(name.version);
+  head.set_chunks(command.tree().empty() ? command.chunk() + 1 : 0);
+  head.set_tree(command.tree());
+  head.set_size(command.size());
+  head.set_saved_ms(ctx.date_ms);
+  if (command.has_progress())
+    *head.mutable_progress() = bounded(command.progress());
+  put_checkpoint(ctx.view, id, head);
+  erase_chunks(ctx.view, id,
+               [&](const checkpoint_name& x) { return x != name; });
+}
+
+/// Completes a staged checkpoint.
 void complete(context ctx, const task_id& id,
               const proto::CheckpointCommand& command,
               proto::CheckpointOutcome& outcome) {
@@ -59,17 +79,13 @@ void complete(context ctx, const task_id& id,
     return set_error(*outcome.mutable_error(), ec::invalid_argument,
                      to_text(name, id) + " has " + std::to_string(*size)
                        + " bytes, not " + std::to_string(command.size()));
-  proto::CheckpointHead head;
-  head.set_attempt(name.attempt);
-  head.set_version(name.version);
-  head.set_chunks(command.chunk() + 1);
-  head.set_size(*size);
-  head.set_saved_ms(ctx.date_ms);
-  if (command.has_progress())
-    *head.mutable_progress() = bounded(command.progress());
-  put_checkpoint(ctx.view, id, head);
-  erase_chunks(ctx.view, id,
-               [&](const checkpoint_name& x) { return x != name; });
+  make_current(ctx, id, command);
+}
+
+bool is_current(context ctx, const task_id& id, uint32_t attempt) {
+  auto row = load_task(ctx, id);
+  return row && row->state() == proto::LEASED && !row->has_job()
+         && row->attempt() == attempt;
 }
 
 } // namespace
@@ -77,9 +93,7 @@ void complete(context ctx, const task_id& id,
 void apply_checkpoint(context ctx, const proto::CheckpointCommand& command,
                       proto::CheckpointOutcome& outcome) {
   auto id = to_id(command.id());
-  auto row = load_task(ctx, id);
-  if (!row || row->state() != proto::LEASED || row->has_job()
-      || row->attempt() != command.attempt())
+  if (!is_current(ctx, id, command.attempt()))
     return fence(ctx, id, command.attempt(), *outcome.mutable_error());
   checkpoint_name name{command.attempt(), command.version()};
   if (command.chunk() >= max_chunks || command.data().size() > max_chunk_bytes)
@@ -103,9 +117,33 @@ void apply_checkpoint(context ctx, const proto::CheckpointCommand& command,
     return set_error(*outcome.mutable_error(), ec::conflict,
                      to_text(name, id) + " was superseded by checkpoint "
                        + std::to_string(newest.version));
+  // Only an attached tree is sure to be in the store.
+  if (!command.tree().empty()
+      && command.tree() != get_task_files(ctx.view, id).next_checkpoint())
+    return set_error(*outcome.mutable_error(), ec::conflict,
+                     to_text(name, id) + " was superseded");
+  // A tree gets an empty chunk, which keeps its version known.
   put_chunk(ctx.view, id, name, command.chunk(), command.data());
-  if (command.last())
+  if (!command.tree().empty())
+    make_current(ctx, id, command);
+  else if (command.last())
     complete(ctx, id, command, outcome);
+}
+
+void apply_attach_files(context ctx, const proto::AttachFilesRequest& command,
+                        proto::FilesOutcome& outcome) {
+  auto id = parse_task_id(command.id());
+  if (!id || !is_object_id(command.tree().id(), object_kind::tree))
+    return set_error(*outcome.mutable_error(), ec::invalid_argument,
+                     "the id of the task or of its files is invalid");
+  if (!is_current(ctx, id.value(), command.attempt()))
+    return fence(ctx, id.value(), command.attempt(), *outcome.mutable_error());
+  change_task_files(ctx.view, id.value(), [&](auto& row) {
+    if (command.is_checkpoint())
+      return row.set_next_checkpoint(command.tree().id());
+    *row.mutable_outputs() = command.tree();
+    row.set_outputs_attempt(command.attempt());
+  });
 }
 
 } // namespace coppice::state_machine

@@ -4,6 +4,7 @@
 // Commands of the cluster group about managers, shards and products.
 
 #include "runtime/spec/spec_check.hpp"
+#include "storage/rows/file_rows.hpp"
 #include "storage/state_machine/commands.hpp"
 
 #include <algorithm>
@@ -49,6 +50,15 @@ void apply_shard(context ctx, const proto::ShardRow& command,
                      "shard " + std::to_string(command.number())
                        + " is not the next one, or has no first members");
   put_shard(ctx.view, command);
+}
+
+void apply_found_files(context ctx, const proto::ShardRow& command,
+                       proto::FilesOutcome& outcome) {
+  if (command.founders_size() == 0 || command.founders_size() > max_founders)
+    return set_error(*outcome.mutable_error(), ec::invalid_argument,
+                     "the group of files has no first members");
+  if (!get_files_group(ctx.view))
+    put_files_group(ctx.view, command);
 }
 
 void apply_product(context ctx, const proto::ProductCommand& command,

@@ -93,7 +93,20 @@ void apply_register(context ctx, const proto::RegisterCommand& command,
 void apply_forget(context ctx, const proto::ForgetCommand& command,
                   proto::ForgetOutcome& outcome);
 
+void apply_attach_files(context ctx, const proto::AttachFilesRequest& command,
+                        proto::FilesOutcome& outcome);
+
+// Only for the group "files".
+
+void apply_store_files(context ctx, const proto::StoreFilesCommand& command,
+                       proto::FilesOutcome& outcome);
+
+void apply_sweep_files(context ctx, const proto::SweepFilesCommand& command);
+
 // Only for the cluster group.
+
+void apply_found_files(context ctx, const proto::ShardRow& command,
+                       proto::FilesOutcome& outcome);
 
 void apply_manager(context ctx, const proto::ManagerRow& command,
                    proto::ManagerOutcome& outcome);

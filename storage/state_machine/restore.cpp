@@ -6,6 +6,7 @@
 #include "runtime/spec/kind_table.hpp"
 #include "storage/rows/backlog_rows.hpp"
 #include "storage/rows/definition_tables.hpp"
+#include "storage/rows/file_rows.hpp"
 #include "storage/rows/node_list_rows.hpp"
 #include "storage/rows/service_tables.hpp"
 #include "storage/rows/spec_reader.hpp"
@@ -153,6 +154,19 @@ void pass_triggers(table_view& view, int64_t now_ms) {
     put_handled(view, std::max<int64_t>(now_ms, 0));
 }
 
+void restore_files(table_view& view, uint64_t member) {
+  if (get_files_group(view)) {
+    proto::ShardRow group;
+    group.add_founders(member);
+    put_files_group(view, group);
+  }
+  // The former cluster may still use its place in a bucket.
+  if (auto head = get_files_head(view); !head.owner().empty()) {
+    head.clear_owner();
+    put_files_head(view, head);
+  }
+}
+
 bool awaits_events(const table_view& view) {
   auto found = false;
   for_each_definition_behind(view, "", [&](auto& x) {
@@ -228,6 +242,7 @@ void restoration::begin(table_view& view) {
     x.add_founders(terms_.member);
     put_shard(view, x);
   }
+  restore_files(view, terms_.member);
   pass_triggers(view, terms_.now_ms);
   side_effects effects;
   context ctx{view, now.state_ms, now.date_ms, effects};

@@ -68,6 +68,17 @@ void apply_command(context ctx, const proto::Command& command,
                               *out.mutable_definition());
     case proto::Command::kQueue:
       return apply_queue(ctx, command.queue(), *out.mutable_queue());
+    case proto::Command::kFoundFiles:
+      return apply_found_files(ctx, command.found_files(),
+                               *out.mutable_files());
+    case proto::Command::kStoreFiles:
+      return apply_store_files(ctx, command.store_files(),
+                               *out.mutable_files());
+    case proto::Command::kSweepFiles:
+      return apply_sweep_files(ctx, command.sweep_files());
+    case proto::Command::kAttachFiles:
+      return apply_attach_files(ctx, command.attach_files(),
+                                *out.mutable_files());
     case proto::Command::KIND_NOT_SET:
       return;
   }

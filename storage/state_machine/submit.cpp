@@ -7,6 +7,7 @@
 #include "runtime/spec/pool_rule.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/split_spec.hpp"
+#include "storage/rows/file_rows.hpp"
 #include "storage/state_machine/commands.hpp"
 
 #include <google/protobuf/util/message_differencer.h>
@@ -202,6 +203,10 @@ private:
   void begin(const item_type& item, const task_id& id, proto::TaskRow& row,
              proto::SubmitOutcome::Item& out) {
     put_spec(ctx_.view, id, item.spec());
+    // Only a job of a run may have had another spec.
+    if (item.trees_size() > 0 || item.has_turn())
+      change_task_files(ctx_.view, id,
+                        [&](auto& x) { *x.mutable_inputs() = item.trees(); });
     set_id(*out.mutable_id(), id);
     row.set_not_before_ms(item.not_before_ms());
     auto due = item.delay_ms() > 0 ? ctx_.now_ms + item.delay_ms() : 0;

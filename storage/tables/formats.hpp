@@ -55,8 +55,11 @@ inline constexpr uint32_t trust_format = 14;
 /// Adds memory and GPUs to classes, and processor time to attempts.
 inline constexpr uint32_t resources_format = 15;
 
+/// Adds the group "files", and the inputs and outputs of commands.
+inline constexpr uint32_t files_format = 16;
+
 /// Newest format that this version knows. An entry of the log raises the tables
 /// of a group to it once all managers know it.
-inline constexpr uint32_t tables_format = resources_format;
+inline constexpr uint32_t tables_format = files_format;
 
 } // namespace coppice

@@ -95,6 +95,14 @@ const char* to_string(table x) noexcept {
       return "last_run";
     case table::credential:
       return "credential";
+    case table::task_files:
+      return "task_files";
+    case table::file_object:
+      return "file_object";
+    case table::file_data:
+      return "file_data";
+    case table::file_loose:
+      return "file_loose";
   }
   return "unknown";
 }

@@ -57,11 +57,15 @@ enum class table : uint8_t {
   failed,
   last_run,
   credential,
+  task_files,
+  file_object,
+  file_data,
+  file_loose,
 };
 
 /// Number of tables.
 /// @relates table
-inline constexpr size_t table_count = 44;
+inline constexpr size_t table_count = 48;
 
 /// @relates table
 inline constexpr size_t to_index(table x) noexcept {

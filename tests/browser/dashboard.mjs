@@ -199,6 +199,18 @@ await check('of a long output the end is shown and searched, and all is download
   await page.close();
 });
 
+await check('the outputs of a piece are listed as text, and can be downloaded', async () => {
+  const name = '<img src=x onerror=alert(1)> ä&.html';
+  const job = run('run', '--wait', '--split=2', '--output=out', '--', 'sh', '-c',
+    'mkdir out; echo "<script>alert({{piece}})</script>" >"out/$0"', name).trim();
+  const page = await open(`#/tasks/${job}`);
+  await page.locator('.files').getByRole('link', { name: 'piece 1' }).click();
+  const saved = page.waitForEvent('download');
+  await page.getByRole('button', { name: `out/${name}` }).click();
+  assert.equal(readFileSync(await (await saved).path(), 'utf8'), '<script>alert(1)</script>\n');
+  await page.close();
+});
+
 /// Serves the dashboard below /ops/. Like nginx with only proxy_pass, it replaces the header Host.
 async function startProxy() {
   const server = http.createServer((near, back) => {

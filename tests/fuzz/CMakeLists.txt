@@ -11,7 +11,7 @@ endif()
 set(sanitizers -fsanitize=fuzzer,address,undefined -fno-sanitize-recover=all
   -fno-sanitize=vptr,function)
 set(libraries)
-foreach(library coppice_config coppice_tls coppice_runtime coppice_proto protobuf::libprotobuf
+foreach(library coppice_config coppice_tls coppice_files coppice_runtime coppice_proto protobuf::libprotobuf
     spdlog::spdlog fmt::fmt cctz::cctz OpenSSL::SSL OpenSSL::Crypto Boost::program_options)
   list(APPEND libraries "$<TARGET_FILE:${library}>")
 endforeach()
@@ -38,7 +38,7 @@ function(coppice_add_fuzzer name)
   add_custom_command(OUTPUT "${program}"
     COMMAND ${COPPICE_CLANG} ${sanitizers} -Wl,--allow-multiple-definition
       "${program}.o" ${libraries} -o "${program}"
-    DEPENDS "${program}.o" coppice_config coppice_tls coppice_runtime coppice_proto
+    DEPENDS "${program}.o" coppice_config coppice_tls coppice_files coppice_runtime coppice_proto
     VERBATIM)
   add_custom_target(coppice_${name}_fuzzer ALL DEPENDS "${program}")
   add_dependencies(coppice_fuzz_tests coppice_${name}_fuzzer)
@@ -57,6 +57,7 @@ endfunction()
 
 coppice_add_fuzzer(condition RUNS 10000
   SOURCES runtime/flow/condition.cpp runtime/flow/decimal.cpp)
+coppice_add_fuzzer(manifest RUNS 20000 SOURCES runtime/files/*.cpp)
 coppice_add_fuzzer(cron RUNS 10000 SOURCES runtime/trigger/cron*.cpp)
 coppice_add_fuzzer(crontab RUNS 1000
   SOURCES config/crontab/*.cpp)

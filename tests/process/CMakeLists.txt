@@ -143,6 +143,13 @@ add_test(NAME process.resources_trial COMMAND trials/resources_trial.py
   $<TARGET_FILE:coppice> WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
 set_tests_properties(process.resources_trial PROPERTIES LABELS process TIMEOUT 300)
 
+foreach(store managers imitation)
+  add_test(NAME process.files_trial_${store} COMMAND trials/files_trial.py
+    $<TARGET_FILE:coppice> ${store} WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
+  set_tests_properties(process.files_trial_${store} PROPERTIES
+    LABELS process TIMEOUT 600 SKIP_RETURN_CODE 77)
+endforeach()
+
 # promtool is there if scripts/install-prometheus has run.
 add_test(NAME process.monitoring_trial COMMAND trials/monitoring_trial.py
   $<TARGET_FILE:coppice> "${PROJECT_SOURCE_DIR}/build/prometheus"

@@ -183,7 +183,23 @@ struct fixture : stored_data {
     CAF_CHECK(says({"task", "1.1.1", "--json"}, R"("largest":{"peakMemory)"));
     CAF_CHECK_EQUAL(node.stop(), 0);
   }
+
+  /// Outputs, a folder as a checkpoint, and the input of a flow.
+  void check_format_16() {
+    start();
+    check_tasks(formats / "16/tasks.json", 2);
+    auto to = folder.path() / "got";
+    CAF_CHECK_EQUAL(coppice({"get", "1.1.1", "--to", to}).code, 0);
+    CAF_CHECK(test::read_file(to / "out/text") == "stored code\n");
+    CAF_CHECK_EQUAL(coppice({"retry", "1.1.2"}).code, 0);
+    CAF_CHECK(has_result("1.1.2", "page-7"));
+    auto run = coppice({"flow", "start", "p/files"}).out;
+    CAF_CHECK(has_result(run.substr(0, run.find('\n')), "stored code"));
+    CAF_CHECK_EQUAL(node.stop(), 0);
+  }
 };
+
+constexpr int64_t format_16_at = 1'798'318'915;
 
 constexpr int64_t format_15_at = 1'798'305'800;
 
@@ -299,6 +315,18 @@ CAF_TEST(a backup of format 15 opens whole) {
   set_date(format_15_at);
   restore(formats / "15/backup.coppice.zst");
   check_format_15();
+}
+
+CAF_TEST(a data folder of format 16 opens whole) {
+  set_date(format_16_at);
+  unpack(formats / "16/data.tar.zst");
+  check_format_16();
+}
+
+CAF_TEST(a backup of format 16 opens whole) {
+  set_date(format_16_at);
+  restore(formats / "16/backup.coppice.zst");
+  check_format_16();
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

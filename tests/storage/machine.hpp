@@ -98,6 +98,11 @@ public:
     return apply(tables_->applied() + 1, entry).at(0);
   }
 
+  /// Changes the tables without a command.
+  void edit(const tables::apply_fun& fun) {
+    unwrap(tables_->apply(fun, {{tables_->applied() + 1, 1}, {}}));
+  }
+
   // -- shorthands for commands ------------------------------------------------
 
   proto::RegisterOutcome enrol(const std::string& node, uint64_t incarnation) {

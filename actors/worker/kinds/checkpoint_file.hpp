@@ -13,6 +13,13 @@
 
 namespace coppice {
 
+/// Name of the folder in which `coppice checkpoint` leaves a large checkpoint,
+/// in the folder of the attempt. The node takes it by renaming it.
+inline constexpr auto snapshot_name = ".coppice-snapshot";
+
+/// Returns whether *path* is a folder, or too large to be kept in a shard.
+bool is_large_checkpoint(const std::filesystem::path& path);
+
 /// Files that a command has named as its checkpoint.
 struct checkpoint_files {
   /// Newest first.
@@ -22,10 +29,14 @@ struct checkpoint_files {
   int64_t named_ms = 0;
   /// If set, only files of this user count: the node can read more.
   std::optional<uid_t> owner{};
+  /// Folder of the attempt.
+  std::filesystem::path folder{};
 };
 
 struct checkpoint_content {
   std::optional<std::string> bytes;
+  /// Instead: a folder or a large file, which belongs in the store of files.
+  std::filesystem::path large{};
   /// Why newer files could not be read.
   std::vector<std::string> problems;
 };

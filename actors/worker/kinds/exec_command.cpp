@@ -6,6 +6,7 @@
 #include "actors/worker/kinds/small_file.hpp"
 #include "runtime/os/files.hpp"
 #include "runtime/spec/script.hpp"
+#include "runtime/spec/task_files.hpp"
 #include "runtime/spec/task_resources.hpp"
 #include "runtime/spelling.hpp"
 #include "runtime/task/attempt_end.hpp"
@@ -26,6 +27,9 @@ namespace {
 
 /// Hidden, because the command may work in the same folder.
 constexpr auto script_file = ".script";
+
+/// Where a command with inputs or outputs works.
+constexpr auto files_folder = "work";
 
 /// Time that other processes have after the main one has ended by itself.
 constexpr uint64_t linger_ms = 2'000;
@@ -56,7 +60,8 @@ result<> give_folder(const std::filesystem::path& dir,
     return ::lchown(x.c_str(), user.uid(), user.gid()) == 0 || errno == ENOENT;
   };
   auto is_done = ::chmod(dir.c_str(), 0700) == 0 && give(dir / script_file)
-                 && give(dir / "checkpoint") && give(dir);
+                 && give(dir / "checkpoint") && give(dir / files_folder)
+                 && give(dir);
   // "attempts", the shard, and `node_config::work_folder`, whatever the umask
   // is.
   auto way = dir;
@@ -123,7 +128,9 @@ proto::StartCommand command_for(const run_start& start,
   add_variable(x, "COPPICE_TASK_ID", to_string(start.key.task));
   add_variable(x, "COPPICE_ATTEMPT", std::to_string(start.key.attempt));
   add_variable(x, "COPPICE_CHECKPOINT",
-               start.checkpoint ? (start.folder / "checkpoint").string() : "");
+               start.checkpoint || !start.checkpoint_tree.empty()
+                 ? (start.folder / "checkpoint").string()
+                 : "");
   add_variable(x, "COPPICE_ATTEMPT_FOLDER", start.folder.string());
   add_variable(x, "COPPICE_ADDRESS", settings.client_address);
   if (asked.ram_bytes() > 0)
@@ -148,6 +155,8 @@ proto::StartCommand command_for(const run_start& start,
 
 std::filesystem::path working_folder_of(const run_start& x) {
   auto& own = x.spec->exec().folder();
+  if (has_files(x.spec->exec()))
+    return x.folder / files_folder;
   return own.empty() ? x.folder : std::filesystem::path{own};
 }
 
@@ -156,7 +165,8 @@ result<proto::StartCommand> prepare_command(const run_start& x,
   auto awaits = awaits_background(x.spec->exec());
   if (!awaits)
     return awaits.error();
-  auto done = make_folders(x.folder);
+  auto done
+    = make_folders(has_files(x.spec->exec()) ? working_folder_of(x) : x.folder);
   if (auto& script = x.spec->exec().script(); done && !script.empty())
     done = write_small_file(x.folder / script_file, script);
   if (done && x.checkpoint)

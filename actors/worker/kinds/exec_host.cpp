@@ -7,6 +7,7 @@
 #include "actors/worker/kinds/small_file.hpp"
 #include "runtime/os/own_thread.hpp"
 #include "runtime/progress/progress_digest.hpp"
+#include "runtime/spec/task_files.hpp"
 #include "runtime/spec/task_resources.hpp"
 #include "runtime/task/attempt_end.hpp"
 #include "runtime/utf8.hpp"
@@ -73,13 +74,12 @@ void keep_secret(const secret_store& secrets, proto::LaunchEvent& x) {
   x.mutable_exited()->set_result_lost("it contains a secret");
 }
 
-/// Adds a note to the output of a command.
+} // namespace
+
 void note_in_log(const exec_attempt& x, std::string_view text) {
   task_log{x.start.log_file, x.start.output}.write("coppice: "
                                                    + clean_utf8(text, 4'096));
 }
-
-} // namespace
 
 run_starter exec_starter(exec_host_actor host) {
   return [host](const run_observer& observer, run_start start) {
@@ -101,7 +101,7 @@ void exec_host_state::on_start(start_exec& what) {
   x.look_at = self->clock().now() + look_interval;
   look_by(x.look_at);
   if (!x.start.is_adopted)
-    return launch(x);
+    return fetch(x);
   x.oom_kills = x.start.note->oom_kills();
   self->send(options.launcher,
              adopt_command{id, caf::actor_cast<launch_observer>(self)});
@@ -122,6 +122,16 @@ void exec_host_state::on_event(proto::LaunchEvent& event) {
   else if (event.has_exited())
     exited(*x, event.exited());
   go_on(*x);
+}
+
+void exec_host_state::on_stop(const stop_command& what) {
+  if (auto* x = find(what.stop.id())) {
+    x->is_stopped = true;
+    x->is_killed = x->is_killed || what.stop.grace_ms() == 0;
+    if (x->transfer && x->gives_up(*x->transfer))
+      *x->cancel = true;
+  }
+  self->send(options.launcher, what);
 }
 
 void exec_host_state::on_want_checkpoint(uint64_t id) {
@@ -145,6 +155,8 @@ void exec_host_state::on_checkpoint_read(checkpoint_read& read) {
   if (read.content.bytes)
     say(*x, run_checkpoint{std::move(*read.content.bytes), x->progress});
   x->is_reading = false;
+  if (!read.content.large.empty())
+    store_large_checkpoint(*x, read.content.large);
   go_on(*x);
 }
 
@@ -192,6 +204,13 @@ void exec_host_state::launch(exec_attempt& x) {
   command.value().set_id(x.start.launch_id);
   if (auto note = std::exchange(x.start.note, std::nullopt)) {
     note->set_oom_kills(x.oom_kills);
+    // Only now has a piece its item.
+    if (auto& exec = x.start.spec->exec(); has_files(exec))
+      *note->mutable_spec()->mutable_exec()->mutable_files() = exec.files();
+    note->mutable_spec()->mutable_exec()->set_folder(
+      x.start.spec->exec().folder());
+    if (x.lacks_checkpoint)
+      note->set_resumed_bytes(-1);
     command.value().set_note(note->SerializeAsString());
   }
   self->send(options.launcher,
@@ -202,7 +221,7 @@ void exec_host_state::launch(exec_attempt& x) {
 void exec_host_state::started(exec_attempt& x,
                               const proto::CommandStarted& how) {
   x.process = how;
-  say(x, run_started{how.at_ms()});
+  say(x, run_started{how.at_ms(), x.lacks_checkpoint});
   if (how.peak_bytes() > 0)
     say(x, run_used{how.peak_bytes()});
   if (!is_policed(x))
@@ -238,15 +257,24 @@ void exec_host_state::exited(exec_attempt& x, const proto::CommandExited& how) {
   auto killed = end.exit_status() == 128 + SIGKILL;
   if (killed && count_oom_kills_within(0s) > x.oom_kills)
     end.set_out_of_memory(true);
+  x.owes_outputs = end.outcome() == proto::SUCCEEDED
+                   && x.start.spec->exec().files().outputs_size() > 0;
+  // No attempt will need its checkpoint.
+  if (x.transfer && end.outcome() == proto::SUCCEEDED && !x.owes_outputs
+      && !x.is_stopped)
+    *x.cancel = true;
+  if (x.transfer)
+    say(x, run_transfers{"storing its checkpoint"});
   x.end = std::move(end);
 }
 
 void exec_host_state::go_on(exec_attempt& x) {
   auto id = x.start.launch_id;
-  if (x.is_reading)
+  if (x.is_reading || x.transfer)
     return;
   if (!x.named.paths.empty()) {
     x.is_reading = true;
+    x.named.folder = x.start.folder;
     if (auto& user = options.commands.rights.user)
       x.named.owner = user->ids.uid();
     auto read = [id, files = std::exchange(x.named, {}),
@@ -256,6 +284,8 @@ void exec_host_state::go_on(exec_attempt& x) {
     // A file on a dead network mount must not hold up the other commands.
     if (!options.threads || !run_in_own_thread(read))
       read();
+  } else if (x.owes_outputs) {
+    store_outputs_of(x);
   } else if (x.end) {
     if (x.is_stopped || x.end->outcome() != proto::SUCCEEDED)
       say(x, run_wrote{x.output.read()});
@@ -305,11 +335,9 @@ exec_host(observed_pointer<exec_host_actor, exec_host_state> self,
   return {
     [self](launch_event& x) { self->state.on_event(x.event); },
     [self](start_exec& x) { self->state.on_start(x); },
-    [self](const stop_command& x) {
-      if (auto* attempt = self->state.find(x.stop.id()))
-        attempt->is_stopped = true;
-      self->send(self->state.options.launcher, x);
-    },
+    [self](const stop_command& x) { self->state.on_stop(x); },
+    [self](const transfer_news& x) { self->state.on_transfer_news(x); },
+    [self](transfer_done& x) { self->state.on_transfer_done(x); },
     [self](const want_checkpoint& x) { self->state.on_want_checkpoint(x.id); },
     [self](const checkpoint_refused& x) {
       if (auto* attempt = self->state.find(x.id))

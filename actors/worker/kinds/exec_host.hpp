@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "actors/files/file_line.hpp"
 #include "actors/observed.hpp"
 #include "actors/worker/kinds/checkpoint_file.hpp"
 #include "actors/worker/kinds/exec_command.hpp"
@@ -10,6 +11,9 @@
 #include "actors/worker/output_watch.hpp"
 #include "actors/worker/task_run.hpp"
 #include "actors/worker/task_run_log.hpp"
+#include "files/attempt_files.hpp"
+#include "files/transfer_retries.hpp"
+#include "runtime/guarded.hpp"
 #include "runtime/os/memory_meter.hpp"
 
 #include <caf/atom.hpp>
@@ -19,12 +23,15 @@
 #include <atomic>
 #include <chrono>
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <unordered_map>
 #include <utility>
+#include <vector>
 
 namespace coppice {
 
@@ -56,11 +63,36 @@ struct memory_read {
   memory_meter::reading reading;
 };
 
+/// From the thread of a transfer, while it goes on.
+struct transfer_news {
+  uint64_t id = 0;
+  /// How far it is, or why it waits.
+  std::string text;
+  bool is_trouble = false;
+};
+
+/// From the thread of a transfer, at its end.
+struct transfer_done {
+  uint64_t id = 0;
+  std::optional<error> failure{};
+  /// For the log of the attempt.
+  std::vector<std::string> notes{};
+  /// After its inputs: the complete spec, and whether the checkpoint is lost.
+  std::shared_ptr<proto::TaskSpec> spec{};
+  bool lacks_checkpoint = false;
+  /// After a checkpoint.
+  proto::StoredTree tree{};
+};
+
+/// Why transfers wait, by the launch ids of their attempts.
+using transfer_troubles = guarded<std::map<uint64_t, std::string>>;
+
 /// The EXEC_HOST of a node: follows all its attempts of the kind "exec".
 using exec_host_actor = launch_observer::extend<
   caf::reacts_to<start_exec>, caf::reacts_to<stop_command>,
   caf::reacts_to<want_checkpoint>, caf::reacts_to<checkpoint_refused>,
   caf::reacts_to<checkpoint_read>, caf::reacts_to<memory_read>,
+  caf::reacts_to<transfer_news>, caf::reacts_to<transfer_done>,
   caf::reacts_to<caf::tick_atom>>;
 
 /// Start options of the EXEC_HOST.
@@ -73,6 +105,11 @@ struct exec_host_options {
   /// Gets the memory that all commands use.
   std::shared_ptr<std::atomic<uint64_t>> used_bytes
     = std::make_shared<std::atomic<uint64_t>>();
+  /// Way to the store of files, with the keys and the cache of this node.
+  api_actor cluster{};
+  file_access files{};
+  std::shared_ptr<transfer_troubles> troubles
+    = std::make_shared<transfer_troubles>();
 };
 
 /// Returns the starter for attempts of the kind "exec".
@@ -86,12 +123,19 @@ struct exec_attempt {
       guard(start.log_file, start.output),
       output(start.log_file, std::move(secrets)) {}
 
+  /// A checkpoint has as much time to end as the command.
+  bool gives_up(transfer_kind x) const {
+    return x == transfer_kind::checkpoint ? is_killed : is_stopped;
+  }
+
   run_observer observer;
   run_start start;
   output_guard guard;
   output_watch output;
   /// Whether it was told to stop: then exit status 0 is no success.
   bool is_stopped = false;
+  /// It was told to stop at once, so not even its checkpoint counts.
+  bool is_killed = false;
   /// When to check the size of its output.
   caf::actor_clock::time_point look_at;
   /// Number of OOM kills on this machine before it started.
@@ -104,12 +148,21 @@ struct exec_attempt {
   /// Checkpoints that wait while another is read.
   checkpoint_files named;
   bool is_reading = false;
-  /// Waits for its last checkpoint to be read.
+  /// What a thread is moving for it, and the flag that ends that.
+  std::optional<transfer_kind> transfer;
+  cancel_flag cancel;
+  bool lacks_checkpoint = false;
+  /// Its command has succeeded, and its outputs are not stored yet.
+  bool owes_outputs = false;
+  /// Waits for its last checkpoint and its outputs.
   std::optional<proto::FinishCommand::Item> end;
   /// Number of checkpoints that were not saved, and when one was last noted.
   uint64_t unsaved = 0;
   caf::actor_clock::time_point unsaved_noted_at;
 };
+
+/// Adds a note to the output of a command.
+void note_in_log(const exec_attempt& x, std::string_view text);
 
 /// The state of the EXEC_HOST.
 struct exec_host_state {
@@ -124,6 +177,8 @@ struct exec_host_state {
   void on_start(start_exec& x);
 
   void on_event(proto::LaunchEvent& x);
+
+  void on_stop(const stop_command& x);
 
   void on_want_checkpoint(uint64_t id);
 
@@ -141,6 +196,26 @@ struct exec_host_state {
 
   /// Returns whether only measuring keeps *x* within its memory.
   static bool is_policed(const exec_attempt& x);
+
+  // -- files (exec_host_files.cpp) --------------------------------------------
+
+  using transfer_work = std::function<result<>(
+    const file_access&, const attempt_place&, transfer_done&)>;
+
+  /// Launches *x* once it has its inputs, its item and its checkpoint.
+  void fetch(exec_attempt& x);
+
+  void store_large_checkpoint(exec_attempt& x,
+                              const std::filesystem::path& from);
+
+  void store_outputs_of(exec_attempt& x);
+
+  /// Runs *work* in a thread, and repeats it while that may help.
+  void begin_transfer(exec_attempt& x, transfer_kind kind, transfer_work work);
+
+  void on_transfer_news(const transfer_news& x);
+
+  void on_transfer_done(transfer_done& x);
 
   // -- parts of the handlers --------------------------------------------------
 
@@ -182,6 +257,9 @@ struct exec_host_state {
   /// By their ids with the launcher.
   std::unordered_map<uint64_t, exec_attempt> attempts;
 
+  /// Made for the first transfer.
+  std::optional<file_line> line;
+
   time_point next_tick = time_point::max();
 
   /// Belongs to the thread of `measure` while that runs.
@@ -215,3 +293,5 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::want_checkpoint)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::checkpoint_refused)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::checkpoint_read)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::memory_read)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::transfer_news)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::transfer_done)

@@ -4,6 +4,7 @@
 #include "apps/cli/command_list.hpp"
 #include "apps/render/render.hpp"
 #include "apps/render/text.hpp"
+#include "runtime/group_name.hpp"
 #include "storage/backup/backup_file.hpp"
 
 #include <algorithm>
@@ -56,7 +57,14 @@ public:
     for (auto& name : header.groups())
       if (!fetch(name))
         return code_;
-    keep(out_.finish());
+    if (!ask({}, reply))
+      return code_;
+    auto has_files
+      = [](auto& xs) { return std::ranges::count(xs, files_group); };
+    if (has_files(reply.backup().groups()) > has_files(header.groups()))
+      refuse("the cluster has got its first files meanwhile; try again");
+    else
+      keep(out_.finish());
     groups_ = header.groups_size();
     return code_;
   }

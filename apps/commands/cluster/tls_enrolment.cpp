@@ -90,15 +90,15 @@ result<std::string> fetch_grant(const host_port& manager,
                                 const proto::Invitation& invitation,
                                 const proto::JoinRequest& request,
                                 std::chrono::milliseconds patience) {
-  using clock = tls::deadline::clock;
-  for (auto end = clock::now() + patience;;) {
+  using join_clock = tls::deadline::clock;
+  for (auto end = join_clock::now() + patience;;) {
     auto dialled = net::tcp_dial(manager.host, manager.port, join_patience);
     unique_fd fd{dialled ? dialled.value() : -1};
     auto granted = dialled ? tls::join(fd.get(), invitation, request,
-                                       clock::now() + join_patience)
+                                       join_clock::now() + join_patience)
                            : dialled.error();
     if (granted || granted.error().code != ec::unreachable
-        || clock::now() >= end)
+        || join_clock::now() >= end)
       return granted;
     std::this_thread::sleep_for(std::chrono::milliseconds{200});
   }

@@ -2,17 +2,20 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "apps/cli/command_list.hpp"
+#include "apps/cli/local_inputs.hpp"
 #include "apps/render/text.hpp"
 #include "config/definitions/definition_file.hpp"
 #include "config/definitions/toml_limits.hpp"
 #include "config/definitions/user_input.hpp"
 #include "planning/definition_rules.hpp"
+#include "runtime/spec/task_files.hpp"
 #include "runtime/trigger/trigger_circles.hpp"
 #include "storage/tables/formats.hpp"
 
 #include <google/protobuf/util/message_differencer.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <iterator>
 #include <map>
 #include <set>
@@ -34,7 +37,42 @@ struct apply_order {
   proto::DefinitionCommand all;
   std::vector<std::string> warnings;
   bool is_strict = false;
+  /// Files by the names of their flows, and of their other definitions.
+  std::map<std::string, std::string> flow_files;
+  std::map<std::string, std::string> other_files;
 };
+
+/// Calls *fun* for each task with files, with the folder of its definition and
+/// the name of that, until it returns false.
+template <class F>
+bool for_each_with_files(apply_order& x, F fun) {
+  auto visit = [&](proto::TaskSpec& task, const std::string& file) {
+    auto base = std::filesystem::path{file}.parent_path();
+    return fun(task, base.empty() ? "." : base, file);
+  };
+  for (auto& flow : *x.all.mutable_put())
+    for (auto& job : *flow.mutable_jobs())
+      if (uses_files(job.task())
+          && !visit(*job.mutable_task(), x.flow_files.at(flow.name())))
+        return false;
+  for (auto& trigger : *x.all.mutable_put_triggers())
+    if (uses_files(trigger.task())
+        && !visit(*trigger.mutable_task(), x.other_files.at(trigger.name())))
+      return false;
+  return true;
+}
+
+/// Looks for the inputs, and adds their warnings.
+/// @returns Why one cannot be sent; empty if all can.
+std::string scan_inputs(apply_order& x, local_inputs& inputs) {
+  std::string out;
+  for_each_with_files(x, [&](auto& task, const auto& base, auto& file) {
+    if (auto okay = inputs.scan(task, base, x.warnings); !okay)
+      out = file + ": " + okay.error().message;
+    return out.empty();
+  });
+  return out;
+}
 
 result<definition_file> read_definitions(const std::string& file) {
   auto text = read_user_input(file, max_toml_bytes);
@@ -152,10 +190,20 @@ std::vector<std::string> find_other_sources(const proto::DefinitionCommand& x,
 
 exit_code apply_all(context& ctx, apply_order order) {
   auto& all = order.all;
+  local_inputs inputs;
+  if (auto fault = scan_inputs(order, inputs); !fault.empty()) {
+    ctx.complain(fault);
+    return exit_code::usage;
+  }
   if (!warn_of(ctx, order.warnings, order.is_strict))
     return exit_code::usage;
   known_definitions known;
   auto code = exit_code::success;
+  if (!for_each_with_files(order, [&](auto& task, const auto& base, auto&) {
+        code = inputs.store(ctx, task, base);
+        return code == exit_code::success;
+      }))
+    return code;
   if (format_of(all) == resources_format
       && !ctx.expect_format(resources_format, "'cpus', 'ram' or 'gpus'", code))
     return code;
@@ -216,8 +264,12 @@ std::set<std::string> flows_elsewhere(const proto::DefinitionCommand& all) {
   return out;
 }
 
-exit_code say_all_right(context& ctx, const apply_order& order) {
+exit_code say_all_right(context& ctx, apply_order order) {
   auto& all = order.all;
+  // A build may make them between this check and the apply.
+  local_inputs inputs;
+  if (auto fault = scan_inputs(order, inputs); !fault.empty())
+    order.warnings.push_back(fault);
   if (!warn_of(ctx, order.warnings, order.is_strict))
     return exit_code::usage;
   for (auto& x : all.put())
@@ -240,8 +292,8 @@ result<action> prepare_apply(const arguments& args) {
     return okay.error();
   apply_order order;
   order.is_strict = args.has("strict");
-  std::map<std::string, std::string> flows;
-  std::map<std::string, std::string> others;
+  auto& flows = order.flow_files;
+  auto& others = order.other_files;
   for (auto& file : args.words) {
     auto found = read_definitions(file);
     if (!found)
@@ -272,7 +324,8 @@ const command apply_command_info{
   .text
   = "Files are in TOML (docs/flows.md, docs/triggers.md). A definition\n"
     "replaces an older one of the same name; runs in progress keep theirs.\n"
-    "All files are applied, or none.\n"
+    "All files are applied, or none. Inputs are stored with them; their paths\n"
+    "begin in the folder of the file.\n"
     "\n"
     "Example: coppice apply --check nightly.toml\n",
   .declare = declare_apply,

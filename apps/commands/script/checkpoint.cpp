@@ -1,9 +1,11 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
+#include "actors/worker/kinds/checkpoint_file.hpp"
 #include "actors/worker/kinds/small_file.hpp"
 #include "apps/cli/command_list.hpp"
 #include "apps/commands/script/progress_line.hpp"
+#include "apps/commands/script/snapshot.hpp"
 #include "apps/render/text.hpp"
 #include "runtime/task/task_context.hpp"
 
@@ -36,12 +38,8 @@ result<std::string> read_checkpoint(const fs::path& file) {
 
 /// Writes *bytes* to the folder of the attempt, atomically. It may replace an
 /// older copy that the node has not read yet.
-result<fs::path> write_copy(std::string_view bytes) {
-  auto* folder = std::getenv(folder_variable);
-  if (folder == nullptr || *folder == '\0')
-    return error{ec::invalid_argument, "COPPICE_ATTEMPT_FOLDER is not set: "
-                                       "keep the value that the node has set"};
-  auto place = fs::path{folder} / copy_name;
+result<fs::path> write_copy(const fs::path& folder, std::string_view bytes) {
+  auto place = folder / copy_name;
   auto draft = fs::path{place.string() + "-" + std::to_string(getpid())};
   auto written = write_small_file(draft, bytes);
   std::error_code err;
@@ -59,10 +57,16 @@ result<fs::path> write_copy(std::string_view bytes) {
 /// Copies *file*, because the node reads a checkpoint some time later, while
 /// the script may write to the file at any time.
 result<fs::path> copy_aside(const fs::path& file) {
-  auto bytes = read_checkpoint(file);
+  auto is_large = is_large_checkpoint(file);
+  auto bytes = is_large ? std::string{} : read_checkpoint(file);
   if (!bytes)
     return bytes.error();
-  return write_copy(bytes.value());
+  auto* folder = std::getenv(folder_variable);
+  if (folder == nullptr || *folder == '\0')
+    return error{ec::invalid_argument, "COPPICE_ATTEMPT_FOLDER is not set: "
+                                       "keep the value that the node has set"};
+  return is_large ? write_snapshot(folder, file)
+                  : write_copy(folder, bytes.value());
 }
 
 exit_code save(context& ctx, const std::string& file) {
@@ -95,11 +99,12 @@ result<action> prepare_checkpoint(const arguments& args) {
 const command checkpoint_command_info{
   .name = "checkpoint",
   .brief = "save a checkpoint for the next attempt",
-  .synopsis = "FILE",
+  .synopsis = "FILE|FOLDER",
   .text
-  = "FILE has 1 byte to 16 MiB. It is copied first, so the script may change\n"
-    "or remove it at once. The next attempt finds the last checkpoint in the\n"
-    "file that COPPICE_CHECKPOINT names.\n"
+  = "It is copied first, so the script may change or remove it at once. The\n"
+    "next attempt finds the last checkpoint where COPPICE_CHECKPOINT says. A\n"
+    "folder, or a file of more than 16 MiB, goes to the store of files, up to\n"
+    "files.max_size.\n"
     "\n"
     "Example: coppice checkpoint state.json\n",
   .declare = nullptr,

@@ -82,6 +82,10 @@ void bulk_submit::add(size_t line, const std::string& text) {
     ctx_.complain(line_range(line, line) + spec.error().message);
     return;
   }
+  if (inputs_.store(ctx_, spec.value(), ".") != exit_code::success) {
+    ++refused_;
+    return;
+  }
   auto format = asks_for_resources(spec.value())   ? resources_format
                 : has_secrets(spec.value())        ? trust_format
                 : has_script_or_node(spec.value()) ? scripts_format

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "apps/cli/command.hpp"
+#include "apps/cli/local_inputs.hpp"
 
 #include <cstdint>
 #include <deque>
@@ -86,6 +87,8 @@ private:
   // -- member variables -------------------------------------------------------
 
   context& ctx_;
+
+  local_inputs inputs_;
   submit_output output_;
   batch next_;
   std::deque<batch> sent_;

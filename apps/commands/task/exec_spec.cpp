@@ -9,6 +9,7 @@
 #include "config/definitions/task_options.hpp"
 #include "config/node/values.hpp"
 #include "runtime/duration.hpp"
+#include "runtime/spec/task_files.hpp"
 #include "runtime/text_decoder.hpp"
 #include "runtime/utf8.hpp"
 
@@ -107,6 +108,12 @@ result<> set_options(const arguments& args, proto::TaskSpec& spec) {
     return usage_error("--ram is missing: --ram-max needs a first value");
   if (asked.ram_max_bytes() > 0 && asked.ram_max_bytes() < asked.ram_bytes())
     return usage_error("--ram-max is less than --ram");
+  if (args.has("exclude") && !has_files(spec.exec()))
+    return usage_error("--exclude only works with --input or --output");
+  if (args.has("folder") && has_files(spec.exec()))
+    return usage_error(
+      "--folder cannot be used with --input or --output, whose "
+      "files are in a new folder for each attempt");
   complete_options(spec);
   return ok();
 }

@@ -2,8 +2,11 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "apps/cli/command_list.hpp"
+#include "apps/cli/local_inputs.hpp"
 #include "apps/commands/task/exec_spec.hpp"
 #include "apps/commands/task/follow_run.hpp"
+#include "apps/commands/task/get.hpp"
+#include "apps/commands/task/split_option.hpp"
 #include "apps/commands/task/watch.hpp"
 #include "apps/render/json.hpp"
 #include "runtime/flow/task_warnings.hpp"
@@ -123,19 +126,39 @@ bool submit_run(context& ctx, run_order what, proto::SubmitReply::Item& item,
   return true;
 }
 
-exit_code run_followed(context& ctx, const run_order& what) {
-  // First of all, so that no Ctrl-C leaves a task behind.
+exit_code send_files(context& ctx, run_order& what) {
+  auto code = local_inputs{what.quiet}.store(ctx, what.spec, ".");
+  return code == exit_code::success ? store_long_list(ctx, what.spec) : code;
+}
+
+exit_code follow_to_end(context& ctx, const run_order& what, std::string& id) {
+  // Before the submit, so that no Ctrl-C leaves a task behind.
   run_follower follower{ctx};
   proto::SubmitReply::Item item;
   if (auto code = exit_code::success; !submit_run(ctx, what, item, code))
     return follow_failed;
-  return follower.follow(item.id(), what.quiet);
+  id = item.id();
+  return follower.follow(id, what.quiet);
 }
 
-exit_code run(context& ctx, const run_order& what) {
+exit_code run_followed(context& ctx, run_order what) {
+  if (send_files(ctx, what) != exit_code::success)
+    return follow_failed;
+  std::string id;
+  auto code = follow_to_end(ctx, what, id);
+  if (code != exit_code::success || what.spec.exec().files().outputs().empty()
+      || get_outputs(ctx, {id, "", ".", what.quiet, false})
+           == exit_code::success)
+    return code;
+  ctx.complain("the task has succeeded; for its outputs: coppice get " + id);
+  return follow_failed;
+}
+
+exit_code run(context& ctx, run_order what) {
   proto::SubmitReply::Item item;
-  auto code = exit_code::success;
-  if (!submit_run(ctx, what, item, code) || !what.wait)
+  auto code = send_files(ctx, what);
+  if (code != exit_code::success || !submit_run(ctx, what, item, code)
+      || !what.wait)
     return code;
   // Programs only want to read the id.
   code = what.quiet ? watch_quietly(ctx, {item.id()})
@@ -174,7 +197,8 @@ const command run_command_info{
     "With --follow, it behaves as if the command ran here: it prints the\n"
     "output as it comes, and exits with the command's status, or with 124 for\n"
     "a timeout, 127 if it cannot start, and 125 for trouble in the cluster.\n"
-    "The id goes to standard error, and Ctrl-C cancels the task.\n"
+    "The id goes to standard error, and Ctrl-C cancels the task. If it\n"
+    "succeeds, its --output files are fetched into the current folder.\n"
     "\n"
     "There is no shell unless you start one:\n"
     "\n"

@@ -3,11 +3,14 @@
 
 #include "apps/commands/task/split_option.hpp"
 
+#include "apps/cli/file_transfer.hpp"
 #include "apps/render/text.hpp"
+#include "files/tree_writer.hpp"
 #include "runtime/os/unique_fd.hpp"
 #include "runtime/spec/item_list.hpp"
 #include "runtime/spec/split_spec.hpp"
 #include "runtime/utf8.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -20,9 +23,12 @@ namespace coppice {
 
 namespace {
 
-/// Nodes have a lower limit by default; this one only keeps a mistake from
-/// filling the memory.
-constexpr size_t most_input = 64 << 20;
+/// Nodes have lower limits; this one only keeps a mistake from filling the
+/// memory.
+constexpr size_t most_input = 256 << 20;
+
+/// A longer list leaves no room in a spec, by default.
+constexpr size_t most_inline_items = 900 << 10;
 
 } // namespace
 
@@ -61,6 +67,29 @@ result<> set_split(const arguments& args, proto::TaskSpec& spec) {
   if (auto okay = read_items(text.value(), split); !okay)
     return usage_error("--split: " + okay.error().message);
   return ok();
+}
+
+exit_code store_long_list(context& ctx, proto::TaskSpec& spec) {
+  if (spec.split().ByteSizeLong() <= most_inline_items)
+    return exit_code::success;
+  proto::Request request;
+  request.mutable_managers();
+  proto::Reply reply;
+  if (auto code = exit_code::success; !ctx.ask(std::move(request), reply, code))
+    return code;
+  // An older cluster may have a higher task.max_payload. A new one has the
+  // first format for a moment.
+  if (auto format = reply.managers().format();
+      format != first_tables_format && format < files_format)
+    return exit_code::success;
+  if (auto code = exit_code::success;
+      !ctx.expect_format(files_format, "so many items", code))
+    return code;
+  file_transfer transfer{ctx, ""};
+  auto done = check_items(spec.split());
+  if (done)
+    done = store_items(transfer.access(), *spec.mutable_split());
+  return done ? exit_code::success : transfer.fail(done.error());
 }
 
 result<std::string> read_input(const std::string& option,

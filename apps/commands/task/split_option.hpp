@@ -4,6 +4,7 @@
 #pragma once
 
 #include "apps/cli/arguments.hpp"
+#include "apps/cli/command.hpp"
 #include "proto/task.pb.h"
 #include "runtime/error.hpp"
 
@@ -26,5 +27,9 @@ result<> set_split(const arguments& args, proto::TaskSpec& spec);
 /// @param option Name of the option, for error messages.
 result<std::string> read_input(const std::string& option,
                                const std::string& name);
+
+/// Moves the items of *spec* to the store of files if they are too many for it.
+/// Reports what goes wrong.
+exit_code store_long_list(context& ctx, proto::TaskSpec& spec);
 
 } // namespace coppice

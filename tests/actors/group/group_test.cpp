@@ -108,7 +108,7 @@ CAF_TEST(the tree says what was started again and why) {
     CAF_CHECK_EQUAL(!x.last_end().empty(), x.name() == "task_tracker");
     ++seen;
   }
-  CAF_CHECK_EQUAL(seen, 6);
+  CAF_CHECK_EQUAL(seen, 7);
 }
 
 CAF_TEST(a lead that nobody has taken over is taken up behind a barrier) {

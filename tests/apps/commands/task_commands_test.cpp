@@ -144,6 +144,21 @@ CAF_TEST(a checkpoint is copied into the folder of the attempt) {
   CAF_CHECK_EQUAL(entries(task.files.path()), 1);
 }
 
+CAF_TEST(a large file or a folder replaces the last snapshot) {
+  task_environment task;
+  auto state = task.files.path() / "state";
+  auto snapshot = task.attempt.path() / ".coppice-snapshot";
+  std::ofstream{state} << "x";
+  fs::resize_file(state, (16 << 20) + 1);
+  CAF_CHECK(run({"checkpoint", state.string()}) == exit_code::success);
+  CAF_CHECK_EQUAL(task.written(), "checkpoint " + snapshot.string() + "\n");
+  CAF_CHECK(fs::file_size(snapshot / "checkpoint") == (16 << 20) + 1);
+  fs::resize_file(state, 1);
+  CAF_CHECK(run({"checkpoint", task.files.path()}) == exit_code::success);
+  CAF_CHECK_EQUAL(read_file(snapshot / "checkpoint/state"), "x");
+  CAF_CHECK_EQUAL(entries(task.attempt.path()), 1);
+}
+
 CAF_TEST(a checkpoint that cannot be saved says why and changes nothing) {
   task_environment task;
   auto file = task.files.path() / "state";
@@ -159,11 +174,9 @@ CAF_TEST(a checkpoint that cannot be saved says why and changes nothing) {
   says("No such file or directory");
   std::ofstream{file}.close();
   says("is empty");
-  fs::resize_file(file, (16 << 20) + 1);
-  says("more than 16777216 bytes");
   fs::remove(file);
   fs::create_directory(file);
-  says("is not a regular file");
+  says("is empty");
   fs::remove(file);
   CAF_CHECK_EQUAL(mkfifo(file.c_str(), 0600), 0);
   says("is not a regular file");

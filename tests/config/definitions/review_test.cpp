@@ -121,6 +121,32 @@ CAF_TEST(probable mistakes get a warning with their line) {
   check_job("command = 'x'\nram = '64M'\n[defaults]\nram_max = '1G'", "");
 }
 
+CAF_TEST(an input from a job implies that it waits for that job) {
+  const std::string first
+    = "command = 'x'\noutput = 'o'\n[jobs.b]\ncommand = 'x'\n";
+  auto flow = flow_in(head + first
+                      + "input = './a:b'\nsplit_files = 'a:o/*'\n"
+                        "[defaults]\ninput = ['src', 'a:']");
+  CAF_CHECK(flow.jobs(0).after().empty()
+            && flow.jobs(0).task().exec().files().inputs_size() == 1);
+  std::string inputs;
+  for (auto& x : flow.jobs(1).task().exec().files().inputs())
+    inputs += x.job() + "|" + x.path() + (x.is_split() ? " each" : " ");
+  CAF_CHECK_EQUAL(inputs, "|src a|. |./a:b a|o/* each");
+  CAF_CHECK(flow.jobs(1).after_size() == 1 && flow.jobs(1).after(0) == "a");
+  check_job(first + "split_files = 'o/*'",
+            "error f:9: jobs.b.split_files: must be JOB:");
+  check_job(first + "split_files = 'a:o'\nsplit = 2",
+            "error f:9: jobs.b.split_files: cannot");
+  check_job(first + "input = 'a:{{piece}}'\nsplit = 2",
+            "error f:9: jobs.b.input: is the same");
+  check_job(first + "output = '../o'", "error f:9: jobs.b.output: is '../o'");
+  check_job(first + "output = 'o'\nfolder = '/'",
+            "error f:10: jobs.b.folder: cannot");
+  check_job("command = 'x'\n[jobs.b]\ncommand = 'x'\ninput = 'a:o'",
+            "error f:8: jobs.b.input: the job 'a' has no 'output'");
+}
+
 CAF_TEST(what is read differently than it looks gets a warning) {
   check_job("command = 'x {{bank-day - 1d}}'",
             "f:5: jobs.a.command: the braces around 'bank-day' stay");

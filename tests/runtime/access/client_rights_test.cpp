@@ -46,11 +46,12 @@ CAF_TEST(each role may send these requests and no others) {
               "events",   "services",    "regenerations", "history",
               "tree",     "service_log", "node_tasks",    "flows",
               "triggers", "firings",     "shards",        "credentials",
-              "renew"});
+              "renew",    "read_files",  "outputs"});
   CAF_CHECK(allowed_to(proto::VIEWER) == may);
   may.insert({"submit", "cancel", "retry", "retry_latest", "hold",
               "lease_tasks", "client_lease", "release", "drain", "service",
-              "regenerate", "change_flows", "fire", "emit", "start_flow"});
+              "regenerate", "change_flows", "fire", "emit", "start_flow",
+              "store_files"});
   CAF_CHECK(allowed_to(proto::OPERATOR) == may);
   may.insert({"forget_node", "manager", "backup", "bind", "tokens", "token",
               "part", "stop_node", "stop", "invite", "trust"});

@@ -182,6 +182,15 @@ CAF_TEST(progress that stands still stalls) {
   CAF_CHECK(!xs[0].final);
 }
 
+CAF_TEST(waiting for files is no stall) {
+  aut.grant(a, n1, {0ms, 0ms, 20s}, 0ms, now);
+  aut.transfers(a, "storing its outputs", now);
+  CAF_CHECK(pass_reporting(70s).empty());
+  aut.transfers(a, "", now);
+  CAF_CHECK(pass_reporting(19'900ms).empty());
+  CAF_CHECK_EQUAL(pass_reporting(100ms).size(), 1u);
+}
+
 CAF_TEST(a message or a stage that moves is progress) {
   aut.grant(a, n1, {0ms, 0ms, 20s}, 0ms, now);
   auto x = at_percent(0);

@@ -1,0 +1,92 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// The part of the DIRECTORY that forwards requests about files.
+
+#include "actors/directory/directory.hpp"
+#include "runtime/files/file_object.hpp"
+#include "runtime/group_name.hpp"
+#include "runtime/spec/task_files.hpp"
+#include "storage/rows/file_rows.hpp"
+
+#include <utility>
+
+namespace coppice {
+
+bool directory_state::has_files_group() const {
+  auto out = false;
+  read_cluster(
+    [&](const table_view& view) { out = get_files_group(view).has_value(); });
+  return out;
+}
+
+void directory_state::ask_files(proto::Request& x, const reply_handler& f) {
+  if (!options.keeps_files) {
+    auto reply = refusal(ec::invalid_argument,
+                         "what a node starts by itself cannot have files");
+    return f(reply);
+  }
+  // Only the size of a store that nobody has used yet.
+  if (x.has_read_files() && x.read_files().ranges().empty() && shard_count() > 0
+      && !has_files_group()) {
+    proto::Reply reply;
+    reply.mutable_read_files();
+    return f(reply);
+  }
+  if (leads.contains(files_group) || !x.has_store_files()
+      || !options.is_manager)
+    return ask(files_group, std::move(x), f);
+  proto::Request found;
+  found.mutable_found_files();
+  ask(cluster_group, std::move(found), [f](proto::Reply& reply) {
+    if (!reply.has_error())
+      reply = refusal(ec::not_leader, "the store of files is being created");
+    f(reply);
+  });
+}
+
+void directory_state::keep_trees(const std::vector<std::string>& trees,
+                                 const reply_handler& f,
+                                 const std::function<void()>& then) {
+  if (trees.empty())
+    return then();
+  proto::Request touch;
+  touch.mutable_store_files()->mutable_ids()->Assign(trees.begin(),
+                                                     trees.end());
+  ask_files(touch, [f, then](proto::Reply& reply) {
+    if (reply.store_files().missing_size() > 0)
+      reply = refusal(object_is_gone(reply.store_files().missing(0)));
+    reply.has_error() ? f(reply) : then();
+  });
+}
+
+void directory_state::attach_files(const proto::Request& x,
+                                   const reply_handler& f) {
+  keep_trees({x.attach_files().tree().id()}, f, [this, x, f] {
+    auto copy = x;
+    route_ids(copy, f);
+  });
+}
+
+void directory_state::change_flows(const proto::Request& x,
+                                   const reply_handler& f) {
+  auto& change = x.change_flows().change();
+  if (auto okay = check_stored(change); !okay) {
+    auto reply = refusal(okay.error());
+    return f(reply);
+  }
+  keep_trees(trees_of(change), f, [this, x, f] { ask(cluster_group, x, f); });
+}
+
+void directory_state::hold_files() {
+  auto now = self->clock().now();
+  if (now < files_held_at + std::chrono::seconds{1} || !has_files_group())
+    return;
+  files_held_at = now;
+  proto::Request hold;
+  hold.mutable_sweep_files()->mutable_change()->set_backup(true);
+  // Without a leader nothing is swept, and the next request repeats this.
+  ask(files_group, std::move(hold), [](proto::Reply&) {});
+}
+
+} // namespace coppice

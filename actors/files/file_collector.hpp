@@ -1,0 +1,64 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "actors/atoms.hpp"
+#include "actors/files/file_desk.hpp"
+#include "actors/files/file_line.hpp"
+#include "actors/observed.hpp"
+
+#include <caf/actor_clock.hpp>
+#include <caf/allowed_unsafe_message_type.hpp>
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+
+#include <optional>
+#include <string>
+
+namespace coppice {
+
+/// From the thread that has collected.
+struct round_done {
+  /// Why it is incomplete; empty if it is not.
+  std::string trouble;
+  bool has_cleaned = false;
+};
+
+using file_collector_impl
+  = caf::typed_actor<caf::reacts_to<atom::tick>, caf::reacts_to<round_done>>;
+
+/// The state of FILE_COLLECTOR.
+struct file_collector_state {
+  explicit file_collector_state(file_collector_impl::pointer selfptr)
+    : self(selfptr) {}
+
+  /// Begins a round.
+  void on_tick();
+
+  void on_done(const round_done& x);
+
+  static constexpr const char* name = "file_collector";
+
+  file_collector_impl::pointer self;
+
+  file_options options;
+
+  std::optional<file_line> line;
+
+  /// When to list the buckets again; that costs a request for 1,000 objects.
+  caf::actor_clock::time_point clean_at;
+
+  std::string trouble;
+};
+
+/// Removes unused files, at the leader of the group "files".
+/// @param self The actor itself.
+/// @param front The DIRECTORY.
+file_collector_impl::behavior_type
+file_collector(observed_pointer<file_collector_impl, file_collector_state> self,
+               file_options options, const api_actor& front);
+
+} // namespace coppice
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::round_done)

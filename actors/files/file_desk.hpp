@@ -1,0 +1,90 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "actors/files/file_line.hpp"
+#include "actors/group_messages.hpp"
+#include "actors/observed.hpp"
+#include "planning/file_requests.hpp"
+#include "storage/tables/tables.hpp"
+
+#include <caf/allowed_unsafe_message_type.hpp>
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+
+#include <cstdint>
+#include <filesystem>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+
+namespace coppice {
+
+/// From the thread that has relayed a request to a bucket.
+struct relay_done {
+  uint64_t number = 0;
+  proto::Reply reply;
+};
+
+/// FILE_DESK, with the messages of its threads.
+using file_desk_impl = api_actor::extend<caf::reacts_to<relay_done>>;
+
+/// The options `files.*` of a manager.
+struct file_options {
+  file_policy policy;
+  std::filesystem::path keys;
+  bool cleans_restored = false;
+};
+
+/// The state of FILE_DESK.
+struct file_desk_state {
+  using relay_work = std::function<result<proto::Reply>(const file_access&)>;
+
+  explicit file_desk_state(file_desk_impl::pointer selfptr) : self(selfptr) {}
+
+  caf::result<proto::Reply> on_request(proto::Request& x);
+
+  void on_relayed(relay_done& x);
+
+  caf::result<proto::Reply> change(proto::Request& x);
+
+  caf::result<proto::Reply> query(const proto::Request& x);
+
+  /// Talks to a bucket in a thread, for a caller without keys.
+  caf::result<proto::Reply> relay(relay_work work);
+
+  static constexpr const char* name = "file_desk";
+
+  file_desk_impl::pointer self;
+
+  file_options options;
+
+  std::shared_ptr<const tables> store;
+
+  state_replicator_actor replicator;
+
+  api_actor front;
+
+  /// Made for the first relay.
+  std::optional<file_line> line;
+
+  std::map<uint64_t, caf::typed_response_promise<proto::Reply>> relays;
+
+  uint64_t last_relay = 0;
+};
+
+/// Answers the requests about files at the leader of any group: for the objects
+/// in the group "files", and for the rows that name them in the others.
+/// @param self The actor itself.
+/// @param store The tables that *replicator* writes.
+/// @param front The DIRECTORY.
+file_desk_impl::behavior_type
+file_desk(observed_pointer<file_desk_impl, file_desk_state> self,
+          file_options options, std::shared_ptr<const tables> store,
+          state_replicator_actor replicator, api_actor front);
+
+} // namespace coppice
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::relay_done)

@@ -1,0 +1,135 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "actors/files/file_line.hpp"
+
+#include "actors/replies.hpp"
+
+#include <caf/actor_system.hpp>
+#include <caf/allowed_unsafe_message_type.hpp>
+#include <caf/event_based_actor.hpp>
+#include <caf/stateful_actor.hpp>
+
+#include <chrono>
+#include <deque>
+#include <future>
+#include <vector>
+
+namespace coppice {
+
+/// A request from a thread, which waits for the reply.
+struct thread_question {
+  proto::Request request;
+  std::shared_ptr<std::promise<proto::Reply>> answer;
+};
+
+} // namespace coppice
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::thread_question)
+
+namespace coppice {
+
+namespace {
+
+/// Requests that are on their way at a time: of a line, and of one thread.
+constexpr size_t line_window = 8;
+constexpr size_t thread_window = 4;
+
+/// Longer than CLUSTER_LINK and the DIRECTORY take to give up.
+constexpr auto line_timeout = std::chrono::seconds{40};
+
+struct line_state {
+  void go_on(caf::event_based_actor* self) {
+    for (; open < line_window && !waiting.empty(); waiting.pop_front()) {
+      ++open;
+      auto settle = [this, self, to = waiting.front().answer](proto::Reply& x) {
+        to->set_value(std::move(x));
+        --open;
+        go_on(self);
+      };
+      self->request(cluster, line_timeout, std::move(waiting.front().request))
+        .then([settle](proto::Reply& x) { settle(x); },
+              [settle](const caf::error& why) {
+                auto x = refusal(to_error(lost_read(why)));
+                settle(x);
+              });
+    }
+  }
+
+  static constexpr const char* name = "file_line";
+
+  api_actor cluster;
+
+  std::deque<thread_question> waiting;
+
+  size_t open = 0;
+};
+
+caf::behavior line_relay(caf::stateful_actor<line_state>* self,
+                         api_actor cluster) {
+  self->state.cluster = std::move(cluster);
+  return {[self](thread_question& x) {
+    self->state.waiting.push_back(std::move(x));
+    self->state.go_on(self);
+  }};
+}
+
+proto::Reply await_reply(std::future<proto::Reply>& x,
+                         const std::function<bool()>& is_cancelled) {
+  try {
+    while (!is_cancelled())
+      if (x.wait_for(std::chrono::milliseconds{50})
+          == std::future_status::ready)
+        return x.get();
+  } catch (const std::future_error&) {
+    // The relay has ended.
+  }
+  return refusal(ec::deadline_exceeded, "the transfer was stopped");
+}
+
+std::vector<proto::Reply>
+ask_by_line(const caf::actor_addr& relay, std::vector<proto::Request> xs,
+            const std::function<bool()>& is_cancelled) {
+  std::vector<proto::Reply> out;
+  std::deque<std::future<proto::Reply>> open;
+  for (auto next = xs.begin(); out.size() < xs.size(); open.pop_front()) {
+    for (; next != xs.end() && open.size() < thread_window; ++next) {
+      auto answer = std::make_shared<std::promise<proto::Reply>>();
+      open.push_back(answer->get_future());
+      send_if_alive(relay,
+                    thread_question{std::move(*next), std::move(answer)});
+    }
+    out.push_back(await_reply(open.front(), is_cancelled));
+    if (out.back().has_error())
+      out.resize(xs.size(), proto::Reply{out.back()});
+  }
+  return out;
+}
+
+} // namespace
+
+file_line::file_line(caf::actor_system& sys, const api_actor& cluster,
+                     file_access base)
+  : relay_(sys.spawn(line_relay, cluster)),
+    base_(std::move(base)) {
+  base_.is_node = true;
+}
+
+file_line::~file_line() {
+  *is_closed_ = true;
+  caf::anon_send_exit(relay_, caf::exit_reason::user_shutdown);
+}
+
+file_access file_line::access(cancel_flag cancel) const {
+  auto out = base_;
+  out.is_cancelled = [is_closed = is_closed_, cancel = std::move(cancel)] {
+    return *is_closed || (cancel && *cancel);
+  };
+  out.ask
+    = [relay = relay_.address(), is_cancelled = out.is_cancelled](auto xs) {
+        return ask_by_line(relay, std::move(xs), is_cancelled);
+      };
+  return out;
+}
+
+} // namespace coppice

@@ -1,0 +1,61 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "actors/messages.hpp"
+#include "files/file_access.hpp"
+
+#include <caf/actor.hpp>
+#include <caf/actor_addr.hpp>
+#include <caf/actor_cast.hpp>
+#include <caf/fwd.hpp>
+#include <caf/send.hpp>
+
+#include <atomic>
+#include <memory>
+#include <utility>
+
+namespace coppice {
+
+/// Set to end a transfer.
+using cancel_flag = std::shared_ptr<std::atomic<bool>>;
+
+/// Lets an actor's threads ask the cluster about files. Few requests are on
+/// their way at a time, so keep-alives never wait long behind them. All
+/// transfers are cancelled when this is destroyed.
+class file_line {
+public:
+  /// @param base Everything except the way to the cluster.
+  file_line(caf::actor_system& sys, const api_actor& cluster, file_access base);
+
+  file_line(const file_line&) = delete;
+
+  file_line& operator=(const file_line&) = delete;
+
+  ~file_line();
+
+  /// Returns what a thread needs. It may outlive this object.
+  file_access access(cancel_flag cancel = nullptr) const;
+
+private:
+  caf::actor relay_;
+
+  file_access base_;
+
+  cancel_flag is_closed_ = std::make_shared<std::atomic<bool>>(false);
+};
+
+/// Sends to an actor if it is still there. A thread must not keep one alive.
+template <class T>
+void send_if_alive(const caf::actor_addr& to, T x) {
+  if (auto handle = caf::actor_cast<caf::actor>(to))
+    caf::anon_send(handle, std::move(x));
+}
+
+/// Returns the error for work that has found no thread.
+inline error no_thread_for_files() {
+  return {ec::overloaded, "the node has reached its limit of processes"};
+}
+
+} // namespace coppice

@@ -1,0 +1,83 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/cli/file_transfer.hpp"
+
+#include "actors/replies.hpp"
+#include "apps/render/text.hpp"
+#include "runtime/size_text.hpp"
+
+#include <deque>
+#include <utility>
+#include <vector>
+
+namespace coppice {
+
+namespace {
+
+constexpr size_t transfer_window = 4;
+
+/// @param is_unanswered Set if a refusal stands for silence.
+std::vector<proto::Reply> ask_in_window(client& cluster,
+                                        std::vector<proto::Request> xs,
+                                        bool& is_unanswered) {
+  std::vector<proto::Reply> out;
+  std::deque<client::call_ptr> open;
+  for (auto next = xs.begin(); out.size() < xs.size(); open.pop_front()) {
+    for (; next != xs.end() && open.size() < transfer_window; ++next)
+      open.push_back(cluster.begin(std::move(*next)));
+    auto reply = cluster.finish(open.front());
+    is_unanswered = !reply;
+    out.push_back(reply ? std::move(reply.value()) : refusal(reply.error()));
+    if (out.back().has_error())
+      out.resize(xs.size(), proto::Reply{out.back()});
+  }
+  return out;
+}
+
+} // namespace
+
+file_transfer::file_transfer(context& ctx, std::string what)
+  : ctx_(ctx),
+    what_(std::move(what)),
+    show_at_(std::chrono::steady_clock::now() + std::chrono::seconds{1}) {
+  access_.ask = [this](auto xs) {
+    return ask_in_window(ctx_.cluster(), std::move(xs), is_unanswered_);
+  };
+  access_.on_progress = std::bind_front(&file_transfer::show, this);
+}
+
+file_transfer::~file_transfer() {
+  clear_line();
+}
+
+exit_code file_transfer::fail(const error& why) {
+  clear_line();
+  if (is_unanswered_)
+    return ctx_.complain_of_silence(why);
+  ctx_.complain(why.message);
+  return why.code == ec::invalid_argument || why.code == ec::conflict
+           ? exit_code::usage
+           : exit_code::refused;
+}
+
+void file_transfer::show(uint64_t done, uint64_t all) {
+  auto now = std::chrono::steady_clock::now();
+  if (what_.empty() || now < show_at_)
+    return;
+  auto screen = ctx_.err_screen();
+  show_at_ = now + std::chrono::milliseconds{screen.is_terminal ? 200 : 5'000};
+  auto line
+    = printable(what_) + ": " + render_bytes(done) + " of " + render_bytes(all);
+  clear_line();
+  has_open_line_ = screen.is_terminal;
+  ctx_.err << (has_open_line_ ? clip(line, screen.columns - 1) : line + '\n')
+           << std::flush;
+}
+
+void file_transfer::clear_line() {
+  if (std::exchange(has_open_line_, false))
+    ctx_.err << "\r\x1b[K" << std::flush;
+}
+
+} // namespace coppice

@@ -1,0 +1,56 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "apps/cli/command.hpp"
+#include "files/file_scan.hpp"
+#include "proto/task.pb.h"
+
+#include <filesystem>
+#include <map>
+#include <string>
+#include <vector>
+
+namespace coppice {
+
+/// Stores what specs name on the user's machine, each path once.
+class local_inputs {
+public:
+  explicit local_inputs(bool is_quiet = false) : is_quiet_(is_quiet) {
+    // nop
+  }
+
+  /// Looks for the inputs of *x*; needs no cluster.
+  /// @param base Where relative paths begin.
+  /// @param warnings Gets those of inputs that it has not seen before.
+  result<> scan(const proto::TaskSpec& x, const std::filesystem::path& base,
+                std::vector<std::string>& warnings);
+
+  /// Stores the inputs of *x*. Reports what goes wrong.
+  exit_code store(context& ctx, proto::TaskSpec& x,
+                  const std::filesystem::path& base);
+
+private:
+  struct input {
+    std::vector<scanned_file> files;
+    /// Empty until it is stored.
+    std::string tree{};
+  };
+
+  result<input*> find(const proto::FileInput& x, const proto::TaskFiles& of,
+                      const std::filesystem::path& base,
+                      std::vector<std::string>& warnings);
+
+  /// Checks that the cluster knows files, once.
+  bool expect_files(context& ctx, exit_code& code);
+
+  /// By excludes, base and path.
+  std::map<std::vector<std::string>, input> inputs_;
+
+  bool is_quiet_;
+
+  bool is_expected_ = false;
+};
+
+} // namespace coppice

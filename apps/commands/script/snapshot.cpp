@@ -1,0 +1,106 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/commands/script/snapshot.hpp"
+
+#include "actors/worker/kinds/checkpoint_file.hpp"
+#include "apps/render/text.hpp"
+#include "files/attempt_files.hpp"
+#include "files/file_scan.hpp"
+#include "runtime/os/files.hpp"
+#include "runtime/os/unique_fd.hpp"
+
+#include <fcntl.h>
+#include <sys/sendfile.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstring>
+#include <system_error>
+
+namespace coppice {
+
+namespace {
+
+error cannot_copy(const scanned_file& x) {
+  return {ec::system_failure, "cannot copy " + quote(x.from.string()) + ": "
+                                + std::strerror(errno)};
+}
+
+/// Shares the blocks where the file system can.
+result<> copy_contents(const scanned_file& x, const std::filesystem::path& to) {
+  unique_fd in{::open(x.from.c_str(), O_RDONLY | O_CLOEXEC)};
+  unique_fd out{
+    ::open(to.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600)};
+  if (!in || !out)
+    return cannot_copy(x);
+  for (uint64_t at = 0; at < x.entry.size();) {
+    auto left = x.entry.size() - at;
+    auto n = ::copy_file_range(in.get(), nullptr, out.get(), nullptr, left, 0);
+    if (n < 0 && errno != ENOSPC) // Such as between file systems.
+      n = ::sendfile(out.get(), in.get(), nullptr, left);
+    if (n < 0)
+      return cannot_copy(x);
+    if (n == 0)
+      break;
+    at += static_cast<uint64_t>(n);
+  }
+  if (!restore_attributes(out.get(), x.entry))
+    return cannot_copy(x);
+  if (struct stat facts{};
+      ::fstat(in.get(), &facts) != 0 || stamp_of(facts) != x.stamp)
+    return error{ec::conflict,
+                 quote(x.from.string()) + " changed while it was read"};
+  return ok();
+}
+
+result<> copy_entry(const scanned_file& x, const std::filesystem::path& to) {
+  if (x.entry.kind() == proto::FileEntry::FILE)
+    return copy_contents(x, to);
+  auto failed = x.entry.kind() == proto::FileEntry::LINK
+                  ? ::symlink(x.entry.target().c_str(), to.c_str())
+                  : ::mkdir(to.c_str(), x.entry.mode() | 0700);
+  return failed != 0 ? result<>{cannot_copy(x)} : ok();
+}
+
+result<> copy_tree(const std::filesystem::path& from,
+                   const std::filesystem::path& draft) {
+  // The command may work in the folder of its attempt.
+  auto scan = scan_files({{from, checkpoint_entry}}, {{".coppice-*"}});
+  if (!scan)
+    return scan.error();
+  // Otherwise one that could not be written would replace a good checkpoint.
+  if (scan.value().files.size() == 1 && scan.value().files[0].entry.size() == 0)
+    return error{ec::invalid_argument, from.string() + " is empty"};
+  auto done = make_folders(draft);
+  for (auto& x : scan.value().files)
+    if (done)
+      done = copy_entry(x, draft / x.entry.path());
+  return done;
+}
+
+} // namespace
+
+result<std::filesystem::path>
+write_snapshot(const std::filesystem::path& folder,
+               const std::filesystem::path& from) {
+  auto place = folder / snapshot_name;
+  auto draft = place.string() + "-" + std::to_string(::getpid());
+  auto former = draft + "-former";
+  auto done = copy_tree(from, draft);
+  std::error_code err;
+  if (done) {
+    std::filesystem::rename(place, former, err); // The node may have taken it.
+    std::filesystem::rename(draft, place, err);
+  }
+  if (done && err)
+    done = error{ec::system_failure,
+                 "cannot write " + place.string() + ": " + err.message()};
+  for (auto& path : {draft, former})
+    std::filesystem::remove_all(path, err);
+  if (!done)
+    return done.error();
+  return place;
+}
+
+} // namespace coppice

@@ -1,0 +1,19 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "runtime/error.hpp"
+
+#include <filesystem>
+
+namespace coppice {
+
+/// Copies a large checkpoint into the folder of an attempt, where it replaces
+/// one that the node has not taken yet.
+/// @returns The path to name to the node.
+result<std::filesystem::path>
+write_snapshot(const std::filesystem::path& folder,
+               const std::filesystem::path& from);
+
+} // namespace coppice

@@ -1,0 +1,198 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// The commands `files` and `get`.
+
+#include "apps/commands/task/get.hpp"
+
+#include "apps/cli/command_list.hpp"
+#include "apps/cli/file_transfer.hpp"
+#include "apps/cli/job_names.hpp"
+#include "apps/render/json.hpp"
+#include "apps/render/text.hpp"
+#include "files/task_outputs.hpp"
+#include "files/tree_placer.hpp"
+#include "runtime/files/file_paths.hpp"
+#include "runtime/size_text.hpp"
+#include "runtime/task/task_path.hpp"
+
+#include <utility>
+#include <vector>
+
+namespace coppice {
+
+namespace {
+
+/// @returns `not_found` if there are none.
+result<manifest> select_outputs(context& ctx, const file_access& how,
+                                const get_order& what) {
+  auto found = read_outputs(how, what.id, what.pattern);
+  if (!found)
+    return found.error();
+  auto& x = found.value();
+  if (x.is_missed)
+    return error{ec::not_found,
+                 "no output of " + what.id + " matches " + quote(what.pattern)};
+  if (x.files.empty() && !x.has_succeeded)
+    return error{ec::not_found,
+                 what.id + " has no such outputs yet: it has not succeeded"};
+  if (x.files.empty() && !x.has_outputs && what.must_have_outputs)
+    return error{ec::not_found, what.id
+                                  + " has no outputs; name them with --output, "
+                                    "or with 'output' in a definition"};
+  if (!x.has_succeeded)
+    ctx.complain("warning: " + what.id
+                 + " has not succeeded; these are the "
+                   "outputs of the parts that have");
+  return std::move(x.files);
+}
+
+std::string mode_text(const proto::FileEntry& x) {
+  std::string out = x.kind() == proto::FileEntry::FOLDER ? "d"
+                    : x.kind() == proto::FileEntry::LINK ? "l"
+                                                         : "-";
+  for (auto bit = 0u; bit < 9; ++bit)
+    out += (x.mode() & (0400u >> bit)) != 0 ? "rwx"[bit % 3] : '-';
+  return out;
+}
+
+exit_code list_outputs(context& ctx, const get_order& what, bool json) {
+  file_transfer transfer{ctx, ""};
+  auto files = select_outputs(ctx, transfer.access(), what);
+  if (!files)
+    return transfer.fail(files.error());
+  for (auto& x : files.value()) {
+    if (json) {
+      ctx.out << to_json(describe_file(x)) << '\n';
+      continue;
+    }
+    auto size
+      = x.kind() == proto::FileEntry::FILE ? render_bytes(x.size()) : "";
+    ctx.out << mode_text(x) << std::string(12 - size.size(), ' ') << size
+            << "  " << printable(x.path())
+            << (x.target().empty() ? "" : " -> " + printable(x.target()))
+            << '\n';
+  }
+  return exit_code::success;
+}
+
+exit_code show_store(context& ctx, bool json) {
+  proto::Request request;
+  request.mutable_read_files();
+  proto::Reply reply;
+  if (auto code = exit_code::success; !ctx.ask(std::move(request), reply, code))
+    return code;
+  auto& x = reply.read_files().head();
+  if (json)
+    ctx.out << to_json(x) << '\n';
+  else
+    ctx.out << render_bytes(x.own_bytes()) << " on the managers, "
+            << render_bytes(x.bucket_bytes()) << " in buckets\n";
+  return exit_code::success;
+}
+
+result<get_order> read_get_order(const arguments& args) {
+  if (auto okay = expect_words(args, 1, 2, "a task id"); !okay)
+    return okay.error();
+  if (auto okay = check_task_path(args.words[0]); !okay)
+    return okay.error();
+  get_order out{args.words[0], args.words.size() > 1 ? args.words[1] : "", "."};
+  if (!stays_inside(out.pattern))
+    return usage_error(quote(out.pattern)
+                       + " is not a path among the outputs; for the folder to "
+                         "write to, use --to");
+  return out;
+}
+
+result<action> prepare_files(const arguments& args) {
+  if (args.words.empty())
+    return action{[json = args.has("json")](context& ctx) {
+      return show_store(ctx, json);
+    }};
+  auto order = read_get_order(args);
+  if (!order)
+    return order.error();
+  return with_tasks(
+    {order.value().id},
+    [what = order.value(), json = args.has("json")](context& ctx, auto& ids) {
+      return list_outputs(ctx, {ids[0], what.pattern, ""}, json);
+    });
+}
+
+result<action> prepare_get(const arguments& args) {
+  auto order = read_get_order(args);
+  if (!order)
+    return order.error();
+  if (args.has("to") && args.text("to").empty())
+    return usage_error("--to: the name of the folder is missing");
+  if (args.has("to"))
+    order.value().folder = args.text("to");
+  order.value().is_quiet = args.has("quiet");
+  return with_tasks({order.value().id},
+                    [what = order.value()](context& ctx, auto& ids) {
+                      auto named = what;
+                      named.id = ids[0];
+                      return get_outputs(ctx, named);
+                    });
+}
+
+void declare_files(boost::program_options::options_description& x) {
+  x.add_options()("json", "print a JSON object for each file");
+}
+
+void declare_get(boost::program_options::options_description& x) {
+  x.add_options()("to", text_value("DIR"),
+                  "folder to write to (default: the current one)")(
+    "quiet,q", "print only errors");
+}
+
+} // namespace
+
+exit_code get_outputs(context& ctx, const get_order& what) {
+  proto::StoredTree all;
+  {
+    file_transfer transfer{ctx, what.is_quiet ? "" : "fetching outputs"};
+    auto files = select_outputs(ctx, transfer.access(), what);
+    auto to = files ? target_folder::open(what.folder, {}) : files.error();
+    auto done = to ? place_files(transfer.access(), files.value(), to.value())
+                   : to.error();
+    if (!done)
+      return transfer.fail(done.error());
+    all = measure(files.value());
+  }
+  if (!what.is_quiet)
+    ctx.complain("fetched " + std::to_string(all.files())
+                 + (all.files() == 1 ? " file, " : " files, ")
+                 + render_bytes(all.bytes()));
+  return exit_code::success;
+}
+
+const command files_command_info{
+  .name = "files",
+  .brief = "list the output files of a task",
+  .synopsis = "[options] [ID [PATH]]",
+  .text
+  = "Those of a distributed job or a run are in a folder for each piece or\n"
+    "job that has succeeded. PATH selects a file or folder, and may have\n"
+    "wildcards. Without an id, it prints the size of all stored files.\n"
+    "\n"
+    "Example: coppice files 1.1.42/work '*.csv'\n",
+  .declare = declare_files,
+  .prepare = prepare_files,
+};
+
+const command get_command_info{
+  .name = "get",
+  .brief = "fetch the output files of a task",
+  .synopsis = "[options] ID [PATH]",
+  .text
+  = "Writes what 'coppice files' lists, with the same paths, and replaces\n"
+    "files of these names. If it is interrupted, the next call goes on from\n"
+    "there.\n"
+    "\n"
+    "Example: coppice get 1.1.42 out.json --to results\n",
+  .declare = declare_get,
+  .prepare = prepare_get,
+};
+
+} // namespace coppice

@@ -1,0 +1,119 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "config/node/file_options.hpp"
+
+#include "config/node/option_kinds.hpp"
+#include "files/s3/calls.hpp"
+#include "files/s3/protocol.hpp"
+
+#include <chrono>
+#include <optional>
+#include <string>
+
+namespace coppice {
+
+namespace {
+
+using namespace option_kinds;
+
+/// Makes an option whose value is absent if it is *word*.
+template <class T, class Field, class Parse, class Print>
+option unless_word(heading x, const char* value_name, const char* word,
+                   Field field, Parse parse, Print print) {
+  return make(
+    x, value_name, "", field,
+    [=](std::string_view text) -> result<std::optional<T>> {
+      if (text == word)
+        return std::optional<T>{};
+      auto value = parse(text);
+      if (!value)
+        return value.error();
+      return std::optional<T>{std::move(value.value())};
+    },
+    [=](const std::optional<T>& value) {
+      return value ? print(*value) : std::string{word};
+    });
+}
+
+void add_file_store(std::vector<option>& xs) {
+  xs.push_back(unless_word<proto::Bucket>(
+    {"files.store", "Where new files of tasks are kept: on the managers, or in "
+                    "an S3 bucket. In this section, workers only use "
+                    "files.keys and files.cache."},
+    "managers|s3://BUCKET/PREFIX", "managers",
+    [](auto& x) -> auto& { return x.files.store; }, s3::parse_store,
+    [](auto& x) { return "s3://" + x.name() + '/' + x.prefix(); }));
+  xs.push_back(make(
+    {"files.endpoint", "Address of the S3 server, if it is not Amazon's."},
+    "URL|aws", "", [](auto& x) -> auto& { return x.files.endpoint; },
+    [](std::string_view x) {
+      return x == "aws" ? std::string{} : s3::parse_endpoint(x);
+    },
+    [](const std::string& x) { return x.empty() ? "aws" : x; }));
+  xs.push_back(make(
+    {"files.region", "Region of the bucket."}, "NAME", "",
+    [](auto& x) -> auto& { return x.files.region; }, parse_name,
+    [](const std::string& x) { return x; }));
+  xs.push_back(file_or_none(
+    {"files.keys", "File with the keys for the bucket, in the format of "
+                   "~/.aws/credentials. Managers need it; a worker without it "
+                   "reaches the bucket through them."},
+    [](auto& x) -> auto& { return x.files.keys; }));
+  xs.push_back(yes_or_no(
+    {"files.clean_restored",
+     "Whether to delete unused objects that the cluster wrote to a bucket "
+     "before it was restored. Only if the former cluster is gone for good."},
+    [](auto& x) -> auto& { return x.files.clean_restored; }));
+}
+
+void add_file_limits(std::vector<option>& xs) {
+  constexpr size_range sizes{uint64_t{1} << 20, uint64_t{1} << 50};
+  xs.push_back(unless_word<uint64_t>(
+    {"files.max_size",
+     "Maximum size of one input, one checkpoint, or the outputs of an attempt. "
+     "'auto' is 256MiB, or 100GiB in a bucket."},
+    "SIZE|auto", "auto",
+    [](auto& x) -> auto& { return x.files.max_size_bytes; },
+    [=](auto x) { return parse_size(x, sizes); }, show_size));
+  xs.push_back(size(
+    {"files.max_total", "Maximum size of all files on the managers."}, sizes,
+    [](auto& x) -> auto& { return x.files.max_total_bytes; }));
+  xs.push_back(unless_word<std::chrono::milliseconds>(
+    {"files.grace", "How long files are kept after the last task or definition "
+                    "that names them. 'auto' is 10m, or 7d in a bucket."},
+    "DURATION|auto", "auto", [](auto& x) -> auto& { return x.files.grace; },
+    [](auto x) {
+      return parse_duration(x,
+                            {std::chrono::seconds{2}, std::chrono::days{3650}});
+    },
+    format_duration));
+  xs.push_back(size(
+    {"files.cache", "Disk space for the files that a worker has fetched."},
+    sizes, [](auto& x) -> auto& { return x.files.cache_bytes; }));
+}
+
+} // namespace
+
+void add_files(std::vector<option>& xs) {
+  add_file_store(xs);
+  add_file_limits(xs);
+}
+
+result<> check_file_options(const node_config& x) {
+  auto refuse = [&](const char* key, const std::string& why) {
+    return error{ec::invalid_argument, x.where(key) + ": " + why};
+  };
+  auto& files = x.files;
+  if (!files.store && !files.endpoint.empty())
+    return refuse("files.endpoint", "has no effect without files.store");
+  if (!files.store || !x.node.roles.manager)
+    return ok();
+  if (files.keys.empty())
+    return refuse("files.store", "a manager needs files.keys for it");
+  if (auto keys = s3::read_keys(files.keys, files.store->name()); !keys)
+    return refuse("files.store", keys.error().message);
+  return ok();
+}
+
+} // namespace coppice

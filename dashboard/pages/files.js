@@ -1,0 +1,58 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// The output files of a task, or its parts that have some.
+import { html, useState } from '../base.js';
+import { download, usePolled } from '../api.js';
+import { Section, Trouble } from '../parts.js';
+import { bytes, count, hasEnded } from '../words.js';
+
+/** @typedef {import('../words.js').Json} Json */
+
+const shownAtFirst = 20;
+
+/** @param {{id: string, x: Json, onTrouble: (why: Error | null) => void}} props */
+function FileRow({ id, x, onTrouble }) {
+  const [isBusy, setBusy] = useState(false);
+  const save = () => {
+    setBusy(true);
+    download(`v1/files/${id}/content?path=${encodeURIComponent(x.path)}`, x.path.replace(/.*\//s, ''))
+      .then(() => null, (why) => why).then((why) => { onTrouble(why); setBusy(false); });
+  };
+  return html`<tr><td class="long-text">${x.kind === 'LINK' ? `${x.path} → ${x.target}`
+    : html`<button class="link" disabled=${isBusy} onClick=${save} title="Download">${x.path}</button>`}</td>
+    <td class="num whole">${x.kind !== 'LINK' && bytes(x.size ?? 0)}</td></tr>`;
+}
+
+/** @param {{x: Json, of: Json}} props */
+const PartRow = ({ x, of }) => html`<tr>
+  <td><a href="#/tasks/${x.id}">${of.pieces ? `piece ${x.name}` : x.name}</a>
+    ${x.tree && html`<span class="soft">${` ${count(x.tree.files)} ${x.tree.files === '1' ? 'file' : 'files'}`}</span>`}
+  </td><td class="num whole">${x.tree && bytes(x.tree.bytes ?? 0)}</td></tr>`;
+
+/** @param {{task: Json}} props */
+function FilePages({ task }) {
+  const [after, setAfter] = useState(0);
+  const [showsAll, setShowsAll] = useState(false);
+  const [trouble, setTrouble] = useState(null);
+  const [page, why] = usePolled(`v1/files/${task.id}?after=${after}`, hasEnded(task.state) ? 30_000 : 5000);
+  const rows = [
+    ...(page?.files ?? []).filter((/** @type {Json} */ x) => x.kind !== 'FOLDER')
+      .map((/** @type {Json} */ x) => html`<${FileRow} key=${x.path} id=${task.id} x=${x} onTrouble=${setTrouble} />`),
+    ...(page?.parts ?? []).map((/** @type {Json} */ x) => html`<${PartRow} key=${x.id} x=${x} of=${task} />`)];
+  if (!why && !after && !rows.length) return null;
+  const isCut = !showsAll && rows.length > shownAtFirst;
+  return html`<${Section} title="Files" class="files" more=${html`<span>all of them: coppice get ${task.id}</span>`}>
+    <${Trouble} why=${trouble ?? why} />
+    <table><tbody>${isCut ? rows.slice(0, shownAtFirst) : rows}</tbody></table>
+    ${(isCut || after > 0 || page?.next) && html`<footer class="tabs">
+      ${after > 0 && html`<button class="link" onClick=${() => setAfter(0)}>First page</button>`}
+      ${isCut ? html`<button class="link" onClick=${() => setShowsAll(true)}>Show more</button>`
+    : page?.next && html`<button class="link" onClick=${() => setAfter(page.next)}>Next page</button>`}</footer>`}<//>`;
+}
+
+/** @param {{task: Json}} props */
+export function Files({ task }) {
+  const mayHave = task.jobs || (task.spec?.exec?.files?.outputs && (task.pieces || task.state === 'SUCCEEDED'));
+  return mayHave && html`<${FilePages} key="${task.id} ${task.state}" task=${task} />`;
+}

@@ -1,0 +1,59 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "files/file_access.hpp"
+#include "files/target_folder.hpp"
+#include "runtime/task/attempt_key.hpp"
+
+#include <filesystem>
+#include <optional>
+#include <string>
+#include <vector>
+
+// Moves the files of an attempt between its folders and the store.
+
+namespace coppice {
+
+/// Name of the checkpoint in the folder of an attempt, and in its tree.
+inline constexpr auto checkpoint_entry = "checkpoint";
+
+/// An attempt of a command on this node.
+struct attempt_place {
+  attempt_key key;
+  /// Has Coppice's own files.
+  std::filesystem::path folder;
+  /// Has the inputs and outputs.
+  std::filesystem::path working_folder;
+  /// The user of the command, if that is not the node's.
+  std::optional<file_owner> owner;
+  /// When its command started, Unix time in milliseconds.
+  int64_t started_ms = 0;
+};
+
+/// Completes the spec of a piece, and fetches its inputs.
+/// @pre *how* has a cache.
+result<> fetch_inputs(const file_access& how, const attempt_place& at,
+                      proto::TaskSpec& spec);
+
+result<> fetch_checkpoint(const file_access& how, const attempt_place& at,
+                          const std::string& tree);
+
+/// Stores the outputs, and gives them to the attempt.
+/// @param warnings Gets those of the scan.
+/// @returns The errors of `store_files`; `fenced` if another attempt has taken
+///          its place. See also `is_missing_output`.
+result<> store_outputs(const file_access& how, const attempt_place& at,
+                       const proto::TaskFiles& files,
+                       std::vector<std::string>& warnings);
+
+/// Returns whether *x* says that the command has not written an output.
+bool is_missing_output(const error& x);
+
+/// Stores a file or folder as the attempt's next checkpoint.
+result<proto::StoredTree> store_checkpoint(const file_access& how,
+                                           const attempt_place& at,
+                                           const std::filesystem::path& from);
+
+} // namespace coppice

@@ -1,0 +1,119 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "files/chunk_cache.hpp"
+
+#include "runtime/files/file_object.hpp"
+#include "runtime/os/files.hpp"
+#include "runtime/os/unique_fd.hpp"
+
+#include <fcntl.h>
+
+#include <chrono>
+#include <system_error>
+#include <utility>
+
+namespace coppice {
+
+namespace {
+
+/// What even the smallest file takes on most disks.
+constexpr uint64_t disk_block_bytes = 4'096;
+
+} // namespace
+
+chunk_cache::chunk_cache(std::filesystem::path dir, uint64_t max_bytes)
+  : dir_(std::move(dir)),
+    max_bytes_(max_bytes) {
+  // nop
+}
+
+std::optional<std::string> chunk_cache::get(const std::string& id) {
+  std::unique_lock guard{lock_};
+  load();
+  auto place = places_.find(id);
+  if (place == places_.end())
+    return std::nullopt;
+  order_.splice(order_.end(), order_, place->second);
+  guard.unlock();
+  if (auto data = read_file(dir_ / id); data && is_intact(id, data.value()))
+    return std::move(data.value());
+  guard.lock();
+  erase(id);
+  return std::nullopt;
+}
+
+void chunk_cache::put(const std::string& id, std::string_view data) {
+  if (!is_object_id(id))
+    return;
+  auto path = dir_ / id;
+  unique_fd file{
+    ::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600)};
+  auto is_written = file && write_all(file.get(), 0, data, path);
+  std::lock_guard guard{lock_};
+  add(id, data.size());
+  if (!is_written)
+    erase(id);
+}
+
+chunk_cache::turn
+chunk_cache::await_turn(const std::function<bool()>& is_cancelled) {
+  turn out{fetching_, std::defer_lock};
+  while (!is_cancelled() && !out.try_lock_for(std::chrono::milliseconds{50}))
+    continue;
+  return out;
+}
+
+std::shared_ptr<const manifest>
+chunk_cache::find_manifest(const std::string& tree) {
+  std::lock_guard guard{lock_};
+  auto found = manifests_.find(tree);
+  return found == manifests_.end() ? nullptr : found->second;
+}
+
+void chunk_cache::put_manifest(const std::string& tree,
+                               std::shared_ptr<const manifest> x) {
+  std::lock_guard guard{lock_};
+  if (entries_ > 2 * max_manifest_entries) {
+    manifests_.clear();
+    entries_ = 0;
+  }
+  auto size = x->size() + 1;
+  if (manifests_.emplace(tree, std::move(x)).second)
+    entries_ += size;
+}
+
+void chunk_cache::load() {
+  if (std::exchange(is_loaded_, true))
+    return;
+  std::error_code err;
+  std::filesystem::create_directories(dir_, err);
+  for (std::filesystem::directory_iterator i{dir_, err}, end; !err && i != end;
+       i.increment(err)) {
+    std::error_code unreadable;
+    if (auto size = i->file_size(unreadable); !unreadable)
+      add(i->path().filename().string(), size);
+  }
+}
+
+void chunk_cache::add(const std::string& id, uint64_t size) {
+  if (places_.contains(id))
+    return;
+  auto blocks = (size + disk_block_bytes - 1) / disk_block_bytes;
+  places_[id] = order_.insert(order_.end(), {id, blocks * disk_block_bytes});
+  bytes_ += order_.back().bytes;
+  while (bytes_ > max_bytes_)
+    erase(std::string{order_.front().id});
+}
+
+void chunk_cache::erase(const std::string& id) {
+  auto place = places_.extract(id);
+  if (!place)
+    return;
+  std::error_code ignored;
+  std::filesystem::remove(dir_ / id, ignored);
+  bytes_ -= place.mapped()->bytes;
+  order_.erase(place.mapped());
+}
+
+} // namespace coppice

@@ -1,0 +1,81 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "runtime/files/manifest.hpp"
+
+#include <cstdint>
+#include <filesystem>
+#include <functional>
+#include <list>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace coppice {
+
+/// The objects that a worker has fetched last. Losing any of it costs only
+/// time, so it has no errors. Thread-safe.
+class chunk_cache {
+public:
+  using turn = std::unique_lock<std::timed_mutex>;
+
+  /// Touches the disk only when it is first used.
+  chunk_cache(std::filesystem::path dir, uint64_t max_bytes);
+
+  /// Returns the data of an object, if the cache has it intact.
+  std::optional<std::string> get(const std::string& id);
+
+  void put(const std::string& id, std::string_view data);
+
+  /// Waits until no other thread fetches, so that the pieces of a job share one
+  /// transfer. Returns no turn if the caller is cancelled first.
+  turn await_turn(const std::function<bool()>& is_cancelled);
+
+  /// Returns the manifest of a tree; null unless it was used lately.
+  std::shared_ptr<const manifest> find_manifest(const std::string& tree);
+
+  void put_manifest(const std::string& tree, std::shared_ptr<const manifest> x);
+
+private:
+  struct entry {
+    std::string id;
+    uint64_t bytes = 0;
+  };
+
+  /// Reads what earlier starts of the node have left, once.
+  void load();
+
+  void add(const std::string& id, uint64_t size);
+
+  void erase(const std::string& id);
+
+  const std::filesystem::path dir_;
+
+  const uint64_t max_bytes_;
+
+  std::timed_mutex fetching_;
+
+  /// Guards all that follows.
+  std::mutex lock_;
+
+  bool is_loaded_ = false;
+
+  /// Least recently used first.
+  std::list<entry> order_;
+
+  std::map<std::string, std::list<entry>::iterator> places_;
+
+  uint64_t bytes_ = 0;
+
+  std::map<std::string, std::shared_ptr<const manifest>> manifests_;
+
+  /// Their entries.
+  size_t entries_ = 0;
+};
+
+} // namespace coppice

@@ -1,0 +1,36 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "files/file_access.hpp"
+
+#include <utility>
+
+namespace coppice {
+
+result<std::vector<proto::Reply>> ask_all(const file_access& how,
+                                          std::vector<proto::Request> xs) {
+  if (how.is_cancelled())
+    return error{ec::deadline_exceeded, "the transfer was stopped"};
+  auto out = xs.empty() ? std::vector<proto::Reply>{} : how.ask(std::move(xs));
+  for (auto& x : out)
+    if (x.has_error())
+      return error{static_cast<ec>(x.error().code()), x.error().message()};
+  return out;
+}
+
+result<proto::Reply> ask_one(const file_access& how, proto::Request x) {
+  std::vector<proto::Request> xs;
+  xs.push_back(std::move(x));
+  auto out = ask_all(how, std::move(xs));
+  if (!out)
+    return out.error();
+  return std::move(out.value().front());
+}
+
+bool may_pass(const error& x) {
+  return x.code != ec::invalid_argument && x.code != ec::not_found
+         && x.code != ec::conflict && x.code != ec::corrupt_store
+         && x.code != ec::fenced;
+}
+
+} // namespace coppice

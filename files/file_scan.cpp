@@ -1,0 +1,214 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "files/file_scan.hpp"
+
+#include "runtime/files/file_paths.hpp"
+#include "runtime/files/manifest.hpp"
+#include "runtime/spelling.hpp"
+
+#include <glob.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstring>
+#include <iterator>
+#include <system_error>
+#include <utility>
+
+namespace coppice {
+
+namespace fs = std::filesystem;
+
+namespace {
+
+bool is_left_out(const scan_rules& rules, const std::string& name) {
+  return std::ranges::any_of(rules.excludes,
+                             [&](auto& x) { return is_excluded(x, name); });
+}
+
+std::string without_wildcards(std::string_view text) {
+  std::string out;
+  for (auto c : text)
+    out.append(has_wildcards({&c, 1}) || c == '\\' ? "\\" : "") += c;
+  return out;
+}
+
+std::vector<std::string> expand_wildcards(const std::string& pattern) {
+  glob_t found{};
+  std::vector<std::string> out;
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): it is safe without GLOB_TILDE.
+  if (::glob(pattern.c_str(), 0, nullptr, &found) == 0)
+    out.assign(found.gl_pathv, found.gl_pathv + found.gl_pathc);
+  ::globfree(&found);
+  return out;
+}
+
+class file_walk {
+public:
+  file_walk(const std::vector<file_source>& sources, const scan_rules& rules)
+    : sources_(sources),
+      rules_(rules) {
+    // nop
+  }
+
+  result<file_scan> run() {
+    for (auto& x : sources_)
+      if (auto okay = add(x, true); !okay)
+        return okay.error();
+    while (!folders_.empty()) {
+      auto next = std::move(folders_.back());
+      folders_.pop_back();
+      if (auto okay = add_contents(next); !okay)
+        return okay.error();
+    }
+    auto path = [](auto& x) -> auto& {
+      return x.entry.path();
+    };
+    std::ranges::stable_sort(out_.files, {}, path);
+    auto clash = std::ranges::adjacent_find(out_.files, [](auto& x, auto& y) {
+      return x.entry.path() == y.entry.path() && x.stamp.inode != y.stamp.inode
+             && x.entry.kind() != proto::FileEntry::LINK
+             && y.entry.kind() != proto::FileEntry::LINK;
+    });
+    if (clash != out_.files.end())
+      return error{ec::invalid_argument,
+                   in_quotes(clash->from.string()) + " and "
+                     + in_quotes(std::next(clash)->from.string())
+                     + " would have the same name; name a folder above them"};
+    auto are_twins = [&](auto& x, auto& y) { return path(x) == path(y); };
+    auto& all = out_.files;
+    all.erase(std::unique(all.begin(), all.end(), are_twins), all.end());
+    return std::move(out_);
+  }
+
+private:
+  static error unreadable(const file_source& x, const std::string& why) {
+    return {ec::invalid_argument, "cannot read "
+                                    + in_quotes(x.name.empty() ? "." : x.name)
+                                    + ": " + why};
+  }
+
+  result<> add_contents(const file_source& x) {
+    std::error_code err;
+    for (fs::directory_iterator i{x.from, err}, end; !err && i != end;
+         i.increment(err)) {
+      auto name = join_paths(x.name, i->path().filename().string());
+      if (is_left_out(rules_, name))
+        continue;
+      if (auto okay = add({i->path(), std::move(name)}, false); !okay)
+        return okay;
+    }
+    return err ? result<>{unreadable(x, err.message())} : ok();
+  }
+
+  result<> add(const file_source& x, bool follows) {
+    struct stat facts {};
+    if ((follows ? ::stat : ::lstat)(x.from.c_str(), &facts) != 0)
+      return unreadable(x, std::strerror(errno));
+    if (rules_.owner && facts.st_uid != *rules_.owner)
+      return unreadable(x, "it does not belong to worker.user");
+    if (out_.files.size() >= max_manifest_entries)
+      return too_many_files();
+    proto::FileEntry entry;
+    entry.set_path(x.name);
+    entry.set_mode(facts.st_mode & 0777);
+    if (S_ISDIR(facts.st_mode)) {
+      entry.set_kind(proto::FileEntry::FOLDER);
+      folders_.push_back(x);
+    } else if (S_ISLNK(facts.st_mode)) {
+      if (auto okay = read_link(x, entry); !okay)
+        return okay;
+    } else if (S_ISREG(facts.st_mode)) {
+      entry.set_size(static_cast<uint64_t>(facts.st_size));
+      entry.set_written_ns(stamp_of(facts).written_ns);
+    } else if (follows) {
+      return unreadable(x, "it is neither a regular file nor a folder");
+    } else {
+      out_.warnings.push_back(in_quotes(x.name)
+                              + " is left out: it is not a regular file");
+      return ok();
+    }
+    if (!x.name.empty())
+      out_.files.push_back({std::move(entry), x.from, stamp_of(facts)});
+    return ok();
+  }
+
+  result<> read_link(const file_source& x, proto::FileEntry& out) {
+    std::error_code err;
+    auto target = fs::read_symlink(x.from, err);
+    if (err)
+      return unreadable(x, err.message());
+    out.set_kind(proto::FileEntry::LINK);
+    out.set_target(target.string());
+    auto place = (fs::path{x.name}.parent_path() / target).lexically_normal();
+    // With many sources, the search would cost more than the warning is worth.
+    if (!stays_inside(place.string())
+        || (sources_.size() <= 64
+            && std::ranges::none_of(sources_, [&](auto& y) {
+                 return is_selected(y.name, tidy_path(place.string()));
+               })))
+      out_.warnings.push_back(in_quotes(x.name) + " stays a link to "
+                              + in_quotes(target.string())
+                              + ", which is not among these files");
+    return ok();
+  }
+
+  const std::vector<file_source>& sources_;
+
+  const scan_rules& rules_;
+
+  /// Those whose contents are yet to be added.
+  std::vector<file_source> folders_;
+
+  file_scan out_;
+};
+
+} // namespace
+
+file_stamp stamp_of(const struct stat& x) {
+  return {x.st_dev, x.st_ino, x.st_size,
+          x.st_mtim.tv_sec * 1'000'000'000 + x.st_mtim.tv_nsec};
+}
+
+bool restore_attributes(int fd, const proto::FileEntry& x) {
+  constexpr int64_t second = 1'000'000'000;
+  const std::array<timespec, 2> times{
+    {{0, UTIME_OMIT}, {x.written_ns() / second, x.written_ns() % second}}};
+  return ::fchmod(fd, x.mode()) == 0
+         && (x.written_ns() <= 0 || ::futimens(fd, times.data()) == 0);
+}
+
+std::vector<file_source> find_sources(const fs::path& base,
+                                      std::string_view pattern,
+                                      const scan_rules& rules) {
+  auto is_inside = stays_inside(pattern);
+  auto start = pattern.starts_with('/') ? std::string{} : (base / "").string();
+  auto source = [&](const std::string& path) -> file_source {
+    if (is_inside)
+      return {path, tidy_path(path.substr(start.size()))};
+    std::error_code ignored;
+    auto whole
+      = tidy_path(fs::absolute(path, ignored).lexically_normal().string());
+    return {path, whole.substr(whole.rfind('/') + 1)};
+  };
+  auto literal = start + std::string{pattern};
+  if (struct stat facts{}; ::lstat(literal.c_str(), &facts) == 0
+                           || (errno != ENOENT && errno != ENOTDIR))
+    return {source(literal)};
+  std::vector<file_source> out;
+  for (auto& path : expand_wildcards(without_wildcards(start).append(pattern)))
+    if (auto x = source(path); !is_left_out(rules, x.name)
+                               && !path.ends_with("/.")
+                               && !path.ends_with("/.."))
+      out.push_back(std::move(x));
+  return out;
+}
+
+result<file_scan> scan_files(const std::vector<file_source>& xs,
+                             const scan_rules& rules) {
+  return file_walk{xs, rules}.run();
+}
+
+} // namespace coppice

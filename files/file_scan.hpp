@@ -1,0 +1,77 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/files.pb.h"
+#include "runtime/error.hpp"
+
+#include <sys/stat.h>
+#include <sys/types.h>
+
+#include <cstdint>
+#include <filesystem>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+// Finds the files on a disk that belong in a tree. What cannot be found or read
+// is an `invalid_argument`.
+
+namespace coppice {
+
+/// A file or folder, and its path in the tree; empty for the tree's top.
+struct file_source {
+  std::filesystem::path from;
+  std::string name;
+};
+
+/// Tells whether a file has changed.
+struct file_stamp {
+  uint64_t device = 0;
+  uint64_t inode = 0;
+  int64_t size = 0;
+  int64_t written_ns = 0;
+
+  bool operator==(const file_stamp&) const = default;
+};
+
+file_stamp stamp_of(const struct stat& x);
+
+/// Gives an open file the mode and time of *x*; build tools go by that time.
+/// @returns False, with `errno`, if that fails.
+bool restore_attributes(int fd, const proto::FileEntry& x);
+
+struct scanned_file {
+  /// Without chunks.
+  proto::FileEntry entry;
+  std::filesystem::path from;
+  file_stamp stamp;
+};
+
+struct scan_rules {
+  /// See `is_excluded`.
+  std::vector<std::string> excludes{};
+  /// If set, everything must belong to this user: the node can read more.
+  std::optional<uid_t> owner{};
+};
+
+struct file_scan {
+  /// Ordered by path, each once.
+  std::vector<scanned_file> files;
+  /// About what is left out, or will not work elsewhere.
+  std::vector<std::string> warnings;
+};
+
+/// Returns what *pattern* names, literally or as in a shell; perhaps nothing.
+/// A path below *base* keeps its name, others only their last part.
+std::vector<file_source> find_sources(const std::filesystem::path& base,
+                                      std::string_view pattern,
+                                      const scan_rules& rules);
+
+/// Lists *xs* with all below them. Follows links only if they are in *xs*.
+result<file_scan> scan_files(const std::vector<file_source>& xs,
+                             const scan_rules& rules);
+
+} // namespace coppice

@@ -1,0 +1,277 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "files/object_reader.hpp"
+
+#include "files/chunk_cache.hpp"
+#include "files/s3/calls.hpp"
+#include "runtime/batch.hpp"
+#include "runtime/files/file_object.hpp"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+namespace coppice {
+
+namespace {
+
+/// More than any manifest, or any batch of chunks that it describes truly.
+constexpr uint64_t most_read_bytes = uint64_t{256} << 20;
+
+/// Most calls that a manager makes for one request; it must answer in time.
+constexpr size_t most_relayed = 64;
+
+error senseless_reply() {
+  return {ec::protocol_violation, "the store of files sent something else"};
+}
+
+result<s3::call> call_to_get(const proto::ReadFilesReply& from,
+                             const proto::FileObject& x) {
+  if (x.bucket() > static_cast<uint32_t>(from.head().buckets_size()))
+    return senseless_reply();
+  auto& bucket = from.head().buckets(static_cast<int>(x.bucket() - 1));
+  return s3::call{.bucket = bucket, .target = s3::key_of(bucket, x)};
+}
+
+/// Fetches objects, each once.
+class object_fetch {
+public:
+  using object_map = std::map<std::string, std::string>;
+
+  /// @param xs Has the ids, and gets their data.
+  object_fetch(const file_access& how, object_map& xs) : how_(how), xs_(xs) {
+    // nop
+  }
+
+  result<> run() {
+    for (auto& [id, data] : xs_)
+      add_range(id, 0, 0);
+    while (!ranges_.empty())
+      if (auto okay = ask_for_ranges(); !okay)
+        return okay;
+    if (auto okay = s3::run_calls(calls_, how_.keys, how_.is_cancelled); !okay)
+      return okay;
+    for (size_t i = 0; i < calls_.size(); ++i)
+      *called_[i] = std::move(calls_[i].answer);
+    return check();
+  }
+
+private:
+  /// Asks for data from *offset* on, of which *bytes* are expected.
+  void add_range(const std::string& id, size_t offset, size_t bytes) {
+    if (ranges_.empty())
+      room_ = batch_room{limit};
+    if (room_.begins_batch(bytes))
+      ranges_.emplace_back().mutable_read_files()->set_is_direct(
+        !how_.keys.empty());
+    auto& x = *ranges_.back().mutable_read_files()->add_ranges();
+    x.set_id(id);
+    x.set_offset(static_cast<uint32_t>(offset));
+  }
+
+  result<> ask_for_ranges() {
+    auto asked = std::exchange(ranges_, {});
+    auto replies = ask_all(how_, asked);
+    if (!replies)
+      return replies.error();
+    for (size_t i = 0; i < asked.size(); ++i) {
+      auto& ranges = asked[i].read_files().ranges();
+      auto& said = replies.value()[i].read_files();
+      if (said.objects_size() != ranges.size())
+        return senseless_reply();
+      for (auto j = 0; j < ranges.size(); ++j)
+        if (auto okay = take(ranges[j], said, j); !okay)
+          return okay;
+    }
+    return ok();
+  }
+
+  result<> take(const proto::ReadFilesRequest::Range& range,
+                const proto::ReadFilesReply& said, int place) {
+    auto& x = said.objects(place);
+    auto& data = xs_.at(range.id());
+    auto is_first = sizes_.emplace(range.id(), x.size()).second;
+    bytes_ += is_first ? x.size() : 0;
+    if (bytes_ > most_read_bytes || x.size() != sizes_.at(range.id())
+        || range.offset() + x.data().size() > x.size())
+      return object_is_damaged(range.id());
+    if (x.bucket() != 0 && !how_.keys.empty()) {
+      auto call = call_to_get(said, x);
+      if (!call)
+        return call.error();
+      calls_.push_back(std::move(call.value()));
+      called_.push_back(&data);
+      return ok();
+    }
+    data.resize(x.size());
+    std::ranges::copy(x.data(), data.begin() + range.offset());
+    // The first range of a request always has room, so its data is lost.
+    if (place == 0 && x.data().empty())
+      return ok();
+    auto end = is_first ? x.size()
+                        : std::min(x.size(), range.offset() + max_message_data);
+    for (size_t at = range.offset() + x.data().size(); at < end;
+         at += max_message_data)
+      add_range(range.id(), at, std::min<size_t>(end - at, max_message_data));
+    return ok();
+  }
+
+  result<> check() const {
+    proto::Request report;
+    for (auto& [id, data] : xs_)
+      if (!is_intact(id, data))
+        report.mutable_store_files()->add_damaged(id);
+    if (!report.has_store_files())
+      return ok();
+    auto why = object_is_damaged(report.store_files().damaged(0));
+    // If this fails, the next reader reports it.
+    if (how_.is_node)
+      how_.ask({report});
+    return why;
+  }
+
+  static constexpr batch_limit limit{max_message_objects, max_message_data};
+
+  const file_access& how_;
+  object_map& xs_;
+  std::map<std::string, uint32_t> sizes_;
+  uint64_t bytes_ = 0;
+  std::vector<proto::Request> ranges_;
+  batch_room room_{limit};
+  std::vector<s3::call> calls_;
+  /// Where the answer of each call belongs.
+  std::vector<std::string*> called_;
+};
+
+/// Moves what the cache has from *missing* to *found*.
+void take_cached(chunk_cache& cache, object_fetch::object_map& missing,
+                 object_fetch::object_map& found) {
+  std::erase_if(missing, [&](auto& x) {
+    auto data = cache.get(x.first);
+    return data && found.emplace(x.first, std::move(*data)).second;
+  });
+}
+
+result<std::vector<proto::FileTree>>
+read_trees(const file_access& how, const std::vector<std::string>& ids) {
+  auto all = read_objects(how, ids);
+  if (!all)
+    return all.error();
+  std::vector<proto::FileTree> out(ids.size());
+  for (size_t i = 0; i < ids.size(); ++i)
+    if (!out[i].ParseFromString(all.value()[i]))
+      return object_is_damaged(ids[i]);
+  return out;
+}
+
+} // namespace
+
+result<std::vector<std::string>>
+read_objects(const file_access& how, const std::vector<std::string>& ids) {
+  object_fetch::object_map missing;
+  object_fetch::object_map found;
+  std::map<std::string_view, size_t> uses;
+  for (auto& id : ids) {
+    missing[id];
+    ++uses[id];
+  }
+  chunk_cache::turn turn;
+  if (how.cache) {
+    take_cached(*how.cache, missing, found);
+    if (!missing.empty())
+      turn = how.cache->await_turn(how.is_cancelled);
+    take_cached(*how.cache, missing, found);
+  }
+  if (auto okay = object_fetch{how, missing}.run(); !okay)
+    return okay.error();
+  if (how.cache)
+    for (auto& [id, data] : missing)
+      how.cache->put(id, data);
+  found.merge(missing);
+  std::vector<std::string> out;
+  out.reserve(ids.size());
+  for (auto& id : ids)
+    out.push_back(--uses[id] == 0 ? std::move(found[id])
+                                  : std::string{found[id]});
+  return out;
+}
+
+result<std::vector<manifest>>
+read_manifests(const file_access& how, const std::vector<std::string>& trees) {
+  auto roots = read_trees(how, trees);
+  if (!roots)
+    return roots.error();
+  std::vector<std::string> ids;
+  for (auto& x : roots.value())
+    ids.insert(ids.end(), x.pages().begin(), x.pages().end());
+  // A tree may name the same page again and again.
+  if (ids.size() > trees.size() + most_read_bytes / max_message_data)
+    return too_many_files();
+  auto pages = read_objects(how, ids);
+  if (!pages)
+    return pages.error();
+  std::vector<manifest> out;
+  auto next = std::make_move_iterator(pages.value().begin());
+  for (auto& x : roots.value()) {
+    auto decoded = decode_manifest({next, next + x.pages_size()});
+    if (!decoded)
+      return decoded.error();
+    out.push_back(std::move(decoded.value()));
+    next += x.pages_size();
+  }
+  return out;
+}
+
+result<std::string> read_item(const file_access& how, const std::string& tree,
+                              uint32_t number) {
+  auto roots = read_trees(how, {tree});
+  if (!roots)
+    return roots.error();
+  auto& root = roots.value().front();
+  auto page = 0;
+  for (; page < root.counts_size() && number >= root.counts(page); ++page)
+    number -= root.counts(page);
+  if (page >= std::min(root.counts_size(), root.pages_size()))
+    return error{ec::invalid_argument, "the stored list has too few items"};
+  auto data = read_objects(how, {root.pages(page)});
+  if (!data)
+    return data.error();
+  proto::FilePage list;
+  if (!list.ParseFromString(data.value().front())
+      || number >= static_cast<uint32_t>(list.items_size()))
+    return object_is_damaged(root.pages(page));
+  return list.items(static_cast<int>(number));
+}
+
+result<> relay_reads(const file_access& how, const proto::ReadFilesRequest& x,
+                     proto::ReadFilesReply& reply) {
+  std::vector<s3::call> calls;
+  std::vector<std::pair<proto::FileObject*, size_t>> wanted;
+  size_t room = max_message_data;
+  for (auto i = 0; i < reply.objects_size(); ++i) {
+    auto& object = *reply.mutable_objects(i);
+    auto first = std::min(x.ranges(i).offset(), object.size());
+    auto n = std::min<size_t>(object.size() - first, room);
+    room -= n;
+    if (object.bucket() == 0) {
+      object.mutable_data()->resize(std::min(n, object.data().size()));
+    } else if (n > 0 && calls.size() < most_relayed) {
+      auto call = call_to_get(reply, object);
+      if (!call)
+        return call.error();
+      call.value().range
+        = std::to_string(first) + '-' + std::to_string(first + n - 1);
+      calls.push_back(std::move(call.value()));
+      wanted.emplace_back(&object, n);
+    }
+  }
+  if (auto okay = s3::run_calls(calls, how.keys, how.is_cancelled); !okay)
+    return okay;
+  for (size_t i = 0; i < calls.size(); ++i)
+    if (!calls[i].is_missing)
+      wanted[i].first->set_data(calls[i].answer.substr(0, wanted[i].second));
+  return ok();
+}
+
+} // namespace coppice

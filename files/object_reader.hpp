@@ -1,0 +1,34 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "files/file_access.hpp"
+#include "runtime/files/manifest.hpp"
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+// Reads from the store. Whatever these functions return has the hash in its id.
+// They return `not_found` for what is gone, and `corrupt_store` for damage.
+
+namespace coppice {
+
+/// Returns the data of objects, from the cache if it has them.
+result<std::vector<std::string>>
+read_objects(const file_access& how, const std::vector<std::string>& ids);
+
+/// Returns the manifest of each tree.
+result<std::vector<manifest>>
+read_manifests(const file_access& how, const std::vector<std::string>& trees);
+
+/// Returns an item of a stored list.
+result<std::string> read_item(const file_access& how, const std::string& tree,
+                              uint32_t number);
+
+/// Adds the data that buckets have to the reply to *x*, as far as it fits.
+result<> relay_reads(const file_access& how, const proto::ReadFilesRequest& x,
+                     proto::ReadFilesReply& reply);
+
+} // namespace coppice

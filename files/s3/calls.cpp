@@ -1,0 +1,291 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "files/s3/calls.hpp"
+
+#include "files/s3/curl_library.hpp"
+#include "runtime/files/file_object.hpp"
+#include "runtime/os/files.hpp"
+#include "runtime/sha256.hpp"
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <list>
+#include <map>
+#include <mutex>
+#include <random>
+#include <utility>
+
+namespace coppice::s3 {
+
+namespace {
+
+using call_clock = std::chrono::steady_clock;
+
+constexpr size_t parallel_calls = 4;
+
+constexpr int max_call_tries = 4;
+
+/// Longest pause before the second try; it doubles.
+constexpr auto first_call_pause = std::chrono::milliseconds{200};
+
+/// A connection that makes no progress for so long is given up.
+constexpr long silent_seconds = 10;
+
+/// Keeps connections between runs: each handle has its own.
+class multi_handle {
+public:
+  explicit multi_handle(const curl_library& curl) {
+    std::lock_guard guard{idle().lock};
+    if (idle().handles.empty()) {
+      handle_ = curl.multi_init();
+    } else {
+      handle_ = idle().handles.back();
+      idle().handles.pop_back();
+    }
+  }
+
+  multi_handle(const multi_handle&) = delete;
+
+  multi_handle& operator=(const multi_handle&) = delete;
+
+  ~multi_handle() {
+    std::lock_guard guard{idle().lock};
+    if (handle_)
+      idle().handles.push_back(handle_);
+  }
+
+  CURLM* get() const {
+    return handle_;
+  }
+
+private:
+  struct pool {
+    std::mutex lock;
+    std::vector<CURLM*> handles;
+  };
+
+  static pool& idle() {
+    // Never destroyed: a thread may use it while the process ends.
+    static auto* x = new pool;
+    return *x;
+  }
+
+  CURLM* handle_;
+};
+
+/// One call, over all its tries.
+class exchange {
+public:
+  exchange(const curl_library& curl, CURLM* multi, call& x,
+           const access_keys& keys)
+    : curl_(curl),
+      multi_(multi),
+      call_(x),
+      easy_(curl.easy_init()) {
+    set_target();
+    set_signature(keys);
+    set_bodies();
+  }
+
+  exchange(const exchange&) = delete;
+
+  exchange& operator=(const exchange&) = delete;
+
+  ~exchange() {
+    if (is_running_)
+      curl_.multi_remove_handle(multi_, easy_);
+    curl_.easy_cleanup(easy_);
+    curl_.slist_free_all(headers_);
+  }
+
+  bool is(const CURL* handle) const {
+    return handle == easy_;
+  }
+
+  /// @returns False if libcurl is out of memory.
+  bool start_if_due() {
+    if (is_running_ || call_clock::now() < due_)
+      return true;
+    sent_ = 0;
+    why_[0] = '\0';
+    call_.answer.clear();
+    is_running_ = curl_.multi_add_handle(multi_, easy_) == CURLM_OK;
+    return is_running_;
+  }
+
+  /// @returns Whether the call is done; if not, it is tried again.
+  result<bool> finish(CURLcode code) {
+    curl_.multi_remove_handle(multi_, easy_);
+    is_running_ = false;
+    long status = 0;
+    curl_.easy_getinfo(easy_, CURLINFO_RESPONSE_CODE, &status);
+    // A server may refuse, and close, before it has read all data.
+    auto why
+      = code == CURLE_OK || status >= 300
+          ? read_failure(status, status >= 300 ? call_.answer : "")
+          : failure{"", why_[0] ? why_.data() : curl_.easy_strerror(code),
+                    code != CURLE_PEER_FAILED_VERIFICATION};
+    call_.is_missing = why.code == "NoSuchKey" && call_.what != call::verb::put;
+    if (call_.is_missing || (code == CURLE_OK && is_success(status)))
+      return true;
+    if (!why.may_pass || ++tries_ == max_call_tries)
+      return error{ec::unreachable,
+                   "S3 at " + url_of(call_.bucket) + ": " + why.text};
+    auto pause = first_call_pause * (1 << (tries_ - 1));
+    due_ = call_clock::now() + pause * (50 + std::random_device{}() % 51) / 100;
+    return false;
+  }
+
+private:
+  bool is_success(long status) const {
+    // Without 206, the answer is not the part that was asked for.
+    return call_.range.empty() || call_.range.starts_with("0-")
+             ? status / 100 == 2
+             : status == 206;
+  }
+
+  template <class T>
+  void set(CURLoption option, T value) {
+    curl_.easy_setopt(easy_, option, value);
+  }
+
+  void add_header(const std::string& line) {
+    headers_ = curl_.slist_append(headers_, line.c_str());
+    set(CURLOPT_HTTPHEADER, headers_);
+  }
+
+  void set_target() {
+    set(CURLOPT_URL, (url_of(call_.bucket) + call_.target).c_str());
+    set(CURLOPT_PROTOCOLS_STR, "http,https");
+    set(CURLOPT_NOSIGNAL, 1L);
+    set(CURLOPT_CONNECTTIMEOUT, silent_seconds);
+    set(CURLOPT_LOW_SPEED_TIME, silent_seconds);
+    set(CURLOPT_LOW_SPEED_LIMIT, 1L);
+    set(CURLOPT_ERRORBUFFER, why_.data());
+    if (call_.what == call::verb::remove)
+      set(CURLOPT_CUSTOMREQUEST, "DELETE");
+    if (!call_.range.empty())
+      set(CURLOPT_RANGE, call_.range.c_str());
+  }
+
+  void set_signature(const access_keys& keys) {
+    set(CURLOPT_AWS_SIGV4,
+        ("aws:amz:" + call_.bucket.region() + ":s3").c_str());
+    set(CURLOPT_USERNAME, keys.id.c_str());
+    set(CURLOPT_PASSWORD, keys.secret.c_str());
+    add_header(
+      "x-amz-content-sha256: "
+      + (call_.hash.empty() ? sha256{}.finish() : std::string{call_.hash}));
+    if (!keys.token.empty())
+      add_header("x-amz-security-token: " + keys.token);
+  }
+
+  void set_bodies() {
+    set(CURLOPT_BUFFERSIZE, 256L << 10);
+    set(CURLOPT_WRITEDATA, this);
+    set(CURLOPT_WRITEFUNCTION, &exchange::receive);
+    if (call_.what != call::verb::put)
+      return;
+    set(CURLOPT_UPLOAD, 1L);
+    set(CURLOPT_UPLOAD_BUFFERSIZE, 512L << 10);
+    set(CURLOPT_INFILESIZE_LARGE, static_cast<curl_off_t>(call_.data.size()));
+    set(CURLOPT_READDATA, this);
+    set(CURLOPT_READFUNCTION, &exchange::send);
+    // Waiting for "100 Continue" would cost a round trip for each chunk.
+    set(CURLOPT_EXPECT_100_TIMEOUT_MS, 0L);
+  }
+
+  static size_t receive(char* bytes, size_t, size_t n, void* of) {
+    auto& answer = static_cast<exchange*>(of)->call_.answer;
+    answer.append(bytes, n);
+    return answer.size() <= 2 * size_t{bucket_chunk_bytes} ? n : 0;
+  }
+
+  static size_t send(char* to, size_t, size_t room, void* of) {
+    auto& x = *static_cast<exchange*>(of);
+    auto n = x.call_.data.copy(to, room, x.sent_);
+    x.sent_ += n;
+    return n;
+  }
+
+  const curl_library& curl_;
+  CURLM* multi_;
+  call& call_;
+  CURL* easy_;
+  curl_slist* headers_ = nullptr;
+  std::array<char, CURL_ERROR_SIZE> why_{};
+  size_t sent_ = 0;
+  int tries_ = 0;
+  call_clock::time_point due_{};
+  bool is_running_ = false;
+};
+
+/// Lets all exchanges go on, and erases those that are done.
+result<> drive(const curl_library& curl, CURLM* multi,
+               std::list<exchange>& xs) {
+  auto n = 0;
+  auto started = std::ranges::all_of(xs, &exchange::start_if_due);
+  if (!started || curl.multi_perform(multi, &n) != CURLM_OK)
+    return error{ec::system_failure, "libcurl is out of memory"};
+  auto before = xs.size();
+  while (auto* news = curl.multi_info_read(multi, &n)) {
+    auto i = std::ranges::find_if(
+      xs, [&](auto& x) { return x.is(news->easy_handle); });
+    auto done = i->finish(news->data.result);
+    if (!done)
+      return done.error();
+    if (done.value())
+      xs.erase(i);
+  }
+  if (xs.size() == before)
+    curl.multi_poll(multi, nullptr, 0, 50, nullptr);
+  return ok();
+}
+
+} // namespace
+
+result<access_keys> read_keys(const std::filesystem::path& file,
+                              std::string_view bucket) {
+  if (file.empty())
+    return error{ec::unreachable, "files.keys is not set, and the bucket "
+                                    + std::string{bucket} + " has the files"};
+  auto text = read_file(file);
+  auto keys = text ? parse_keys(text.value(), bucket) : text.error();
+  if (!keys)
+    return error{ec::unreachable, "files.keys: " + keys.error().message};
+  return keys;
+}
+
+result<> run_calls(std::vector<call>& xs,
+                   const std::filesystem::path& keys_file,
+                   const std::function<bool()>& is_cancelled) {
+  if (xs.empty())
+    return ok();
+  auto curl = load_curl();
+  if (!curl)
+    return curl.error();
+  std::map<std::string, access_keys> keys;
+  for (auto& x : xs)
+    if (auto& name = x.bucket.name(); !keys.contains(name)) {
+      auto found = read_keys(keys_file, name);
+      if (!found)
+        return found.error();
+      keys[name] = std::move(found.value());
+    }
+  multi_handle multi{*curl.value()};
+  std::list<exchange> open;
+  for (auto next = xs.begin(); next != xs.end() || !open.empty();) {
+    if (is_cancelled())
+      return error{ec::deadline_exceeded, "the transfer was stopped"};
+    for (; next != xs.end() && open.size() < parallel_calls; ++next)
+      open.emplace_back(*curl.value(), multi.get(), *next,
+                        keys.at(next->bucket.name()));
+    if (auto okay = drive(*curl.value(), multi.get(), open); !okay)
+      return okay;
+  }
+  return ok();
+}
+
+} // namespace coppice::s3

@@ -1,0 +1,48 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "files/s3/protocol.hpp"
+#include "proto/files.pb.h"
+#include "runtime/error.hpp"
+
+#include <filesystem>
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace coppice::s3 {
+
+/// A request to a bucket, and its answer.
+struct call {
+  enum class verb { get, put, remove };
+
+  verb what = verb::get;
+  proto::Bucket bucket{};
+  /// A key, or a query.
+  std::string target{};
+  /// To put, with its SHA-256 in hexadecimal, which S3 checks.
+  std::string_view data{};
+  std::string_view hash{};
+  /// To get a part: "FIRST-LAST".
+  std::string range{};
+  std::string answer{};
+  /// S3 has no such key, which is no error.
+  bool is_missing = false;
+};
+
+/// Reads the keys for a bucket from the file `files.keys`.
+result<access_keys> read_keys(const std::filesystem::path& file,
+                              std::string_view bucket);
+
+/// Makes the calls, four at a time. Repeats for a few seconds what may pass.
+/// Blocks; thread-safe.
+/// @param keys_file Read each time, since temporary keys are replaced.
+/// @returns `unreachable` with S3's reason.
+result<> run_calls(std::vector<call>& xs,
+                   const std::filesystem::path& keys_file,
+                   const std::function<bool()>& is_cancelled);
+
+} // namespace coppice::s3

@@ -1,0 +1,198 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "files/s3/protocol.hpp"
+
+#include "runtime/files/file_object.hpp"
+#include "runtime/files/file_paths.hpp"
+#include "runtime/name_rule.hpp"
+#include "runtime/spelling.hpp"
+#include "runtime/text_decoder.hpp"
+#include "runtime/utf8.hpp"
+
+#include <boost/algorithm/string/case_conv.hpp>
+#include <boost/algorithm/string/trim.hpp>
+#include <boost/property_tree/ptree.hpp>
+#include <boost/property_tree/xml_parser.hpp>
+
+#include <algorithm>
+#include <charconv>
+#include <map>
+#include <sstream>
+
+namespace coppice::s3 {
+
+namespace {
+
+using xml_tree = boost::property_tree::ptree;
+
+/// Returns an empty tree if *text* is not XML.
+xml_tree parse_xml(const std::string& text) {
+  // The parser recurses. A page of 1,000 keys has up to 25,000 tags, all
+  // closed.
+  auto depth = 0;
+  for (auto at = text.find('<'); at != text.npos; at = text.find('<', at + 1)) {
+    auto end = text.find('>', at);
+    if (end == text.npos || depth > 32)
+      return {};
+    depth += text[at + 1] == '/' ? -1 : text[end - 1] == '/' ? 0 : 1;
+    depth = std::max(depth, 0);
+  }
+  xml_tree out;
+  std::istringstream in{text};
+  try {
+    boost::property_tree::read_xml(in, out);
+  } catch (const boost::property_tree::ptree_error&) {
+    out.clear();
+  }
+  return out;
+}
+
+/// Encodes a value of a query as the signature needs it.
+std::string query_value(std::string_view text) {
+  constexpr std::string_view digits = "0123456789ABCDEF";
+  std::string out;
+  for (auto c : text) {
+    auto byte = static_cast<unsigned char>(c);
+    if (is_name({&c, 1}, 1, "._-~"))
+      out += c;
+    else
+      out += {'%', digits[byte / 16], digits[byte % 16]};
+  }
+  return out;
+}
+
+std::string bare_value(std::string text) {
+  boost::algorithm::trim(text);
+  if (text.size() > 1 && text.front() == text.back()
+      && (text.front() == '"' || text.front() == '\''))
+    return text.substr(1, text.size() - 2);
+  return text;
+}
+
+} // namespace
+
+result<access_keys> parse_keys(std::string_view text, std::string_view bucket) {
+  std::map<std::string, access_keys, std::less<>> sections;
+  std::string section = "default";
+  std::istringstream lines{decode_lines(text)};
+  for (std::string line; std::getline(lines, line);) {
+    boost::algorithm::trim(line);
+    if (line.starts_with('[') && line.ends_with(']'))
+      section = bare_value(line.substr(1, line.size() - 2));
+    auto equals = std::min(line.find('='), line.size());
+    auto key
+      = boost::algorithm::to_lower_copy(bare_value(line.substr(0, equals)));
+    auto value = bare_value(line.substr(std::min(equals + 1, line.size())));
+    if (key == "aws_access_key_id")
+      sections[section].id = value;
+    else if (key == "aws_secret_access_key")
+      sections[section].secret = value;
+    else if (key == "aws_session_token")
+      sections[section].token = value;
+  }
+  auto own = sections.find(bucket);
+  auto& out = own != sections.end() ? own->second : sections["default"];
+  if (out.id.empty() || out.secret.empty())
+    return error{ec::invalid_argument,
+                 "it needs aws_access_key_id and aws_secret_access_key, in "
+                 "[default] or in a section with the name of the bucket"};
+  return out;
+}
+
+result<proto::Bucket> parse_store(std::string_view text) {
+  constexpr std::string_view scheme = "s3://";
+  auto path = text.starts_with(scheme) ? tidy_path(text.substr(scheme.size()))
+                                       : std::string{};
+  if (!is_name(path, 512, "._-/") || !is_inner_path(path))
+    return error{ec::invalid_argument,
+                 in_quotes(text)
+                   + " is not s3://BUCKET/PREFIX, of A-Z a-z 0-9 . _ - /"};
+  path += '/';
+  proto::Bucket out;
+  out.set_name(path.substr(0, path.find('/')));
+  out.set_prefix(path.substr(path.find('/') + 1));
+  return out;
+}
+
+result<std::string> parse_endpoint(std::string_view text) {
+  auto url = text.substr(0, text.find_last_not_of('/') + 1);
+  auto is_http = url.starts_with("http://") || url.starts_with("https://");
+  if (!is_http || !is_name(url.substr(url.find('/') + 2), 300, "._-:[]"))
+    return error{ec::invalid_argument,
+                 in_quotes(text) + " is not a URL such as https://HOST:PORT"};
+  return std::string{url};
+}
+
+std::string url_of(const proto::Bucket& x) {
+  if (!x.endpoint().empty())
+    return x.endpoint() + '/' + x.name() + '/';
+  auto host = "s3." + x.region() + ".amazonaws.com/";
+  // Amazon's certificate does not cover names with dots.
+  return x.name().find('.') == std::string::npos
+           ? "https://" + x.name() + '.' + host
+           : "https://" + host + x.name() + '/';
+}
+
+std::string folder_of(const proto::Bucket& x) {
+  return x.prefix() + x.owner() + '/';
+}
+
+std::string key_of(const proto::Bucket& bucket, const proto::FileObject& x) {
+  return folder_of(bucket) + x.id() + '.' + std::to_string(x.ticket_ms());
+}
+
+std::optional<proto::FileObject> parse_key(const proto::Bucket& bucket,
+                                           std::string_view key) {
+  auto name = key.substr(key.rfind('/') + 1);
+  auto id = name.substr(0, name.find('.'));
+  if (!is_object_id(id) || id.size() == name.size())
+    return std::nullopt;
+  int64_t ticket_ms = 0;
+  std::from_chars(name.data() + id.size() + 1, name.data() + name.size(),
+                  ticket_ms);
+  proto::FileObject out;
+  out.set_id(std::string{id});
+  out.set_ticket_ms(ticket_ms);
+  return key_of(bucket, out) == key ? std::optional{out} : std::nullopt;
+}
+
+std::string list_query(const proto::Bucket& x, std::string_view token) {
+  // In this order: older versions of libcurl sign the query as it is.
+  return (token.empty() ? "?"
+                        : "?continuation-token=" + query_value(token) + '&')
+         + "list-type=2&prefix=" + query_value(folder_of(x));
+}
+
+result<key_page> parse_key_page(const std::string& xml) {
+  auto tree = parse_xml(xml);
+  auto list = tree.get_child_optional("ListBucketResult");
+  key_page out;
+  auto is_cut = list && list->get("IsTruncated", "") == "true";
+  if (is_cut)
+    out.next = list->get("NextContinuationToken", "");
+  if (!list || (is_cut && out.next.empty()))
+    return error{ec::unreachable, "S3 sent a list that cannot be read"};
+  for (auto& [tag, x] : *list)
+    if (tag == "Contents")
+      out.keys.push_back(x.get("Key", ""));
+  return out;
+}
+
+failure read_failure(long status, const std::string& body) {
+  auto tree = parse_xml(body);
+  failure out;
+  out.code = clean_utf8(tree.get("Error.Code", ""), 64);
+  out.text = "status " + std::to_string(status);
+  for (auto& part : {out.code, clean_utf8(tree.get("Error.Message", ""), 300)})
+    out.text += part.empty() ? "" : ": " + part;
+  if (status / 100 == 3 || out.code == "AuthorizationHeaderMalformed")
+    out.text += "; check files.region and files.endpoint";
+  out.may_pass = (status >= 500 && status != 501) || status == 408
+                 || status == 409 || status == 429
+                 || out.code == "RequestTimeout"
+                 || out.code == "XAmzContentSHA256Mismatch";
+  return out;
+}
+
+} // namespace coppice::s3

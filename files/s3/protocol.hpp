@@ -1,0 +1,73 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/files.pb.h"
+#include "runtime/error.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+// What is said to S3, and what its answers mean. Pure.
+
+namespace coppice::s3 {
+
+struct access_keys {
+  std::string id;
+  std::string secret;
+  /// Only for temporary keys.
+  std::string token;
+};
+
+/// Reads a file in the format of AWS's credentials: the section that has the
+/// name of the bucket, or else [default].
+/// @returns `invalid_argument`, without any of the text.
+result<access_keys> parse_keys(std::string_view text, std::string_view bucket);
+
+/// Parses s3://BUCKET or s3://BUCKET/PREFIX.
+result<proto::Bucket> parse_store(std::string_view text);
+
+/// Parses http://HOST[:PORT] or https://HOST[:PORT].
+result<std::string> parse_endpoint(std::string_view text);
+
+/// Returns the URL of a bucket, with a slash at its end.
+std::string url_of(const proto::Bucket& x);
+
+/// Returns what all keys of its owner begin with.
+std::string folder_of(const proto::Bucket& x);
+
+std::string key_of(const proto::Bucket& bucket, const proto::FileObject& x);
+
+/// Returns the id and ticket in a key; `nullopt` if it is not one of `key_of`.
+std::optional<proto::FileObject> parse_key(const proto::Bucket& bucket,
+                                           std::string_view key);
+
+/// Returns the query that lists the keys of a bucket's owner.
+std::string list_query(const proto::Bucket& x, std::string_view token);
+
+struct key_page {
+  std::vector<std::string> keys;
+  /// Token for the next page; empty if this is the last. A page may have no
+  /// keys and still not be the last.
+  std::string next;
+};
+
+result<key_page> parse_key_page(const std::string& xml);
+
+/// An answer that is not a success.
+struct failure {
+  /// Such as "NoSuchKey"; empty if it has none.
+  std::string code;
+  /// For people.
+  std::string text;
+  /// The same request may succeed in a moment.
+  bool may_pass = false;
+};
+
+failure read_failure(long status, const std::string& body);
+
+} // namespace coppice::s3

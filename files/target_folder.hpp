@@ -1,0 +1,59 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "runtime/error.hpp"
+#include "runtime/os/unique_fd.hpp"
+
+#include <sys/types.h>
+
+#include <filesystem>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace coppice {
+
+struct file_owner {
+  uid_t user = 0;
+  gid_t group = 0;
+};
+
+/// A folder that a tree is written to. It follows no link below itself, neither
+/// one of the tree nor one that was there, so nothing is written outside.
+class target_folder {
+public:
+  /// Opens *path*, and creates it if need be.
+  /// @param owner Gets all that is created below it.
+  static result<target_folder> open(const std::filesystem::path& path,
+                                    std::optional<file_owner> owner);
+
+  /// Returns a descriptor of the folder *path*, valid until the next call.
+  /// Creates what is missing.
+  /// @pre *path* is empty, or `is_inner_path`.
+  result<int> enter(std::string_view path);
+
+  /// Gives *name* in the folder *dir* to the owner.
+  /// @returns False, with `errno`, if that fails.
+  bool give(int dir, const char* name) const;
+
+  /// Returns the error for `errno`: `storage_failure` if the disk may do better
+  /// later, else `invalid_argument`.
+  error cannot_write(std::string_view path) const;
+
+private:
+  target_folder() = default;
+
+  std::filesystem::path path_;
+
+  unique_fd top_;
+
+  std::optional<file_owner> owner_;
+
+  /// The folder that was entered last.
+  std::string current_path_;
+  unique_fd current_;
+};
+
+} // namespace coppice

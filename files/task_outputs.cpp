@@ -1,0 +1,182 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "files/task_outputs.hpp"
+
+#include "files/object_reader.hpp"
+#include "files/tree_writer.hpp"
+#include "runtime/files/file_paths.hpp"
+#include "runtime/spec/split_spec.hpp"
+#include "runtime/spelling.hpp"
+
+#include <utility>
+#include <vector>
+
+namespace coppice {
+
+namespace {
+
+/// Longer lists of items are stored, so that the spec fits under any limit.
+constexpr size_t most_listed_bytes = size_t{16} << 10;
+
+/// Most files in the trees that are read at once.
+constexpr uint64_t files_at_once = 10'000;
+
+/// Where a pattern begins.
+enum class pattern_start { in_each_part, above_parts };
+
+class output_walk {
+public:
+  output_walk(const file_access& how, std::string_view pattern,
+              pattern_start start)
+    : how_(how),
+      pattern_(pattern),
+      start_(start),
+      is_matched_(tidy_path(pattern).empty()) {
+    // nop
+  }
+
+  result<task_outputs> run(const std::string& id) {
+    open_.emplace_back("", id);
+    while (!open_.empty()) {
+      auto [folder, next] = std::move(open_.back());
+      open_.pop_back();
+      if (auto okay = visit(folder, next); !okay)
+        return okay.error();
+    }
+    if (auto okay = read_trees(); !okay)
+      return okay.error();
+    sort_manifest(out_.files);
+    out_.is_missed = out_.has_succeeded && out_.has_outputs && !is_matched_;
+    return std::move(out_);
+  }
+
+private:
+  result<> visit(const std::string& folder, const std::string& id) {
+    proto::Request request;
+    request.mutable_outputs()->set_id(id);
+    do {
+      auto reply = ask_one(how_, request);
+      if (!reply)
+        return reply.error();
+      auto& x = reply.value().outputs();
+      if (folder.empty()) {
+        out_.has_succeeded = x.has_succeeded();
+        out_.has_pieces = x.has_pieces();
+      }
+      auto okay = x.has_tree() ? add_tree(folder, x.tree()) : ok();
+      for (auto& part : x.parts())
+        if (!part.has_tree())
+          open_.emplace_back(join_paths(folder, part.name()), part.id());
+        else if (okay)
+          okay = add_tree(join_paths(folder, part.name()), part.tree());
+      if (!okay)
+        return okay;
+      request.mutable_outputs()->set_after(x.next());
+    } while (request.outputs().after() != 0);
+    return ok();
+  }
+
+  result<> add_tree(const std::string& folder, const proto::StoredTree& x) {
+    out_.has_outputs = true;
+    folders_.push_back(folder);
+    trees_.push_back(x.id());
+    unread_files_ += x.files() + 1;
+    return unread_files_ < files_at_once ? ok() : read_trees();
+  }
+
+  result<> read_trees() {
+    auto all = read_manifests(how_, std::exchange(trees_, {}));
+    if (!all)
+      return all.error();
+    for (size_t i = 0; i < folders_.size(); ++i) {
+      is_matched_ = is_matched_ || may_select_nothing(pattern_, all.value()[i]);
+      for (auto& x : all.value()[i])
+        take(folders_[i], x);
+    }
+    folders_.clear();
+    unread_files_ = 0;
+    return out_.files.size() > max_manifest_entries ? result<>{too_many_files()}
+                                                    : ok();
+  }
+
+  void take(const std::string& folder, proto::FileEntry& x) {
+    auto whole = join_paths(folder, x.path());
+    if (!is_selected(pattern_,
+                     start_ == pattern_start::above_parts ? whole : x.path()))
+      return;
+    is_matched_ = true;
+    x.set_path(std::move(whole));
+    out_.files.push_back(std::move(x));
+  }
+
+  const file_access& how_;
+  std::string_view pattern_;
+  pattern_start start_;
+  /// Folders and ids of the tasks to ask for their parts.
+  std::vector<std::pair<std::string, std::string>> open_;
+  /// Trees to read, with their folders.
+  std::vector<std::string> folders_;
+  std::vector<std::string> trees_;
+  uint64_t unread_files_ = 0;
+  bool is_matched_;
+  task_outputs out_;
+};
+
+result<> split_by_files(const file_access& how, const manifest& xs,
+                        proto::Split& out) {
+  for (auto& x : xs)
+    if (x.kind() == proto::FileEntry::FILE)
+      out.add_items(x.path());
+    else if (x.kind() == proto::FileEntry::LINK)
+      return error{ec::invalid_argument,
+                   in_quotes(x.path())
+                     + " is a link, and a piece needs a file"};
+  if (auto okay = check_items(out); !okay)
+    return error{ec::invalid_argument, "the name of a file is not UTF-8"};
+  return out.ByteSizeLong() > most_listed_bytes ? store_items(how, out) : ok();
+}
+
+result<> gather_input(const file_access& how, proto::FileInput& x,
+                      proto::TaskSpec& job) {
+  auto found = x.job_id().empty() // It has not had its turn.
+                 ? task_outputs{}
+                 : read_outputs(how, x.job_id(), x.path());
+  if (!found)
+    return found.error();
+  // Only a list of pieces may be empty.
+  if (auto& y = found.value();
+      y.is_missed || (y.has_succeeded && !y.has_outputs && !y.has_pieces))
+    return error{ec::invalid_argument, "that job has no such output"};
+  auto& files = found.value().files;
+  for (auto& file : files)
+    file.set_path(join_paths(x.job(), file.path()));
+  auto tree = store_manifest(how, files);
+  if (!tree)
+    return tree.error();
+  x.set_tree(tree.value());
+  return x.is_split() ? split_by_files(how, files, *job.mutable_split()) : ok();
+}
+
+} // namespace
+
+result<task_outputs> read_outputs(const file_access& how, const std::string& id,
+                                  std::string_view pattern) {
+  auto out = output_walk{how, pattern, pattern_start::in_each_part}.run(id);
+  if (!out || !out.value().has_outputs || !out.value().files.empty())
+    return out;
+  return output_walk{how, pattern, pattern_start::above_parts}.run(id);
+}
+
+result<> gather_inputs(const file_access& how, proto::TaskSpec& job) {
+  for (auto& x : *job.mutable_exec()->mutable_files()->mutable_inputs()) {
+    if (!x.tree().empty())
+      continue;
+    if (auto okay = gather_input(how, x, job); !okay)
+      return error{okay.error().code, in_quotes(x.job() + ':' + x.path()) + ": "
+                                        + okay.error().message};
+  }
+  return ok();
+}
+
+} // namespace coppice

@@ -1,0 +1,50 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "files/transfer_retries.hpp"
+
+#include "files/file_access.hpp"
+
+namespace coppice {
+
+namespace {
+
+/// After this, another node tries to fetch, or a newer checkpoint follows.
+constexpr auto transfer_patience = std::chrono::seconds{20};
+
+constexpr auto transfer_pause = std::chrono::seconds{2};
+
+/// Each try reads all outputs again.
+constexpr auto full_store_pause = std::chrono::seconds{15};
+
+constexpr int max_store_races = 3;
+
+} // namespace
+
+void transfer_retries::progress(uint64_t bytes) {
+  if (bytes <= most_bytes_)
+    return;
+  most_bytes_ = bytes;
+  stuck_since_.reset();
+}
+
+std::optional<std::chrono::seconds> transfer_retries::failed(const error& why,
+                                                             time_point now) {
+  stuck_since_ = stuck_since_.value_or(now);
+  auto is_full = why.code == ec::storage_failure;
+  auto is_repeated = false;
+  // A checkpoint that has changed is a mix of two.
+  if ((why.code == ec::not_found && kind_ != transfer_kind::inputs)
+      || (why.code == ec::conflict && kind_ == transfer_kind::outputs))
+    is_repeated = ++races_ < max_store_races;
+  else if (kind_ == transfer_kind::outputs)
+    is_repeated = may_pass(why);
+  else
+    is_repeated
+      = may_pass(why) && !is_full && now < *stuck_since_ + transfer_patience;
+  if (!is_repeated)
+    return std::nullopt;
+  return is_full ? full_store_pause : transfer_pause;
+}
+
+} // namespace coppice

@@ -1,0 +1,44 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "runtime/error.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+
+namespace coppice {
+
+/// What an attempt moves from or to the store of files.
+enum class transfer_kind { inputs, checkpoint, outputs };
+
+/// Decides whether a worker repeats a transfer. Pure.
+class transfer_retries {
+public:
+  using time_point = std::chrono::steady_clock::time_point;
+
+  explicit transfer_retries(transfer_kind kind) : kind_(kind) {
+    // nop
+  }
+
+  /// Records how many bytes are done.
+  void progress(uint64_t bytes);
+
+  /// Returns the pause before the next try; `nullopt` if there is none.
+  std::optional<std::chrono::seconds> failed(const error& why, time_point now);
+
+private:
+  transfer_kind kind_;
+
+  uint64_t most_bytes_ = 0;
+
+  /// The first failure since it last got further than ever.
+  std::optional<time_point> stuck_since_;
+
+  /// Failures because files changed, or the collector overtook the transfer.
+  int races_ = 0;
+};
+
+} // namespace coppice

@@ -1,0 +1,228 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "files/tree_placer.hpp"
+
+#include "files/file_scan.hpp"
+#include "files/object_reader.hpp"
+#include "runtime/batch.hpp"
+#include "runtime/files/file_object.hpp"
+#include "runtime/files/file_paths.hpp"
+#include "runtime/os/files.hpp"
+#include "runtime/spelling.hpp"
+#include "runtime/stable_hash.hpp"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdio>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace coppice {
+
+namespace {
+
+/// Where an entry is written.
+struct entry_place {
+  int dir = -1;
+  std::string name;
+  /// Its name until it is complete.
+  std::string draft;
+};
+
+/// Returns how many chunks at the beginning of a file are those of *x*.
+int count_same_chunks(int dir, const std::string& name,
+                      const proto::FileEntry& x, bool is_draft) {
+  unique_fd file{::openat(dir, name.c_str(),
+                          O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)};
+  struct stat facts {};
+  // Another name of it may be outside the folder.
+  if (!file || ::fstat(file.get(), &facts) != 0 || !S_ISREG(facts.st_mode)
+      || facts.st_nlink != 1)
+    return 0;
+  if (!is_draft
+      && (static_cast<uint64_t>(facts.st_size) != x.size()
+          || (facts.st_mode & 07777) != x.mode()))
+    return 0;
+  auto n = 0;
+  for (; n < x.chunks_size(); ++n) {
+    auto data
+      = read_part(file.get(), static_cast<uint64_t>(n) * x.chunk_bytes(),
+                  chunk_size(x, n), name);
+    if (!data || !is_intact(x.chunks(n), data.value()))
+      break;
+  }
+  // It stays, with the time of *x*.
+  if (!is_draft && n == x.chunks_size() && !restore_attributes(file.get(), x))
+    return 0;
+  return n;
+}
+
+class tree_placer {
+public:
+  tree_placer(const file_access& how, const manifest& xs, target_folder& to)
+    : how_(how),
+      xs_(xs),
+      to_(to),
+      all_bytes_(measure(xs).bytes()) {
+    // nop
+  }
+
+  result<> run() {
+    for (auto& x : xs_)
+      if (auto okay = begin(x); !okay)
+        return okay;
+    for (auto& x : files_)
+      if (auto okay = write_file(x); !okay)
+        return okay;
+    return ok();
+  }
+
+private:
+  /// A file to write, from a chunk on.
+  struct open_file {
+    const proto::FileEntry* entry;
+    int first = 0;
+  };
+
+  result<entry_place> place_of(const proto::FileEntry& x) {
+    if (!is_inner_path(x.path()))
+      return error{ec::corrupt_store,
+                   in_quotes(x.path()) + " is no valid path"};
+    auto name = x.path().rfind('/') + 1;
+    auto dir
+      = to_.enter(std::string_view{x.path()}.substr(0, name ? name - 1 : 0));
+    if (!dir)
+      return dir.error();
+    auto last = x.path().substr(name);
+    return entry_place{dir.value(), last,
+                       ".coppice-part-" + std::to_string(stable_hash(last))};
+  }
+
+  /// Creates a folder or link, or finds out what a file lacks.
+  result<> begin(const proto::FileEntry& x) {
+    auto place = place_of(x);
+    if (!place)
+      return place.error();
+    auto& [dir, name, draft] = place.value();
+    if (x.kind() == proto::FileEntry::FOLDER)
+      return make_folder(x);
+    if (x.kind() == proto::FileEntry::LINK) {
+      ::unlinkat(dir, draft.c_str(), 0);
+      if (::symlinkat(x.target().c_str(), dir, draft.c_str()) != 0)
+        return to_.cannot_write(x.path());
+      return publish(x, place.value());
+    }
+    if (x.size() > 0
+        && count_same_chunks(dir, name, x, false) == x.chunks_size()) {
+      done_bytes_ += x.size();
+      return ok();
+    }
+    auto first = count_same_chunks(dir, draft, x, true);
+    files_.push_back({&x, first});
+    for (auto i = 0; i < x.chunks_size(); ++i)
+      if (i < first)
+        done_bytes_ += chunk_size(x, i);
+      else
+        wanted_.push_back({&x, i});
+    return ok();
+  }
+
+  result<> make_folder(const proto::FileEntry& x) {
+    auto dir = to_.enter(x.path());
+    if (!dir)
+      return dir.error();
+    // Its owner must be able to fill it, and to remove it.
+    if (::fchmod(dir.value(), x.mode() | 0700) != 0 && errno != EPERM)
+      return to_.cannot_write(x.path());
+    return ok();
+  }
+
+  result<> publish(const proto::FileEntry& x, const entry_place& at) {
+    if (to_.give(at.dir, at.draft.c_str())
+        && ::renameat(at.dir, at.draft.c_str(), at.dir, at.name.c_str()) == 0)
+      return ok();
+    auto why = to_.cannot_write(x.path());
+    ::unlinkat(at.dir, at.draft.c_str(), 0);
+    return why;
+  }
+
+  result<> write_file(const open_file& what) {
+    auto& x = *what.entry;
+    auto place = place_of(x);
+    if (!place)
+      return place.error();
+    auto* draft = place.value().draft.c_str();
+    if (what.first == 0)
+      ::unlinkat(place.value().dir, draft, 0);
+    auto flags = what.first == 0 ? O_CREAT | O_EXCL : O_NOFOLLOW;
+    unique_fd file{
+      ::openat(place.value().dir, draft, O_WRONLY | O_CLOEXEC | flags, 0600)};
+    if (!file)
+      return to_.cannot_write(x.path());
+    for (auto i = what.first; i < x.chunks_size(); ++i) {
+      auto data = next_chunk();
+      if (!data)
+        return data.error();
+      if (data.value().size() != chunk_size(x, i))
+        return object_is_damaged(x.chunks(i));
+      if (auto okay
+          = write_all(file.get(), static_cast<uint64_t>(i) * x.chunk_bytes(),
+                      data.value(), x.path());
+          !okay)
+        return okay;
+      done_bytes_ += data.value().size();
+    }
+    if ((what.first > 0
+         && ::ftruncate(file.get(), static_cast<off_t>(x.size())) != 0)
+        || !restore_attributes(file.get(), x) || ::close(file.release()) != 0)
+      return to_.cannot_write(x.path());
+    return publish(x, place.value());
+  }
+
+  result<std::string> next_chunk() {
+    if (taken_ == fetched_.size()) {
+      how_.on_progress(done_bytes_, all_bytes_);
+      batch_room room{{max_message_objects, 4 * size_t{bucket_chunk_bytes}}};
+      std::vector<std::string> ids;
+      for (; next_ < wanted_.size(); ++next_) {
+        auto& [entry, chunk] = wanted_[next_];
+        if (!room.take(chunk_size(*entry, chunk)))
+          break;
+        ids.push_back(entry->chunks(chunk));
+      }
+      fetched_.clear();
+      auto read = read_objects(how_, ids);
+      if (!read)
+        return read.error();
+      fetched_ = std::move(read.value());
+      taken_ = 0;
+    }
+    return std::move(fetched_[taken_++]);
+  }
+
+  const file_access& how_;
+  const manifest& xs_;
+  target_folder& to_;
+  uint64_t all_bytes_;
+  uint64_t done_bytes_ = 0;
+  std::vector<open_file> files_;
+  /// The chunks of `files_`, in order, and the first that is not fetched.
+  std::vector<std::pair<const proto::FileEntry*, int>> wanted_;
+  size_t next_ = 0;
+  std::vector<std::string> fetched_;
+  size_t taken_ = 0;
+};
+
+} // namespace
+
+result<> place_files(const file_access& how, const manifest& xs,
+                     target_folder& to) {
+  return tree_placer{how, xs, to}.run();
+}
+
+} // namespace coppice

@@ -1,0 +1,159 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "files/tree_writer.hpp"
+
+#include "files/object_writer.hpp"
+#include "runtime/batch.hpp"
+#include "runtime/files/file_object.hpp"
+#include "runtime/os/files.hpp"
+#include "runtime/os/unique_fd.hpp"
+#include "runtime/spelling.hpp"
+
+#include <fcntl.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <future>
+#include <utility>
+
+namespace coppice {
+
+namespace {
+
+/// Cuts files into chunks, and adds their ids to a manifest.
+class chunk_cutter {
+public:
+  chunk_cutter(const std::vector<scanned_file>& xs, manifest& out,
+               uint32_t chunk_bytes)
+    : xs_(xs),
+      out_(out),
+      chunk_bytes_(chunk_bytes) {
+    // nop
+  }
+
+  /// Returns the next batch; none at the end.
+  result<std::vector<proto::FileObject>> next() {
+    // Enough to keep a window of requests busy; two are in memory at a time.
+    const batch_limit limit{
+      max_message_objects, std::max<size_t>(8 << 20, size_t{4} * chunk_bytes_)};
+    std::vector<proto::FileObject> batch;
+    for (batch_size size; at_ < xs_.size() && !size.has_reached(limit);) {
+      auto& entry = out_[at_];
+      if (offset_ == entry.size()) {
+        ++at_;
+        offset_ = 0;
+        continue;
+      }
+      auto data = read_chunk(xs_[at_]);
+      if (!data)
+        return data.error();
+      offset_ += data.value().size();
+      size += {1, data.value().size()};
+      batch.push_back(make_object(object_kind::chunk, std::move(data.value())));
+      entry.add_chunks(batch.back().id());
+      entry.set_chunk_bytes(
+        static_cast<uint32_t>(std::min<uint64_t>(chunk_bytes_, entry.size())));
+    }
+    return batch;
+  }
+
+private:
+  result<std::string> read_chunk(const scanned_file& x) {
+    // If it has become a pipe since, the open must not wait.
+    if (offset_ == 0)
+      file_
+        = unique_fd{::open(x.from.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC)};
+    if (!file_ && errno != ENOENT)
+      return error{ec::invalid_argument, "cannot read "
+                                           + in_quotes(x.entry.path()) + ": "
+                                           + std::strerror(errno)};
+    auto n = std::min<uint64_t>(chunk_bytes_, x.entry.size() - offset_);
+    auto data = file_ ? read_part(file_.get(), offset_, n, x.entry.path())
+                      : std::string{};
+    if (!data) // No waiting helps, as it does if the store is full.
+      return error{ec::invalid_argument, data.error().message};
+    struct stat facts {};
+    if (data.value().size() != n || ::fstat(file_.get(), &facts) != 0
+        || stamp_of(facts) != x.stamp)
+      return error{ec::conflict,
+                   in_quotes(x.entry.path()) + " changed while it was read"};
+    return data;
+  }
+
+  const std::vector<scanned_file>& xs_;
+  manifest& out_;
+  uint32_t chunk_bytes_;
+  size_t at_ = 0;
+  uint64_t offset_ = 0;
+  unique_fd file_;
+};
+
+result<std::string> put_tree(object_writer& to,
+                             result<std::vector<proto::FileObject>> pages) {
+  if (!pages)
+    return pages.error();
+  auto id = pages.value().back().id();
+  if (auto okay = to.put(std::move(pages.value())); !okay)
+    return okay.error();
+  return id;
+}
+
+result<> put_chunks(const file_access& how, object_writer& to,
+                    chunk_cutter& from, uint64_t all_bytes) {
+  uint64_t done = 0;
+  auto batch = from.next();
+  while (batch && !batch.value().empty()) {
+    how.on_progress(done, all_bytes);
+    for (auto& x : batch.value())
+      done += x.size();
+    // Reads and hashes the next one meanwhile, if it can have a thread.
+    auto next = std::async([&from] { return from.next(); });
+    if (auto okay = to.put(std::move(batch.value())); !okay)
+      return okay;
+    batch = next.get();
+  }
+  return batch ? result<>{ok()} : batch.error();
+}
+
+} // namespace
+
+result<stored_files> store_files(const file_access& how,
+                                 const std::vector<scanned_file>& xs) {
+  auto to = object_writer::open(how);
+  if (!to)
+    return to.error();
+  manifest entries(xs.size());
+  std::ranges::transform(xs, entries.begin(), &scanned_file::entry);
+  if (auto okay = check_size(entries, to.value().max_tree_bytes()); !okay)
+    return okay.error();
+  stored_files out{measure(entries)};
+  chunk_cutter cutter{xs, entries, to.value().chunk_bytes()};
+  if (auto okay = put_chunks(how, to.value(), cutter, out.tree.bytes()); !okay)
+    return okay.error();
+  auto id = put_tree(to.value(), encode_tree(entries));
+  if (!id)
+    return id.error();
+  out.tree.set_id(id.value());
+  out.sent_bytes = to.value().sent_bytes();
+  return out;
+}
+
+result<std::string> store_manifest(const file_access& how, const manifest& xs) {
+  auto to = object_writer::open(how);
+  return to ? put_tree(to.value(), encode_tree(xs)) : to.error();
+}
+
+result<> store_items(const file_access& how, proto::Split& x) {
+  auto to = object_writer::open(how);
+  auto id = to ? put_tree(to.value(), encode_tree(x.items())) : to.error();
+  if (!id)
+    return id.error();
+  x.set_stored_items(id.value());
+  x.set_count(static_cast<uint32_t>(x.items_size()));
+  x.clear_items();
+  return ok();
+}
+
+} // namespace coppice

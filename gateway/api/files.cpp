@@ -1,0 +1,274 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// The routes for the output files of tasks.
+
+#include "gateway/api/handlers.hpp"
+#include "gateway/api/stream.hpp"
+#include "gateway/http/problem.hpp"
+#include "runtime/files/file_object.hpp"
+#include "runtime/files/file_paths.hpp"
+#include "runtime/files/manifest.hpp"
+#include "runtime/fill/encoding.hpp"
+#include "runtime/spelling.hpp"
+
+#include <chrono>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+namespace coppice::api {
+
+namespace {
+
+/// A download outlasts a change of the leader.
+constexpr int most_download_failures = 20;
+
+constexpr auto download_pause = std::chrono::milliseconds{500};
+
+/// Walks from a task to its tree, and reads objects one after the other. Each
+/// is checked before anything of it is passed on.
+class outputs_stream : public stream {
+public:
+  explicit outputs_stream(std::string task) : task_(std::move(task)) {
+    // nop
+  }
+
+  proto::Request next() final {
+    proto::Request out;
+    if (id_.empty()) {
+      out.mutable_outputs()->set_id(task_);
+      out.mutable_outputs()->set_after(first_part());
+      return out;
+    }
+    auto& range = *out.mutable_read_files()->add_ranges();
+    range.set_id(id_);
+    range.set_offset(static_cast<uint32_t>(data_.size()));
+    return out;
+  }
+
+  step on_reply(const proto::Reply& x) final {
+    if (x.has_error())
+      return on_refusal(
+        {static_cast<ec>(x.error().code()), x.error().message()});
+    failures_ = 0;
+    if (id_.empty())
+      return x.outputs().has_tree() ? read(x.outputs().tree().id())
+                                    : on_no_tree(x.outputs());
+    if (x.read_files().objects_size() != 1)
+      return fail(object_is_damaged(id_));
+    auto& part = x.read_files().objects(0);
+    data_ += part.data();
+    if (data_.size() < part.size() && !part.data().empty())
+      return {};
+    if (!is_intact(id_, data_))
+      return fail(object_is_damaged(id_));
+    return on_object(std::exchange(data_, {}));
+  }
+
+protected:
+  virtual uint32_t first_part() const = 0;
+
+  virtual step on_no_tree(const proto::OutputsReply& x) = 0;
+
+  virtual step on_tree() = 0;
+
+  virtual step on_page(proto::FilePage& x) = 0;
+
+  virtual step on_chunk(std::string) {
+    return fail(object_is_damaged(id_));
+  }
+
+  step read(const std::string& id) {
+    id_ = id;
+    return {};
+  }
+
+  step fail(const error& why) const {
+    if (has_begun_)
+      return {std::nullopt, {}, true, {}, true};
+    return {http::problem(why), {}, true};
+  }
+
+  proto::FileTree tree_;
+
+  /// The head of the answer is sent.
+  bool has_begun_ = false;
+
+private:
+  step on_object(std::string data) {
+    if (is_object_id(id_, object_kind::chunk))
+      return on_chunk(std::move(data));
+    proto::FilePage page;
+    auto is_tree = is_object_id(id_, object_kind::tree);
+    if (is_tree ? !tree_.ParseFromString(data) : !page.ParseFromString(data))
+      return fail(object_is_damaged(id_));
+    return is_tree ? on_tree() : on_page(page);
+  }
+
+  step on_refusal(const error& why) {
+    if (!has_begun_ || why.code == ec::not_found
+        || ++failures_ == most_download_failures)
+      return fail(why);
+    return {std::nullopt, {}, false, download_pause};
+  }
+
+  std::string task_;
+
+  /// The object that is being read, and what has arrived of it.
+  std::string id_;
+  std::string data_;
+
+  int failures_ = 0;
+};
+
+class file_list_stream : public outputs_stream {
+public:
+  file_list_stream(std::string task, uint32_t after)
+    : outputs_stream(std::move(task)),
+      after_(after) {
+    // nop
+  }
+
+private:
+  uint32_t first_part() const override {
+    return after_;
+  }
+
+  step on_no_tree(const proto::OutputsReply& x) override {
+    proto::FileList out;
+    *out.mutable_parts() = x.parts();
+    out.set_next(x.next());
+    return {json(out), {}, true};
+  }
+
+  step on_tree() override {
+    return after_ < pages() ? read(tree_.pages(static_cast<int>(after_)))
+                            : on_no_tree({});
+  }
+
+  step on_page(proto::FilePage& x) override {
+    proto::FileList out;
+    for (auto& entry : x.entries())
+      if (!entry.path().empty())
+        *out.add_files() = describe_file(entry);
+    out.set_next(after_ + 1 < pages() ? after_ + 1 : 0);
+    return {json(out), {}, true};
+  }
+
+  uint32_t pages() const {
+    return static_cast<uint32_t>(tree_.pages_size());
+  }
+
+  uint32_t after_;
+};
+
+class file_stream : public outputs_stream {
+public:
+  file_stream(std::string task, std::string path)
+    : outputs_stream(std::move(task)),
+      path_(std::move(path)) {
+    // nop
+  }
+
+private:
+  uint32_t first_part() const override {
+    return 0;
+  }
+
+  step on_no_tree(const proto::OutputsReply& x) override {
+    return fail(
+      {ec::not_found, x.parts().empty()
+                        ? "the task has no outputs, or has not succeeded"
+                        : "the outputs belong to its parts; ask one of them"});
+  }
+
+  step on_tree() override {
+    return page_ < tree_.pages_size() ? read(tree_.pages(page_++)) : begin();
+  }
+
+  step on_page(proto::FilePage& x) override {
+    for (auto& entry : *x.mutable_entries())
+      if (entry.path() == path_)
+        file_ = std::move(entry);
+      else if (file_ && entry.path().empty())
+        file_->mutable_chunks()->MergeFrom(entry.chunks());
+      else if (entry.path() > path_)
+        return begin();
+    return on_tree();
+  }
+
+  step begin() {
+    if (!file_ || file_->kind() != proto::FileEntry::FILE)
+      return fail({ec::not_found, "no output is a regular file with the path "
+                                    + in_quotes(path_)});
+    return file_->chunks().empty() ? step{head(), {}, true}
+                                   : read(file_->chunks(0));
+  }
+
+  step on_chunk(std::string data) override {
+    auto is_last = ++chunk_ == file_->chunks_size();
+    if (!is_last)
+      read(file_->chunks(chunk_));
+    return {std::exchange(has_begun_, true) ? std::nullopt
+                                            : std::optional{head()},
+            std::move(data), is_last};
+  }
+
+  http::response head() const {
+    auto name
+      = encode_for(destination::url, path_.substr(path_.rfind('/') + 1));
+    // Never a page: it would run with the rights of the dashboard.
+    return {200,
+            "application/octet-stream",
+            {{"Content-Disposition",
+              "attachment; filename*=UTF-8''" + name.value_or("file")},
+             {"Cache-Control", "no-store"},
+             {"X-Content-Type-Options", "nosniff"}},
+            {}};
+  }
+
+  std::string path_;
+  std::optional<proto::FileEntry> file_;
+  int page_ = 0;
+  int chunk_ = 0;
+};
+
+result<stream_ptr> open_file_list(const call& x) {
+  auto id = task(x);
+  auto after = id ? number(x, "after", 1'000'000'000) : id.error();
+  if (!after)
+    return after.error();
+  return stream_ptr{
+    std::make_unique<file_list_stream>(id.value(), after.value())};
+}
+
+result<stream_ptr> open_output_file(const call& x) {
+  auto id = task(x);
+  if (!id)
+    return id.error();
+  auto path = tidy_path(x.parameter("path").value_or(""));
+  if (path.empty())
+    return error{ec::invalid_argument, "'path' must name the file"};
+  return stream_ptr{std::make_unique<file_stream>(id.value(), std::move(path))};
+}
+
+} // namespace
+
+void add_file_routes(std::vector<route>& xs) {
+  xs.push_back({"GET",
+                "/v1/files/{id}",
+                "listFiles",
+                {{"after"}},
+                body_use::none,
+                streaming{open_file_list}});
+  xs.push_back({"GET",
+                "/v1/files/{id}/content",
+                "getFile",
+                {{"path"}},
+                body_use::none,
+                streaming{open_output_file}});
+}
+
+} // namespace coppice::api

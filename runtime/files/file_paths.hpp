@@ -1,0 +1,43 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "runtime/files/manifest.hpp"
+
+#include <string>
+#include <string_view>
+
+// Paths inside a tree, and the patterns that select them.
+
+namespace coppice {
+
+/// Returns whether *path* names something below a folder, in its shortest form.
+bool is_inner_path(std::string_view path);
+
+/// Returns *path* without "." and needless slashes; empty for the folder
+/// itself.
+std::string tidy_path(std::string_view path);
+
+/// Returns whether *path*, as a user writes it, is a folder or stays below it.
+bool stays_inside(std::string_view path);
+
+/// Joins two paths, of which either may be empty.
+std::string join_paths(std::string_view folder, std::string_view path);
+
+/// Returns whether *text* has one of the shell's wildcards.
+bool has_wildcards(std::string_view text);
+
+/// Returns whether *pattern* leaves *path* out. One without a slash before its
+/// end is for the last part of any path, others for the whole path.
+bool is_excluded(std::string_view pattern, const std::string& path);
+
+/// Returns whether *pattern* names *path* or a folder above it, literally or as
+/// in a shell.
+bool is_selected(std::string_view pattern, std::string_view path);
+
+/// Returns whether it is no mistake that *pattern* selects nothing: it has
+/// wildcards only in its last part, and that is in an empty folder of *xs*.
+bool may_select_nothing(std::string_view pattern, const manifest& xs);
+
+} // namespace coppice

@@ -1,0 +1,194 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "runtime/files/manifest.hpp"
+
+#include "runtime/files/file_object.hpp"
+#include "runtime/files/file_paths.hpp"
+#include "runtime/size_text.hpp"
+#include "runtime/spelling.hpp"
+#include "runtime/utf8.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace coppice {
+
+namespace {
+
+/// Size at which a page is full. A piece reads one to find its item.
+constexpr size_t page_bytes = size_t{64} << 10;
+
+/// Most chunks in one entry of a page.
+constexpr int entry_chunks = 1'000;
+
+/// Cuts a tree into pages.
+class page_writer {
+public:
+  /// Returns the page for something of this size.
+  proto::FilePage& room_for(size_t bytes) {
+    if (bytes_ > 0 && bytes_ + bytes > page_bytes)
+      end_page();
+    bytes_ += bytes + 4;
+    return page_;
+  }
+
+  result<std::vector<proto::FileObject>> finish() {
+    if (bytes_ > 0)
+      end_page();
+    if (tree_.ByteSizeLong() > max_message_data)
+      return error{ec::invalid_argument,
+                   "the list is too long: at most 200 MiB are allowed"};
+    out_.push_back(make_object(object_kind::tree, tree_.SerializeAsString()));
+    return std::move(out_);
+  }
+
+private:
+  void end_page() {
+    out_.push_back(make_object(object_kind::page, page_.SerializeAsString()));
+    tree_.add_pages(out_.back().id());
+    if (page_.items_size() > 0)
+      tree_.add_counts(static_cast<uint32_t>(page_.items_size()));
+    page_.Clear();
+    bytes_ = 0;
+  }
+
+  proto::FileTree tree_;
+  proto::FilePage page_;
+  size_t bytes_ = 0;
+  std::vector<proto::FileObject> out_;
+};
+
+bool is_sound_entry(const proto::FileEntry& x) {
+  auto chunks = static_cast<uint64_t>(x.chunks_size());
+  if (!is_inner_path(x.path()) || x.mode() > 0777)
+    return false;
+  if (x.kind() == proto::FileEntry::LINK)
+    return chunks == 0 && !x.target().empty()
+           && x.target().find('\0') == std::string::npos;
+  if (x.kind() == proto::FileEntry::FOLDER)
+    return chunks == 0;
+  if (x.kind() != proto::FileEntry::FILE || chunks == 0)
+    return x.kind() == proto::FileEntry::FILE && x.size() == 0;
+  return x.chunk_bytes() <= bucket_chunk_bytes
+         && x.size() > (chunks - 1) * x.chunk_bytes()
+         && x.size() <= chunks * x.chunk_bytes();
+}
+
+} // namespace
+
+error too_many_files() {
+  return {ec::invalid_argument,
+          "there are more than " + std::to_string(max_manifest_entries)
+            + " files and folders; leave some out, or pack them with tar"};
+}
+
+void sort_manifest(manifest& xs) {
+  std::ranges::reverse(xs);
+  std::ranges::stable_sort(xs, {}, &proto::FileEntry::path);
+  auto are_twins = [](auto& x, auto& y) { return x.path() == y.path(); };
+  xs.erase(std::unique(xs.begin(), xs.end(), are_twins), xs.end());
+}
+
+const proto::FileEntry* find_entry(const manifest& xs, std::string_view path) {
+  auto i = std::ranges::lower_bound(
+    xs, path, {}, [](auto& x) -> std::string_view { return x.path(); });
+  return i != xs.end() && i->path() == path ? &*i : nullptr;
+}
+
+uint32_t chunk_size(const proto::FileEntry& x, int chunk) {
+  auto left = x.size() - static_cast<uint64_t>(chunk) * x.chunk_bytes();
+  return static_cast<uint32_t>(std::min<uint64_t>(left, x.chunk_bytes()));
+}
+
+proto::FileList::File describe_file(const proto::FileEntry& x) {
+  proto::FileList::File out;
+  out.set_path(to_valid_utf8(x.path()));
+  out.set_kind(x.kind());
+  out.set_mode(x.mode());
+  out.set_size(x.size());
+  out.set_target(to_valid_utf8(x.target()));
+  return out;
+}
+
+proto::StoredTree measure(const manifest& xs) {
+  proto::StoredTree out;
+  for (auto& x : xs)
+    if (x.kind() == proto::FileEntry::FILE) {
+      out.set_files(out.files() + 1);
+      out.set_bytes(out.bytes() + x.size());
+    }
+  return out;
+}
+
+result<> check_size(const manifest& xs, uint64_t max_bytes) {
+  auto bytes = measure(xs).bytes();
+  if (bytes <= max_bytes)
+    return ok();
+  std::vector<const proto::FileEntry*> largest;
+  for (auto& x : xs)
+    if (x.size() > 0)
+      largest.push_back(&x);
+  std::ranges::stable_sort(largest, std::greater{}, &proto::FileEntry::size);
+  largest.resize(std::min<size_t>(largest.size(), 3));
+  std::string names;
+  for (auto* x : largest)
+    names += (names.empty() ? "" : ", ") + in_quotes(x->path()) + " ("
+             + render_bytes(x->size()) + ")";
+  return error{ec::invalid_argument,
+               render_bytes(bytes) + " are more than the store takes at once ("
+                 + render_bytes(max_bytes)
+                 + ", see files.max_size); the largest: " + names};
+}
+
+result<std::vector<proto::FileObject>> encode_tree(const manifest& xs) {
+  if (xs.size() > max_manifest_entries)
+    return too_many_files();
+  page_writer out;
+  for (auto part : xs) {
+    google::protobuf::RepeatedPtrField<std::string> chunks;
+    chunks.Swap(part.mutable_chunks());
+    auto next = chunks.begin();
+    do {
+      for (; next != chunks.end() && part.chunks_size() < entry_chunks; ++next)
+        part.add_chunks(std::move(*next));
+      out.room_for(part.ByteSizeLong()).add_entries()->Swap(&part);
+    } while (next != chunks.end());
+  }
+  return out.finish();
+}
+
+result<std::vector<proto::FileObject>>
+encode_tree(const google::protobuf::RepeatedPtrField<std::string>& items) {
+  page_writer out;
+  for (auto& x : items)
+    out.room_for(x.size()).add_items(x);
+  return out.finish();
+}
+
+result<manifest> decode_manifest(const std::vector<std::string>& pages) {
+  auto damaged = [](const std::string& why) {
+    return error{ec::corrupt_store, "the stored list of files " + why};
+  };
+  manifest out;
+  for (auto& bytes : pages) {
+    proto::FilePage page;
+    if (!page.ParseFromString(bytes) || page.items_size() > 0)
+      return damaged("cannot be decoded");
+    for (auto& x : *page.mutable_entries())
+      if (x.path().empty() && !out.empty())
+        out.back().mutable_chunks()->MergeFrom(x.chunks());
+      else if (out.empty() || out.back().path() < x.path())
+        out.push_back(std::move(x));
+      else
+        return damaged("is out of order");
+    if (out.size() > max_manifest_entries)
+      return damaged("is too long");
+  }
+  for (auto& x : out)
+    if (!is_sound_entry(x))
+      return damaged("has the invalid entry " + in_quotes(x.path()));
+  return out;
+}
+
+} // namespace coppice

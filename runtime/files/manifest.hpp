@@ -1,0 +1,59 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/files.pb.h"
+#include "runtime/error.hpp"
+
+#include <google/protobuf/repeated_field.h>
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace coppice {
+
+/// The files, folders and links of a tree, ordered by path.
+using manifest = std::vector<proto::FileEntry>;
+
+/// Most entries of a manifest.
+inline constexpr size_t max_manifest_entries = 200'000;
+
+/// Returns the error for more entries than that.
+error too_many_files();
+
+/// Orders *xs*; of several with the same path, the last one stays.
+void sort_manifest(manifest& xs);
+
+/// Returns the entry with this path; null if there is none.
+const proto::FileEntry* find_entry(const manifest& xs, std::string_view path);
+
+/// Returns the size of a file's chunk.
+uint32_t chunk_size(const proto::FileEntry& x, int chunk);
+
+/// Returns an entry as users see it.
+proto::FileList::File describe_file(const proto::FileEntry& x);
+
+/// Returns the number and size of the regular files.
+proto::StoredTree measure(const manifest& xs);
+
+/// Checks the size of all files.
+/// @returns `invalid_argument` that names the largest ones.
+result<> check_size(const manifest& xs, uint64_t max_bytes);
+
+/// Returns the pages of a tree and, last, the tree itself.
+/// @returns `invalid_argument` if it is too large.
+result<std::vector<proto::FileObject>> encode_tree(const manifest& xs);
+
+result<std::vector<proto::FileObject>>
+encode_tree(const google::protobuf::RepeatedPtrField<std::string>& items);
+
+/// Returns the manifest in the pages of a tree. Each of its paths stays below
+/// the folder that it is placed in, and each size fits the chunks.
+/// @returns `corrupt_store` otherwise.
+result<manifest> decode_manifest(const std::vector<std::string>& pages);
+
+} // namespace coppice

@@ -1,0 +1,179 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "runtime/spec/task_files.hpp"
+
+#include "runtime/files/file_object.hpp"
+#include "runtime/files/file_paths.hpp"
+#include "runtime/spec/payload_check.hpp"
+#include "runtime/spelling.hpp"
+
+#include <algorithm>
+#include <functional>
+#include <set>
+
+namespace coppice {
+
+namespace {
+
+constexpr int max_file_patterns = 64;
+
+constexpr size_t max_pattern_bytes = 1'024;
+
+/// Called with each task, and whether it is a job that is yet to be made.
+using spec_visitor = std::function<void(const proto::TaskSpec&, bool)>;
+
+void visit_specs(const proto::Flow& x, const spec_visitor& visit) {
+  for (auto& job : x.jobs())
+    visit(job.task(), true);
+}
+
+void visit_specs(const proto::TaskSpec& x, const spec_visitor& visit) {
+  visit(x, false);
+  visit_specs(x.flow().flow(), visit);
+  for (auto& flow : x.flow().flows())
+    visit_specs(flow, visit);
+}
+
+void visit_specs(const proto::DefinitionCommand& x, const spec_visitor& visit) {
+  for (auto& flow : x.put())
+    visit_specs(flow, visit);
+  for (auto& trigger : x.put_triggers())
+    visit_specs(trigger.task(), visit);
+}
+
+void visit_specs(const proto::DefinitionRow& x, const spec_visitor& visit) {
+  visit_specs(x.flow(), visit);
+  visit_specs(x.trigger().task(), visit);
+}
+
+bool needs_store(const proto::TaskSpec& x) {
+  return has_files(x.exec()) || !x.split().stored_items().empty();
+}
+
+bool any_needs_store(const auto& whole) {
+  auto out = false;
+  visit_specs(whole, [&](auto& x, bool) { out = out || needs_store(x); });
+  return out;
+}
+
+std::vector<std::string> collect_trees(const auto& whole) {
+  std::set<std::string> out;
+  visit_specs(whole, [&](auto& x, bool) {
+    for (auto& input : x.exec().files().inputs())
+      out.insert(input.tree());
+    out.insert(x.split().stored_items());
+  });
+  out.erase("");
+  return {out.begin(), out.end()};
+}
+
+result<> check_all_stored(const auto& whole) {
+  result<> out = ok();
+  visit_specs(whole, [&](auto& x, bool is_job) {
+    for (auto& input : x.exec().files().inputs())
+      if (out && input.tree().empty() && !(is_job && !input.job().empty()))
+        out = error{ec::invalid_argument,
+                    "the input " + in_quotes(input.path())
+                      + " is not stored; only coppice run, submit and apply "
+                        "can send files"};
+  });
+  return out;
+}
+
+result<> check_pattern(const char* field, const std::string& x,
+                       bool is_inside) {
+  if (x.empty() || x.size() > max_pattern_bytes || x.find('\0') != x.npos)
+    return bad_field(field, "must be a path of 1 to 1024 bytes");
+  if (x.find("**") != x.npos)
+    return bad_field(field,
+                     "has '**', which is not supported; name a folder to "
+                     "get all below it, and exclude by name");
+  if (is_inside && !stays_inside(x))
+    return bad_field(field, "is " + in_quotes(x)
+                              + "; it must be a relative path without '..'");
+  return check_text(field, x);
+}
+
+} // namespace
+
+bool has_files(const proto::ExecPayload& x) {
+  return x.files().inputs_size() + x.files().outputs_size() > 0;
+}
+
+bool uses_files(const proto::TaskSpec& x) {
+  return x.has_flow() ? any_needs_store(x) : needs_store(x);
+}
+
+bool uses_files(const proto::Flow& x) {
+  return any_needs_store(x);
+}
+
+bool uses_files(const proto::DefinitionCommand& x) {
+  return any_needs_store(x);
+}
+
+std::vector<std::string> trees_of(const proto::TaskSpec& x) {
+  return collect_trees(x);
+}
+
+std::vector<std::string> trees_of(const proto::DefinitionCommand& x) {
+  return collect_trees(x);
+}
+
+std::vector<std::string> trees_of(const proto::DefinitionRow& x) {
+  return collect_trees(x);
+}
+
+bool awaits_outputs(const proto::TaskSpec& x) {
+  return std::ranges::any_of(x.exec().files().inputs(), [](auto& input) {
+    return input.tree().empty() && !input.job().empty();
+  });
+}
+
+bool is_split(const proto::FlowJob& x) {
+  return !x.split().empty()
+         || std::ranges::any_of(x.task().exec().files().inputs(),
+                                &proto::FileInput::is_split);
+}
+
+result<> check_files(const proto::ExecPayload& exec) {
+  auto& x = exec.files();
+  if (!has_files(exec))
+    return ok();
+  if (!exec.folder().empty())
+    return bad_field("exec.folder",
+                     "cannot be used with inputs or outputs, which are in a "
+                     "new folder for each attempt");
+  for (auto [field, n] : {std::pair{"exec.files.inputs", x.inputs_size()},
+                          {"exec.files.outputs", x.outputs_size()},
+                          {"exec.files.excludes", x.excludes_size()}})
+    if (n > max_file_patterns)
+      return bad_field(field, "has more than 64 paths; name a folder, or use "
+                              "a pattern in quotes");
+  for (auto& y : x.inputs()) {
+    if (auto okay
+        = check_pattern("exec.files.inputs", y.path(), !y.job().empty());
+        !okay)
+      return okay;
+    if (!y.tree().empty() && !is_object_id(y.tree(), object_kind::tree))
+      return bad_field("exec.files.inputs", "has an invalid id of a tree");
+  }
+  for (auto& y : x.outputs())
+    if (auto okay = check_pattern("exec.files.outputs", y, true); !okay)
+      return okay;
+  for (auto& y : x.excludes())
+    if (auto okay = check_pattern("exec.files.excludes", y, false); !okay)
+      return okay;
+  return ok();
+}
+
+result<> check_stored(const proto::TaskSpec& x) {
+  return check_all_stored(x);
+}
+
+result<> check_stored(const proto::DefinitionCommand& x) {
+  return check_all_stored(x);
+}
+
+} // namespace coppice

@@ -1,0 +1,47 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/command.pb.h"
+#include "proto/task.pb.h"
+#include "runtime/error.hpp"
+
+#include <string>
+#include <vector>
+
+// The files that a command gets and leaves.
+
+namespace coppice {
+
+/// Returns whether a command has inputs or outputs, and so works in a folder
+/// that has nothing else.
+bool has_files(const proto::ExecPayload& x);
+
+/// Returns whether it, or any job in it, needs the store of files. Older
+/// managers and workers would ignore that.
+bool uses_files(const proto::TaskSpec& x);
+bool uses_files(const proto::Flow& x);
+bool uses_files(const proto::DefinitionCommand& x);
+
+/// Returns the stored trees that it names, sorted and each once.
+std::vector<std::string> trees_of(const proto::TaskSpec& x);
+std::vector<std::string> trees_of(const proto::DefinitionCommand& x);
+std::vector<std::string> trees_of(const proto::DefinitionRow& x);
+
+/// Returns whether a job has inputs that earlier jobs have yet to give it.
+bool awaits_outputs(const proto::TaskSpec& x);
+
+/// Returns whether a job of a flow has pieces.
+bool is_split(const proto::FlowJob& x);
+
+/// Checks the files of a command, whether they are stored or not.
+/// @returns `invalid_argument`, as `check_spec` does.
+result<> check_files(const proto::ExecPayload& x);
+
+/// Checks that no input is left on the user's machine.
+/// @returns `invalid_argument`
+result<> check_stored(const proto::TaskSpec& x);
+result<> check_stored(const proto::DefinitionCommand& x);
+
+} // namespace coppice

@@ -1,0 +1,143 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "storage/query/file_query.hpp"
+
+#include "runtime/batch.hpp"
+#include "runtime/files/file_object.hpp"
+#include "runtime/group_name.hpp"
+#include "runtime/spec/task_files.hpp"
+#include "storage/rows/definition_tables.hpp"
+#include "storage/rows/file_rows.hpp"
+#include "storage/rows/spec_reader.hpp"
+#include "storage/rows/task_tables.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+namespace coppice {
+
+namespace {
+
+/// Rows that one answer looks at: readers must be short.
+constexpr uint32_t rows_for_files = 1'000;
+
+std::optional<proto::StoredTree> outputs_of(const table_view& view,
+                                            const task_id& id,
+                                            const proto::TaskRow& row) {
+  auto files = get_task_files(view, id);
+  if (row.state() != proto::SUCCEEDED || !files.has_outputs()
+      || files.outputs_attempt() != row.attempt())
+    return std::nullopt;
+  return files.outputs();
+}
+
+void add_part_with_outputs(const table_view& view, const task_id& id,
+                           uint32_t number, proto::OutputsReply& out) {
+  auto row = get_task(view, id);
+  auto tree = row ? outputs_of(view, id, *row) : std::nullopt;
+  // A job that was skipped may have the parts of an earlier round.
+  if (!tree && !(row && row->has_job() && row->state() != proto::SKIPPED))
+    return;
+  auto spec = row->in_run() ? spec_reader{}.read(view, id) : std::nullopt;
+  if (!tree && spec && !uses_files(*spec))
+    return;
+  auto& part = *out.add_parts();
+  part.set_name(spec ? spec->name() : std::to_string(number));
+  part.set_id(to_string(id));
+  if (tree)
+    *part.mutable_tree() = std::move(*tree);
+}
+
+} // namespace
+
+result<proto::ReadFilesReply> read_objects(const table_view& view,
+                                           const proto::ReadFilesRequest& x) {
+  if (static_cast<size_t>(x.ranges_size()) > max_message_objects)
+    return error{ec::invalid_argument, "too many objects were asked for"};
+  proto::ReadFilesReply out;
+  *out.mutable_head() = get_files_head(view);
+  size_t room = max_message_data;
+  for (auto& range : x.ranges()) {
+    auto row = get_object(view, range.id());
+    if (!row)
+      return object_is_gone(is_object_id(range.id()) ? range.id() : "that");
+    auto data = get_object_data(view, range.id());
+    data = data.substr(std::min<size_t>(range.offset(), data.size()), room);
+    room -= data.size();
+    row->set_data(std::string{data});
+    *out.add_objects() = std::move(*row);
+  }
+  return out;
+}
+
+proto::SweepFilesReply list_objects(const table_view& view,
+                                    const proto::SweepFilesRequest& x) {
+  proto::SweepFilesReply out;
+  *out.mutable_head() = get_files_head(view);
+  out.set_now_ms(get_time(view).state_ms);
+  auto& named = x.find();
+  for (auto& id : !x.loose_after().empty()
+                    ? get_loose_ids(view, x.loose_after(), max_message_objects)
+                    : std::vector<std::string>{named.begin(), named.end()})
+    if (auto row = get_object(view, id))
+      *out.add_objects() = std::move(*row);
+  return out;
+}
+
+proto::FileMarksReply list_marks(const table_view& view,
+                                 const proto::FileMarksRequest& x) {
+  proto::FileMarksReply out;
+  batch_room room{{rows_for_files, max_message_data}};
+  auto add = [&](std::string_view key, size_t bytes, auto& trees) {
+    for (auto& tree : trees)
+      if (!tree.empty())
+        out.add_trees(tree);
+    room.take(bytes);
+    if (room.is_full())
+      out.set_next(std::string{key});
+    return !room.is_full();
+  };
+  if (x.group() == cluster_group) {
+    out.set_shards(static_cast<uint32_t>(get_shards(view).size()));
+    for_each_definition_behind(view, x.after(), [&](auto& row) {
+      auto trees = trees_of(row);
+      return add(definition_key(row), row.ByteSizeLong(), trees);
+    });
+    return out;
+  }
+  for_each_task_files(view, x.after(), [&](auto key, auto& row) {
+    std::vector trees{row.outputs().id(), row.checkpoint(),
+                      row.next_checkpoint()};
+    trees.insert(trees.end(), row.inputs().begin(), row.inputs().end());
+    return add(key, row.ByteSizeLong(), trees);
+  });
+  return out;
+}
+
+result<proto::OutputsReply> find_outputs(const table_view& view,
+                                         const proto::OutputsRequest& x) {
+  auto id = parse_task_id(x.id());
+  if (!id)
+    return id.error();
+  auto row = get_task(view, id.value());
+  if (!row)
+    return no_such_task(id.value());
+  proto::OutputsReply out;
+  out.set_has_succeeded(row->state() == proto::SUCCEEDED);
+  out.set_has_pieces(row->has_job() && !row->job().flow());
+  if (auto tree = outputs_of(view, id.value(), *row))
+    *out.mutable_tree() = std::move(*tree);
+  if (!row->has_job() || row->state() == proto::SKIPPED)
+    return out;
+  auto parts = parts_of(id.value(), *row);
+  auto first = std::min(x.after(), parts.count);
+  auto end = std::min(first + rows_for_files, parts.count);
+  for (auto i = first; i < end; ++i)
+    add_part_with_outputs(view, parts.at(i), i, out);
+  out.set_next(end < parts.count ? end : 0);
+  return out;
+}
+
+} // namespace coppice

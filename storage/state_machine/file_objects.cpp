@@ -1,0 +1,214 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// Commands of the group "files". An object is there as long as any other names
+// it, so a tree that is there is complete.
+
+#include "runtime/files/file_object.hpp"
+#include "runtime/size_text.hpp"
+#include "storage/rows/file_rows.hpp"
+#include "storage/state_machine/commands.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+namespace coppice::state_machine {
+
+namespace {
+
+/// Longer than a backup may pause.
+constexpr int64_t backup_hold_ms = 60'000;
+
+void count_bytes(proto::FilesHead& head, const proto::FileObject& x, int sign) {
+  auto bytes = static_cast<uint64_t>(int64_t{x.size()} * sign);
+  if (x.bucket() == 0)
+    head.set_own_bytes(head.own_bytes() + bytes);
+  else
+    head.set_bucket_bytes(head.bucket_bytes() + bytes);
+}
+
+/// Applies one `StoreFilesCommand`.
+class object_keeper {
+public:
+  object_keeper(context ctx, const proto::StoreFilesCommand& command)
+    : ctx_(ctx),
+      command_(command),
+      head_(get_files_head(ctx.view)) {
+    // nop
+  }
+
+  void run(proto::FilesOutcome& outcome) {
+    auto& out = *outcome.mutable_stored();
+    if (command_.has_bucket())
+      choose_bucket(out);
+    for (auto& id : command_.damaged())
+      if (auto row = get_object(ctx_.view, id)) {
+        row->set_damaged(true);
+        put_object(ctx_.view, std::move(*row));
+      }
+    for (auto& id : command_.touch())
+      if (auto row = touch(id); !row || must_be_replaced(*row))
+        out.add_missing(id);
+    for (auto& x : command_.objects())
+      if (auto added = add(x); !added) {
+        set_error(*outcome.mutable_error(), added.error().code,
+                  added.error().message);
+        break;
+      }
+    put_files_head(ctx_.view, head_);
+  }
+
+private:
+  void choose_bucket(proto::StoreFilesReply& out) {
+    auto& bucket = *out.mutable_bucket() = command_.bucket();
+    if (head_.owner().empty())
+      head_.set_owner(bucket.owner());
+    bucket.set_owner(head_.owner());
+    auto& all = head_.buckets();
+    auto place = std::ranges::find(all, bucket.SerializeAsString(),
+                                   &proto::Bucket::SerializeAsString)
+                 - all.begin();
+    if (place == all.size())
+      *head_.add_buckets() = bucket;
+    out.set_bucket_number(static_cast<uint32_t>(place) + 1);
+    out.set_ticket_ms(ctx_.now_ms);
+  }
+
+  bool is_own_bucket(uint32_t number) const {
+    return number >= 1 && number <= static_cast<uint32_t>(head_.buckets_size())
+           && head_.buckets(static_cast<int>(number - 1)).owner()
+                == head_.owner();
+  }
+
+  /// The cluster that this one was restored from may delete its objects.
+  bool must_be_replaced(const proto::FileObject& x) const {
+    return x.damaged() || (x.bucket() != 0 && !is_own_bucket(x.bucket()));
+  }
+
+  std::optional<proto::FileObject> touch(const std::string& id) {
+    auto row = get_object(ctx_.view, id);
+    if (!row)
+      return row;
+    row->set_touched_ms(ctx_.now_ms);
+    row->clear_unused_ms();
+    put_object(ctx_.view, *row);
+    return row;
+  }
+
+  result<> check_place(const proto::FileObject& x) const {
+    auto is_chunk = is_object_id(x.id(), object_kind::chunk);
+    if (!is_object_id(x.id())
+        || (x.bucket() == 0 ? x.size() != x.data().size()
+                            : !is_chunk || !x.data().empty()))
+      return error{ec::invalid_argument, "an object of the store is invalid"};
+    // The collector may have deleted it.
+    if (x.bucket() != 0
+        && (x.ticket_ms() < head_.least_ticket_ms()
+            || !is_own_bucket(x.bucket())))
+      return object_is_gone(x.id());
+    if (x.bucket() == 0 && is_chunk
+        && head_.own_bytes() + x.size() > command_.max_own_bytes())
+      return error{ec::storage_failure,
+                   "the store of files is full: it has "
+                     + render_bytes(head_.own_bytes())
+                     + "; raise files.max_total, shorten history.keep, or set "
+                       "files.store"};
+    return ok();
+  }
+
+  result<> adopt_children(const proto::FileObject& x) {
+    auto ids = children_of(x.id(), x.data());
+    if (!ids)
+      return ids.error();
+    std::vector<proto::FileObject> rows;
+    for (auto& id : ids.value())
+      if (auto row = get_object(ctx_.view, id))
+        rows.push_back(std::move(*row));
+      else
+        return object_is_gone(id);
+    for (auto& row : rows) {
+      row.set_parents(row.parents() + 1);
+      put_object(ctx_.view, std::move(row));
+    }
+    return ok();
+  }
+
+  result<> add(const proto::FileObject& x) {
+    auto known = touch(x.id());
+    if (known && !must_be_replaced(*known))
+      return ok();
+    if (auto okay = check_place(x); !okay)
+      return okay;
+    if (known)
+      count_bytes(head_, *known, -1);
+    else if (auto okay = adopt_children(x); !okay)
+      return okay;
+    proto::FileObject row;
+    row.set_id(x.id());
+    row.set_size(x.size());
+    row.set_bucket(x.bucket());
+    row.set_ticket_ms(x.ticket_ms());
+    row.set_parents(known ? known->parents() : 0);
+    row.set_touched_ms(ctx_.now_ms);
+    count_bytes(head_, row, 1);
+    put_object(ctx_.view, std::move(row));
+    put_object_data(ctx_.view, x.id(), x.data());
+    return ok();
+  }
+
+  context ctx_;
+
+  const proto::StoreFilesCommand& command_;
+
+  proto::FilesHead head_;
+};
+
+void erase_with_links(table_view& view, const proto::FileObject& x) {
+  auto ids = children_of(x.id(), get_object_data(view, x.id()));
+  for (auto& id : ids ? ids.value() : std::vector<std::string>{})
+    if (auto child = get_object(view, id); child && child->parents() > 0) {
+      child->set_parents(child->parents() - 1);
+      // Rows name only trees, so it has been unused for as long as its parent.
+      child->set_unused_ms(x.unused_ms());
+      put_object(view, std::move(*child));
+    }
+  erase_object(view, x.id());
+}
+
+} // namespace
+
+void apply_store_files(context ctx, const proto::StoreFilesCommand& command,
+                       proto::FilesOutcome& outcome) {
+  object_keeper{ctx, command}.run(outcome);
+}
+
+void apply_sweep_files(context ctx, const proto::SweepFilesCommand& command) {
+  auto head = get_files_head(ctx.view);
+  head.set_least_ticket_ms(
+    std::max(head.least_ticket_ms(), command.least_ticket_ms()));
+  if (command.backup())
+    head.set_held_ms(ctx.now_ms + std::min(command.grace_ms(), backup_hold_ms));
+  for (auto& id : command.used())
+    if (auto row = get_object(ctx.view, id)) {
+      row->clear_unused_ms();
+      put_object(ctx.view, std::move(*row));
+    }
+  for (auto& id : command.unused()) {
+    auto row = get_object(ctx.view, id);
+    if (!row || row->parents() > 0)
+      continue;
+    auto since = std::max(row->unused_ms(), row->touched_ms());
+    if (row->unused_ms() == 0) {
+      row->set_unused_ms(ctx.now_ms);
+      put_object(ctx.view, std::move(*row));
+    } else if (since + command.grace_ms() <= command.began_ms()
+               && ctx.now_ms >= head.held_ms()) {
+      count_bytes(head, *row, -1);
+      erase_with_links(ctx.view, *row);
+    }
+  }
+  put_files_head(ctx.view, head);
+}
+
+} // namespace coppice::state_machine

@@ -1,0 +1,315 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "files/collector.hpp"
+
+#include "files/task_outputs.hpp"
+#include "runtime/files/file_object.hpp"
+#include "runtime/spec/submit_item.hpp"
+#include "storage/query/file_query.hpp"
+#include "tests/files/memory_cluster.hpp"
+#include "tests/support/seeds.hpp"
+
+#include <caf/test/unit_test.hpp>
+
+#include <algorithm>
+#include <random>
+#include <string>
+#include <tuple>
+
+using namespace coppice;
+using namespace coppice::test;
+
+namespace {
+
+constexpr int64_t grace_ms = 10'000;
+
+struct store_world : memory_cluster {
+  /// Stores two of a few texts, so that trees share chunks and come back.
+  result<std::string> store_texts(size_t a, size_t b) {
+    temp_folder folder;
+    write_text(folder.path() / "a", std::to_string(a));
+    write_text(folder.path() / "b", std::to_string(b));
+    for (auto* name : {"a", "b"})
+      std::filesystem::last_write_time(folder.path() / name, {});
+    auto stored = store(folder.path());
+    return stored ? result<std::string>{stored.value().tree.id()}
+                  : stored.error();
+  }
+
+  /// Does what a leader does before it proposes a tree.
+  bool keep(const std::string& tree) {
+    proto::Request x;
+    x.mutable_store_files()->add_ids(tree);
+    return unwrap(answer(x)).store_files().missing().empty();
+  }
+
+  proto::TaskRef submit(const std::string& tree) {
+    proto::TaskSpec spec;
+    spec.set_kind("exec");
+    spec.mutable_exec()->mutable_files()->add_inputs()->set_tree(tree);
+    auto item = machine::item();
+    describe_spec(spec, item);
+    return shard.submit(item).id();
+  }
+
+  result<proto::Reply> attach(const proto::TaskRef& id, uint32_t attempt,
+                              const std::string& tree, bool is_checkpoint) {
+    proto::Request x;
+    x.mutable_attach_files()->set_id(to_string(key(id)));
+    x.mutable_attach_files()->set_attempt(attempt);
+    x.mutable_attach_files()->mutable_tree()->set_id(tree);
+    x.mutable_attach_files()->set_is_checkpoint(is_checkpoint);
+    return answer(x);
+  }
+
+  proto::Error save(const proto::TaskRef& id, uint32_t attempt,
+                    const std::string& tree) {
+    proto::Command x;
+    *x.mutable_checkpoint()->mutable_id() = id;
+    x.mutable_checkpoint()->set_attempt(attempt);
+    x.mutable_checkpoint()->set_version(++versions);
+    x.mutable_checkpoint()->set_tree(tree);
+    x.mutable_checkpoint()->set_last(true);
+    return shard.run(x).checkpoint().error();
+  }
+
+  void define(const std::string& tree) {
+    proto::Command x;
+    auto& trigger = *x.mutable_definition()->add_put_triggers();
+    trigger.set_name("p/t");
+    trigger.mutable_task()
+      ->mutable_exec()
+      ->mutable_files()
+      ->add_inputs()
+      ->set_tree(tree);
+    demand(!cluster.run(x).definition().has_error(), "the trigger is stored");
+    defined = tree;
+  }
+
+  bool is_whole(const std::string& tree) {
+    auto usual = std::exchange(before, [](auto&) -> result<> { return ok(); });
+    auto all = read_manifests(access(), {tree});
+    auto is_there = all && std::ranges::all_of(all.value()[0], [&](auto& x) {
+                      return read_objects(access(), {x.chunks(0)}).has_value();
+                    });
+    before = usual;
+    return is_there;
+  }
+
+  void collect_twice() {
+    unwrap(collect_files(access()));
+    pass(grace_ms);
+    unwrap(collect_files(access()));
+  }
+
+  static task_id key(const proto::TaskRef& x) {
+    return {x.product(), x.binding(), x.sequence()};
+  }
+
+  uint32_t versions = 0;
+  std::string defined;
+};
+
+/// Runs users, workers and collectors at once: any of them goes on between two
+/// requests of another. A collector inside another is that of a new leader.
+class collector_race : public store_world {
+public:
+  explicit collector_race(uint32_t seed) : rng_(seed) {
+    before = [this](auto&) -> result<> {
+      if (depth_ < 3 && rng_() % 3 == 0)
+        step();
+      return rng_() % 40 == 0 ? result<>{error{ec::not_leader, "lost"}} : ok();
+    };
+  }
+
+  void step() {
+    ++depth_;
+    switch (rng_() % 8) {
+      case 0:
+      case 1:
+        std::ignore = collect_files(access());
+        break;
+      case 2:
+        pass(static_cast<int64_t>(rng_() % (2 * grace_ms)));
+        break;
+      case 3:
+        with_new_tree([this](auto& tree) { tasks_.push_back(submit(tree)); });
+        break;
+      case 4:
+        with_new_tree([this](auto& tree) { define(tree); });
+        break;
+      case 5:
+        // A trigger fires: the name of its tree moves between groups.
+        if (!defined.empty() && keep(defined))
+          tasks_.push_back(submit(defined));
+        break;
+      default:
+        work();
+    }
+    --depth_;
+    check_rows();
+  }
+
+  /// Ends and forgets everything.
+  void drain() {
+    before = [](auto&) -> result<> { return ok(); };
+    for (auto& id : tasks_) {
+      shard.cancel(id);
+      shard.finish(id, shard.row(id).attempt(), proto::CANCELLED);
+    }
+    shard.forget(tasks_, 0);
+    define("");
+  }
+
+private:
+  template <class F>
+  void with_new_tree(F propose) {
+    auto tree = store_texts(rng_() % 4, rng_() % 4);
+    if (depth_ < 3 && rng_() % 2 == 0)
+      step();
+    if (!tree || !keep(tree.value()))
+      return;
+    // A whole marking may miss the proposal.
+    auto usual = std::exchange(before, [](auto&) -> result<> { return ok(); });
+    if (rng_() % 2 == 0)
+      unwrap(collect_files(access()));
+    before = usual;
+    propose(tree.value());
+  }
+
+  void work() {
+    if (tasks_.empty())
+      return;
+    auto id = tasks_[rng_() % tasks_.size()];
+    auto row = shard.row(id);
+    if (row.state() == proto::WAITING) {
+      shard.wake(id);
+      shard.lease(id, row.attempt() + 1);
+    } else if (row.state() != proto::LEASED) {
+      shard.forget({id}, 0);
+      std::erase_if(tasks_, [&](auto& x) { return key(x) == key(id); });
+    } else {
+      with_new_tree([&](auto& tree) {
+        auto is_checkpoint = rng_() % 2 == 0;
+        auto is_attached = attach(id, row.attempt(), tree, is_checkpoint);
+        if (is_checkpoint)
+          save(id, row.attempt(), tree);
+        else if (is_attached)
+          shard.finish(id, row.attempt(),
+                       rng_() % 3 ? proto::SUCCEEDED : proto::FAILED);
+      });
+    }
+  }
+
+  /// Reads the rows themselves, not what the collector reads.
+  void check_rows() {
+    demand(defined.empty() || is_whole(defined), "a definition has its files");
+    for (auto& id : tasks_) {
+      proto::OutputsRequest ask;
+      ask.set_id(to_string(key(id)));
+      auto trees = shard.read([&](const table_view& view) {
+        auto outputs = find_outputs(view, ask);
+        auto saved = get_checkpoint(view, key(id));
+        auto inputs = get_task_files(view, key(id)).inputs();
+        return std::vector{outputs ? outputs.value().tree().id() : "",
+                           saved ? saved->tree() : "", inputs.at(0)};
+      });
+      for (auto& tree : trees)
+        demand(tree.empty() || is_whole(tree), "a task has its files");
+    }
+  }
+
+  std::minstd_rand rng_;
+  std::vector<proto::TaskRef> tasks_;
+  int depth_ = 0;
+};
+
+} // namespace
+
+CAF_TEST(no race loses a file that a row names and nothing is left at the end) {
+  for (auto seed : seeds(12)) {
+    CAF_MESSAGE("seed " << seed);
+    collector_race world{seed};
+    for (auto i = 0; i < 60; ++i)
+      world.step();
+    world.drain();
+    world.collect_twice();
+    CAF_CHECK(world.stored_bytes() == 0);
+    for (auto& [row, value] :
+         world.files.read([](auto& view) { return dump(view); }))
+      demand(row.starts_with("meta/"), "the store has no " + row);
+  }
+}
+
+CAF_TEST_FIXTURE_SCOPE(collector_tests, store_world)
+
+CAF_TEST(the grace period begins with the first marking that finds no row) {
+  auto tree = unwrap(store_texts(1, 2));
+  pass(10 * grace_ms);
+  unwrap(collect_files(access()));
+  pass(grace_ms - 1);
+  unwrap(collect_files(access()));
+  CAF_CHECK(is_whole(tree));
+  pass(1);
+  unwrap(collect_files(access()));
+  CAF_CHECK(stored_bytes() == 0);
+}
+
+CAF_TEST(nothing is erased while a group cannot be read or a backup goes on) {
+  auto tree = unwrap(store_texts(1, 2));
+  unwrap(collect_files(access()));
+  pass(grace_ms);
+  before = [](auto& x) {
+    return x.file_marks().group() == "shard-0"
+             ? result<>{error{ec::not_leader, ""}}
+             : ok();
+  };
+  CAF_CHECK(!collect_files(access()) && is_whole(tree));
+  before = [](auto&) -> result<> { return ok(); };
+  proto::Request hold;
+  hold.mutable_sweep_files()->mutable_change()->set_backup(true);
+  unwrap(answer(hold));
+  CAF_CHECK(collect_files(access()) && is_whole(tree));
+  pass(grace_ms);
+  CAF_CHECK(collect_files(access()) && stored_bytes() == 0);
+}
+
+CAF_TEST(an old attempt cannot replace outputs or a checkpoint) {
+  auto old = unwrap(store_texts(1, 2));
+  auto good = unwrap(store_texts(3, 4));
+  auto id = submit(old);
+  auto outputs = [&] {
+    return unwrap(read_outputs(access(), to_string(key(id)), "a")).files;
+  };
+  shard.lease(id, 1);
+  CAF_CHECK(attach(id, 1, old, false));
+  shard.finish(id, 1, proto::FAILED);
+  pass(grace_ms);
+  shard.wake(id);
+  CAF_CHECK(shard.lease(id, 2).granted() && attach(id, 2, good, false));
+  CAF_CHECK(attach(id, 1, old, false).error().code == ec::fenced);
+  CAF_CHECK(save(id, 2, old).code() == static_cast<uint32_t>(ec::conflict));
+  CAF_CHECK(outputs().empty());
+  shard.finish(id, 2, proto::SUCCEEDED);
+  CAF_CHECK(!attach(id, 2, old, false));
+  CAF_CHECK(outputs().at(0).chunks(0) == object_id(object_kind::chunk, "3"));
+}
+
+CAF_TEST(an upload that the collector may have deleted gets no row) {
+  policy.bucket.emplace().set_owner("own");
+  proto::Request upload;
+  auto& chunk = *upload.mutable_store_files()->add_objects();
+  chunk.set_id(object_id(object_kind::chunk, "x"));
+  chunk.set_size(1);
+  chunk.set_bucket(1);
+  chunk.set_ticket_ms(99);
+  proto::Request close;
+  close.mutable_sweep_files()->mutable_change()->set_least_ticket_ms(100);
+  unwrap(answer(close));
+  CAF_CHECK(answer(upload).error().code == ec::not_found);
+  chunk.set_ticket_ms(100);
+  CAF_CHECK(answer(upload) && keep(chunk.id()));
+}
+
+CAF_TEST_FIXTURE_SCOPE_END()

@@ -1,0 +1,109 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "files/file_access.hpp"
+#include "files/file_scan.hpp"
+#include "files/object_reader.hpp"
+#include "files/tree_placer.hpp"
+#include "files/tree_writer.hpp"
+#include "planning/file_requests.hpp"
+#include "runtime/group_name.hpp"
+#include "storage/rows/file_rows.hpp"
+#include "tests/storage/machine.hpp"
+
+#include <filesystem>
+#include <fstream>
+#include <functional>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace coppice::test {
+
+inline void write_text(const std::filesystem::path& file,
+                       const std::string& text) {
+  std::filesystem::create_directories(file.parent_path());
+  std::ofstream{file, std::ios::binary} << text;
+}
+
+/// The groups of a cluster with one shard, and the rules of their leaders.
+class memory_cluster {
+public:
+  memory_cluster() {
+    for (auto* x : {&cluster, &shard, &files})
+      x->edit([](auto& view) { put_format(view, files_format); });
+    proto::Command first;
+    first.mutable_shard()->add_founders(1);
+    cluster.run(first);
+    shard.enrol("n1", 1);
+    policy.grace = std::chrono::seconds{10};
+  }
+
+  file_access access() {
+    file_access out;
+    out.is_node = true;
+    out.ask = [this](std::vector<proto::Request> xs) {
+      std::vector<proto::Reply> replies;
+      for (auto& x : xs) {
+        auto allowed = before(x);
+        auto said = allowed ? answer(std::move(x)) : allowed.error();
+        auto& reply
+          = replies.emplace_back(said ? said.value() : proto::Reply{});
+        if (!said) {
+          reply.mutable_error()->set_code(
+            static_cast<uint32_t>(said.error().code));
+          reply.mutable_error()->set_message(said.error().message);
+        }
+      }
+      return replies;
+    };
+    return out;
+  }
+
+  result<proto::Reply> answer(proto::Request x) {
+    auto& group
+      = x.file_marks().group() == cluster_group ? cluster
+        : x.has_file_marks() || x.has_outputs() || x.has_attach_files() ? shard
+                                                                        : files;
+    if (result<proto::Reply> out = proto::Reply{}; !changes_files(x)) {
+      group.read([&](auto& view) { out = query_files(view, x); });
+      return out;
+    }
+    auto command = command_for_files(std::move(x), policy);
+    return command ? reply_for_files(group.run(command.value()), policy)
+                   : command.error();
+  }
+
+  void pass(int64_t ms) {
+    for (auto* x : {&cluster, &shard, &files})
+      x->now_ms += ms;
+  }
+
+  result<stored_files> store(const std::filesystem::path& folder) {
+    return store_files(access(), unwrap(scan_files({{folder, ""}}, {})).files);
+  }
+
+  result<> fetch(const std::string& tree, const std::filesystem::path& folder,
+                 const file_access& how) {
+    auto all = read_manifests(how, {tree});
+    auto to = all ? target_folder::open(folder, {}) : all.error();
+    return to ? place_files(how, all.value().front(), to.value()) : to.error();
+  }
+
+  uint64_t stored_bytes() const {
+    return files.read(
+      [](auto& view) { return get_files_head(view).own_bytes(); });
+  }
+
+  machine cluster;
+  machine shard;
+  machine files;
+  file_policy policy;
+  /// Called for each request, which it may refuse.
+  std::function<result<>(const proto::Request&)> before
+    = [](auto&) -> result<> { return ok(); };
+};
+
+} // namespace coppice::test

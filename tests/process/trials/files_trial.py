@@ -1,0 +1,266 @@
+#!/usr/bin/env python3
+# SPDX-FileCopyrightText: 2026 The Coppice contributors
+# SPDX-License-Identifier: BSD-3-Clause
+"""Sends files to workers that share none, and fetches the results, while nodes are killed and after a restore.
+
+  files_trial.py BINARY managers        keeps the files on the managers
+  files_trial.py BINARY imitation       in an imitation of S3
+  files_trial.py BINARY TOOLS [KILLS]   in SeaweedFS; the folder TOOLS has weed and rclone
+"""
+
+import collections
+import json
+import os
+import pathlib
+import random
+import shlex
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import urllib.request
+
+import s3_servers
+from clocked_cluster import PATIENCE, SKIPPED, Node, eventually, free_ports
+
+EXAMPLE = pathlib.Path(__file__).resolve().parents[3] / "examples/files"
+UNSHARE = ["unshare", "--mount", *([] if os.geteuid() == 0 else ["--map-root-user"])]
+
+
+class Trial:
+    """Three managers, and two workers that each see a folder of their own in the place of the trial's."""
+
+    def __init__(self, binary, top, store):
+        self.binary = binary
+        self.top = top
+        self.folder = top / "shared"
+        self.home = self.folder / "user"
+        self.home.mkdir(parents=True)
+        self.ports = free_ports()
+        self.s3 = (None if store == "managers" else s3_servers.Imitation(self.ports) if store == "imitation"
+                   else s3_servers.Seaweed(self.ports, top / "s3", pathlib.Path(store)))
+        self.settings = {"keepalive.interval": "200ms", "raft.election_timeout": "300ms", "lease.duration": "3s",
+                         "cluster.shards": 2, "files.grace": "2s", "files.max_size": "40MiB",
+                         **(s3_servers.settings_for(self.s3.url, top) if self.s3 else {})}
+        places = {name: next(self.ports) for name in "abc"}
+        self.address = ",".join(f"127.0.0.1:{port}" for port in places.values())
+        self.http = f"127.0.0.1:{next(self.ports)}"
+        founders = ",".join(f"{name}=127.0.0.1:{port}" for name, port in places.items())
+        self.managers = [self.node(name, port, {"cluster.managers": founders, "node.roles": "manager"} | (
+            {"node.roles": "manager,gateway", "http.listen": self.http} if name == "a" else {}))
+            for name, port in places.items()]
+        # One reaches the bucket itself, the other through the managers.
+        self.workers = [self.worker("w1", {}), self.worker("w2", {"files.keys": "none"})]
+        self.nodes = self.managers + self.workers
+
+    def node(self, name, port, settings):
+        node = Node(self.binary, self.folder, name, port, self.settings | settings)
+        node.fakes_time = False
+        return node
+
+    def worker(self, name, settings):
+        node = self.node(name, next(self.ports),
+                         {"node.roles": "worker", "worker.slots": 2, "worker.managers": self.address, **settings})
+        own = self.top / name
+        own.mkdir()
+        shutil.copy(node.conf, own)
+        inner = f'mount --bind {own} {self.folder} && exec {shlex.quote(self.binary)} "$@"'
+        node.binary = self.top / f"{name}.sh"
+        node.binary.write_text(f'#!/bin/sh\ncd /\nexec {shlex.join([*UNSHARE, "sh", "-c", inner])} - "$@"\n')
+        node.binary.chmod(0o755)
+        return node
+
+    def run(self, *words):
+        return subprocess.run([self.binary, *map(str, words)], cwd=self.home, capture_output=True, text=True,
+                              env={**os.environ, "COPPICE_ADDRESS": self.address}, timeout=3 * PATIENCE, check=False)
+
+    def ask(self, *words):
+        done = self.run(*words)
+        assert done.returncode == 0, (words, done)
+        return done.stdout.strip()
+
+    def refuses(self, cause, *words):
+        done = self.run(*words)
+        assert done.returncode != 0 and cause in done.stderr and done.stderr.count("\n") == 1, (words, done)
+
+    def rows(self, *words):
+        return [json.loads(line) for line in self.run(*words, "--json").stdout.splitlines()]
+
+    def task(self, name):
+        return (self.rows("task", name) or [{}])[0]
+
+    def shell(self, script, *options):
+        return self.ask("run", *options, "--", "sh", "-ec", script)
+
+    def fetch(self, path):
+        with urllib.request.urlopen(f"http://{self.http}/v1/files/{path}", timeout=PATIENCE) as answer:
+            return answer.read()
+
+    def leader_of(self, group):
+        name = eventually(lambda: next((x.get("leader") for x in self.rows("shards") if x["group"] == group), None),
+                          f"a leader of {group}")
+        return next(x for x in self.managers if x.name == name)
+
+
+def restart(node):
+    node.kill()
+    node.start()
+
+
+def expected_total(parts):
+    end = parts * 50_000
+    sieve = bytearray([0, 0]) + bytearray([1]) * (end - 2)
+    for n in range(2, int(end ** 0.5) + 1):
+        sieve[n * n::n] = bytes(len(sieve[n * n::n]))
+    counts = collections.Counter(n % 10 for n in range(end) if sieve[n])
+    return "".join(f"{digit},{count}\n" for digit, count in sorted(counts.items()))
+
+
+def check_total(trial, run, parts):
+    trial.ask("watch", run)
+    trial.ask("get", f"{run}/merge", "--to", run)
+    assert (trial.home / run / "total.csv").read_text() == expected_total(parts)
+
+
+def check_one_command(trial):
+    """Inputs arrive with their modes, and outputs come back, also by HTTP."""
+    data = random.randbytes(5_000_000)
+    (trial.home / "job/.git").mkdir(parents=True)
+    for name, text in {"in put": data, "a.log": b"", "go.sh": b"ls -A job; cat job/in*t >out"}.items():
+        (trial.home / "job" / name).write_bytes(text)
+    (trial.home / "job/go.sh").chmod(0o700)
+    for worker in "w1", "w2":
+        (trial.home / "out").unlink(missing_ok=True)
+        script = f"test ! -e {trial.home}; job/go.sh; echo {worker} >>out"
+        said = trial.shell(script, "--follow", "--node", worker, "--input=job", "--exclude=*.log", "--output=out")
+        assert said == "go.sh\nin put" and (trial.home / "out").read_bytes() == data + f"{worker}\n".encode()
+        task = trial.rows("tasks")[-1]["id"]
+        assert json.loads(trial.fetch(task))["files"][0]["size"] == "5000003"
+        assert trial.fetch(f"{task}/content?path=out") == data + f"{worker}\n".encode()
+
+
+def check_mistakes(trial):
+    """Each mistake gets one line."""
+    with open(trial.home / "huge", "wb") as file:
+        file.truncate(41 << 20)
+    trial.refuses("the largest: 'huge' (41.0 MiB)", "run", "--input=huge", "--", "true")
+    trial.refuses("'**'", "run", "--input=job/**/x", "--", "true")
+    trial.refuses("would both be 'job'", "run", "--input=../user/job", f"--input={trial.home}/job", "--", "true")
+    trial.refuses("no such file", "run", "--input=none", "--", "true")
+    for script, cause in ("true", "did not write its output 'o'"), ("truncate -s 41M o", "the largest: 'o'"):
+        task = trial.run("run", "--wait", "--attempts=1", "--output=o", "--", "sh", "-c", script).stdout.strip()
+        assert cause in trial.task(task)["cause"], trial.task(task)
+        trial.refuses("has not succeeded", "get", task)
+
+
+def check_long_list(trial):
+    """A list that is too long for a spec is stored, and each piece gets its item."""
+    (trial.home / "list").write_text("".join(f"{n}-{'x' * 40}\n" for n in range(100_000)))
+    job = trial.shell('echo "$COPPICE_ITEM" >{{item}}', "--split=@list", "--output={{item}}")
+    eventually(lambda: trial.task(f"{job}/2").get("state") == "SUCCEEDED", "a piece")
+    trial.ask("cancel", job)
+    assert trial.fetch(f"{job}/2/content?path=2-{'x' * 40}") == f"2-{'x' * 40}\n".encode()
+
+
+def check_checkpoint(trial):
+    """A large folder is a checkpoint for the attempt on another worker."""
+    script = f"""
+        if [ -n "$COPPICE_CHECKPOINT" ]; then cd "$COPPICE_CHECKPOINT"; exec sha256sum -c sum; fi
+        mkdir state; cd state; head -c 20M /dev/urandom >model; sha256sum model >sum
+        {trial.binary} checkpoint .; rm model; sleep 600"""
+    task = trial.shell(script, "--backoff=10ms")
+    eventually(lambda: trial.task(task).get("checkpoint"), "the checkpoint")
+    worker = next(x for x in trial.workers if x.name == trial.task(task)["node"])
+    worker.kill()
+    trial.ask("watch", task)
+    assert trial.ask("logs", task) == "model: OK" and int(trial.task(task)["attempts"][1]["resumedBytes"]) > 20 << 20
+    worker.start()
+
+
+def check_store_away(trial):
+    """Outputs wait for the store, also through an adoption; that is no stall, and status says why."""
+    if not trial.s3:
+        return
+    trial.s3.set_away(True)
+    task = trial.shell("echo once; echo late >o", "--output=o", "--node=w1", "--stall-timeout=1s", "--attempts=1")
+    eventually(lambda: "is held up storing its outputs: S3" in trial.run("status").stdout, "the trouble")
+    os.kill(int(next(x for x in trial.rows("nodes") if x["name"] == "w1")["pid"]), signal.SIGKILL)
+    trial.s3.set_away(False)
+    trial.ask("watch", task)
+    assert trial.task(task)["attempt"] == 1 and trial.fetch(f"{task}/content?path=o") == b"late\n"
+
+
+def check_kills(trial):
+    """The example gives the right bytes while workers and leaders are killed."""
+    shutil.copytree(EXAMPLE, trial.home / "example")
+    flow = trial.home / "example/pipeline.toml"
+    flow.write_text(flow.read_text().replace("[defaults]", '[defaults]\nattempts = 100\nmax_backoff = "1s"'))
+    trial.ask("apply", flow)
+    shutil.rmtree(trial.home / "example")
+    for group in (["files", "shard-0", "shard-1", "cluster"] * 100)[:int(sys.argv[3]) if sys.argv[3:] else 2]:
+        run = trial.ask("flow", "start", "demo/pipeline")
+        job = random.choice(["produce", "work/0", "work/3"])
+        eventually(lambda: trial.task(f"{run}/{job}").get("state") == "SUCCEEDED", job)
+        restart(trial.leader_of(group))
+        restart(random.choice(trial.workers))
+        check_total(trial, run, 8)
+    trial.last_run = run
+
+
+def check_restore(trial):
+    """A restored cluster has code and outputs, and removes what it no longer needs, but nothing of the former one."""
+    trial.ask("backup", "all.coppice")
+    for node in trial.nodes:
+        node.kill()
+    former = set(trial.s3.keys()) if trial.s3 else set()
+    single = trial.node("r", next(trial.ports), {"node.roles": "manager,worker"})
+    trial.nodes, trial.address = [single], single.address
+    trial.ask("restore", "all.coppice", "--config", single.conf)
+    single.start()
+    shutil.rmtree(trial.home / trial.last_run)
+    check_total(trial, trial.last_run, 8)
+    check_total(trial, trial.ask("flow", "start", "demo/pipeline", "-p", "parts=2"), 2)
+    trial.ask("flow", "remove", "demo/pipeline")
+    assert single.stop() == 0
+    single.conf.write_text(single.conf.read_text() + "history.keep = 1s\ndedupe.window = 1s\n")
+    single.start()
+    eventually(lambda: trial.run("files").stdout == "0 B on the managers, 0 B in buckets\n", "an empty store",
+               pause=0.2)
+    if trial.s3:
+        eventually(lambda: set(trial.s3.keys()) == former, "only the objects of the former cluster", pause=0.2)
+        assert single.stop() == 0
+        single.conf.write_text(single.conf.read_text() + "files.clean_restored = yes\n")
+        single.start()
+        eventually(lambda: not trial.s3.keys(), "an empty bucket", pause=0.2)
+
+
+def main():
+    if subprocess.run([*UNSHARE, "true"], check=False).returncode != 0:
+        print("SKIPPED: no mount namespaces")
+        return SKIPPED
+    with tempfile.TemporaryDirectory(prefix="coppice-files-") as name:
+        trial = Trial(str(pathlib.Path(sys.argv[1]).resolve()), pathlib.Path(name), sys.argv[2])
+        try:
+            for node in trial.nodes:
+                node.start()
+            eventually(lambda: trial.run("run", "--wait", "--", "true").returncode == 0, "the cluster")
+            for check in (check_one_command, check_mistakes, check_long_list, check_checkpoint, check_store_away,
+                          check_kills, check_restore):
+                print(check.__doc__, flush=True)
+                check(trial)
+        except BaseException:
+            for node in trial.nodes:
+                print(f"-- {node.name}\n{node.log()[-2500:]}")
+            raise
+        finally:
+            for node in trial.nodes:
+                node.kill()
+            if trial.s3:
+                trial.s3.stop()
+    print("passed")
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
