@@ -133,6 +133,9 @@ def complaint_about(example, program):
         # With the empty lines, the program's line numbers are those of the page.
         text = "\n" * (example.start - 1) + "\n".join(example.lines) + "\n"
         pathlib.Path(folder, name).write_text(text, encoding="utf-8")
+        # What examples of files name.
+        pathlib.Path(folder, "src").mkdir()
+        pathlib.Path(folder, "s3-keys").write_text("aws_access_key_id = a\naws_secret_access_key = b\n", "ascii")
         done = subprocess.run([program, *arguments], cwd=folder, stdin=subprocess.DEVNULL, capture_output=True,
                               encoding="utf-8", errors="replace", timeout=60)
     return done.stderr.strip() or (f"the program exits with {done.returncode}" if done.returncode else "")

@@ -76,7 +76,7 @@ CAF_TEST(a lost attempt keeps its output and its progress) {
     [ -n "$COPPICE_CHECKPOINT" ] || {
       echo 6 >s; echo checkpoint s >&$COPPICE_PROGRESS_FD; exit 1; }
     echo resumed; echo progress 60 >&$COPPICE_PROGRESS_FD
-    truncate -s 20M m
+    truncate -s 300M m
     sleep 1; echo checkpoint m >&$COPPICE_PROGRESS_FD; sleep 60
   )";
   auto id = id_of({"run", "--attempts", "2", "--", "sh", path("job")});
