@@ -14,37 +14,48 @@
 
 namespace coppice {
 
+namespace fs = std::filesystem;
+
 namespace {
 
-bool has_changed_since(const std::filesystem::path& file, int64_t at_ms) {
+bool has_changed_since(const fs::path& file, int64_t at_ms) {
   struct stat facts {};
   return ::stat(file.c_str(), &facts) == 0
          && facts.st_mtim.tv_sec * 1'000 + facts.st_mtim.tv_nsec / 1'000'000
               > at_ms;
 }
 
+/// Puts the folder *fresh* in the place of *taken*, if there is such a folder.
+std::error_code replace_taken(const fs::path& fresh, const fs::path& taken) {
+  std::error_code err;
+  if (!fs::is_directory(fs::symlink_status(fresh, err)))
+    return {};
+  fs::remove_all(taken, err);
+  if (!err)
+    fs::rename(fresh, taken, err);
+  return err;
+}
+
 /// Moves a snapshot to where the command no longer replaces it. If there is
 /// none, it has been moved before.
-std::filesystem::path take_snapshot(const std::filesystem::path& path) {
+result<fs::path> take_snapshot(const fs::path& path) {
   auto taken = path.string() + "-taken";
   auto fresh = path.string() + "-fresh";
-  std::error_code err;
-  // One step at a time, so that an incarnation that adopts it can go on.
-  for (auto i = 0; i < 2; ++i) {
-    if (i == 1)
-      std::filesystem::rename(path, fresh, err);
-    if (!std::filesystem::is_directory(
-          std::filesystem::symlink_status(fresh, err)))
-      continue;
-    std::filesystem::remove_all(taken, err);
-    std::filesystem::rename(fresh, taken, err);
-  }
-  return std::filesystem::path{taken} / checkpoint_entry;
+  // A former incarnation may have died between the two steps.
+  auto err = replace_taken(fresh, taken);
+  if (!err)
+    fs::rename(path, fresh, err);
+  if (!err)
+    err = replace_taken(fresh, taken);
+  if (err && err != std::errc::no_such_file_or_directory)
+    return error{ec::system_failure,
+                 "cannot move " + path.string() + ": " + err.message()};
+  return fs::path{taken} / checkpoint_entry;
 }
 
 } // namespace
 
-bool is_large_checkpoint(const std::filesystem::path& path) {
+bool is_large_checkpoint(const fs::path& path) {
   struct stat facts {};
   return ::stat(path.c_str(), &facts) == 0
          && (S_ISDIR(facts.st_mode)
@@ -55,12 +66,15 @@ checkpoint_content read_checkpoint_files(const checkpoint_files& xs) {
   checkpoint_content out;
   for (auto& path : xs.paths) {
     if (path == xs.folder / snapshot_name) {
-      out.large = take_snapshot(path);
+      if (auto taken = take_snapshot(path))
+        out.large = taken.value();
+      else
+        out.problems.push_back(taken.error().message);
       break;
     }
     // The files of a folder would be from different moments.
-    if (std::error_code err; is_large_checkpoint(path)
-                             && !std::filesystem::is_directory(path, err)) {
+    if (std::error_code err;
+        is_large_checkpoint(path) && !fs::is_directory(path, err)) {
       if (xs.named_ms == 0 || !has_changed_since(path, xs.named_ms))
         out.large = path;
       break;
