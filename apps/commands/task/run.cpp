@@ -112,9 +112,7 @@ bool submit_run(context& ctx, run_order what, proto::SubmitReply::Item& item,
   if (has_script_or_node(what.spec)
       && !ctx.expect_format(scripts_format, "--script or --node", code))
     return false;
-  proto::Request request;
-  what.spec.SerializeToString(request.mutable_submit()->add_specs());
-  if (!start_task(ctx, std::move(request), item, code))
+  if (!start_with_items(ctx, what.spec, item, code))
     return false;
   if (!what.quiet)
     (what.follow ? ctx.err : ctx.out)
@@ -127,8 +125,7 @@ bool submit_run(context& ctx, run_order what, proto::SubmitReply::Item& item,
 }
 
 exit_code send_files(context& ctx, run_order& what) {
-  auto code = local_inputs{what.quiet}.store(ctx, what.spec, ".");
-  return code == exit_code::success ? store_long_list(ctx, what.spec) : code;
+  return local_inputs{what.quiet}.store(ctx, what.spec, ".");
 }
 
 exit_code follow_to_end(context& ctx, const run_order& what, std::string& id) {

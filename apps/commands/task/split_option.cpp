@@ -4,6 +4,7 @@
 #include "apps/commands/task/split_option.hpp"
 
 #include "apps/cli/file_transfer.hpp"
+#include "apps/commands/task/watch.hpp"
 #include "apps/render/text.hpp"
 #include "files/tree_writer.hpp"
 #include "runtime/os/unique_fd.hpp"
@@ -27,8 +28,43 @@ namespace {
 /// memory.
 constexpr size_t most_input = 256 << 20;
 
-/// A longer list leaves no room in a spec, by default.
-constexpr size_t most_inline_items = 900 << 10;
+/// The highest `task.max_payload` that a cluster can have.
+constexpr size_t largest_spec = 16 << 20;
+
+/// Moves the items of *spec* to the store of files, if the cluster has one.
+exit_code store_long_list(context& ctx, proto::TaskSpec& spec) {
+  proto::Request request;
+  request.mutable_managers();
+  proto::Reply reply;
+  if (auto code = exit_code::success; !ctx.ask(std::move(request), reply, code))
+    return code;
+  // An older cluster may have a higher task.max_payload. A new one has the
+  // first format for a moment.
+  if (auto format = reply.managers().format();
+      format != first_tables_format && format < files_format)
+    return exit_code::success;
+  if (auto code = exit_code::success;
+      !ctx.expect_format(files_format, "so many items", code))
+    return code;
+  file_transfer transfer{ctx, ""};
+  auto done = check_items(spec.split());
+  if (done)
+    done = store_items(transfer.access(), *spec.mutable_split());
+  return done ? exit_code::success : transfer.fail(done.error());
+}
+
+proto::Request submit_request(const proto::TaskSpec& spec) {
+  proto::Request out;
+  spec.SerializeToString(out.mutable_submit()->add_specs());
+  return out;
+}
+
+/// Managers of all versions name the option, and have no code for this.
+bool is_too_large(const proto::SubmitReply& x) {
+  return x.items_size() == 1
+         && x.items(0).error().message().find("task.max_payload in the config")
+              != std::string::npos;
+}
 
 } // namespace
 
@@ -69,27 +105,19 @@ result<> set_split(const arguments& args, proto::TaskSpec& spec) {
   return ok();
 }
 
-exit_code store_long_list(context& ctx, proto::TaskSpec& spec) {
-  if (spec.split().ByteSizeLong() <= most_inline_items)
-    return exit_code::success;
-  proto::Request request;
-  request.mutable_managers();
-  proto::Reply reply;
-  if (auto code = exit_code::success; !ctx.ask(std::move(request), reply, code))
-    return code;
-  // An older cluster may have a higher task.max_payload. A new one has the
-  // first format for a moment.
-  if (auto format = reply.managers().format();
-      format != first_tables_format && format < files_format)
-    return exit_code::success;
-  if (auto code = exit_code::success;
-      !ctx.expect_format(files_format, "so many items", code))
-    return code;
-  file_transfer transfer{ctx, ""};
-  auto done = check_items(spec.split());
-  if (done)
-    done = store_items(transfer.access(), *spec.mutable_split());
-  return done ? exit_code::success : transfer.fail(done.error());
+bool start_with_items(context& ctx, proto::TaskSpec spec,
+                      proto::SubmitReply::Item& out, exit_code& code) {
+  auto has_items = spec.split().items_size() > 0;
+  if (!has_items || spec.ByteSizeLong() <= largest_spec) {
+    proto::Reply reply;
+    if (!ctx.ask(submit_request(spec), reply, code))
+      return false;
+    if (!has_items || !is_too_large(reply.submit()))
+      return is_accepted(ctx, reply.submit(), out, code);
+  }
+  code = store_long_list(ctx, spec);
+  return code == exit_code::success
+         && start_task(ctx, submit_request(spec), out, code);
 }
 
 result<std::string> read_input(const std::string& option,

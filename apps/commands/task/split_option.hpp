@@ -5,6 +5,7 @@
 
 #include "apps/cli/arguments.hpp"
 #include "apps/cli/command.hpp"
+#include "proto/api.pb.h"
 #include "proto/task.pb.h"
 #include "runtime/error.hpp"
 
@@ -28,8 +29,9 @@ result<> set_split(const arguments& args, proto::TaskSpec& spec);
 result<std::string> read_input(const std::string& option,
                                const std::string& name);
 
-/// Moves the items of *spec* to the store of files if they are too many for it.
-/// Reports what goes wrong.
-exit_code store_long_list(context& ctx, proto::TaskSpec& spec);
+/// Like `start_task`. Items that do not fit into the spec go to the store of
+/// files. That is the second choice, since older workers cannot run such a job.
+bool start_with_items(context& ctx, proto::TaskSpec spec,
+                      proto::SubmitReply::Item& out, exit_code& code);
 
 } // namespace coppice

@@ -205,14 +205,18 @@ result<action> prepare_watch(const arguments& args) {
 bool start_task(context& ctx, proto::Request request,
                 proto::SubmitReply::Item& out, exit_code& code) {
   proto::Reply reply;
-  if (!ctx.ask(std::move(request), reply, code))
-    return false;
-  if (reply.submit().items_size() != 1) {
+  return ctx.ask(std::move(request), reply, code)
+         && is_accepted(ctx, reply.submit(), out, code);
+}
+
+bool is_accepted(context& ctx, const proto::SubmitReply& reply,
+                 proto::SubmitReply::Item& out, exit_code& code) {
+  if (reply.items_size() != 1) {
     ctx.complain("the node's answer does not match the request");
     code = exit_code::no_cluster;
     return false;
   }
-  out = reply.submit().items(0);
+  out = reply.items(0);
   if (!out.has_error())
     return true;
   ctx.complain(out.error().message());

@@ -16,6 +16,10 @@ namespace coppice {
 bool start_task(context& ctx, proto::Request request,
                 proto::SubmitReply::Item& out, exit_code& code);
 
+/// The part of `start_task` that reads the reply.
+bool is_accepted(context& ctx, const proto::SubmitReply& reply,
+                 proto::SubmitReply::Item& out, exit_code& code);
+
 /// Shows the progress of tasks until all have ended, through restarts of the
 /// node.
 /// @param to Where to show it.

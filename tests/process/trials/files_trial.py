@@ -156,8 +156,13 @@ def check_mistakes(trial):
 
 def check_long_list(trial):
     """A list that is too long for a spec is stored, and each piece gets its item."""
+    (trial.home / "list").write_text("".join(f"{n}-{'x' * 990}\n" for n in range(1000)))
+    job = trial.ask("run", "--split=@list", "--in=1h", "--", "echo", "{{item}}")
+    assert "storedItems" not in trial.ask("task", job, "--json"), "a list that fits stays in the spec"
+    trial.ask("cancel", job)
     (trial.home / "list").write_text("".join(f"{n}-{'x' * 40}\n" for n in range(100_000)))
     job = trial.shell('echo "$COPPICE_ITEM" >{{item}}', "--split=@list", "--output={{item}}")
+    assert "storedItems" in trial.ask("task", job, "--json")
     eventually(lambda: trial.task(f"{job}/2").get("state") == "SUCCEEDED", "a piece")
     trial.ask("cancel", job)
     assert trial.fetch(f"{job}/2/content?path=2-{'x' * 40}") == f"2-{'x' * 40}\n".encode()
