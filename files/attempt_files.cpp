@@ -122,7 +122,7 @@ result<> store_outputs(const file_access& how, const attempt_place& at,
   if (!scan)
     return scan.error();
   warnings = scan.value().warnings;
-  // As it would be on the user's machine, but there it is easier to see.
+  // An input can pass for an output that the command forgot to write.
   for (auto& x : scan.value().files)
     if (!files.inputs().empty() && x.entry.kind() == proto::FileEntry::FILE
         && x.entry.written_ns() / 1'000'000 < at.started_ms - clock_slack_ms
