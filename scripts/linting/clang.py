@@ -18,6 +18,8 @@ from clang_units import Unit, inputs_of, text_of
 
 FILES_AT_ONCE = 30
 FINDING = re.compile(r"^(.+?):(\d+):(\d+: (?:fatal )?error: .*)$", re.MULTILINE)
+# Findings that joining can cause: of two equal aliases, one seems unused.
+CLASH = re.compile(r"\[(clang-diagnostic-|misc-unused-alias-decls)")
 # clang does not know all of GCC's flags.
 LENIENT = ["-Wno-unknown-warning-option", "-Wno-unused-command-line-argument", "-fno-caret-diagnostics"]
 
@@ -77,7 +79,7 @@ def run(tool: list[str], units: list[Unit]) -> list[Finding]:
 
 def tidy(units: list[Unit], checked: set[str]) -> list[Finding]:
     found = run(["clang-tidy", "--quiet", "--config-file=.clang-tidy", "{}", "--", "-w"], units)
-    if all(path and "[clang-diagnostic-" not in text for path, text in found):
+    if all(path and not CLASH.search(text) for path, text in found):
         return [x for x in found if x[0] in checked]
     if len(units) == 1:
         return found
