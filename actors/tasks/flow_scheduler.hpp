@@ -9,6 +9,7 @@
 #include "planning/run_planner.hpp"
 #include "storage/tables/tables.hpp"
 
+#include <caf/actor_clock.hpp>
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
@@ -121,6 +122,8 @@ struct flow_scheduler_state {
   /// Turns that `awaits_outputs`, and the number of those in threads.
   std::deque<job_turn> ungathered;
   size_t gathering = 0;
+
+  caf::actor_clock::time_point next_gather_warning{};
 
   /// Whether it has read which runs were under way at the start.
   bool begun = false;

@@ -11,6 +11,7 @@
 #include "runtime/os/own_thread.hpp"
 #include "storage/rows/task_tables.hpp"
 
+#include <chrono>
 #include <utility>
 
 namespace coppice {
@@ -18,6 +19,8 @@ namespace coppice {
 namespace {
 
 constexpr size_t max_gathering = 4;
+
+constexpr auto gather_warning_pause = std::chrono::minutes{1};
 
 inputs_gathered gather_for(const file_access& how, job_turn x) {
   proto::TaskSpec spec;
@@ -63,8 +66,12 @@ void flow_scheduler_state::on_gathered(inputs_gathered& x) {
   });
   if (!differs || (x.failure && may_pass(*x.failure))) {
     auto& why = differs ? *x.failure : differs.error();
-    log::debug("{} cannot gather the inputs of a job of {} yet: {}", group,
-               to_string(turn.run), why.message);
+    if (auto now = self->clock().now(); now >= next_gather_warning) {
+      next_gather_warning = now + gather_warning_pause;
+      log::warn(
+        "{} cannot gather the inputs of a job of {} and tries again: {}", group,
+        to_string(turn.run), why.message);
+    }
     return settled({turn}, {}, refusal(why));
   }
   if (x.failure) {
