@@ -181,6 +181,19 @@ void warn_of_parameters(const proto::Flow& x, warning_list& out) {
   }
 }
 
+constexpr auto idle_exclude
+  = "exclude: has no effect without 'input' or 'output'";
+
+/// Warns only if no job has files: the patterns may come from the defaults.
+void warn_of_excludes(const proto::Flow& x, warning_list& out) {
+  if (std::ranges::any_of(x.jobs(),
+                          [](auto& y) { return has_files(y.task().exec()); }))
+    return;
+  for (auto& job : x.jobs())
+    if (!job.task().exec().files().excludes().empty())
+      return out.push_back("jobs." + job.name() + "." + idle_exclude);
+}
+
 warning_list job_warnings(const proto::Flow& flow, const proto::FlowJob& x) {
   auto out = task_warnings(x.task(), [&](std::string_view name) {
     auto is_of_piece = name == "item" || name == "piece" || name == "pieces";
@@ -245,6 +258,7 @@ result<> check_new_definition(const proto::Trigger& x) {
 std::vector<std::string> warnings_of(const proto::Flow& x) {
   warning_list out;
   warn_of_parameters(x, out);
+  warn_of_excludes(x, out);
   warn_of_conditions("trigger.when", x.trigger().when(), out);
   for (auto& job : x.jobs())
     for (auto& text : job_warnings(x, job))
@@ -255,6 +269,8 @@ std::vector<std::string> warnings_of(const proto::Flow& x) {
 std::vector<std::string> warnings_of(const proto::Trigger& x) {
   auto out = task_warnings(x.task(), is_value_of_run);
   warn_of_conditions("when", x.schedule().when(), out);
+  if (auto& y = x.task().exec(); !has_files(y) && y.files().excludes_size() > 0)
+    out.emplace_back(idle_exclude);
   if (x.has_task() && !x.with().empty())
     out.emplace_back(
       "with: has no effect: only a trigger that starts a flow has it");

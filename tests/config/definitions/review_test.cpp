@@ -145,6 +145,9 @@ CAF_TEST(an input from a job implies that it waits for that job) {
             "error f:10: jobs.b.folder: cannot");
   check_job("command = 'x'\n[jobs.b]\ncommand = 'x'\ninput = 'a:o'",
             "error f:8: jobs.b.input: the job 'a' has no 'output'");
+  check_job("command = 'x'\nexclude = 'o'",
+            "f:6: jobs.a.exclude: has no effect");
+  check_job(first + "[defaults]\nexclude = 'p'", "");
 }
 
 CAF_TEST(what is read differently than it looks gets a warning) {
