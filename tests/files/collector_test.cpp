@@ -13,6 +13,7 @@
 #include <caf/test/unit_test.hpp>
 
 #include <algorithm>
+#include <limits>
 #include <random>
 #include <string>
 #include <tuple>
@@ -125,7 +126,7 @@ public:
 
   void step() {
     ++depth_;
-    switch (rng_() % 8) {
+    switch (rng_() % 10) {
       case 0:
       case 1:
         std::ignore = collect_files(access());
@@ -181,7 +182,8 @@ private:
   void work() {
     if (tasks_.empty())
       return;
-    auto id = tasks_[rng_() % tasks_.size()];
+    // Few at a time, so that each gets far.
+    auto id = tasks_[rng_() % std::min<size_t>(tasks_.size(), 2)];
     auto row = shard.row(id);
     if (row.state() == proto::WAITING) {
       shard.wake(id);
@@ -193,6 +195,9 @@ private:
       with_new_tree([&](auto& tree) {
         auto is_checkpoint = rng_() % 2 == 0;
         auto is_attached = attach(id, row.attempt(), tree, is_checkpoint);
+        // The worker may die in between.
+        if (rng_() % 3 == 0)
+          return;
         if (is_checkpoint)
           save(id, row.attempt(), tree);
         else if (is_attached)
@@ -273,6 +278,19 @@ CAF_TEST(nothing is erased while a group cannot be read or a backup goes on) {
   CAF_CHECK(collect_files(access()) && is_whole(tree));
   pass(grace_ms);
   CAF_CHECK(collect_files(access()) && stored_bytes() == 0);
+}
+
+CAF_TEST(a late report erases no chunk that has got a parent) {
+  auto tree = unwrap(store_texts(1, 2));
+  proto::Request late;
+  auto& report = *late.mutable_sweep_files()->mutable_change();
+  report.add_unused(object_id(object_kind::chunk, "1"));
+  report.set_began_ms(std::numeric_limits<int64_t>::max());
+  for (auto i = 0; i < 2; ++i) {
+    pass(grace_ms);
+    unwrap(answer(late));
+  }
+  CAF_CHECK(is_whole(tree));
 }
 
 CAF_TEST(an old attempt cannot replace outputs or a checkpoint) {
