@@ -14,7 +14,7 @@ namespace coppice {
 namespace {
 
 double cut(double percent) {
-  return std::clamp(percent, 0.0, 100.0);
+  return percent > 0 ? std::min(percent, 100.0) : 0.0; // Never -0.
 }
 
 bool is_weight(double x) {

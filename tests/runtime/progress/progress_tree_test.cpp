@@ -53,6 +53,11 @@ CAF_TEST(without stages the percentage is what was set) {
   CAF_CHECK_EQUAL(aut.percent(), 40.0);
 }
 
+CAF_TEST(zero has no sign) {
+  CAF_CHECK(!aut.set_percent(-0.0));
+  CAF_CHECK_EQUAL(std::to_string(aut.percent()), "0.000000");
+}
+
 CAF_TEST(percentages are cut and what is no number is ignored) {
   aut.set_percent(101);
   CAF_CHECK_EQUAL(aut.percent(), 100.0);
