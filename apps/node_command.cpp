@@ -7,6 +7,7 @@
 #include "apps/keeper/keeper.hpp"
 #include "apps/keeper/listening.hpp"
 #include "apps/launcher/launcher.hpp"
+#include "apps/node_reload.hpp"
 #include "config/node/data_folder.hpp"
 #include "config/node/node_credential.hpp"
 #include "config/node/options.hpp"
@@ -222,6 +223,8 @@ int run_node_command(const program_call& call, node_code code) {
   if (auto absolute = std::filesystem::absolute(dir, err); !err)
     dir = std::move(absolute);
   auto& x = config.value();
+  if (parsed.value().reload)
+    return reload_node(x);
   auto now = estate_of(x);
   keeper_start start;
   if (former) {

@@ -58,7 +58,7 @@ int run_program(int argc, char** argv, node_code code) {
     std::fputs(command_overview().c_str(), word.empty() ? stderr : stdout);
     return word.empty() ? 2 : 0;
   }
-  auto end = run_command(argc, argv);
+  auto end = run_command({argv + 1, argv + argc});
   // Skips the destructors of the actor system, which wait for a peer that may
   // hang.
   std::fflush(nullptr);

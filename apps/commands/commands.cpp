@@ -240,12 +240,14 @@ std::string command_overview() {
   list(true);
   out << "\nCommands for scripts that run as a task:\n";
   list(false);
-  out << "\n'coppice COMMAND --help' explains a command.\n" << exit_codes;
+  out
+    << "\n'coppice COMMAND --help' explains a command. The pages in docs/ are\n"
+       "installed in share/doc/coppice, by the package below /usr.\n"
+    << exit_codes;
   return out.str();
 }
 
-int run_command(int argc, char** argv) {
-  std::vector<std::string> args(argv + std::min(argc, 1), argv + argc);
+int run_command(std::vector<std::string> args) {
   auto code = exit_code::success;
   auto wants_help
     = !args.empty()

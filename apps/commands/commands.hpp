@@ -40,6 +40,7 @@ std::string command_overview();
 
 /// Runs the command line and returns the exit code of the process. The process
 /// should then end at once: use `std::_Exit`, see `client`.
-int run_command(int argc, char** argv);
+/// @param args Without the name of the program.
+int run_command(std::vector<std::string> args);
 
 } // namespace coppice

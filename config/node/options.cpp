@@ -46,6 +46,8 @@ po::options_description describe_general() {
   result.add_options()("config", po::value<std::string>()->value_name("FILE"),
                        "Reads options from this file.");
   result.add_options()("check", "Checks the configuration, and exits.");
+  result.add_options()("reload",
+                       "Checks it, and regenerates the running node.");
   result.add_options()("help", "Shows this help.");
   return result;
 }
@@ -219,6 +221,8 @@ result<node_arguments> sort_arguments(const po::parsed_options& parsed) {
       result.help = true;
     else if (key == "check")
       result.check = true;
+    else if (key == "reload")
+      result.reload = true;
     else if (key == "config")
       result.config_file = x.value.front();
     else // A switch without a value is on.

@@ -34,6 +34,8 @@ struct node_arguments {
   bool help = false;
   /// Whether to only check the configuration.
   bool check = false;
+  /// Whether to regenerate the running node instead of starting one.
+  bool reload = false;
   /// Config file; empty if none was given.
   std::filesystem::path config_file;
   std::vector<setting> overrides;
