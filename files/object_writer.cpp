@@ -4,8 +4,8 @@
 #include "files/object_writer.hpp"
 
 #include "files/s3/calls.hpp"
-#include "runtime/batch.hpp"
 #include "runtime/files/file_object.hpp"
+#include "runtime/files/store_requests.hpp"
 
 #include <algorithm>
 #include <set>
@@ -66,15 +66,7 @@ bool object_writer::writes_to_bucket() const {
 
 result<std::vector<std::string>>
 object_writer::touch(const std::vector<std::string>& ids) {
-  std::vector<proto::Request> requests(1);
-  requests.back().mutable_store_files();
-  for (auto& id : ids) {
-    if (static_cast<size_t>(requests.back().store_files().ids_size())
-        == max_message_objects)
-      requests.emplace_back();
-    requests.back().mutable_store_files()->add_ids(id);
-  }
-  auto replies = ask_all(*how_, std::move(requests));
+  auto replies = ask_all(*how_, touch_requests(ids));
   if (!replies)
     return replies.error();
   std::vector<std::string> out;
@@ -103,16 +95,8 @@ result<> object_writer::upload(std::vector<proto::FileObject>& xs) const {
 }
 
 result<> object_writer::send(std::vector<proto::FileObject> xs) const {
-  // A manager that relays them must upload all of a request in time.
   auto is_relayed = terms_.has_bucket() && !writes_to_bucket();
-  batch_room room{{is_relayed ? 64 : max_message_objects, max_message_data}};
-  std::vector<proto::Request> requests;
-  for (auto& x : xs) {
-    if (room.begins_batch(x.data().size()))
-      requests.emplace_back();
-    *requests.back().mutable_store_files()->add_objects() = std::move(x);
-  }
-  auto replies = ask_all(*how_, std::move(requests));
+  auto replies = ask_all(*how_, store_requests(std::move(xs), is_relayed));
   return replies ? result<>{ok()} : replies.error();
 }
 

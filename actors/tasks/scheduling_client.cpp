@@ -6,7 +6,6 @@
 #include "actors/replies.hpp"
 #include "runtime/duration.hpp"
 #include "runtime/os/log.hpp"
-#include "runtime/spec/kind_table.hpp"
 #include "runtime/task/attempt_ref.hpp"
 #include "runtime/task/lease_rules.hpp"
 #include "storage/query/task_query.hpp"
@@ -44,19 +43,6 @@ ms tick_interval(ms lease) {
 std::vector<std::string> sorted(const auto& xs) {
   std::set<std::string> ys(xs.begin(), xs.end());
   return {ys.begin(), ys.end()};
-}
-
-/// Returns what is known about a kind. A client knows nothing about it, and
-/// must not overwrite what nodes that also run it have registered.
-proto::KindInfo info_of(const table_view& view, const std::string& kind) {
-  if (auto known = get_kind(view, kind))
-    return *known;
-  auto built_in = built_in_kinds();
-  if (auto* known = built_in.find(kind))
-    return *known;
-  proto::KindInfo x;
-  x.set_name(kind);
-  return x;
 }
 
 /// Reads what a client must know about an attempt leased to it.
@@ -236,7 +222,7 @@ void scheduling_client_state::connect() {
     hello.add_labels(label);
   auto read = store->read([&](const table_view& view, uint64_t) {
     for (auto& kind : kinds)
-      *hello.add_kinds() = info_of(view, kind);
+      *hello.add_kinds() = defaults.info(kind, get_kind(view, kind));
     // Includes leases whose assignments are still on their way here.
     for (auto& lease : get_leases_of(view, node()))
       assign_ref(*hello.add_holds(), {lease.task, lease.attempt});
@@ -323,7 +309,6 @@ void scheduling_client_state::send_pull() {
   // All are the same, so none are saved up for a task that takes several.
   x.set_free(std::min(wanted, static_cast<uint32_t>(room)));
   x.set_idle(x.free());
-  x.set_idle(x.free());
   x.set_slots(std::max(x.free(), 1u));
   for (auto& kind : kinds)
     x.add_kinds(kind);
@@ -395,13 +380,14 @@ void scheduling_client_state::repeat(const std::vector<attempt_key>& keys,
 void scheduling_client_state::take_kinds(const proto::LeaseTasksRequest& x) {
   auto new_kinds = sorted(x.kinds());
   auto new_labels = sorted(x.labels());
-  if (new_kinds == kinds && new_labels == labels)
+  if (new_kinds == kinds && new_labels == labels && client_kinds{x} == defaults)
     return;
   // The client does not want what its earlier requests wait for.
   for (auto i = asks.begin(); i != asks.end(); i = asks.begin())
     answer(i);
   kinds = std::move(new_kinds);
   labels = std::move(new_labels);
+  defaults = client_kinds{x};
   connect();
 }
 
@@ -419,8 +405,12 @@ bool scheduling_client_state::has_to_wait(
       if (!found && classes.insert(queue.task_class).second)
         if (auto row = get_class(view, queue.task_class))
           found = takes(row->kind());
+    // Defaults that it has registered once may have been replaced by others.
+    client_kinds wanted{x};
     for (auto& kind : x.kinds())
-      kinds_known = kinds_known && get_kind(view, kind);
+      if (auto known = get_kind(view, kind);
+          !known || (wanted != defaults && !wanted.is_current(kind, known)))
+        kinds_known = false;
   });
   // A failed read shows up where it matters.
   return !read || found || !kinds_known;
@@ -460,6 +450,10 @@ bool scheduling_client_state::add_lease(ask& to, const attempt_key& key) {
   std::optional<proto::TaskLease> lease;
   auto read = store->read([&](const table_view& view, uint64_t) {
     lease = read_lease(view, key, specs);
+    if (auto kind = lease ? lease->spec().kind() : "";
+        defaults.has_defaults(kind))
+      lease->set_has_own_defaults(
+        defaults.is_current(kind, get_kind(view, kind)));
   });
   auto* held = book.find(key);
   if (!read || !lease || !held)

@@ -6,6 +6,7 @@
 #include "actors/observed.hpp"
 #include "actors/tasks/task_messages.hpp"
 #include "runtime/task/checkpoint_transfer.hpp"
+#include "runtime/task/client_kinds.hpp"
 #include "runtime/task/client_leases.hpp"
 #include "storage/rows/spec_reader.hpp"
 #include "storage/tables/tables.hpp"
@@ -165,7 +166,7 @@ struct scheduling_client_state {
   /// Repeats the answer to an earlier request.
   void repeat(const std::vector<attempt_key>& keys, reply_promise promise);
 
-  /// Registers again if the client's kinds or labels have changed.
+  /// Registers again if the client's kinds, defaults or labels have changed.
   void take_kinds(const proto::LeaseTasksRequest& x);
 
   /// Returns whether the answer needs a commit even if the client does not
@@ -238,6 +239,8 @@ struct scheduling_client_state {
   /// Kinds and labels of the client's last request, sorted.
   std::vector<std::string> kinds;
   std::vector<std::string> labels;
+
+  client_kinds defaults;
 
   /// Number of the last assignments received.
   uint64_t seen = 0;

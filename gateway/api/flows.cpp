@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "gateway/api/handlers.hpp"
+#include "gateway/api/waiting.hpp"
 #include "gateway/http/problem.hpp"
 #include "runtime/proto_json.hpp"
 #include "runtime/spec/idempotency_key.hpp"
@@ -76,7 +77,12 @@ result<proto::Request> ask_start(const call& x) {
   // Retries are safe only with a key.
   if (start.idempotency_key().empty())
     start.set_idempotency_key(make_idempotency_key());
+  request.set_by(x.by);
   return request;
+}
+
+result<stream_ptr> open_start(const call& x) {
+  return submit_and_wait(x, ask_start(x));
 }
 
 } // namespace
@@ -94,8 +100,13 @@ void add_flow_routes(std::vector<route>& xs) {
   add("GET", one, "getFlow", body_use::none, {ask_flow, answer_flow});
   add("PUT", one, "putFlow", body_use::required, {ask_put, answer_change});
   add("DELETE", one, "deleteFlow", body_use::none, {ask_delete, answer_change});
-  add("POST", "/v1/flows/{product}/{name}/runs", "startFlow",
-      body_use::optional, {ask_start, answer_submit});
+  xs.push_back({"POST",
+                "/v1/flows/{product}/{name}/runs",
+                "startFlow",
+                {{"wait"}},
+                body_use::optional,
+                streaming{open_start},
+                proto::OPERATOR});
 }
 
 } // namespace coppice::api

@@ -16,6 +16,7 @@ const std::vector<route>& routes() {
     std::vector<route> xs;
     add_submit_routes(xs);
     add_task_routes(xs);
+    add_input_routes(xs);
     add_file_routes(xs);
     add_lease_routes(xs);
     add_node_routes(xs);

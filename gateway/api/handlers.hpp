@@ -39,6 +39,7 @@ http::response answer_submit(const call& x, const proto::Reply& reply);
 /// The routes by subject.
 void add_submit_routes(std::vector<route>& xs);
 void add_task_routes(std::vector<route>& xs);
+void add_input_routes(std::vector<route>& xs);
 void add_file_routes(std::vector<route>& xs);
 void add_lease_routes(std::vector<route>& xs);
 void add_node_routes(std::vector<route>& xs);

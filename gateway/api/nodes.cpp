@@ -114,7 +114,7 @@ result<proto::Event::Kind> parse_kind(std::string_view text) {
   auto& all = *proto::Event::Kind_descriptor();
   for (auto i = 1; i < all.value_count(); ++i) {
     auto name = boost::algorithm::to_lower_copy(all.value(i)->name());
-    if (name == text)
+    if (text == name || text == all.value(i)->name())
       return static_cast<proto::Event::Kind>(all.value(i)->number());
     names += (names.empty() ? "" : ", ") + name;
   }

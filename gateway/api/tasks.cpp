@@ -3,6 +3,7 @@
 
 #include "gateway/api/handlers.hpp"
 #include "gateway/api/stream.hpp"
+#include "gateway/api/waiting.hpp"
 #include "gateway/http/problem.hpp"
 #include "proto/http.pb.h"
 #include "runtime/duration.hpp"
@@ -171,6 +172,10 @@ http::response answer_get(const call& x, const proto::Reply& reply) {
   auto& item = reply.get().items(0);
   return item.has_error() ? refused(item.error())
                           : with_age(json(item.task()), reply);
+}
+
+result<stream_ptr> open_task(const call& x) {
+  return read_and_wait(x, ask_get(x), answer_get);
 }
 
 result<proto::Request> ask_explain(const call& x) {
@@ -343,9 +348,8 @@ void add_task_routes(std::vector<route>& xs) {
       question{ask_retry_all, answer_retry_all})
     .body
     = body_use::required;
-  add("GET", "/v1/tasks/{id}", "getTask", question{ask_get, answer_get})
-    .parameters
-    = {{"stale"}};
+  add("GET", "/v1/tasks/{id}", "getTask", streaming{open_task}).parameters
+    = {{"stale"}, {"wait"}};
   add("GET", "/v1/tasks/{id}/explain", "explainTask",
       question{ask_explain, answer_explain});
   add("GET", "/v1/tasks/{id}/logs", "getLogs", streaming{open_logs}).parameters

@@ -26,11 +26,14 @@ def path_parameters(source: Json, path: str) -> Iterator[Json]:
                "description": source["path_parameters"][path[:x.end()]], "schema": {"type": "string"}}
 
 
-def other_parameters(source: Json, operation: Json) -> Iterator[Json]:
+def other_parameters(source: Json, schemas: Schemas, operation: Json) -> Iterator[Json]:
     for place in (key for key in operation if key in ("query", "header")):
         for name, x in operation[place].items():
-            schema = {"type": "string", "description": x} if isinstance(x, str) else source["parameters"][x["like"]] | x
+            schema: Json = ({"type": "string", "description": x} if isinstance(x, str)
+                            else source["parameters"][x["like"]] | x)
             schema.pop("like", None)
+            if enum := schema.pop("values", None):
+                schema |= {"type": "array", "items": {"type": "string", "enum": schemas.spellings(enum)}}
             yield {"name": name, "in": place, "description": schema.pop("description"), "schema": schema}
 
 
@@ -70,7 +73,7 @@ def describe_operation(source: Json, schemas: Schemas, name: str, path: str) -> 
         raise DescriptionError(f"unknown key '{min(unknown)}'")
     result: Json = {"operationId": name, **({"x-role": x["role"]} if "role" in x else {"security": []})}
     result["summary"] = x["summary"]
-    if parameters := [*path_parameters(source, path), *other_parameters(source, x)]:
+    if parameters := [*path_parameters(source, path), *other_parameters(source, schemas, x)]:
         result["parameters"] = parameters
     if body := body_of(x):
         result["requestBody"] = {"required": "body" in x,

@@ -66,6 +66,9 @@ class Schemas:
         self.used: dict[str, Json] = {}
 
     def reference(self, name: str) -> Json:
+        name, _, always = name.partition(".")
+        if always:
+            return {"allOf": [self.reference(name)], "required": [always]}
         if name not in self.used:
             found = [x for x in self.types.values() if schema_name(x) == name]
             if len(found) != 1:
@@ -73,6 +76,12 @@ class Schemas:
             self.used[name] = {}  # Ends the recursion of a message that contains itself.
             self.used[name] = enum_schema(found[0]) if isinstance(found[0], Enum) else self.message_schema(found[0])
         return {"$ref": f"#/components/schemas/{name}"}
+
+    def spellings(self, enum: str) -> list[str]:
+        """Returns all values as answers have them, so that typed clients can pass one on, and in lower case."""
+        self.reference(enum)
+        values = self.used[enum]["enum"]
+        return [*values, *map(str.lower, values[1:])]  # The first means none.
 
     def require(self, name: str, properties: list[str]) -> None:
         for x in properties:

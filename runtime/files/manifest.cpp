@@ -59,6 +59,8 @@ private:
   std::vector<proto::FileObject> out_;
 };
 
+} // namespace
+
 bool is_sound_entry(const proto::FileEntry& x) {
   auto chunks = static_cast<uint64_t>(x.chunks_size());
   if (!is_inner_path(x.path()) || x.mode() > 0777)
@@ -74,8 +76,6 @@ bool is_sound_entry(const proto::FileEntry& x) {
          && x.size() > (chunks - 1) * x.chunk_bytes()
          && x.size() <= chunks * x.chunk_bytes();
 }
-
-} // namespace
 
 error too_many_files() {
   return {ec::invalid_argument,

@@ -25,6 +25,9 @@ inline constexpr size_t max_manifest_entries = 200'000;
 /// Returns the error for more entries than that.
 error too_many_files();
 
+/// Returns whether the path of *x* stays inside, and its size fits its chunks.
+bool is_sound_entry(const proto::FileEntry& x);
+
 /// Orders *xs*; of several with the same path, the last one stays.
 void sort_manifest(manifest& xs);
 

@@ -75,8 +75,8 @@ result<> check_all_stored(const auto& whole) {
       if (out && input.tree().empty() && !(is_job && !input.job().empty()))
         out = error{ec::invalid_argument,
                     "the input " + in_quotes(input.path())
-                      + " is not stored; only coppice run, submit and apply "
-                        "can send files"};
+                      + " is not stored; use the command line, or send it with "
+                        "POST /v1/inputs first"};
   });
   return out;
 }

@@ -27,7 +27,9 @@ std::string as_sentence(const std::string& x) {
 
 std::string describe_failure(const proto::Attempt& x) {
   auto& code = x.error().code();
-  auto& message = x.error().message();
+  // Details, such as a traceback, follow an empty line.
+  auto message
+    = x.error().message().substr(0, x.error().message().find("\n\n", 1));
   if (x.exit_status() == 0 || x.reason() != proto::ATTEMPT_FAILED
       || !(code.starts_with("exit_") || code.starts_with("signal_")))
     return !message.empty() ? message

@@ -5,12 +5,16 @@
 
 #include "runtime/duration.hpp"
 #include "runtime/name_rule.hpp"
+#include "runtime/spec/kind_table.hpp"
+#include "runtime/spec/spec_check.hpp"
+#include "runtime/spelling.hpp"
 #include "runtime/task/attempt_ref.hpp"
 #include "runtime/task/clocks.hpp"
 #include "runtime/utf8.hpp"
 
 #include <algorithm>
 #include <charconv>
+#include <set>
 
 namespace coppice {
 
@@ -50,6 +54,23 @@ result<> check_finish(const proto::FinishLease& x) {
   if (x.result().size() > max_result_bytes)
     return invalid(
       "a result has at most 16 KiB; store more elsewhere, and say where");
+  return ok();
+}
+
+result<> check_kind_defaults(const proto::LeaseTasksRequest& x) {
+  static const auto built_in = built_in_kinds();
+  std::set<std::string> open{x.kinds().begin(), x.kinds().end()};
+  for (auto& kind : x.defaults()) {
+    auto what = "the defaults of " + in_quotes(kind.name()) + ": ";
+    if (open.erase(kind.name()) == 0)
+      return invalid(what + "they are given twice, or 'kinds' lacks it");
+    if (built_in.find(kind.name()) || kind.name() == kind_of_runs().name())
+      return invalid(what + "this kind is built in; choose another name");
+    if (kind.exclusive())
+      return invalid(what + "only a node can make a kind exclusive");
+    if (auto okay = check_kind(kind); !okay)
+      return invalid(what + okay.error().message);
+  }
   return ok();
 }
 
@@ -135,7 +156,7 @@ result<> check_lease_request(const proto::LeaseTasksRequest& x) {
     return invalid("'wait' is at most 20s");
   if (x.request_id().size() > max_name_bytes)
     return invalid("the id of a request has at most 64 bytes");
-  return ok();
+  return check_kind_defaults(x);
 }
 
 result<> check_lease_news(const proto::ClientLeaseRequest& x) {

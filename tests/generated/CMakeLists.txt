@@ -5,7 +5,10 @@
 add_test(NAME process.openapi
   COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/lint-openapi"
     "${PROJECT_BINARY_DIR}/gateway/openapi.json" "${PROJECT_SOURCE_DIR}/build/browser")
-set_tests_properties(process.openapi PROPERTIES LABELS process TIMEOUT 300
+add_test(NAME process.typescript_client
+  COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/typescript_client.py" $<TARGET_FILE:coppice>
+    "${PROJECT_BINARY_DIR}/gateway/openapi.json" "${PROJECT_SOURCE_DIR}/build/browser")
+set_tests_properties(process.openapi process.typescript_client PROPERTIES LABELS process TIMEOUT 300
   SKIP_RETURN_CODE 77)
 add_dependencies(coppice_process_tests coppice_openapi)
 

@@ -141,6 +141,32 @@ CAF_TEST(a kind is known when a client has asked for it) {
   lease(first);
 }
 
+CAF_TEST(a kind has the defaults that were given last) {
+  auto declare = [&](const char* client, std::chrono::seconds total) {
+    auto x = wish(0ms, "", client);
+    x.mutable_lease_tasks()->set_kinds(0, "resize");
+    auto& kind = *x.mutable_lease_tasks()->add_defaults();
+    kind.set_name("resize");
+    *kind.mutable_timeouts()->mutable_total() = to_proto(total);
+    auto nothing = request<proto::Reply>(front, x);
+    pass(1s);
+    CAF_CHECK(!need(nothing).has_error());
+    return x;
+  };
+  auto patient = declare("c1", 1h);
+  auto hasty = declare("c2", 2s);
+  auto spec = noop();
+  spec.set_kind("resize");
+  for (auto* who : {&patient, &hasty}) {
+    submit(spec);
+    auto x = lease(*who);
+    CAF_CHECK(x.has_own_defaults() == (who == &hasty));
+    pass_alive(x, 2'400ms);
+    CAF_CHECK(progress(x).client_lease().stop() == proto::TOTAL_TIMEOUT);
+    finish(x, proto::CANCELLED);
+  }
+}
+
 CAF_TEST(who does not wait is answered at once) {
   submit();
   finish(lease(), proto::SUCCEEDED);

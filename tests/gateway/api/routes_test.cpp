@@ -4,75 +4,14 @@
 #include "gateway/api/routes.hpp"
 
 #include "gateway/api/stream.hpp"
+#include "tests/gateway/api/route_calls.hpp"
 
 #include <caf/test/unit_test.hpp>
 
 #include <set>
 
 using namespace coppice;
-
-namespace {
-
-http::request make(std::string method, std::string target,
-                   std::string body = {}, http::header_list headers = {}) {
-  headers.emplace_back("host", "localhost:7480");
-  if (!body.empty())
-    headers.emplace_back("content-type", "application/json");
-  return {std::move(method), std::move(target), std::move(headers),
-          std::move(body), true};
-}
-
-/// Routes a request without any tokens.
-auto route(http::request x) {
-  static const api::token_book none;
-  return api::route_request(std::move(x), &none, 0);
-}
-
-http::response refusal(http::request x) {
-  auto routed = route(std::move(x));
-  auto* refused = std::get_if<http::response>(&routed);
-  CAF_REQUIRE(refused);
-  return *refused;
-}
-
-unsigned status(http::request x) {
-  auto routed = route(std::move(x));
-  auto* refused = std::get_if<http::response>(&routed);
-  return refused ? refused->status : 0;
-}
-
-/// Returns what the cluster is asked.
-result<proto::Request> ask(http::request x) {
-  auto routed = route(std::move(x));
-  auto* call = std::get_if<api::routed_call>(&routed);
-  CAF_REQUIRE(call);
-  if (auto* how = std::get_if<api::question>(&call->what->serve))
-    return how->ask(call->x);
-  auto stream = std::get<api::streaming>(call->what->serve).open(call->x);
-  if (!stream)
-    return stream.error();
-  return stream.value()->next();
-}
-
-/// Returns the HTTP response for an answer of the cluster.
-http::response answer(http::request x, const proto::Reply& reply) {
-  auto routed = route(std::move(x));
-  auto* call = std::get_if<api::routed_call>(&routed);
-  CAF_REQUIRE(call);
-  if (auto* how = std::get_if<api::question>(&call->what->serve))
-    return how->answer(call->x, reply);
-  auto stream = std::get<api::streaming>(call->what->serve).open(call->x);
-  CAF_REQUIRE(stream);
-  auto step = stream.value()->on_reply(reply);
-  CAF_REQUIRE(step.head && step.ends);
-  return *step.head;
-}
-
-bool contains(const std::string& text, std::string_view part) {
-  return text.find(part) != std::string::npos;
-}
-
-} // namespace
+using namespace coppice::test::route_calls;
 
 CAF_TEST(routes have names of their own) {
   std::set<std::string_view> names;
@@ -212,6 +151,36 @@ CAF_TEST(a short task is answered with its end) {
     step = x.value()->on_reply(task);
   while (!step.ends);
   CAF_CHECK_EQUAL(step.head->body, "{\"id\":\"1.1.7\"}\n");
+}
+
+CAF_TEST(reading a task and starting a flow can wait for the end) {
+  proto::Reply accepted;
+  accepted.mutable_submit()->add_items()->set_id("1.1.7");
+  auto start = stream_for(make("POST", "/v1/flows/a/b/runs?wait=1m"));
+  CAF_CHECK(start->next().has_start_flow() && !start->next().by().empty());
+  CAF_CHECK(!start->on_reply(accepted).ends);
+  auto read = stream_for(make("GET", "/v1/tasks/1.1.7?wait=1m"));
+  proto::Reply reply;
+  auto& task = *reply.mutable_get()->add_items()->mutable_task();
+  for (auto* x : {start.get(), read.get()}) {
+    CAF_CHECK(x->next().get().wait_ms() > 0);
+    task.set_state(proto::RUNNING);
+    CAF_CHECK(!x->on_reply(reply).ends);
+    task.set_state(proto::FAILED);
+    CAF_CHECK(contains(x->on_reply(reply).head.value().body, "FAILED"));
+  }
+  task.set_state(proto::RUNNING);
+  CAF_CHECK(
+    contains(answer(make("GET", "/v1/tasks/1.1.7"), reply).body, "RUNNING"));
+  CAF_CHECK(!ask(make("GET", "/v1/tasks/1.1.7?wait=61s")));
+  CAF_CHECK(!ask(make("GET", "/v1/tasks/1.1.7?wait=1s&stale=true")));
+}
+
+CAF_TEST(kinds of events are read as they are printed) {
+  auto x = ask(make("GET", "/v1/events?kind=DOWN&kind=left"));
+  CAF_REQUIRE(x);
+  CAF_CHECK(x.value().events().kinds(0) == proto::Event::DOWN);
+  CAF_CHECK(x.value().events().kinds(1) == proto::Event::LEFT);
 }
 
 CAF_TEST(several tasks are submitted in parts that are not too large) {

@@ -65,6 +65,28 @@ CAF_TEST(the worker of a client is named after it) {
   CAF_CHECK(!client_of("n1"));
 }
 
+CAF_TEST(a client gives defaults only for kinds of its own) {
+  proto::LeaseTasksRequest x;
+  x.set_client("c");
+  for (auto* name : {"resize", "exec", "flow"})
+    x.add_kinds(name);
+  auto& kind = *x.add_defaults();
+  for (auto* name : {"exec", "flow", "other", ""}) {
+    kind.set_name(name);
+    CAF_CHECK(refuses(x));
+  }
+  kind.set_name("resize");
+  CAF_CHECK(!refuses(x));
+  kind.set_exclusive(true);
+  CAF_CHECK(refuses(x));
+  kind.set_exclusive(false);
+  kind.mutable_retry()->set_attempts(1'001);
+  CAF_CHECK(refuses(x));
+  kind.clear_retry();
+  x.add_defaults()->set_name("resize");
+  CAF_CHECK(refuses(x));
+}
+
 CAF_TEST(a request for tasks is held against its limits) {
   CAF_CHECK(check_lease_request(request()));
   auto x = request();

@@ -1,0 +1,144 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// The routes that store the input files of tasks.
+
+#include "gateway/api/handlers.hpp"
+#include "gateway/api/stream.hpp"
+#include "gateway/http/problem.hpp"
+#include "runtime/files/file_object.hpp"
+#include "runtime/files/input_files.hpp"
+#include "runtime/files/store_requests.hpp"
+#include "runtime/proto_json.hpp"
+
+#include <algorithm>
+#include <memory>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace coppice::api {
+
+namespace {
+
+/// Sends requests to the store, one after the other.
+class store_stream : public stream {
+public:
+  /// @pre *xs* is not empty.
+  explicit store_stream(std::vector<proto::Request> xs) {
+    send(std::move(xs));
+  }
+
+  proto::Request next() final {
+    return requests_.back();
+  }
+
+  step on_reply(const proto::Reply& x) final {
+    if (x.has_error())
+      return {refused(x.error()), {}, true};
+    for (auto& id : x.store_files().missing())
+      answer_.add_missing(id.substr(id.empty() ? 0 : 1));
+    requests_.pop_back();
+    return requests_.empty() ? on_last(x.store_files()) : step{};
+  }
+
+protected:
+  virtual step on_last(const proto::StoreFilesReply&) {
+    return {json(answer_), {}, true};
+  }
+
+  void send(std::vector<proto::Request> xs) {
+    requests_ = std::move(xs);
+    std::ranges::reverse(requests_);
+  }
+
+  proto::StoredInput answer_;
+
+private:
+  /// The next one is at the back.
+  std::vector<proto::Request> requests_;
+};
+
+/// Asks for the chunks of some files, and stores their tree if all are there.
+class input_stream : public store_stream {
+public:
+  input_stream(manifest files, bool only_checks)
+    : store_stream(touch_requests(only_checks ? ids{} : chunks_of(files))),
+      files_(std::move(files)),
+      only_checks_(only_checks) {
+    // nop
+  }
+
+private:
+  using ids = std::vector<std::string>;
+
+  static ids chunks_of(const manifest& xs) {
+    std::set<std::string> out;
+    for (auto& x : xs)
+      out.insert(x.chunks().begin(), x.chunks().end());
+    return {out.begin(), out.end()};
+  }
+
+  step on_last(const proto::StoreFilesReply& x) override {
+    if (auto okay = check_size(files_, x.max_tree_bytes()); !okay)
+      return {http::problem(okay.error()), {}, true};
+    if (only_checks_ || answer_.missing_size() > 0 || !answer_.tree().empty())
+      return store_stream::on_last(x);
+    auto pages = encode_tree(files_);
+    if (!pages)
+      return {http::problem(pages.error()), {}, true};
+    answer_.set_tree(pages.value().back().id());
+    send(store_requests(std::move(pages.value()), false));
+    return {};
+  }
+
+  manifest files_;
+
+  bool only_checks_;
+};
+
+result<stream_ptr> open_input(const call& x) {
+  proto::InputFiles body;
+  if (auto read = from_json(x.body, body); !read)
+    return error{ec::invalid_argument,
+                 "not a list of files in JSON: " + read.error().message};
+  auto check = flag(x, "check");
+  auto files = check ? read_input_files(body, !check.value()) : check.error();
+  if (!files)
+    return files.error();
+  return stream_ptr{
+    std::make_unique<input_stream>(std::move(files.value()), check.value())};
+}
+
+result<stream_ptr> open_chunks(const call& x) {
+  proto::InputChunks body;
+  if (auto read = from_json(x.body, body); !read)
+    return error{ec::invalid_argument,
+                 "not a list of chunks in JSON: " + read.error().message};
+  auto fits
+    = [](auto& y) { return !y.empty() && y.size() <= max_message_data; };
+  if (body.chunks().empty()
+      || static_cast<size_t>(body.chunks_size()) > max_message_objects
+      || !std::ranges::all_of(body.chunks(), fits))
+    return error{ec::invalid_argument,
+                 "there must be 1 to 1000 chunks, each of 1 byte to 256 KiB"};
+  std::vector<proto::FileObject> chunks;
+  for (auto& data : *body.mutable_chunks())
+    chunks.push_back(make_object(object_kind::chunk, std::move(data)));
+  return stream_ptr{
+    std::make_unique<store_stream>(store_requests(std::move(chunks), true))};
+}
+
+} // namespace
+
+void add_input_routes(std::vector<route>& xs) {
+  auto add = [&](auto path, auto operation, streaming serve) -> route& {
+    return xs.emplace_back(route{
+      "POST", path, operation, {}, body_use::required, serve, proto::OPERATOR});
+  };
+  add("/v1/inputs", "storeInput", {open_input}).parameters = {{"check"}};
+  add("/v1/inputs/chunks", "storeChunks", {open_chunks});
+}
+
+} // namespace coppice::api

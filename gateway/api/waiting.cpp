@@ -1,0 +1,156 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "gateway/api/waiting.hpp"
+
+#include "gateway/api/handlers.hpp"
+#include "runtime/duration.hpp"
+#include "runtime/request/request_rules.hpp"
+#include "runtime/task/task_state.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+namespace coppice::api {
+
+namespace {
+
+constexpr std::chrono::seconds longest_wait{60};
+
+result<std::chrono::milliseconds> read_wait(const call& x) {
+  auto text = x.parameter("wait");
+  auto wait = text ? parse_duration(*text) : std::chrono::milliseconds{0};
+  if (!wait || wait.value() > longest_wait)
+    return error{ec::invalid_argument,
+                 "'wait' must be a time up to 60s, such as 10s"};
+  return wait;
+}
+
+/// Repeats a request, as a long poll if it reads a task.
+class task_poll : public stream {
+public:
+  using ms = std::chrono::milliseconds;
+
+  task_poll(const call& x, proto::Request request, ms patience)
+    : call_{x.path, {}, {}, {}},
+      request_(std::move(request)),
+      ends_(clock::now() + patience) {
+    // nop
+  }
+
+  proto::Request next() final {
+    auto wait = std::clamp(time_left(), ms{0}, longest_get_wait);
+    if (request_.has_get())
+      request_.mutable_get()->set_wait_ms(static_cast<uint32_t>(wait.count()));
+    return request_;
+  }
+
+protected:
+  static step whole(http::response x) {
+    return {std::move(x), {}, true};
+  }
+
+  static bool shows_end(const proto::GetReply& x) {
+    return x.items_size() == 1 && has_ended(x.items(0).task().state());
+  }
+
+  bool is_over(const proto::GetReply& x) const {
+    // A task that has left the history does not come back.
+    return shows_end(x) || (x.items_size() == 1 && !x.items(0).has_task())
+           || time_left().count() <= 0;
+  }
+
+  /// Only its path: the body may be large.
+  call call_;
+
+  proto::Request request_;
+
+private:
+  using clock = std::chrono::steady_clock;
+
+  ms time_left() const {
+    return std::chrono::ceil<ms>(ends_ - clock::now());
+  }
+
+  clock::time_point ends_;
+};
+
+class submission : public task_poll {
+public:
+  submission(const call& x, proto::Request request, ms patience)
+    : task_poll(x, std::move(request), patience),
+      waits_(patience.count() > 0) {
+    // nop
+  }
+
+  step on_reply(const proto::Reply& x) override {
+    return request_.has_get() ? on_task(x.get()) : on_accepted(x);
+  }
+
+private:
+  step on_accepted(const proto::Reply& x) {
+    if (x.has_error())
+      return whole(refused(x.error()));
+    accepted_ = answer_submit(call_, x);
+    if (!waits_ || accepted_.status >= 300)
+      return whole(std::move(accepted_));
+    request_.mutable_get()->add_ids(x.submit().items(0).id());
+    request_.mutable_get()->set_full(true);
+    return {};
+  }
+
+  step on_task(const proto::GetReply& x) {
+    if (shows_end(x))
+      accepted_.body = json(x.items(0).task()).body;
+    return is_over(x) ? whole(std::move(accepted_)) : step{};
+  }
+
+  bool waits_;
+
+  http::response accepted_;
+};
+
+class task_reading : public task_poll {
+public:
+  task_reading(const call& x, proto::Request request, ms patience,
+               decltype(question::answer) answer)
+    : task_poll(x, std::move(request), patience),
+      answer_(answer) {
+    // nop
+  }
+
+  step on_reply(const proto::Reply& x) override {
+    if (x.has_error())
+      return whole(refused(x.error()));
+    return is_over(x.get()) ? whole(answer_(call_, x)) : step{};
+  }
+
+private:
+  decltype(question::answer) answer_;
+};
+
+} // namespace
+
+result<stream_ptr> submit_and_wait(const call& x,
+                                   result<proto::Request> request) {
+  auto wait = request ? read_wait(x) : request.error();
+  if (!wait)
+    return wait.error();
+  return stream_ptr{
+    std::make_unique<submission>(x, std::move(request.value()), wait.value())};
+}
+
+result<stream_ptr> read_and_wait(const call& x, result<proto::Request> request,
+                                 decltype(question::answer) answer) {
+  auto wait = request ? read_wait(x) : request.error();
+  if (!wait)
+    return wait.error();
+  if (request.value().stale() && wait.value().count() > 0)
+    return error{ec::invalid_argument,
+                 "'wait' needs a leader, so it cannot be used with 'stale'"};
+  return stream_ptr{std::make_unique<task_reading>(
+    x, std::move(request.value()), wait.value(), answer)};
+}
+
+} // namespace coppice::api
