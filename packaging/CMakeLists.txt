@@ -1,8 +1,7 @@
 # SPDX-FileCopyrightText: 2026 The Coppice contributors
 # SPDX-License-Identifier: BSD-3-Clause
 
-# What `cmake --install` installs, and two packages for Debian: coppice, and
-# coppice-dev with the SDK.
+# What `cmake --install` installs, and scripts/package packs.
 include(GNUInstallDirs)
 
 # -- the program ------------------------------------------------------------------
@@ -25,6 +24,12 @@ install(FILES "${texts}/coppice.fish" DESTINATION share/fish/vendor_completions.
 install(FILES coppice.service DESTINATION lib/systemd/system COMPONENT program)
 install(FILES node.conf DESTINATION share/coppice COMPONENT program)
 install(FILES "${PROJECT_SOURCE_DIR}/LICENSE" DESTINATION share/doc/coppice RENAME copyright COMPONENT program)
+install(FILES "${PROJECT_SOURCE_DIR}/README.md" DESTINATION share/doc/coppice COMPONENT program)
+install(DIRECTORY "${PROJECT_SOURCE_DIR}/docs" "${PROJECT_SOURCE_DIR}/examples"
+  DESTINATION share/doc/coppice USE_SOURCE_PERMISSIONS COMPONENT program PATTERN __pycache__ EXCLUDE)
+file(GLOB samples "${PROJECT_SOURCE_DIR}/config/*.conf")
+install(FILES ${samples} DESTINATION share/doc/coppice/config COMPONENT program)
+install(DIRECTORY "${PROJECT_SOURCE_DIR}/config/cluster-3" DESTINATION share/doc/coppice/config COMPONENT program)
 
 # -- the SDK ----------------------------------------------------------------------
 
@@ -65,31 +70,3 @@ write_basic_package_version_file("${CMAKE_CURRENT_BINARY_DIR}/coppice-config-ver
   COMPATIBILITY SameMajorVersion)
 install(FILES coppice-config.cmake "${CMAKE_CURRENT_BINARY_DIR}/coppice-config-version.cmake"
   DESTINATION lib/cmake/coppice COMPONENT sdk)
-
-# -- the packages -----------------------------------------------------------------
-
-set(CPACK_GENERATOR DEB)
-set(CPACK_PACKAGE_NAME coppice)
-set(CPACK_PACKAGE_VENDOR "The Coppice contributors")
-set(CPACK_PACKAGE_CONTACT "The Coppice contributors")
-set(CPACK_PACKAGING_INSTALL_PREFIX /usr)
-set(CPACK_STRIP_FILES ON)
-set(CPACK_COMPONENTS_ALL program sdk)
-set(CPACK_DEB_COMPONENT_INSTALL ON)
-set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
-set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
-set(CPACK_DEBIAN_PROGRAM_PACKAGE_NAME coppice)
-set(CPACK_DEBIAN_PROGRAM_PACKAGE_SECTION admin)
-set(CPACK_DEBIAN_PROGRAM_PACKAGE_DEPENDS "passwd, tzdata")
-# From Debian 13 on, names such as US/Eastern are in a package of their own.
-set(CPACK_DEBIAN_PROGRAM_PACKAGE_RECOMMENDS "libcurl4, tzdata-legacy")
-set(CPACK_DEBIAN_PROGRAM_PACKAGE_SUGGESTS systemd)
-set(CPACK_DEBIAN_PROGRAM_PACKAGE_CONTROL_EXTRA "${CMAKE_CURRENT_SOURCE_DIR}/postinst;${CMAKE_CURRENT_SOURCE_DIR}/prerm;${CMAKE_CURRENT_SOURCE_DIR}/postrm")
-set(CPACK_COMPONENT_PROGRAM_DESCRIPTION "cluster runtime for long-running work
- Tasks that survive their machines, services that are cut back before they wear out, flows and triggers: one program.")
-set(CPACK_DEBIAN_SDK_PACKAGE_NAME coppice-dev)
-set(CPACK_DEBIAN_SDK_PACKAGE_SECTION libdevel)
-set(CPACK_DEBIAN_SDK_PACKAGE_DEPENDS "libboost-dev, libboost-program-options-dev, libcaf-dev, libcctz-dev, libedit-dev, liblmdb-dev, libprotobuf-dev, libspdlog-dev, libssl-dev")
-set(CPACK_COMPONENT_SDK_DESCRIPTION "cluster runtime for long-running work, to build nodes with
- Headers and archive for programs that are nodes with task kinds and services of their own.")
-include(CPack)

@@ -97,7 +97,12 @@ add_subdirectory(generated)
 
 add_test(NAME process.lint_test
   COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/scripts/lint_test.py")
-set_tests_properties(process.lint_test PROPERTIES LABELS process TIMEOUT 600
+add_test(NAME process.release_test
+  COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/scripts/release_test.py")
+add_test(NAME process.python
+  COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/python/run" $<TARGET_FILE:coppice>)
+set_tests_properties(process.lint_test process.release_test process.python
+  PROPERTIES LABELS process TIMEOUT 600
   SKIP_RETURN_CODE 77)
 
 if(NOT COPPICE_SANITIZE)

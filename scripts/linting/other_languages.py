@@ -15,7 +15,8 @@ PLACE = re.compile(r"(.+?)[:(](\d+)[:,]")
 
 SHELLCHECK = ["shellcheck", "--format=gcc", "--external-sources"]
 FLAKE8 = ["flake8", "--max-line-length=120"]
-MYPY = ["mypy", "--strict", "--scripts-are-modules", "--follow-imports=silent", "--cache-dir=build/mypy"]
+MYPY = ["mypy", "--strict", "--scripts-are-modules", "--follow-imports=silent", "--cache-dir=build/mypy",
+        "--enable-incomplete-feature=Unpack"]
 ESLINT = [MODULES + "/node_modules/.bin/eslint", "--config", MODULES + "/eslint.config.mjs", "--max-warnings=0"]
 TSC = [MODULES + "/node_modules/.bin/tsc", "--allowJs", "--checkJs", "--noEmit", "--strict", "--pretty", "false",
        "--target", "es2022", "--module", "es2022", "--moduleResolution", "bundler"]

@@ -28,7 +28,7 @@ IMPLIED_SUFFIXES = ["", ".hpp", ".cpp"]
 
 CHECKED_LANGUAGES = ["toml", "ini"]
 SHELL_LANGUAGES = ["sh", "console"]
-OTHER_LANGUAGES = ["cpp", "json", "text"]
+OTHER_LANGUAGES = ["cpp", "json", "python", "text"]
 LANGUAGE_OF_SUFFIX = {".toml": "toml", ".conf": "ini", ".jsonl": "json", ".log": "text"}
 
 FENCE = re.compile(r"( *)(`{3,}|~{3,})\s*(.*)")
@@ -154,7 +154,7 @@ def example_faults(page, program, counts):
                 f"{', '.join(OTHER_LANGUAGES)}, and a file in one ends with {', '.join(LANGUAGE_OF_SUFFIX)}")
         else:
             for number, line in enumerate(part.lines, part.start):
-                if SECTION.fullmatch(line) or (part.language != "cpp" and SETTING.fullmatch(line)):
+                if SECTION.fullmatch(line) or (part.language not in ("cpp", "python") and SETTING.fullmatch(line)):
                     yield number, unchecked
     for number, line in enumerate(page.prose.splitlines(), 1):
         if SECTION.fullmatch(line):

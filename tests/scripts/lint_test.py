@@ -131,4 +131,7 @@ if __name__ == "__main__":
     if not MODULES.exists():
         print("SKIPPED: scripts/browser-modules has not run")
         sys.exit(77)
+    if "version 14." not in subprocess.check_output(["clang-tidy", "--version"], text=True):
+        print("SKIPPED: scripts/lint needs the tools of Debian 12")
+        sys.exit(77)
     unittest.main()

@@ -1,0 +1,101 @@
+# SPDX-FileCopyrightText: 2026 The Coppice contributors
+# SPDX-License-Identifier: BSD-3-Clause
+"""Starts work on a cluster, and lists it."""
+
+from __future__ import annotations
+
+import copy
+import os
+import uuid
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import TYPE_CHECKING
+
+from ._errors import Unavailable
+from ._gateways import Gateways, target
+from ._options import CommandOptions, TaskOptions, command_spec, kind_spec, words
+from ._task import Job, Task, list_tasks
+from ._upload import store_inputs
+from ._values import AnyPath, Json, Time, Word, encode, seconds, to_text
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
+
+
+class Client:
+    """The way to a cluster. Threads and processes may share it.
+
+    *url* is one gateway or several; default: $COPPICE_URL, or this machine. *token* and *ca* default to $COPPICE_TOKEN
+    and $COPPICE_CA. A request is repeated for *patience*: by default a minute, or 4 s if no gateway was ever reached.
+    """
+
+    def __init__(self, url: str | Sequence[str] | None = None, *, token: str | None = None, ca: AnyPath | None = None,
+                 patience: Time | None = None) -> None:
+        self._gateways = Gateways((os.environ.get("COPPICE_URL") or "http://127.0.0.1:7480") if url is None else url,
+                                  (os.environ.get("COPPICE_TOKEN", "") if token is None else token).strip(),
+                                  ca or os.environ.get("COPPICE_CA") or None,
+                                  None if patience is None else seconds(patience))
+
+    def run(self, argv: Iterable[Word], **options: Unpack[CommandOptions]) -> Task:
+        """Sends the inputs of a command, and returns once the task is durable."""
+        return self.submit(command_spec(argv, options))
+
+    def call(self, kind: str, argument: object = None, **options: Unpack[TaskOptions]) -> Task:
+        """Starts a function of a Worker. *argument* is anything that JSON can hold."""
+        return self.submit(kind_spec(kind, options) | {"text": encode(argument)})
+
+    def map(self, what: str | Iterable[Word], items: Iterable[object], *, max_failed: int | str = "",
+            **options: Unpack[CommandOptions]) -> Job:
+        """Starts a piece for each item. *what* is a command with {{item}}, or the name of a Worker's function."""
+        if isinstance(items, (str, bytes)):
+            raise TypeError("the items are one string; put it into a list")
+        spec = kind_spec(what, options) if isinstance(what, str) else command_spec(what, options)
+        texts = [encode(x) if isinstance(what, str) else to_text(x) for x in items]
+        spec["split"] = {"items": texts, "maxFailed": str(max_failed)}
+        if not texts:  # A distributed job needs a piece.
+            spec = {"kind": "noop"} | {x: spec[x] for x in ("product", "name", "idempotencyKey") if x in spec}
+        return Job(self._gateways, self.submit(spec).id)
+
+    def submit(self, spec: Json) -> Task:
+        """Starts a task as the HTTP API describes it. Inputs without a tree are sent."""
+        spec = copy.deepcopy(spec)
+        store_inputs(self._gateways, spec.get("exec", {}).get("files", {}))
+        return self.task(self._once(target("tasks"), spec, spec.pop("idempotencyKey", None))["id"])
+
+    def start(self, flow: str, parameters: Mapping[str, object] | None = None, *, key: str | None = None) -> Task:
+        """Starts a run of the flow PRODUCT/NAME."""
+        if flow.count("/") != 1:
+            raise ValueError(f"{flow!r} is not the name of a flow, PRODUCT/NAME")
+        body = {"parameters": {name: to_text(x) for name, x in (parameters or {}).items()}}
+        return self.task(self._once(target("flows", *flow.split("/"), "runs"), body, key)["id"])
+
+    def emit(self, event: str, data: Mapping[str, object] | None = None, *, key: str | None = None) -> bool:
+        """Sends an event, and returns whether a trigger waits for it."""
+        return "awaited" in self._once(target("events", event), dict(data or {}), key)
+
+    def task(self, id: str) -> Task:
+        """Returns the handle for an id, or a path such as RUN/JOB/PIECE."""
+        return Task(self._gateways, id)
+
+    def tasks(self, *, state: str | Iterable[str] = (), product: str | None = None, kind: str | None = None,
+              flow: str | None = None, of: str | None = None, node: str | None = None, text: str | None = None,
+              since: Time | None = None, failed: bool = False, newest: bool = False) -> Iterator[Json]:
+        """Yields all tasks that match, as `coppice tasks --json` prints them."""
+        age = None if since is None else f"{round(1000 * seconds(since))}ms"
+        return list_tasks(self._gateways, state=words(state), product=product, kind=kind, flow=flow, of=of, node=node,
+                          text=text, since=age, failed=failed, newest=newest)
+
+    def events(self, *, kind: str | Iterable[str] = (), node: str | None = None, after: int = 0) -> Iterator[Json]:
+        """Yields the events of the cluster whose number is above *after*, the newest first."""
+        query: Json = {"kind": words(kind), "node": node, "after": after, "limit": 1000}
+        while page := self._gateways.ask(target("events", **query)).get("events"):
+            yield from reversed(page)
+            query["before"] = page[0]["number"]
+
+    def _once(self, path: str, body: Json, key: str | None) -> Json:
+        key = key or uuid.uuid4().hex
+        if key != key.strip() or not key.isprintable():
+            raise ValueError(f"the key {key!r} has a control character, or a blank at one end")
+        try:
+            return self._gateways.ask(path, body, key=key)
+        except Unavailable as why:
+            raise Unavailable(f"{why}; it is safe to repeat the call with key={key!r}") from None

@@ -1,0 +1,74 @@
+# SPDX-FileCopyrightText: 2026 The Coppice contributors
+# SPDX-License-Identifier: BSD-3-Clause
+"""Lists the outputs of a task, and writes them below a folder."""
+
+from __future__ import annotations
+
+import os
+import uuid
+from collections.abc import Iterator
+from pathlib import Path, PurePosixPath
+from typing import IO, NamedTuple
+
+from ._errors import Error
+from ._gateways import Gateways, target
+from ._scan import agrees, stays_inside
+from ._values import Json
+
+
+class Output(NamedTuple):
+    path: PurePosixPath
+    #: The piece or job that has it, and its entry there.
+    task: str
+    entry: Json
+
+
+def find_outputs(gateways: Gateways, task: str, pattern: PurePosixPath,
+                 prefix: PurePosixPath = PurePosixPath()) -> Iterator[Output]:
+    page: Json = {"next": 0}
+    while "next" in page:
+        page = gateways.ask(target("files", task, after=page["next"]))
+        for entry in page.get("files", []):
+            path = prefix / entry["path"]
+            if len(path.parts) >= len(pattern.parts) and agrees(path, pattern):
+                yield Output(path, task, entry)
+        for part in page.get("parts", []):
+            if agrees(prefix / part["name"], pattern):
+                yield from find_outputs(gateways, part["id"], pattern, prefix / part["name"])
+
+
+def copy_output(gateways: Gateways, x: Output, sink: IO[bytes]) -> None:
+    gateways.fetch(target("files", x.task, "content", path=x.entry["path"]), sink)
+    if sink.tell() != int(x.entry.get("size", 0)):
+        raise Error(f"the output '{x.path}' has arrived with the wrong size")
+
+
+def make_folders(root: Path, below: PurePosixPath) -> None:
+    root.mkdir(parents=True, exist_ok=True)
+    for part in below.parts:
+        root /= part
+        if root.is_symlink():
+            raise Error(f"'{root}' is a link, and outputs are not written through links")
+        root.mkdir(exist_ok=True)
+
+
+def place_output(gateways: Gateways, x: Output, root: Path) -> Path:
+    """Replaces a file at once or not at all, and writes nothing outside *root*."""
+    if not x.path.parts or not stays_inside(str(x.path)):
+        raise Error(f"the output '{x.path}' would be outside '{root}'")
+    place, kind, mode = root / x.path, x.entry.get("kind"), x.entry.get("mode", 0) & 0o777
+    make_folders(root, x.path if kind == "FOLDER" else x.path.parent)
+    if kind == "FOLDER":
+        place.chmod(mode | 0o700)
+        return place
+    draft = place.with_name(f".coppice-{uuid.uuid4().hex}")
+    try:
+        if kind == "LINK":
+            draft.symlink_to(x.entry["target"])
+        else:
+            with open(draft, "xb") as file:
+                os.fchmod(file.fileno(), mode)
+                copy_output(gateways, x, file)
+        return draft.replace(place)
+    finally:
+        draft.unlink(missing_ok=True)

@@ -1,0 +1,177 @@
+# SPDX-FileCopyrightText: 2026 The Coppice contributors
+# SPDX-License-Identifier: BSD-3-Clause
+"""Sends requests to the HTTP API, and repeats them at one gateway after the other."""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import http.client
+import io
+import json
+import os
+import random
+import re
+import ssl
+import time
+import urllib.parse
+import weakref
+from collections.abc import Iterator, Sequence
+from typing import IO, Any
+
+from ._errors import Error, Refused, Unavailable
+from ._values import AnyPath, Json, to_json
+
+CONNECT_SECONDS = 3.0
+ANSWER_SECONDS = 20.0
+FIRST_PATIENCE = 4.0
+USUAL_PATIENCE = 60.0
+PASSING_STATUSES = {408, 429, 502, 503, 504}
+
+Idle = dict[tuple[int, str], list[http.client.HTTPConnection]]
+
+
+def target(*parts: str, **query: object) -> str:
+    """Returns the path and query of a request. Parameters that are None are left out."""
+    given = {key: str(x).lower() if isinstance(x, bool) else x for key, x in query.items() if x is not None}
+    path = "/v1/" + "/".join(urllib.parse.quote(x, safe="") for x in parts)
+    return f"{path}?{urllib.parse.urlencode(given, True, quote_via=urllib.parse.quote)}" if given else path
+
+
+def read_urls(given: str | Sequence[str]) -> list[str]:
+    urls = [x.rstrip("/") for x in (given.replace(",", " ").split() if isinstance(given, str) else given)]
+    for url in urls or [""]:
+        if not re.fullmatch(r"https?://[^/@?#\s]+(/[^?#\s]*)?", url):
+            raise ValueError(f"{url!r} is not the URL of a gateway, such as 'https://10.0.0.1:7480'")
+    return urls
+
+
+def problem_of(answer: http.client.HTTPResponse) -> Error:
+    try:
+        problem = json.loads(answer.read())
+        detail, code = problem["detail"], problem["code"]
+    except (ValueError, KeyError, TypeError):  # From a proxy.
+        detail, code = f"HTTP {answer.status} {answer.reason}", ""
+    return Unavailable(detail) if answer.status in PASSING_STATUSES else Refused(detail, code)
+
+
+def close_all(idle: Idle) -> None:
+    for connections in idle.values():
+        for x in connections:
+            x.close()
+
+
+class Gateways:
+    """Threads and forked processes may share it. Each request must be safe to repeat."""
+
+    def __init__(self, url: str | Sequence[str], token: str, ca: AnyPath | None, patience: float | None) -> None:
+        if not re.fullmatch(r"[!-~]*", token):
+            raise ValueError("the token has a blank or a character that no token has")
+        self.urls, self.token, self.ca, self.patience = read_urls(url), token, ca, patience
+        self.tls = ssl.create_default_context(cafile=ca) if any(x.startswith("https") for x in self.urls) else None
+        self.current = 0
+        self.has_connected = False
+        self.idle: Idle = {}
+        weakref.finalize(self, close_all, self.idle)
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return Gateways, (self.urls, self.token, self.ca, self.patience)
+
+    def ask(self, path: str, body: object = None, *, key: str = "", within: float | None = None) -> Json:
+        """Sends a GET, or with a *body* a POST. *within* limits the whole time."""
+        sink = io.BytesIO()
+        self.fetch(path, sink, body if body is None or isinstance(body, bytes) else to_json(body).encode(), key, within)
+        try:
+            return dict(json.loads(sink.getvalue()))
+        except (ValueError, TypeError):
+            raise Error(f"{self.urls[self.current]} is not a gateway of Coppice: its answer is not JSON") from None
+
+    def fetch(self, path: str, sink: IO[bytes], body: bytes | None = None, key: str = "",
+              within: float | None = None) -> None:
+        """Leaves the whole body of one answer in *sink*."""
+        headers = {"Content-Type": body and "application/json", "Idempotency-Key": key.encode(),
+                   "Authorization": self.token and f"Bearer {self.token}"}
+        send = functools.partial(self.exchange, path, body, {name: x for name, x in headers.items() if x}, sink)
+        began, pause = time.monotonic(), 0.01
+        troubles: dict[str, Unavailable] = {}
+        while True:
+            turn = self.current
+            left = ANSWER_SECONDS if within is None else began + within - time.monotonic()
+            try:
+                return send(self.urls[turn], min(max(left, 0.1), ANSWER_SECONDS))
+            except Unavailable as why:
+                if not troubles and within is None:
+                    began = time.monotonic()  # A download may have taken long.
+                troubles[self.urls[turn]] = why
+            self.current = (turn + 1) % len(self.urls)
+            if self.gives_up(time.monotonic() - began, within, len(troubles)):
+                raise Unavailable("; ".join(f"{url}: {why}" for url, why in troubles.items()))
+            time.sleep(random.uniform(pause / 2, pause))
+            pause = min(2 * pause, 1)
+
+    def gives_up(self, spent: float, within: float | None, tried: int) -> bool:
+        if within is not None and spent >= within:
+            return True
+        default = USUAL_PATIENCE if self.has_connected else FIRST_PATIENCE
+        return tried >= len(set(self.urls)) and spent >= (default if self.patience is None else self.patience)
+
+    def connect(self, url: urllib.parse.SplitResult, timeout: float) -> http.client.HTTPConnection:
+        connection = (http.client.HTTPSConnection(url.netloc, timeout=timeout, context=self.tls)
+                      if url.scheme == "https" else http.client.HTTPConnection(url.netloc, timeout=timeout))
+        try:
+            connection.connect()
+        except ssl.SSLCertVerificationError as why:
+            raise Error(f"the certificate of {url.netloc} is not trusted: {why.verify_message}; set COPPICE_CA to a "
+                        "file with the output of 'coppice tls ca'") from None
+        self.has_connected = True
+        return connection
+
+    def exchange(self, path: str, body: bytes | None, headers: Json, sink: IO[bytes], url: str, timeout: float) -> None:
+        idle, parts = self.idle.setdefault((os.getpid(), url), []), urllib.parse.urlsplit(url)
+        sink.seek(0)
+        sink.truncate()
+        with contextlib.ExitStack() as on_error:
+            with network():
+                try:
+                    connection = idle.pop()
+                    on_error.callback(self.drop_idle, idle)
+                except IndexError:
+                    connection = self.connect(parts, min(timeout, CONNECT_SECONDS))
+                on_error.callback(connection.close)
+                connection.sock.settimeout(timeout)
+                with contextlib.suppress(ConnectionError):  # The answer may say why, as for a body that is too large.
+                    connection.request("GET" if body is None else "POST", parts.path + path, body, headers)
+                answer = on_error.enter_context(connection.getresponse())
+                if answer.status >= 300:
+                    raise problem_of(answer)
+            copy_body(answer, sink)
+            if connection.sock:
+                on_error.pop_all()
+                idle.append(connection)
+
+    @staticmethod
+    def drop_idle(idle: list[http.client.HTTPConnection]) -> None:
+        """If one connection is stale, the older ones are, too."""
+        with contextlib.suppress(IndexError):
+            while True:
+                idle.pop().close()
+
+
+@contextlib.contextmanager
+def network() -> Iterator[None]:
+    """Marks the errors inside as passing, unlike those of the local disk."""
+    try:
+        yield
+    except (OSError, http.client.HTTPException) as why:
+        raise Unavailable(getattr(why, "strerror", None) or str(why) or type(why).__name__) from None
+
+
+def copy_body(answer: http.client.HTTPResponse, sink: IO[bytes]) -> None:
+    while True:
+        with network():
+            part = answer.read(256 << 10)
+        if not part:
+            break
+        sink.write(part)
+    if answer.length:
+        raise Unavailable("the answer was cut off")

@@ -1,0 +1,121 @@
+# SPDX-FileCopyrightText: 2026 The Coppice contributors
+# SPDX-License-Identifier: BSD-3-Clause
+"""What an attempt leaves for the next: the user's state, and how far each tracked loop has come.
+
+Both are in one checkpoint, so they always belong to the same moment: MAGIC, a line of JSON with the loops, a letter for
+the type of the state, and the state.
+"""
+
+from __future__ import annotations
+
+import itertools
+import json
+import math
+import os
+import time
+import zlib
+from collections.abc import Iterable, Iterator
+from typing import Any, TypeVar
+
+from ._channel import Channel
+from ._errors import Error
+from ._values import one_line, to_exact_json, to_json
+
+T = TypeVar("T")
+
+MAGIC = b"coppice-python 1\n"
+SAVE_SECONDS = 1.0
+REPORT_SECONDS = 0.1
+
+
+def fingerprint(item: object, before: int) -> int:
+    """Extends a checksum by an item, if its text is the same in each process."""
+    for x in item if isinstance(item, tuple) else [item]:
+        text = os.fspath(x) if isinstance(x, os.PathLike) else x
+        if type(text) in (str, bytes, int):
+            before = zlib.crc32(ascii(text).encode() + b",", before)
+    return before
+
+
+class Memory:
+    def __init__(self, channel: Channel) -> None:
+        self.channel = channel
+        saved = channel.load() or MAGIC + b"{}\n"
+        if not saved.startswith(MAGIC):
+            raise Error("the checkpoint of this task was not saved from Python; read $COPPICE_CHECKPOINT instead")
+        _, loops, self.state = saved.split(b"\n", 2)
+        #: By name: the number of items that are done, and their checksum.
+        self.loops: dict[str, tuple[int, int]] = json.loads(loops)
+        #: The same for this attempt, including what the state does not cover yet.
+        self.reached: dict[str, tuple[int, int]] = {}
+        self.has_state = bool(self.state)
+        #: In a loop: the last state that was given for the current item, or b"".
+        self.staged: bytes | None = None
+        self.is_saved = True
+        self.saved_at = -math.inf
+
+    def restore(self, default: object) -> Any:
+        self.has_state = True
+        if not self.state:
+            return default
+        return self.state[1:] if self.state.startswith(b"b") else json.loads(self.state[1:])
+
+    def checkpoint(self, value: object) -> None:
+        state = (b"b" + value if isinstance(value, (bytes, bytearray, memoryview))
+                 else b"j" + to_exact_json(value).encode())
+        self.has_state = True
+        if self.staged is None:
+            self.commit(state)
+            self.save()
+        else:
+            self.staged = state
+
+    def commit(self, state: bytes) -> None:
+        # In one statement without a call, so that no signal handler comes between.
+        self.loops, self.state, self.is_saved = self.loops | self.reached, state, False
+
+    def save(self) -> None:
+        if not self.is_saved:
+            self.is_saved, self.saved_at = True, time.monotonic()
+            self.channel.save(MAGIC + to_json(self.loops).encode() + b"\n" + self.state)
+
+    def skip_done(self, items: Iterator[object], name: str) -> tuple[int, int]:
+        if name in self.reached:
+            # Neither a position nor a state that counts on it is safe to resume from.
+            self.channel.save(MAGIC + b"{}\n")
+            raise Error("track() cannot tell this loop from an earlier one; give each its own name=")
+        count, expected = self.loops.get(name, (0, 0))
+        done = checksum = 0
+        for item in itertools.islice(items, count):
+            done, checksum = done + 1, fingerprint(item, checksum)
+        if (done, checksum) != (count, expected):
+            raise Error(f"track() cannot resume: its first {count} items differ from the last attempt's; sort them")
+        return self.reached.setdefault(name, (done, checksum))
+
+    def track(self, items: Iterable[T], name: str, total: int | None) -> Iterator[T]:
+        if self.staged is not None:  # An inner loop is part of the outer one's item.
+            yield from items
+            return
+        rest = iter(items)
+        done, checksum = self.skip_done(rest, name)
+        reported_at = self.report(name, done, total)
+        try:
+            for item in rest:
+                self.staged = b""
+                yield item
+                done, checksum = self.reached[name] = done + 1, fingerprint(item, checksum)
+                if self.staged or not self.has_state:
+                    self.commit(self.staged)
+                if time.monotonic() >= reported_at + REPORT_SECONDS:
+                    reported_at = self.report(name, done, total)
+                if time.monotonic() >= self.saved_at + SAVE_SECONDS:
+                    self.save()
+        finally:
+            self.staged = None
+            self.report(name, done, total)
+            self.save()
+
+    def report(self, name: str, done: int, total: int | None) -> float:
+        text = f"{done} of {total}" if total else f"{done} done"
+        self.channel.progress(min(100 * done / total, 100) if total else 0, one_line(f"{name} {text}"))
+        return time.monotonic()

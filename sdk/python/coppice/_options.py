@@ -1,0 +1,138 @@
+# SPDX-FileCopyrightText: 2026 The Coppice contributors
+# SPDX-License-Identifier: BSD-3-Clause
+"""Turns keyword arguments into a task spec. They have the names of the options of `coppice run`."""
+
+from __future__ import annotations
+
+import base64
+import difflib
+import math
+import os
+from collections.abc import Callable, Collection, Iterable, Mapping
+from datetime import datetime, timezone
+from typing import Any, TypedDict
+
+from ._values import AnyPath, Json, Size, Time, Word, duration, seconds, size, word
+
+
+class KindOptions(TypedDict, total=False):
+    timeout: Time | None
+    stall_timeout: Time | None
+    attempts: int | None
+    backoff: Time | None
+    max_backoff: Time | None
+    final_errors: str | int | Iterable[str | int] | None
+
+
+class TaskOptions(KindOptions, total=False):
+    product: str | None
+    name: str | None
+    key: str | None
+    priority: int | None
+    label: str | Iterable[str] | None
+    node: str | None
+    weight: int | None
+    pool: str | Iterable[str] | None
+    delay: Time | None
+    at: datetime | None
+
+
+class CommandOptions(TaskOptions, total=False):
+    input: AnyPath | Iterable[AnyPath] | None
+    output: AnyPath | Iterable[AnyPath] | None
+    exclude: str | Iterable[str] | None
+    cpus: int | None
+    ram: Size | None
+    ram_max: Size | None
+    gpus: int | None
+    env: Mapping[str, Word] | None
+    secret: str | Iterable[str] | None
+    folder: AnyPath | None
+    stdin: str | bytes | None
+
+
+def words(x: Word | Iterable[Word]) -> list[str]:
+    if isinstance(x, bytes):
+        raise TypeError(f"{x!r} is not a string")
+    return [word(x)] if isinstance(x, (str, os.PathLike, int, float)) else [word(y) for y in x]
+
+
+def count(x: int) -> int:
+    if x < 1:  # The API would take 0 for the default.
+        raise ValueError("must be at least 1")
+    return x
+
+
+FIELDS: dict[str, tuple[str, Callable[[Any], object]]] = {
+    "timeout": ("timeouts.total", duration),
+    "stall_timeout": ("timeouts.stall", duration),
+    "attempts": ("retry.attempts", count),
+    "backoff": ("retry.backoff", duration),
+    "max_backoff": ("retry.maxBackoff", duration),
+    "final_errors": ("retry.finalErrors", lambda xs: [f"exit_{x}" if x.isdigit() else x for x in words(xs)]),
+    "product": ("product", word),
+    "name": ("name", word),
+    "key": ("idempotencyKey", word),
+    "priority": ("priority", word),
+    "label": ("labels", words),
+    "node": ("node", word),
+    "weight": ("weight", count),
+    "pool": ("pools", words),
+    "delay": ("delay", duration),
+    "at": ("notBefore", lambda x: datetime.astimezone(x, timezone.utc).isoformat()),
+    "input": ("exec.files.inputs", lambda xs: [{"path": x} for x in words(xs)]),
+    "output": ("exec.files.outputs", words),
+    "exclude": ("exec.files.excludes", words),
+    "cpus": ("exec.resources.cpus", count),
+    "ram": ("exec.resources.ramBytes", size),
+    "ram_max": ("exec.resources.ramMaxBytes", size),
+    "gpus": ("exec.resources.gpus", word),
+    "env": ("exec.env", lambda xs: {name: word(x) for name, x in dict(xs).items()}),
+    "secret": ("exec.secrets", words),
+    "folder": ("exec.folder", word),
+    "stdin": ("exec.stdin", lambda x: base64.b64encode(x.encode() if isinstance(x, str) else x).decode()),
+}
+
+
+def fields_of(options: Mapping[str, object], allowed: Collection[str]) -> Json:
+    spec: Json = {}
+    for name, value in options.items():
+        if name not in allowed:
+            similar = "".join(f"; did you mean {x!r}?" for x in difflib.get_close_matches(name, allowed, 1))
+            raise TypeError(f"the option {name!r} does not apply here" if name in FIELDS
+                            else f"there is no option {name!r}{similar}")
+        if value is None:
+            continue
+        path, convert = FIELDS[name]
+        *parents, last = path.split(".")
+        place = spec
+        for parent in parents:
+            place = place.setdefault(parent, {})
+        try:
+            place[last] = convert(value)
+        except (TypeError, ValueError) as why:
+            raise (TypeError if isinstance(why, TypeError) else ValueError)(f"{name}: {why}") from None
+    return complete(spec)
+
+
+def complete(spec: Json) -> Json:
+    """Raises the defaults that would undo an option, as the command line does."""
+    if seconds(spec.get("retry", {}).get("backoff", 0)) > 60:
+        spec["retry"].setdefault("maxBackoff", spec["retry"]["backoff"])
+    asked = spec.get("exec", {}).get("resources", {})
+    if 0 < 4 * asked.get("ramBytes", 0) < asked.get("ramMaxBytes", 0):
+        doublings = math.ceil(math.log2(asked["ramMaxBytes"] / asked["ramBytes"]))
+        spec.setdefault("retry", {}).setdefault("attempts", 1 + doublings)
+    return spec
+
+
+def command_spec(argv: Iterable[Word], options: Mapping[str, object]) -> Json:
+    if isinstance(argv, (str, bytes)):
+        raise TypeError("a command is a list of words; for a shell, write ['sh', '-c', TEXT]")
+    spec = fields_of(options, CommandOptions.__optional_keys__)
+    spec.setdefault("exec", {})["argv"] = words(argv)
+    return spec | {"kind": "exec"}
+
+
+def kind_spec(kind: str, options: Mapping[str, object]) -> Json:
+    return fields_of(options, TaskOptions.__optional_keys__) | {"kind": kind}

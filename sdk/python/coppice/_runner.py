@@ -1,0 +1,160 @@
+# SPDX-FileCopyrightText: 2026 The Coppice contributors
+# SPDX-License-Identifier: BSD-3-Clause
+"""The process that runs the functions of a Worker. It can crash, hold the GIL or be killed, and its slot goes on."""
+
+from __future__ import annotations
+
+import base64
+import contextlib
+import inspect
+import multiprocessing
+import os
+import signal
+import sys
+import threading
+import time
+import traceback
+from collections.abc import Callable, Mapping
+from multiprocessing.connection import Connection
+from typing import Any
+
+from ._errors import Stopped
+from ._inside import enter
+from ._values import Json, checked_result, decode, encode, one_line, shorten
+
+Functions = Mapping[str, Callable[[Any], object]]
+
+MAX_CHECKPOINT = 1 << 20
+
+
+def failure(code: str, message: str) -> Json:
+    return {"outcome": "FAILED", "error": {"code": code, "message": shorten(message, 4096)}}
+
+
+class LeaseChannel:
+    """Sends the slot what it shall post: the last word of a route, and the body."""
+
+    def __init__(self, line: Connection, lease: Json) -> None:
+        self.line, self.lease = line, lease
+        self.text = ""
+        self.lock = threading.RLock()
+        self.is_sending = self.must_stop = False
+
+    def progress(self, percent: float, message: str) -> None:
+        self.send("progress", {"percent": percent, "message": message})
+
+    def result(self, value: object) -> None:
+        self.text = checked_result(encode(value))
+
+    def save(self, checkpoint: bytes) -> None:
+        if len(checkpoint) > MAX_CHECKPOINT:
+            raise ValueError(f"the checkpoint has {len(checkpoint)} bytes; that of a function may have 1 MiB")
+        self.send("checkpoint", {"data": base64.b64encode(checkpoint).decode()})
+
+    def load(self) -> bytes | None:
+        return base64.b64decode(self.lease.get("checkpoint", ""))
+
+    def send(self, what: str, body: Json) -> None:
+        with self.lock:
+            self.is_sending = True
+            self.line.send((self.lease["id"], what, body))
+            self.is_sending = False
+        if self.must_stop:
+            os.kill(os.getpid(), signal.SIGTERM)
+
+    def stop(self, *_: object) -> None:
+        self.must_stop = self.is_sending  # Half a message would block the slot.
+        if not self.must_stop:
+            raise Stopped("the function was told to stop")
+
+
+def argument_of(lease: Json) -> Any:
+    spec = lease["spec"]
+    if "data" in spec:
+        return base64.b64decode(spec["data"])
+    text = spec.get("text") or lease.get("item")
+    return decode(text) if text else lease.get("piece")
+
+
+def run_function(function: Callable[[Any], object], channel: LeaseChannel) -> Json:
+    try:
+        signal.signal(signal.SIGTERM, channel.stop)
+        value = function(argument_of(channel.lease))
+        if inspect.iscoroutine(value):
+            import asyncio  # Slow to import, and rarely needed.
+            value = asyncio.run(value)
+        if value is not None:
+            channel.result(value)
+        return {"outcome": "SUCCEEDED", "result": channel.text}
+    except BaseException as why:
+        trace = traceback.format_exc().encode(errors="replace")[-3000:].decode(errors="ignore")
+        return failure(type(why).__name__, one_line(f"{type(why).__name__}: {why}") + "\n\n" + trace)
+    finally:
+        signal.signal(signal.SIGTERM, signal.SIG_DFL)
+        sys.stdout.flush()
+
+
+def end_with(parent: int) -> None:
+    while os.getppid() == parent:
+        time.sleep(0.5)
+    os.killpg(0, signal.SIGKILL)
+
+
+def serve_slot(functions: Functions, line: Connection, slot: int) -> None:
+    def leave() -> None:
+        """Messages of forked processes would mix."""
+        line.close()
+        enter(None)
+        signal.signal(signal.SIGTERM, signal.SIG_DFL)
+    os.setpgid(0, 0)
+    for number in signal.SIGINT, signal.SIGTERM:
+        signal.signal(number, signal.SIG_DFL)
+    os.register_at_fork(after_in_child=leave)
+    threading.Thread(target=end_with, args=[slot], daemon=True).start()
+    while True:
+        channel = LeaseChannel(line, line.recv())
+        enter(channel)
+        channel.send("finish", run_function(functions[channel.lease["spec"]["kind"]], channel))
+
+
+class Runner:
+    """The slot's side of the process. Signals also reach what the function has started."""
+
+    def __init__(self, functions: Functions) -> None:
+        self.line, theirs = multiprocessing.Pipe()
+        self.process = multiprocessing.get_context("fork").Process(target=serve_slot,
+                                                                   args=[functions, theirs, os.getpid()])
+        self.process.start()
+        theirs.close()
+
+    def is_usable(self) -> bool:
+        return not self.line.closed and self.process.is_alive()
+
+    def start(self, lease: Json) -> None:
+        with contextlib.suppress(OSError):  # `receive` reports its death.
+            self.line.send(lease)
+
+    def receive(self, lease: str, timeout: float) -> dict[str, Json]:
+        """Returns the next message about a lease, if one comes in time."""
+        try:
+            if not self.line.poll(timeout):
+                return {}
+            about, what, body = self.line.recv()
+            return {what: body} if about == lease else {}
+        except (EOFError, OSError):
+            self.process.join(1)
+            self.close()
+            status = self.process.exitcode or 0
+            code = f"signal_{-status}" if status < 0 else f"exit_{status}"
+            return {"finish": failure(code, f"the process of the function ended with {code.replace('_', ' ')}")}
+
+    def send_signal(self, number: int) -> None:
+        if self.process.pid and not self.line.closed:
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(self.process.pid, number)
+
+    def close(self) -> None:
+        self.send_signal(signal.SIGKILL)
+        self.process.kill()  # It may not have its group yet.
+        self.process.join()
+        self.line.close()

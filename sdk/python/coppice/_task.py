@@ -1,0 +1,137 @@
+# SPDX-FileCopyrightText: 2026 The Coppice contributors
+# SPDX-License-Identifier: BSD-3-Clause
+"""Handles of tasks that the cluster has accepted."""
+
+from __future__ import annotations
+
+import contextlib
+import io
+import math
+import time
+from collections.abc import Iterator
+from pathlib import Path, PurePosixPath
+from typing import Any
+
+from ._download import Output, copy_output, find_outputs, place_output
+from ._errors import Error, Refused, TaskFailed, Unavailable
+from ._gateways import Gateways, target
+from ._values import AnyPath, Json, Time, decode, seconds
+
+ENDED = {"SUCCEEDED", "FAILED", "CANCELLED", "TIMED_OUT", "SKIPPED"}
+BUILT_IN_KINDS = {"exec", "flow", "checksum", "request", "sleep", "noop"}
+POLL_SECONDS = 10
+
+
+def list_tasks(gateways: Gateways, **query: object) -> Iterator[Json]:
+    page: Json = {"next": None}
+    while "next" in page:
+        page = gateways.ask(target("tasks", limit=1000, after=page["next"], afterMs=page.get("nextMs"), **query))
+        yield from page.get("tasks", [])
+
+
+def result_of(info: Json) -> Any:
+    if "resultLost" in info:
+        raise Error(f"the result of {info['id']} is lost: {info['resultLost']}")
+    text = info.get("result", "")
+    return text if info["kind"] in BUILT_IN_KINDS else decode(text)
+
+
+class Task:
+    """A task, distributed job or run. It goes on when this object, or the program, is gone."""
+
+    def __init__(self, gateways: Gateways, id: str) -> None:
+        self._gateways = gateways
+        self.id = id
+
+    def __repr__(self) -> str:
+        return f"<coppice.{type(self).__name__} {self.id}>"
+
+    def info(self) -> Json:
+        """Returns what `coppice task --json` prints."""
+        return self._gateways.ask(target("tasks", self.id))
+
+    def part(self, name: str | int) -> Task:
+        """Returns a job of this run, or a piece of this distributed job."""
+        return Task(self._gateways, f"{self.id}/{name}")
+
+    def cancel(self) -> None:
+        """Returns when the request is durable. A task that has ended stays as it is."""
+        try:
+            self._gateways.ask(target("tasks", self.id, "cancel"), b"")
+        except Refused as why:
+            if why.code != "conflict" or self.info()["state"] not in ENDED:
+                raise
+
+    def wait(self, timeout: Time | None = None) -> Json:
+        """Returns `info` once the task has ended in any way. After a TimeoutError it goes on."""
+        deadline = math.inf if timeout is None else time.monotonic() + seconds(timeout)
+        while True:
+            left = max(deadline - time.monotonic(), 0)
+            path = target("tasks", self.id, wait=f"{math.ceil(1000 * min(left, POLL_SECONDS))}ms")
+            try:
+                info = self._gateways.ask(path, within=None if timeout is None else left + 2)
+            except Unavailable as why:
+                if time.monotonic() < deadline:
+                    raise
+                raise TimeoutError(f"the state of {self.id} is not known: {why}") from None
+            if info["state"] in ENDED:
+                return info
+            if time.monotonic() >= deadline:
+                raise TimeoutError(f"{self.id} is still {info['state'].lower()}")
+
+    def result(self, timeout: Time | None = None) -> Any:
+        """Waits, and returns the text of a command or run, the value of a function, or a list of them for pieces.
+
+        Raises TaskFailed unless the task succeeds.
+        """
+        info = self._success(timeout)
+        if "pieces" not in info:
+            return result_of(info)
+        results = [result_of(x) if x["state"] == "SUCCEEDED" else TaskFailed(x, x)
+                   for x in list_tasks(self._gateways, of=info["id"])]
+        if len(results) != info["pieces"].get("count", 0):
+            raise Error(f"some pieces of {self.id} have left the history")
+        return results
+
+    def logs(self, *, attempt: int | None = None, tail: int | None = None) -> str:
+        """Returns the standard output and error so far, or their last *tail* lines."""
+        sink = io.BytesIO()
+        self._gateways.fetch(target("tasks", self.id, "logs", attempt=attempt, tail=tail), sink)
+        return sink.getvalue().decode(errors="replace")
+
+    def get(self, path: AnyPath = ".", *, to: AnyPath = ".") -> list[Path]:
+        """Waits as `result` does, fetches the outputs that *path* matches, and returns where the files are."""
+        placed = [(x, place_output(self._gateways, x, Path(to))) for x in self._outputs(path)]
+        return [place for x, place in placed if x.entry.get("kind") != "FOLDER"]
+
+    def read(self, path: AnyPath) -> bytes:
+        """Waits as `result` does, and returns one output file."""
+        first, *others = self._outputs(path)
+        if others:
+            raise ValueError(f"'{path}' is more than one output; use get()")
+        sink = io.BytesIO()
+        copy_output(self._gateways, first, sink)
+        return sink.getvalue()
+
+    def _outputs(self, path: AnyPath) -> list[Output]:
+        found = list(find_outputs(self._gateways, self._success(None)["id"], PurePosixPath(path)))
+        if not found:
+            raise FileNotFoundError(f"{self.id} has no " + ("outputs" if path == "." else f"output '{path}'"))
+        return found
+
+    def _success(self, timeout: Time | None) -> Json:
+        info = culprit = self.wait(timeout)
+        if info["state"] == "SUCCEEDED":
+            return info
+        if info.get("causeId", info["id"]) != info["id"]:
+            with contextlib.suppress(Error):  # The cause is known without it.
+                culprit = Task(self._gateways, info["causeId"]).info()
+        raise TaskFailed(info, culprit)
+
+
+class Job(Task):
+    """What `Client.map` returns."""
+
+    def result(self, timeout: Time | None = None) -> list[Any]:
+        """Returns a result for each item, in their order; a TaskFailed for one that `max_failed` allowed to fail."""
+        return super().result(timeout) or []

@@ -1,0 +1,102 @@
+# SPDX-FileCopyrightText: 2026 The Coppice contributors
+# SPDX-License-Identifier: BSD-3-Clause
+"""Turns Python values into the texts and numbers of the API, and back."""
+
+import json
+import os
+import re
+from datetime import timedelta
+from decimal import Decimal
+from typing import Any, NoReturn, Union
+
+Json = dict[str, Any]
+Time = Union[str, float, timedelta]
+Size = Union[str, int]
+AnyPath = Union[str, "os.PathLike[str]"]
+Word = Union[AnyPath, float]
+
+MAX_RESULT = 16 << 10
+UNIT_SECONDS = {"d": 86400, "h": 3600, "m": 60, "s": 1, "ms": 0.001}
+NUMBER = r"(\d+(?:\.\d*)?|\.\d+) ?"
+TIME_PART = NUMBER + "(ms|[dhms]) ?"
+
+
+def seconds(x: Time) -> float:
+    if not isinstance(x, str):
+        return x.total_seconds() if isinstance(x, timedelta) else float(x)
+    if not re.fullmatch(f"({TIME_PART})+", x):
+        raise ValueError(f"{x!r} is not a time such as '90s' or '1h30m'")
+    return sum(float(number) * UNIT_SECONDS[unit] for number, unit in re.findall(TIME_PART, x))
+
+
+def duration(x: Time) -> str:
+    exact = seconds(x)
+    return f"{max(exact, 0.001) if exact > 0 else exact:.3f}s"  # Zero would mean no limit.
+
+
+def size(x: Size) -> int:
+    if not isinstance(x, str):
+        return int(x)
+    found = re.fullmatch(NUMBER + "([KMGT])I?B?", x.upper())
+    if not found:
+        raise ValueError(f"{x!r} is not a size such as '512M' or '1.5G'")
+    return int(Decimal(found[1]) * (1024 << 10 * "KMGT".index(found[2])))
+
+
+def word(x: Word) -> str:
+    """Returns an argument of a command. None, lists and bytes are mistakes that str() would hide."""
+    text = os.fspath(x) if isinstance(x, os.PathLike) else x
+    if not isinstance(text, (str, int, float)):
+        raise TypeError(f"{x!r} is not a string, path or number")
+    return str(text)
+
+
+def to_json(x: object) -> str:
+    return json.dumps(x, ensure_ascii=False, allow_nan=False, separators=(",", ":"))
+
+
+def to_exact_json(x: object) -> str:
+    """Refuses keys that JSON would turn into strings."""
+    text, pending = to_json(x), [x]
+    while pending:
+        part = pending.pop()
+        if isinstance(part, dict):
+            if not all(isinstance(key, str) for key in part):
+                raise TypeError("the keys of a dict must be strings, or JSON would change them")
+            pending += part.values()
+        elif isinstance(part, (list, tuple)):
+            pending += part
+    return text
+
+
+def to_text(x: object) -> str:
+    """Returns a value as commands and flows get it."""
+    return word(x) if isinstance(x, (str, os.PathLike)) else to_exact_json(x)
+
+
+def encode(x: object) -> str:
+    """Returns JSON, but a string as it is if `decode` takes it for one."""
+    return x if isinstance(x, str) and decode(x) == x else to_exact_json(x)
+
+
+def decode(text: str) -> Any:
+    def refuse(constant: str) -> NoReturn:
+        raise ValueError(constant)
+    try:
+        return json.loads(text, parse_constant=refuse) if text else None
+    except (ValueError, RecursionError):
+        return text
+
+
+def checked_result(text: str) -> str:
+    if len(text.encode()) > MAX_RESULT:
+        raise ValueError(f"the result has {len(text.encode())} bytes, and may have 16 KiB; write it to a file")
+    return text
+
+
+def shorten(text: str, most_bytes: int) -> str:
+    return text.encode(errors="replace")[:most_bytes].decode(errors="ignore")
+
+
+def one_line(text: str) -> str:
+    return shorten(" ".join(text.split()), 1024)

@@ -1,0 +1,66 @@
+# SPDX-FileCopyrightText: 2026 The Coppice contributors
+# SPDX-License-Identifier: BSD-3-Clause
+"""The worker of worker_test.py."""
+
+import ctypes
+import os
+import pathlib
+import signal
+import subprocess
+import time
+
+import coppice
+
+worker = coppice.Worker(slots=4)
+
+
+def note(file, text):
+    with open(file, "a", encoding="utf-8") as out:
+        print(text, file=out)
+
+
+@worker.task("echo")
+async def echo(value):
+    return value
+
+
+@worker.task("fail", final_errors=["KeyError", "ValueError", "signal_9"])
+def fail(how):
+    return {"large": lambda: "x" * 20_000, "crash": lambda: os.kill(os.getpid(), signal.SIGKILL)}[how]()
+
+
+@worker.task("hold-gil")
+def hold_gil(file):
+    note(file, "start")
+    ctypes.PyDLL(None).sleep(5)
+
+
+@worker.task("stubborn", timeout="200ms")
+def stubborn(_):
+    signal.signal(signal.SIGTERM, signal.SIG_IGN)
+    time.sleep(600)
+
+
+@worker.task("wait", backoff="10ms")
+def wait(file):
+    """Notes its slot and a child, and ends when the file is gone."""
+    with subprocess.Popen(["sleep", "600"]) as child:
+        try:
+            note(file, f"{os.getppid()} {child.pid}")
+            while os.path.exists(file):
+                time.sleep(0.02)
+        except coppice.Stopped:
+            note(file, "stopped")
+            raise
+        child.kill()
+    return os.getppid()
+
+
+@worker.task("resume", backoff="10ms")
+def resume(file):
+    for x in coppice.track("abc"):
+        note(file, x)
+        assert pathlib.Path(file).read_text() != "a\nb\n"
+
+
+worker.run()
