@@ -190,7 +190,13 @@ uint32_t lease_limit(const proto::LeaseTasksRequest& x) {
 item_type end_of_lease(const attempt_key& key, const proto::FinishLease& said,
                        std::optional<proto::Reason> stop) {
   if (stop && said.outcome() != proto::SUCCEEDED) {
-    auto x = failure(key, *stop, "stopped", "the client was told to stop");
+    auto x = *stop == proto::STALLED
+               ? failure(key, *stop, "stalled",
+                         "it made no progress within its stall timeout")
+               : failure(key, *stop, "stopped",
+                         *stop == proto::TOTAL_TIMEOUT
+                           ? "it has reached its timeout"
+                           : "the client was told to stop");
     if (*stop == proto::CANCEL_REQUESTED)
       x.set_outcome(proto::CANCELLED);
     else if (*stop == proto::TOTAL_TIMEOUT)
