@@ -9,12 +9,13 @@ import os
 import pickle
 import random
 import re
+import shutil
 import sys
 
 import coppice
 from clocked_cluster import eventually
 from coppice._options import FIELDS, CommandOptions
-from real_cluster import ROOT, ClusterTest, cli
+from real_cluster import ROOT, ClusterTest, cli, make_certificate
 
 FLOW = """flow = "py/greet"
 result = "{{say.result}}"
@@ -81,6 +82,13 @@ class ClientTest(ClusterTest):
         self.assertRaisesRegex(coppice.Error, "not trusted", other_name.run, ["true"])
         nobody = coppice.Client(f"http://127.0.0.1:{next(self.cluster.ports)}", patience=0)
         self.assertRaisesRegex(coppice.Unavailable, "refused.*key=", nobody.run, ["true"])
+
+    def test_a_new_ca_is_read(self):
+        shutil.copy(make_certificate(self.home)[0], "ca.pem")
+        client = coppice.Client(ca="ca.pem")
+        self.assertRaisesRegex(coppice.Error, "not trusted", client.run, ["true"])
+        shutil.copy(os.environ["COPPICE_CA"], "ca.pem")
+        self.assertEqual(client.run(["true"]).result(), "")
 
     def test_a_failure_has_its_cause(self):
         argv = python("coppice.result(6 // int(sys.argv[1]))", "{{item}}")

@@ -1,6 +1,7 @@
 # SPDX-FileCopyrightText: 2026 The Coppice contributors
 # SPDX-License-Identifier: BSD-3-Clause
 
+import collections
 import random
 import unittest
 import unittest.mock
@@ -86,3 +87,15 @@ class InsideTest(unittest.TestCase):
             _inside.enter(self.channel)
             self.assertEqual(coppice.restore("default"), state)
         self.assertRaisesRegex(TypeError, "keys", coppice.checkpoint, [{1: 2}])
+        self.assertRaisesRegex(TypeError, "Counter", coppice.checkpoint, collections.Counter())
+
+    def test_an_item_with_a_break_counts_once(self):
+        for _ in range(2):
+            _inside.enter(self.channel)
+            total = coppice.restore(0)
+            for n in coppice.track(range(10)):
+                coppice.checkpoint(total := total + n)
+                if n == 4:
+                    break
+            self.assertWarnsRegex(UserWarning, "not saved", coppice.checkpoint, total)
+            self.assertEqual(total, 10)

@@ -32,14 +32,19 @@ def cli(*words):
     return done.stdout.strip()
 
 
+def make_certificate(folder):
+    certificate, key = folder / "certificate.pem", folder / "key.pem"
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=test", "-addext",
+                    "subjectAltName=IP:127.0.0.1", "-out", certificate, "-keyout", key],
+                   check=True, capture_output=True)
+    return certificate, key
+
+
 class Cluster:
     def __init__(self):
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="coppice-python-"))
         atexit.register(shutil.rmtree, self.folder, True)
-        certificate, key = self.folder / "certificate.pem", self.folder / "key.pem"
-        subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=test", "-addext",
-                        "subjectAltName=IP:127.0.0.1", "-out", certificate, "-keyout", key],
-                       check=True, capture_output=True)
+        certificate, key = make_certificate(self.folder)
         self.ports = free_ports()
         places = {name: next(self.ports) for name in "abc"}
         self.gateways = {name: f"127.0.0.1:{next(self.ports)}" for name in places}

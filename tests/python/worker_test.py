@@ -37,6 +37,10 @@ class WorkerTest(ClusterTest):
         values = [None, "", "a b", " ", "a\nb", "42", "NaN", "null", "{{item}}", 1.5, 2 ** 70, {"é": [{"a": False}]}]
         self.assertEqual(self.client.map("echo", values).result(), values)
         self.assertEqual([x.result() for x in [self.client.call("echo", x) for x in values]], values)
+        texts = ["3.10", "null", '"a"']
+        self.assertEqual(self.client.submit({"kind": "echo", "split": {"items": texts}}).result(), texts)
+        stalled = self.client.call("wait", str(self.home / "stalled"), stall_timeout=0.2, final_errors="stalled")
+        self.assertEqual((self.failure_of(stalled).code, stalled.info()["attempt"]), ("stalled", 1))
         for how, cause in {"other": "KeyError: 'other'", "crash": "signal 9", "large": "16 KiB"}.items():
             task = self.client.call("fail", how)
             self.assertIn(cause, self.failure_of(task).cause)

@@ -15,7 +15,7 @@ from ._gateways import Gateways, target
 from ._options import CommandOptions, TaskOptions, command_spec, kind_spec, words
 from ._task import Job, Task, list_tasks
 from ._upload import store_inputs
-from ._values import AnyPath, Json, Time, Word, encode, seconds, to_text
+from ._values import JSON_MARK, AnyPath, Json, Time, Word, seconds, to_exact_json, to_text
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -25,7 +25,7 @@ class Client:
     """The way to a cluster. Threads and processes may share it.
 
     *url* is one gateway or several; default: $COPPICE_URL, or this machine. *token* and *ca* default to $COPPICE_TOKEN
-    and $COPPICE_CA. A request is repeated for *patience*: by default a minute, or 4 s if no gateway was ever reached.
+    and $COPPICE_CA. A request is repeated for *patience*: by default a minute, or 4 s until a gateway has answered.
     """
 
     def __init__(self, url: str | Sequence[str] | None = None, *, token: str | None = None, ca: AnyPath | None = None,
@@ -41,15 +41,15 @@ class Client:
 
     def call(self, kind: str, argument: object = None, **options: Unpack[TaskOptions]) -> Task:
         """Starts a function of a Worker. *argument* is anything that JSON can hold."""
-        return self.submit(kind_spec(kind, options) | {"text": encode(argument)})
+        return self.submit(kind_spec(kind, options) | {"text": JSON_MARK + to_exact_json(argument)})
 
     def map(self, what: str | Iterable[Word], items: Iterable[object], *, max_failed: int | str = "",
             **options: Unpack[CommandOptions]) -> Job:
         """Starts a piece for each item. *what* is a command with {{item}}, or the name of a Worker's function."""
         if isinstance(items, (str, bytes)):
             raise TypeError("the items are one string; put it into a list")
-        spec = kind_spec(what, options) if isinstance(what, str) else command_spec(what, options)
-        texts = [encode(x) if isinstance(what, str) else to_text(x) for x in items]
+        spec = kind_spec(what, options) | {"text": JSON_MARK} if isinstance(what, str) else command_spec(what, options)
+        texts = [to_exact_json(x) if isinstance(what, str) else to_text(x) for x in items]
         spec["split"] = {"items": texts, "maxFailed": str(max_failed)}
         if not texts:  # A distributed job needs a piece.
             spec = {"kind": "noop"} | {x: spec[x] for x in ("product", "name", "idempotencyKey") if x in spec}

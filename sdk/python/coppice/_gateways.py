@@ -46,12 +46,21 @@ def read_urls(given: str | Sequence[str]) -> list[str]:
     return urls
 
 
+def read_trust(ca: AnyPath | None) -> ssl.SSLContext:
+    try:
+        return ssl.create_default_context(cafile=ca)
+    except OSError as why:
+        raise Error(f"cannot read certificates from '{ca}': {why.strerror}") from None
+
+
 def problem_of(answer: http.client.HTTPResponse) -> Error:
     try:
         problem = json.loads(answer.read())
         detail, code = problem["detail"], problem["code"]
     except (ValueError, KeyError, TypeError):  # From a proxy.
         detail, code = f"HTTP {answer.status} {answer.reason}", ""
+    if answer.status == 401:
+        detail += "; Client takes it from token= or COPPICE_TOKEN"
     return Unavailable(detail) if answer.status in PASSING_STATUSES else Refused(detail, code)
 
 
@@ -68,9 +77,9 @@ class Gateways:
         if not re.fullmatch(r"[!-~]*", token):
             raise ValueError("the token has a blank or a character that no token has")
         self.urls, self.token, self.ca, self.patience = read_urls(url), token, ca, patience
-        self.tls = ssl.create_default_context(cafile=ca) if any(x.startswith("https") for x in self.urls) else None
+        self.tls = read_trust(ca) if any(x.startswith("https") for x in self.urls) else None
         self.current = 0
-        self.has_connected = False
+        self.was_answered = False
         self.idle: Idle = {}
         weakref.finalize(self, close_all, self.idle)
 
@@ -112,18 +121,21 @@ class Gateways:
     def gives_up(self, spent: float, within: float | None, tried: int) -> bool:
         if within is not None and spent >= within:
             return True
-        default = USUAL_PATIENCE if self.has_connected else FIRST_PATIENCE
+        default = USUAL_PATIENCE if self.was_answered else FIRST_PATIENCE
         return tried >= len(set(self.urls)) and spent >= (default if self.patience is None else self.patience)
 
-    def connect(self, url: urllib.parse.SplitResult, timeout: float) -> http.client.HTTPConnection:
+    def connect(self, url: urllib.parse.SplitResult, timeout: float,
+                is_first: bool = True) -> http.client.HTTPConnection:
         connection = (http.client.HTTPSConnection(url.netloc, timeout=timeout, context=self.tls)
                       if url.scheme == "https" else http.client.HTTPConnection(url.netloc, timeout=timeout))
         try:
             connection.connect()
         except ssl.SSLCertVerificationError as why:
+            if is_first:  # The CA may have been replaced since the file was read.
+                self.tls = read_trust(self.ca)
+                return self.connect(url, timeout, False)
             raise Error(f"the certificate of {url.netloc} is not trusted: {why.verify_message}; set COPPICE_CA to a "
                         "file with the output of 'coppice tls ca'") from None
-        self.has_connected = True
         return connection
 
     def exchange(self, path: str, body: bytes | None, headers: Json, sink: IO[bytes], url: str, timeout: float) -> None:
@@ -142,6 +154,7 @@ class Gateways:
                 with contextlib.suppress(ConnectionError):  # The answer may say why, as for a body that is too large.
                     connection.request("GET" if body is None else "POST", parts.path + path, body, headers)
                 answer = on_error.enter_context(connection.getresponse())
+                self.was_answered = True
                 if answer.status >= 300:
                     raise problem_of(answer)
             copy_body(answer, sink)
@@ -163,7 +176,8 @@ def network() -> Iterator[None]:
     try:
         yield
     except (OSError, http.client.HTTPException) as why:
-        raise Unavailable(getattr(why, "strerror", None) or str(why) or type(why).__name__) from None
+        text = (why.strerror or str(why)) if isinstance(why, OSError) else "the answer is cut off, or is not HTTP"
+        raise Unavailable(text) from None
 
 
 def copy_body(answer: http.client.HTTPResponse, sink: IO[bytes]) -> None:

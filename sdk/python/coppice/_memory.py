@@ -13,6 +13,7 @@ import json
 import math
 import os
 import time
+import warnings
 import zlib
 from collections.abc import Iterable, Iterator
 from typing import Any, TypeVar
@@ -51,6 +52,8 @@ class Memory:
         self.has_state = bool(self.state)
         #: In a loop: the last state that was given for the current item, or b"".
         self.staged: bytes | None = None
+        #: A loop was left in the middle of an item, so later states may have a part of it.
+        self.is_torn = False
         self.is_saved = True
         self.saved_at = -math.inf
 
@@ -62,9 +65,12 @@ class Memory:
 
     def checkpoint(self, value: object) -> None:
         state = (b"b" + value if isinstance(value, (bytes, bytearray, memoryview))
-                 else b"j" + to_exact_json(value).encode())
+                 else b"j" + to_exact_json(value, is_state=True).encode())
         self.has_state = True
-        if self.staged is None:
+        if self.is_torn:
+            warnings.warn("this checkpoint is not saved: a tracked loop was left early, and would repeat that item",
+                          stacklevel=3)
+        elif self.staged is None:
             self.commit(state)
             self.save()
         else:
@@ -110,6 +116,9 @@ class Memory:
                     reported_at = self.report(name, done, total)
                 if time.monotonic() >= self.saved_at + SAVE_SECONDS:
                     self.save()
+        except GeneratorExit:
+            self.is_torn = True
+            raise
         finally:
             self.staged = None
             self.report(name, done, total)

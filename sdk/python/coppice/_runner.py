@@ -7,6 +7,7 @@ from __future__ import annotations
 import base64
 import contextlib
 import inspect
+import json
 import multiprocessing
 import os
 import signal
@@ -20,7 +21,7 @@ from typing import Any
 
 from ._errors import Stopped
 from ._inside import enter
-from ._values import Json, checked_result, decode, encode, one_line, shorten
+from ._values import JSON_MARK, Json, checked_result, one_line, shorten, speaks_json, to_exact_json, to_text
 
 Functions = Mapping[str, Callable[[Any], object]]
 
@@ -44,7 +45,7 @@ class LeaseChannel:
         self.send("progress", {"percent": percent, "message": message})
 
     def result(self, value: object) -> None:
-        self.text = checked_result(encode(value))
+        self.text = checked_result(to_exact_json(value) if speaks_json(self.lease["spec"]) else to_text(value))
 
     def save(self, checkpoint: bytes) -> None:
         if len(checkpoint) > MAX_CHECKPOINT:
@@ -72,8 +73,9 @@ def argument_of(lease: Json) -> Any:
     spec = lease["spec"]
     if "data" in spec:
         return base64.b64decode(spec["data"])
-    text = spec.get("text") or lease.get("item")
-    return decode(text) if text else lease.get("piece")
+    if speaks_json(spec):
+        return json.loads(spec["text"].removeprefix(JSON_MARK) or lease.get("item", "null"))
+    return spec.get("text") or lease.get("item", "")
 
 
 def run_function(function: Callable[[Any], object], channel: LeaseChannel) -> Json:

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import contextlib
 import io
+import json
 import math
 import time
 from collections.abc import Iterator
@@ -15,10 +16,9 @@ from typing import Any
 from ._download import Output, copy_output, find_outputs, place_output
 from ._errors import Error, Refused, TaskFailed, Unavailable
 from ._gateways import Gateways, target
-from ._values import AnyPath, Json, Time, decode, seconds
+from ._values import AnyPath, Json, Time, seconds, speaks_json
 
 ENDED = {"SUCCEEDED", "FAILED", "CANCELLED", "TIMED_OUT", "SKIPPED"}
-BUILT_IN_KINDS = {"exec", "flow", "checksum", "request", "sleep", "noop"}
 POLL_SECONDS = 10
 
 
@@ -29,11 +29,11 @@ def list_tasks(gateways: Gateways, **query: object) -> Iterator[Json]:
         yield from page.get("tasks", [])
 
 
-def result_of(info: Json) -> Any:
+def result_of(info: Json, spec: Json) -> Any:
     if "resultLost" in info:
         raise Error(f"the result of {info['id']} is lost: {info['resultLost']}")
     text = info.get("result", "")
-    return text if info["kind"] in BUILT_IN_KINDS else decode(text)
+    return json.loads(text or "null") if speaks_json(spec) else text
 
 
 class Task:
@@ -77,7 +77,7 @@ class Task:
             if info["state"] in ENDED:
                 return info
             if time.monotonic() >= deadline:
-                raise TimeoutError(f"{self.id} is still {info['state'].lower()}")
+                raise TimeoutError(f"{self.id} is still {info['state'].lower()}; see 'coppice explain {self.id}'")
 
     def result(self, timeout: Time | None = None) -> Any:
         """Waits, and returns the text of a command or run, the value of a function, or a list of them for pieces.
@@ -86,8 +86,8 @@ class Task:
         """
         info = self._success(timeout)
         if "pieces" not in info:
-            return result_of(info)
-        results = [result_of(x) if x["state"] == "SUCCEEDED" else TaskFailed(x, x)
+            return result_of(info, info.get("spec", {}))
+        results = [result_of(x, info["spec"]) if x["state"] == "SUCCEEDED" else TaskFailed(x, x)
                    for x in list_tasks(self._gateways, of=info["id"])]
         if len(results) != info["pieces"].get("count", 0):
             raise Error(f"some pieces of {self.id} have left the history")

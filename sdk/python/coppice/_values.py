@@ -7,7 +7,7 @@ import os
 import re
 from datetime import timedelta
 from decimal import Decimal
-from typing import Any, NoReturn, Union
+from typing import Any, Union
 
 Json = dict[str, Any]
 Time = Union[str, float, timedelta]
@@ -15,6 +15,8 @@ Size = Union[str, int]
 AnyPath = Union[str, "os.PathLike[str]"]
 Word = Union[AnyPath, float]
 
+# Begins the text of a task whose argument and result are JSON. Any other text stays a string.
+JSON_MARK = "json:"
 MAX_RESULT = 16 << 10
 UNIT_SECONDS = {"d": 86400, "h": 3600, "m": 60, "s": 1, "ms": 0.001}
 NUMBER = r"(\d+(?:\.\d*)?|\.\d+) ?"
@@ -55,14 +57,16 @@ def to_json(x: object) -> str:
     return json.dumps(x, ensure_ascii=False, allow_nan=False, separators=(",", ":"))
 
 
-def to_exact_json(x: object) -> str:
-    """Refuses keys that JSON would turn into strings."""
+def to_exact_json(x: object, is_state: bool = False) -> str:
+    """Refuses keys that JSON would turn into strings, and a state that would fail only once it is restored."""
     text, pending = to_json(x), [x]
     while pending:
         part = pending.pop()
         if isinstance(part, dict):
             if not all(isinstance(key, str) for key in part):
                 raise TypeError("the keys of a dict must be strings, or JSON would change them")
+            if is_state and hasattr(part, "__missing__"):
+                raise TypeError(f"a {type(part).__name__} would come back as a plain dict; save dict(...) of it")
             pending += part.values()
         elif isinstance(part, (list, tuple)):
             pending += part
@@ -74,18 +78,8 @@ def to_text(x: object) -> str:
     return word(x) if isinstance(x, (str, os.PathLike)) else to_exact_json(x)
 
 
-def encode(x: object) -> str:
-    """Returns JSON, but a string as it is if `decode` takes it for one."""
-    return x if isinstance(x, str) and decode(x) == x else to_exact_json(x)
-
-
-def decode(text: str) -> Any:
-    def refuse(constant: str) -> NoReturn:
-        raise ValueError(constant)
-    try:
-        return json.loads(text, parse_constant=refuse) if text else None
-    except (ValueError, RecursionError):
-        return text
+def speaks_json(spec: Json) -> bool:
+    return str(spec.get("text", "")).startswith(JSON_MARK)
 
 
 def checked_result(text: str) -> str:
