@@ -113,9 +113,12 @@ result<> store_outputs(const file_access& how, const attempt_place& at,
   for (auto& pattern : files.outputs()) {
     auto found = find_sources(at.working_folder, pattern, rules);
     if (found.empty())
-      return error{ec::invalid_argument, std::string{missing_output_text}
-                                           + "its output "
-                                           + in_quotes(pattern)};
+      return error{ec::invalid_argument,
+                   std::string{missing_output_text} + "its output "
+                     + in_quotes(pattern)
+                     + (find_sources(at.working_folder, pattern, {}).empty()
+                          ? ""
+                          : ", except for files that are excluded")};
     sources.insert(sources.end(), found.begin(), found.end());
   }
   auto scan = scan_files(sources, rules);

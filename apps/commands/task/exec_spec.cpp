@@ -133,6 +133,10 @@ result<> set_script(const std::string& file, proto::ExecPayload& exec) {
 
 result<> set_command(const arguments& args, proto::TaskSpec& spec) {
   auto has_script = args.has("script");
+  if (!args.words.empty() && !args.tail.empty()
+      && (args.has("input") || args.has("output") || args.has("exclude")))
+    return usage_error(quote(args.words[0])
+                       + " belongs to no option; put patterns in quotes");
   if (!args.words.empty() || (!args.separated && !has_script))
     return usage_error(
       has_script ? "put -- before the arguments of the script"

@@ -10,6 +10,7 @@
 #include "apps/cli/job_names.hpp"
 #include "apps/render/json.hpp"
 #include "apps/render/text.hpp"
+#include "files/file_scan.hpp"
 #include "files/task_outputs.hpp"
 #include "files/tree_placer.hpp"
 #include "runtime/files/file_paths.hpp"
@@ -35,7 +36,7 @@ result<manifest> select_outputs(context& ctx, const file_access& how,
                  "no output of " + what.id + " matches " + quote(what.pattern)};
   if (x.files.empty() && !x.has_succeeded)
     return error{ec::not_found,
-                 what.id + " has no such outputs yet: it has not succeeded"};
+                 what.id + " has no such outputs: it has not succeeded"};
   if (x.files.empty() && !x.has_outputs && what.must_have_outputs)
     return error{ec::not_found, what.id
                                   + " has no outputs; name them with --output, "
@@ -45,6 +46,22 @@ result<manifest> select_outputs(context& ctx, const file_access& how,
                  + " has not succeeded; these are the "
                    "outputs of the parts that have");
   return std::move(x.files);
+}
+
+/// An input that comes back untouched must not undo an edit made meanwhile.
+void spare_local_edits(context& ctx, const get_order& what, manifest& xs) {
+  auto sent_ns = what.sent_ms * 1'000'000;
+  std::erase_if(xs, [&](auto& x) {
+    struct stat facts {};
+    if (x.kind() != proto::FileEntry::FILE || x.written_ns() > sent_ns
+        || ::lstat(join_paths(what.folder, x.path()).c_str(), &facts) != 0
+        || stamp_of(facts).written_ns <= sent_ns)
+      return false;
+    ctx.complain("warning: " + quote(x.path())
+                 + " has changed here during the task, so its older output is "
+                   "not fetched");
+    return true;
+  });
 }
 
 std::string mode_text(const proto::FileEntry& x) {
@@ -153,6 +170,8 @@ exit_code get_outputs(context& ctx, const get_order& what) {
   {
     file_transfer transfer{ctx, what.is_quiet ? "" : "fetching outputs"};
     auto files = select_outputs(ctx, transfer.access(), what);
+    if (files && what.sent_ms != 0)
+      spare_local_edits(ctx, what, files.value());
     auto to = files ? target_folder::open(what.folder, {}) : files.error();
     auto done = to ? place_files(transfer.access(), files.value(), to.value())
                    : to.error();

@@ -17,6 +17,8 @@ struct get_order {
   bool is_quiet = false;
   /// False for a task that names outputs, but may have no pieces.
   bool must_have_outputs = true;
+  /// When the inputs were read from *folder*, Unix time; 0: they were not.
+  int64_t sent_ms = 0;
 };
 
 /// Fetches outputs of a task, and reports what goes wrong.

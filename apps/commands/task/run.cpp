@@ -9,6 +9,7 @@
 #include "apps/commands/task/split_option.hpp"
 #include "apps/commands/task/watch.hpp"
 #include "apps/render/json.hpp"
+#include "apps/render/render.hpp"
 #include "runtime/flow/task_warnings.hpp"
 #include "runtime/spec/secret_names.hpp"
 #include "runtime/spec/spec_check.hpp"
@@ -139,12 +140,13 @@ exit_code follow_to_end(context& ctx, const run_order& what, std::string& id) {
 }
 
 exit_code run_followed(context& ctx, run_order what) {
+  auto sent_ms = what.spec.exec().files().inputs().empty() ? 0 : now_ms();
   if (send_files(ctx, what) != exit_code::success)
     return follow_failed;
   std::string id;
   auto code = follow_to_end(ctx, what, id);
   if (code != exit_code::success || what.spec.exec().files().outputs().empty()
-      || get_outputs(ctx, {id, "", ".", what.quiet, false})
+      || get_outputs(ctx, {id, "", ".", what.quiet, false, sent_ms})
            == exit_code::success)
     return code;
   ctx.complain("the task has succeeded; for its outputs: coppice get " + id);

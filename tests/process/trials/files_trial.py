@@ -9,6 +9,7 @@
 """
 
 import collections
+import concurrent.futures
 import json
 import os
 import pathlib
@@ -140,6 +141,19 @@ def check_one_command(trial):
         assert trial.fetch(f"{task}/content?path=out") == data + f"{worker}\n".encode()
 
 
+def check_local_edit(trial):
+    """An input that comes back untouched does not undo an edit."""
+    (trial.home / "job/code").write_text("old")
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        followed = pool.submit(trial.run, "run", "--follow", "--input=job/code", "--output=job", "--", "sh", "-c",
+                               f"cd job; >{trial.top}/runs; until [ -e {trial.top}/go ]; do sleep 0.05; done; >made")
+        eventually((trial.top / "runs").exists, "its start")
+        (trial.home / "job/code").write_text("new")
+        (trial.top / "go").touch()
+    assert followed.result().returncode == 0 and "'job/code' has changed here" in followed.result().stderr
+    assert (trial.home / "job/code").read_text() == "new" and (trial.home / "job/made").exists()
+
+
 def check_mistakes(trial):
     """Each mistake gets one line."""
     with open(trial.home / "huge", "wb") as file:
@@ -250,8 +264,8 @@ def main():
             for node in trial.nodes:
                 node.start()
             eventually(lambda: trial.run("run", "--wait", "--", "true").returncode == 0, "the cluster")
-            for check in (check_one_command, check_mistakes, check_long_list, check_checkpoint, check_store_away,
-                          check_kills, check_restore):
+            for check in (check_one_command, check_local_edit, check_mistakes, check_long_list, check_checkpoint,
+                          check_store_away, check_kills, check_restore):
                 print(check.__doc__, flush=True)
                 check(trial)
         except BaseException:
