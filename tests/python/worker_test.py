@@ -40,11 +40,11 @@ class WorkerTest(ClusterTest):
         texts = ["3.10", "null", '"a"']
         self.assertEqual(self.client.submit({"kind": "echo", "split": {"items": texts}}).result(), texts)
         stalled = self.client.call("wait", str(self.home / "stalled"), stall_timeout=0.2, final_errors="stalled")
-        self.assertEqual((self.failure_of(stalled).code, stalled.info()["attempt"]), ("stalled", 1))
+        self.assertEqual((self.failure_of(stalled).code, stalled.info()["tries"]), ("stalled", 1))
         for how, cause in {"other": "KeyError: 'other'", "crash": "signal 9", "large": "16 KiB"}.items():
             task = self.client.call("fail", how)
             self.assertIn(cause, self.failure_of(task).cause)
-            self.assertEqual(task.info()["attempt"], 1)
+            self.assertEqual(task.info()["tries"], 1)
         self.assertIn("Traceback", self.failure_of(task).output)
         self.assertNotIn("Traceback", self.failure_of(task).cause)
         self.client.call("resume", str(self.home / "items")).result()
@@ -77,11 +77,13 @@ class WorkerTest(ClusterTest):
         eventually(lambda: not is_running(slot), "the end of an idle slot")
         os.unlink("fenced")
         self.assertNotEqual(task.result(PATIENCE), slot)
-        self.assertEqual((task.info()["attempt"], self.worker.wait(PATIENCE)), (2, 0))
+        self.assertEqual((task.info()["tries"], self.worker.wait(PATIENCE)), (2, 0))
 
     def test_no_process_outlives_a_killed_slot_or_worker(self):
         for victim in "slot", "worker":
             task, slot, child = self.start_waiting(victim)
+            slots = pathlib.Path(f"/proc/{self.worker.pid}/task/{self.worker.pid}/children").read_text().split()
             os.kill(slot if victim == "slot" else self.worker.pid, signal.SIGKILL)
             eventually(lambda: not is_running(child) and not is_running(slot), "the end of all")
             task.cancel()
+        eventually(lambda: not any(map(is_running, slots)), "the end of idle slots")
