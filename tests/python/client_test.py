@@ -75,6 +75,7 @@ class ClientTest(ClusterTest):
                                "attempts: must be": {"attempts": 0}, "env: None": {"env": {"A": None}},
                                "priority": {"priority": 10}, "body has more": {"stdin": bytes(9 << 20)}}.items():
             self.assertRaisesRegex(Exception, cause, self.client.run, ["true"], **options)
+        self.assertWarnsRegex(UserWarning, "no effect", self.client.run, ["true"], exclude="*.log")
         self.assertRaisesRegex(TypeError, "list of words", self.client.run, "ls -l")
         self.assertRaisesRegex(TypeError, "'ram' does not apply", self.client.call, "noop", ram="1G")
         self.assertRaisesRegex(coppice.Refused, "token", coppice.Client(token="wrong").run, ["true"])

@@ -99,3 +99,10 @@ class InsideTest(unittest.TestCase):
                     break
             self.assertWarnsRegex(UserWarning, "not saved", coppice.checkpoint, total)
             self.assertEqual(total, 10)
+
+    @unittest.mock.patch.object(_memory, "HOLD_SECONDS", 0)
+    def test_a_loop_that_stays_open_holds_no_checkpoints_back_in_silence(self):
+        items = coppice.track("ab")
+        next(items)
+        coppice.checkpoint(1)
+        self.assertWarnsRegex(UserWarning, "next item", coppice.checkpoint, 2)

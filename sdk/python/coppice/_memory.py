@@ -27,6 +27,7 @@ T = TypeVar("T")
 MAGIC = b"coppice-python 1\n"
 SAVE_SECONDS = 1.0
 REPORT_SECONDS = 0.1
+HOLD_SECONDS = 60.0
 
 
 def fingerprint(item: object, before: int) -> int:
@@ -52,6 +53,7 @@ class Memory:
         self.has_state = bool(self.state)
         #: In a loop: the last state that was given for the current item, or b"".
         self.staged: bytes | None = None
+        self.first_staged_at = 0.0
         #: A loop was left in the middle of an item, so later states may have a part of it.
         self.is_torn = False
         self.is_saved = True
@@ -74,7 +76,14 @@ class Memory:
             self.commit(state)
             self.save()
         else:
-            self.staged = state
+            self.stage(state)
+
+    def stage(self, state: bytes) -> None:
+        if not self.staged:
+            self.first_staged_at = time.monotonic()
+        elif time.monotonic() >= self.first_staged_at + HOLD_SECONDS:
+            warnings.warn("checkpoints are not saved until the tracked loop asks for its next item", stacklevel=4)
+        self.staged = state
 
     def commit(self, state: bytes) -> None:
         # In one statement without a call, so that no signal handler comes between.

@@ -8,6 +8,7 @@ import base64
 import difflib
 import math
 import os
+import warnings
 from collections.abc import Callable, Collection, Iterable, Mapping
 from datetime import datetime, timezone
 from typing import Any, TypedDict
@@ -131,6 +132,9 @@ def command_spec(argv: Iterable[Word], options: Mapping[str, object]) -> Json:
         raise TypeError("a command is a list of words; for a shell, write ['sh', '-c', TEXT]")
     spec = fields_of(options, CommandOptions.__optional_keys__)
     spec.setdefault("exec", {})["argv"] = words(argv)
+    files = spec["exec"].get("files", {})
+    if files.get("excludes") and not (files.get("inputs") or files.get("outputs")):
+        warnings.warn("exclude has no effect without input or output", stacklevel=3)
     return spec | {"kind": "exec"}
 
 
