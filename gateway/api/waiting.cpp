@@ -35,8 +35,8 @@ public:
   task_poll(const call& x, proto::Request request, ms patience)
     : call_{x.path, {}, {}, {}},
       request_(std::move(request)),
-      ends_(clock::now() + patience) {
-    // nop
+      patience_(patience) {
+    restart_wait();
   }
 
   proto::Request next() final {
@@ -47,6 +47,10 @@ public:
   }
 
 protected:
+  void restart_wait() {
+    ends_ = clock::now() + patience_;
+  }
+
   static step whole(http::response x) {
     return {std::move(x), {}, true};
   }
@@ -66,6 +70,8 @@ protected:
 
   proto::Request request_;
 
+  ms patience_;
+
 private:
   using clock = std::chrono::steady_clock;
 
@@ -78,11 +84,7 @@ private:
 
 class submission : public task_poll {
 public:
-  submission(const call& x, proto::Request request, ms patience)
-    : task_poll(x, std::move(request), patience),
-      waits_(patience.count() > 0) {
-    // nop
-  }
+  using task_poll::task_poll;
 
   step on_reply(const proto::Reply& x) override {
     return request_.has_get() ? on_task(x.get()) : on_accepted(x);
@@ -93,8 +95,9 @@ private:
     if (x.has_error())
       return whole(refused(x.error()));
     accepted_ = answer_submit(call_, x);
-    if (!waits_ || accepted_.status >= 300)
+    if (patience_.count() == 0 || accepted_.status >= 300)
       return whole(std::move(accepted_));
+    restart_wait();
     request_.mutable_get()->add_ids(x.submit().items(0).id());
     request_.mutable_get()->set_full(true);
     return {};
@@ -105,8 +108,6 @@ private:
       accepted_.body = json(x.items(0).task()).body;
     return is_over(x) ? whole(std::move(accepted_)) : step{};
   }
-
-  bool waits_;
 
   http::response accepted_;
 };
