@@ -44,7 +44,8 @@ set_tests_properties(bench.placement PROPERTIES LABELS bench TIMEOUT 400)
 # Benchmarks of whole processes; they need the harness of the process tests.
 if(COPPICE_TESTS)
   add_library(coppice_bench_support STATIC
-    support/bench_cluster.cpp support/http_load.cpp support/node_crowd.cpp
+    support/bench_cluster.cpp support/chains.cpp support/http_load.cpp
+    support/leader_kills.cpp support/node_crowd.cpp
     support/paced_load.cpp support/systemd_unit.cpp support/usage.cpp
     support/web_servers.cpp support/workload.cpp)
   target_link_libraries(coppice_bench_support PUBLIC coppice_process_support)
@@ -59,6 +60,7 @@ if(COPPICE_TESTS)
     COPPICE_SOURCES="${PROJECT_SOURCE_DIR}"
     LEDGER_NODE_BINARY="$<TARGET_FILE:ledger-node>")
   add_dependencies(regeneration ledger-node)
+  add_subdirectory(comparison)
   # Short runs, only to check that they work and that their assertions hold.
   add_test(NAME bench.task_throughput COMMAND task_throughput
     2000 --shapes 1,3x2 --rounds 1)

@@ -8,12 +8,11 @@
 //
 //   failover [KILLS] [ELECTION_TIMEOUT]    default 50 500ms
 
-#include "tests/process/support/real_cluster.hpp"
+#include "bench/support/leader_kills.hpp"
 
 #include <signal.h>
 
 #include <algorithm>
-#include <chrono>
 #include <cstdio>
 #include <cstdlib>
 #include <string>
@@ -24,44 +23,10 @@ using namespace coppice::test;
 
 namespace {
 
-using clock_type = std::chrono::steady_clock;
-
-/// Returns whether all three managers vote, are connected, and are up to date.
-bool is_whole(client& c) {
-  proto::Request request;
-  request.mutable_managers();
-  auto reply = ask(c, request);
-  auto& xs = reply.managers().managers();
-  uint64_t last = 0;
-  for (auto& x : xs)
-    last = std::max(last, x.match_index());
-  return xs.size() == 3 && std::all_of(xs.begin(), xs.end(), [&](auto& x) {
-           return x.connected() && x.role() != proto::Manager::LEARNER
-                  && x.match_index() + 10 > last;
-         });
-}
-
-double kill_leader(real_cluster& cluster, client& c) {
-  if (!eventually([&] { return is_whole(c); }))
-    throw std::runtime_error{"the managers do not find each other"};
-  auto& dead = cluster.leader();
-  auto begin = clock_type::now();
-  dead.kill_both();
-  submit(c, {noop()});
-  auto took = clock_type::now() - begin;
-  dead.start();
-  return std::chrono::duration<double, std::milli>(took).count();
-}
-
 int run(int kills, const std::string& timeout) {
   real_cluster cluster{
     std::map<std::string, std::string>{{"raft.election_timeout", timeout}}};
-  cluster.start();
-  auto c = cluster.connect_to_all();
-  submit(*c, {noop()});
-  std::vector<double> times;
-  for (auto i = 0; i < kills; ++i)
-    times.push_back(kill_leader(cluster, *c));
+  auto times = bench::time_failovers(cluster, kills);
   std::sort(times.begin(), times.end());
   auto at = [&](double p) {
     return times[static_cast<size_t>(p

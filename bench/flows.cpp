@@ -10,6 +10,7 @@
 //   flows [FLOWS] [--rounds N] [--chains N] [--folder DIR]
 
 #include "bench/support/bench_cluster.hpp"
+#include "bench/support/chains.hpp"
 #include "bench/support/options.hpp"
 #include "bench/support/workload.hpp"
 
@@ -36,26 +37,11 @@ constexpr int jobs_of_a_flow = 10;
 /// Pieces of the distributed job that one flow in ten has.
 constexpr int pieces = 900;
 
-constexpr int steps = 400;
-
 /// Number of requests in flight.
 constexpr size_t window = 200;
 
 int count_jobs(int flows) {
   return flows * jobs_of_a_flow + flows / 10 * pieces;
-}
-
-proto::Flow make_flow(const std::string& name, int jobs) {
-  proto::Flow x;
-  x.set_name(name);
-  for (auto i = 0; i < jobs; ++i) {
-    auto& job = *x.add_jobs();
-    job.set_name("j" + std::to_string(i));
-    if (i > 0)
-      job.add_after("j" + std::to_string(i - 1));
-    job.mutable_task()->set_kind("noop");
-  }
-  return x;
 }
 
 /// Sends all of *xs*, many at a time.
@@ -87,13 +73,6 @@ std::vector<std::string> ask_all(client& c, std::vector<proto::Request> xs) {
   return ids;
 }
 
-proto::Request start_of(const std::string& flow) {
-  proto::Request x;
-  x.mutable_start_flow()->set_name(flow);
-  x.mutable_start_flow()->set_idempotency_key(make_idempotency_key());
-  return x;
-}
-
 /// Waits until all have succeeded. Starts with the last ones, because they end
 /// in roughly this order.
 void await_all(client& c, std::vector<std::string> ids) {
@@ -115,16 +94,6 @@ void await_all(client& c, std::vector<std::string> ids) {
     else
       std::this_thread::sleep_for(std::chrono::milliseconds{50});
   }
-}
-
-/// Drains the worker, or releases it.
-void hold(client& c, bool on) {
-  proto::Request x;
-  if (on)
-    x.mutable_drain()->set_node("worker");
-  else
-    x.mutable_release()->set_node("worker");
-  test::ask(c, x);
 }
 
 struct cost {
@@ -211,29 +180,12 @@ void compare(int flows, int rounds) {
 
 void print_chains(int chains) {
   bench_cluster cluster{shape{}};
-  proto::Request define;
-  *define.mutable_change_flows()->mutable_change()->add_put()
-    = make_flow("chains/chain", steps);
-  test::ask(cluster.c(), define);
-  std::vector<double> seconds;
-  for (auto i = 0; i < chains; ++i) {
-    auto begin = clock_type::now();
-    auto reply = test::ask(cluster.c(), start_of("chains/chain"));
-    proto::Request look;
-    look.mutable_get()->add_ids(reply.submit().items(0).id());
-    for (;;) {
-      auto now = test::ask(cluster.c(), look);
-      if (now.get().items(0).task().state() == proto::SUCCEEDED)
-        break;
-      std::this_thread::sleep_for(std::chrono::milliseconds{2});
-    }
-    seconds.push_back(seconds_since(begin));
-  }
+  auto seconds = time_chains(cluster.c(), chains);
   std::printf(
     "%d chains of %d jobs, one after the other: median %.3f s, longest"
     " %.3f s, %.2f ms a step\n",
-    chains, steps, median(seconds), *std::ranges::max_element(seconds),
-    median(seconds) * 1'000 / steps);
+    chains, chain_steps, median(seconds), *std::ranges::max_element(seconds),
+    median(seconds) * 1'000 / chain_steps);
 }
 
 } // namespace

@@ -20,8 +20,14 @@ using namespace coppice::test;
 namespace {
 
 std::map<std::string, std::string> manager_settings(const shape& x) {
-  return {{"node.roles", "manager"},
-          {"cluster.shards", std::to_string(x.shards)}};
+  std::map<std::string, std::string> out{
+    {"node.roles", x.http_port == 0 ? "manager" : "manager,gateway"},
+    {"cluster.shards", std::to_string(x.shards)}};
+  if (x.http_port != 0) {
+    out["http.listen"] = "127.0.0.1:" + std::to_string(x.http_port);
+    out["http.dashboard"] = "127.0.0.1:0";
+  }
+  return out;
 }
 
 std::vector<std::string> manager_names(const shape& x) {
@@ -68,17 +74,18 @@ std::string to_string(const shape& x) {
 bench_cluster::bench_cluster(const shape& x)
   : shape_(x),
     products_(spread_products(x.shards)),
-    managers_(manager_settings(x), manager_names(x)) {
+    managers_(manager_settings(x), manager_names(x), nullptr, x.binary) {
   if (x.has_tls)
     make_credentials();
   managers_.start();
   client_ = managers_.connect_to_all();
-  worker_ = std::make_unique<real_node>(
-    folder(), "worker",
-    std::map<std::string, std::string>{
-      {"node.roles", "worker"},
-      {"worker.slots", "1000"},
-      {"worker.managers", managers_.addresses()}});
+  worker_
+    = std::make_unique<real_node>(folder(), "worker",
+                                  std::map<std::string, std::string>{
+                                    {"node.roles", "worker"},
+                                    {"worker.slots", "1000"},
+                                    {"worker.managers", managers_.addresses()}},
+                                  x.binary);
   worker_->start();
   for (auto& product : products_)
     await_end(*client_, submit(*client_, {first_task(product)}).at(0));

@@ -17,6 +17,9 @@ struct shape {
   size_t managers = 1;
   uint32_t shards = 1;
   bool has_tls = false;
+  /// Makes the only manager a gateway, unless it is 0.
+  uint16_t http_port = 0;
+  std::string binary = COPPICE_BINARY;
 };
 
 /// Parses "1", "3", or "3x2": managers, and shards if there are several. "1t"

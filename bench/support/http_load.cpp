@@ -147,20 +147,20 @@ private:
     if (end == std::string_view::npos)
       return false;
     auto head = all.substr(0, end + 2);
-    if (!head.starts_with("HTTP/1.1 200 "))
+    if (!head.starts_with("HTTP/1.1 " + std::to_string(load_.status)))
       throw std::runtime_error{"answered with " + std::string{all}};
     auto length = find_header(head, "content-length");
     size_t size = 0;
     if (!length
         || std::from_chars(length->begin(), length->end(), size).ec
              != std::errc{}
-        || size != load_.body.size())
+        || (load_.body && size != load_.body->size()))
       throw std::runtime_error{"a body of another length: "
                                + std::string{head}};
     auto body = all.substr(end + 4);
     if (body.size() < size)
       return false;
-    if (body != load_.body)
+    if (load_.body && body != load_.body)
       throw std::runtime_error{"another body: " + std::string{body}};
     return true;
   }

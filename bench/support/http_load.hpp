@@ -6,6 +6,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -15,10 +16,12 @@ namespace coppice::bench {
 /// persistent connection and as soon as it has its answer.
 struct http_load {
   uint16_t port = 0;
-  /// The request as sent, including the empty line; without a body.
+  /// The request as sent.
   std::string request;
-  /// Expected body of every answer, with status 200 and a Content-Length.
-  std::string body;
+  /// Every answer must have this status, and a Content-Length.
+  int status = 200;
+  /// Every answer must have this body, if there is one.
+  std::optional<std::string> body;
   size_t connections = 1;
   /// Not measured: time to set up connections, here and behind the server.
   std::chrono::milliseconds warm_up{300};

@@ -3,14 +3,18 @@
 
 #include "bench/support/workload.hpp"
 
+#include "runtime/os/unique_fd.hpp"
 #include "storage/lmdb/lmdb_env.hpp"
 #include "tests/process/support/real_node.hpp"
 
+#include <poll.h>
+#include <sys/inotify.h>
 #include <sys/statfs.h>
 
 #include <algorithm>
 #include <cstdlib>
 #include <deque>
+#include <fstream>
 #include <stdexcept>
 #include <thread>
 
@@ -65,7 +69,7 @@ public:
 
   std::vector<double> submit_ms;
 
-  /// The last ids; as many as one request may contain.
+  /// The last id of each submit; as many as one request may contain.
   std::deque<std::string> last;
 
 private:
@@ -84,10 +88,10 @@ private:
     for (auto& item : reply.value().submit().items()) {
       if (item.has_error())
         throw std::runtime_error{"a submit failed: " + item.error().message()};
-      last.push_back(item.id());
-      if (last.size() > max_asked)
-        last.pop_front();
     }
+    last.push_back(reply.value().submit().items().rbegin()->id());
+    if (last.size() > max_asked)
+      last.pop_front();
   }
 
   client& client_;
@@ -147,6 +151,9 @@ double lmdb_commits(const std::filesystem::path& dir,
 // -- tasks --------------------------------------------------------------------
 
 void await_success(client& c, const std::vector<std::string>& ids) {
+  // Asking for all of them again and again would slow the manager down.
+  if (ids.size() > 1)
+    await_success(c, {ids.back()});
   proto::Request request;
   for (auto& id : ids)
     request.mutable_get()->add_ids(id);
@@ -178,6 +185,15 @@ throughput run_all(client& c, const load& x) {
   return out;
 }
 
+void hold(client& c, bool on) {
+  proto::Request x;
+  if (on)
+    x.mutable_drain()->set_node("worker");
+  else
+    x.mutable_release()->set_node("worker");
+  test::ask(c, x);
+}
+
 uint64_t count_succeeded(client& c, const std::string& product) {
   proto::Request request;
   request.mutable_list()->set_product(product);
@@ -192,6 +208,21 @@ uint64_t count_succeeded(client& c, const std::string& product) {
   return n;
 }
 
+double ms_until_written(const std::filesystem::path& file,
+                        const std::function<void()>& cause) {
+  std::ofstream{file, std::ios::app}.close();
+  unique_fd watch{::inotify_init1(IN_CLOEXEC)};
+  if (::inotify_add_watch(watch.get(), file.c_str(), IN_MODIFY) < 0)
+    throw std::runtime_error{"cannot watch " + file.string()};
+  std::this_thread::sleep_for(std::chrono::milliseconds{5});
+  pollfd news{watch.get(), POLLIN, 0};
+  auto begin = clock_type::now();
+  cause();
+  if (::poll(&news, 1, 60'000) != 1)
+    throw std::runtime_error{"a task does not start"};
+  return seconds_since(begin) * 1e3;
+}
+
 double start_latency(client& c, const std::string& product,
                      const std::filesystem::path& journal) {
   proto::TaskSpec spec;
@@ -199,23 +230,10 @@ double start_latency(client& c, const std::string& product,
   spec.set_product(product);
   spec.mutable_sleep()->set_journal(journal.string());
   spec.set_idempotency_key(make_idempotency_key());
-  auto size = [&] {
-    std::error_code err;
-    auto n = std::filesystem::file_size(journal, err);
-    return err ? 0 : n;
-  };
-  auto before = size();
   proto::Request request;
   request.mutable_submit()->add_specs(spec.SerializeAsString());
-  auto begin = clock_type::now();
-  auto call = c.begin(std::move(request));
-  while (size() == before) {
-    // Do not spin: that would take a processor from what is being measured.
-    std::this_thread::sleep_for(std::chrono::microseconds{50});
-    if (seconds_since(begin) > 60)
-      throw std::runtime_error{"a task does not start"};
-  }
-  auto result = seconds_since(begin) * 1e3;
+  client::call_ptr call;
+  auto result = ms_until_written(journal, [&] { call = c.begin(request); });
   auto reply = c.finish(call);
   if (!reply)
     throw std::runtime_error{"a submit failed"};

@@ -8,6 +8,7 @@
 #include <chrono>
 #include <cstdint>
 #include <filesystem>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -63,8 +64,16 @@ void await_success(client& c, const std::vector<std::string>& ids);
 /// Submits all tasks, and waits until they have succeeded.
 throughput run_all(client& c, const load& x);
 
+/// Drains the worker, or releases it.
+void hold(client& c, bool on);
+
 /// Counts the tasks of a product that succeeded, page by page.
 uint64_t count_succeeded(client& c, const std::string& product);
+
+/// Lets the machine come to rest, calls *cause*, and returns the milliseconds
+/// until somebody writes to *file*.
+double ms_until_written(const std::filesystem::path& file,
+                        const std::function<void()>& cause);
 
 /// Returns the milliseconds from a submit until the task writes its first line.
 /// @param journal File for these lines.

@@ -1,0 +1,120 @@
+# SPDX-FileCopyrightText: 2026 The Coppice contributors
+# SPDX-License-Identifier: BSD-3-Clause
+"""The systems that are compared: how each is set up, and how it does each kind of work in the current folder."""
+
+import contextlib
+import dataclasses
+import functools
+import math
+import pathlib
+import time
+from collections.abc import Callable, Iterator
+
+from processes import figures_of, free_port, idle_cost, output_of, seconds_of, server
+
+SLOTS = 4
+TASKS = 200_000
+STARTS = 100
+COMMANDS = 2_000
+
+
+@dataclasses.dataclass
+class System:
+    name: str
+    version: Callable[[], str]
+    #: Its settings, and what it does not promise.
+    terms: str
+    works: dict[str, Callable[[], list[float]]]
+
+
+@dataclasses.dataclass
+class Setup:
+    build: pathlib.Path
+    scale: float
+
+    def count(self, full: int) -> int:
+        return math.ceil(full * self.scale)
+
+    def drive(self, driver: str, work: str, count: int, *options: object) -> list[float]:
+        return figures_of(self.build / "bench/comparison" / driver, self.count(count), "--work", work, *options)
+
+
+def version_of(program: object) -> Callable[[], str]:
+    return lambda: output_of(program, "--version").splitlines()[0].partition(" sha=")[0]
+
+
+def coppice(setup: Setup, name: str, binary: pathlib.Path, terms: str) -> System:
+    def driven(work: str, count: int, products: int = 1) -> Callable[[], list[float]]:
+        return lambda: setup.drive("coppice_work", work, count, "--products", setup.count(products), "--binary", binary)
+
+    @contextlib.contextmanager
+    def node() -> Iterator[tuple[int, Callable[..., float]]]:
+        port = free_port()
+        run = functools.partial(seconds_of, binary, "run", f"--connect=127.0.0.1:{port}", "--quiet", "--wait")
+        with server(port, binary, "node", "--node.id=bench", "--node.roles=manager,worker,gateway", "--data.dir=data",
+                    f"--node.listen=127.0.0.1:{port}", "--http.listen=127.0.0.1:0", "--http.dashboard=127.0.0.1:0",
+                    f"--worker.slots={SLOTS}", "--storage.reserve=1MiB") as pid:
+            run("--", "/bin/true")
+            yield pid, run
+
+    def commands() -> list[float]:
+        with node() as (_, run):
+            return [setup.count(COMMANDS) / run(f"--split={setup.count(COMMANDS)}", "--", "/bin/true")]
+
+    def idle() -> list[float]:
+        with node() as (pid, _):
+            return idle_cost(pid, setup.count(4))
+
+    return System(name, version_of(binary), terms, {
+        "batches": driven("batches", TASKS), "products": driven("batches", TASKS, 2_000),
+        "backlog": driven("backlog", TASKS), "backlogs": driven("backlog", TASKS, 2_000),
+        "requests": driven("requests", 2_000), "start": driven("start", STARTS), "chain": driven("chain", 3),
+        "commands": commands, "failover": driven("failover", 5), "idle": idle})
+
+
+def redis(setup: Setup, name: str, records: str, terms: str) -> System:
+    def run(work: str, count: int) -> list[float]:
+        port = free_port()
+        with server(port, "redis-server", "--bind", "127.0.0.1", "--port", port, "--appendonly", "yes", "--save", "",
+                    "--appendfsync", "always", "--auto-aof-rewrite-percentage", 0):
+            return setup.drive("redis_work", work, count, "--port", port, "--records", records)
+
+    return System(name, version_of("redis-server"), terms,
+                  {"batches": lambda: run("batches", TASKS), "start": lambda: run("start", STARTS)})
+
+
+def temporal(setup: Setup, terms: str) -> System:
+    home = setup.build.parent / "temporal"
+    program = home / "server/bin/temporal"
+
+    def run(work: str, count: int) -> list[float]:
+        port = free_port()
+        with server(port, program, "server", "start-dev", "--headless", "--ip=127.0.0.1", f"--port={port}",
+                    "--db-filename=temporal.db", "--sqlite-pragma=journal_mode=WAL", "--sqlite-pragma=synchronous=FULL",
+                    "--dynamic-config-value=history.transferProcessorMaxPollRPS=10000",
+                    "--dynamic-config-value=system.enableActivityEagerExecution=true", "--log-level=error"):
+            time.sleep(1)  # Its port opens before its namespace.
+            return figures_of("node", home / "work.mjs", f"127.0.0.1:{port}", work, count)
+
+    return System("Temporal", version_of(program), terms, {
+        "batches": lambda: run("batches", setup.count(1_000)), "chain": lambda: run("chain", 400),
+        "commands": lambda: run("commands", setup.count(500))})
+
+
+def starter(name: str, count: int, *command: str) -> System:
+    return System(name, version_of(command[0]), f"`{' '.join(command)}`. Nothing is durable, and no output is kept.",
+                  {"commands": lambda: [count / seconds_of(*command, lines=count)]})
+
+
+def peers(setup: Setup) -> list[System]:
+    return [
+        redis(setup, "Redis", "no", "A stream with a consumer group, `appendfsync always`, no snapshots or rewrites; "
+              "pipelined, one XACK for up to 1,000 entries. A repeated submit runs twice, and no outcome is kept. "
+              "All data must fit into memory, and a fail-over can lose acknowledged entries."),
+        redis(setup, "Redis with records", "yes", "The same, with an idempotency key for each task, checked by one "
+              "script per batch, and a hash with its outcome. It has no fencing, timeouts or retries."),
+        temporal(setup, "The development server on SQLite (WAL, synchronous), which is not meant for production; "
+                 "TypeScript SDK, eager starts and activities, no throttle on its transfer queue. It has no batches, "
+                 "so 64 workflows run at a time: empty ones for tasks, and a local activity for a command."),
+        starter("xargs", setup.count(COMMANDS), "xargs", f"-P{SLOTS}", "-n1", "/bin/true"),
+        starter("GNU parallel", setup.count(1_000), "parallel", f"-j{SLOTS}", "--ungroup", "/bin/true")]
