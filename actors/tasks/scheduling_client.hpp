@@ -169,6 +169,9 @@ struct scheduling_client_state {
   /// Registers again if the client's kinds, defaults or labels have changed.
   void take_kinds(const proto::LeaseTasksRequest& x);
 
+  /// Reads the earlier kinds and labels, which apply until the client asks.
+  void recall_kinds();
+
   /// Returns whether the answer needs a commit even if the client does not
   /// wait: tasks of its kinds are queued, or a kind is not registered.
   bool has_to_wait(const proto::LeaseTasksRequest& x) const;
