@@ -153,8 +153,8 @@ void state_replicator_state::on_peer(proto::PeerMessage& x) {
 void state_replicator_state::on_link(peer_link_state& x) {
   if (x.replica)
     peers[x.member] = {std::move(x.replica), x.format};
-  else
-    peers.erase(x.member);
+  else if (peers.erase(x.member) > 0)
+    member->lost_link(x.member, self->clock().now());
 }
 
 void state_replicator_state::on_listener(lead_listener x) {

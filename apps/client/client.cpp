@@ -32,8 +32,10 @@ constexpr auto probe_timeout = milliseconds{2'000};
 constexpr auto first_pause = milliseconds{50};
 constexpr auto last_pause = milliseconds{500};
 
-/// Longest pause while managers elect a leader, which does not take long.
-constexpr auto election_pause = milliseconds{100};
+/// The same while managers elect a leader, which does not take long. These grow
+/// more slowly.
+constexpr auto first_election_pause = milliseconds{15};
+constexpr auto last_election_pause = milliseconds{100};
 
 /// Returns whether *x* was ready by *deadline*.
 template <class T>
@@ -293,7 +295,8 @@ result<proto::Reply> client::ask(proto::Request request) {
 result<proto::Reply> client::finish(const call_ptr& x) {
   auto& self = *impl_;
   std::optional<time_point> deadline;
-  auto pause = first_pause;
+  auto may_elect = !self.options.others.empty();
+  auto pause = may_elect ? first_election_pause : first_pause;
   std::optional<proto::Reply> refusal;
   for (;;) {
     if (!deadline && !self.connected)
@@ -320,8 +323,8 @@ result<proto::Reply> client::finish(const call_ptr& x) {
     if (reply)
       refusal = std::move(reply.value());
     std::this_thread::sleep_for(pause);
-    auto longest = self.options.others.empty() ? last_pause : election_pause;
-    pause = std::min(pause * 2, longest);
+    pause = may_elect ? std::min(pause * 5 / 4, last_election_pause)
+                      : std::min(pause * 2, last_pause);
   }
 }
 

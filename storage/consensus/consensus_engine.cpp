@@ -279,6 +279,11 @@ result<engine_update> consensus_engine::persisted(uint64_t index,
   return finish(id_, raft_.get(), rc, out, "record durable entries");
 }
 
+void consensus_engine::doubt_leader(time_point deadline) {
+  if (current_role() == role::follower)
+    raft_shim_doubt_leader(raft_.get(), to_ms(deadline));
+}
+
 result<engine_update> consensus_engine::timeout(time_point now) {
   raft_shim_update out;
   auto rc = raft_shim_timeout(raft_.get(), to_ms(now), &out);

@@ -108,6 +108,10 @@ public:
   /// Tells the engine that the log is durable up to *index*.
   result<engine_update> persisted(uint64_t index, time_point now);
 
+  /// Lets a follower vote for others, and stand for election by *deadline*,
+  /// unless it hears from a leader first.
+  void doubt_leader(time_point deadline);
+
   /// Tells the engine that `deadline()` has passed.
   result<engine_update> timeout(time_point now);
 

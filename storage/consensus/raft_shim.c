@@ -371,6 +371,19 @@ int raft_shim_persisted(raft_shim* self, uint64_t now, uint64_t index,
   return step(self, now, &event, out);
 }
 
+static void forget_leader(raft_shim* self) {
+  raft_free(self->raft.follower_state.current_leader.address);
+  self->raft.follower_state.current_leader.address = NULL;
+  self->raft.follower_state.current_leader.id = 0;
+}
+
+void raft_shim_doubt_leader(raft_shim* self, uint64_t deadline) {
+  forget_leader(self);
+  // The next message of a leader sets both again.
+  if (deadline < raft_timeout(&self->raft))
+    self->raft.election_timer_start -= raft_timeout(&self->raft) - deadline;
+}
+
 int raft_shim_timeout(raft_shim* self, uint64_t now, raft_shim_update* out) {
   struct raft_event event = {.type = RAFT_TIMEOUT};
   struct raft_server* server = find_self(self);
@@ -389,11 +402,8 @@ int raft_shim_timeout(raft_shim* self, uint64_t now, raft_shim_update* out) {
   out->hard_state = out->hard_state || alone;
   // In libraft, only members that may stand for election forget a silent
   // leader, but every member that has a leader refuses to vote.
-  if (forget) {
-    raft_free(self->raft.follower_state.current_leader.address);
-    self->raft.follower_state.current_leader.address = NULL;
-    self->raft.follower_state.current_leader.id = 0;
-  }
+  if (forget)
+    forget_leader(self);
   return rc;
 }
 

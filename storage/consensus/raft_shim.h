@@ -123,6 +123,9 @@ int raft_shim_submit(raft_shim* self, uint64_t now,
 int raft_shim_persisted(raft_shim* self, uint64_t now, uint64_t index,
                         raft_shim_update* out);
 
+/// @pre This member is a follower.
+void raft_shim_doubt_leader(raft_shim* self, uint64_t deadline);
+
 int raft_shim_timeout(raft_shim* self, uint64_t now, raft_shim_update* out);
 
 /// The configuration at *index* is committed.

@@ -163,6 +163,10 @@ public:
   ///          leader's: it must stop then.
   result<> receive(const peer_message& x, time_point now);
 
+  /// Records that the connection to member *id* has ended. If that is the
+  /// leader, a missed heartbeat starts the election, instead of the timeout.
+  void lost_link(uint64_t id, time_point now);
+
   /// Advances the time. Call it when `next_timeout()` has come.
   result<> tick(time_point now);
 

@@ -23,6 +23,20 @@ result<> replica::transfer(uint64_t to, time_point now) {
   return carry_out(std::move(started.value()), {});
 }
 
+void replica::lost_link(uint64_t id, time_point now) {
+  now_ = std::max(now_, now);
+  auto all = members();
+  // Without a pre-vote, one member's bad link would depose the leader.
+  if (!all || id != leader() || !options_.pre_vote)
+    return;
+  // All followers notice at once. They take turns, so as not to split the vote.
+  auto ahead = std::ranges::count_if(all.value(), [&](auto& x) {
+    return x.votes && x.id != id && x.id < options_.id;
+  });
+  engine_.doubt_leader(now_ + options_.heartbeat * 3 / 2
+                       + options_.heartbeat * ahead);
+}
+
 result<log_position> replica::change_members(std::vector<member_record> xs,
                                              time_point now) {
   now_ = std::max(now_, now);

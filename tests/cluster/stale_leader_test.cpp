@@ -193,3 +193,47 @@ CAF_TEST(members change one by one and only by a proved leader) {
   CAF_CHECK(refused({{1}, {2}, {4}}));
   CAF_CHECK(refused({{1}, {2}, {3}, {4}}));
 }
+
+CAF_TEST(followers that lose their link to a dead leader elect another early) {
+  for (auto seed : test::seeds(test::seed_count(200))) {
+    CAF_MESSAGE("COPPICE_SEED=" << seed);
+    group aut{seed};
+    auto& old = aut.leader();
+    aut.acknowledge_one(old);
+    // The one whose turn comes first may lack an entry.
+    aut.network.cut(old.id(), aut.anybody().id());
+    aut.propose(old);
+    aut.run_for(10ms);
+    aut.crash(old, 1h);
+    aut.run_for(10ms);
+    for (auto& x : aut.members())
+      if (x.alive())
+        x.aut->lost_link(old.id(), aut.now);
+    aut.run_for(100ms);
+    CAF_CHECK(aut.ready_leader());
+  }
+}
+
+CAF_TEST(false alarms depose no leader) {
+  for (auto seed : test::seeds(test::seed_count(200))) {
+    CAF_MESSAGE("COPPICE_SEED=" << seed);
+    group aut{seed};
+    auto& leader = aut.leader();
+    aut.acknowledge_one(leader);
+    auto term = leader.aut->term();
+    for (auto i = 0; i < 20; ++i) {
+      for (auto& x : aut.members())
+        x.aut->lost_link(leader.id(), aut.now);
+      aut.run_for(aut.chance.between(0ms, 80ms));
+    }
+    // Then only one of them has really lost it.
+    aut.acknowledge_one(leader);
+    auto& deaf = aut.another_than(leader);
+    aut.network.cut(leader.id(), deaf.id());
+    deaf.aut->lost_link(leader.id(), aut.now);
+    aut.run_for(1s);
+    aut.network.heal();
+    aut.acknowledge_one(leader);
+    CAF_CHECK(leader.aut->term() == term);
+  }
+}
