@@ -28,10 +28,10 @@ struct tables_options {
                            .new_format = first_tables_format};
 
   /// Changes are flushed once they reach this many keys, ...
-  size_t max_keys = 8'192;
+  size_t max_keys = 65'536;
 
   /// ... or this many bytes, ...
-  size_t max_bytes = size_t{4} << 20;
+  size_t max_bytes = size_t{8} << 20;
 
   /// ... or this age.
   std::chrono::milliseconds max_age{100};
