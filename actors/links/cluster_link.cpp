@@ -7,6 +7,7 @@
 #include "runtime/duration.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/request/request_rules.hpp"
+#include "runtime/request/shared_submit.hpp"
 #include "runtime/task/lease_rules.hpp"
 
 #include <caf/actor_cast.hpp>
@@ -24,6 +25,10 @@ namespace {
 
 /// Pause after no manager could be reached.
 constexpr auto dial_pause = std::chrono::milliseconds{200};
+
+/// How long a submit waits for others to share a request with, unless all
+/// earlier ones are answered first.
+constexpr auto gathering_time = std::chrono::milliseconds{2};
 
 /// A long poll for services is answered when its own time is over. A manager
 /// that takes this much longer is stuck.
@@ -63,9 +68,37 @@ caf::result<proto::Reply> cluster_link_state::on_request(proto::Request& x) {
   q.patience_ends = self->clock().now() + options.patience;
   q.pause = options.first_pause;
   auto promise = q.answer;
+  auto key = submits_in_flight > 0 ? sharing_key(q.request) : std::nullopt;
   open.emplace(number, std::move(q));
-  attempt(number);
+  if (key)
+    gather(number, *key);
+  else
+    attempt(number);
   return promise;
+}
+
+void cluster_link_state::gather(uint64_t number, const std::string& key) {
+  if (gathered.empty())
+    self->delayed_send(self, gathering_time, caf::flush_atom::value);
+  open.at(number).at = phase::pausing;
+  gathered[key].push_back(number);
+}
+
+void cluster_link_state::flush() {
+  std::vector<std::vector<uint64_t>> batches;
+  for (auto& [key, numbers] : std::exchange(gathered, {})) {
+    batch_room room{shared_submit_limit};
+    for (auto number : numbers) {
+      if (!directory)
+        attempt(number);
+      else if (room.begins_batch(open.at(number).request.ByteSizeLong()))
+        batches.push_back({number});
+      else
+        batches.back().push_back(number);
+    }
+  }
+  for (auto& numbers : batches)
+    send(numbers);
 }
 
 void cluster_link_state::on_retry(uint64_t number) {
@@ -136,19 +169,38 @@ void cluster_link_state::attempt(uint64_t number) {
       self->send(self, caf::connect_atom::value);
     return;
   }
-  x.at = phase::asked;
-  x.whom = directory.address();
-  auto n = ++x.attempt;
-  caf::duration longest{longest_answer(x.request, options.answer)};
-  self->request(directory, longest, x.request)
+  send({number});
+}
+
+void cluster_link_state::send(const std::vector<uint64_t>& numbers) {
+  proto::Request request;
+  std::vector<std::pair<uint64_t, uint32_t>> tries;
+  for (auto number : numbers) {
+    auto& x = open.at(number);
+    x.at = phase::asked;
+    x.whom = directory.address();
+    tries.emplace_back(number, ++x.attempt);
+    request.MergeFrom(x.request);
+  }
+  submits_in_flight += request.has_submit() ? 1 : 0;
+  auto for_each_open = [this, tries, submits = request.has_submit()](auto fun) {
+    for (size_t i = 0; i < tries.size(); ++i)
+      if (is_current(tries[i].first, tries[i].second))
+        fun(tries[i].first, static_cast<int>(i));
+    if (submits && --submits_in_flight == 0)
+      flush();
+  };
+  caf::duration longest{longest_answer(request, options.answer)};
+  self->request(directory, longest, std::move(request))
     .then(
-      [this, number, n](proto::Reply& reply) {
-        if (is_current(number, n))
-          on_reply(number, reply);
+      [this, for_each_open, is_shared = tries.size() > 1](proto::Reply& reply) {
+        for_each_open([&](uint64_t number, int place) {
+          auto own = is_shared ? take_share(reply, place) : std::move(reply);
+          on_reply(number, own);
+        });
       },
-      [this, number, n](caf::error& why) {
-        if (is_current(number, n))
-          on_error(number, why);
+      [this, for_each_open](caf::error& why) {
+        for_each_open([&](uint64_t number, int) { on_error(number, why); });
       });
 }
 
@@ -241,6 +293,7 @@ cluster_link(observed_pointer<cluster_link_impl, cluster_link_state> self,
     [self](proto::Request& x) { return self->state.on_request(x); },
     [self](link_retry x) { self->state.on_retry(x.number); },
     [self](link_give_up x) { self->state.on_give_up(x.number); },
+    [self](caf::flush_atom) { self->state.flush(); },
     [self](caf::connect_atom) { self->state.on_connect(); },
   };
 }

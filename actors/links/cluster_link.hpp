@@ -18,6 +18,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <vector>
 
 namespace coppice {
 
@@ -35,6 +36,8 @@ struct link_give_up {
 /// is all the other parts know of it.
 using cluster_link_impl
   = api_actor::extend<caf::reacts_to<link_retry>, caf::reacts_to<link_give_up>,
+                      // Sends the submits that wait for each other.
+                      caf::reacts_to<caf::flush_atom>,
                       // Looks for a manager again.
                       caf::reacts_to<caf::connect_atom>>;
 
@@ -62,7 +65,7 @@ struct cluster_link_state {
   enum class phase {
     searching, ///< No manager is known yet.
     asked,     ///< A manager has the request.
-    pausing,   ///< It is retried after a pause.
+    pausing,   ///< It is sent after a pause.
   };
 
   /// A request that has not been answered.
@@ -94,13 +97,22 @@ struct cluster_link_state {
 
   void on_connect();
 
+  /// Sends the submits in `gathered`.
+  void flush();
+
   void on_down(const caf::down_msg& x);
 
   // -- parts of the handlers --------------------------------------------------
 
   void on_manager(directory_actor x);
 
+  void gather(uint64_t number, const std::string& key);
+
   void attempt(uint64_t number);
+
+  /// Sends one request, or several submits as one. Each is repeated by itself.
+  /// @pre A manager is known.
+  void send(const std::vector<uint64_t>& numbers);
 
   void on_reply(uint64_t number, proto::Reply& x);
 
@@ -136,6 +148,11 @@ struct cluster_link_state {
   bool connecting = false;
 
   std::map<uint64_t, question> open;
+
+  /// Submits that came while another was unanswered, by their `sharing_key`.
+  std::map<std::string, std::vector<uint64_t>> gathered;
+
+  size_t submits_in_flight = 0;
 
   uint64_t last_question = 0;
 };

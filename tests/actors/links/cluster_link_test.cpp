@@ -116,6 +116,14 @@ struct fixture : test_coordinator_fixture<> {
     return x;
   }
 
+  static proto::Request submit(const char* product) {
+    proto::TaskSpec spec;
+    spec.set_product(product);
+    proto::Request x;
+    x.mutable_submit()->add_specs(spec.SerializeAsString());
+    return x;
+  }
+
   static proto::Request append() {
     proto::Request x;
     x.mutable_journal()->mutable_change()->mutable_append();
@@ -412,6 +420,44 @@ CAF_TEST(a manager that lost the lead may still answer what it was asked) {
   CAF_CHECK(change->empty());
   pass(30s);
   CAF_CHECK(refused(change, ec::deadline_exceeded));
+}
+
+CAF_TEST(submits that come together share a request but not its outcome) {
+  auto x = start_local();
+  ask(submit("p")); // Stays unanswered.
+  auto& items = *x->says.emplace_back().mutable_submit()->mutable_items();
+  *items.Add()->mutable_error() = no_leader.error();
+  items.Add()->set_id("1.1.2");
+  auto first = ask(submit("p"));
+  auto second = ask(submit("p"));
+  pass(2ms);
+  CAF_REQUIRE(x->asked.size() == 2 && first->empty() && answered(second));
+  CAF_CHECK(x->asked[1].submit().specs_size() == 2);
+  CAF_CHECK(second->front().submit().items(0).id() == "1.1.2");
+  x->says[0].Clear();
+  x->says[0].mutable_submit()->add_items()->set_id("1.1.3");
+  pass(25ms);
+  CAF_REQUIRE(x->asked.size() == 3 && answered(first));
+  CAF_CHECK(x->asked[2].submit().specs_size() == 1);
+  CAF_CHECK(first->front().submit().items(0).id() == "1.1.3");
+}
+
+CAF_TEST(shared submits keep to one product and to their limit) {
+  auto x = start_local();
+  std::vector<later_reply> replies{ask(submit("q")), ask(submit("q"))};
+  for (auto i = 0; i < 201; ++i)
+    replies.push_back(ask(submit("p")));
+  pass(2ms);
+  std::string sizes;
+  for (auto& request : x->asked)
+    sizes += std::to_string(request.submit().specs_size()) + ' ';
+  CAF_CHECK_EQUAL(sizes, "1 200 1 1 ");
+  replies.push_back(ask(submit("p")));
+  reachable->clear();
+  end(x->handle);
+  pass(30s);
+  for (auto& reply : replies)
+    CAF_CHECK(reply->size() == 1 && reply->front().has_error());
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()
