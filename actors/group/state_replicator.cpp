@@ -4,6 +4,7 @@
 #include "actors/group/state_replicator.hpp"
 
 #include "actors/replies.hpp"
+#include "actors/ticks.hpp"
 #include "runtime/message_text.hpp"
 #include "runtime/os/log.hpp"
 #include "storage/rows/task_tables.hpp"
@@ -67,7 +68,7 @@ result<> state_replicator_state::init(state_replicator_options xs,
   member.emplace(std::move(started.value()));
   cutter.emplace(options.max_part_bytes);
   joiner.emplace(options.max_message_bytes);
-  self->delayed_send(self, options.tick, atom::tick::value);
+  schedule_tick(self, options.tick);
   self->send(self, atom::flush::value);
   flush_scheduled = true;
   return ok();
@@ -182,7 +183,7 @@ void state_replicator_state::on_flush() {
 }
 
 void state_replicator_state::on_tick() {
-  self->delayed_send(self, options.tick, atom::tick::value);
+  schedule_tick(self, is_at_rest() ? options.resting_tick : options.tick);
   auto now = self->clock().now();
   watch_disk();
   look_after_clock();

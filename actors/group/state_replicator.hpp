@@ -82,6 +82,8 @@ struct state_replicator_options {
     = std::make_shared<const node_troubles>();
   /// Interval between checks of timers and of the age of unflushed tables.
   std::chrono::milliseconds tick{25};
+  /// The same while it `is_at_rest`.
+  std::chrono::milliseconds resting_tick = tick;
   /// Maximum total size of waiting proposals; more are refused.
   size_t max_waiting_bytes = size_t{64} << 20;
   /// Approximate size of the entries that commands are packed into.
@@ -312,6 +314,9 @@ struct state_replicator_state {
 
   /// Drops copies that nobody needs, and continues an intake.
   void look_after_tables();
+
+  /// Returns whether it leads alone, and has nothing to flush.
+  bool is_at_rest() const;
 
   // Copies for backups: state_replicator_backup.cpp.
 

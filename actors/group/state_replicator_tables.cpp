@@ -159,6 +159,12 @@ void state_replicator_state::on_tables_part(const proto::PeerMessage& x) {
   self->quit(superseded());
 }
 
+bool state_replicator_state::is_at_rest() const {
+  return peers.empty() && member->alone() && member->ready_to_lead() && !failing
+         && format == tables_format
+         && store->durable_index() == store->applied();
+}
+
 void state_replicator_state::look_after_tables() {
   auto now = self->clock().now();
   auto leads = member->current_role() == role::leader;

@@ -4,6 +4,7 @@
 #include "actors/health/information_centre.hpp"
 
 #include "actors/replies.hpp"
+#include "actors/ticks.hpp"
 #include "runtime/health/changes_parts.hpp"
 #include "runtime/health/node_card.hpp"
 #include "runtime/health/node_message.hpp"
@@ -42,7 +43,7 @@ result<> information_centre_state::init(information_centre_options xs,
   list.emplace(node_table{options.cluster, rows, head.version, head.forgotten},
                options.limits, options.brake, now());
   told = head.version;
-  self->delayed_send(self, options.limits.tick(), atom::tick::value);
+  schedule_tick(self, options.limits.tick());
   return ok();
 }
 
@@ -339,7 +340,7 @@ void information_centre_state::for_each_part(const node_changes& x,
 
 void information_centre_state::on_tick() {
   // Comes first, so that a late tick shows how late this actor is.
-  self->delayed_send(self, options.limits.tick(), atom::tick::value);
+  schedule_tick(self, options.limits.tick());
   check_lead();
   for (auto& x : list->tick(now())) {
     declare_down(x, down_cause::silent);

@@ -4,6 +4,7 @@
 #include "actors/health/regenerator.hpp"
 
 #include "actors/replies.hpp"
+#include "actors/ticks.hpp"
 #include "runtime/health/regeneration/regeneration_rules.hpp"
 #include "runtime/health/regeneration/regeneration_targets.hpp"
 #include "runtime/os/log.hpp"
@@ -43,7 +44,7 @@ void regenerator_state::init(regenerator_options xs,
   options = xs;
   store = std::move(db);
   loop.start(std::move(to), options.retry_pause);
-  self->delayed_send(self, options.tick, atom::tick::value);
+  schedule_tick(self, options.tick);
 }
 
 int64_t regenerator_state::state_now() const {
@@ -111,7 +112,7 @@ regenerator_state::services_of(const proto::VitalsRequest& x) const {
 }
 
 void regenerator_state::on_tick() {
-  self->delayed_send(self, options.tick, atom::tick::value);
+  schedule_tick(self, options.tick);
   // Each review reads all nodes and services, so not every tick causes one.
   if (under_way || !asks.empty() || self->clock().now() >= next_look)
     loop.schedule();

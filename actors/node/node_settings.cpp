@@ -62,6 +62,7 @@ state_replicator_options replication(const node_config& x, uint64_t member,
   }
   if (!x.cluster.managers.empty())
     options.tick = std::min(options.tick, group_tick);
+  options.resting_tick = std::chrono::milliseconds{500};
   return options;
 }
 

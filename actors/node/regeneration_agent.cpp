@@ -3,6 +3,7 @@
 
 #include "actors/node/regeneration_agent.hpp"
 
+#include "actors/ticks.hpp"
 #include "runtime/health/regeneration/regeneration_rules.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/os/own_thread.hpp"
@@ -208,7 +209,7 @@ regeneration_agent_actor::behavior_type regeneration_agent(
     [self](const node_news& x) { self->state.on_nodes(x); },
     [self](atom::tick) {
       auto& x = self->state;
-      self->delayed_send(self, x.options.tick, atom::tick::value);
+      schedule_tick(self, x.options.tick);
       x.on_tick();
     },
   };

@@ -6,6 +6,7 @@
 #include "actors/replies.hpp"
 #include "actors/services/native_run.hpp"
 #include "actors/services/process_run.hpp"
+#include "actors/ticks.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/service/service_rules.hpp"
 #include "runtime/service/service_settings.hpp"
@@ -37,7 +38,7 @@ void service_host_state::on_listener(const listener_address& x) {
   own_machine_only = x.own_machine_only;
   confirmed = now();
   poll();
-  self->delayed_send(self, options.tick, caf::tick_atom::value);
+  schedule_tick(self, options.tick);
 }
 
 void service_host_state::poll() {
@@ -243,7 +244,7 @@ void service_host_state::on_leave_over(const leave_over& x) {
 }
 
 void service_host_state::on_tick() {
-  self->delayed_send(self, options.tick, caf::tick_atom::value);
+  schedule_tick(self, options.tick);
   end_unrenewed();
 }
 

@@ -5,6 +5,7 @@
 
 #include "actors/replies.hpp"
 #include "actors/tasks/task_reads.hpp"
+#include "actors/ticks.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/service/instance_name.hpp"
 #include "runtime/service/service_rules.hpp"
@@ -69,7 +70,7 @@ result<> service_placer_state::init(service_placer_options xs,
     planner->hosts.learn(x);
   if (!reload())
     return error{ec::corrupt_store, "the services cannot be read"};
-  self->delayed_send(self, options.tick, atom::tick::value);
+  schedule_tick(self, options.tick);
   loop.start(replicator, options.retry_pause);
   loop.schedule();
   return ok();
@@ -138,7 +139,7 @@ void service_placer_state::on_nodes(const node_news& x) {
 }
 
 void service_placer_state::on_tick() {
-  self->delayed_send(self, options.tick, atom::tick::value);
+  schedule_tick(self, options.tick);
   planner->hosts.sweep(now());
   std::erase_if(failed_drops, [this](auto& x) {
     return x.first <= now() && dropping.erase(x.second) > 0;

@@ -5,6 +5,7 @@
 
 #include "actors/replies.hpp"
 #include "actors/tasks/task_reads.hpp"
+#include "actors/ticks.hpp"
 #include "runtime/dispatch/explain.hpp"
 #include "runtime/health/node_card.hpp"
 #include "runtime/health/node_rules.hpp"
@@ -31,7 +32,7 @@ result<> task_tracker_state::init(task_tracker_options xs,
   book = lease_book{lease_limits{xs.lease, xs.tick, xs.stop_grace}};
   walk = history_walk{xs.history};
   pause_sweep();
-  self->delayed_send(self, options.tick, atom::tick::value);
+  schedule_tick(self, options.tick);
   return store->read([&](const table_view& view, uint64_t) {
     auto now = self->clock().now();
     for (auto& x : get_leases(view)) {
@@ -267,7 +268,7 @@ void task_tracker_state::on_nodes(const node_news& x) {
 }
 
 void task_tracker_state::on_tick() {
-  self->delayed_send(self, options.tick, atom::tick::value);
+  schedule_tick(self, options.tick);
   for (auto& x : std::exchange(refused_verdicts, {}))
     propose_verdicts(x);
   expire(book.tick(self->clock().now()));

@@ -3,6 +3,7 @@
 
 #include "actors/triggers/trigger_host.hpp"
 
+#include "actors/ticks.hpp"
 #include "runtime/os/log.hpp"
 
 #include <utility>
@@ -16,7 +17,7 @@ void trigger_host_state::init(trigger_host_options xs) {
   if (options.has_begun)
     own = options.begin();
   self->send(self, atom::review::value);
-  self->delayed_send(self, options.tick, atom::tick::value);
+  schedule_tick(self, options.tick);
 }
 
 // -- handlers -----------------------------------------------------------------
@@ -103,7 +104,7 @@ void trigger_host_state::mirror(const proto::FollowReply& x) {
 }
 
 void trigger_host_state::on_tick() {
-  self->delayed_send(self, options.tick, atom::tick::value);
+  schedule_tick(self, options.tick);
   if (self->clock().now() >= alone_from)
     options.board->set_ready();
   if (!own || std::exchange(reports, true))

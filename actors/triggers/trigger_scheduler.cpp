@@ -4,6 +4,7 @@
 #include "actors/triggers/trigger_scheduler.hpp"
 
 #include "actors/tasks/task_reads.hpp"
+#include "actors/ticks.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/utf8.hpp"
 #include "storage/rows/node_list_rows.hpp"
@@ -42,7 +43,7 @@ void trigger_scheduler_state::init(trigger_scheduler_options xs,
 // -- what is due --------------------------------------------------------------
 
 void trigger_scheduler_state::on_tick() {
-  self->delayed_send(self, options.tick, atom::tick::value);
+  schedule_tick(self, options.tick);
   on_review();
 }
 
