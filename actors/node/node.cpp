@@ -6,6 +6,7 @@
 #include "actors/links/middleman.hpp"
 #include "actors/messages.hpp"
 #include "actors/node/node_actors.hpp"
+#include "actors/node/node_scheduler.hpp"
 #include "config/node/values.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/os/own_thread.hpp"
@@ -29,10 +30,7 @@ struct system_config : caf::actor_system_config {
     add_message_types<caf::id_block::coppice>();
     net::configure(*this, {x.net.heartbeat, x.net.timeout});
     load<caf::io::middleman>();
-    // With the default policy, threads look for work to steal: 20,000 times a
-    // second right after there was some, at the expense of busy threads, and
-    // 100 times a second after a long idle time, which delays the next message.
-    set("scheduler.policy", caf::atom("sharing"));
+    use_node_scheduler(*this);
   }
 };
 

@@ -1,0 +1,135 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "actors/node/node_scheduler.hpp"
+
+#include "actors/node/node_clock.hpp"
+
+#include <caf/actor_system_config.hpp>
+#include <caf/policy/unprofiled.hpp>
+#include <caf/scheduler/coordinator.hpp>
+
+#include <deque>
+#include <utility>
+
+namespace coppice {
+
+namespace {
+
+/// The actors that have messages, and wait for a thread.
+class ready_actors {
+public:
+  explicit ready_actors(caf::scheduler::abstract_coordinator*) {
+    // nop
+  }
+
+  void push(caf::resumable* x) {
+    std::unique_lock guard{lock_};
+    queue_.push_back(x);
+    if (std::exchange(returns_to, nullptr) != this)
+      wake_one(guard);
+  }
+
+  caf::resumable* pop() {
+    std::unique_lock guard{lock_};
+    while (queue_.empty()) {
+      ++sleepers_;
+      filled_.wait(guard);
+      --sleepers_;
+      is_waking_ = false;
+    }
+    auto* x = queue_.front();
+    queue_.pop_front();
+    if (!queue_.empty())
+      wake_one(guard);
+    returns_to = this;
+    return x;
+  }
+
+  std::deque<caf::resumable*> take_all() {
+    std::lock_guard guard{lock_};
+    return std::exchange(queue_, {});
+  }
+
+private:
+  /// One at a time: it wakes the next if there is still work by then.
+  void wake_one(std::unique_lock<std::mutex>& guard) {
+    if (sleepers_ == 0 || std::exchange(is_waking_, true))
+      return;
+    guard.unlock();
+    filled_.notify_one();
+  }
+
+  /// Where this thread takes its next actor, unless it has left one there.
+  static inline thread_local const ready_actors* returns_to = nullptr;
+
+  std::mutex lock_;
+  std::condition_variable filled_;
+  std::deque<caf::resumable*> queue_;
+  size_t sleepers_ = 0;
+  bool is_waking_ = false;
+};
+
+/// CAF's default policy polls for work to steal, and its other one wakes a
+/// thread for each message.
+struct sleepy_policy : caf::policy::unprofiled {
+  using coordinator_data = ready_actors;
+
+  /// Unused.
+  using worker_data = const void*;
+
+  void central_enqueue(auto* scheduler, caf::resumable* x) {
+    scheduler->data().push(x);
+  }
+
+  void external_enqueue(auto* thread, caf::resumable* x) {
+    central_enqueue(thread->parent(), x);
+  }
+
+  void internal_enqueue(auto* thread, caf::resumable* x) {
+    central_enqueue(thread->parent(), x);
+  }
+
+  void resume_job_later(auto* thread, caf::resumable* x) {
+    central_enqueue(thread->parent(), x);
+  }
+
+  caf::resumable* dequeue(auto* thread) {
+    return thread->parent()->data().pop();
+  }
+
+  void foreach_resumable(auto*, auto) {
+    // nop
+  }
+
+  void foreach_central_resumable(auto* scheduler, auto fun) {
+    for (auto* x : scheduler->data().take_all())
+      fun(x);
+  }
+};
+
+class node_scheduler : public caf::scheduler::coordinator<sleepy_policy> {
+public:
+  using coordinator::coordinator;
+
+  node_clock& clock() noexcept override {
+    return timers_;
+  }
+
+  void stop() override {
+    timers_.stop();
+    coordinator::stop();
+  }
+
+private:
+  node_clock timers_;
+};
+
+} // namespace
+
+void use_node_scheduler(caf::actor_system_config& cfg) {
+  cfg.module_factories.emplace_back(
+    [](caf::actor_system& sys) { return new node_scheduler{sys}; });
+}
+
+} // namespace coppice
