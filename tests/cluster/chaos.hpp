@@ -84,8 +84,8 @@ private:
                    chance_.between(milliseconds{0}, milliseconds{1500}));
     else if (lot < 60)
       (void)x.aut->transfer(0, world_.now);
-    else if (lot < 80)
-      x.aut->lost_link(leader_of(x).id(), world_.now);
+    else if (lot < 80 && x.aut->leader() != 0)
+      x.aut->lost_link(x.aut->leader(), world_.now);
     else if (lot < 160)
       world_.flush(x);
     else if (lot < 200 && reshapes_)
