@@ -36,17 +36,17 @@ const Struct& description() {
   return parsed;
 }
 
-const Value& member(const Struct& x, const std::string& name) {
+const Value& member(const Struct& x, std::string_view name) {
   static const Value nothing;
-  auto i = x.fields().find(name);
+  auto i = x.fields().find(std::string{name});
   return i == x.fields().end() ? nothing : i->second;
 }
 
-const Struct& object(const Struct& x, const std::string& name) {
+const Struct& object(const Struct& x, std::string_view name) {
   return member(x, name).struct_value();
 }
 
-const std::string& text(const Struct& x, const std::string& name) {
+const std::string& text(const Struct& x, std::string_view name) {
   return member(x, name).string_value();
 }
 
