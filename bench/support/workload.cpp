@@ -210,11 +210,11 @@ uint64_t count_succeeded(client& c, const std::string& product) {
 
 double ms_until_written(const std::filesystem::path& file,
                         const std::function<void()>& cause) {
+  std::this_thread::sleep_for(std::chrono::milliseconds{5});
   std::ofstream{file, std::ios::app}.close();
   unique_fd watch{::inotify_init1(IN_CLOEXEC)};
   if (::inotify_add_watch(watch.get(), file.c_str(), IN_MODIFY) < 0)
     throw std::runtime_error{"cannot watch " + file.string()};
-  std::this_thread::sleep_for(std::chrono::milliseconds{5});
   pollfd news{watch.get(), POLLIN, 0};
   auto begin = clock_type::now();
   cause();
