@@ -64,6 +64,8 @@ void dispatcher::define_class(uint32_t task_class, const std::string& kind,
     for (auto& [key, worker] : workers_)
       relist(worker);
   }
+  if (size.scarcest() == resource::ram)
+    by_ram_.emplace(size.ram_mib, &x);
   x.pools = pools;
   for (auto& label : labels) {
     if (auto rule = parse_class_rule(label); rule)
@@ -254,7 +256,8 @@ std::vector<dispatcher::pick> dispatcher::pick_all(queue_reader& queue,
     if (x.at != next)
       continue; // Another class has served its product.
     auto savings = savers_.size();
-    auto picked = pick_one(queue, next.task_class, x);
+    auto picked
+      = yield_to_larger(queue, x) || pick_one(queue, next.task_class, x);
     while (!picked && overrule_saving(queue, x))
       picked = pick_one(queue, next.task_class, x);
     if (savers_.size() < savings)

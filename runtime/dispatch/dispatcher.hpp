@@ -3,18 +3,10 @@
 
 #pragma once
 
-#include "runtime/dispatch/pool_limit.hpp"
-#include "runtime/dispatch/queue_reader.hpp"
-#include "runtime/dispatch/saving.hpp"
-#include "runtime/dispatch/slot_offer.hpp"
+#include "runtime/dispatch/dispatcher_state.hpp"
 #include "runtime/dispatch/why_waiting.hpp"
-#include "runtime/dispatch/worker_key.hpp"
-#include "runtime/spec/label_rules.hpp"
-#include "runtime/task/task_id.hpp"
 
-#include <array>
 #include <chrono>
-#include <compare>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -182,132 +174,14 @@ public:
 private:
   // -- member types -----------------------------------------------------------
 
-  /// A product that may have waiting tasks in a class.
-  struct ready_product {
-    /// Position to search from: everything up to it is in flight or gone.
-    std::optional<queue_position> after;
-    /// When it was last served, as far as `class_state::order` knows.
-    uint64_t served = 0;
-  };
-
-  /// Position of a class among those that are ready; less is next.
-  struct turn {
-    /// When its next product was last served, as far as is known: another class
-    /// may have served it since. Never later than the truth.
-    uint64_t product_served = 0;
-    /// When the class itself was last served.
-    uint64_t class_served = 0;
-    /// For classes with memory or GPUs: about where its next task is.
-    std::optional<queue_position> after{};
-    uint32_t task_class = 0;
-
-    auto operator<=>(const turn&) const = default;
-  };
-
-  struct profile;
-
-  struct worker_state;
-
-  /// The saving of a class.
-  struct class_saving {
-    /// Null if it has none.
-    worker_state* on = nullptr;
-    uint64_t number = 0;
-    /// Value of `starts_` at which it counts as stuck.
-    uint64_t until = 0;
-    std::chrono::milliseconds since{0};
-  };
-
-  struct class_state {
-    bool matches(const std::vector<std::string>& kinds,
-                 const std::vector<std::string>& labels) const;
-
-    std::string kind;
-    resources size;
-    std::vector<label_rule> rules;
-    /// Rule that could not be parsed, so no node meets it.
-    std::string bad_rule;
-    std::vector<pool_limit> pools;
-    /// Products that may have waiting tasks.
-    std::unordered_map<uint32_t, ready_product> ready;
-    /// The same products, by when they were last served.
-    std::set<std::pair<uint64_t, uint32_t>> order;
-    /// Profiles of the workers that can run it.
-    std::set<profile*> matching;
-    /// Entry in `turns_` while it is ready and not set aside.
-    turn at{};
-    class_saving saved;
-    /// Number of its savings that got stuck since it was last served.
-    uint32_t stuck = 0;
-    /// Time before which it gets no saving.
-    std::chrono::milliseconds rests_until{0};
-    /// Value of `starts_` since which it is among the first without room.
-    std::optional<uint64_t> blocked_at;
-    /// Key in `wanting_`; 0 if it is not there.
-    uint64_t ticket = 0;
-    /// Value of `shapes_` when no worker was large enough.
-    std::optional<uint64_t> too_large_at;
-  };
-
-  /// Order in which workers are chosen: most room, then longest unused.
-  struct most_free {
-    bool operator()(const worker_state* x, const worker_state* y) const;
-
-    resource by = resource::slots;
-  };
-
-  using worker_order = std::set<worker_state*, most_free>;
-
-  /// What workers with the same kinds and labels have in common.
-  struct profile {
-    /// Kinds and labels, both sorted.
-    std::vector<std::string> kinds;
-    std::vector<std::string> labels;
-    size_t workers = 0;
-    /// Workers with a free slot, ordered by each resource.
-    std::array<worker_order, all_resources.size()> free{
-      worker_order{most_free{resource::slots}},
-      worker_order{most_free{resource::ram}},
-      worker_order{most_free{resource::gpus}}};
-    /// Number of ready classes that match.
-    size_t ready_classes = 0;
-  };
-
-  using profile_key
-    = std::pair<std::vector<std::string>, std::vector<std::string>>;
-
-  struct worker_state {
-    worker_key key;
-    /// Entry in `profiles_`; null after the worker withdrew.
-    profile* what = nullptr;
-    slot_offer offered;
-    /// Reserved for picks and claims.
-    resources reserved;
-    /// When it was last chosen, counted in choices.
-    uint64_t chosen = 0;
-    saving_news news;
-    /// Highest number that it has had in its line.
-    uint64_t heard = 0;
-    /// Savings whose task is picked, but not assigned yet.
-    std::vector<saving> served;
-    /// The tasks of those that are only bids, by number.
-    std::map<uint64_t, task_id> bids;
-    /// Its part of `busy_`.
-    uint32_t busy = 0;
-    /// `room_for(0)`.
-    slot_offer room;
-
-    /// Returns the room for the task of a saving; 0: for any other.
-    slot_offer room_for(uint64_t number) const;
-  };
-
-  struct flight {
-    uint32_t task_class;
-    queue_position position;
-    worker_key worker;
-    /// The saving that it has used, or 0.
-    uint64_t saving = 0;
-  };
+  using ready_product = dispatching::ready_product;
+  using turn = dispatching::turn;
+  using class_state = dispatching::class_state;
+  using most_free = dispatching::most_free;
+  using profile = dispatching::profile;
+  using profile_key = dispatching::profile_key;
+  using worker_state = dispatching::worker_state;
+  using flight = dispatching::flight;
 
   // -- workers (dispatcher_workers.cpp) ---------------------------------------
 
@@ -384,6 +258,20 @@ private:
   /// @param picked The worker that a task of it has got, if any.
   /// @returns The number of the saving if it was on that worker, else 0.
   uint64_t end_saving(class_state& x, const worker_state* picked = nullptr);
+
+  // -- large tasks (dispatcher_large.cpp) -------------------------------------
+
+  /// Returns the median of the workers' memory, in MiB.
+  uint64_t median_ram();
+
+  /// Returns whether the next task of *x* has the product of *other*'s, and at
+  /// least its priority.
+  bool may_overtake(queue_reader& queue, class_state& x, class_state& other);
+
+  /// Offers the gap that the next task of *x* would take to larger tasks that
+  /// fit at most half of the workers, the largest first.
+  /// @returns Whether one was picked, or keeps the gap until it is enough.
+  bool yield_to_larger(queue_reader& queue, class_state& x);
 
   // -- turns (dispatcher.cpp) -------------------------------------------------
 
@@ -464,6 +352,12 @@ private:
 
   /// Counts the changes of what workers have in all.
   uint64_t shapes_ = 0;
+
+  /// Value of `shapes_` at which `median_ram` was computed, and its result.
+  std::pair<uint64_t, uint64_t> median_ram_{};
+
+  /// Classes with memory but no GPUs, the largest first.
+  std::multimap<uint64_t, class_state*, std::greater<>> by_ram_;
 
   /// Classes that have a saving, by its number.
   std::map<uint64_t, class_state*> savers_;

@@ -52,7 +52,7 @@ uint64_t shortfall(const resources& size, const resources& idle) {
 
 } // namespace
 
-slot_offer dispatcher::worker_state::room_for(uint64_t number) const {
+slot_offer dispatching::worker_state::room_for(uint64_t number) const {
   auto out = offered.less(reserved);
   for (auto& x : news.line) {
     if (number != 0 && x.number == number)
@@ -183,8 +183,9 @@ bool dispatcher::may_wait(class_state& x, uint32_t product) {
 
 void dispatcher::grant_savings(queue_reader& queue) {
   // Those that got stuck do not count: that may be for good.
-  auto young = static_cast<size_t>(std::ranges::count_if(
-    savers_, [](auto& x) { return x.second->stuck == 0; }));
+  auto young = static_cast<size_t>(std::ranges::count_if(savers_, [](auto& x) {
+    return x.second->stuck == 0 && !x.second->saved.is_extra;
+  }));
   while (!wanting_.empty() && young < most_savings()) {
     auto& x = *wanting_.begin()->second;
     end_saving(x);

@@ -28,15 +28,15 @@ bool has_kind(const std::vector<std::string>& kinds, const std::string& kind) {
 
 } // namespace
 
-bool dispatcher::class_state::matches(
+bool dispatching::class_state::matches(
   const std::vector<std::string>& kinds,
   const std::vector<std::string>& labels) const {
   return bad_rule.empty() && has_kind(kinds, kind)
          && labels_match(rules, labels);
 }
 
-bool dispatcher::most_free::operator()(const worker_state* x,
-                                       const worker_state* y) const {
+bool dispatching::most_free::operator()(const worker_state* x,
+                                        const worker_state* y) const {
   auto rank = [this](const worker_state& w) {
     return std::make_tuple(~w.room.idle[by], w.chosen, std::cref(w.key));
   };
@@ -136,6 +136,7 @@ void dispatcher::withdraw(const worker_key& worker) {
       end_saving(*savers_.at(kept.number));
   contested_.erase(worker);
   leave_profile(x);
+  ++shapes_;
   x.offered = {};
   x.news = {};
   relist(x);

@@ -193,6 +193,39 @@ CAF_TEST(priority and age decide between sizes) {
   CAF_CHECK((order == std::vector<uint64_t>{3, 1, 2}));
 }
 
+CAF_TEST(a large gap on the only large node goes to a large task) {
+  // Returns whether an older task of 500 MiB gets the gap.
+  auto is_split = [](uint64_t gap, uint32_t product, int priority) {
+    dispatcher x;
+    test::memory_queue queue;
+    x.define_class(1, "exec", {}, {1, 500});
+    x.define_class(2, "exec", {}, {1, 3'000});
+    queue.waiting[{product, 1}].insert({priority, 1, 1});
+    queue.waiting[{1, 2}].insert({0, 1, 2});
+    x.mark_ready(product, 1);
+    x.mark_ready(1, 2);
+    x.offer({"small", 1}, {"exec"}, {}, resources{8, 400});
+    x.offer({"large", 1}, {"exec"}, {},
+            slot_offer{resources{8, 4'000}}.less({1, 4'000 - gap}));
+    auto picks = x.pick_all(queue, 10);
+    return !picks.empty() && picks.back().task_class == 1;
+  };
+  CAF_CHECK(!is_split(3'000, 1, 0));
+  CAF_CHECK(!is_split(1'500, 1, 0));
+  CAF_CHECK(is_split(1'499, 1, 0));
+  CAF_CHECK(is_split(3'500, 1, 0));
+  CAF_CHECK(is_split(3'000, 1, 1));
+  CAF_CHECK(is_split(3'000, 2, 0));
+}
+
+CAF_TEST(larger tasks do not starve one that needs the same node) {
+  cluster x{{{8, 1'000}, {8, 8'000}}, 1, 1};
+  auto index = x.submit({{1, 2'000}, minute});
+  flood(x, {1, 8'000}, 0);
+  run_until(x, 15 * minute);
+  CAF_CHECK(x.tasks[index].started_ms > minute);
+}
+
 CAF_TEST(it says what is lacking and where the most is) {
   CAF_CHECK(why({1, 8'192}, {8, 3'072})
             == "it needs 8 GiB; the most that is free is 3 GiB, on w2");

@@ -1,0 +1,159 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "runtime/dispatch/pool_limit.hpp"
+#include "runtime/dispatch/queue_reader.hpp"
+#include "runtime/dispatch/saving.hpp"
+#include "runtime/dispatch/slot_offer.hpp"
+#include "runtime/dispatch/worker_key.hpp"
+#include "runtime/spec/label_rules.hpp"
+#include "runtime/task/task_id.hpp"
+
+#include <array>
+#include <chrono>
+#include <compare>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+// What the `dispatcher` knows about classes, workers and picks. For it only.
+
+namespace coppice::dispatching {
+
+/// A product that may have waiting tasks in a class.
+struct ready_product {
+  /// Position to search from: everything up to it is in flight or gone.
+  std::optional<queue_position> after;
+  /// When it was last served, as far as `class_state::order` knows.
+  uint64_t served = 0;
+};
+
+/// Position of a class among those that are ready; less is next.
+struct turn {
+  /// When its next product was last served, as far as is known: another class
+  /// may have served it since. Never later than the truth.
+  uint64_t product_served = 0;
+  /// When the class itself was last served.
+  uint64_t class_served = 0;
+  /// For classes with memory or GPUs: about where its next task is.
+  std::optional<queue_position> after{};
+  uint32_t task_class = 0;
+
+  auto operator<=>(const turn&) const = default;
+};
+
+struct profile;
+
+struct worker_state;
+
+/// The saving of a class.
+struct class_saving {
+  /// Null if it has none.
+  worker_state* on = nullptr;
+  uint64_t number = 0;
+  /// Value of `starts_` at which it counts as stuck.
+  uint64_t until = 0;
+  std::chrono::milliseconds since{0};
+  /// It keeps a large gap, and does not count against `most_savings`.
+  bool is_extra = false;
+};
+
+struct class_state {
+  bool matches(const std::vector<std::string>& kinds,
+               const std::vector<std::string>& labels) const;
+
+  std::string kind;
+  resources size;
+  std::vector<label_rule> rules;
+  /// Rule that could not be parsed, so no node meets it.
+  std::string bad_rule;
+  std::vector<pool_limit> pools;
+  /// Products that may have waiting tasks.
+  std::unordered_map<uint32_t, ready_product> ready;
+  /// The same products, by when they were last served.
+  std::set<std::pair<uint64_t, uint32_t>> order;
+  /// Profiles of the workers that can run it.
+  std::set<profile*> matching;
+  /// Entry in `turns_` while it is ready and not set aside.
+  turn at{};
+  class_saving saved;
+  /// Number of its savings that got stuck since it was last served.
+  uint32_t stuck = 0;
+  /// Time before which it gets no saving.
+  std::chrono::milliseconds rests_until{0};
+  /// Value of `starts_` since which it is among the first without room.
+  std::optional<uint64_t> blocked_at;
+  /// Key in `wanting_`; 0 if it is not there.
+  uint64_t ticket = 0;
+  /// Value of `shapes_` when no worker was large enough.
+  std::optional<uint64_t> too_large_at;
+};
+
+/// Order in which workers are chosen: most room, then longest unused.
+struct most_free {
+  bool operator()(const worker_state* x, const worker_state* y) const;
+
+  resource by = resource::slots;
+};
+
+using worker_order = std::set<worker_state*, most_free>;
+
+/// What workers with the same kinds and labels have in common.
+struct profile {
+  /// Kinds and labels, both sorted.
+  std::vector<std::string> kinds;
+  std::vector<std::string> labels;
+  size_t workers = 0;
+  /// Workers with a free slot, ordered by each resource.
+  std::array<worker_order, all_resources.size()> free{
+    worker_order{most_free{resource::slots}},
+    worker_order{most_free{resource::ram}},
+    worker_order{most_free{resource::gpus}}};
+  /// Number of ready classes that match.
+  size_t ready_classes = 0;
+};
+
+using profile_key
+  = std::pair<std::vector<std::string>, std::vector<std::string>>;
+
+struct worker_state {
+  worker_key key;
+  /// Entry in `profiles_`; null after the worker withdrew.
+  profile* what = nullptr;
+  slot_offer offered;
+  /// Reserved for picks and claims.
+  resources reserved;
+  /// When it was last chosen, counted in choices.
+  uint64_t chosen = 0;
+  saving_news news;
+  /// Highest number that it has had in its line.
+  uint64_t heard = 0;
+  /// Savings whose task is picked, but not assigned yet.
+  std::vector<saving> served;
+  /// The tasks of those that are only bids, by number.
+  std::map<uint64_t, task_id> bids;
+  /// Its part of `busy_`.
+  uint32_t busy = 0;
+  /// `room_for(0)`.
+  slot_offer room;
+
+  /// Returns the room for the task of a saving; 0: for any other.
+  slot_offer room_for(uint64_t number) const;
+};
+
+struct flight {
+  uint32_t task_class;
+  queue_position position;
+  worker_key worker;
+  /// The saving that it has used, or 0.
+  uint64_t saving = 0;
+};
+
+} // namespace coppice::dispatching
