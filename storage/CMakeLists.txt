@@ -6,4 +6,4 @@ file(GLOB_RECURSE sources CONFIGURE_DEPENDS "*.cpp" "*.c")
 coppice_add_layer(storage ${sources})
 target_link_libraries(coppice_storage
   PUBLIC coppice::runtime lmdb::lmdb
-  PRIVATE libraft::libraft)
+  PRIVATE libraft::libraft ZLIB::ZLIB)

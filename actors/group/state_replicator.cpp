@@ -60,7 +60,7 @@ result<> state_replicator_state::init(state_replicator_options xs,
     [](const table_view& view, uint64_t) { return get_format(view); });
   if (!known)
     return known.as_failure();
-  format = known.value();
+  take_format(known.value());
   auto started = replica::start(options.raft, *log_disk, store->position(),
                                 self->clock().now());
   if (!started)
@@ -412,6 +412,9 @@ void state_replicator_state::tell_flows(const answers& xs) {
 void state_replicator_state::take_format(uint32_t x) {
   format = x;
   roster_changed = true;
+  if (auto done = format >= wal_format ? log_disk->use_wal() : ok(); !done)
+    log::warn("{} writes its log more slowly until its next start: {}",
+              options.group, to_string(done.error()));
 }
 
 void state_replicator_state::apply_entry(table_view& view,

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <random>
 #include <string>
 #include <utility>
 
@@ -15,8 +16,10 @@ namespace coppice {
 namespace {
 
 // Newest format that this file reads and writes. Raise it whenever a key or a
-// value changes.
-constexpr uint32_t log_format = 1;
+// value changes. A log has format 1 until it gets a write-ahead file.
+constexpr uint32_t log_format = 2;
+
+constexpr auto salt_key = std::string_view{"salt"};
 
 constexpr auto state_key = std::string_view{"state"};
 
@@ -117,6 +120,20 @@ result<> load_heads(const lmdb_txn& txn, MDB_dbi log, log_image& out) {
   }
 }
 
+/// Returns whether *x* may go to the write-ahead file.
+bool only_appends(const log_write& x) {
+  return !x.state && !x.reset && x.truncate_from == 0 && !x.trim
+         && std::ranges::none_of(x.entries, [](auto& y) {
+              return y.type == entry_type::configuration;
+            });
+}
+
+/// Random, so that no user's data in the file can pass for a record; never 0.
+uint64_t draw_salt() {
+  static thread_local std::random_device source;
+  return std::uniform_int_distribution<uint64_t>{1}(source);
+}
+
 } // namespace
 
 // -- constructors, destructors, and assignment operators ----------------------
@@ -134,6 +151,7 @@ lmdb_log_store::open(const std::filesystem::path& dir, size_t map_size_bytes) {
   options.max_dbs = 4;
   options.max_readers = 8;
   options.format = log_format;
+  options.new_format = 1;
   auto env = lmdb_env::open(dir, options);
   if (!env)
     return env.as_failure();
@@ -142,6 +160,8 @@ lmdb_log_store::open(const std::filesystem::path& dir, size_t map_size_bytes) {
     return log.as_failure();
   std::unique_ptr<lmdb_log_store> result{
     new lmdb_log_store{std::move(env.value()), log.value()}};
+  if (auto opened = result->open_wal(); !opened)
+    return opened.as_failure();
   if (auto image = result->load(); !image)
     return image.as_failure();
   return result;
@@ -149,9 +169,52 @@ lmdb_log_store::open(const std::filesystem::path& dir, size_t map_size_bytes) {
 
 // -- modifiers ----------------------------------------------------------------
 
+result<> lmdb_log_store::open_wal() {
+  return env_.read([&](const lmdb_txn& txn) -> result<> {
+    auto found = txn.get(env_.meta(), salt_key);
+    if (!found)
+      return found.as_failure();
+    auto& salt = found.value();
+    if (!salt)
+      return ok();
+    if (salt->size() != sizeof(uint64_t))
+      return error{ec::corrupt_store, "the salt of the log is damaged"};
+    auto opened
+      = wal_file::open(env_.dir() / "wal", read_big_endian<uint64_t>(*salt, 0));
+    if (!opened)
+      return opened.as_failure();
+    wal_ = std::move(opened.value());
+    return ok();
+  });
+}
+
+result<> lmdb_log_store::use_wal() {
+  if (wal_)
+    return ok();
+  auto made = wal_file::create(env_.dir() / "wal");
+  if (!made)
+    return made.as_failure();
+  wal_ = std::move(made.value());
+  return ok();
+}
+
 result<> lmdb_log_store::write(const log_write& x) {
+  if (!wal_ || !only_appends(x) || x.first != last_ + 1
+      || !wal_->append(x.entries))
+    return commit(x);
+  last_ += x.entries.size();
+  return ok();
+}
+
+result<> lmdb_log_store::commit(const log_write& x) {
+  // After a failure, it is not certain which salt is on the disk.
+  if (wal_)
+    wal_->seal();
+  auto salt = draw_salt();
   extent after;
   auto written = env_.write([&](lmdb_txn& txn) -> result<> {
+    if (auto moved = absorb_wal(txn, salt); !moved)
+      return moved;
     auto done = carry_out(txn, x);
     if (!done)
       return done.as_failure();
@@ -162,7 +225,23 @@ result<> lmdb_log_store::write(const log_write& x) {
     return written;
   base_ = after.base;
   last_ = after.last;
+  if (wal_)
+    wal_->restart(salt);
   return ok();
+}
+
+result<> lmdb_log_store::absorb_wal(lmdb_txn& txn, uint64_t next_salt) const {
+  if (!wal_)
+    return ok();
+  auto put = [&](std::string_view key, auto number) {
+    std::string value;
+    append_big_endian(value, number);
+    return txn.put(env_.meta(), key, value);
+  };
+  auto done = append(txn, last_ + 1 - in_wal().size(), in_wal());
+  if (done)
+    done = put(salt_key, next_salt);
+  return done ? put("format", log_format) : done;
 }
 
 result<lmdb_log_store::extent>
@@ -249,9 +328,29 @@ result<log_image> lmdb_log_store::load() {
   });
   if (!done)
     return done.as_failure();
+  for (auto& x : in_wal())
+    image.heads.push_back(
+      {x.term, x.type, static_cast<uint32_t>(x.bytes().size())});
   base_ = image.base.position.index;
   last_ = image.last_index();
   return image;
+}
+
+result<log_entry> lmdb_log_store::read_one(const lmdb_txn& txn,
+                                           uint64_t index) const {
+  if (index <= last_ && last_ - index < in_wal().size())
+    return in_wal()[in_wal().size() - 1 - (last_ - index)];
+  auto found = txn.get(log_, as_key(index));
+  if (!found)
+    return found.as_failure();
+  auto row = found.value().value_or("");
+  auto head = decode_head(index, row);
+  if (!head)
+    return head.as_failure();
+  auto [term, type, size] = head.value();
+  if (size == 0)
+    return log_entry{term, type, {}};
+  return make_log_entry(term, type, std::string{row.substr(header_size)});
 }
 
 result<std::vector<log_entry>> lmdb_log_store::read(uint64_t from, uint64_t to,
@@ -260,22 +359,13 @@ result<std::vector<log_entry>> lmdb_log_store::read(uint64_t from, uint64_t to,
   auto done = env_.read([&](const lmdb_txn& txn) -> coppice::result<> {
     size_t bytes = 0;
     for (auto index = from; index < to; ++index) {
-      auto row = txn.get(log_, as_key(index));
-      if (!row)
-        return row.as_failure();
-      if (!row.value())
-        return damaged(index);
-      auto head = decode_head(index, *row.value());
-      if (!head)
-        return head.as_failure();
-      bytes += head.value().size;
+      auto entry = read_one(txn, index);
+      if (!entry)
+        return entry.as_failure();
+      bytes += entry.value().bytes().size();
       if (index > from && bytes > max_bytes)
         break;
-      auto data = row.value()->substr(header_size);
-      result.push_back(head.value().size == 0
-                         ? log_entry{head.value().term, head.value().type, {}}
-                         : make_log_entry(head.value().term, head.value().type,
-                                          std::string{data}));
+      result.push_back(std::move(entry.value()));
     }
     return ok();
   });

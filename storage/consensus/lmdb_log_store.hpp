@@ -4,6 +4,7 @@
 #pragma once
 
 #include "storage/consensus/log_store.hpp"
+#include "storage/consensus/wal_file.hpp"
 #include "storage/lmdb/lmdb_env.hpp"
 
 #include <cstddef>
@@ -14,11 +15,9 @@
 
 namespace coppice {
 
-/// Stores a replica's log in an LMDB environment of its own.
-///
-/// Table `log`: index (native integer) -> term (8 bytes, big-endian), type (1),
-/// data. Table `meta`: `state` -> term, vote; `base` -> index, term, index of
-/// the configuration, configuration; and the format number.
+/// Stores a replica's log in an LMDB environment of its own, and its newest
+/// entries in a `wal_file`. Each transaction moves those to LMDB.
+/// `docs/disk-format.md` has the layout.
 class lmdb_log_store : public log_store {
 public:
   // -- constructors, destructors, and assignment operators --------------------
@@ -35,6 +34,8 @@ public:
 
   result<> write(const log_write& x) override;
 
+  result<> use_wal() override;
+
   // -- properties -------------------------------------------------------------
 
   result<log_image> load() override;
@@ -48,12 +49,6 @@ public:
 
   uint64_t last_index() const override {
     return last_;
-  }
-
-  /// Returns the system's or LMDB's code for the last `write` if it failed, see
-  /// `lmdb_env::last_write_code`.
-  int last_write_code() const noexcept {
-    return env_.last_write_code();
   }
 
 private:
@@ -71,17 +66,31 @@ private:
 
   // -- modifiers --------------------------------------------------------------
 
+  result<> open_wal();
+  result<> commit(const log_write& x);
+  result<> absorb_wal(lmdb_txn& txn, uint64_t next_salt) const;
   result<> put_meta(lmdb_txn& txn, const log_write& x) const;
   result<> erase(lmdb_txn& txn, uint64_t from, uint64_t to) const;
   result<> append(lmdb_txn& txn, uint64_t first,
                   std::span<const log_entry> xs) const;
   result<extent> carry_out(lmdb_txn& txn, const log_write& x) const;
 
+  // -- properties -------------------------------------------------------------
+
+  /// Returns the last entries, which LMDB does not have.
+  std::span<const log_entry> in_wal() const {
+    return wal_ ? wal_->entries() : std::span<const log_entry>{};
+  }
+
+  result<log_entry> read_one(const lmdb_txn& txn, uint64_t index) const;
+
   // -- member variables -------------------------------------------------------
 
   lmdb_env env_;
 
   MDB_dbi log_;
+
+  std::optional<wal_file> wal_;
 
   uint64_t base_ = 0;
 

@@ -64,6 +64,12 @@ public:
   ///          call may be repeated.
   virtual result<> write(const log_write& x) = 0;
 
+  /// Allows a write-ahead file from here on, which older versions cannot read.
+  /// After a failure the store works as before.
+  virtual result<> use_wal() {
+    return ok();
+  }
+
   // -- properties -------------------------------------------------------------
 
   /// Reads what the engine needs at startup.

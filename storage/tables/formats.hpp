@@ -58,8 +58,11 @@ inline constexpr uint32_t resources_format = 15;
 /// Adds the group "files", and the inputs and outputs of commands.
 inline constexpr uint32_t files_format = 16;
 
+/// Adds a write-ahead file to the log.
+inline constexpr uint32_t wal_format = 17;
+
 /// Newest format that this version knows. An entry of the log raises the tables
 /// of a group to it once all managers know it.
-inline constexpr uint32_t tables_format = files_format;
+inline constexpr uint32_t tables_format = wal_format;
 
 } // namespace coppice

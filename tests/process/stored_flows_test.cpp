@@ -199,6 +199,8 @@ struct fixture : stored_data {
   }
 };
 
+constexpr int64_t format_17_at = 1'798'408'538;
+
 constexpr int64_t format_16_at = 1'798'318'915;
 
 constexpr int64_t format_15_at = 1'798'305'800;
@@ -327,6 +329,24 @@ CAF_TEST(a backup of format 16 opens whole) {
   set_date(format_16_at);
   restore(formats / "16/backup.coppice.zst");
   check_format_16();
+}
+
+CAF_TEST(a data folder of format 17 opens whole) {
+  set_date(format_17_at);
+  unpack(formats / "17/data.tar.zst");
+  start();
+  check_tasks(formats / "17/tasks.json", 2);
+  // The node was killed when nothing but the file `wal` had this task.
+  CAF_CHECK(has_result("1.1.3", "only-in-wal"));
+  CAF_CHECK_EQUAL(node.stop(), 0);
+}
+
+CAF_TEST(a backup of format 17 opens whole) {
+  set_date(format_17_at);
+  restore(formats / "17/backup.coppice.zst");
+  start();
+  check_tasks(formats / "17/tasks.json", 2);
+  CAF_CHECK_EQUAL(node.stop(), 0);
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

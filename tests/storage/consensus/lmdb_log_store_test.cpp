@@ -4,6 +4,9 @@
 #include "storage/consensus/lmdb_log_store.hpp"
 
 #include "runtime/key_codec.hpp"
+#include "runtime/os/files.hpp"
+#include "tests/support/file_size_limit.hpp"
+#include "tests/support/seeds.hpp"
 #include "tests/support/temp_folder.hpp"
 
 #include <caf/test/unit_test.hpp>
@@ -50,6 +53,28 @@ struct fixture {
     for (auto& x : xs.value())
       result += std::to_string(x.term) + ":" + std::string{x.bytes()} + " ";
     return result;
+  }
+
+  /// Leaves entry 1 in LMDB, and three records in the write-ahead file.
+  void fill_wal() {
+    CAF_REQUIRE(aut->use_wal());
+    append(1, {"conf"});
+    append(1, {"first"});
+    append(1, {"second"});
+    append(2, {"third", "fourth"});
+  }
+
+  /// Closes the store, and changes a byte of *text* in the write-ahead file.
+  void damage(const std::string& text) {
+    aut.reset();
+    auto bytes = read_file(dir.path() / "wal").value();
+    bytes.at(bytes.find(text)) = '?';
+    CAF_REQUIRE(replace_file(dir.path() / "wal", bytes));
+  }
+
+  bool is_refused() const {
+    auto x = lmdb_log_store::open(dir.path());
+    return !x && x.error().code == ec::corrupt_store;
   }
 
   test::temp_folder dir;
@@ -170,19 +195,93 @@ CAF_TEST(a newer format does not open) {
   aut.reset();
   {
     lmdb_options options;
-    options.format = 2;
+    options.format = 3;
     auto env = lmdb_env::open(dir.path(), options);
     CAF_REQUIRE(env);
-    std::string two;
-    append_big_endian(two, uint32_t{2});
+    std::string three;
+    append_big_endian(three, uint32_t{3});
     CAF_REQUIRE(env.value().write([&](lmdb_txn& txn) {
-      return txn.put(env.value().meta(), "format", two);
+      return txn.put(env.value().meta(), "format", three);
     }));
   }
   auto x = lmdb_log_store::open(dir.path());
   CAF_REQUIRE(!x);
   CAF_CHECK(x.error().code == ec::corrupt_store);
   CAF_MESSAGE(to_string(x.error()));
+}
+
+CAF_TEST(older versions open the log until it uses its file) {
+  append(1, {"conf"});
+  aut.reset();
+  CAF_CHECK(lmdb_env::open(dir.path(), {.format = 1}));
+  reopen();
+  fill_wal();
+  aut.reset();
+  CAF_CHECK(!lmdb_env::open(dir.path(), {.format = 1}));
+}
+
+CAF_TEST(a torn last record is dropped as a whole) {
+  fill_wal();
+  damage("fourth");
+  reopen();
+  CAF_CHECK_EQUAL(show(2), "1:first 1:second ");
+  append(3, {"a"});
+  append(3, {"b"});
+  reopen();
+  CAF_CHECK_EQUAL(show(2), "1:first 1:second 3:a 3:b ");
+}
+
+CAF_TEST(a log that has lost records does not open) {
+  fill_wal();
+  damage("second");
+  CAF_CHECK(is_refused());
+  std::filesystem::resize_file(dir.path() / "wal", 4'096);
+  CAF_CHECK(is_refused());
+  std::filesystem::remove(dir.path() / "wal");
+  CAF_CHECK(is_refused());
+}
+
+CAF_TEST(an append that the disk refuses can be repeated) {
+  fill_wal();
+  auto entry = make_log_entry(2, entry_type::command, "x");
+  log_write x;
+  x.first = 6;
+  x.entries = {&entry, 1};
+  auto refused = [&] {
+    test::file_size_limit limit{4'096};
+    return aut->write(x);
+  }();
+  CAF_REQUIRE(!refused && refused.error().code == ec::storage_failure);
+  CAF_REQUIRE(aut->write(x));
+  reopen();
+  CAF_CHECK_EQUAL(show(3), "1:second 2:third 2:fourth 2:x ");
+}
+
+CAF_TEST(a log has the same entries with and without its file) {
+  fixture plain;
+  CAF_REQUIRE(aut->use_wal());
+  auto seed = test::seeds(1).front();
+  CAF_MESSAGE("seed " << seed);
+  std::mt19937 rng{seed};
+  for (uint64_t term = 1; term <= 600; ++term) {
+    // The first writes only append, and fill the file.
+    auto sometimes = [&] { return term > 300 && rng() % 16 == 0; };
+    auto size = rng() % (sometimes() ? 70'000 : 2'000);
+    std::vector xs(1 + rng() % 3, make_log_entry(term, entry_type::command,
+                                                 std::string(size, 'x')));
+    log_write x;
+    x.entries = xs;
+    x.first = aut->last_index() + 1;
+    if (sometimes() && x.first > aut->first_index())
+      x.truncate_from = --x.first;
+    if (sometimes())
+      x.trim = log_base{{x.first, term}, {1, "conf"}};
+    CAF_REQUIRE(aut->write(x) && plain.aut->write(x));
+    if (sometimes())
+      reopen();
+    if (auto from = plain.aut->first_index(); term >= 300)
+      CAF_REQUIRE(aut->first_index() == from && show(from) == plain.show(from));
+  }
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

@@ -3,15 +3,13 @@
 
 #include "storage/lmdb/lmdb_env.hpp"
 
+#include "tests/support/file_size_limit.hpp"
 #include "tests/support/temp_folder.hpp"
 
 #include <caf/test/unit_test.hpp>
 
-#include <sys/resource.h>
-
 #include <atomic>
 #include <cerrno>
-#include <csignal>
 #include <fstream>
 #include <iterator>
 #include <string>
@@ -56,24 +54,6 @@ struct fixture {
 
   test::temp_folder folder;
   std::filesystem::path dir = folder.path() / "a" / "b";
-};
-
-/// Limits the size of all files to *bytes* while it lives.
-class file_size_limit {
-public:
-  explicit file_size_limit(rlim_t bytes) {
-    std::signal(SIGXFSZ, SIG_IGN);
-    getrlimit(RLIMIT_FSIZE, &before_);
-    rlimit now{bytes, before_.rlim_max};
-    setrlimit(RLIMIT_FSIZE, &now);
-  }
-
-  ~file_size_limit() {
-    setrlimit(RLIMIT_FSIZE, &before_);
-  }
-
-private:
-  rlimit before_{};
 };
 
 } // namespace
@@ -196,7 +176,7 @@ CAF_TEST(a disk that refuses fails the write and works again later) {
   auto env = open();
   CAF_REQUIRE(put(env, "k", "v"));
   {
-    file_size_limit limit{64 << 10};
+    test::file_size_limit limit{64 << 10};
     auto done = put(env, "big", std::string(500'000, 'x'));
     CAF_REQUIRE(!done);
     CAF_CHECK(done.error().code == ec::storage_failure);

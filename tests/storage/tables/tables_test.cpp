@@ -4,15 +4,13 @@
 #include "storage/tables/tables.hpp"
 
 #include "tests/storage/machine.hpp"
+#include "tests/support/file_size_limit.hpp"
 #include "tests/support/seeds.hpp"
 
 #include <caf/test/unit_test.hpp>
 
-#include <sys/resource.h>
-
 #include <algorithm>
 #include <atomic>
-#include <csignal>
 #include <map>
 #include <random>
 #include <string>
@@ -54,24 +52,6 @@ struct fixture {
       return std::string{view.get(where, key).value_or("nothing")};
     }));
   }
-};
-
-/// Limits the size of all files to *bytes* while it lives.
-class file_size_limit {
-public:
-  explicit file_size_limit(rlim_t bytes) {
-    std::signal(SIGXFSZ, SIG_IGN);
-    getrlimit(RLIMIT_FSIZE, &before_);
-    rlimit now{bytes, before_.rlim_max};
-    setrlimit(RLIMIT_FSIZE, &now);
-  }
-
-  ~file_size_limit() {
-    setrlimit(RLIMIT_FSIZE, &before_);
-  }
-
-private:
-  rlimit before_{};
 };
 
 } // namespace
@@ -194,7 +174,7 @@ CAF_TEST(a flush that fails is kept and tried again) {
     store = test::unwrap(tables::open(other.path(), options));
     put("a", "1");
     {
-      file_size_limit limit{1};
+      test::file_size_limit limit{1};
       auto done = store->flush_now();
       CAF_REQUIRE(!done);
       CAF_CHECK(done.error().code == ec::storage_failure);
@@ -216,7 +196,7 @@ CAF_TEST(a flush that failed is tried again when its time has come) {
   open();
   put("a", "1");
   {
-    file_size_limit limit{1};
+    test::file_size_limit limit{1};
     CAF_REQUIRE(!store->flush_now());
   }
   store->flush_due(now);
@@ -229,7 +209,7 @@ CAF_TEST(a late flush has the index of what is in it and not of later changes) {
   open();
   put("a", "1");
   {
-    file_size_limit limit{1};
+    test::file_size_limit limit{1};
     CAF_REQUIRE(!store->flush_now());
     put("b", "2");
   }
@@ -259,7 +239,7 @@ CAF_TEST(nothing is applied while it is full and cannot be flushed) {
     test::temp_folder other;
     store = test::unwrap(tables::open(other.path(), options));
     {
-      file_size_limit limit{1};
+      test::file_size_limit limit{1};
       put("a", "1");
       while (!store->last_error())
         std::this_thread::yield();

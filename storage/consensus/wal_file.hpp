@@ -1,0 +1,71 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "runtime/error.hpp"
+#include "runtime/os/unique_fd.hpp"
+#include "storage/consensus/log_entry.hpp"
+
+#include <cstdint>
+#include <filesystem>
+#include <optional>
+#include <span>
+#include <vector>
+
+namespace coppice {
+
+/// A write-ahead file of a fixed size, for the newest entries of a log. An
+/// append costs one sync, where a commit of LMDB costs two (decision 8).
+///
+/// Only the records with the current *salt* count, a random number that the
+/// owner stores. So it empties the file by storing another one.
+class wal_file {
+public:
+  // -- constructors, destructors, and assignment operators --------------------
+
+  /// Creates an empty file, or replaces the one that is there.
+  static result<wal_file> create(const std::filesystem::path& file);
+
+  /// Reads the records with *salt*, and drops the last one if it is torn.
+  /// @returns `corrupt_store` if the file or any other record is damaged.
+  static result<wal_file> open(const std::filesystem::path& file,
+                               uint64_t salt);
+
+  // -- modifiers --------------------------------------------------------------
+
+  /// Forgets all entries, and accepts appends with *salt*.
+  void restart(uint64_t salt);
+
+  /// Refuses appends until the next `restart`, as a newly opened file does.
+  void seal() {
+    salt_.reset();
+  }
+
+  /// Makes *xs* durable, all or none.
+  /// @returns False if they do not fit, or the disk refuses. The file is sealed
+  ///          then: nothing may follow a record that could be torn.
+  bool append(std::span<const log_entry> xs);
+
+  // -- properties -------------------------------------------------------------
+
+  std::span<const log_entry> entries() const {
+    return entries_;
+  }
+
+private:
+  explicit wal_file(std::filesystem::path file);
+
+  std::filesystem::path path_;
+
+  unique_fd fd_;
+
+  std::optional<uint64_t> salt_;
+
+  /// Where the next record begins.
+  size_t end_ = 0;
+
+  std::vector<log_entry> entries_;
+};
+
+} // namespace coppice

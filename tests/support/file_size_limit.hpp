@@ -1,0 +1,30 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include <sys/resource.h>
+
+#include <csignal>
+
+namespace coppice::test {
+
+/// Limits the size of all files to *bytes* while it lives.
+class file_size_limit {
+public:
+  explicit file_size_limit(rlim_t bytes) {
+    std::signal(SIGXFSZ, SIG_IGN);
+    getrlimit(RLIMIT_FSIZE, &before_);
+    rlimit now{bytes, before_.rlim_max};
+    setrlimit(RLIMIT_FSIZE, &now);
+  }
+
+  ~file_size_limit() {
+    setrlimit(RLIMIT_FSIZE, &before_);
+  }
+
+private:
+  rlimit before_{};
+};
+
+} // namespace coppice::test
