@@ -3,6 +3,9 @@
 
 #include "storage/tables/overlay.hpp"
 
+#include "runtime/key_codec.hpp"
+
+#include <algorithm>
 #include <cstring>
 #include <iterator>
 #include <new>
@@ -25,19 +28,36 @@ auto& make_maps(std::pmr::memory_resource* arena, std::index_sequence<Is...>) {
 /// is *near* or next to it.
 template <class Map, class Iterator>
 Iterator lower_bound(Map& rows, Iterator near, std::string_view key) {
-  if (near != rows.end() && near->first < key) {
+  overlay::key_order less;
+  if (near != rows.end() && less(near->first, key)) {
     // A step beyond the last row would climb the whole tree.
     if (near == std::prev(rows.end()))
       return rows.end();
-    if (key <= (++near)->first)
+    if (!less((++near)->first, key))
       return near;
-  } else if (near == rows.begin() || std::prev(near)->first < key) {
+  } else if (near == rows.begin() || less(std::prev(near)->first, key)) {
     return near;
   }
   return rows.lower_bound(key);
 }
 
 } // namespace
+
+bool overlay::key_order::operator()(std::string_view x,
+                                    std::string_view y) const noexcept {
+  // Most keys are a few numbers, too short for a call of memcmp to pay.
+  auto common = std::min(x.size(), y.size());
+  size_t i = 0;
+  for (; i + sizeof(uint64_t) <= common; i += sizeof(uint64_t))
+    if (auto a = read_big_endian<uint64_t>(x, i),
+        b = read_big_endian<uint64_t>(y, i);
+        a != b)
+      return a < b;
+  for (; i < common; ++i)
+    if (x[i] != y[i])
+      return static_cast<uint8_t>(x[i]) < static_cast<uint8_t>(y[i]);
+  return x.size() < y.size();
+}
 
 overlay::overlay()
   : arena_(first_block_bytes),

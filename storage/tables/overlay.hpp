@@ -32,7 +32,12 @@ public:
     bool fresh = false;
   };
 
-  using map_type = std::pmr::map<std::string_view, entry, std::less<>>;
+  /// Orders keys by their bytes, as LMDB does.
+  struct key_order {
+    bool operator()(std::string_view x, std::string_view y) const noexcept;
+  };
+
+  using map_type = std::pmr::map<std::string_view, entry, key_order>;
 
   // -- constructors, destructors, and assignment operators --------------------
 
