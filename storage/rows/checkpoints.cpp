@@ -29,8 +29,7 @@ template <class F>
 void for_each_chunk(const table_view& view, const task_id& id, F f) {
   auto prefix = to_bytes(id);
   // Most tasks have no chunks, and one lookup shows that without a new cursor.
-  auto first = view.lower_bound(table::checkpoint_chunk, prefix);
-  if (!first || !first->first.starts_with(prefix))
+  if (!view.first_within(table::checkpoint_chunk, prefix, prefix))
     return;
   for_each_row(view, table::checkpoint_chunk, prefix,
                [&](std::string_view key, std::string_view) {

@@ -82,8 +82,8 @@ template <class F>
 void for_each_row(const table_view& view, table where, std::string_view prefix,
                   F fun) {
   table_cursor cursor{view, where};
-  for (auto row = cursor.seek(prefix); row && row->first.starts_with(prefix);
-       row = cursor.next())
+  for (auto row = cursor.seek_within(prefix, prefix); row;
+       row = cursor.next_within(prefix))
     if (!fun(row->first, row->second))
       return;
 }

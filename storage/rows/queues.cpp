@@ -115,19 +115,16 @@ bool is_queued(const table_view& view, const queued_task& x) {
 std::optional<queued_task> first_queued(const table_view& view,
                                         const queue_name& name) {
   auto prefix = queue_prefix(name);
-  auto row = view.lower_bound(table::queue, prefix);
-  if (!row || !row->first.starts_with(prefix))
-    return std::nullopt;
-  return decode_queued(view, *row);
+  auto row = view.first_within(table::queue, prefix, prefix);
+  return row ? decode_queued(view, *row) : std::nullopt;
 }
 
 std::optional<queued_task> next_queued(const table_view& view,
                                        const queued_task& x) {
-  auto row = view.lower_bound(table::queue, queue_key(x) + '\0');
-  if (!row
-      || !row->first.starts_with(queue_prefix({x.id.product, x.task_class})))
-    return std::nullopt;
-  return decode_queued(view, *row);
+  auto after = queue_key(x) + '\0';
+  auto prefix = std::string_view{after}.substr(0, queue_name_size);
+  auto row = view.first_within(table::queue, prefix, after);
+  return row ? decode_queued(view, *row) : std::nullopt;
 }
 
 std::vector<queued_task> get_queued(const table_view& view,
@@ -136,9 +133,9 @@ std::vector<queued_task> get_queued(const table_view& view,
   std::vector<queued_task> out;
   auto prefix = queue_prefix(name);
   table_cursor cursor{view, table::queue};
-  auto row = cursor.seek(after ? queue_key(*after) + '\0' : prefix);
-  for (; out.size() < limit && row && row->first.starts_with(prefix);
-       row = cursor.next()) {
+  auto row
+    = cursor.seek_within(prefix, after ? queue_key(*after) + '\0' : prefix);
+  for (; out.size() < limit && row; row = cursor.next_within(prefix)) {
     auto x = decode_queued(view, *row);
     if (!x)
       break;

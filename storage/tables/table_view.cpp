@@ -77,6 +77,12 @@ std::optional<std::string_view> table_view::get(table where,
 
 std::optional<table_row> table_view::lower_bound(table where,
                                                  std::string_view key) const {
+  return first_within(where, {}, key);
+}
+
+std::optional<table_row> table_view::first_within(table where,
+                                                  std::string_view prefix,
+                                                  std::string_view key) const {
   auto& cached = cursors_[to_index(where)];
   if (!cached && layers_.base) {
     auto x = layers_.base->cursor((*layers_.handles)[to_index(where)]);
@@ -86,7 +92,8 @@ std::optional<table_row> table_view::lower_bound(table where,
     }
     cached = std::move(x).value();
   }
-  return table_cursor{*this, where, cached ? &*cached : nullptr}.seek(key);
+  return table_cursor{*this, where, cached ? &*cached : nullptr}.seek_within(
+    prefix, key);
 }
 
 void table_view::fail(error x) const {
@@ -122,17 +129,22 @@ table_cursor::table_cursor(const table_view& view, table where,
 }
 
 std::optional<table_row> table_cursor::seek(std::string_view key) {
+  return seek_within({}, key);
+}
+
+std::optional<table_row> table_cursor::seek_within(std::string_view prefix,
+                                                   std::string_view key) {
   for (auto& top : tops_)
     if (top.rows)
       top.at = top.rows->lower_bound(key);
   base_used_ = false;
   if (base_)
     take(base_->seek(key));
-  return settle();
+  return next_within(prefix);
 }
 
 std::optional<table_row> table_cursor::next() {
-  return settle();
+  return next_within({});
 }
 
 void table_cursor::take(result<std::optional<lmdb_row>> x) {
@@ -153,13 +165,13 @@ std::optional<std::string_view> table_cursor::smallest() const {
   return key;
 }
 
-std::optional<table_row> table_cursor::settle() {
+std::optional<table_row> table_cursor::next_within(std::string_view prefix) {
   for (;;) {
     // Fetched late, because most seeks want only one row.
     if (std::exchange(base_used_, false))
       take(base_->next());
     auto key = smallest();
-    if (!key)
+    if (!key || !key->starts_with(prefix))
       return std::nullopt;
     // The topmost layer that knows the key decides; all layers at this key
     // advance.

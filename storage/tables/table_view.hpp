@@ -67,6 +67,10 @@ public:
   /// Returns the first row whose key is not less than *key*.
   std::optional<table_row> lower_bound(table where, std::string_view key) const;
 
+  /// Does the same among the keys that begin with *prefix*, as *key* must.
+  std::optional<table_row> first_within(table where, std::string_view prefix,
+                                        std::string_view key) const;
+
   /// Returns the first failure.
   const std::optional<error>& failure() const noexcept {
     return failure_;
@@ -82,7 +86,7 @@ private:
 
   layers layers_;
 
-  /// Cursors for `lower_bound`, made when first needed.
+  /// Cursors for `first_within`, made when first needed.
   mutable std::array<std::optional<lmdb_cursor>, table_count> cursors_;
 
   mutable std::optional<error> failure_;
@@ -107,6 +111,12 @@ public:
   /// @pre The last call returned a row.
   std::optional<table_row> next();
 
+  /// Like `seek` and `next`, but they stop at the first key that does not begin
+  /// with *prefix*, and so do not walk over the erased rows behind it.
+  std::optional<table_row> seek_within(std::string_view prefix,
+                                       std::string_view key);
+  std::optional<table_row> next_within(std::string_view prefix);
+
 private:
   // -- member types -----------------------------------------------------------
 
@@ -129,8 +139,6 @@ private:
   // -- modifiers --------------------------------------------------------------
 
   void take(result<std::optional<lmdb_row>> x);
-
-  std::optional<table_row> settle();
 
   // -- properties -------------------------------------------------------------
 

@@ -9,6 +9,7 @@
 
 #include <caf/test/unit_test.hpp>
 
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <random>
@@ -123,6 +124,10 @@ struct fixture {
         demand(row.has_value() == (from != expected.end()), "seek: or not");
         demand(!row || row->first == from->first, "seek: key");
         demand(!row || row->second == from->second, "seek: value");
+        if (row && !row->first.starts_with(first))
+          row.reset();
+        demand(view.first_within(where, key.substr(0, 1), key) == row,
+               "within");
       }
     model seen;
     table_cursor cursor{view, where};
@@ -219,6 +224,17 @@ CAF_TEST(an overlay counts the memory of old values) {
   x.put(where, "key", "1234567");
   CAF_CHECK_EQUAL(x.keys(), 1u);
   CAF_CHECK_EQUAL(x.bytes(), 15u);
+}
+
+CAF_TEST(overlays order keys by their unsigned bytes) {
+  std::vector<std::string> keys;
+  for (size_t size = 1; size <= 17; ++size)
+    for (size_t at = 0; at < size; ++at)
+      for (auto byte : {'\0', '\1', '\xFF'})
+        keys.emplace_back(size, '\0')[at] = byte;
+  for (auto& x : keys)
+    CAF_CHECK(std::ranges::all_of(
+      keys, [&](auto& y) { return overlay::key_order{}(x, y) == (x < y); }));
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()
