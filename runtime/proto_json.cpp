@@ -5,6 +5,7 @@
 
 #include "runtime/duration.hpp"
 #include "runtime/json_shape.hpp"
+#include "runtime/json_types.hpp"
 #include "runtime/text_decoder.hpp"
 #include "runtime/trigger/date_time.hpp"
 #include "runtime/utf8.hpp"
@@ -81,10 +82,17 @@ result<> from_json(std::string_view json, google::protobuf::Message& x) {
   auto times = check_json_shape(text, *x.GetDescriptor());
   if (!times)
     return times.error();
-  auto status = pb::JsonStringToMessage(spell_times(text, times.value()), &x);
-  if (status.ok())
-    return ok();
-  return error{ec::invalid_argument, first_line(status.message().ToString())};
+  auto spelled = spell_times(text, times.value());
+  json_types types{spelled};
+  std::string bytes;
+  auto status = pb::JsonToBinaryString(
+    &types, json_types::url_prefix + ('/' + x.GetTypeName()), spelled, &bytes);
+  if (!status.ok())
+    return error{ec::invalid_argument, first_line(status.message().ToString())};
+  if (!x.ParseFromString(bytes))
+    return error{ec::invalid_argument,
+                 "it is nested too deeply, or an escape is not valid Unicode"};
+  return ok();
 }
 
 } // namespace coppice

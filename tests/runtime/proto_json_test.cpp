@@ -54,3 +54,14 @@ CAF_TEST(garbage is refused and ends nothing) {
       CAF_CHECK(!read.error().message.empty());
   }
 }
+
+CAF_TEST(a field is found however its name is written) {
+  for (std::string name :
+       {"idempotencyKey", "idempotency_key", R"(idempotency\u004bey)"})
+    for (size_t blanks : {0, 5'000}) {
+      proto::TaskSpec x;
+      CAF_REQUIRE(from_json(
+        "{\"" + name + R"(":"k","delay":"2s"})" + std::string(blanks, ' '), x));
+      CAF_CHECK(x.idempotency_key() == "k" && x.delay().seconds() == 2);
+    }
+}
