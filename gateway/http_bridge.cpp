@@ -4,6 +4,7 @@
 #include "gateway/http_bridge.hpp"
 
 #include "actors/replies.hpp"
+#include "actors/ticks.hpp"
 #include "gateway/http/problem.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/request/request_rules.hpp"
@@ -47,7 +48,7 @@ void http_bridge_state::on_token_refresh(const token_refresh& x) {
 }
 
 void http_bridge_state::on_tick() {
-  self->delayed_send(self, options.refresh, caf::tick_atom::value);
+  schedule_tick(self, options.refresh);
   ask_tokens();
 }
 

@@ -359,7 +359,7 @@ void information_centre_state::on_tick() {
 }
 
 void information_centre_state::check_lead() {
-  if (asked_replicator)
+  if (asked_replicator || now() < next_lead_check)
     return;
   asked_replicator = now();
   // The replicator answers this from memory. There is no deadline, since a
@@ -371,6 +371,8 @@ void information_centre_state::check_lead() {
       [this](const proto::Reply& x) {
         asked_replicator.reset();
         others_vote = x.managers().managers_size() > 1;
+        if (!others_vote)
+          next_lead_check = now() + options.limits.late();
       },
       [this](const caf::error&) { asked_replicator.reset(); });
 }

@@ -270,6 +270,9 @@ struct information_centre_state {
   /// Whether other managers could lead, by its latest answer.
   bool others_vote = true;
 
+  /// A manager that is alone asks less often.
+  time_point next_lead_check{};
+
   /// Latest reason for refusing each node: it asks again and again, but the
   /// reason is logged once.
   std::map<std::string, std::string> refusals;

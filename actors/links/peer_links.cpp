@@ -4,6 +4,7 @@
 #include "actors/links/peer_links.hpp"
 
 #include "actors/replies.hpp"
+#include "actors/ticks.hpp"
 #include "config/node/values.hpp"
 #include "runtime/group_name.hpp"
 #include "runtime/os/log.hpp"
@@ -44,7 +45,7 @@ void peer_links_state::init(peer_links_options xs, leader_listener here) {
   directory = std::move(here);
   for (auto& x : options.managers)
     add_peer(x.node, x.address);
-  self->delayed_send(self, options.refresh, atom::tick::value);
+  schedule_tick(self, options.refresh);
 }
 
 void peer_links_state::add_peer(const std::string& whom,
@@ -127,7 +128,7 @@ void peer_links_state::on_replica(own_replica& x) {
 }
 
 void peer_links_state::on_tick() {
-  self->delayed_send(self, options.refresh, atom::tick::value);
+  schedule_tick(self, options.refresh);
   introduce_to_all();
   try_found(); // A connected manager may be gone.
 }

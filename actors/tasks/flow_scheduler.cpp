@@ -4,6 +4,7 @@
 #include "actors/tasks/flow_scheduler.hpp"
 
 #include "actors/replies.hpp"
+#include "actors/ticks.hpp"
 #include "runtime/os/log.hpp"
 
 #include <caf/actor_cast.hpp>
@@ -49,7 +50,7 @@ void flow_scheduler_state::init(std::string shard,
   front = std::move(directory);
   // Its answer starts the work: it reports every change after that.
   self->send(replicator, caf::actor_cast<run_listener>(self));
-  self->delayed_send(self, clock_interval, atom::tick::value);
+  schedule_tick(self, clock_interval);
 }
 
 // -- handlers -----------------------------------------------------------------
@@ -106,7 +107,7 @@ void flow_scheduler_state::on_review() {
 }
 
 void flow_scheduler_state::on_tick() {
-  self->delayed_send(self, clock_interval, atom::tick::value);
+  schedule_tick(self, clock_interval);
   check_clocks();
 }
 

@@ -10,6 +10,7 @@
 #include "gateway/forward/upstream.hpp"
 #include "gateway/http/problem.hpp"
 
+#include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 
 #include <algorithm>
@@ -28,6 +29,9 @@ namespace {
 using ms = std::chrono::milliseconds;
 
 constexpr ms tick_pause{50};
+
+/// The same on a node without instances.
+constexpr ms resting_pause{5'000};
 
 /// The instance that a forwarder means.
 struct addressee {
@@ -185,7 +189,8 @@ void service_desk::core::serve_process(http::request x, http::exchange_ptr to,
 }
 
 void service_desk::core::tick() {
-  timer->expires_after(tick_pause);
+  auto rests = services->empty() && calls.all.empty();
+  timer->expires_after(rests ? resting_pause : tick_pause);
   timer->async_wait([self = shared_from_this()](auto code) {
     if (!code && self->timer)
       self->tick();
@@ -256,6 +261,12 @@ void service_desk::serve(http::request x, http::exchange_ptr to) {
 
 void service_desk::begin(std::shared_ptr<boost::asio::io_context> io) {
   core_->timer.emplace(*io);
+  core_->services->on_put([io, desk = core_->weak_from_this()] {
+    boost::asio::post(*io, [desk] {
+      if (auto self = desk.lock(); self && self->timer)
+        self->tick();
+    });
+  });
   core_->links = std::make_unique<upstreams>(std::move(io));
   core_->health
     = std::make_shared<health_checks>(core_->services, *core_->links);
@@ -267,6 +278,7 @@ void service_desk::drain() {
 }
 
 void service_desk::end() {
+  core_->services->on_put({});
   for (auto& x : std::exchange(core_->calls.all, {}))
     x->abort();
   core_->timer.reset();

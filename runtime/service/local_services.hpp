@@ -133,6 +133,14 @@ public:
     std::lock_guard guard{mutex_};
     instance_key key{who, x.epoch};
     all_[key] = {std::move(x), {}};
+    if (on_put_)
+      on_put_();
+  }
+
+  /// Sets what each `put` calls. That must not use this object.
+  void on_put(std::function<void()> f) {
+    std::lock_guard guard{mutex_};
+    on_put_ = std::move(f);
   }
 
   void erase(const service_instance& who, uint64_t epoch) {
@@ -159,6 +167,11 @@ public:
         || (epoch && found->first.epoch != *epoch))
       return std::nullopt;
     return found->second.what;
+  }
+
+  bool empty() const {
+    std::lock_guard guard{mutex_};
+    return all_.empty();
   }
 
   bool has(const instance_key& key) const {
@@ -190,6 +203,8 @@ private:
   mutable std::mutex mutex_;
 
   std::map<instance_key, entry> all_;
+
+  std::function<void()> on_put_;
 };
 
 } // namespace coppice
