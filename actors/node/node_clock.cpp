@@ -9,7 +9,8 @@
 
 namespace coppice {
 
-node_clock::node_clock() : thread_([this] { run(); }) {
+node_clock::node_clock(wrapper around)
+  : thread_([this, f = std::move(around)] { run(f); }) {
   // nop
 }
 
@@ -92,7 +93,7 @@ void node_clock::change(const std::function<void()>& fun) {
   changed_.notify_one();
 }
 
-void node_clock::run() {
+void node_clock::run(const wrapper& around) {
   ::pthread_setname_np(::pthread_self(), "node_clock");
   for (std::unique_lock guard{lock_}; !has_stopped_;) {
     auto next = schedule_.empty() ? now() + std::chrono::hours{1}
@@ -102,6 +103,16 @@ void node_clock::run() {
       changed_.wait_until(guard, next);
       continue;
     }
+    guard.unlock();
+    around([this] { send_due(); });
+    guard.lock();
+  }
+}
+
+void node_clock::send_due() {
+  auto until = now();
+  std::unique_lock guard{lock_};
+  while (!schedule_.empty() && schedule_.begin()->first <= until) {
     auto due = std::move(schedule_.extract(schedule_.begin()).mapped());
     if (due->backlink != actor_lookup_.end())
       actor_lookup_.erase(due->backlink);

@@ -17,7 +17,10 @@ namespace coppice {
 /// CAF's scheduler insists on the base class, whose queue stays unused.
 class node_clock final : public caf::detail::thread_safe_actor_clock {
 public:
-  node_clock();
+  /// Calls a function that sends the messages of all timers that are due.
+  using wrapper = std::function<void(const std::function<void()>&)>;
+
+  explicit node_clock(wrapper around = [](auto& send) { send(); });
 
   ~node_clock() override;
 
@@ -54,7 +57,9 @@ private:
   /// Calls *fun* to change the timers.
   void change(const std::function<void()>& fun);
 
-  void run();
+  void run(const wrapper& around);
+
+  void send_due();
 
   /// Guards the timers and all below. Timers are fired and dropped without it,
   /// since that may end an actor, which then cancels its timers.

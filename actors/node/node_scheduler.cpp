@@ -26,7 +26,19 @@ public:
   void push(caf::resumable* x) {
     std::unique_lock guard{lock_};
     queue_.push_back(x);
-    if (std::exchange(returns_to, nullptr) != this)
+    if (gathers_for == this)
+      ++gathered_;
+    else if (std::exchange(returns_to, nullptr) != this)
+      wake_one(guard);
+  }
+
+  /// Wakes one thread for all actors that *send* makes ready: most ticks take
+  /// less time than waking a thread does.
+  void gather(const std::function<void()>& send) {
+    gathers_for = this;
+    send();
+    gathers_for = nullptr;
+    if (std::unique_lock guard{lock_}; !queue_.empty())
       wake_one(guard);
   }
 
@@ -40,7 +52,8 @@ public:
     }
     auto* x = queue_.front();
     queue_.pop_front();
-    if (!queue_.empty())
+    gathered_ -= gathered_ > 0 ? 1 : 0;
+    if (queue_.size() > gathered_)
       wake_one(guard);
     returns_to = this;
     return x;
@@ -63,9 +76,13 @@ private:
   /// Where this thread takes its next actor, unless it has left one there.
   static inline thread_local const ready_actors* returns_to = nullptr;
 
+  static inline thread_local const ready_actors* gathers_for = nullptr;
+
   std::mutex lock_;
   std::condition_variable filled_;
   std::deque<caf::resumable*> queue_;
+  /// Number of actors in the queue that need no thread of their own.
+  size_t gathered_ = 0;
   size_t sleepers_ = 0;
   bool is_waking_ = false;
 };
@@ -122,7 +139,7 @@ public:
   }
 
 private:
-  node_clock timers_;
+  node_clock timers_{[this](auto& send) { data().gather(send); }};
 };
 
 } // namespace

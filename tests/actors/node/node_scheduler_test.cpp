@@ -75,4 +75,13 @@ CAF_TEST(all threads work when there is enough to do) {
   CAF_CHECK(next() + next() + next() + next() == 4);
 }
 
+CAF_TEST(timers that are due together all arrive) {
+  for (auto round = 0; round < 100; ++round) {
+    auto due = self->clock().now() + 1ms;
+    for (auto i = 0; i < 3; ++i)
+      self->scheduled_send(sys.spawn(relay, caf::actor{self}), due, i);
+    CAF_REQUIRE(next() + next() + next() == 6);
+  }
+}
+
 CAF_TEST_FIXTURE_SCOPE_END()
