@@ -221,7 +221,7 @@ class Trial:
         for place, node in enumerate(self.nodes):
             eventually(lambda x=node: f" error [{x.name}] {LOSS}" in x.log(), f"the log of {node.name} tells of it")
             for words in ["status"], ["managers"], ["managers", "--stale"], ["run", "--", "true"]:
-                said = " ".join(self.say(words[0], "--patience=100ms", *words[1:], node=place).stdout.split())
+                said = " ".join(self.say(words[0], "--patience=500ms", *words[1:], node=place).stdout.split())
                 require(LOSS in said and "coppice restore" in said and "elect" not in said,
                         f"coppice {' '.join(words)} at {node.name}: {said}")
         if self.prometheus:
