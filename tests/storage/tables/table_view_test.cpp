@@ -114,7 +114,7 @@ struct fixture {
 
   void check_reads(const table_view& view) {
     for (auto first = 'a'; first <= 'g'; ++first)
-      for (auto key : {std::string(1, first), std::string(2, first)}) {
+      for (auto& key : {std::string(1, first), std::string(2, first)}) {
         auto i = expected.find(key);
         auto found = view.get(where, key);
         demand(found.has_value() == (i != expected.end()), "get: there or not");
