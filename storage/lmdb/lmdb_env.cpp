@@ -41,6 +41,19 @@ int clarify(int rc, const fs::path& dir) {
   return !code && disk.available < scarce_bytes ? ENOSPC : rc;
 }
 
+/// Opens the files in *dir*. Leaves no new database half written, which LMDB
+/// would take for a damaged one ever after.
+int open_files(MDB_env* env, const fs::path& dir, unsigned flags) {
+  auto file = dir / "data.mdb";
+  std::error_code code;
+  auto is_new = fs::file_size(file, code) == 0
+                || code == std::errc::no_such_file_or_directory;
+  auto rc = mdb_env_open(env, dir.c_str(), flags, 0600);
+  if (rc == ENOSPC && is_new)
+    fs::resize_file(file, 0, code);
+  return rc;
+}
+
 struct abort_txn {
   void operator()(MDB_txn* x) const noexcept {
     mdb_txn_abort(x);
@@ -166,7 +179,7 @@ result<lmdb_env> lmdb_env::open(const fs::path& dir,
   check(mdb_env_set_maxdbs(env, options.max_dbs));
   auto rc = check(mdb_env_set_maxreaders(env, options.max_readers));
   if (rc == MDB_SUCCESS)
-    rc = mdb_env_open(env, dir.c_str(), options.flags | MDB_NOTLS, 0600);
+    rc = open_files(env, dir, options.flags | MDB_NOTLS);
   int dead = 0;
   if (rc == MDB_SUCCESS)
     rc = mdb_reader_check(env, &dead);

@@ -190,6 +190,24 @@ CAF_TEST(a disk that refuses fails the write and works again later) {
   CAF_CHECK_EQUAL(get(env, "big").size(), 500'000u);
 }
 
+CAF_TEST(a database that did not fit on the disk is created later) {
+  auto refused = [&] {
+    test::file_size_limit limit{4'096};
+    return lmdb_env::open(dir, {.max_readers = 8});
+  }();
+  CAF_REQUIRE(!refused && refused.error().code == ec::storage_failure);
+  auto env = open();
+  CAF_CHECK(put(env, "k", "v"));
+}
+
+CAF_TEST(a database that was cut short is not taken for a new one) {
+  open();
+  std::filesystem::resize_file(dir / "data.mdb", 4'096);
+  auto env = lmdb_env::open(dir, {});
+  CAF_CHECK(!env && env.error().code == ec::corrupt_store);
+  CAF_CHECK_EQUAL(bytes(dir / "data.mdb").size(), 4'096u);
+}
+
 CAF_TEST(no space and a broken disk have texts of their own) {
   auto full = lmdb_error(ENOSPC, "commit", "/data");
   CAF_CHECK(full.code == ec::storage_failure);
