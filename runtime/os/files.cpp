@@ -119,10 +119,13 @@ result<> replace_file(const std::filesystem::path& file,
     ::open(next.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600)};
   if (!fd)
     return refusal(next, "cannot be written");
-  if (auto done = write_all(fd.get(), 0, bytes, next); !done)
+  auto done = write_all(fd.get(), 0, bytes, next);
+  if (done)
+    done = sync_file(fd.get(), next);
+  if (!done) {
+    ::unlink(next.c_str()); // It may have taken the last space on the disk.
     return done;
-  if (auto done = sync_file(fd.get(), next); !done)
-    return done;
+  }
   if (::rename(next.c_str(), file.c_str()) != 0)
     return refusal(file, "cannot be replaced");
   return sync_folder(file.has_parent_path() ? file.parent_path() : ".");

@@ -128,6 +128,11 @@ bool only_appends(const log_write& x) {
             });
 }
 
+bool only_sets_state(const log_write& x) {
+  return x.state && !x.reset && x.truncate_from == 0 && !x.trim
+         && x.entries.empty();
+}
+
 /// Random, so that no user's data in the file can pass for a record; never 0.
 uint64_t draw_salt() {
   static thread_local std::random_device source;
@@ -199,6 +204,10 @@ result<> lmdb_log_store::use_wal() {
 }
 
 result<> lmdb_log_store::write(const log_write& x) {
+  // A start begins a term, also where the disk has no room for the entries of
+  // the write-ahead file.
+  if (only_sets_state(x))
+    return env_.write([&](lmdb_txn& txn) { return put_meta(txn, x); });
   if (!wal_ || !only_appends(x) || x.first != last_ + 1
       || !wal_->append(x.entries))
     return commit(x);

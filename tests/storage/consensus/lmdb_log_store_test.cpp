@@ -257,6 +257,34 @@ CAF_TEST(an append that the disk refuses can be repeated) {
   CAF_CHECK_EQUAL(show(3), "1:second 2:third 2:fourth 2:x ");
 }
 
+CAF_TEST(a file that does not fit on the disk takes no space) {
+  auto refused = [&] {
+    test::file_size_limit limit{200'000};
+    return aut->use_wal();
+  }();
+  CAF_CHECK(!refused);
+  CAF_CHECK(!std::filesystem::exists(dir.path() / "wal.tmp"));
+  append(1, {"conf"});
+}
+
+CAF_TEST(a term begins without room for the entries in the file) {
+  fill_wal();
+  for (auto i = 0; i < 10; ++i)
+    append(2, {std::string(60'000, 'x')});
+  auto before = show(1);
+  reopen();
+  log_write x;
+  x.state = hard_state{3, 1};
+  auto written = [&] {
+    test::file_size_limit limit{200'000};
+    return aut->write(x);
+  }();
+  CAF_REQUIRE(written);
+  reopen();
+  CAF_CHECK(aut->load().value().state == *x.state);
+  CAF_CHECK(show(1) == before);
+}
+
 CAF_TEST(a log has the same entries with and without its file) {
   fixture plain;
   CAF_REQUIRE(aut->use_wal());
@@ -277,6 +305,10 @@ CAF_TEST(a log has the same entries with and without its file) {
     if (sometimes())
       x.trim = log_base{{x.first, term}, {1, "conf"}};
     CAF_REQUIRE(aut->write(x) && plain.aut->write(x));
+    log_write vote;
+    vote.state = hard_state{term, 1};
+    if (sometimes())
+      CAF_REQUIRE(aut->write(vote));
     if (sometimes())
       reopen();
     if (auto from = plain.aut->first_index(); term >= 300)
