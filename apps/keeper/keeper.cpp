@@ -131,6 +131,7 @@ private:
           return node_exit::usage;
         continue;
       }
+      backoff_.set_disk_full(is_disk_full(config_.data.dir));
       auto next = backoff_.decide(end, uptime, steady::now());
       if (next.action == restart_decision::action_type::stop)
         return gave_up(next);

@@ -43,7 +43,8 @@ restart_decision restart_backoff::decide(process_exit x,
     case node_exit::usage:
       if (has_served_)
         return crash(to_string(x), uptime, now);
-      return stop(node_exit::usage, "cannot run with its configuration");
+      return stop(node_exit::usage,
+                  "cannot run with its configuration or its data");
     case node_exit::regenerate: {
       quick_crashes_ = 0;
       auto begins = std::max(now, next_regeneration_);
@@ -60,6 +61,8 @@ restart_decision restart_backoff::decide(process_exit x,
 restart_decision restart_backoff::crash(const std::string& what,
                                         restart_limits::duration uptime,
                                         clock::time_point now) {
+  if (is_disk_full_)
+    return start(next_delay(uptime), what + " while its disk is full");
   while (!crashes_.empty() && now - crashes_.front() >= limits_.period)
     crashes_.pop_front();
   crashes_.push_back(now);

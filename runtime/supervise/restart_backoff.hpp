@@ -90,6 +90,12 @@ public:
     has_served_ = true;
   }
 
+  /// While the disk is full, crashes do not count: the node must come back
+  /// when there is space again, however long that takes.
+  void set_disk_full(bool x) {
+    is_disk_full_ = x;
+  }
+
   /// Records the end of a process and decides what follows.
   ///
   /// A planned regeneration (75) is not a crash and restarts at once, but at
@@ -127,6 +133,8 @@ private:
   uint32_t quick_crashes_ = 0;
 
   bool has_served_ = false;
+
+  bool is_disk_full_ = false;
 };
 
 } // namespace coppice

@@ -116,13 +116,17 @@ struct fixture {
   requirement needs{"a small disk", why_no_disk};
 
   /// Starts a node on the small disk.
-  void start(std::map<std::string, std::string> settings) {
+  void launch(std::map<std::string, std::string> settings) {
     settings["data.dir"] = (disk.path() / "data").string();
     settings["worker.slots"] = "4";
     // A keeper that took a full disk for a crash would soon give up.
     settings["keeper.max_restarts"] = "3";
     node.emplace(folder.path(), "n1", settings);
     node->start();
+  }
+
+  void start(const std::map<std::string, std::string>& settings) {
+    launch(settings);
     c = connect(*node);
   }
 
@@ -290,11 +294,23 @@ CAF_TEST(a node that starts with hardly any room is no crash either) {
   auto is_up = [&] { return logged("node is ready") > 1; };
   while (!eventually(is_up, std::chrono::milliseconds{700}))
     disk.give_back(4'096);
-  CAF_CHECK_EQUAL(logged("started incarnation"), 2);
+  // A new term may need a new page. Nothing else may end the node.
+  auto restarts = logged("restarts the node");
+  CAF_CHECK_LESS_OR_EQUAL(restarts, logged("cannot start: storage_failure"));
+  CAF_CHECK_EQUAL(logged("; crash "), 0);
   disk.make_room();
   CAF_CHECK(goes_on(load));
   load.stop();
   check_all(load);
+}
+
+CAF_TEST(a node that cannot create its data keeps trying) {
+  CAF_REQUIRE(disk.leave(MiB / 16));
+  launch(no_reserve);
+  CAF_REQUIRE(eventually([&] { return logged("while its disk is full") > 0; }));
+  disk.make_room();
+  constant_load load{*node};
+  CAF_CHECK(goes_on(load));
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

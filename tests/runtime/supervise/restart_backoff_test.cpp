@@ -72,6 +72,17 @@ CAF_TEST(a good start begins the pauses anew) {
   CAF_CHECK_EQUAL(run(crash, 5s).delay.count(), 100);
 }
 
+CAF_TEST(crashes on a full disk do not count) {
+  backoff.set_disk_full(true);
+  for (auto i = 0; i < 20; ++i) {
+    auto x = run(crash, 10ms);
+    CAF_REQUIRE(x.action == action::start && !x.suspects_commands);
+  }
+  CAF_CHECK_EQUAL(run(crash, 10ms).delay.count(), 1'000);
+  backoff.set_disk_full(false);
+  CAF_CHECK(run(crash, 10ms).reason.ends_with("crash 1"));
+}
+
 CAF_TEST(one crash too many within the period ends it) {
   for (auto i = 0; i < 6; ++i)
     CAF_CHECK(run({70, false}, 5s).action == action::start);
