@@ -71,6 +71,17 @@ std::string key_in_header(const call& x) {
   return std::string{http::find_header(x.headers, "idempotency-key")};
 }
 
+namespace {
+
+/// Equals `json`, without its cost of describing the type for each answer.
+http::response answer_new_task(const proto::SubmitReply::Item& x) {
+  if (x.id().find_first_not_of("0123456789.") != std::string::npos)
+    return json(x, 201);
+  return {201, "application/json", {}, R"({"id":")" + x.id() + "\"}\n"};
+}
+
+} // namespace
+
 http::response answer_submit(const call&, const proto::Reply& x) {
   if (x.submit().items_size() != 1)
     return http::problem(
@@ -78,7 +89,7 @@ http::response answer_submit(const call&, const proto::Reply& x) {
   auto& item = x.submit().items(0);
   if (item.has_error())
     return refused(item.error());
-  auto result = json(item, item.duplicate() ? 200 : 201);
+  auto result = item.duplicate() ? json(item) : answer_new_task(item);
   result.headers.emplace_back("Location", "/v1/tasks/" + item.id());
   return result;
 }
