@@ -15,9 +15,12 @@ namespace coppice {
 
 namespace {
 
-/// Pause between commands while there is more to remove: short enough to keep
-/// up with what a manager accepts, long enough for others to have their turn.
+/// Pause between commands while there is more to remove, so that others have
+/// their turn.
 constexpr auto sweep_pace = std::chrono::milliseconds{10};
+
+/// Limits how long one command holds up the others.
+constexpr int64_t max_sweep_steps = 16;
 
 /// Pause between walks over the keys of triggers, which expire day by day.
 constexpr auto firings_pause = std::chrono::hours{1};
@@ -25,11 +28,21 @@ constexpr auto firings_pause = std::chrono::hours{1};
 } // namespace
 
 void task_tracker_state::sweep() {
-  if (!leading || forgetting || self->clock().now() < next_sweep)
+  auto now = self->clock().now();
+  if (!leading)
+    next_sweep = std::max(next_sweep, now);
+  if (!leading || forgetting || now < next_sweep)
     return;
+  // A walk that lasts long may be slower than tasks end, so it takes more.
+  auto pauses = (now - next_sweep) / history_pause(options.history.keep);
+  auto steps = std::min(1 + pauses, max_sweep_steps);
   history_step found;
   auto read = store->read([&](const table_view& view, uint64_t) {
-    found = walk.step(view, state_now());
+    for (int64_t i = 0; i < steps && !found.finished; ++i) {
+      auto next = walk.step(view, state_now());
+      found.due.insert(found.due.end(), next.due.begin(), next.due.end());
+      found.finished = next.finished;
+    }
   });
   if (!read) {
     log::error("{} cannot read which ended tasks to remove: {}", options.group,

@@ -181,6 +181,19 @@ CAF_TEST(many are removed in parts without a pause) {
   CAF_CHECK_EQUAL(later.size(), 10u);
 }
 
+CAF_TEST(a walk that lasts long removes more at once) {
+  stop();
+  tracker_options.history.max_ids = 10;
+  start();
+  many_ended(65);
+  disk->broken = true;
+  pass(3300ms);
+  disk->broken = false;
+  pass(1s);
+  auto commands = forgotten();
+  CAF_CHECK_EQUAL(commands, (std::vector{10, 30, 25}));
+}
+
 CAF_TEST(many old tasks that have not ended hide no other) {
   stop();
   tracker_options.history.max_rows = 10;
