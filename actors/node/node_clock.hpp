@@ -20,7 +20,7 @@ public:
   /// Calls a function that sends the messages of all timers that are due.
   using wrapper = std::function<void(const std::function<void()>&)>;
 
-  explicit node_clock(wrapper around = [](auto& send) { send(); });
+  explicit node_clock(wrapper around);
 
   ~node_clock() override;
 

@@ -11,10 +11,24 @@
 
 #include <deque>
 #include <utility>
+#include <vector>
 
 namespace coppice {
 
 namespace {
+
+/// Where one thread sleeps. CAF copies a prototype for each thread.
+struct sleeper {
+  explicit sleeper(caf::scheduler::abstract_coordinator*) {
+    // nop
+  }
+
+  sleeper(const sleeper&) {
+    // nop
+  }
+
+  std::condition_variable woken;
+};
 
 /// The actors that have messages, and wait for a thread.
 class ready_actors {
@@ -42,13 +56,12 @@ public:
       wake_one(guard);
   }
 
-  caf::resumable* pop() {
+  caf::resumable* pop(sleeper& self) {
     std::unique_lock guard{lock_};
     while (queue_.empty()) {
-      ++sleepers_;
-      filled_.wait(guard);
-      --sleepers_;
-      is_waking_ = false;
+      sleepers_.push_back(&self);
+      self.woken.wait(guard, [&] { return waking_ == &self; });
+      waking_ = nullptr;
     }
     auto* x = queue_.front();
     queue_.pop_front();
@@ -65,12 +78,15 @@ public:
   }
 
 private:
-  /// One at a time: it wakes the next if there is still work by then.
+  /// Wakes the thread that worked last, whose caches are warmest. One at a
+  /// time: it wakes the next if there is still work by then.
   void wake_one(std::unique_lock<std::mutex>& guard) {
-    if (sleepers_ == 0 || std::exchange(is_waking_, true))
+    if (sleepers_.empty() || waking_)
       return;
+    auto* next = waking_ = sleepers_.back();
+    sleepers_.pop_back();
     guard.unlock();
-    filled_.notify_one();
+    next->woken.notify_one();
   }
 
   /// Where this thread takes its next actor, unless it has left one there.
@@ -79,12 +95,12 @@ private:
   static inline thread_local const ready_actors* gathers_for = nullptr;
 
   std::mutex lock_;
-  std::condition_variable filled_;
   std::deque<caf::resumable*> queue_;
   /// Number of actors in the queue that need no thread of their own.
   size_t gathered_ = 0;
-  size_t sleepers_ = 0;
-  bool is_waking_ = false;
+  std::vector<sleeper*> sleepers_;
+  /// The thread that was woken and does not run yet, if any.
+  sleeper* waking_ = nullptr;
 };
 
 /// CAF's default policy polls for work to steal, and its other one wakes a
@@ -92,8 +108,7 @@ private:
 struct sleepy_policy : caf::policy::unprofiled {
   using coordinator_data = ready_actors;
 
-  /// Unused.
-  using worker_data = const void*;
+  using worker_data = sleeper;
 
   void central_enqueue(auto* scheduler, caf::resumable* x) {
     scheduler->data().push(x);
@@ -112,7 +127,7 @@ struct sleepy_policy : caf::policy::unprofiled {
   }
 
   caf::resumable* dequeue(auto* thread) {
-    return thread->parent()->data().pop();
+    return thread->parent()->data().pop(thread->data());
   }
 
   void foreach_resumable(auto*, auto) {
