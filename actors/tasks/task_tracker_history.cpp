@@ -19,9 +19,6 @@ namespace {
 /// their turn.
 constexpr auto sweep_pace = std::chrono::milliseconds{10};
 
-/// Limits how long one command holds up the others.
-constexpr int64_t max_sweep_steps = 16;
-
 /// Pause between walks over the keys of triggers, which expire day by day.
 constexpr auto firings_pause = std::chrono::hours{1};
 
@@ -33,23 +30,15 @@ void task_tracker_state::sweep() {
     next_sweep = std::max(next_sweep, now);
   if (!leading || forgetting || now < next_sweep)
     return;
-  // A walk that lasts long may be slower than tasks end, so it takes more.
-  auto pauses = (now - next_sweep) / history_pause(options.history.keep);
-  auto steps = std::min(1 + pauses, max_sweep_steps);
-  history_step found;
-  auto read = store->read([&](const table_view& view, uint64_t) {
-    for (int64_t i = 0; i < steps && !found.finished; ++i) {
-      auto next = walk.step(view, state_now());
-      found.due.insert(found.due.end(), next.due.begin(), next.due.end());
-      found.finished = next.finished;
-    }
+  auto found = store->read([&](const table_view& view, uint64_t) {
+    return walk.step(view, state_now(), now - next_sweep);
   });
-  if (!read) {
+  if (!found) {
     log::error("{} cannot read which ended tasks to remove: {}", options.group,
-               to_string(read.error()));
+               to_string(found.error()));
     return pause_sweep();
   }
-  forget(found);
+  forget(found.value());
 }
 
 bool task_tracker_state::sweep_firings(proto::ForgetCommand& out) {

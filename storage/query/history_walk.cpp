@@ -16,6 +16,9 @@ namespace {
 constexpr auto min_pause = std::chrono::milliseconds{1'000};
 constexpr auto max_pause = std::chrono::milliseconds{60'000};
 
+/// Limits how long one command holds up the others.
+constexpr int64_t max_step_growth = 16;
+
 /// Returns the position after all tasks in the binding of *x*.
 task_id end_of_binding(const task_id& x) {
   return {x.product, x.binding, std::numeric_limits<uint64_t>::max()};
@@ -23,12 +26,15 @@ task_id end_of_binding(const task_id& x) {
 
 } // namespace
 
-history_step history_walk::step(const table_view& view, int64_t now_ms) {
+history_step history_walk::step(const table_view& view, int64_t now_ms,
+                                std::chrono::nanoseconds elapsed) {
   history_step out;
   auto last_ms = now_ms - limits_.keep.count();
-  size_t rows = 0;
-  while (rows < limits_.max_rows && out.due.size() < limits_.max_ids) {
-    if (walk_on(view, last_ms, rows, out))
+  auto growth = static_cast<size_t>(
+    std::min(1 + elapsed / history_pause(limits_.keep), max_step_growth));
+  budget left{limits_.max_rows * growth, limits_.max_ids * growth};
+  while (!left.is_spent()) {
+    if (walk_on(view, last_ms, left, out))
       continue;
     restart();
     out.finished = true;
@@ -38,26 +44,28 @@ history_step history_walk::step(const table_view& view, int64_t now_ms) {
 }
 
 bool history_walk::walk_on(const table_view& view, int64_t last_ms,
-                           size_t& rows, history_step& out) {
+                           budget& left, history_step& out) {
   auto found = false;
   auto begin = after_;
-  for_each_task(
-    view, begin, 0, [&](const task_id& id, const proto::TaskRow& row) {
-      found = true;
-      ++rows;
-      if (row.submitted_ms() > last_ms) {
-        after_ = end_of_binding(id);
-        return false;
-      }
-      after_ = id;
-      auto is_due = [last_ms](const proto::TaskRow& x) {
-        return has_ended(x.state()) && x.changed_ms() <= last_ms;
-      };
-      auto whole = get_whole(view, id, row);
-      if (!whole || is_due(*whole))
-        out.due.push_back(id);
-      return rows < limits_.max_rows && out.due.size() < limits_.max_ids;
-    });
+  for_each_task(view, begin, 0,
+                [&](const task_id& id, const proto::TaskRow& row) {
+                  found = true;
+                  --left.rows;
+                  if (row.submitted_ms() > last_ms) {
+                    after_ = end_of_binding(id);
+                    return false;
+                  }
+                  after_ = id;
+                  auto is_due = [last_ms](const proto::TaskRow& x) {
+                    return has_ended(x.state()) && x.changed_ms() <= last_ms;
+                  };
+                  auto whole = get_whole(view, id, row);
+                  if (!whole || is_due(*whole)) {
+                    out.due.push_back(id);
+                    --left.ids;
+                  }
+                  return !left.is_spent();
+                });
   return found;
 }
 

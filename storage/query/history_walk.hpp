@@ -55,7 +55,11 @@ public:
 
   /// Continues where the last step ended.
   /// @param now_ms State time, Unix time in milliseconds.
-  history_step step(const table_view& view, int64_t now_ms);
+  /// @param elapsed How long this walk has lasted. A long one may be slower
+  ///                than tasks end, so its limits grow with each
+  ///                `history_pause`, up to 16 times.
+  history_step step(const table_view& view, int64_t now_ms,
+                    std::chrono::nanoseconds elapsed = {});
 
   /// Makes the next step start over.
   void restart() noexcept {
@@ -63,12 +67,24 @@ public:
   }
 
 private:
+  // -- member types -----------------------------------------------------------
+
+  /// What a step may still read and return.
+  struct budget {
+    size_t rows = 0;
+    size_t ids = 0;
+
+    bool is_spent() const noexcept {
+      return rows == 0 || ids == 0;
+    }
+  };
+
   // -- modifiers --------------------------------------------------------------
 
   /// Continues until it finds a task submitted after *last_ms*, and then skips
   /// the rest of its binding; or until a limit or the end is reached.
   /// @returns Whether there was a task.
-  bool walk_on(const table_view& view, int64_t last_ms, size_t& rows,
+  bool walk_on(const table_view& view, int64_t last_ms, budget& left,
                history_step& out);
 
   // -- member variables -------------------------------------------------------

@@ -102,6 +102,21 @@ CAF_TEST(a step is bounded and the next one goes on) {
   }
 }
 
+CAF_TEST(steps grow as a walk lasts up to a limit) {
+  for (auto i = 0; i < 40; ++i)
+    ended();
+  machine.now_ms += 10'000;
+  auto size_after = [&](std::chrono::nanoseconds elapsed) {
+    return machine.read([&](const table_view& view) {
+      history_walk walk{limits(3, 2)};
+      return walk.step(view, machine.now_ms, elapsed).due.size();
+    });
+  };
+  CAF_CHECK_EQUAL(size_after(999ms), 2u);
+  CAF_CHECK_EQUAL(size_after(2s), 6u);
+  CAF_CHECK_EQUAL(size_after(1h), 32u);
+}
+
 CAF_TEST(many old tasks that have not ended neither stall nor hide others) {
   for (auto i = 0; i < 50; ++i)
     waiting();
