@@ -8,7 +8,6 @@
 #include "runtime/message_text.hpp"
 #include "runtime/os/log.hpp"
 #include "storage/rows/task_tables.hpp"
-#include "storage/state_machine/state_machine.hpp"
 
 #include <google/protobuf/arena.h>
 
@@ -18,9 +17,6 @@
 namespace coppice {
 
 namespace {
-
-/// Maximum bytes applied at once; readers wait meanwhile.
-constexpr size_t apply_bytes = size_t{1} << 20;
 
 constexpr auto disk_check_interval = std::chrono::seconds{1};
 
@@ -355,86 +351,6 @@ void state_replicator_state::struggle(const char* what, const error& why) {
     log::error("{} cannot write its {}; it keeps trying, and answers no "
                "requests until it succeeds: {}",
                options.group, what, to_string(why));
-}
-
-result<> state_replicator_state::apply_committed() {
-  for (;;) {
-    if (backlog.empty()) {
-      auto next = member->next_committed(apply_bytes);
-      if (!next)
-        return next.error();
-      backlog = std::move(next.value());
-      if (backlog.empty())
-        return ok();
-    }
-    if (auto done = apply(backlog); !done)
-      return done.error();
-    member->applied(backlog.back().index);
-    backlog.clear();
-  }
-}
-
-result<> state_replicator_state::apply(const std::vector<committed_entry>& xs) {
-  answers out;
-  int64_t state_ms = 0;
-  auto done = store->apply(
-    [&](table_view& view) {
-      for (auto& x : xs) {
-        apply_entry(view, x, out);
-        if (x.entry.type == entry_type::configuration)
-          roster_changed = true;
-        if (x.entry.type == entry_type::format && get_format(view) != format)
-          take_format(get_format(view));
-      }
-      state_ms = get_time(view).state_ms;
-    },
-    member->position_at(xs.back().index));
-  if (!done)
-    return done.error();
-  // Entries of the first format may come after the one that ended it.
-  store->clock().reached(state_ms, self->clock().now());
-  tell_flows(out);
-  for (auto& [answer, outcome] : out)
-    answer.deliver(std::move(outcome));
-  answer_barriers(xs.back().index);
-  return ok();
-}
-
-void state_replicator_state::tell_flows(const answers& xs) {
-  run_news news;
-  for (auto& [answer, outcome] : xs)
-    for (auto& x : outcome.runs())
-      news.items.emplace_back(from_ref(x.run()), x.job());
-  if (flows && !news.items.empty())
-    self->send(flows, std::move(news));
-}
-
-void state_replicator_state::take_format(uint32_t x) {
-  format = x;
-  roster_changed = true;
-  if (auto done = format >= wal_format ? log_disk->use_wal() : ok(); !done)
-    log::warn("{} writes its log more slowly until its next start: {}",
-              options.group, to_string(done.error()));
-}
-
-void state_replicator_state::apply_entry(table_view& view,
-                                         const committed_entry& x,
-                                         answers& out) {
-  while (!flights.empty() && flights.front().where.index < x.index)
-    flights.pop_front();
-  auto ours = !flights.empty() && flights.front().where.index == x.index
-              && flights.front().where.term == x.entry.term;
-  if (!ours) {
-    if (auto entry = state_machine::apply(view, x))
-      note_roster(*entry);
-    return;
-  }
-  auto& own = flights.front();
-  auto outcomes = state_machine::apply(view, x.index, own.entry);
-  note_roster(own.entry);
-  for (size_t i = 0; i < outcomes.size() && i < own.answers.size(); ++i)
-    out.emplace_back(std::move(own.answers[i]), std::move(outcomes[i]));
-  flights.pop_front();
 }
 
 void state_replicator_state::fail(const error& why) {

@@ -220,6 +220,11 @@ struct state_replicator_state {
   /// Records that the disk refused to write *what*.
   void struggle(const char* what, const error& why);
 
+  /// Ends the actor and thereby the process, which the keeper restarts.
+  void fail(const error& why);
+
+  // Committed entries: state_replicator_apply.cpp.
+
   result<> apply_committed();
 
   /// Applies *xs* at once and answers their proposers.
@@ -233,9 +238,6 @@ struct state_replicator_state {
 
   /// Applies one entry, and adds its outcomes and their promises to *out*.
   void apply_entry(table_view& view, const committed_entry& x, answers& out);
-
-  /// Ends the actor and thereby the process, which the keeper restarts.
-  void fail(const error& why);
 
   // Members of the group: state_replicator_members.cpp.
 
