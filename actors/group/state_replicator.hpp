@@ -317,7 +317,7 @@ struct state_replicator_state {
   /// Drops copies that nobody needs, and continues an intake.
   void look_after_tables();
 
-  /// Returns whether it leads alone, and has nothing to flush.
+  /// Returns whether it leads alone, so that no timer is urgent.
   bool is_at_rest() const;
 
   // Copies for backups: state_replicator_backup.cpp.

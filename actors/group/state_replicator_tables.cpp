@@ -161,8 +161,7 @@ void state_replicator_state::on_tables_part(const proto::PeerMessage& x) {
 
 bool state_replicator_state::is_at_rest() const {
   return peers.empty() && member->alone() && member->ready_to_lead() && !failing
-         && format == tables_format
-         && store->durable_index() == store->applied();
+         && format == tables_format;
 }
 
 void state_replicator_state::look_after_tables() {

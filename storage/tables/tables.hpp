@@ -27,14 +27,15 @@ struct tables_options {
   lmdb_options environment{.format = tables_format,
                            .new_format = first_tables_format};
 
-  /// Changes are flushed once they reach this many keys, ...
-  size_t max_keys = 65'536;
+  /// A flush rewrites each changed page, however few of its rows have changed.
+  /// So changes are flushed only once they reach this many keys, ...
+  size_t max_keys = 131'072;
 
   /// ... or this many bytes, ...
-  size_t max_bytes = size_t{8} << 20;
+  size_t max_bytes = size_t{16} << 20;
 
   /// ... or this age.
-  std::chrono::milliseconds max_age{100};
+  std::chrono::milliseconds max_age{1'000};
 
   /// Pause before a failed flush is tried again.
   std::chrono::milliseconds retry_pause{1'000};

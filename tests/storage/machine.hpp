@@ -37,10 +37,12 @@ inline void demand(bool x, const std::string& what) {
     throw std::runtime_error(what);
 }
 
-/// Options for tables in tests: no thread, and no wait for the disk.
+/// Options for tables in tests: no thread, no wait for the disk, and frequent
+/// flushes.
 inline tables_options quick_tables() {
   tables_options x;
   x.background = false;
+  x.max_age = std::chrono::milliseconds{100};
   x.environment.flags = MDB_NOSYNC;
   x.environment.map_size_bytes = size_t{16} << 20;
   return x;
