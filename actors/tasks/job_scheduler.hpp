@@ -45,8 +45,9 @@ struct job_scheduler_options {
   batch_limit command{1'000, size_t{128} << 10};
   /// Maximum size of an encoded spec.
   size_t max_payload_bytes = size_t{1} << 20;
-  /// Maximum number of tasks that one command leases.
-  size_t max_leases = 1'000;
+  /// Maximum number of tasks that one command leases. It is small, so that
+  /// workers run one batch while the next is picked and committed.
+  size_t max_leases = 250;
   /// Maximum size of a message with assignments.
   batch_limit max_assignments{1'000, size_t{8} << 20};
   /// Rules for the quarantine of nodes.
