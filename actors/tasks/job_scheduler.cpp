@@ -275,10 +275,8 @@ void job_scheduler_state::on_dispatch() {
     for (auto& pick : round->picks) {
       auto* item = items.add_items();
       *item->mutable_id() = to_ref(pick.id);
-      auto row = get_task(view, pick.id);
-      auto last = row ? last_number(*row) : 0;
-      round->attempts.push_back(last + 1);
-      item->set_attempt(last + 1);
+      item->set_attempt(reader.next_attempt(pick.id));
+      round->attempts.push_back(item->attempt());
       item->set_node(pick.worker.node);
       item->set_incarnation(pick.worker.incarnation);
     }

@@ -28,18 +28,25 @@ table_queue_reader::first_after(uint32_t product, uint32_t task_class,
   }
   if (!found)
     return std::nullopt;
-  last_attempt_ = found->attempt;
+  last_attempts_[found->id] = found->attempt;
   return queue_position{found->priority, found->id.binding, found->id.sequence};
 }
 
 std::vector<std::string> table_queue_reader::failed_on(const task_id& id) {
   constexpr size_t most = 8;
   std::vector<std::string> out;
-  for (auto& x : attempts_before(view_, id, last_attempt_ + 1, most))
+  for (auto& x : attempts_before(view_, id, next_attempt(id), most))
     if (x.outcome() == proto::FAILED && x.reason() != proto::NODE_STOPPED
         && x.reason() != proto::NODE_DRAINED)
       out.push_back(x.node());
   return out;
+}
+
+uint32_t table_queue_reader::next_attempt(const task_id& id) const {
+  if (auto i = last_attempts_.find(id); i != last_attempts_.end())
+    return i->second + 1;
+  auto row = get_task(view_, id);
+  return row ? last_number(*row) + 1 : 1;
 }
 
 uint32_t table_queue_reader::leased_in(uint32_t product,

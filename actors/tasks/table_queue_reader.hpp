@@ -10,6 +10,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -40,6 +41,9 @@ public:
 
   std::vector<std::string> failed_on(const task_id& id) override;
 
+  /// Returns the number of the attempt that a lease of a waiting task starts.
+  uint32_t next_attempt(const task_id& id) const;
+
   /// Returns the skipped tasks: by product a class, and the highest binding.
   const queue_bindings& unclear() const {
     return unclear_;
@@ -57,8 +61,9 @@ private:
 
   queue_bindings unclear_;
 
-  /// Latest attempt of the task that `first_after` has returned last.
-  uint32_t last_attempt_ = 0;
+  /// Latest attempt of each task that `first_after` has returned. It saves
+  /// reading the task's row.
+  std::unordered_map<task_id, uint32_t> last_attempts_;
 };
 
 } // namespace coppice
