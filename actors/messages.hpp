@@ -8,7 +8,7 @@
 #include "proto/command.pb.h"
 #include "proto/health.pb.h"
 #include "proto/peer.pb.h"
-#include "runtime/message_text.hpp"
+#include "runtime/text/message_text.hpp"
 
 #include <caf/error.hpp>
 #include <caf/meta/load_callback.hpp>

@@ -3,8 +3,8 @@
 
 #pragma once
 
-#include "runtime/dispatch/worker_key.hpp"
 #include "runtime/health/node_entry.hpp"
+#include "runtime/task/worker_key.hpp"
 #include "storage/tables/state_clock.hpp"
 
 #include <caf/allowed_unsafe_message_type.hpp>

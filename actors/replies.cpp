@@ -3,7 +3,7 @@
 
 #include "actors/replies.hpp"
 
-#include "runtime/utf8.hpp"
+#include "runtime/text/utf8.hpp"
 
 #include <caf/error.hpp>
 #include <caf/sec.hpp>

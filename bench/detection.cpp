@@ -16,7 +16,7 @@
 #include "actors/replies.hpp"
 #include "bench/support/options.hpp"
 #include "bench/support/workload.hpp"
-#include "runtime/duration.hpp"
+#include "runtime/text/duration.hpp"
 #include "tests/process/support/network.hpp"
 #include "tests/process/support/real_node.hpp"
 #include "tests/support/skip.hpp"

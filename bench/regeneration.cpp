@@ -24,7 +24,7 @@
 #include "bench/support/systemd_unit.hpp"
 #include "bench/support/web_servers.hpp"
 #include "bench/support/workload.hpp"
-#include "runtime/duration.hpp"
+#include "runtime/text/duration.hpp"
 #include "tests/process/support/real_node.hpp"
 #include "tests/support/http_socket.hpp"
 

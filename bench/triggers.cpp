@@ -10,7 +10,7 @@
 #include "bench/support/bench_cluster.hpp"
 #include "bench/support/options.hpp"
 #include "bench/support/workload.hpp"
-#include "runtime/trigger/time_zones.hpp"
+#include "runtime/calendar/time_zones.hpp"
 
 #include <signal.h>
 

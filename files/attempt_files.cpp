@@ -9,7 +9,7 @@
 #include "files/tree_writer.hpp"
 #include "runtime/spec/split_spec.hpp"
 #include "runtime/spec/task_files.hpp"
-#include "runtime/spelling.hpp"
+#include "runtime/text/spelling.hpp"
 
 #include <algorithm>
 #include <memory>

@@ -4,7 +4,7 @@
 #include "files/target_folder.hpp"
 
 #include "runtime/os/files.hpp"
-#include "runtime/printable.hpp"
+#include "runtime/text/printable.hpp"
 
 #include <fcntl.h>
 #include <sys/stat.h>

@@ -7,7 +7,7 @@
 #include "files/tree_writer.hpp"
 #include "runtime/files/file_paths.hpp"
 #include "runtime/spec/split_spec.hpp"
-#include "runtime/spelling.hpp"
+#include "runtime/text/spelling.hpp"
 
 #include <utility>
 #include <vector>

@@ -9,8 +9,8 @@
 #include "runtime/files/file_object.hpp"
 #include "runtime/files/file_paths.hpp"
 #include "runtime/os/files.hpp"
-#include "runtime/spelling.hpp"
 #include "runtime/stable_hash.hpp"
+#include "runtime/text/spelling.hpp"
 
 #include <fcntl.h>
 #include <sys/stat.h>

@@ -8,7 +8,7 @@
 #include "runtime/files/file_object.hpp"
 #include "runtime/os/files.hpp"
 #include "runtime/os/unique_fd.hpp"
-#include "runtime/spelling.hpp"
+#include "runtime/text/spelling.hpp"
 
 #include <fcntl.h>
 

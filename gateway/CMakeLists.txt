@@ -20,8 +20,7 @@ add_custom_command(
 add_custom_target(coppice_openapi DEPENDS "${out}/openapi.json")
 
 # HTTP and its API know nothing of actors, so ThreadSanitizer can look at them.
-file(GLOB http_sources CONFIGURE_DEPENDS "http/*.cpp" "api/*.cpp"
-  "forward/*.cpp")
+file(GLOB http_sources CONFIGURE_DEPENDS "*/*.cpp")
 coppice_add_layer(http ${http_sources} "${out}/description.cpp")
 # Otherwise make could run the generator for both targets at once.
 add_dependencies(coppice_http coppice_openapi)

@@ -3,7 +3,7 @@
 
 #include "gateway/metrics_desk.hpp"
 
-#include "gateway/api/cluster_metrics.hpp"
+#include "gateway/metrics/cluster_metrics.hpp"
 
 #include <utility>
 

@@ -5,8 +5,8 @@
 
 #include "actors/messages.hpp"
 #include "actors/observed.hpp"
-#include "gateway/api/cluster_reading.hpp"
 #include "gateway/http/message.hpp"
+#include "gateway/metrics/cluster_reading.hpp"
 
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/stateful_actor.hpp>

@@ -6,7 +6,7 @@
 #include "actors/replies.hpp"
 #include "gateway/api/handlers.hpp"
 #include "runtime/access/client_rights.hpp"
-#include "runtime/proto_json.hpp"
+#include "runtime/json/proto_json.hpp"
 
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>

@@ -7,7 +7,7 @@
 #include "actors/observed.hpp"
 #include "gateway/api/news_board.hpp"
 #include "gateway/http/message.hpp"
-#include "runtime/health/survey.hpp"
+#include "runtime/status/survey.hpp"
 
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/atom.hpp>

@@ -3,8 +3,8 @@
 
 #include "gateway/pages.hpp"
 
-#include "gateway/forward/head_rules.hpp"
 #include "gateway/http/problem.hpp"
+#include "gateway/upstream/head_rules.hpp"
 
 #include <algorithm>
 #include <charconv>

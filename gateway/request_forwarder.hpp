@@ -7,7 +7,7 @@
 #include "actors/messages.hpp"
 #include "actors/node_news.hpp"
 #include "actors/observed.hpp"
-#include "gateway/forward/route_table.hpp"
+#include "gateway/upstream/route_table.hpp"
 
 #include <caf/atom.hpp>
 #include <caf/stateful_actor.hpp>

@@ -9,7 +9,7 @@
 #include "runtime/fill/request_body.hpp"
 #include "runtime/spec/kind_table.hpp"
 #include "runtime/spec/split_spec.hpp"
-#include "runtime/utf8.hpp"
+#include "runtime/text/utf8.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/send.hpp>

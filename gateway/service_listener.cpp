@@ -3,7 +3,7 @@
 
 #include "gateway/service_listener.hpp"
 
-#include "gateway/forward/service_desk.hpp"
+#include "gateway/host/service_desk.hpp"
 #include "gateway/http/server.hpp"
 #include "runtime/os/log.hpp"
 

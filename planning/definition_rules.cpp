@@ -3,7 +3,8 @@
 
 #include "planning/definition_rules.hpp"
 
-#include "runtime/flow/definition_review.hpp"
+#include "runtime/event/event_data.hpp"
+#include "runtime/event/failed_events.hpp"
 #include "runtime/flow/flow_plan.hpp"
 #include "runtime/flow/flow_start.hpp"
 #include "runtime/flow/flow_values.hpp"
@@ -11,9 +12,8 @@
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/spec/task_resources.hpp"
-#include "runtime/spelling.hpp"
-#include "runtime/trigger/event_data.hpp"
-#include "runtime/trigger/failed_events.hpp"
+#include "runtime/text/spelling.hpp"
+#include "runtime/trigger/definition_review.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "runtime/trigger/firing_place.hpp"
 #include "runtime/trigger/schedule.hpp"

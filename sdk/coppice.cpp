@@ -4,7 +4,7 @@
 #include "sdk/coppice.hpp"
 
 #include "apps/program.hpp"
-#include "runtime/duration.hpp"
+#include "runtime/text/duration.hpp"
 
 #include <utility>
 

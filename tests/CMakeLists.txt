@@ -70,7 +70,8 @@ coppice_add_tests(http_tests LABEL unit TIMEOUT 600
 coppice_add_tests(cluster_tests LABEL cluster TIMEOUT 1200
   FOLDERS cluster LIBRARIES coppice::planning)
 coppice_add_tests(gateway_tests LABEL unit TIMEOUT 600
-  FOLDERS gateway/api gateway/forward LIBRARIES coppice::http)
+  FOLDERS gateway/api gateway/forward gateway/host gateway/metrics gateway/upstream
+  LIBRARIES coppice::http)
 # It is shorter by default, and longer with `scripts/soak http_fuzz`.
 set_tests_properties(unit.hostile_clients_test PROPERTIES
   ENVIRONMENT "COPPICE_FUZZ_SECONDS=60")

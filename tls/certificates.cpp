@@ -4,8 +4,8 @@
 #include "tls/certificates.hpp"
 
 #include "runtime/access/identity.hpp"
-#include "runtime/name_rule.hpp"
-#include "runtime/spelling.hpp"
+#include "runtime/text/name_rule.hpp"
+#include "runtime/text/spelling.hpp"
 
 #include <arpa/inet.h>
 #include <openssl/err.h>

@@ -4,10 +4,10 @@
 #include "tls/invitation.hpp"
 
 #include "runtime/access/identity.hpp"
-#include "runtime/base64url.hpp"
-#include "runtime/name_rule.hpp"
 #include "runtime/os/files.hpp"
 #include "runtime/sha256.hpp"
+#include "runtime/text/base64url.hpp"
+#include "runtime/text/name_rule.hpp"
 
 #include <algorithm>
 

@@ -8,7 +8,7 @@
 #include "planning/definition_rules.hpp"
 #include "runtime/flow/flow_start.hpp"
 #include "runtime/group_name.hpp"
-#include "runtime/spelling.hpp"
+#include "runtime/text/spelling.hpp"
 #include "storage/rows/definition_tables.hpp"
 #include "storage/rows/last_run_rows.hpp"
 

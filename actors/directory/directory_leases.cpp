@@ -5,9 +5,9 @@
 
 #include "actors/directory/directory.hpp"
 #include "actors/replies.hpp"
-#include "runtime/duration.hpp"
 #include "runtime/group_name.hpp"
-#include "runtime/task/lease_rules.hpp"
+#include "runtime/lease/lease_rules.hpp"
+#include "runtime/text/duration.hpp"
 
 #include <algorithm>
 #include <utility>

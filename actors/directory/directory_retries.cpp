@@ -5,8 +5,8 @@
 // they were made from, and the cluster group has the current ones.
 
 #include "actors/directory/directory.hpp"
-#include "runtime/flow/run_renewal.hpp"
 #include "runtime/group_name.hpp"
+#include "runtime/trigger/run_renewal.hpp"
 
 #include <map>
 #include <set>

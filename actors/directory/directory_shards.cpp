@@ -8,7 +8,7 @@
 #include "runtime/group_name.hpp"
 #include "runtime/request/request_rules.hpp"
 #include "runtime/request/request_table.hpp"
-#include "runtime/spelling.hpp"
+#include "runtime/text/spelling.hpp"
 #include "storage/rows/task_counts.hpp"
 #include "storage/rows/task_tables.hpp"
 

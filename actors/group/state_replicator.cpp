@@ -5,8 +5,8 @@
 
 #include "actors/replies.hpp"
 #include "actors/ticks.hpp"
-#include "runtime/message_text.hpp"
 #include "runtime/os/log.hpp"
+#include "runtime/text/message_text.hpp"
 #include "storage/rows/task_tables.hpp"
 
 #include <google/protobuf/arena.h>

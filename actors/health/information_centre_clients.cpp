@@ -7,8 +7,8 @@
 #include "actors/replies.hpp"
 #include "runtime/health/node_card.hpp"
 #include "runtime/health/node_message.hpp"
-#include "runtime/spelling.hpp"
-#include "runtime/task/lease_rules.hpp"
+#include "runtime/lease/lease_rules.hpp"
+#include "runtime/text/spelling.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -5,7 +5,7 @@
 
 #include "actors/health/information_centre.hpp"
 #include "actors/replies.hpp"
-#include "runtime/spelling.hpp"
+#include "runtime/text/spelling.hpp"
 
 #include <caf/actor_cast.hpp>
 

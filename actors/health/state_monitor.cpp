@@ -4,13 +4,13 @@
 #include "actors/health/state_monitor.hpp"
 
 #include "actors/replies.hpp"
-#include "runtime/duration.hpp"
 #include "runtime/group_name.hpp"
 #include "runtime/health/node_card.hpp"
 #include "runtime/health/node_message.hpp"
 #include "runtime/health/node_rules.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/request/request_rules.hpp"
+#include "runtime/text/duration.hpp"
 
 #include <algorithm>
 #include <cctype>

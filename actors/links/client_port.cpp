@@ -8,8 +8,8 @@
 #include "actors/replies.hpp"
 #include "proto/client.pb.h"
 #include "runtime/access/client_rights.hpp"
-#include "runtime/message_text.hpp"
 #include "runtime/os/frame.hpp"
+#include "runtime/text/message_text.hpp"
 
 #include <caf/io/broker.hpp>
 #include <caf/io/middleman.hpp>

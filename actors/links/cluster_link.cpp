@@ -4,11 +4,11 @@
 #include "actors/links/cluster_link.hpp"
 
 #include "actors/replies.hpp"
-#include "runtime/duration.hpp"
+#include "runtime/lease/lease_rules.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/request/request_rules.hpp"
 #include "runtime/request/shared_submit.hpp"
-#include "runtime/task/lease_rules.hpp"
+#include "runtime/text/duration.hpp"
 
 #include <caf/actor_cast.hpp>
 #include <caf/sec.hpp>

@@ -3,7 +3,7 @@
 
 #include "actors/node/node_vitals.hpp"
 
-#include "runtime/service/process_rules.hpp"
+#include "runtime/health/regeneration/process_rules.hpp"
 #include "runtime/service/service_rules.hpp"
 
 #include <malloc.h>

@@ -4,8 +4,8 @@
 #include "actors/services/native_run.hpp"
 
 #include "actors/replies.hpp"
-#include "runtime/duration.hpp"
 #include "runtime/os/log.hpp"
+#include "runtime/text/duration.hpp"
 
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>

@@ -5,11 +5,11 @@
 
 #include "actors/services/process_start.hpp"
 #include "actors/services/service_logs.hpp"
-#include "runtime/duration.hpp"
+#include "runtime/health/regeneration/process_rules.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/os/process_meter.hpp"
-#include "runtime/service/process_rules.hpp"
 #include "runtime/service/service_settings.hpp"
+#include "runtime/text/duration.hpp"
 
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>

@@ -8,7 +8,7 @@
 #include "runtime/os/output_guard.hpp"
 #include "runtime/os/unique_fd.hpp"
 #include "runtime/service/service_rules.hpp"
-#include "runtime/utf8.hpp"
+#include "runtime/text/utf8.hpp"
 
 #include <fcntl.h>
 #include <sys/stat.h>

@@ -5,9 +5,9 @@
 
 #include "actors/activity.hpp"
 #include "actors/atoms.hpp"
-#include "runtime/duration.hpp"
 #include "runtime/os/log.hpp"
-#include "runtime/spelling.hpp"
+#include "runtime/text/duration.hpp"
+#include "runtime/text/spelling.hpp"
 
 #include <caf/sec.hpp>
 #include <caf/send.hpp>

@@ -4,8 +4,8 @@
 #include "actors/tasks/client_desk.hpp"
 
 #include "actors/replies.hpp"
+#include "runtime/lease/lease_rules.hpp"
 #include "runtime/os/log.hpp"
-#include "runtime/task/lease_rules.hpp"
 #include "storage/rows/task_tables.hpp"
 
 #include <caf/actor_cast.hpp>

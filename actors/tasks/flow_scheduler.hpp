@@ -6,7 +6,7 @@
 #include "actors/files/file_line.hpp"
 #include "actors/observed.hpp"
 #include "actors/tasks/task_messages.hpp"
-#include "planning/run_planner.hpp"
+#include "planning/runs/run_planner.hpp"
 #include "storage/tables/tables.hpp"
 
 #include <caf/actor_clock.hpp>

@@ -6,7 +6,7 @@
 #include "actors/replies.hpp"
 #include "actors/tasks/flow_scheduler.hpp"
 #include "files/task_outputs.hpp"
-#include "planning/run_retries.hpp"
+#include "planning/runs/run_retries.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/os/own_thread.hpp"
 #include "storage/rows/task_tables.hpp"

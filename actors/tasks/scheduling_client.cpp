@@ -4,9 +4,9 @@
 #include "actors/tasks/scheduling_client.hpp"
 
 #include "actors/replies.hpp"
+#include "runtime/lease/lease_rules.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/task/attempt_ref.hpp"
-#include "runtime/task/lease_rules.hpp"
 #include "storage/query/task_query.hpp"
 #include "storage/rows/task_tables.hpp"
 

@@ -5,9 +5,9 @@
 
 #include "actors/observed.hpp"
 #include "actors/tasks/task_messages.hpp"
+#include "runtime/lease/client_kinds.hpp"
+#include "runtime/lease/client_leases.hpp"
 #include "runtime/task/checkpoint_transfer.hpp"
-#include "runtime/task/client_kinds.hpp"
-#include "runtime/task/client_leases.hpp"
 #include "storage/rows/spec_reader.hpp"
 #include "storage/tables/tables.hpp"
 

@@ -5,10 +5,10 @@
 
 #include "actors/replies.hpp"
 #include "actors/tasks/scheduling_client.hpp"
-#include "runtime/duration.hpp"
+#include "runtime/lease/lease_rules.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/task/attempt_ref.hpp"
-#include "runtime/task/lease_rules.hpp"
+#include "runtime/text/duration.hpp"
 #include "storage/query/task_query.hpp"
 #include "storage/rows/task_tables.hpp"
 

@@ -5,10 +5,10 @@
 
 #include "actors/group_messages.hpp"
 #include "actors/node_news.hpp"
-#include "planning/run_planner.hpp"
+#include "planning/runs/run_planner.hpp"
 #include "runtime/dispatch/dispatcher.hpp"
+#include "runtime/lease/judgement.hpp"
 #include "runtime/spec/kind_table.hpp"
-#include "runtime/task/judgement.hpp"
 #include "runtime/task/task_id.hpp"
 
 #include <chrono>

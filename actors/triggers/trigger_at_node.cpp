@@ -4,7 +4,7 @@
 // The part of the TRIGGER_SCHEDULER for triggers that a node starts by itself.
 
 #include "actors/triggers/trigger_scheduler.hpp"
-#include "planning/run_ends.hpp"
+#include "planning/runs/run_ends.hpp"
 #include "runtime/flow/flow_start.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/task/task_state.hpp"

@@ -5,12 +5,12 @@
 
 #include "actors/tasks/task_reads.hpp"
 #include "actors/triggers/trigger_scheduler.hpp"
-#include "planning/cluster_start.hpp"
-#include "planning/end_news.hpp"
+#include "planning/triggers/cluster_start.hpp"
+#include "planning/triggers/end_news.hpp"
+#include "runtime/event/event_data.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/task/task_state.hpp"
-#include "runtime/trigger/event_data.hpp"
-#include "runtime/utf8.hpp"
+#include "runtime/text/utf8.hpp"
 #include "storage/rows/event_key_rows.hpp"
 #include "storage/rows/node_list_rows.hpp"
 

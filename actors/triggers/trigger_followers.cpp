@@ -5,9 +5,9 @@
 
 #include "actors/tasks/task_reads.hpp"
 #include "actors/triggers/trigger_scheduler.hpp"
-#include "planning/event_relay.hpp"
-#include "planning/node_firings.hpp"
-#include "runtime/trigger/event_data.hpp"
+#include "planning/triggers/event_relay.hpp"
+#include "planning/triggers/node_firings.hpp"
+#include "runtime/event/event_data.hpp"
 #include "storage/rows/node_list_rows.hpp"
 #include "storage/rows/task_tables.hpp"
 #include "storage/tables/formats.hpp"

@@ -6,7 +6,7 @@
 #include "actors/tasks/task_reads.hpp"
 #include "actors/ticks.hpp"
 #include "runtime/os/log.hpp"
-#include "runtime/utf8.hpp"
+#include "runtime/text/utf8.hpp"
 #include "storage/rows/node_list_rows.hpp"
 
 #include <algorithm>

@@ -6,10 +6,10 @@
 #include "actors/group_messages.hpp"
 #include "actors/observed.hpp"
 #include "actors/replies.hpp"
-#include "planning/definition_mirror.hpp"
-#include "planning/event_keys.hpp"
-#include "planning/trigger_planner.hpp"
-#include "runtime/dispatch/worker_key.hpp"
+#include "planning/triggers/definition_mirror.hpp"
+#include "planning/triggers/event_keys.hpp"
+#include "planning/triggers/trigger_planner.hpp"
+#include "runtime/task/worker_key.hpp"
 #include "storage/tables/tables.hpp"
 
 #include <caf/actor_clock.hpp>

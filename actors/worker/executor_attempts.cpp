@@ -8,10 +8,10 @@
 #include "actors/worker/kinds/sleep.hpp"
 #include "actors/worker/launcher_link.hpp"
 #include "runtime/dispatch/offer_messages.hpp"
-#include "runtime/duration.hpp"
+#include "runtime/lease/attempt_end.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/spec/task_resources.hpp"
-#include "runtime/task/attempt_end.hpp"
+#include "runtime/text/duration.hpp"
 
 #include <algorithm>
 #include <utility>

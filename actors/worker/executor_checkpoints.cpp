@@ -4,8 +4,8 @@
 // The part of the EXECUTOR that transfers checkpoints.
 
 #include "actors/worker/executor.hpp"
+#include "runtime/lease/attempt_end.hpp"
 #include "runtime/os/log.hpp"
-#include "runtime/task/attempt_end.hpp"
 
 #include <utility>
 

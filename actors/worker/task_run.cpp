@@ -6,10 +6,10 @@
 #include "actors/replies.hpp"
 #include "actors/worker/output_watch.hpp"
 #include "actors/worker/task_run_log.hpp"
+#include "runtime/lease/attempt_end.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/progress/progress_tree.hpp"
-#include "runtime/task/attempt_end.hpp"
-#include "runtime/utf8.hpp"
+#include "runtime/text/utf8.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/blocking_actor.hpp>

@@ -5,9 +5,9 @@
 
 #include "apps/render/text.hpp"
 #include "config/node/values.hpp"
-#include "runtime/spelling.hpp"
+#include "runtime/request/task_path.hpp"
 #include "runtime/task/task_id.hpp"
-#include "runtime/task/task_path.hpp"
+#include "runtime/text/spelling.hpp"
 
 #include <boost/program_options/errors.hpp>
 #include <boost/program_options/parsers.hpp>

@@ -3,7 +3,7 @@
 
 #include "apps/cli/command.hpp"
 #include "apps/render/text.hpp"
-#include "runtime/duration.hpp"
+#include "runtime/text/duration.hpp"
 #include "storage/tables/formats.hpp"
 
 #include <chrono>

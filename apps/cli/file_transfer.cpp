@@ -5,7 +5,7 @@
 
 #include "actors/replies.hpp"
 #include "apps/render/text.hpp"
-#include "runtime/size_text.hpp"
+#include "runtime/text/size_text.hpp"
 
 #include <deque>
 #include <utility>

@@ -4,7 +4,7 @@
 #include "apps/cli/job_names.hpp"
 
 #include "runtime/request/request_rules.hpp"
-#include "runtime/task/task_path.hpp"
+#include "runtime/request/task_path.hpp"
 
 #include <utility>
 

@@ -5,7 +5,7 @@
 
 #include "apps/cli/arguments.hpp"
 #include "apps/render/text.hpp"
-#include "runtime/trigger/date_time.hpp"
+#include "runtime/text/date_time.hpp"
 
 #include <ctime>
 #include <optional>

@@ -5,7 +5,7 @@
 
 #include "actors/links/middleman.hpp"
 #include "proto/client.pb.h"
-#include "runtime/message_text.hpp"
+#include "runtime/text/message_text.hpp"
 
 #include <poll.h>
 #include <sys/eventfd.h>

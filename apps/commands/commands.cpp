@@ -6,7 +6,7 @@
 #include "apps/cli/command_list.hpp"
 #include "apps/render/text.hpp"
 #include "config/node/values.hpp"
-#include "runtime/spelling.hpp"
+#include "runtime/text/spelling.hpp"
 
 #include <sys/ioctl.h>
 #include <unistd.h>

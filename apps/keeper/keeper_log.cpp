@@ -4,7 +4,7 @@
 #include "apps/keeper/keeper_log.hpp"
 
 #include "runtime/os/journal.hpp"
-#include "runtime/printable.hpp"
+#include "runtime/text/printable.hpp"
 
 #include <array>
 #include <chrono>

@@ -9,7 +9,7 @@
 #include "apps/launcher/exec_failure.hpp"
 #include "runtime/os/journal.hpp"
 #include "runtime/os/launch_id.hpp"
-#include "runtime/utf8.hpp"
+#include "runtime/text/utf8.hpp"
 
 #include <fcntl.h>
 #include <sys/mman.h>

@@ -3,7 +3,7 @@
 
 #include "apps/launcher/exec_failure.hpp"
 
-#include "runtime/spelling.hpp"
+#include "runtime/text/spelling.hpp"
 
 #include <algorithm>
 #include <cerrno>

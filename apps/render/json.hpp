@@ -5,7 +5,7 @@
 
 #include "proto/task.pb.h"
 #include "runtime/error.hpp"
-#include "runtime/proto_json.hpp"
+#include "runtime/json/proto_json.hpp"
 
 #include <string_view>
 

@@ -5,8 +5,8 @@
 
 #include "proto/api.pb.h"
 #include "runtime/error.hpp"
-#include "runtime/size_text.hpp"
 #include "runtime/task/task_state.hpp"
+#include "runtime/text/size_text.hpp"
 
 #include <cstdint>
 #include <string>

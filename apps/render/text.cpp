@@ -3,7 +3,7 @@
 
 #include "apps/render/text.hpp"
 
-#include "runtime/utf8.hpp"
+#include "runtime/text/utf8.hpp"
 
 #include <algorithm>
 #include <array>

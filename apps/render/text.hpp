@@ -3,7 +3,7 @@
 
 #pragma once
 
-#include "runtime/printable.hpp"
+#include "runtime/text/printable.hpp"
 
 #include <cstddef>
 #include <string>

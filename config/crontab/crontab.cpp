@@ -9,11 +9,11 @@
 #include "config/crontab/toml_text.hpp"
 #include "config/node/command_words.hpp"
 #include "config/node/values.hpp"
-#include "runtime/printable.hpp"
-#include "runtime/spelling.hpp"
-#include "runtime/text_decoder.hpp"
-#include "runtime/trigger/cron.hpp"
-#include "runtime/utf8.hpp"
+#include "runtime/calendar/cron.hpp"
+#include "runtime/text/printable.hpp"
+#include "runtime/text/spelling.hpp"
+#include "runtime/text/text_decoder.hpp"
+#include "runtime/text/utf8.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -4,7 +4,7 @@
 #include "config/crontab/crontab_command.hpp"
 
 #include "config/node/command_words.hpp"
-#include "runtime/name_rule.hpp"
+#include "runtime/text/name_rule.hpp"
 
 #include <algorithm>
 #include <array>

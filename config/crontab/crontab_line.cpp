@@ -5,8 +5,8 @@
 
 #include "config/crontab/crontab_names.hpp"
 #include "config/node/quoting.hpp"
-#include "runtime/name_rule.hpp"
-#include "runtime/spelling.hpp"
+#include "runtime/text/name_rule.hpp"
+#include "runtime/text/spelling.hpp"
 
 #include <algorithm>
 #include <array>

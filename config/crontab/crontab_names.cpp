@@ -3,7 +3,7 @@
 
 #include "config/crontab/crontab_names.hpp"
 
-#include "runtime/name_rule.hpp"
+#include "runtime/text/name_rule.hpp"
 
 #include <algorithm>
 #include <array>

@@ -3,8 +3,8 @@
 
 #include "config/crontab/toml_text.hpp"
 
-#include "runtime/name_rule.hpp"
-#include "runtime/utf8.hpp"
+#include "runtime/text/name_rule.hpp"
+#include "runtime/text/utf8.hpp"
 
 #include <algorithm>
 

@@ -5,8 +5,8 @@
 
 #include "config/definitions/flow_keys.hpp"
 #include "config/definitions/trigger_keys.hpp"
-#include "runtime/flow/definition_review.hpp"
 #include "runtime/flow/flow_plan.hpp"
+#include "runtime/trigger/definition_review.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "runtime/trigger/schedule.hpp"
 

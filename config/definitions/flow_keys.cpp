@@ -7,7 +7,7 @@
 #include "config/definitions/task_options.hpp"
 #include "runtime/flow/flow_plan.hpp"
 #include "runtime/flow/job_inputs.hpp"
-#include "runtime/proto_json.hpp"
+#include "runtime/json/proto_json.hpp"
 #include "runtime/spec/split_spec.hpp"
 
 #include <google/protobuf/struct.pb.h>

@@ -6,7 +6,7 @@
 #include "config/definitions/task_options.hpp"
 #include "config/node/command_words.hpp"
 #include "runtime/flow/task_warnings.hpp"
-#include "runtime/spelling.hpp"
+#include "runtime/text/spelling.hpp"
 
 #include <utility>
 

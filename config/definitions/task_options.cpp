@@ -5,10 +5,10 @@
 
 #include "config/node/quoting.hpp"
 #include "config/node/values.hpp"
-#include "runtime/duration.hpp"
 #include "runtime/spec/kind_table.hpp"
 #include "runtime/spec/label_rules.hpp"
 #include "runtime/spec/task_resources.hpp"
+#include "runtime/text/duration.hpp"
 
 #include <algorithm>
 #include <cstdlib>

@@ -4,7 +4,7 @@
 #include "config/definitions/toml_reader.hpp"
 
 #include "config/node/values.hpp"
-#include "runtime/spelling.hpp"
+#include "runtime/text/spelling.hpp"
 
 #include <algorithm>
 #include <tuple>

@@ -4,8 +4,8 @@
 #pragma once
 
 #include "config/definitions/toml_value.hpp"
-#include "runtime/duration.hpp"
 #include "runtime/error.hpp"
+#include "runtime/text/duration.hpp"
 
 #include <google/protobuf/duration.pb.h>
 #include <google/protobuf/map.h>

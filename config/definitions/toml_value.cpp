@@ -5,8 +5,8 @@
 
 #include "config/definitions/toml_library.hpp"
 #include "config/definitions/toml_limits.hpp"
-#include "runtime/text_decoder.hpp"
-#include "runtime/utf8.hpp"
+#include "runtime/text/text_decoder.hpp"
+#include "runtime/text/utf8.hpp"
 
 #include <algorithm>
 #include <utility>

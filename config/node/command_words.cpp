@@ -5,8 +5,8 @@
 
 #include "config/node/quoting.hpp"
 #include "config/node/values.hpp"
-#include "runtime/name_rule.hpp"
-#include "runtime/spec/placeholders.hpp"
+#include "runtime/fill/placeholders.hpp"
+#include "runtime/text/name_rule.hpp"
 
 #include <algorithm>
 #include <utility>

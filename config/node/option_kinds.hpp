@@ -6,7 +6,7 @@
 #include "config/node/option_table.hpp"
 #include "config/node/quoting.hpp"
 #include "config/node/values.hpp"
-#include "runtime/duration.hpp"
+#include "runtime/text/duration.hpp"
 
 #include <optional>
 #include <string>

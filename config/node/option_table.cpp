@@ -7,8 +7,8 @@
 #include "config/node/option_kinds.hpp"
 #include "config/node/quoting.hpp"
 #include "config/node/values.hpp"
-#include "runtime/duration.hpp"
-#include "runtime/spelling.hpp"
+#include "runtime/text/duration.hpp"
+#include "runtime/text/spelling.hpp"
 
 #include <algorithm>
 

@@ -8,9 +8,9 @@
 #include "config/node/option_table.hpp"
 #include "config/node/service_sections.hpp"
 #include "config/node/values.hpp"
-#include "runtime/duration.hpp"
-#include "runtime/spelling.hpp"
-#include "runtime/utf8.hpp"
+#include "runtime/text/duration.hpp"
+#include "runtime/text/spelling.hpp"
+#include "runtime/text/utf8.hpp"
 
 #include <boost/program_options.hpp>
 

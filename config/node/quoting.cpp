@@ -3,7 +3,7 @@
 
 #include "config/node/quoting.hpp"
 
-#include "runtime/utf8.hpp"
+#include "runtime/text/utf8.hpp"
 
 #include <pwd.h>
 #include <unistd.h>

@@ -8,7 +8,7 @@
 #include "config/node/values.hpp"
 #include "runtime/service/service_rules.hpp"
 #include "runtime/spec/label_rules.hpp"
-#include "runtime/spelling.hpp"
+#include "runtime/text/spelling.hpp"
 
 #include <algorithm>
 #include <charconv>

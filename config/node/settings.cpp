@@ -4,9 +4,9 @@
 #include "config/node/settings.hpp"
 
 #include "config/node/quoting.hpp"
-#include "runtime/spelling.hpp"
-#include "runtime/text_decoder.hpp"
-#include "runtime/utf8.hpp"
+#include "runtime/text/spelling.hpp"
+#include "runtime/text/text_decoder.hpp"
+#include "runtime/text/utf8.hpp"
 
 #include <map>
 

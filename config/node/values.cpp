@@ -4,10 +4,10 @@
 #include "config/node/values.hpp"
 
 #include "config/node/quoting.hpp"
-#include "runtime/duration.hpp"
-#include "runtime/name_rule.hpp"
 #include "runtime/spec/label_rules.hpp"
-#include "runtime/spelling.hpp"
+#include "runtime/text/duration.hpp"
+#include "runtime/text/name_rule.hpp"
+#include "runtime/text/spelling.hpp"
 #include "tls/certificates.hpp"
 
 #include <algorithm>

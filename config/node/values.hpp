@@ -41,7 +41,7 @@ result<uint64_t> parse_count(std::string_view text, count_range allowed);
 /// TiB. `G`, `GB` and `Gi` mean GiB, and likewise for the others, in any case.
 result<uint64_t> parse_size(std::string_view text, size_range allowed);
 
-/// Parses a duration as `parse_duration` of runtime/duration.hpp does.
+/// Parses a duration as `parse_duration` of runtime/text/duration.hpp does.
 result<std::chrono::milliseconds> parse_duration(std::string_view text,
                                                  duration_range allowed);
 

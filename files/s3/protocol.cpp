@@ -5,10 +5,10 @@
 
 #include "runtime/files/file_object.hpp"
 #include "runtime/files/file_paths.hpp"
-#include "runtime/name_rule.hpp"
-#include "runtime/spelling.hpp"
-#include "runtime/text_decoder.hpp"
-#include "runtime/utf8.hpp"
+#include "runtime/text/name_rule.hpp"
+#include "runtime/text/spelling.hpp"
+#include "runtime/text/text_decoder.hpp"
+#include "runtime/text/utf8.hpp"
 
 #include <boost/algorithm/string/case_conv.hpp>
 #include <boost/algorithm/string/trim.hpp>

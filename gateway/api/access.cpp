@@ -3,8 +3,8 @@
 
 #include "gateway/api/access.hpp"
 
-#include "gateway/forward/head_rules.hpp"
 #include "gateway/http/problem.hpp"
+#include "gateway/upstream/head_rules.hpp"
 #include "runtime/access/token_rules.hpp"
 
 #include <algorithm>

@@ -9,8 +9,8 @@
 #include "runtime/files/file_object.hpp"
 #include "runtime/files/file_paths.hpp"
 #include "runtime/files/manifest.hpp"
-#include "runtime/fill/encoding.hpp"
-#include "runtime/spelling.hpp"
+#include "runtime/json/encoding.hpp"
+#include "runtime/text/spelling.hpp"
 
 #include <chrono>
 #include <memory>

@@ -4,7 +4,7 @@
 #include "gateway/api/handlers.hpp"
 #include "gateway/api/waiting.hpp"
 #include "gateway/http/problem.hpp"
-#include "runtime/proto_json.hpp"
+#include "runtime/json/proto_json.hpp"
 #include "runtime/spec/idempotency_key.hpp"
 
 #include <string>

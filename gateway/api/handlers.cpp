@@ -4,8 +4,8 @@
 #include "gateway/api/handlers.hpp"
 
 #include "gateway/http/problem.hpp"
-#include "runtime/proto_json.hpp"
-#include "runtime/task/task_path.hpp"
+#include "runtime/json/proto_json.hpp"
+#include "runtime/request/task_path.hpp"
 
 #include <charconv>
 

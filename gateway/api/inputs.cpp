@@ -9,7 +9,7 @@
 #include "runtime/files/file_object.hpp"
 #include "runtime/files/input_files.hpp"
 #include "runtime/files/store_requests.hpp"
-#include "runtime/proto_json.hpp"
+#include "runtime/json/proto_json.hpp"
 
 #include <algorithm>
 #include <memory>

@@ -2,9 +2,9 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "gateway/api/handlers.hpp"
-#include "runtime/proto_json.hpp"
+#include "runtime/json/proto_json.hpp"
+#include "runtime/lease/lease_rules.hpp"
 #include "runtime/spec/idempotency_key.hpp"
-#include "runtime/task/lease_rules.hpp"
 
 namespace coppice::api {
 

@@ -3,7 +3,7 @@
 
 #include "gateway/api/news_board.hpp"
 
-#include "runtime/proto_json.hpp"
+#include "runtime/json/proto_json.hpp"
 
 namespace coppice::api {
 

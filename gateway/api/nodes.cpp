@@ -4,9 +4,9 @@
 #include "gateway/api/handlers.hpp"
 #include "gateway/http/problem.hpp"
 #include "proto/http.pb.h"
-#include "runtime/duration.hpp"
-#include "runtime/proto_json.hpp"
-#include "runtime/spelling.hpp"
+#include "runtime/json/proto_json.hpp"
+#include "runtime/text/duration.hpp"
+#include "runtime/text/spelling.hpp"
 
 #include <boost/algorithm/string/case_conv.hpp>
 

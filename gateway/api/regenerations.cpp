@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "gateway/api/handlers.hpp"
-#include "runtime/proto_json.hpp"
+#include "runtime/json/proto_json.hpp"
 
 #include <string>
 

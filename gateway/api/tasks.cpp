@@ -6,11 +6,11 @@
 #include "gateway/api/waiting.hpp"
 #include "gateway/http/problem.hpp"
 #include "proto/http.pb.h"
-#include "runtime/duration.hpp"
 #include "runtime/flow/flow_start.hpp"
-#include "runtime/proto_json.hpp"
+#include "runtime/json/proto_json.hpp"
 #include "runtime/request/request_rules.hpp"
-#include "runtime/task/task_path.hpp"
+#include "runtime/request/task_path.hpp"
+#include "runtime/text/duration.hpp"
 
 #include <algorithm>
 #include <charconv>

@@ -4,9 +4,9 @@
 #include "gateway/api/handlers.hpp"
 #include "gateway/api/stream.hpp"
 #include "gateway/http/problem.hpp"
-#include "runtime/proto_json.hpp"
+#include "runtime/json/proto_json.hpp"
 #include "runtime/spec/idempotency_key.hpp"
-#include "runtime/text_decoder.hpp"
+#include "runtime/text/text_decoder.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "runtime/trigger/trigger_answers.hpp"
 

@@ -4,9 +4,9 @@
 #include "gateway/api/waiting.hpp"
 
 #include "gateway/api/handlers.hpp"
-#include "runtime/duration.hpp"
 #include "runtime/request/request_rules.hpp"
 #include "runtime/task/task_state.hpp"
+#include "runtime/text/duration.hpp"
 
 #include <algorithm>
 #include <chrono>

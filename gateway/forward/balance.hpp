@@ -3,7 +3,7 @@
 
 #pragma once
 
-#include "gateway/forward/route_table.hpp"
+#include "gateway/upstream/route_table.hpp"
 
 #include <chrono>
 #include <cstddef>

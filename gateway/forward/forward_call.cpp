@@ -2,9 +2,9 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "gateway/forward/forward_core.hpp"
-#include "gateway/forward/head_rules.hpp"
 #include "gateway/forward/visitor_rules.hpp"
 #include "gateway/http/problem.hpp"
+#include "gateway/upstream/head_rules.hpp"
 
 #include <utility>
 

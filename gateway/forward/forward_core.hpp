@@ -6,14 +6,14 @@
 // Internal to the forwarder.
 
 #include "gateway/forward/balance.hpp"
-#include "gateway/forward/delivery_rules.hpp"
 #include "gateway/forward/forwarder.hpp"
 #include "gateway/forward/held_writer.hpp"
 #include "gateway/forward/hold_book.hpp"
-#include "gateway/forward/process_visit.hpp"
-#include "gateway/forward/relay.hpp"
-#include "gateway/forward/upstream.hpp"
 #include "gateway/http/access_entry.hpp"
+#include "gateway/upstream/delivery_rules.hpp"
+#include "gateway/upstream/process_visit.hpp"
+#include "gateway/upstream/relay.hpp"
+#include "gateway/upstream/upstream.hpp"
 
 #include <boost/asio/steady_timer.hpp>
 

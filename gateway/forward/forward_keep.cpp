@@ -4,8 +4,8 @@
 // How a forwarder keeps requests on disk, for services with save = disk.
 
 #include "gateway/forward/forward_core.hpp"
-#include "gateway/forward/head_rules.hpp"
 #include "gateway/http/problem.hpp"
+#include "gateway/upstream/head_rules.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/os/wall_clock.hpp"
 

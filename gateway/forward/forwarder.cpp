@@ -4,9 +4,9 @@
 #include "gateway/forward/forwarder.hpp"
 
 #include "gateway/forward/forward_core.hpp"
-#include "gateway/forward/head_rules.hpp"
 #include "gateway/forward/visitor_rules.hpp"
 #include "gateway/http/problem.hpp"
+#include "gateway/upstream/head_rules.hpp"
 
 #include <boost/asio/post.hpp>
 

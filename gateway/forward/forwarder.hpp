@@ -3,10 +3,10 @@
 
 #pragma once
 
-#include "gateway/forward/head_rules.hpp"
-#include "gateway/forward/route_table.hpp"
 #include "gateway/http/companion.hpp"
 #include "gateway/http/message.hpp"
+#include "gateway/upstream/head_rules.hpp"
+#include "gateway/upstream/route_table.hpp"
 #include "runtime/service/local_services.hpp"
 #include "storage/local/held_store.hpp"
 #include "tls/keyring.hpp"

@@ -5,8 +5,8 @@
 
 #include "gateway/http/wire.hpp"
 #include "proto/http.pb.h"
-#include "runtime/proto_json.hpp"
-#include "runtime/utf8.hpp"
+#include "runtime/json/proto_json.hpp"
+#include "runtime/text/utf8.hpp"
 
 namespace coppice::http {
 

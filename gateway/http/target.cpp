@@ -3,7 +3,7 @@
 
 #include "gateway/http/target.hpp"
 
-#include "runtime/utf8.hpp"
+#include "runtime/text/utf8.hpp"
 
 #include <algorithm>
 

@@ -4,8 +4,8 @@
 #include "runtime/access/identity.hpp"
 
 #include "runtime/access/token_rules.hpp"
-#include "runtime/name_rule.hpp"
-#include "runtime/spelling.hpp"
+#include "runtime/text/name_rule.hpp"
+#include "runtime/text/spelling.hpp"
 
 #include <algorithm>
 #include <array>

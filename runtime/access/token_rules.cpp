@@ -3,7 +3,7 @@
 
 #include "runtime/access/token_rules.hpp"
 
-#include "runtime/base64url.hpp"
+#include "runtime/text/base64url.hpp"
 
 #include <openssl/crypto.h>
 #include <openssl/sha.h>

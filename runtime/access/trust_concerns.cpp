@@ -4,7 +4,7 @@
 #include "runtime/access/trust_concerns.hpp"
 
 #include "runtime/access/identity.hpp"
-#include "runtime/duration.hpp"
+#include "runtime/text/duration.hpp"
 
 #include <algorithm>
 #include <chrono>

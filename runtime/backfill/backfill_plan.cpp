@@ -4,7 +4,7 @@
 #include "runtime/backfill/backfill_plan.hpp"
 
 #include "runtime/task/task_id.hpp"
-#include "runtime/trigger/date_time.hpp"
+#include "runtime/text/date_time.hpp"
 #include "runtime/trigger/firing.hpp"
 
 #include <algorithm>

@@ -3,7 +3,7 @@
 
 #include "runtime/backfill/followed_trigger.hpp"
 
-#include "runtime/spelling.hpp"
+#include "runtime/text/spelling.hpp"
 
 #include <map>
 

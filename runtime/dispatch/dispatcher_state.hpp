@@ -7,9 +7,9 @@
 #include "runtime/dispatch/queue_reader.hpp"
 #include "runtime/dispatch/saving.hpp"
 #include "runtime/dispatch/slot_offer.hpp"
-#include "runtime/dispatch/worker_key.hpp"
 #include "runtime/spec/label_rules.hpp"
 #include "runtime/task/task_id.hpp"
+#include "runtime/task/worker_key.hpp"
 
 #include <array>
 #include <chrono>

@@ -3,8 +3,8 @@
 
 #include "runtime/dispatch/explain.hpp"
 
-#include "runtime/duration.hpp"
 #include "runtime/task/task_state.hpp"
+#include "runtime/text/duration.hpp"
 
 #include <algorithm>
 

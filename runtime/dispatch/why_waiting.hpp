@@ -3,7 +3,7 @@
 
 #pragma once
 
-#include "runtime/dispatch/resources.hpp"
+#include "runtime/task/resources.hpp"
 
 #include <cstdint>
 #include <optional>

@@ -5,7 +5,7 @@
 
 #include "runtime/files/file_object.hpp"
 #include "runtime/files/file_paths.hpp"
-#include "runtime/spelling.hpp"
+#include "runtime/text/spelling.hpp"
 
 #include <algorithm>
 

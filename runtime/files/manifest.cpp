@@ -5,9 +5,9 @@
 
 #include "runtime/files/file_object.hpp"
 #include "runtime/files/file_paths.hpp"
-#include "runtime/size_text.hpp"
-#include "runtime/spelling.hpp"
-#include "runtime/utf8.hpp"
+#include "runtime/text/size_text.hpp"
+#include "runtime/text/spelling.hpp"
+#include "runtime/text/utf8.hpp"
 
 #include <algorithm>
 #include <utility>

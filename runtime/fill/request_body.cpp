@@ -3,7 +3,7 @@
 
 #include "runtime/fill/request_body.hpp"
 
-#include "runtime/fill/json_syntax.hpp"
+#include "runtime/json/json_syntax.hpp"
 
 #include <algorithm>
 #include <string>

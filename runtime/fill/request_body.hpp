@@ -3,8 +3,8 @@
 
 #pragma once
 
-#include "runtime/fill/encoding.hpp"
-#include "runtime/spec/placeholders.hpp"
+#include "runtime/fill/placeholders.hpp"
+#include "runtime/json/encoding.hpp"
 
 #include <string_view>
 #include <vector>

@@ -3,7 +3,7 @@
 
 #include "runtime/fill/request_path.hpp"
 
-#include "runtime/spelling.hpp"
+#include "runtime/text/spelling.hpp"
 
 #include <algorithm>
 #include <charconv>

@@ -3,10 +3,10 @@
 
 #include "runtime/fill/text_filler.hpp"
 
+#include "runtime/fill/payload_texts.hpp"
 #include "runtime/fill/request_body.hpp"
 #include "runtime/fill/request_path.hpp"
-#include "runtime/spec/payload_texts.hpp"
-#include "runtime/spelling.hpp"
+#include "runtime/text/spelling.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -5,8 +5,8 @@
 
 #include "proto/task.pb.h"
 #include "runtime/error.hpp"
-#include "runtime/fill/encoding.hpp"
-#include "runtime/spec/placeholders.hpp"
+#include "runtime/fill/placeholders.hpp"
+#include "runtime/json/encoding.hpp"
 
 #include <cstddef>
 #include <cstdint>

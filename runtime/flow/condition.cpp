@@ -3,9 +3,9 @@
 
 #include "runtime/flow/condition.hpp"
 
+#include "runtime/fill/placeholders.hpp"
 #include "runtime/flow/decimal.hpp"
-#include "runtime/spec/placeholders.hpp"
-#include "runtime/spelling.hpp"
+#include "runtime/text/spelling.hpp"
 
 #include <algorithm>
 #include <array>

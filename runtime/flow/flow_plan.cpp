@@ -7,8 +7,8 @@
 #include "runtime/flow/flow_values.hpp"
 #include "runtime/flow/job_inputs.hpp"
 #include "runtime/flow/job_maker.hpp"
-#include "runtime/name_rule.hpp"
-#include "runtime/spelling.hpp"
+#include "runtime/text/name_rule.hpp"
+#include "runtime/text/spelling.hpp"
 
 #include <algorithm>
 #include <functional>

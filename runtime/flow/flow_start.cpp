@@ -3,14 +3,14 @@
 
 #include "runtime/flow/flow_start.hpp"
 
+#include "runtime/fill/placeholders.hpp"
 #include "runtime/fill/text_filler.hpp"
 #include "runtime/flow/flow_plan.hpp"
 #include "runtime/flow/flow_texts.hpp"
 #include "runtime/flow/nested_flows.hpp"
 #include "runtime/flow/run_dates.hpp"
 #include "runtime/spec/payload_check.hpp"
-#include "runtime/spec/placeholders.hpp"
-#include "runtime/spelling.hpp"
+#include "runtime/text/spelling.hpp"
 
 #include <algorithm>
 #include <utility>

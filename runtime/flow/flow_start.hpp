@@ -4,8 +4,8 @@
 #pragma once
 
 #include "proto/task.pb.h"
+#include "runtime/calendar/time_zones.hpp"
 #include "runtime/error.hpp"
-#include "runtime/trigger/time_zones.hpp"
 
 #include <google/protobuf/map.h>
 

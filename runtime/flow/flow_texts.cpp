@@ -3,7 +3,7 @@
 
 #include "runtime/flow/flow_texts.hpp"
 
-#include "runtime/spec/payload_texts.hpp"
+#include "runtime/fill/payload_texts.hpp"
 #include "runtime/spec/task_files.hpp"
 
 namespace coppice {

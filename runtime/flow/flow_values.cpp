@@ -3,10 +3,10 @@
 
 #include "runtime/flow/flow_values.hpp"
 
+#include "runtime/fill/date_form.hpp"
+#include "runtime/fill/placeholders.hpp"
 #include "runtime/flow/flow_texts.hpp"
-#include "runtime/spec/date_form.hpp"
-#include "runtime/spec/placeholders.hpp"
-#include "runtime/spelling.hpp"
+#include "runtime/text/spelling.hpp"
 
 #include <boost/dynamic_bitset.hpp>
 

@@ -3,10 +3,10 @@
 
 #include "runtime/flow/job_inputs.hpp"
 
-#include "runtime/name_rule.hpp"
-#include "runtime/spec/placeholders.hpp"
+#include "runtime/fill/placeholders.hpp"
 #include "runtime/spec/task_files.hpp"
-#include "runtime/spelling.hpp"
+#include "runtime/text/name_rule.hpp"
+#include "runtime/text/spelling.hpp"
 
 #include <algorithm>
 #include <map>

@@ -3,20 +3,20 @@
 
 #include "runtime/flow/job_maker.hpp"
 
-#include "runtime/duration.hpp"
-#include "runtime/fill/json_syntax.hpp"
+#include "runtime/event/event_data.hpp"
 #include "runtime/flow/condition.hpp"
 #include "runtime/flow/flow_plan.hpp"
 #include "runtime/flow/flow_start.hpp"
 #include "runtime/flow/job_options.hpp"
 #include "runtime/flow/nested_flows.hpp"
 #include "runtime/flow/run_dates.hpp"
+#include "runtime/json/json_syntax.hpp"
 #include "runtime/spec/item_list.hpp"
 #include "runtime/spec/split_spec.hpp"
 #include "runtime/spec/task_files.hpp"
-#include "runtime/spelling.hpp"
 #include "runtime/task/task_state.hpp"
-#include "runtime/trigger/event_data.hpp"
+#include "runtime/text/duration.hpp"
+#include "runtime/text/spelling.hpp"
 
 #include <algorithm>
 #include <cstdio>

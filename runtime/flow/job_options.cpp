@@ -3,7 +3,7 @@
 
 #include "runtime/flow/job_options.hpp"
 
-#include "runtime/name_rule.hpp"
+#include "runtime/text/name_rule.hpp"
 
 #include <algorithm>
 #include <string>

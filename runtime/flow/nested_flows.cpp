@@ -3,7 +3,7 @@
 
 #include "runtime/flow/nested_flows.hpp"
 
-#include "runtime/spelling.hpp"
+#include "runtime/text/spelling.hpp"
 
 #include <algorithm>
 #include <map>

@@ -4,7 +4,7 @@
 #include "runtime/flow/run_dates.hpp"
 
 #include "runtime/flow/flow_start.hpp"
-#include "runtime/spelling.hpp"
+#include "runtime/text/spelling.hpp"
 
 #include <chrono>
 #include <cstdint>

@@ -5,7 +5,7 @@
 
 #include "proto/task.pb.h"
 #include "runtime/error.hpp"
-#include "runtime/spec/date_form.hpp"
+#include "runtime/fill/date_form.hpp"
 
 #include <string>
 

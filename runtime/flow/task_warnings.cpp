@@ -3,9 +3,9 @@
 
 #include "runtime/flow/task_warnings.hpp"
 
-#include "runtime/name_rule.hpp"
-#include "runtime/spec/placeholders.hpp"
-#include "runtime/spelling.hpp"
+#include "runtime/fill/placeholders.hpp"
+#include "runtime/text/name_rule.hpp"
+#include "runtime/text/spelling.hpp"
 
 #include <algorithm>
 #include <array>

@@ -3,7 +3,7 @@
 
 #include "runtime/health/expiry_brake.hpp"
 
-#include "runtime/duration.hpp"
+#include "runtime/text/duration.hpp"
 
 namespace coppice {
 

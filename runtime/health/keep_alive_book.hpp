@@ -3,11 +3,11 @@
 
 #pragma once
 
-#include "runtime/dispatch/worker_key.hpp"
 #include "runtime/health/expiry_brake.hpp"
 #include "runtime/health/health_limits.hpp"
 #include "runtime/health/observer_clock.hpp"
 #include "runtime/health/suspicion.hpp"
+#include "runtime/task/worker_key.hpp"
 
 #include <chrono>
 #include <cstddef>

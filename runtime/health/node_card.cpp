@@ -3,7 +3,7 @@
 
 #include "runtime/health/node_card.hpp"
 
-#include "runtime/message_text.hpp"
+#include "runtime/text/message_text.hpp"
 
 namespace coppice {
 

@@ -4,8 +4,8 @@
 #pragma once
 
 #include "proto/regeneration.pb.h"
-#include "runtime/dispatch/worker_key.hpp"
 #include "runtime/health/list_version.hpp"
+#include "runtime/task/worker_key.hpp"
 
 #include <cstdint>
 #include <optional>

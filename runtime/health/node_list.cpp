@@ -3,7 +3,7 @@
 
 #include "runtime/health/node_list.hpp"
 
-#include "runtime/duration.hpp"
+#include "runtime/text/duration.hpp"
 
 #include <array>
 #include <cstdio>

@@ -3,7 +3,7 @@
 
 #include "runtime/health/quarantine.hpp"
 
-#include "runtime/duration.hpp"
+#include "runtime/text/duration.hpp"
 
 #include <algorithm>
 

@@ -3,7 +3,7 @@
 
 #include "runtime/os/command_rights.hpp"
 
-#include "runtime/spelling.hpp"
+#include "runtime/text/spelling.hpp"
 
 #include <grp.h>
 #include <pwd.h>

@@ -4,7 +4,7 @@
 #include "runtime/os/log.hpp"
 
 #include "runtime/os/journal.hpp"
-#include "runtime/printable.hpp"
+#include "runtime/text/printable.hpp"
 
 #include <fmt/format.h>
 #include <spdlog/formatter.h>

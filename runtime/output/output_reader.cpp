@@ -4,9 +4,9 @@
 #include "runtime/output/output_reader.hpp"
 
 #include "runtime/request/request_rules.hpp"
-#include "runtime/spelling.hpp"
 #include "runtime/task/task_id.hpp"
 #include "runtime/task/task_state.hpp"
+#include "runtime/text/spelling.hpp"
 
 #include <algorithm>
 #include <utility>

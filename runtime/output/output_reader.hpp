@@ -7,7 +7,7 @@
 #include "runtime/output/last_run_finder.hpp"
 #include "runtime/output/output_step.hpp"
 #include "runtime/output/task_output.hpp"
-#include "runtime/task/task_path.hpp"
+#include "runtime/request/task_path.hpp"
 
 #include <cstdint>
 #include <deque>

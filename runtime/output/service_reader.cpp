@@ -4,7 +4,7 @@
 #include "runtime/output/service_reader.hpp"
 
 #include "runtime/service/service_rules.hpp"
-#include "runtime/spelling.hpp"
+#include "runtime/text/spelling.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -4,7 +4,7 @@
 #include "runtime/output/task_output.hpp"
 
 #include "runtime/dispatch/explain.hpp"
-#include "runtime/task/task_path.hpp"
+#include "runtime/request/task_path.hpp"
 #include "runtime/task/task_state.hpp"
 
 #include <algorithm>

@@ -3,7 +3,7 @@
 
 #include "runtime/progress/result_text.hpp"
 
-#include "runtime/utf8.hpp"
+#include "runtime/text/utf8.hpp"
 
 namespace coppice {
 

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "proto/api.pb.h"
-#include "runtime/task/task_path.hpp"
+#include "runtime/request/task_path.hpp"
 
 #include <optional>
 

@@ -4,8 +4,8 @@
 #include "runtime/request/scatter.hpp"
 
 #include "runtime/error.hpp"
+#include "runtime/lease/lease_rules.hpp"
 #include "runtime/spec/submission.hpp"
-#include "runtime/task/lease_rules.hpp"
 
 #include <algorithm>
 #include <map>

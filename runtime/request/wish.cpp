@@ -3,8 +3,8 @@
 
 #include "runtime/request/wish.hpp"
 
-#include "runtime/duration.hpp"
-#include "runtime/utf8.hpp"
+#include "runtime/text/duration.hpp"
+#include "runtime/text/utf8.hpp"
 
 #include <chrono>
 

@@ -4,7 +4,7 @@
 #include "runtime/service/instance_name.hpp"
 
 #include "runtime/service/service_rules.hpp"
-#include "runtime/spelling.hpp"
+#include "runtime/text/spelling.hpp"
 
 #include <charconv>
 #include <string>

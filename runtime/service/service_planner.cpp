@@ -4,7 +4,7 @@
 #include "runtime/service/service_planner.hpp"
 
 #include "runtime/service/service_rules.hpp"
-#include "runtime/utf8.hpp"
+#include "runtime/text/utf8.hpp"
 
 #include <algorithm>
 

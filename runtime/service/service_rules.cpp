@@ -6,8 +6,8 @@
 #include "runtime/service/gauge_text.hpp"
 #include "runtime/spec/label_rules.hpp"
 #include "runtime/spec/secret_names.hpp"
-#include "runtime/spelling.hpp"
 #include "runtime/task/product_route.hpp"
+#include "runtime/text/spelling.hpp"
 
 #include <algorithm>
 #include <cmath>

@@ -3,10 +3,10 @@
 
 // The part of `service_planner` that judges the revision of a deploy.
 
-#include "runtime/duration.hpp"
 #include "runtime/service/service_planner.hpp"
 #include "runtime/service/service_rules.hpp"
 #include "runtime/service/service_settings.hpp"
+#include "runtime/text/duration.hpp"
 
 #include <algorithm>
 

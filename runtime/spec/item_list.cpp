@@ -3,13 +3,13 @@
 
 #include "runtime/spec/item_list.hpp"
 
-#include "runtime/fill/json_members.hpp"
-#include "runtime/fill/json_syntax.hpp"
-#include "runtime/json_shape.hpp"
+#include "runtime/json/json_members.hpp"
+#include "runtime/json/json_shape.hpp"
+#include "runtime/json/json_syntax.hpp"
 #include "runtime/spec/split_spec.hpp"
-#include "runtime/spelling.hpp"
-#include "runtime/text_decoder.hpp"
-#include "runtime/utf8.hpp"
+#include "runtime/text/spelling.hpp"
+#include "runtime/text/text_decoder.hpp"
+#include "runtime/text/utf8.hpp"
 
 #include <google/protobuf/struct.pb.h>
 #include <google/protobuf/util/json_util.h>

@@ -3,7 +3,7 @@
 
 #include "runtime/spec/kind_table.hpp"
 
-#include "runtime/duration.hpp"
+#include "runtime/text/duration.hpp"
 
 #include <algorithm>
 #include <utility>

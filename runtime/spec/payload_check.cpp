@@ -3,12 +3,12 @@
 
 #include "runtime/spec/payload_check.hpp"
 
-#include "runtime/duration.hpp"
 #include "runtime/flow/flow_start.hpp"
 #include "runtime/spec/secret_names.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/spec/task_resources.hpp"
-#include "runtime/utf8.hpp"
+#include "runtime/text/duration.hpp"
+#include "runtime/text/utf8.hpp"
 
 #include <algorithm>
 #include <initializer_list>

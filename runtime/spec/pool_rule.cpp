@@ -3,9 +3,9 @@
 
 #include "runtime/spec/pool_rule.hpp"
 
-#include "runtime/name_rule.hpp"
 #include "runtime/spec/payload_check.hpp"
-#include "runtime/spelling.hpp"
+#include "runtime/text/name_rule.hpp"
+#include "runtime/text/spelling.hpp"
 
 #include <algorithm>
 #include <charconv>

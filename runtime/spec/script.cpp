@@ -3,7 +3,7 @@
 
 #include "runtime/spec/script.hpp"
 
-#include "runtime/spec/placeholders.hpp"
+#include "runtime/fill/placeholders.hpp"
 
 #include <algorithm>
 

@@ -3,8 +3,8 @@
 
 #include "runtime/spec/secret_names.hpp"
 
-#include "runtime/name_rule.hpp"
-#include "runtime/spelling.hpp"
+#include "runtime/text/name_rule.hpp"
+#include "runtime/text/spelling.hpp"
 
 #include <algorithm>
 

@@ -3,9 +3,6 @@
 
 #include "runtime/spec/spec_check.hpp"
 
-#include "runtime/duration.hpp"
-#include "runtime/message_text.hpp"
-#include "runtime/name_rule.hpp"
 #include "runtime/spec/label_rules.hpp"
 #include "runtime/spec/payload_check.hpp"
 #include "runtime/spec/pool_rule.hpp"
@@ -14,8 +11,11 @@
 #include "runtime/spec/split_spec.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/spec/task_resources.hpp"
-#include "runtime/spelling.hpp"
-#include "runtime/utf8.hpp"
+#include "runtime/text/duration.hpp"
+#include "runtime/text/message_text.hpp"
+#include "runtime/text/name_rule.hpp"
+#include "runtime/text/spelling.hpp"
+#include "runtime/text/utf8.hpp"
 
 #include <google/protobuf/io/coded_stream.h>
 #include <google/protobuf/util/time_util.h>

@@ -3,8 +3,8 @@
 
 #include "runtime/spec/spec_json.hpp"
 
-#include "runtime/proto_json.hpp"
-#include "runtime/spelling.hpp"
+#include "runtime/json/proto_json.hpp"
+#include "runtime/text/spelling.hpp"
 
 #include <algorithm>
 #include <array>

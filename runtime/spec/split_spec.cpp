@@ -4,12 +4,12 @@
 #include "runtime/spec/split_spec.hpp"
 
 #include "runtime/files/file_object.hpp"
+#include "runtime/fill/payload_texts.hpp"
+#include "runtime/fill/placeholders.hpp"
 #include "runtime/fill/text_filler.hpp"
 #include "runtime/spec/payload_check.hpp"
-#include "runtime/spec/payload_texts.hpp"
-#include "runtime/spec/placeholders.hpp"
 #include "runtime/spec/task_files.hpp"
-#include "runtime/spelling.hpp"
+#include "runtime/text/spelling.hpp"
 
 #include <algorithm>
 #include <charconv>

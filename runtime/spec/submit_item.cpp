@@ -3,12 +3,12 @@
 
 #include "runtime/spec/submit_item.hpp"
 
-#include "runtime/duration.hpp"
 #include "runtime/spec/pool_rule.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/split_spec.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/spec/task_resources.hpp"
+#include "runtime/text/duration.hpp"
 
 #include <google/protobuf/util/time_util.h>
 

@@ -6,7 +6,7 @@
 #include "runtime/files/file_object.hpp"
 #include "runtime/files/file_paths.hpp"
 #include "runtime/spec/payload_check.hpp"
-#include "runtime/spelling.hpp"
+#include "runtime/text/spelling.hpp"
 
 #include <algorithm>
 #include <functional>

@@ -4,8 +4,8 @@
 #pragma once
 
 #include "proto/task.pb.h"
-#include "runtime/dispatch/resources.hpp"
 #include "runtime/error.hpp"
+#include "runtime/task/resources.hpp"
 
 #include <array>
 #include <cstdint>

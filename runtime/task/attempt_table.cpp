@@ -3,7 +3,7 @@
 
 #include "runtime/task/attempt_table.hpp"
 
-#include "runtime/utf8.hpp"
+#include "runtime/text/utf8.hpp"
 
 #include <algorithm>
 #include <map>

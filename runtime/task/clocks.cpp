@@ -3,7 +3,7 @@
 
 #include "runtime/task/clocks.hpp"
 
-#include "runtime/duration.hpp"
+#include "runtime/text/duration.hpp"
 
 namespace coppice {
 

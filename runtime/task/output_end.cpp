@@ -3,7 +3,7 @@
 
 #include "runtime/task/output_end.hpp"
 
-#include "runtime/utf8.hpp"
+#include "runtime/text/utf8.hpp"
 
 #include <algorithm>
 #include <array>

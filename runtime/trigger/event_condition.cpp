@@ -3,11 +3,11 @@
 
 #include "runtime/trigger/event_condition.hpp"
 
+#include "runtime/event/event_data.hpp"
+#include "runtime/fill/placeholders.hpp"
 #include "runtime/fill/text_filler.hpp"
 #include "runtime/flow/condition.hpp"
-#include "runtime/spec/placeholders.hpp"
-#include "runtime/spelling.hpp"
-#include "runtime/trigger/event_data.hpp"
+#include "runtime/text/spelling.hpp"
 
 #include <optional>
 #include <string_view>

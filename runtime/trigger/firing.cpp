@@ -3,18 +3,18 @@
 
 #include "runtime/trigger/firing.hpp"
 
-#include "runtime/duration.hpp"
+#include "runtime/event/event_data.hpp"
+#include "runtime/fill/placeholders.hpp"
 #include "runtime/fill/text_filler.hpp"
 #include "runtime/flow/flow_plan.hpp"
 #include "runtime/flow/flow_values.hpp"
 #include "runtime/flow/run_dates.hpp"
-#include "runtime/name_rule.hpp"
 #include "runtime/spec/payload_check.hpp"
-#include "runtime/spec/placeholders.hpp"
 #include "runtime/spec/task_files.hpp"
-#include "runtime/spelling.hpp"
 #include "runtime/stable_hash.hpp"
-#include "runtime/trigger/event_data.hpp"
+#include "runtime/text/duration.hpp"
+#include "runtime/text/name_rule.hpp"
+#include "runtime/text/spelling.hpp"
 #include "runtime/trigger/firing_place.hpp"
 
 #include <algorithm>

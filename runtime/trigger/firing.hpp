@@ -4,10 +4,10 @@
 #pragma once
 
 #include "proto/command.pb.h"
+#include "runtime/calendar/time_zones.hpp"
 #include "runtime/error.hpp"
 #include "runtime/flow/flow_start.hpp"
-#include "runtime/trigger/date_time.hpp"
-#include "runtime/trigger/time_zones.hpp"
+#include "runtime/text/date_time.hpp"
 
 #include <cstdint>
 #include <optional>

@@ -4,9 +4,9 @@
 #include "runtime/trigger/firing_place.hpp"
 
 #include "runtime/health/node_card.hpp"
-#include "runtime/name_rule.hpp"
 #include "runtime/spec/label_rules.hpp"
-#include "runtime/spelling.hpp"
+#include "runtime/text/name_rule.hpp"
+#include "runtime/text/spelling.hpp"
 
 #include <algorithm>
 #include <cstddef>

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "proto/api.pb.h"
-#include "runtime/trigger/time_zones.hpp"
+#include "runtime/calendar/time_zones.hpp"
 
 #include <cstdint>
 

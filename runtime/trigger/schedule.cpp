@@ -3,12 +3,12 @@
 
 #include "runtime/trigger/schedule.hpp"
 
-#include "runtime/duration.hpp"
-#include "runtime/name_rule.hpp"
-#include "runtime/spelling.hpp"
-#include "runtime/trigger/date_time.hpp"
+#include "runtime/event/event_data.hpp"
+#include "runtime/text/date_time.hpp"
+#include "runtime/text/duration.hpp"
+#include "runtime/text/name_rule.hpp"
+#include "runtime/text/spelling.hpp"
 #include "runtime/trigger/event_condition.hpp"
-#include "runtime/trigger/event_data.hpp"
 
 #include <algorithm>
 #include <utility>

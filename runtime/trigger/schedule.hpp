@@ -4,9 +4,9 @@
 #pragma once
 
 #include "proto/schedule.pb.h"
+#include "runtime/calendar/cron.hpp"
+#include "runtime/calendar/time_zones.hpp"
 #include "runtime/error.hpp"
-#include "runtime/trigger/cron.hpp"
-#include "runtime/trigger/time_zones.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -3,9 +3,9 @@
 
 #include "runtime/trigger/trigger_circles.hpp"
 
-#include "runtime/spec/placeholders.hpp"
+#include "runtime/event/event_data.hpp"
+#include "runtime/fill/placeholders.hpp"
 #include "runtime/trigger/event_condition.hpp"
-#include "runtime/trigger/event_data.hpp"
 
 // Boost 1.74's graphs include a header that it has deprecated itself.
 #define BOOST_ALLOW_DEPRECATED_HEADERS

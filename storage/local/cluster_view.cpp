@@ -4,7 +4,7 @@
 #include "storage/local/cluster_view.hpp"
 
 #include "runtime/health/node_message.hpp"
-#include "runtime/message_text.hpp"
+#include "runtime/text/message_text.hpp"
 
 #include <utility>
 

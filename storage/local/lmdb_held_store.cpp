@@ -4,7 +4,7 @@
 #include "storage/local/lmdb_held_store.hpp"
 
 #include "runtime/key_codec.hpp"
-#include "runtime/message_text.hpp"
+#include "runtime/text/message_text.hpp"
 
 #include <algorithm>
 #include <string>

@@ -3,10 +3,10 @@
 
 #include "storage/query/cause_query.hpp"
 
-#include "runtime/duration.hpp"
+#include "runtime/lease/cause.hpp"
 #include "runtime/spec/spec_check.hpp"
-#include "runtime/task/cause.hpp"
 #include "runtime/task/task_state.hpp"
+#include "runtime/text/duration.hpp"
 #include "storage/rows/spec_reader.hpp"
 #include "storage/rows/task_tables.hpp"
 

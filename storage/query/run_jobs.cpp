@@ -3,8 +3,8 @@
 
 #include "storage/query/run_jobs.hpp"
 
-#include "runtime/spelling.hpp"
 #include "runtime/task/task_state.hpp"
+#include "runtime/text/spelling.hpp"
 #include "storage/query/newest_walk.hpp"
 #include "storage/rows/spec_reader.hpp"
 

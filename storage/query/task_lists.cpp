@@ -6,7 +6,7 @@
 #include "runtime/flow/flow_start.hpp"
 #include "runtime/request/request_rules.hpp"
 #include "runtime/spec/spec_check.hpp"
-#include "runtime/spelling.hpp"
+#include "runtime/text/spelling.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "storage/query/newest_walk.hpp"
 #include "storage/query/run_jobs.hpp"

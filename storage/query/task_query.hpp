@@ -4,11 +4,11 @@
 #pragma once
 
 #include "proto/api.pb.h"
-#include "runtime/dispatch/worker_key.hpp"
 #include "runtime/error.hpp"
 #include "runtime/spec/submission.hpp"
 #include "runtime/task/clocks.hpp"
 #include "runtime/task/task_id.hpp"
+#include "runtime/task/worker_key.hpp"
 #include "storage/query/run_jobs.hpp"
 #include "storage/tables/table_view.hpp"
 

@@ -4,8 +4,8 @@
 #pragma once
 
 #include "runtime/key_codec.hpp"
-#include "runtime/message_text.hpp"
 #include "runtime/task/task_id.hpp"
+#include "runtime/text/message_text.hpp"
 #include "storage/tables/table_view.hpp"
 
 #include <google/protobuf/message_lite.h>

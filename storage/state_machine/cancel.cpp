@@ -1,9 +1,9 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-#include "runtime/message_text.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/task_files.hpp"
+#include "runtime/text/message_text.hpp"
 #include "storage/rows/file_rows.hpp"
 #include "storage/rows/run_progress.hpp"
 #include "storage/state_machine/commands.hpp"

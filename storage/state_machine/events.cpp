@@ -3,7 +3,7 @@
 
 // The events of the cluster group.
 
-#include "runtime/trigger/event_data.hpp"
+#include "runtime/event/event_data.hpp"
 #include "storage/rows/definition_tables.hpp"
 #include "storage/rows/event_key_rows.hpp"
 #include "storage/rows/node_list_rows.hpp"

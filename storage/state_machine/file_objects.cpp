@@ -5,7 +5,7 @@
 // it, so a tree that is there is complete.
 
 #include "runtime/files/file_object.hpp"
-#include "runtime/size_text.hpp"
+#include "runtime/text/size_text.hpp"
 #include "storage/rows/file_rows.hpp"
 #include "storage/state_machine/commands.hpp"
 

@@ -4,7 +4,7 @@
 #include "runtime/spec/kind_table.hpp"
 #include "runtime/spec/task_resources.hpp"
 #include "runtime/task/retry_policy.hpp"
-#include "runtime/utf8.hpp"
+#include "runtime/text/utf8.hpp"
 #include "storage/rows/spec_reader.hpp"
 #include "storage/state_machine/commands.hpp"
 #include "storage/tables/formats.hpp"

@@ -7,7 +7,7 @@
 #include "runtime/health/node_message.hpp"
 #include "runtime/health/node_rules.hpp"
 #include "runtime/health/regeneration/regeneration_rules.hpp"
-#include "runtime/utf8.hpp"
+#include "runtime/text/utf8.hpp"
 #include "storage/rows/node_list_rows.hpp"
 #include "storage/rows/regeneration_tables.hpp"
 #include "storage/rows/service_tables.hpp"

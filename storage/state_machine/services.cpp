@@ -3,9 +3,9 @@
 
 // Commands of the cluster group about services.
 
+#include "runtime/event/event_data.hpp"
 #include "runtime/service/service_rules.hpp"
-#include "runtime/trigger/event_data.hpp"
-#include "runtime/utf8.hpp"
+#include "runtime/text/utf8.hpp"
 #include "storage/rows/service_tables.hpp"
 #include "storage/state_machine/commands.hpp"
 #include "storage/state_machine/service_revisions.hpp"

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "runtime/task/task_state.hpp"
-#include "runtime/utf8.hpp"
+#include "runtime/text/utf8.hpp"
 #include "storage/rows/failed_rows.hpp"
 #include "storage/state_machine/commands.hpp"
 #include "storage/tables/formats.hpp"

@@ -4,7 +4,7 @@
 #include "storage/state_machine/state_machine.hpp"
 
 #include "runtime/key_codec.hpp"
-#include "runtime/message_text.hpp"
+#include "runtime/text/message_text.hpp"
 #include "storage/rows/failed_rows.hpp"
 #include "storage/rows/task_tables.hpp"
 #include "storage/state_machine/commands.hpp"

@@ -1,12 +1,12 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-#include "runtime/duration.hpp"
 #include "runtime/flow/flow_plan.hpp"
-#include "runtime/message_text.hpp"
 #include "runtime/spec/pool_rule.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/split_spec.hpp"
+#include "runtime/text/duration.hpp"
+#include "runtime/text/message_text.hpp"
 #include "storage/rows/file_rows.hpp"
 #include "storage/state_machine/commands.hpp"
 

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "actors/worker/executor.hpp"
-#include "runtime/task/attempt_end.hpp"
+#include "runtime/lease/attempt_end.hpp"
 #include "tests/actors/fake_finder.hpp"
 #include "tests/support/temp_folder.hpp"
 

@@ -11,7 +11,7 @@
 #include "actors/tasks/client_desk.hpp"
 #include "actors/tasks/job_scheduler.hpp"
 #include "actors/tasks/task_tracker.hpp"
-#include "runtime/duration.hpp"
+#include "runtime/text/duration.hpp"
 #include "tests/actors/worker_probe.hpp"
 #include "tests/cluster/simulated_disk.hpp"
 #include "tests/storage/machine.hpp"

@@ -5,10 +5,10 @@
 // are lost, repeated or late. The log, the state machine, the lease book and
 // the reconciliation are the product's; the actors around them are imitated.
 
+#include "runtime/lease/judgement.hpp"
+#include "runtime/lease/lease_book.hpp"
+#include "runtime/lease/reconcile.hpp"
 #include "runtime/task/attempt_ref.hpp"
-#include "runtime/task/judgement.hpp"
-#include "runtime/task/lease_book.hpp"
-#include "runtime/task/reconcile.hpp"
 #include "storage/query/task_query.hpp"
 #include "tests/cluster/lots.hpp"
 #include "tests/cluster/seed_count.hpp"

@@ -58,27 +58,27 @@ endfunction()
 coppice_add_fuzzer(condition RUNS 10000
   SOURCES runtime/flow/condition.cpp runtime/flow/decimal.cpp)
 coppice_add_fuzzer(manifest RUNS 20000 SOURCES runtime/files/*.cpp)
-coppice_add_fuzzer(cron RUNS 10000 SOURCES runtime/trigger/cron*.cpp)
+coppice_add_fuzzer(cron RUNS 10000 SOURCES runtime/calendar/cron*.cpp)
 coppice_add_fuzzer(crontab RUNS 1000
   SOURCES config/crontab/*.cpp)
 coppice_add_fuzzer(definition RUNS 2000
   SOURCES config/definitions/*.cpp config/crontab/toml_text.cpp
-    config/node/command_words.cpp config/node/quoting.cpp runtime/text_decoder.cpp)
+    config/node/command_words.cpp config/node/quoting.cpp runtime/text/text_decoder.cpp)
 coppice_add_fuzzer(gauge RUNS 10000 SOURCES runtime/service/gauge_text.cpp)
 coppice_add_fuzzer(json RUNS 5000
-  SOURCES runtime/json_cutter.cpp runtime/json_shape.cpp)
+  SOURCES runtime/json/json_cutter.cpp runtime/json/json_shape.cpp)
 coppice_add_fuzzer(output RUNS 10000 SOURCES runtime/task/output_end.cpp)
 coppice_add_fuzzer(placeholders RUNS 10000
-  SOURCES runtime/spec/placeholders.cpp runtime/spec/date_form.cpp
+  SOURCES runtime/fill/placeholders.cpp runtime/fill/date_form.cpp
     runtime/spec/item_list.cpp runtime/fill/text_filler.cpp
-    runtime/fill/json_members.cpp runtime/flow/run_dates.cpp)
+    runtime/json/json_members.cpp runtime/flow/run_dates.cpp)
 coppice_add_fuzzer(progress RUNS 10000
   SOURCES runtime/progress/*.cpp runtime/os/line_cutter.cpp)
 coppice_add_fuzzer(stranger RUNS 10000
   SOURCES tls/invitation.cpp runtime/access/identity.cpp runtime/os/frame.cpp)
 coppice_add_fuzzer(visitor RUNS 10000
-  SOURCES gateway/forward/visitor_rules.cpp gateway/forward/websocket_frames.cpp
-    gateway/forward/head_rules.cpp gateway/forward/route_table.cpp
+  SOURCES gateway/forward/visitor_rules.cpp gateway/upstream/websocket_frames.cpp
+    gateway/upstream/head_rules.cpp gateway/upstream/route_table.cpp
     gateway/http/wire.cpp)
 coppice_add_fuzzer(words RUNS 10000
   SOURCES config/node/command_words.cpp config/node/quoting.cpp)

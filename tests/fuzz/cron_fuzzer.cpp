@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-#include "runtime/trigger/cron.hpp"
+#include "runtime/calendar/cron.hpp"
 #include "tests/fuzz/property.hpp"
 
 using namespace coppice;

@@ -1,11 +1,11 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-#include "runtime/json_cutter.hpp"
-#include "runtime/json_shape.hpp"
-#include "runtime/proto_json.hpp"
+#include "runtime/json/json_cutter.hpp"
+#include "runtime/json/json_shape.hpp"
+#include "runtime/json/proto_json.hpp"
 #include "runtime/spec/spec_json.hpp"
-#include "runtime/text_decoder.hpp"
+#include "runtime/text/text_decoder.hpp"
 #include "tests/fuzz/property.hpp"
 
 #include <google/protobuf/struct.pb.h>

@@ -1,12 +1,12 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
+#include "runtime/fill/placeholders.hpp"
 #include "runtime/fill/text_filler.hpp"
 #include "runtime/flow/flow_values.hpp"
 #include "runtime/flow/run_dates.hpp"
 #include "runtime/spec/item_list.hpp"
-#include "runtime/spec/placeholders.hpp"
-#include "runtime/utf8.hpp"
+#include "runtime/text/utf8.hpp"
 #include "tests/fuzz/property.hpp"
 
 #include <string>

@@ -3,7 +3,7 @@
 
 #include "runtime/os/line_cutter.hpp"
 #include "runtime/progress/progress_digest.hpp"
-#include "runtime/utf8.hpp"
+#include "runtime/text/utf8.hpp"
 #include "tests/fuzz/property.hpp"
 
 #include <google/protobuf/util/message_differencer.h>

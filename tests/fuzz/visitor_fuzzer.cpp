@@ -4,7 +4,7 @@
 // What a gateway reads of WebSockets, hosts and cookies.
 
 #include "gateway/forward/visitor_rules.hpp"
-#include "gateway/forward/websocket_frames.hpp"
+#include "gateway/upstream/websocket_frames.hpp"
 #include "tests/fuzz/property.hpp"
 
 #include <string>

@@ -3,9 +3,9 @@
 
 // Events that have to wait, their keys, and what users learn of trouble.
 
-#include "planning/definition_mirror.hpp"
-#include "planning/event_relay.hpp"
-#include "planning/node_firings.hpp"
+#include "planning/triggers/definition_mirror.hpp"
+#include "planning/triggers/event_relay.hpp"
+#include "planning/triggers/node_firings.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "storage/state_machine/commands.hpp"
 #include "tests/planning/trigger_fixture.hpp"

@@ -3,8 +3,8 @@
 
 // Why tasks, distributed jobs and runs failed.
 
+#include "runtime/lease/attempt_end.hpp"
 #include "runtime/request/request_rules.hpp"
-#include "runtime/task/attempt_end.hpp"
 #include "storage/query/task_query.hpp"
 #include "storage/state_machine/commands.hpp"
 #include "storage/tables/formats.hpp"

@@ -4,7 +4,7 @@
 // A trigger of a service that moves from node to node. Each event and each due
 // time must start it once.
 
-#include "planning/trigger_planner.hpp"
+#include "planning/triggers/trigger_planner.hpp"
 #include "storage/rows/definition_tables.hpp"
 #include "storage/tables/formats.hpp"
 #include "tests/storage/machine.hpp"

@@ -1,9 +1,9 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-#include "planning/run_ends.hpp"
-#include "runtime/task/attempt_end.hpp"
-#include "runtime/trigger/event_data.hpp"
+#include "planning/runs/run_ends.hpp"
+#include "runtime/event/event_data.hpp"
+#include "runtime/lease/attempt_end.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "storage/tables/formats.hpp"
 #include "tests/planning/run_fixture.hpp"

@@ -3,8 +3,8 @@
 
 #pragma once
 
-#include "planning/run_planner.hpp"
-#include "planning/run_retries.hpp"
+#include "planning/runs/run_planner.hpp"
+#include "planning/runs/run_retries.hpp"
 #include "runtime/flow/flow_start.hpp"
 #include "runtime/spec/submit_item.hpp"
 #include "storage/rows/spec_reader.hpp"

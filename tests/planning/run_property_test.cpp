@@ -3,7 +3,7 @@
 
 // Rules that hold for any flow, whatever happens to its runs.
 
-#include "planning/run_planner.hpp"
+#include "planning/runs/run_planner.hpp"
 #include "runtime/flow/flow_plan.hpp"
 #include "tests/planning/run_fixture.hpp"
 #include "tests/storage/run_laws.hpp"

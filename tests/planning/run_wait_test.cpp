@@ -3,7 +3,7 @@
 
 // Runs that have not begun: they wait for other runs, or for a node.
 
-#include "planning/due_run.hpp"
+#include "planning/triggers/due_run.hpp"
 #include "storage/query/task_query.hpp"
 #include "tests/planning/run_fixture.hpp"
 

@@ -3,7 +3,7 @@
 
 #pragma once
 
-#include "planning/trigger_planner.hpp"
+#include "planning/triggers/trigger_planner.hpp"
 #include "storage/rows/backlog_rows.hpp"
 #include "storage/rows/node_list_rows.hpp"
 #include "storage/state_machine/restore.hpp"

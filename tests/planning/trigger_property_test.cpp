@@ -4,7 +4,7 @@
 // Triggers while leaders are killed, submits get lost or arrive late, and users
 // set clocks. Each time starts one run, or is missed.
 
-#include "planning/trigger_planner.hpp"
+#include "planning/triggers/trigger_planner.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "runtime/trigger/trigger_answers.hpp"
 #include "tests/planning/run_fixture.hpp"

@@ -5,13 +5,13 @@
 // job that uses it fails and says why.
 
 #include "config/definitions/toml_value.hpp"
-#include "planning/run_ends.hpp"
+#include "planning/runs/run_ends.hpp"
+#include "runtime/event/event_data.hpp"
 #include "runtime/flow/job_maker.hpp"
+#include "runtime/json/proto_json.hpp"
 #include "runtime/os/line_cutter.hpp"
 #include "runtime/progress/progress_digest.hpp"
-#include "runtime/proto_json.hpp"
 #include "runtime/spec/split_spec.hpp"
-#include "runtime/trigger/event_data.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "tests/support/seeds.hpp"
 

@@ -3,7 +3,7 @@
 
 // Flows from files and commands, while nodes are killed.
 
-#include "runtime/proto_json.hpp"
+#include "runtime/json/proto_json.hpp"
 #include "tests/process/support/one_node.hpp"
 #include "tests/support/http_socket.hpp"
 

@@ -4,7 +4,7 @@
 // The HTTP API of real nodes, over real sockets.
 
 #include "proto/http.pb.h"
-#include "runtime/proto_json.hpp"
+#include "runtime/json/proto_json.hpp"
 #include "tests/process/support/real_node.hpp"
 #include "tests/support/http_socket.hpp"
 

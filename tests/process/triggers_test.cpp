@@ -3,7 +3,7 @@
 
 // Triggers from files and commands, while nodes are killed.
 
-#include "runtime/proto_json.hpp"
+#include "runtime/json/proto_json.hpp"
 #include "tests/process/support/one_node.hpp"
 
 #include <caf/test/unit_test.hpp>

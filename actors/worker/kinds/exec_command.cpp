@@ -4,13 +4,13 @@
 #include "actors/worker/kinds/exec_command.hpp"
 
 #include "actors/worker/kinds/small_file.hpp"
+#include "runtime/lease/attempt_end.hpp"
 #include "runtime/os/files.hpp"
 #include "runtime/spec/script.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/spec/task_resources.hpp"
-#include "runtime/spelling.hpp"
-#include "runtime/task/attempt_end.hpp"
 #include "runtime/task/memory_rules.hpp"
+#include "runtime/text/spelling.hpp"
 
 #include <sys/stat.h>
 #include <unistd.h>

@@ -5,12 +5,12 @@
 
 #include "actors/worker/kinds/oom_kills.hpp"
 #include "actors/worker/kinds/small_file.hpp"
+#include "runtime/lease/attempt_end.hpp"
 #include "runtime/os/own_thread.hpp"
 #include "runtime/progress/progress_digest.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/spec/task_resources.hpp"
-#include "runtime/task/attempt_end.hpp"
-#include "runtime/utf8.hpp"
+#include "runtime/text/utf8.hpp"
 
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>

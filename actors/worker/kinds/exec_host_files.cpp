@@ -4,11 +4,11 @@
 // The part of the EXEC_HOST that moves the files of commands.
 
 #include "actors/worker/kinds/exec_host.hpp"
+#include "runtime/lease/attempt_end.hpp"
 #include "runtime/os/own_thread.hpp"
-#include "runtime/size_text.hpp"
 #include "runtime/spec/task_files.hpp"
-#include "runtime/task/attempt_end.hpp"
-#include "runtime/utf8.hpp"
+#include "runtime/text/size_text.hpp"
+#include "runtime/text/utf8.hpp"
 
 #include <algorithm>
 #include <system_error>

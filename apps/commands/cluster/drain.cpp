@@ -4,8 +4,8 @@
 #include "apps/cli/command_list.hpp"
 #include "apps/render/render.hpp"
 #include "apps/render/text.hpp"
-#include "runtime/duration.hpp"
 #include "runtime/service/drain_progress.hpp"
+#include "runtime/text/duration.hpp"
 
 #include <thread>
 #include <utility>

@@ -4,7 +4,7 @@
 #include "apps/cli/command_list.hpp"
 #include "apps/render/json.hpp"
 #include "apps/render/render.hpp"
-#include "runtime/health/survey.hpp"
+#include "runtime/status/survey.hpp"
 
 #include <algorithm>
 

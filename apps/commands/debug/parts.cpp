@@ -7,7 +7,7 @@
 #include "apps/cli/part_path.hpp"
 #include "apps/render/json.hpp"
 #include "apps/render/text.hpp"
-#include "runtime/duration.hpp"
+#include "runtime/text/duration.hpp"
 
 #include <utility>
 

@@ -7,10 +7,10 @@
 #include "apps/commands/flow/trigger_next.hpp"
 #include "apps/render/render.hpp"
 #include "apps/render/text.hpp"
+#include "runtime/text/utf8.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "runtime/trigger/firing_place.hpp"
 #include "runtime/trigger/trigger_answers.hpp"
-#include "runtime/utf8.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -5,8 +5,8 @@
 #include "apps/commands/task/watch.hpp"
 #include "apps/render/text.hpp"
 #include "config/definitions/user_input.hpp"
-#include "runtime/text_decoder.hpp"
-#include "runtime/trigger/event_data.hpp"
+#include "runtime/event/event_data.hpp"
+#include "runtime/text/text_decoder.hpp"
 
 namespace po = boost::program_options;
 

@@ -9,9 +9,9 @@
 #include "apps/render/render_flow.hpp"
 #include "apps/render/render_outcomes.hpp"
 #include "apps/render/text.hpp"
-#include "runtime/flow/definition_review.hpp"
 #include "runtime/flow/flow_start.hpp"
-#include "runtime/utf8.hpp"
+#include "runtime/text/utf8.hpp"
+#include "runtime/trigger/definition_review.hpp"
 
 #include <algorithm>
 #include <map>

@@ -8,7 +8,7 @@
 #include "apps/render/json.hpp"
 #include "apps/render/render_trigger.hpp"
 #include "apps/render/text.hpp"
-#include "runtime/flow/definition_review.hpp"
+#include "runtime/trigger/definition_review.hpp"
 #include "runtime/trigger/firing.hpp"
 
 #include <functional>

@@ -9,8 +9,8 @@
 #include "config/crontab/crontab_source.hpp"
 #include "config/definitions/user_input.hpp"
 #include "config/node/values.hpp"
-#include "runtime/name_rule.hpp"
-#include "runtime/trigger/time_zones.hpp"
+#include "runtime/calendar/time_zones.hpp"
+#include "runtime/text/name_rule.hpp"
 
 #include <cstdlib>
 #include <filesystem>

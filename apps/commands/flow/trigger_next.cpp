@@ -6,7 +6,7 @@
 #include "apps/render/json.hpp"
 #include "apps/render/render_trigger.hpp"
 #include "apps/render/text.hpp"
-#include "runtime/name_rule.hpp"
+#include "runtime/text/name_rule.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "runtime/trigger/trigger_answers.hpp"
 

@@ -4,11 +4,11 @@
 #include "apps/commands/task/bulk_submit.hpp"
 
 #include "apps/render/json.hpp"
-#include "runtime/json_cutter.hpp"
+#include "runtime/json/json_cutter.hpp"
 #include "runtime/spec/secret_names.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/task_resources.hpp"
-#include "runtime/text_decoder.hpp"
+#include "runtime/text/text_decoder.hpp"
 #include "storage/tables/formats.hpp"
 
 #include <algorithm>

@@ -8,10 +8,10 @@
 #include "apps/render/text.hpp"
 #include "config/definitions/task_options.hpp"
 #include "config/node/values.hpp"
-#include "runtime/duration.hpp"
 #include "runtime/spec/task_files.hpp"
-#include "runtime/text_decoder.hpp"
-#include "runtime/utf8.hpp"
+#include "runtime/text/duration.hpp"
+#include "runtime/text/text_decoder.hpp"
+#include "runtime/text/utf8.hpp"
 
 #include <cstdlib>
 #include <ctime>

@@ -5,7 +5,7 @@
 
 #include "apps/commands/task/output_printer.hpp"
 #include "apps/commands/task/watch.hpp"
-#include "runtime/task/task_path.hpp"
+#include "runtime/request/task_path.hpp"
 
 #include <unistd.h>
 

@@ -14,8 +14,8 @@
 #include "files/task_outputs.hpp"
 #include "files/tree_placer.hpp"
 #include "runtime/files/file_paths.hpp"
-#include "runtime/size_text.hpp"
-#include "runtime/task/task_path.hpp"
+#include "runtime/request/task_path.hpp"
+#include "runtime/text/size_text.hpp"
 
 #include <utility>
 #include <vector>

@@ -5,7 +5,7 @@
 #include "apps/commands/task/output_printer.hpp"
 #include "apps/render/text.hpp"
 #include "runtime/output/output_reader.hpp"
-#include "runtime/utf8.hpp"
+#include "runtime/text/utf8.hpp"
 
 #include <cstdint>
 

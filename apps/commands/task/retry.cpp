@@ -3,7 +3,7 @@
 
 #include "apps/cli/change_tasks.hpp"
 #include "apps/cli/command_list.hpp"
-#include "runtime/spec/placeholders.hpp"
+#include "runtime/fill/placeholders.hpp"
 #include "storage/tables/formats.hpp"
 
 #include <algorithm>

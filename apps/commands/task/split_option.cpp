@@ -10,7 +10,7 @@
 #include "runtime/os/unique_fd.hpp"
 #include "runtime/spec/item_list.hpp"
 #include "runtime/spec/split_spec.hpp"
-#include "runtime/utf8.hpp"
+#include "runtime/text/utf8.hpp"
 #include "storage/tables/formats.hpp"
 
 #include <fcntl.h>

@@ -6,8 +6,8 @@
 #include "apps/render/json.hpp"
 #include "apps/render/render.hpp"
 #include "apps/render/render_outcomes.hpp"
-#include "runtime/duration.hpp"
 #include "runtime/request/request_rules.hpp"
+#include "runtime/text/duration.hpp"
 
 namespace po = boost::program_options;
 

@@ -3,13 +3,13 @@
 
 #include "runtime/health/regeneration/regeneration_planner.hpp"
 
-#include "runtime/duration.hpp"
 #include "runtime/health/node_card.hpp"
 #include "runtime/health/regeneration/instance_history.hpp"
 #include "runtime/health/regeneration/regeneration_rules.hpp"
 #include "runtime/health/regeneration/regeneration_steps.hpp"
 #include "runtime/stable_hash.hpp"
-#include "runtime/utf8.hpp"
+#include "runtime/text/duration.hpp"
+#include "runtime/text/utf8.hpp"
 
 #include <algorithm>
 #include <optional>

@@ -3,8 +3,8 @@
 
 #include "runtime/health/regeneration/regeneration_rules.hpp"
 
-#include "runtime/duration.hpp"
 #include "runtime/service/service_rules.hpp"
+#include "runtime/text/duration.hpp"
 
 #include <algorithm>
 #include <array>

@@ -5,7 +5,7 @@
 
 #include "runtime/service/instance_name.hpp"
 #include "runtime/service/service_rules.hpp"
-#include "runtime/spelling.hpp"
+#include "runtime/text/spelling.hpp"
 
 #include <algorithm>
 #include <cstdint>

@@ -3,7 +3,7 @@
 
 #include "actors/tasks/job_scheduler.hpp"
 
-#include "planning/due_run.hpp"
+#include "planning/triggers/due_run.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "tests/actors/manager_fixture.hpp"
 

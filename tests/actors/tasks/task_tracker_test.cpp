@@ -3,7 +3,7 @@
 
 #include "actors/tasks/task_tracker.hpp"
 
-#include "runtime/task/judgement.hpp"
+#include "runtime/lease/judgement.hpp"
 #include "tests/actors/manager_fixture.hpp"
 
 #include <thread>

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "actors/replies.hpp"
-#include "runtime/task/attempt_end.hpp"
+#include "runtime/lease/attempt_end.hpp"
 #include "tests/actors/executor_fixture.hpp"
 
 using namespace coppice;

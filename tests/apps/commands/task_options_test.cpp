@@ -5,7 +5,7 @@
 
 #include "apps/commands/task/exec_spec.hpp"
 #include "config/definitions/definition_file.hpp"
-#include "runtime/proto_json.hpp"
+#include "runtime/json/proto_json.hpp"
 #include "runtime/spec/kind_table.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "tests/support/temp_folder.hpp"

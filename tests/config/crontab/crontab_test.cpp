@@ -7,7 +7,7 @@
 #include "config/crontab/toml_text.hpp"
 #include "config/definitions/toml_value.hpp"
 #include "config/node/command_words.hpp"
-#include "runtime/spec/placeholders.hpp"
+#include "runtime/fill/placeholders.hpp"
 #include "tests/support/seeds.hpp"
 
 #include <caf/test/unit_test.hpp>

@@ -4,9 +4,9 @@
 // What `apply` refuses, and what it warns of.
 
 #include "config/definitions/definition_file.hpp"
-#include "runtime/flow/definition_review.hpp"
 #include "runtime/flow/job_maker.hpp"
 #include "runtime/spec/script.hpp"
+#include "runtime/trigger/definition_review.hpp"
 
 #include <caf/test/unit_test.hpp>
 

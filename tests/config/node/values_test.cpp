@@ -3,7 +3,7 @@
 
 #include "config/node/values.hpp"
 
-#include "runtime/duration.hpp"
+#include "runtime/text/duration.hpp"
 #include "tests/support/seeds.hpp"
 
 #include <caf/test/dsl.hpp>

@@ -5,7 +5,7 @@
 
 #include "actors/links/cluster_link.hpp"
 #include "actors/replies.hpp"
-#include "runtime/task/lease_rules.hpp"
+#include "runtime/lease/lease_rules.hpp"
 #include "tests/actors/fake_finder.hpp"
 
 #include <caf/test/dsl.hpp>

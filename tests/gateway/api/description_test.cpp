@@ -7,7 +7,7 @@
 
 #include "gateway/api/routes.hpp"
 #include "runtime/access/token_rules.hpp"
-#include "runtime/proto_json.hpp"
+#include "runtime/json/proto_json.hpp"
 
 #include <caf/test/unit_test.hpp>
 

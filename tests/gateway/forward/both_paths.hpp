@@ -3,7 +3,7 @@
 
 #pragma once
 
-#include "gateway/forward/service_desk.hpp"
+#include "gateway/host/service_desk.hpp"
 #include "tests/gateway/forward/forwarder_fixture.hpp"
 #include "tests/support/listening_socket.hpp"
 #include "tests/tls/tls_fixture.hpp"

@@ -3,7 +3,7 @@
 
 // WebSockets, event streams and long polls.
 
-#include "gateway/forward/websocket_frames.hpp"
+#include "gateway/upstream/websocket_frames.hpp"
 #include "tests/gateway/forward/both_paths.hpp"
 #include "tests/support/skip.hpp"
 

@@ -7,7 +7,7 @@
 // lost, and what the other workers finished does not run again. The judge is
 // the tasks' own journal of starts and ends.
 
-#include "runtime/duration.hpp"
+#include "runtime/text/duration.hpp"
 #include "tests/process/support/real_cluster.hpp"
 #include "tests/process/trials/judgement.hpp"
 #include "tests/process/trials/world.hpp"

@@ -9,7 +9,7 @@
 //                                      each keep-alive limit
 
 #include "actors/replies.hpp"
-#include "runtime/duration.hpp"
+#include "runtime/text/duration.hpp"
 #include "tests/process/support/real_cluster.hpp"
 
 #include <algorithm>

@@ -11,7 +11,7 @@ import math
 import time
 import zoneinfo
 
-# See planning/trigger_planner.cpp.
+# See planning/triggers/trigger_planner.cpp.
 FRESH = 60
 MAX_LATE = 100
 

@@ -3,8 +3,8 @@
 
 #include "tests/process/trials/world.hpp"
 
-#include "runtime/duration.hpp"
 #include "runtime/os/log.hpp"
+#include "runtime/text/duration.hpp"
 
 #include <spdlog/sinks/basic_file_sink.h>
 

@@ -3,8 +3,8 @@
 
 #include "runtime/fill/text_filler.hpp"
 
-#include "runtime/fill/json_syntax.hpp"
 #include "runtime/fill/request_body.hpp"
+#include "runtime/json/json_syntax.hpp"
 #include "runtime/spec/split_spec.hpp"
 
 #include <caf/test/unit_test.hpp>

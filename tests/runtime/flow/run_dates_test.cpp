@@ -3,9 +3,9 @@
 
 #include "runtime/flow/run_dates.hpp"
 
+#include "runtime/fill/placeholders.hpp"
 #include "runtime/flow/flow_start.hpp"
 #include "runtime/flow/flow_values.hpp"
-#include "runtime/spec/placeholders.hpp"
 
 #include <caf/test/unit_test.hpp>
 

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "runtime/progress/progress_tree.hpp"
-#include "runtime/utf8.hpp"
+#include "runtime/text/utf8.hpp"
 #include "tests/support/seeds.hpp"
 
 #include <caf/test/unit_test.hpp>

@@ -3,7 +3,7 @@
 
 #include "runtime/spec/spec_check.hpp"
 
-#include "runtime/spelling.hpp"
+#include "runtime/text/spelling.hpp"
 
 #include <caf/test/unit_test.hpp>
 

@@ -3,7 +3,7 @@
 
 #include "runtime/spec/spec_json.hpp"
 
-#include "runtime/proto_json.hpp"
+#include "runtime/json/proto_json.hpp"
 
 #include <caf/test/unit_test.hpp>
 

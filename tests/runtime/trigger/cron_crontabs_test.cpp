@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-#include "runtime/duration.hpp"
+#include "runtime/text/duration.hpp"
 #include "tests/runtime/trigger/schedule_times.hpp"
 
 #include <caf/test/unit_test.hpp>

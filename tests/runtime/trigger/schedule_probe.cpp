@@ -5,8 +5,8 @@
 // lines "EXPRESSION<TAB>ZONE<TAB>AFTER<TAB>COUNT" and answers each with up to
 // COUNT times after AFTER, both in Unix time, or with an error.
 
-#include "runtime/trigger/cron.hpp"
-#include "runtime/trigger/time_zones.hpp"
+#include "runtime/calendar/cron.hpp"
+#include "runtime/calendar/time_zones.hpp"
 
 #include <cstdint>
 #include <iostream>

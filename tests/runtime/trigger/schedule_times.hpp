@@ -3,8 +3,8 @@
 
 #pragma once
 
-#include "runtime/trigger/cron.hpp"
-#include "runtime/trigger/time_zones.hpp"
+#include "runtime/calendar/cron.hpp"
+#include "runtime/calendar/time_zones.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -3,8 +3,8 @@
 
 #include "storage/query/task_query.hpp"
 
-#include "runtime/duration.hpp"
 #include "runtime/key_codec.hpp"
+#include "runtime/text/duration.hpp"
 #include "storage/tables/formats.hpp"
 #include "tests/storage/machine.hpp"
 

@@ -1,0 +1,84 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "gateway/metrics/cluster_reading.hpp"
+
+#include "runtime/group_name.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace coppice::api {
+
+bool cluster_numbers::is_complete() const {
+  return groups && nodes && counts && triggers && services && memory
+         && regenerations;
+}
+
+cluster_reading::cluster_reading() {
+  next_.emplace_back().mutable_shards();
+}
+
+std::vector<proto::Request> cluster_reading::questions() {
+  unanswered_ += next_.size();
+  return std::exchange(next_, {});
+}
+
+void cluster_reading::take(proto::Reply said) {
+  --unanswered_;
+  switch (said.kind_case()) {
+    case proto::Reply::kShards:
+      numbers_.groups = said.shards();
+      return ask_leaders(said.shards());
+    case proto::Reply::kNodes:
+      numbers_.nodes = std::move(*said.mutable_nodes());
+      return;
+    case proto::Reply::kCounts:
+      numbers_.counts = std::move(*said.mutable_counts());
+      return;
+    case proto::Reply::kTriggers:
+      return take_triggers(*said.mutable_triggers());
+    case proto::Reply::kServices:
+      numbers_.services = std::move(*said.mutable_services());
+      return;
+    case proto::Reply::kHistory:
+      numbers_.memory = std::move(*said.mutable_history());
+      return;
+    case proto::Reply::kRegenerations:
+      numbers_.regenerations = std::move(*said.mutable_regenerations());
+      return;
+    default:
+      return;
+  }
+}
+
+void cluster_reading::ask_leaders(const proto::ShardsReply& x) {
+  // A question to a group without a leader would only time out.
+  auto is_led = [](auto& group) { return !group.leader().empty(); };
+  auto cluster = std::ranges::find(x.shards(), std::string{cluster_group},
+                                   &proto::Shard::group);
+  if (cluster == x.shards().end() || !is_led(*cluster))
+    return;
+  next_.emplace_back().mutable_nodes();
+  next_.emplace_back().mutable_triggers();
+  next_.emplace_back().mutable_services();
+  // The counts are complete whatever the limit is.
+  next_.emplace_back().mutable_regenerations()->set_limit(1);
+  auto& memory = *next_.emplace_back().mutable_history();
+  memory.set_vital("memory");
+  memory.set_points(1);
+  if (std::ranges::all_of(x.shards(), is_led))
+    next_.emplace_back().mutable_counts()->set_by_product(true);
+}
+
+void cluster_reading::take_triggers(proto::TriggersReply& page) {
+  for (auto& x : *page.mutable_triggers())
+    *triggers_.add_triggers() = std::move(x);
+  triggers_.set_next(page.next());
+  if (page.next().empty() || triggers_.triggers_size() >= most_triggers)
+    numbers_.triggers = std::move(triggers_);
+  else
+    next_.emplace_back().mutable_triggers()->set_after(page.next());
+}
+
+} // namespace coppice::api

@@ -1,0 +1,57 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "planning/runs/job_ends.hpp"
+
+#include "runtime/task/result_list.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+namespace coppice {
+
+namespace {
+
+/// Reading more pieces would hold up the other runs.
+constexpr uint32_t max_searched_pieces = 100'000;
+
+/// Tells why a distributed job has no result; empty if no piece gave one. The
+/// state machine reads only as many pieces as fit into a list.
+std::string find_loss(const table_view& view, const id_range& pieces) {
+  if (pieces.count > max_searched_pieces)
+    return "the job has too many pieces for a list of their results";
+  for (uint32_t i = 0; i < pieces.count; ++i) {
+    auto row = get_task(view, pieces.at(i));
+    auto last
+      = row ? get_attempt(view, pieces.at(i), row->attempt()) : std::nullopt;
+    if (last && last->outcome() == proto::SUCCEEDED
+        && !(last->result().empty() && last->result_lost().empty()))
+      return std::string{results_too_large};
+  }
+  return {};
+}
+
+} // namespace
+
+job_end_reader end_reader(const table_view& view, const id_range& jobs) {
+  return [&view, jobs](uint32_t place, bool with_result) -> job_end {
+    auto id = jobs.at(place);
+    auto row = get_task(view, id);
+    if (!row)
+      return {};
+    auto last = with_result && row->state() == proto::SUCCEEDED
+                  ? get_attempt(view, id, row->attempt())
+                  : std::nullopt;
+    if (!last)
+      return {.state = row->state(), .id = to_string(id)};
+    job_end out{row->state(), last->result(), last->result_lost(),
+                to_string(id)};
+    if (out.result.empty() && out.result_lost.empty() && row->has_job()
+        && !row->job().flow())
+      out.result_lost = find_loss(view, parts_of(id, *row));
+    return out;
+  };
+}
+
+} // namespace coppice

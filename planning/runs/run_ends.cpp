@@ -1,0 +1,92 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "planning/runs/run_ends.hpp"
+
+#include "runtime/event/event_data.hpp"
+#include "runtime/task/task_state.hpp"
+#include "runtime/text/utf8.hpp"
+
+#include <cstddef>
+#include <string_view>
+
+namespace coppice {
+
+namespace {
+
+constexpr size_t max_end_note = 1'000;
+
+constexpr std::string_view lost_code = "result_lost";
+
+constexpr std::string_view lost_note = "(result lost) ";
+
+bool has_lost_result(const proto::RunEnd& x) {
+  return x.error().code() == lost_code;
+}
+
+std::string render_end(const proto::RunEnd& x, std::string_view prefix,
+                       const std::string& of) {
+  auto is_lost = has_lost_result(x);
+  auto out = make_event_data({{"name", std::string{prefix} + of},
+                              {"run", x.id()},
+                              {"key", x.key()},
+                              {"state", std::string{state_name(x.state())}},
+                              {"result", x.result()},
+                              {"error", is_lost ? "" : x.error().message()}});
+  auto add = [&out](const char* name, const std::string& text) {
+    out.back() = ',';
+    out += make_event_data({{name, text}}).substr(1);
+  };
+  if (is_lost)
+    add("result_lost", x.error().message());
+  if (has_failed(x.state())) {
+    add("of", of);
+    add("cause", x.cause().text());
+    add("logs", x.cause().path());
+  }
+  if (x.is_alert())
+    add("alert", "true");
+  return out;
+}
+
+} // namespace
+
+void lose_result(proto::RunEnd& x, const std::string& why) {
+  x.clear_result();
+  x.mutable_error()->set_code(std::string{lost_code});
+  x.mutable_error()->set_message(why);
+}
+
+std::string data_of_end(const proto::RunEnd& x, const std::string& of,
+                        std::string_view prefix) {
+  if (auto out = render_end(x, prefix, of); out.size() <= max_event_data)
+    return out;
+  auto shorter = x;
+  if (!x.result().empty())
+    lose_result(shorter, "it does not fit into the 16 KiB of an event");
+  // Escapes make a text up to six times as long.
+  auto& error = *shorter.mutable_error();
+  error.set_message(clean_utf8(error.message(), max_end_note));
+  return render_end(shorter, prefix, of);
+}
+
+std::string note_of_end(const proto::RunEnd& x) {
+  auto out = x.error().code().empty() ? x.result() : x.error().message();
+  if (has_failed(x.state()) && !x.cause().text().empty())
+    out = x.cause().text();
+  else if (has_lost_result(x))
+    out.insert(0, lost_note);
+  else if (x.result().size() > max_end_note)
+    out.insert(0, std::string{lost_note}
+                    + "a node passes on at most 1000 bytes; it begins: ");
+  return clean_utf8(out, max_end_note);
+}
+
+void set_result_from_note(proto::RunEnd& x, const std::string& note) {
+  if (note.starts_with(lost_note))
+    lose_result(x, note.substr(lost_note.size()));
+  else
+    x.set_result(note);
+}
+
+} // namespace coppice

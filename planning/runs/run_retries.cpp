@@ -1,0 +1,173 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "planning/runs/run_retries.hpp"
+
+#include "runtime/task/task_state.hpp"
+#include "runtime/text/message_text.hpp"
+#include "runtime/trigger/run_renewal.hpp"
+#include "storage/query/run_jobs.hpp"
+#include "storage/rows/spec_reader.hpp"
+#include "storage/rows/task_tables.hpp"
+
+#include <map>
+#include <optional>
+#include <utility>
+
+namespace coppice {
+
+namespace {
+
+struct outer_run {
+  task_id id;
+  proto::TaskRow row;
+};
+
+/// Returns the outermost run that a task belongs to, which may be itself.
+std::optional<outer_run> find_outer_run(const table_view& view, task_id id) {
+  auto row = get_task(view, id);
+  if (!row)
+    return std::nullopt;
+  while (auto above = get_parent(view, id, *row)) {
+    id = job_of(id, *row);
+    row = std::move(above);
+  }
+  if (!row->job().flow())
+    return std::nullopt;
+  return outer_run{id, std::move(*row)};
+}
+
+error not_a_run(const task_id& id) {
+  return {ec::not_found, "task " + to_string(id) + " is not a run of a flow"};
+}
+
+void add_retried(const task_id& id, proto::RetryCommand& out) {
+  auto& x = *out.add_ids();
+  x.set_product(id.product);
+  x.set_binding(id.binding);
+  x.set_sequence(id.sequence);
+}
+
+/// Adds the jobs that a request names.
+result<> add_named_jobs(const table_view& view, const task_id& run,
+                        const auto& request, proto::RetryCommand& out) {
+  if (request.jobs().empty())
+    return ok();
+  auto row = get_task(view, run);
+  auto jobs = row ? run_jobs::read(view, run, *row) : std::nullopt;
+  if (!jobs)
+    return not_a_run(run);
+  out.set_how(request.how());
+  for (auto& job : request.jobs()) {
+    auto place = jobs->find(job);
+    if (!place)
+      return place.error();
+    out.add_jobs(place.value());
+  }
+  return ok();
+}
+
+/// Returns the row of a run that may get another definition.
+result<proto::TaskRow> find_renewable(const table_view& view,
+                                      const task_id& id) {
+  auto run = find_outer_run(view, id);
+  if (!run)
+    return error{ec::invalid_argument,
+                 not_a_run(id).message + "; retry it without --latest"};
+  if (run->id != id)
+    return error{ec::invalid_argument,
+                 "task " + to_string(id)
+                   + " is part of a run; use --latest with "
+                   + to_string(run->id)};
+  // Its active jobs would go on with the old definition.
+  if (!has_ended(run->row.state()))
+    return error{ec::conflict, "run " + to_string(id)
+                                 + " has not ended; wait for it, or cancel it"};
+  return std::move(run->row);
+}
+
+} // namespace
+
+result<proto::RetryCommand> plan_retry(const table_view& view,
+                                       const proto::RetryRequest& x) {
+  if (x.jobs_size() > 0 && x.ids_size() != 1)
+    return error{ec::invalid_argument,
+                 "jobs can only be named for a single run"};
+  proto::RetryCommand out;
+  for (auto& text : x.ids()) {
+    auto id = parse_task_id(text);
+    if (!id)
+      return id.error();
+    add_retried(id.value(), out);
+    if (auto okay = add_named_jobs(view, id.value(), x, out); !okay)
+      return okay.error();
+  }
+  return out;
+}
+
+result<proto::RetryCommand> plan_retry(const table_view& view,
+                                       const proto::RetryLatestRequest& x,
+                                       size_t max_payload) {
+  auto id = parse_task_id(x.id());
+  if (!id)
+    return id.error();
+  auto old = spec_reader{}.read(view, id.value());
+  if (!old)
+    return no_such_task(id.value());
+  auto row = find_renewable(view, id.value());
+  if (!row)
+    return row.error();
+  auto refuse = [&x](const std::string& why) {
+    return error{ec::conflict,
+                 "run " + x.id() + " cannot use the latest definition: " + why};
+  };
+  auto spec = renew_run(*old, x.definitions());
+  if (!spec)
+    return refuse(spec.error().message);
+  if (spec.value().ByteSizeLong() > max_payload)
+    return refuse("it is larger than task.max_payload allows");
+  proto::RetryCommand out;
+  add_retried(id.value(), out);
+  out.set_round(row.value().attempt());
+  out.set_spec(spec.value().SerializeAsString());
+  if (auto okay = add_named_jobs(view, id.value(), x, out); !okay)
+    return okay.error();
+  return out;
+}
+
+void add_origins(const table_view& view, proto::RetryReply& out) {
+  std::map<task_id, proto::RunOrigin> known;
+  for (auto& item : *out.mutable_items()) {
+    auto id = parse_task_id(item.id());
+    auto run = id && !item.has_error() ? find_outer_run(view, id.value())
+                                       : std::nullopt;
+    if (!run)
+      continue;
+    auto [origin, is_new] = known.try_emplace(run->id);
+    if (auto spec = is_new ? spec_reader{}.read(view, run->id) : std::nullopt) {
+      origin->second.set_run(to_string(run->id));
+      origin->second.set_flow(spec->flow().flow().name());
+      origin->second.set_digest(digest_of(spec->flow()));
+    }
+    if (!origin->second.flow().empty())
+      *item.mutable_origin() = origin->second;
+  }
+}
+
+bool is_outdated(const table_view& view, const task_id& job,
+                 const std::string& spec) {
+  auto run = find_outer_run(view, job);
+  if (!run || run->row.job().renewed() == 0)
+    return false;
+  return has_other_work(view, job, spec);
+}
+
+bool has_other_work(const table_view& view, const task_id& job,
+                    const std::string& spec) {
+  auto before = spec_reader{}.read(view, job);
+  proto::TaskSpec now;
+  return !before || !parse_message(now, spec)
+         || !may_keep_progress(std::move(*before), std::move(now));
+}
+
+} // namespace coppice

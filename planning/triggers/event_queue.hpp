@@ -1,0 +1,100 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "planning/triggers/firing_desk.hpp"
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+namespace coppice {
+
+/// The events for which one trigger has yet to start, in order. They stay in
+/// memory while all goes well, and move to the trigger's backlog in the tables
+/// when it has to wait.
+class event_queue {
+public:
+  using event_ptr = std::shared_ptr<const proto::Event>;
+
+  explicit event_queue(std::string trigger) : trigger_(std::move(trigger)) {
+    // nop
+  }
+
+  // -- modifiers --------------------------------------------------------------
+
+  void add(const event_ptr& x) {
+    fresh_.emplace(x->number(), x);
+  }
+
+  /// Moves the events from memory to the backlog if the trigger is behind.
+  /// @pre The tables have the format for backlogs.
+  void set_aside(const table_view& view, firing_desk& desk);
+
+  /// Adds runs for the first events.
+  /// @pre The queue is not open, and the tables have all its earlier records.
+  void plan(const table_view& view, firing_desk& desk, int64_t now,
+            trigger_plan& out);
+
+  void settled(const due_run& x, const run_fate& fate, firing_desk& desk);
+
+  // -- properties -------------------------------------------------------------
+
+  /// Returns whether runs are planned and not settled.
+  bool is_open() const {
+    return open_ > 0;
+  }
+
+  /// Returns whether the last try met an obstacle or a refusal.
+  bool is_stuck() const {
+    return is_stuck_;
+  }
+
+  bool is_empty() const {
+    return fresh_.empty() && !may_have_backlog_ && !is_open();
+  }
+
+  /// Returns the events that only memory has, by number.
+  const std::map<uint64_t, event_ptr>& fresh() const {
+    return fresh_;
+  }
+
+private:
+  /// One call of `plan`.
+  struct turn;
+
+  /// Plans a run for an event, or gives it up.
+  /// @returns Whether to go on with the next event.
+  bool take(turn& x, const proto::Event& event, bool is_backlogged);
+
+  /// Like `take`, in the cluster for a trigger that nodes start.
+  bool relay(turn& x, const proto::Event& event, const due_run& run);
+
+  void remove(const due_run& x, bool has_started, firing_desk& desk);
+
+  std::string trigger_;
+
+  std::map<uint64_t, event_ptr> fresh_;
+
+  size_t open_ = 0;
+
+  bool is_stuck_ = false;
+
+  bool may_have_backlog_ = true;
+
+  /// Number of tries since `relay` last met an obstacle.
+  int clear_tries_ = 0;
+};
+
+/// Returns whether an event is too old for a trigger with these rules.
+bool is_too_late(const proto::Schedule& rules, const proto::Event& event,
+                 int64_t now);
+
+/// Returns whether a trigger with these rules starts for an event.
+bool is_wanted(const proto::Schedule& rules, const proto::Event& event);
+
+} // namespace coppice

@@ -1,0 +1,82 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "planning/triggers/firing_desk.hpp"
+
+#include "planning/triggers/event_relay.hpp"
+#include "runtime/text/utf8.hpp"
+#include "runtime/trigger/schedule.hpp"
+#include "storage/rows/node_list_rows.hpp"
+
+#include <algorithm>
+
+namespace coppice {
+
+namespace {
+
+constexpr size_t longest_reason = 1'000;
+
+/// Refusals for less than this are normal, for example during an election.
+constexpr int64_t refusal_grace_s = 3;
+
+/// Returns whether a trigger has nodes, and all are down or stopped.
+bool are_all_away(const table_view& view, const proto::Trigger& x) {
+  auto rows = get_list_rows(view);
+  for (auto& row : rows)
+    if (row.state == node_state::left)
+      row.state = node_state::down;
+  auto own = workers_for(x, workers_in(rows));
+  return !own.empty() && std::ranges::none_of(own, &known_worker::healthy);
+}
+
+} // namespace
+
+std::string firing_desk::find_obstacle(const table_view& view,
+                                       const proto::Trigger& x) const {
+  auto is_here = starts_at(here, x);
+  if (auto service = service_of(x);
+      !is_here && !service.empty() && !has_owner(view, service))
+    return "its service " + service + " is not ready on any node";
+  if (auto okay = expect_zones(x.schedule(), "node " + node); is_here && !okay)
+    return okay.error().message;
+  if (x.schedule().needs() == proto::NODES_UNSPECIFIED)
+    return !is_here && service_of(x).empty() && are_all_away(view, x)
+             ? "none of its nodes is healthy"
+             : "";
+  auto workers
+    = here.node.empty() ? workers_in(get_list_rows(view)) : here.workers;
+  return has_needed(x, workers)
+           ? ""
+           : "too few of its nodes are healthy for 'needs'";
+}
+
+void firing_desk::give_up(const due_run& x, proto::TaskState state,
+                          const std::string& why) {
+  auto row = to_firing(x, here.node.empty() ? no_node : here.node, state);
+  row.set_note(clean_utf8(why, longest_reason));
+  // Without a run there is no end for other triggers to wait for.
+  row.set_told(here.node.empty());
+  records.add(row);
+}
+
+void firing_desk::missed(const std::string& trigger, int64_t due) {
+  if (!here.node.empty())
+    return;
+  proto::LastRun x;
+  x.set_trigger(trigger);
+  x.set_state(proto::SKIPPED);
+  x.set_scheduled_ms(due * 1'000);
+  x.set_cause("it could not start in time, and its 'missed' or 'within' allows "
+              "no late run");
+  records.add(x);
+}
+
+void firing_desk::settled(const due_run& x, const run_fate& fate, int64_t now) {
+  if (fate.what == run_fate::refused)
+    return troubles.waits(x.trigger, clean_utf8(fate.why, longest_reason), now,
+                          refusal_grace_s);
+  if (fate.what == run_fate::failed)
+    give_up(x, proto::FAILED, fate.why);
+}
+
+} // namespace coppice

@@ -1,0 +1,38 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "planning/triggers/due_run.hpp"
+#include "planning/triggers/firing_records.hpp"
+#include "runtime/trigger/trigger_troubles.hpp"
+
+#include <string>
+
+namespace coppice {
+
+/// What the planners of times and of events share.
+struct firing_desk {
+  /// Name of this node, for messages.
+  std::string node;
+  firing_records records;
+  firing_place here{};
+  trigger_troubles troubles{};
+
+  /// Returns why a trigger can start nothing at the moment; empty if it can.
+  std::string find_obstacle(const table_view& view,
+                            const proto::Trigger& x) const;
+
+  /// Records in the trigger's history that a firing will never start.
+  /// @param state FAILED, or SKIPPED if it is not wanted any more.
+  void give_up(const due_run& x, proto::TaskState state,
+               const std::string& why);
+
+  /// Records that the last time of a trigger has passed without a run.
+  void missed(const std::string& trigger, int64_t due);
+
+  /// Records what a try to start a run says about its trigger.
+  void settled(const due_run& x, const run_fate& fate, int64_t now);
+};
+
+} // namespace coppice

@@ -1,0 +1,315 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "planning/triggers/trigger_planner.hpp"
+
+#include "runtime/text/duration.hpp"
+#include "runtime/trigger/firing.hpp"
+#include "storage/rows/task_tables.hpp"
+#include "storage/tables/formats.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace coppice {
+
+namespace {
+
+/// Rows read by one call of `load`: readers must be short.
+constexpr size_t load_rows = 1'000;
+
+/// If the clock was set back by no more than this, it only has to catch up.
+constexpr int64_t small_step_s = 10;
+
+due_list::entry entry_for(std::optional<int64_t> due, int64_t delay) {
+  return due ? due_list::entry{*due, *due + delay} : due_list::entry{};
+}
+
+/// Returns a time from the tables, in seconds. One in the future is from a
+/// clock that was wrong, and says nothing. Then the last minute is checked
+/// again, in which the former leader may have died; keys show what has started.
+int64_t known_time(int64_t ms, int64_t now) {
+  auto time = ms / 1'000;
+  return time <= now ? time : now - fresh_s;
+}
+
+} // namespace
+
+result<schedule> schedule_of(const table_view& view, const proto::Trigger& x,
+                             const std::string& node) {
+  if (auto okay = expect_zones(x.schedule(), "node " + node); !okay)
+    return okay.error();
+  std::map<std::string, std::optional<proto::DefinitionRow>> known;
+  return schedule::make(
+    x.schedule(), [&](const std::string& name) -> const proto::Calendar* {
+      auto& row = known[name];
+      row = get_definition(view, definition_kind::calendar, name);
+      return row ? &row->calendar() : nullptr;
+    });
+}
+
+std::vector<int64_t> times_to_start(const schedule& x,
+                                    const proto::Schedule& rules, int64_t first,
+                                    int64_t now) {
+  auto within = to_milliseconds(rules.within()).count() / 1'000;
+  auto earliest = within > 0 ? std::max(first, now - within) : first;
+  auto fresh = x.last(std::max(earliest, now - fresh_s) - 1, now, max_late);
+  auto most = rules.missed() == proto::MISSED_ALL    ? max_late
+              : rules.missed() == proto::MISSED_ONCE ? size_t{fresh.empty()}
+                                                     : size_t{0};
+  auto out = x.last(earliest - 1, now - fresh_s - 1, most);
+  out.insert(out.end(), fresh.begin(), fresh.end());
+  return out;
+}
+
+// -- modifiers ----------------------------------------------------------------
+
+void trigger_planner::restart() {
+  triggers_.clear();
+  events_.clear();
+  of_nodes_.clear();
+  absent_.clear();
+  for (auto& [name, x] : owed_)
+    desk_.troubles.goes_on(name);
+  owed_.clear();
+  next_kind_ = definition_kind::trigger;
+  last_name_.clear();
+}
+
+void trigger_planner::stand_at(firing_place here) {
+  auto before = std::exchange(desk_.here, std::move(here));
+  if (before.services != desk_.here.services)
+    restart();
+}
+
+void trigger_planner::observe(int64_t now) {
+  if (now < latest_ - small_step_s) {
+    restart();
+    latest_ = now;
+  }
+  latest_ = std::max(now, latest_);
+}
+
+void trigger_planner::load(const table_view& view, int64_t now) {
+  if (!next_kind_)
+    return;
+  if (next_kind_ == definition_kind::trigger && last_name_.empty())
+    events_.begin(view, now);
+  auto handled = known_time(get_handled(view), now);
+  size_t rows = 0;
+  auto kind = *next_kind_;
+  for_each_definition(view, kind, last_name_, [&](auto& row) {
+    last_name_ = kind == definition_kind::flow ? row.flow().name()
+                                               : row.trigger().name();
+    set(view, row, handled, now);
+    for (auto& firing : get_firings(view, last_name_)) {
+      note_failure(view, firing);
+      ++rows;
+    }
+    return ++rows < load_rows;
+  });
+  if (rows >= load_rows)
+    return;
+  last_name_.clear();
+  next_kind_ = kind == definition_kind::trigger
+                 ? std::optional{definition_kind::flow}
+                 : std::nullopt;
+}
+
+void trigger_planner::changed(const table_view& view, const std::string& name,
+                              int64_t now) {
+  auto* known = triggers_.find(name);
+  auto owed = owed_.find(name);
+  auto due = owed != owed_.end() ? owed->second.first + owed->second.delay
+             : known             ? known->wake
+                                 : 0;
+  triggers_.erase(name);
+  events_.erase(name);
+  of_nodes_.erase(name);
+  absent_.erase(name);
+  owed_.erase(name);
+  desk_.troubles.changed(name);
+  if (auto row = get_trigger(view, name))
+    set(view, *row, due == due_list::never ? 0 : due - 1, now);
+}
+
+void trigger_planner::set(const table_view& view,
+                          const proto::DefinitionRow& row, int64_t handled,
+                          int64_t now) {
+  if (!row.has_trigger() && !row.flow().has_trigger())
+    return;
+  auto trigger = trigger_in(row);
+  auto times = schedule_of(view, trigger, desk_.node);
+  auto is_here = starts_at(desk_.here, trigger);
+  if (!is_here && desk_.here.node.empty())
+    of_nodes_.set(trigger.name(), node_events(trigger), row.since_event());
+  if (!is_here && !desk_.here.node.empty() && !service_of(trigger).empty())
+    absent_.insert(trigger.name());
+  // The cluster keeps the events for which nodes may have to wait.
+  if (!row.paused() && (is_here || desk_.here.node.empty()))
+    events_.set(trigger, row.since_event(), desk_.here);
+  if (row.paused() || !is_here)
+    return triggers_.set(trigger.name(), {});
+  auto delay = delay_of(trigger);
+  auto after = known_time(row.since_ms(), now);
+  // Nobody here knows whether runs have started that were due before this node
+  // had the service; the cluster does.
+  if (service_of(trigger).empty())
+    after = std::max(handled - delay, after);
+  // Without a schedule any time may be due. The next plan says what is wrong.
+  if (!times)
+    return triggers_.set(trigger.name(),
+                         {after + 1, std::min(now, after + 1 + delay)});
+  triggers_.set(trigger.name(), entry_for(times.value().next(after), delay));
+}
+
+void trigger_planner::note_failure(const table_view& view,
+                                   const proto::NodeFiring& x) {
+  auto row
+    = has_failed_to_start(x) ? get_trigger(view, x.trigger()) : std::nullopt;
+  if (!row || row->paused())
+    return;
+  auto name = trigger_in(*row).flow();
+  auto flow = get_definition(view, definition_kind::flow, name);
+  if (x.changed_ms() >= std::max(
+        {row->changed_ms(), row->since_ms(), flow ? flow->changed_ms() : 0}))
+    desk_.troubles.failed(x, name);
+}
+
+trigger_plan trigger_planner::next(const table_view& view, int64_t now) {
+  trigger_plan out{limit_};
+  if (!is_loaded() || !desk_.records.empty())
+    return out;
+  events_first_ = !events_first_;
+  if (events_first_)
+    events_.next(view, desk_, now, out);
+  plan_times(view, now, out);
+  if (!events_first_)
+    events_.next(view, desk_, now, out);
+  return out;
+}
+
+void trigger_planner::plan_times(const table_view& view, int64_t now,
+                                 trigger_plan& out) {
+  while (!out.is_full()) {
+    auto first = triggers_.first();
+    if (!first || first->first > now)
+      break;
+    auto before = out.runs.size();
+    plan(view, first->second, now, out);
+    if (out.runs.size() == before)
+      out.count_step();
+  }
+}
+
+void trigger_planner::plan(const table_view& view, const std::string& name,
+                           int64_t now, trigger_plan& out) {
+  auto row = get_trigger(view, name);
+  if (!row || row->paused())
+    return changed(view, name, now);
+  auto trigger = trigger_in(*row);
+  auto& x
+    = owed_
+        .try_emplace(name, flight{triggers_.find(name)->due, delay_of(trigger)})
+        .first->second;
+  triggers_.set(name, {});
+  auto obstacle = desk_.find_obstacle(view, trigger);
+  auto times = obstacle.empty() ? schedule_of(view, trigger, desk_.node)
+                                : error{ec::conflict, obstacle};
+  x.refused = !times;
+  if (!times) {
+    desk_.troubles.waits(name, times.error().message, now);
+    return land(name, now);
+  }
+  if (x.rest.empty()) {
+    auto until = now - x.delay;
+    x.rest = times_to_start(times.value(), trigger.schedule(), x.first, until);
+    std::reverse(x.rest.begin(), x.rest.end());
+    if (x.rest.empty() && get_format(view) >= causes_format)
+      for (auto due : times.value().last(x.first - 1, until, 1))
+        desk_.missed(name, due);
+    x.after
+      = entry_for(times.value().next(std::max(until, x.first - 1)), x.delay);
+  }
+  add_runs(view, trigger, times.value().zone(), now, x, out);
+  if (x.open.empty())
+    land(name, now);
+}
+
+void trigger_planner::add_runs(const table_view& view,
+                               const proto::Trigger& trigger,
+                               const time_zone& zone, int64_t now, flight& x,
+                               trigger_plan& out) {
+  flow_reader flows{view};
+  for (; !x.rest.empty() && !out.is_full(); x.rest.pop_back()) {
+    auto due = x.rest.back();
+    due_run run{trigger.name(), {}, firing_key(trigger.name(), due, zone), due};
+    run.late_s = now - x.delay - due;
+    if (auto made = make_run(trigger, flows, {}, run); !made) {
+      desk_.give_up(run, proto::FAILED, made.error().message);
+      out.count_step();
+    } else if (out.add(std::move(run))) {
+      x.open.insert(due);
+    } else {
+      return;
+    }
+  }
+}
+
+void trigger_planner::settled(const due_run& x, const run_fate& fate,
+                              int64_t now) {
+  if (x.event != 0) {
+    desk_.settled(x, fate, now);
+    return events_.settled(x, fate, desk_, now);
+  }
+  auto found = owed_.find(x.trigger);
+  if (found == owed_.end() || found->second.open.erase(x.due) == 0)
+    return; // A user has changed it since, and it is planned again.
+  desk_.settled(x, fate, now);
+  found->second.refused |= fate.what == run_fate::refused;
+  if (found->second.open.empty())
+    land(x.trigger, now);
+}
+
+void trigger_planner::land(const std::string& name, int64_t now) {
+  auto& x = owed_.at(name);
+  if (x.refused) {
+    x.rest.clear(); // `missed` decides again at the next try.
+    return triggers_.set(name, {x.first, now + retry_pause_s});
+  }
+  desk_.troubles.goes_on(name);
+  if (!x.rest.empty()) {
+    x.first = x.rest.back();
+    return triggers_.set(name, {x.first, now});
+  }
+  triggers_.set(name, x.after);
+  owed_.erase(name);
+}
+
+// -- properties ---------------------------------------------------------------
+
+std::optional<int64_t> trigger_planner::wake() const {
+  auto first = triggers_.first();
+  return first ? std::optional{first->first} : std::nullopt;
+}
+
+std::optional<int64_t>
+trigger_planner::owed_since(const std::string& name) const {
+  auto x = owed_.find(name);
+  return x == owed_.end() ? std::nullopt : std::optional{x->second.first};
+}
+
+std::optional<proto::DefinitionCommand>
+trigger_planner::progress(int64_t now) const {
+  if (!is_loaded() || !desk_.records.empty())
+    return std::nullopt;
+  auto handled = std::min(now, wake().value_or(due_list::never) - 1);
+  for (auto& [name, x] : owed_)
+    handled = std::min(handled, x.first + x.delay - 1);
+  proto::DefinitionCommand out;
+  out.set_handled_ms(handled * 1'000);
+  out.set_handled_event(events_.handled());
+  return out;
+}
+
+} // namespace coppice

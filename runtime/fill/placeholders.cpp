@@ -1,0 +1,74 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "runtime/fill/placeholders.hpp"
+
+#include "runtime/fill/date_form.hpp"
+#include "runtime/text/name_rule.hpp"
+
+#include <algorithm>
+
+namespace coppice {
+
+namespace {
+
+constexpr std::string_view opening = "{{";
+constexpr std::string_view closing = "}}";
+
+/// Excludes placeholders of other programs, such as `{{.Id}}`.
+bool is_value_name(std::string_view x) {
+  return (is_name(x, x.size()) && is_plain_letter(x.front()))
+         || parse_date_form(x);
+}
+
+text_part first_part(std::string_view text) {
+  if (auto plain = text.substr(0, text.find(opening)); !plain.empty())
+    return {plain, plain};
+  auto rest = text.substr(opening.size());
+  if (rest.starts_with(opening))
+    return {text.substr(0, 2 * opening.size()), opening};
+  // Stopping at any brace keeps a text with many open ones linear.
+  auto end = std::min(rest.find_first_of("{}"), rest.size());
+  auto name = without_blanks(rest.substr(0, end));
+  if (!rest.substr(end).starts_with(closing) || !is_value_name(name))
+    return {opening, opening};
+  return {text.substr(0, opening.size() + end + closing.size()), name, true};
+}
+
+} // namespace
+
+std::string_view without_blanks(std::string_view x) {
+  constexpr auto blanks = " \t";
+  x.remove_prefix(std::min(x.find_first_not_of(blanks), x.size()));
+  return x.substr(0, x.find_last_not_of(blanks) + 1);
+}
+
+std::string quote_braces(std::string_view text) {
+  std::string out;
+  for (auto c : text)
+    if (c == '{')
+      out += "{{brace}}";
+    else
+      out += c;
+  return out;
+}
+
+std::vector<text_part> cut_at_placeholders(std::string_view text) {
+  std::vector<text_part> out;
+  while (!text.empty())
+    text.remove_prefix(out.emplace_back(first_part(text)).source.size());
+  return out;
+}
+
+result<std::string> fill_in(std::string_view text, const value_finder& value) {
+  std::string out;
+  for (auto& part : cut_at_placeholders(text)) {
+    auto found = part.is_name ? value(part.text) : part.text;
+    if (!found)
+      return error{ec::invalid_argument, std::string{part.text}};
+    out += *found;
+  }
+  return out;
+}
+
+} // namespace coppice

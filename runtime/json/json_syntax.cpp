@@ -1,0 +1,126 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "runtime/json/json_syntax.hpp"
+
+#include <algorithm>
+#include <string>
+
+namespace coppice {
+
+namespace {
+
+constexpr std::string_view json_blanks = " \t\r\n";
+
+/// Each `take` consumes something, and returns whether it was there.
+class json_recognizer {
+public:
+  explicit json_recognizer(std::string_view text) : rest_(text) {
+    // nop
+  }
+
+  bool take_all() {
+    do {
+      if (!take_leaf())
+        return false;
+      while (!closers_.empty() && take_mark(closers_.back()))
+        closers_.pop_back();
+    } while (!closers_.empty() && take_mark(','));
+    return closers_.empty() && trim_json(rest_).empty();
+  }
+
+private:
+  /// Descends to the next value that contains no others, and consumes it.
+  bool take_leaf() {
+    for (;;) {
+      if (closers_.ends_with('}')
+          && !(take_mark('"') && take_rest_of_string() && take_mark(':')))
+        return false;
+      auto is_list = take_mark('[');
+      if (!is_list && !take_mark('{'))
+        return take_scalar();
+      auto closer = is_list ? ']' : '}';
+      if (take_mark(closer))
+        return true;
+      closers_ += closer;
+    }
+  }
+
+  bool take_scalar() {
+    if (take_mark('"'))
+      return take_rest_of_string();
+    return take("true") || take("false") || take("null") || take_number();
+  }
+
+  bool take_number() {
+    constexpr auto digits = "0123456789";
+    take("-");
+    if (!(take("0") || take_run(digits)) || (take(".") && !take_run(digits)))
+      return false;
+    if (!take_one("eE"))
+      return true;
+    take_one("+-");
+    return take_run(digits);
+  }
+
+  bool take_rest_of_string() {
+    while (!rest_.empty() && static_cast<unsigned char>(rest_.front()) >= ' ') {
+      if (take("\""))
+        return true;
+      if (!take("\\"))
+        rest_.remove_prefix(1);
+      else if (!take_escape())
+        return false;
+    }
+    return false;
+  }
+
+  bool take_escape() {
+    if (!take("u"))
+      return take_one("\"\\/bfnrt");
+    for (auto i = 0; i < 4; ++i)
+      if (!take_one("0123456789abcdefABCDEF"))
+        return false;
+    return true;
+  }
+
+  bool take_mark(char c) {
+    take_run(json_blanks);
+    return take({&c, 1});
+  }
+
+  bool take(std::string_view word) {
+    return skip(rest_.starts_with(word) ? word.size() : 0);
+  }
+
+  bool take_one(std::string_view of) {
+    return skip(rest_.substr(0, 1).find_first_of(of) == 0 ? 1 : 0);
+  }
+
+  bool take_run(std::string_view of) {
+    return skip(std::min(rest_.find_first_not_of(of), rest_.size()));
+  }
+
+  bool skip(size_t n) {
+    rest_.remove_prefix(n);
+    return n > 0;
+  }
+
+  std::string_view rest_;
+
+  /// Closing marks of the open lists and objects.
+  std::string closers_;
+};
+
+} // namespace
+
+std::string_view trim_json(std::string_view x) {
+  x.remove_prefix(std::min(x.find_first_not_of(json_blanks), x.size()));
+  return x.substr(0, x.find_last_not_of(json_blanks) + 1);
+}
+
+bool is_json_value(std::string_view x) {
+  return json_recognizer{x}.take_all();
+}
+
+} // namespace coppice

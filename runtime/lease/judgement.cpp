@@ -1,0 +1,139 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "runtime/lease/judgement.hpp"
+
+#include "runtime/lease/attempt_end.hpp"
+#include "runtime/task/attempt_ref.hpp"
+#include "runtime/text/utf8.hpp"
+
+#include <algorithm>
+#include <string>
+
+namespace coppice {
+
+namespace {
+
+using item_type = proto::FinishCommand::Item;
+
+/// Maximum size of a cause that is shown to users.
+constexpr size_t max_cause_bytes = 200;
+
+item_type make_item(const attempt_key& key, proto::Reason why) {
+  item_type x;
+  assign_ref(*x.mutable_id(), key.task);
+  x.set_attempt(key.attempt);
+  x.set_reason(why);
+  x.set_outcome(proto::FAILED);
+  return x;
+}
+
+bool is_loss(proto::Reason why) {
+  return why == proto::LEASE_EXPIRED || why == proto::NODE_GONE;
+}
+
+bool is_silent_loss(const proto::Attempt& x) {
+  return is_loss(x.reason()) && x.started_ms() == 0;
+}
+
+/// Returns whether an attempt that was lost with its node counts as started.
+bool may_have_started(const lease_book::held& x,
+                      const std::vector<proto::Attempt>& earlier) {
+  if (x.started || x.adopted)
+    return true;
+  return earlier.size() >= max_free_losses
+         && std::all_of(earlier.begin(), earlier.begin() + max_free_losses,
+                        is_silent_loss);
+}
+
+void set_error(item_type& x, const char* code, const std::string& message) {
+  x.mutable_error()->set_code(code);
+  x.mutable_error()->set_message(message);
+}
+
+} // namespace
+
+item_type judgement(const attempt_key& key, const lease_book::held& x,
+                    proto::Reason why,
+                    const std::vector<proto::Attempt>& earlier) {
+  auto item = make_item(key, why);
+  item.set_started(!is_loss(why) || may_have_started(x, earlier));
+  item.set_started_ms(x.started_ms);
+  if (x.progress.changed_ms() != 0)
+    *item.mutable_progress() = x.progress;
+  if (x.output)
+    *item.mutable_output() = *x.output;
+  if (x.resumed_bytes >= 0)
+    item.set_resumed_bytes(x.resumed_bytes);
+  item.set_checkpoint_refused(x.checkpoint_refused);
+  item.set_peak_memory_bytes(x.peak_bytes);
+  switch (why) {
+    case proto::TOTAL_TIMEOUT:
+    case proto::CANCEL_REQUESTED:
+    case proto::STALLED:
+      item.MergeFrom(stopped(why, x.limits));
+      break;
+    case proto::NODE_GONE:
+      set_error(item, "node_gone",
+                "node '" + x.worker.node
+                  + "' is gone: it has stopped or restarted");
+      break;
+    default:
+      set_error(item, "lease_expired",
+                describe_silence("node '" + x.worker.node + "'", x.patience));
+      break;
+  }
+  return item;
+}
+
+void add_checkpoint(const proto::CheckpointHead& head, item_type& x) {
+  if (!x.has_progress())
+    *x.mutable_progress() = head.progress();
+  if (x.resumed_bytes() == 0 && x.started() && head.attempt() < x.attempt())
+    x.set_resumed_bytes(static_cast<int64_t>(head.size()));
+}
+
+item_type never_started(const attempt_key& key) {
+  return make_item(key, proto::NEVER_STARTED);
+}
+
+item_type judge_missing(const attempt_key& key, const lease_book::held* x) {
+  if (!x || !x->started)
+    return never_started(key);
+  auto item = judgement(key, *x, proto::LEASE_EXPIRED, {});
+  item.mutable_error()->set_message("node '" + x->worker.node
+                                    + "' no longer has the attempt");
+  return item;
+}
+
+item_type judge_obsolete(const attempt_key& key, const std::string& node) {
+  auto item = make_item(key, proto::REASON_UNSPECIFIED);
+  item.set_reporter(node);
+  return item;
+}
+
+node_evidence evidence_of(const item_type& x) {
+  if (x.reporter().empty())
+    return node_evidence::nothing;
+  if (x.outcome() == proto::SUCCEEDED)
+    return node_evidence::good;
+  auto by_itself = x.reason() == proto::REASON_UNSPECIFIED
+                   || x.reason() == proto::ATTEMPT_FAILED;
+  return x.outcome() == proto::FAILED && by_itself && x.started()
+           ? node_evidence::bad
+           : node_evidence::nothing;
+}
+
+std::string cause_of(const item_type& x) {
+  auto& error = x.error();
+  auto text = clean_utf8(
+    error.message().empty() ? error.code() : error.message(), max_cause_bytes);
+  for (auto& c : text)
+    if (static_cast<unsigned char>(c) < ' ')
+      c = ' ';
+  while (text.ends_with('.') || text.ends_with(' '))
+    text.pop_back();
+  return text.empty() ? "it did not say why" : text;
+}
+
+} // namespace coppice

@@ -1,0 +1,323 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "runtime/lease/lease_book.hpp"
+
+#include "runtime/invariant.hpp"
+
+#include <algorithm>
+#include <limits>
+
+namespace coppice {
+
+namespace {
+
+using std::chrono::nanoseconds;
+
+/// Upper bound for all clocks of the book, so that sums do not overflow.
+constexpr auto longest = std::chrono::hours{24 * 365 * 50};
+
+constexpr auto never = nanoseconds::max();
+
+nanoseconds bounded(std::chrono::milliseconds x) {
+  return std::clamp<std::chrono::milliseconds>(x, std::chrono::milliseconds{0},
+                                               longest);
+}
+
+bool same_stages(const google::protobuf::RepeatedPtrField<proto::Stage>& xs,
+                 const google::protobuf::RepeatedPtrField<proto::Stage>& ys) {
+  auto same = [](const proto::Stage& x, const proto::Stage& y) {
+    return x.percent() == y.percent() && x.weight() == y.weight()
+           && x.name() == y.name() && same_stages(x.stages(), y.stages());
+  };
+  return std::equal(xs.begin(), xs.end(), ys.begin(), ys.end(), same);
+}
+
+/// Returns whether *x* and *y* are equal, apart from their times.
+bool same_progress(const proto::Progress& x, const proto::Progress& y) {
+  return x.percent() == y.percent() && x.message() == y.message()
+         && same_stages(x.stages(), y.stages());
+}
+
+} // namespace
+
+lease_book::lease_book(lease_limits limits) : limits_(limits) {
+  COPPICE_ASSERT(limits.lease.count() > 0 && limits.tick.count() > 0);
+}
+
+// -- modifiers ----------------------------------------------------------------
+
+void lease_book::grant(const attempt_key& key, const worker_key& worker,
+                       const clocks& limits,
+                       std::chrono::milliseconds total_left, time_point now) {
+  erase(key);
+  auto at = to_book(now);
+  auto& x = entries_[key];
+  join(key, x, worker, at);
+  x.facts.limits = limits;
+  x.facts.patience = std::max(limits_.lease, limits.no_answer);
+  x.changed = at;
+  x.total = limits.total.count() > 0 ? at + bounded(total_left) : never;
+  x.wake = next_deadline(x).at;
+  wakes_.emplace(x.wake, key);
+}
+
+void lease_book::adopt(const attempt_key& key, const worker_key& worker,
+                       const clocks& limits,
+                       std::chrono::milliseconds total_left, time_point now) {
+  grant(key, worker, limits, total_left, now);
+  entries_.at(key).facts.adopted = true;
+}
+
+bool lease_book::hand_over(const attempt_key& key, const worker_key& to,
+                           time_point now) {
+  auto i = entries_.find(key);
+  if (i == entries_.end())
+    return false;
+  auto& x = i->second;
+  if (x.facts.ended || x.facts.worker.node != to.node || to < x.facts.worker)
+    return false;
+  if (x.facts.worker == to)
+    return true;
+  leave(key, x);
+  join(key, x, to, to_book(now));
+  x.facts.started = true;
+  schedule(key, x);
+  return true;
+}
+
+void lease_book::restarting(const std::string& node, bool is_restarting,
+                            time_point now) {
+  auto at = to_book(now);
+  for (auto i = nodes_.lower_bound({node, 0});
+       i != nodes_.end() && i->first.node == node; ++i) {
+    auto& x = i->second;
+    if (std::exchange(x.is_restarting, is_restarting) == is_restarting)
+      continue;
+    x.excused
+      = is_restarting ? at + bounded(limits_.restart) : std::min(x.excused, at);
+    for (auto& key : x.attempts)
+      schedule(key, entries_.at(key));
+  }
+}
+
+bool lease_book::erase(const attempt_key& key) {
+  auto i = entries_.find(key);
+  if (i == entries_.end())
+    return false;
+  auto& x = i->second;
+  wakes_.erase({x.wake, key});
+  leave(key, x);
+  entries_.erase(i);
+  return true;
+}
+
+void lease_book::heard(const worker_key& worker, time_point now) {
+  // A node that holds nothing has nothing to renew.
+  if (auto i = nodes_.find(worker); i != nodes_.end())
+    i->second.heard = std::max(i->second.heard, to_book(now));
+}
+
+void lease_book::started(const attempt_key& key, int64_t started_ms,
+                         time_point now) {
+  auto i = entries_.find(key);
+  if (i == entries_.end())
+    return;
+  auto& x = i->second;
+  x.facts.started_ms = started_ms;
+  if (!std::exchange(x.facts.started, true))
+    x.changed = to_book(now);
+}
+
+bool lease_book::progress(const attempt_key& key, proto::Progress x,
+                          time_point now) {
+  auto i = entries_.find(key);
+  if (i == entries_.end() || same_progress(i->second.facts.progress, x))
+    return false;
+  i->second.facts.progress = std::move(x);
+  i->second.changed = to_book(now);
+  return true;
+}
+
+void lease_book::transfers(const attempt_key& key, const std::string& what,
+                           time_point now) {
+  auto i = entries_.find(key);
+  if (i == entries_.end() || i->second.facts.transfer == what)
+    return;
+  i->second.facts.transfer = what;
+  i->second.changed = to_book(now);
+}
+
+void lease_book::details(const attempt_key& key,
+                         const proto::AttemptReport& x) {
+  auto i = entries_.find(key);
+  if (i == entries_.end())
+    return;
+  auto& facts = i->second.facts;
+  if (x.has_output())
+    facts.output = x.output();
+  if (x.has_resumed_bytes())
+    facts.resumed_bytes = x.resumed_bytes();
+  facts.checkpoint_refused = x.checkpoint_refused();
+  facts.peak_bytes = x.peak_memory_bytes();
+}
+
+bool lease_book::stopping(const attempt_key& key, proto::Reason reason,
+                          time_point now) {
+  auto i = entries_.find(key);
+  if (i == entries_.end() || i->second.facts.stopping || i->second.facts.ended)
+    return false;
+  auto& x = i->second;
+  x.facts.stopping = reason;
+  x.grace = to_book(now) + bounded(limits_.stop_grace);
+  // The grace may end before the clock that the wake was set for.
+  schedule(key, x);
+  return true;
+}
+
+void lease_book::end(const attempt_key& key) {
+  auto i = entries_.find(key);
+  if (i == entries_.end())
+    return;
+  i->second.facts.ended = true;
+  schedule(key, i->second);
+}
+
+std::vector<attempt_key> lease_book::node_gone(const worker_key& worker) {
+  auto result = held_by(worker);
+  for (auto& key : result)
+    erase(key);
+  return result;
+}
+
+std::vector<lease_book::expiry> lease_book::tick(time_point now) {
+  COPPICE_ASSERT(wakes_.size() <= entries_.size()
+                 && nodes_.size() <= entries_.size());
+  now_ = to_book(now);
+  ticked_ = std::max(ticked_.value_or(now), now);
+  std::vector<expiry> result;
+  while (!wakes_.empty() && wakes_.begin()->first <= now_) {
+    auto key = wakes_.begin()->second;
+    auto& x = entries_.at(key);
+    auto next = next_deadline(x);
+    if (next.at <= now_)
+      result.push_back(expire(key, x, next.reason));
+    else
+      schedule(key, x); // It was renewed after the wake was set.
+  }
+  return result;
+}
+
+// -- properties ---------------------------------------------------------------
+
+const lease_book::held* lease_book::find(const attempt_key& key) const {
+  auto i = entries_.find(key);
+  return i == entries_.end() ? nullptr : &i->second.facts;
+}
+
+bool lease_book::overdue(const attempt_key& key) const {
+  auto i = entries_.find(key);
+  if (i == entries_.end())
+    return false;
+  auto& x = i->second;
+  return !x.facts.started && !x.facts.ended
+         && x.node->second.heard >= x.granted + bounded(limits_.lease) / 2;
+}
+
+std::vector<attempt_key> lease_book::held_by(const worker_key& worker) const {
+  auto i = nodes_.find(worker);
+  if (i == nodes_.end())
+    return {};
+  return {i->second.attempts.begin(), i->second.attempts.end()};
+}
+
+std::vector<attempt_key> lease_book::held_between(const task_id& first,
+                                                  const task_id& last) const {
+  std::vector<attempt_key> out;
+  for (auto& [worker, node] : nodes_) {
+    auto i = node.attempts.lower_bound({first, 0});
+    for (; i != node.attempts.end() && i->task <= last; ++i)
+      out.push_back(*i);
+  }
+  return out;
+}
+
+size_t lease_book::count(const worker_key& worker) const {
+  auto i = nodes_.find(worker);
+  return i == nodes_.end() ? 0 : i->second.attempts.size();
+}
+
+size_t lease_book::size() const {
+  return entries_.size();
+}
+
+// -- holders ------------------------------------------------------------------
+
+void lease_book::join(const attempt_key& key, entry& x,
+                      const worker_key& worker, book_time at) {
+  x.node = nodes_.try_emplace(worker, node_state{at, {}}).first;
+  x.node->second.attempts.insert(key);
+  x.facts.worker = worker;
+  x.granted = at;
+}
+
+void lease_book::leave(const attempt_key& key, entry& x) {
+  COPPICE_ASSERT(x.node->second.attempts.contains(key));
+  x.node->second.attempts.erase(key);
+  if (x.node->second.attempts.empty())
+    nodes_.erase(x.node);
+}
+
+// -- time ---------------------------------------------------------------------
+
+lease_book::book_time lease_book::to_book(time_point now) const {
+  if (!ticked_ || now <= *ticked_)
+    return now_;
+  // Bounded: the rest of a long gap is the observer's own delay.
+  auto passed = std::min<nanoseconds>(now - *ticked_, 2 * limits_.tick);
+  return now_ + passed;
+}
+
+lease_book::deadline lease_book::next_deadline(const entry& x) const {
+  if (x.facts.ended)
+    return {never, proto::REASON_UNSPECIFIED};
+  if (x.facts.stopping)
+    return {x.grace, *x.facts.stopping};
+  auto& limits = x.facts.limits;
+  deadline result{
+    std::max({x.node->second.heard, x.node->second.excused, x.granted})
+      + bounded(x.facts.patience),
+    proto::LEASE_EXPIRED};
+  auto stalls
+    = (x.facts.transfer.empty() ? x.changed : now_) + bounded(limits.stall);
+  if (limits.stall.count() > 0 && stalls < result.at)
+    result = {stalls, proto::STALLED};
+  // If both end together, prefer the one that no retry can follow.
+  if (x.total <= result.at)
+    result = {x.total, proto::TOTAL_TIMEOUT};
+  return result;
+}
+
+void lease_book::schedule(const attempt_key& key, entry& x) {
+  // Each attempt that has not ended has a wake, or it would never expire.
+  COPPICE_ASSERT(x.facts.ended || wakes_.contains({x.wake, key}));
+  wakes_.erase({x.wake, key});
+  x.wake = next_deadline(x).at;
+  if (!x.facts.ended)
+    wakes_.emplace(x.wake, key);
+}
+
+lease_book::expiry lease_book::expire(const attempt_key& key, entry& x,
+                                      proto::Reason reason) {
+  auto& facts = x.facts;
+  COPPICE_ASSERT(!facts.ended);
+  facts.ended = facts.stopping || reason == proto::LEASE_EXPIRED;
+  if (!facts.ended) {
+    facts.stopping = reason;
+    x.grace = now_ + bounded(limits_.stop_grace);
+  }
+  schedule(key, x);
+  return {key, facts.worker, reason, facts.ended};
+}
+
+} // namespace coppice

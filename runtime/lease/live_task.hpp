@@ -1,0 +1,16 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/task.pb.h"
+#include "runtime/lease/lease_book.hpp"
+
+namespace coppice {
+
+/// Adds what only the leader's memory knows about the current attempt to a task
+/// from the tables: that it is running, and its progress.
+/// @param held What the lease book knows about that attempt, or null.
+void merge_live(const lease_book::held* held, proto::Task& x);
+
+} // namespace coppice

@@ -1,0 +1,41 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "runtime/task/resources.hpp"
+
+#include <bit>
+#include <vector>
+
+namespace coppice {
+
+uint64_t ram_to_book(uint64_t bytes) {
+  constexpr uint64_t mib = 1 << 20;
+  constexpr uint64_t least_step = 16;
+  auto whole = bytes / mib + (bytes % mib == 0 ? 0 : 1);
+  auto step = std::max(std::bit_floor(whole) / 8, least_step);
+  return (whole + step - 1) / step * step;
+}
+
+std::string describe_amount(resource what, uint64_t amount) {
+  auto n = std::to_string(amount);
+  if (what != resource::ram)
+    return n + (what == resource::slots ? " slot" : " GPU")
+           + (amount == 1 ? "" : "s");
+  // Rounded down only where that cannot hide a difference to a booked size.
+  auto is_exact = amount > 0 && amount % 1'024 == 0;
+  return is_exact || amount > 10'240 ? std::to_string(amount / 1'024) + " GiB"
+                                     : n + " MiB";
+}
+
+std::string to_string(const resources& x) {
+  std::vector<std::string> parts;
+  for (auto what : all_resources)
+    if (x[what] > (what == resource::slots && !x.is_plain() ? 1u : 0u))
+      parts.push_back(describe_amount(what, x[what]));
+  std::string out;
+  for (size_t i = 0; i < parts.size(); ++i)
+    out += (i == 0 ? "" : i + 1 == parts.size() ? " and " : ", ") + parts[i];
+  return out;
+}
+
+} // namespace coppice

@@ -1,0 +1,298 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "runtime/trigger/definition_review.hpp"
+
+#include "runtime/fill/payload_texts.hpp"
+#include "runtime/fill/placeholders.hpp"
+#include "runtime/flow/condition.hpp"
+#include "runtime/flow/flow_values.hpp"
+#include "runtime/flow/job_options.hpp"
+#include "runtime/flow/task_warnings.hpp"
+#include "runtime/spec/kind_table.hpp"
+#include "runtime/spec/spec_check.hpp"
+#include "runtime/spec/task_files.hpp"
+#include "runtime/text/duration.hpp"
+#include "runtime/text/spelling.hpp"
+#include "runtime/trigger/firing.hpp"
+#include "runtime/trigger/firing_place.hpp"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+namespace coppice {
+
+namespace {
+
+using warning_list = std::vector<std::string>;
+
+error mistake(const std::string& key, const std::string& what) {
+  return {ec::invalid_argument, key + ": " + what};
+}
+
+// -- refusals -----------------------------------------------------------------
+
+/// Says with the keys of a file what `check_spec` says with the fields of a
+/// spec.
+error in_words_of_file(const error& x) {
+  constexpr std::array<std::pair<std::string_view, const char*>, 19> keys{{
+    {"labels", "label"},
+    {"pools", "pool"},
+    {"node", "node"},
+    {"kind", "kind"},
+    {"retry.backoff", "backoff"},
+    {"exec.argv", "command"},
+    {"exec.script", "script"},
+    {"exec.env", "env"},
+    {"exec.folder", "folder"},
+    {"exec.limits.memory_bytes", "memory"},
+    {"exec.limits.memory_max_bytes", "memory_max"},
+    {"exec.resources.ram_bytes", "ram"},
+    {"exec.resources.ram_max_bytes", "ram_max"},
+    {"exec.resources.gpus", "gpus"},
+    {"exec.files.inputs", "input"},
+    {"exec.files.outputs", "output"},
+    {"exec.files.excludes", "exclude"},
+    {"request.", "request"},
+    {"split.max_failed", "max_failed"},
+  }};
+  for (auto [field, key] : keys)
+    if (x.message.starts_with(field))
+      return mistake(key, field == "request."
+                            ? x.message
+                            : x.message.substr(x.message.find(' ') + 1));
+  return mistake("kind", x.message);
+}
+
+/// Runs the checks of a submit, with a harmless value for each placeholder.
+result<> check_sample_task(proto::TaskSpec x, bool has_pieces) {
+  for_each_text(x, [](std::string_view field, std::string& text) {
+    auto sample = field.starts_with("checksum.") ? "/0" : "0";
+    text
+      = fill_in(text, [&](auto) { return std::string_view{sample}; }).value();
+    // Only `{{{{` can have left these.
+    std::ranges::replace(text, '{', '(');
+  });
+  if (has_pieces)
+    x.mutable_split()->set_count(1);
+  else
+    x.clear_split();
+  static const auto built_in = built_in_kinds();
+  if (built_in.find(x.kind())) {
+    auto okay = check_spec(x, 0, max_filled_bytes, built_in);
+    return okay ? okay : in_words_of_file(okay.error());
+  }
+  // A worker may bring the kind later, with any defaults.
+  proto::KindInfo any;
+  any.set_name(x.kind());
+  any.mutable_retry()->mutable_backoff();
+  *any.mutable_retry()->mutable_max_backoff() = to_proto(max_stated_duration);
+  kind_table kinds;
+  kinds.add(any);
+  auto okay = check_spec(x, 0, max_filled_bytes, kinds);
+  return okay ? okay : in_words_of_file(okay.error());
+}
+
+result<> check_arguments(const proto::FlowJob& x, const proto::Flow& inner) {
+  if (auto okay = check_parameter_names(inner, x.with()); !okay)
+    return mistake("with", okay.error().message);
+  for (auto& [name, fallback] : inner.parameters())
+    if (fallback.empty() && !x.with().contains(name))
+      return mistake("with",
+                     inner.name() + " needs the parameter " + in_quotes(name));
+  return ok();
+}
+
+result<>
+check_conditions(const google::protobuf::RepeatedPtrField<std::string>& xs) {
+  for (auto& text : xs)
+    if (auto okay = check_condition(text); !okay)
+      return mistake("when", okay.error().message);
+  return ok();
+}
+
+result<> check_new_job(const proto::FlowJob& x, const flow_finder& find) {
+  if (auto okay = check_conditions(x.when()); !okay)
+    return okay;
+  if (x.has_task())
+    return check_sample_task(x.task(), is_split(x));
+  if (auto* inner = find(x.flow()))
+    if (auto okay = check_arguments(x, *inner); !okay)
+      return okay;
+  auto options = x.options();
+  options.set_kind("noop");
+  return check_sample_task(std::move(options), false);
+}
+
+constexpr auto node_is_chosen
+  = "cannot be used with 'where', which chooses the nodes itself; use 'label'";
+
+bool is_started_by_nodes(const proto::Schedule& x) {
+  proto::Trigger trigger;
+  *trigger.mutable_schedule() = x;
+  return is_for_nodes(trigger);
+}
+
+// -- warnings -----------------------------------------------------------------
+
+bool is_value_of_run(std::string_view name) {
+  return name == "date" || name == "time" || name == "run" || name == "event"
+         || name.starts_with("event.");
+}
+
+warning_list task_warnings(const proto::TaskSpec& x,
+                           const name_test& is_known) {
+  auto out = placeholder_warnings(x.exec(), is_known);
+  auto& retry = x.retry();
+  if (!retry.has_max_backoff()
+      && to_milliseconds(retry.backoff()) > retry_rule{}.max_backoff)
+    out.emplace_back("backoff: is refused if it is longer than the maximum of "
+                     "its kind; set 'max_backoff'");
+  return out;
+}
+
+void warn_of_conditions(
+  const std::string& key,
+  const google::protobuf::RepeatedPtrField<std::string>& xs,
+  warning_list& out) {
+  for (auto& text : xs)
+    if (auto warning = condition_warning(text); !warning.empty())
+      out.push_back(key + ": " + warning);
+}
+
+/// Warns of parameters that cannot be used as they seem.
+void warn_of_parameters(const proto::Flow& x, warning_list& out) {
+  auto has_script
+    = std::any_of(x.jobs().begin(), x.jobs().end(), [](auto& job) {
+        return !job.task().exec().script().empty();
+      });
+  for (auto& [name, fallback] : x.parameters()) {
+    if (has_script && variable_for(x, name).empty())
+      out.push_back("parameters." + name
+                    + ": scripts do not get a variable for it; rename it, or "
+                      "pass it in 'env'");
+    for (auto& part : cut_at_placeholders(fallback))
+      if (part.is_name && !part.text.starts_with("date")
+          && !part.text.starts_with("time"))
+        out.push_back("parameters." + name
+                      + ": a default can use only the date and the time, so "
+                        "each run must give this parameter");
+  }
+}
+
+constexpr auto idle_exclude
+  = "exclude: has no effect without 'input' or 'output'";
+
+/// Warns only if no job has files: the patterns may come from the defaults.
+void warn_of_excludes(const proto::Flow& x, warning_list& out) {
+  if (std::ranges::any_of(x.jobs(),
+                          [](auto& y) { return has_files(y.task().exec()); }))
+    return;
+  for (auto& job : x.jobs())
+    if (!job.task().exec().files().excludes().empty())
+      return out.push_back("jobs." + job.name() + "." + idle_exclude);
+}
+
+warning_list job_warnings(const proto::Flow& flow, const proto::FlowJob& x) {
+  auto out = task_warnings(x.task(), [&](std::string_view name) {
+    auto is_of_piece = name == "item" || name == "piece" || name == "pieces";
+    return is_value_of_run(name)
+           || flow.parameters().contains(std::string{name})
+           || name.ends_with(".result") || name.ends_with(".state")
+           || (is_of_piece && is_split(x));
+  });
+  warn_of_conditions("when", x.when(), out);
+  for (auto& [name, text] : x.task().exec().env())
+    if (!x.task().exec().script().empty() && flow.parameters().contains(name)
+        && text.find("{{") == text.npos)
+      out.push_back("env: " + in_quotes(name)
+                    + " hides the parameter of that name from the script");
+  if (x.has_task() && !x.with().empty())
+    out.emplace_back("with: has no effect: only a job that runs a flow has it");
+  auto& task = x.has_task() ? x.task() : x.options();
+  auto limit = to_milliseconds(
+    flow.has_timeout() ? flow.timeout() : kind_of_runs().timeouts().total());
+  if (x.run_if() != proto::ALWAYS
+      && to_milliseconds(task.timeouts().total()) > limit)
+    out.push_back("timeout: the whole run times out earlier, after "
+                  + format_duration(limit)
+                  + "; set 'timeout' at the top of the file");
+  return out;
+}
+
+void add_operator_word(const std::string& path, const proto::TaskSpec& x,
+                       warning_list& out) {
+  if (auto text = find_operator_word(x.exec()); !text.empty())
+    out.push_back(path + "command: " + text);
+}
+
+} // namespace
+
+result<> check_new_definition(const proto::Flow& x, const flow_finder& find) {
+  auto has_own_nodes = is_started_by_nodes(x.trigger());
+  for (auto& job : x.jobs()) {
+    auto okay = check_new_job(job, find);
+    if (okay && has_own_nodes
+        && !(job.task().node() + job.options().node()).empty())
+      okay = mistake("node", node_is_chosen);
+    if (!okay)
+      return error{okay.error().code,
+                   "jobs." + job.name() + "." + okay.error().message};
+  }
+  if (auto okay = check_conditions(x.trigger().when()); !okay)
+    return error{okay.error().code, "trigger." + okay.error().message};
+  return check_new_values(x);
+}
+
+result<> check_new_definition(const proto::Trigger& x) {
+  if (auto okay = check_trigger_values(x); !okay)
+    return okay;
+  if (auto okay = check_conditions(x.schedule().when()); !okay || !x.has_task())
+    return okay;
+  if (is_for_nodes(x) && !x.task().node().empty())
+    return mistake("node", node_is_chosen);
+  return check_sample_task(x.task(), false);
+}
+
+std::vector<std::string> warnings_of(const proto::Flow& x) {
+  warning_list out;
+  warn_of_parameters(x, out);
+  warn_of_excludes(x, out);
+  warn_of_conditions("trigger.when", x.trigger().when(), out);
+  for (auto& job : x.jobs())
+    for (auto& text : job_warnings(x, job))
+      out.push_back("jobs." + job.name() + "." + text);
+  return out;
+}
+
+std::vector<std::string> warnings_of(const proto::Trigger& x) {
+  auto out = task_warnings(x.task(), is_value_of_run);
+  warn_of_conditions("when", x.schedule().when(), out);
+  if (auto& y = x.task().exec(); !has_files(y) && y.files().excludes_size() > 0)
+    out.emplace_back(idle_exclude);
+  if (x.has_task() && !x.with().empty())
+    out.emplace_back(
+      "with: has no effect: only a trigger that starts a flow has it");
+  return out;
+}
+
+std::vector<std::string> warnings_of_stored(const proto::Flow& x,
+                                            const flow_finder& find) {
+  auto out = warnings_of(x);
+  for (auto& job : x.jobs())
+    add_operator_word("jobs." + job.name() + ".", job.task(), out);
+  if (auto okay = check_new_definition(x, find); !okay)
+    out.push_back(okay.error().message);
+  return out;
+}
+
+std::vector<std::string> warnings_of_stored(const proto::Trigger& x) {
+  auto out = warnings_of(x);
+  add_operator_word("", x.task(), out);
+  if (auto okay = check_new_definition(x); !okay)
+    out.push_back(okay.error().message);
+  return out;
+}
+
+} // namespace coppice

@@ -1,0 +1,268 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "runtime/trigger/run_renewal.hpp"
+
+#include "runtime/flow/flow_plan.hpp"
+#include "runtime/flow/flow_start.hpp"
+#include "runtime/flow/nested_flows.hpp"
+#include "runtime/stable_hash.hpp"
+#include "runtime/text/spelling.hpp"
+#include "runtime/trigger/firing.hpp"
+
+#include <google/protobuf/io/coded_stream.h>
+#include <google/protobuf/io/zero_copy_stream_impl_lite.h>
+#include <google/protobuf/util/message_differencer.h>
+
+#include <algorithm>
+#include <functional>
+#include <map>
+#include <utility>
+
+namespace coppice {
+
+namespace {
+
+error cannot_renew(std::string why) {
+  return {ec::conflict, std::move(why)};
+}
+
+/// Returns the flow with this name, or the one made of a trigger's task.
+/// @param made Storage for the latter.
+const proto::Flow* find_latest(const definition_list& xs,
+                               const std::string& name, proto::Flow& made) {
+  for (auto& x : xs)
+    if (x.has_flow() && x.flow().name() == name)
+      return &x.flow();
+    else if (x.trigger().has_task() && x.trigger().name() == name)
+      return flow_of(x.trigger(), nullptr, made);
+  return nullptr;
+}
+
+uint64_t digest_of_flow(proto::Flow x) {
+  x.clear_trigger();
+  auto& jobs = *x.mutable_jobs();
+  std::sort(jobs.pointer_begin(), jobs.pointer_end(),
+            [](auto* a, auto* b) { return a->name() < b->name(); });
+  std::string bytes;
+  {
+    google::protobuf::io::StringOutputStream text{&bytes};
+    google::protobuf::io::CodedOutputStream out{&text};
+    out.SetSerializationDeterministic(true); // Sorts maps.
+    x.SerializeToCodedStream(&out);
+  }
+  return stable_hash(bytes);
+}
+
+uint64_t digest_with_nested(const proto::Flow& x, const flow_finder& find) {
+  auto out = digest_of_flow(x);
+  if (auto nested = nested_flows(x, find))
+    for (auto* flow : nested.value())
+      out += digest_of_flow(*flow);
+  return out;
+}
+
+std::string name_job(const proto::Flow& flow, const std::string& job) {
+  return "job " + in_quotes(job) + " of " + flow.name();
+}
+
+/// Returns *latest* with its jobs in the order of *old*.
+result<proto::Flow> align_jobs(const proto::Flow& old,
+                               const proto::Flow& latest) {
+  std::map<std::string, const proto::FlowJob*> left;
+  for (auto& job : latest.jobs())
+    left.emplace(job.name(), &job);
+  auto out = latest;
+  out.clear_jobs();
+  for (auto& job : old.jobs()) {
+    auto found = left.extract(job.name());
+    if (!found)
+      return cannot_renew(name_job(old, job.name()) + " was removed");
+    if (found.mapped()->flow() != job.flow())
+      return cannot_renew("'flow' has changed in " + name_job(old, job.name()));
+    *out.add_jobs() = *found.mapped();
+  }
+  if (!left.empty())
+    return cannot_renew(name_job(old, left.begin()->first) + " was added");
+  auto plan = order_jobs(out);
+  if (!plan)
+    return plan.error();
+  for (auto i = 0; i < out.jobs_size(); ++i)
+    if (plan.value().jobs[static_cast<size_t>(i)].place != i)
+      return cannot_renew(name_job(old, out.jobs(i).name())
+                          + " now waits for a job that came after it");
+  return out;
+}
+
+/// Moves one run to the latest definitions.
+class run_renewal {
+public:
+  run_renewal(const proto::FlowRun& run, const definition_list& latest)
+    : run_(run),
+      latest_(latest) {
+    // nop
+  }
+
+  /// Returns a new run for the same time, event and parameters.
+  result<proto::TaskSpec> make() {
+    if (auto okay = add(run_.flow()); !okay)
+      return okay.error();
+    for (auto& flow : run_.flows())
+      if (auto okay = add(flow); !okay)
+        return okay.error();
+    auto out = start();
+    if (!out)
+      return out;
+    auto& values = out.value().flow().parameters();
+    // Sorted, so that the same refusal always names the same parameter.
+    std::map<std::string, std::string> before{run_.parameters().begin(),
+                                              run_.parameters().end()};
+    for (auto& [name, value] : before)
+      if (values.contains(name) && values.at(name) != value)
+        return cannot_renew("the parameter " + in_quotes(name)
+                            + " would get another value");
+    return out;
+  }
+
+private:
+  result<> add(const proto::Flow& old) {
+    proto::Flow made;
+    auto* flow = find_latest(latest_, old.name(), made);
+    if (!flow)
+      return cannot_renew(old.name() + " is not defined any more");
+    auto aligned = align_jobs(old, *flow);
+    if (!aligned)
+      return aligned.error();
+    flows_[old.name()] = std::move(aligned.value());
+    return ok();
+  }
+
+  result<proto::TaskSpec> start() const {
+    flow_finder find = [this](const std::string& name) {
+      auto found = flows_.find(name);
+      return found == flows_.end() ? nullptr : &found->second;
+    };
+    auto& flow = flows_.at(run_.flow().name());
+    for (auto& row : latest_) {
+      if (row.trigger().name() != run_.trigger()
+          || row.trigger().flow() != flow.name())
+        continue;
+      auto trigger = row.trigger();
+      trigger.mutable_schedule()->set_zone(run_.zone());
+      return make_firing(trigger, time().seconds, find, run_.event());
+    }
+    return start_flow(flow, given_for(flow), time(), find);
+  }
+
+  /// Returns the run's parameters that *flow* still has, except for those that
+  /// may have come from a default which has changed.
+  flow_parameters given_for(const proto::Flow& flow) const {
+    flow_parameters out;
+    for (auto& [name, value] : run_.parameters())
+      if (auto now = flow.parameters().find(name);
+          now != flow.parameters().end())
+        if (now->second.empty() || !has_former_default(name, now->second))
+          out[name] = value;
+    return out;
+  }
+
+  bool has_former_default(const std::string& name,
+                          const std::string& latest_default) const {
+    auto& defaults = run_.flow().parameters();
+    if (!defaults.contains(name) || defaults.at(name) == latest_default)
+      return false;
+    auto others = run_.parameters();
+    others.erase(name);
+    auto made = start_flow(run_.flow(), others, time(), finder_of(run_));
+    return made
+           && made.value().flow().parameters().at(name)
+                == run_.parameters().at(name);
+  }
+
+  run_time time() const {
+    return {run_.scheduled().seconds(), run_.zone()};
+  }
+
+  const proto::FlowRun& run_;
+
+  const definition_list& latest_;
+
+  /// The latest flows, with their jobs in the order of the run.
+  std::map<std::string, proto::Flow> flows_;
+};
+
+/// Clears what says where and how long a task runs, but not what it does.
+void keep_only_work(proto::TaskSpec& x) {
+  x.clear_priority();
+  x.clear_labels();
+  x.clear_pools();
+  x.clear_node();
+  x.clear_weight();
+  x.clear_timeouts();
+  x.clear_retry();
+  x.clear_not_before();
+  x.clear_delay();
+  if (x.has_exec()) {
+    x.mutable_exec()->clear_limits();
+    x.mutable_exec()->clear_resources();
+  }
+  // The jobs of a nested run are compared when they have their turns.
+  if (x.has_flow()) {
+    x.mutable_flow()->clear_flow();
+    x.mutable_flow()->clear_flows();
+  }
+}
+
+} // namespace
+
+uint64_t digest_of(const proto::FlowRun& x) {
+  return digest_with_nested(x.flow(), finder_of(x));
+}
+
+std::string warn_of_change(const proto::RunOrigin& x,
+                           const definition_list& latest) {
+  auto find = [&latest](const std::string& name) -> const proto::Flow* {
+    auto row = std::find_if(latest.begin(), latest.end(),
+                            [&](auto& y) { return y.flow().name() == name; });
+    return row == latest.end() ? nullptr : &row->flow();
+  };
+  proto::Flow made;
+  auto* flow = find_latest(latest, x.flow(), made);
+  auto keeps = ", but run " + x.run() + " keeps the old definition";
+  if (!flow)
+    return x.flow() + " was removed" + keeps;
+  if (digest_with_nested(*flow, find) == x.digest())
+    return {};
+  return x.flow() + " has changed" + keeps + "; once it has ended, 'coppice "
+         + "retry --latest " + x.run() + "' uses the new one";
+}
+
+result<proto::TaskSpec> renew_run(const proto::TaskSpec& run,
+                                  const definition_list& latest) {
+  auto made = run_renewal{run.flow(), latest}.make();
+  if (!made) {
+    auto why = made.error().message;
+    why.resize(std::min(why.size(), why.find(": add -p ")));
+    return cannot_renew(why + "; start a new run, or retry without --latest");
+  }
+  auto& from = *made.value().mutable_flow();
+  auto out = run;
+  out.set_priority(made.value().priority());
+  *out.mutable_retry() = made.value().retry();
+  *out.mutable_timeouts() = made.value().timeouts();
+  out.mutable_flow()->mutable_flow()->Swap(from.mutable_flow());
+  out.mutable_flow()->mutable_flows()->Swap(from.mutable_flows());
+  out.mutable_flow()->mutable_parameters()->swap(*from.mutable_parameters());
+  return out;
+}
+
+bool may_keep_progress(proto::TaskSpec before, proto::TaskSpec now) {
+  // Pieces get all their options when they first wait.
+  if (!now.has_split()) {
+    keep_only_work(before);
+    keep_only_work(now);
+  }
+  return google::protobuf::util::MessageDifferencer::Equals(before, now);
+}
+
+} // namespace coppice

@@ -1,0 +1,74 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "gateway/host/service_desk.hpp"
+#include "tests/gateway/forward/forwarder_fixture.hpp"
+
+#include <caf/test/unit_test.hpp>
+
+#include <atomic>
+#include <memory>
+
+using namespace coppice;
+using namespace coppice::test;
+using namespace std::chrono_literals;
+
+namespace {
+
+/// The listener of a node, which checks its processes.
+struct fixture : forwarder_fixture {
+  fixture() {
+    http::server_options options;
+    options.beside = std::make_shared<forward::service_desk>(services);
+    node = std::move(http::server::start(options, [](auto, auto) {}).value());
+    what.epoch = 3;
+    what.health_interval_ms = 10;
+  }
+
+  void watch(const scripted_server& process) {
+    what.port = process.port();
+    services->put({"svc", 0}, what);
+    await([&] { return found().trouble.empty(); });
+  }
+
+  process_findings found() const {
+    return services->findings_of({{"svc", 0}, 3});
+  }
+
+  local_service what;
+  std::shared_ptr<local_services> services = std::make_shared<local_services>();
+  std::unique_ptr<http::server> node;
+};
+
+} // namespace
+
+CAF_TEST_FIXTURE_SCOPE(health_checks_tests, fixture)
+
+CAF_TEST(any answer to a probe ends a silence) {
+  std::atomic<bool> answers = false;
+  scripted_server process{[&](const raw_request&) {
+    return raw_answer{answers ? plain("", 503) : "", true};
+  }};
+  what.hang_timeout_ms = 200;
+  watch(process);
+  what.answers->begin();
+  await([&] { return found().silence >= 200ms; });
+  answers = true;
+  await([&] { return found().silence == 0ms; });
+  CAF_CHECK(found().trouble.empty());
+}
+
+CAF_TEST(gauges are read from a page of any size) {
+  scripted_server process{[&](const raw_request&) {
+    return raw_answer{plain(std::string(300'000, '#') + "\nheap_bytes 7\n"),
+                      true};
+  }};
+  auto& gauge = what.gauges.emplace_back();
+  gauge.set_name("heap");
+  gauge.set_metric("heap_bytes");
+  watch(process);
+  await([&] { return found().gauges.contains("heap"); });
+  CAF_CHECK(found().gauges.at("heap").last == 7);
+}
+
+CAF_TEST_FIXTURE_SCOPE_END()

@@ -1,0 +1,145 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "planning/runs/run_retries.hpp"
+
+#include "runtime/trigger/run_renewal.hpp"
+#include "tests/planning/run_fixture.hpp"
+
+#include <caf/test/unit_test.hpp>
+
+#include <string>
+
+using namespace coppice;
+
+namespace {
+
+struct fixture : test::run_fixture {
+  /// Returns a chain of two jobs, of which the second has this text.
+  static proto::Flow chain(const std::string& text) {
+    auto x = flow();
+    add(x, "a");
+    add(x, "b", {"a"}).mutable_task()->set_text(text);
+    return x;
+  }
+
+  static proto::TaskSpec keyed(const proto::Flow& x) {
+    auto out = test::unwrap(start_flow(x, {}, {1'700'000'000}, nullptr));
+    out.set_idempotency_key("k");
+    return out;
+  }
+
+  /// Returns a run whose second job has failed.
+  proto::TaskRef failed_run() {
+    auto id = submit(keyed(chain("old")));
+    work(job(id, 0), proto::SUCCEEDED);
+    work(job(id, 1), proto::FAILED);
+    return id;
+  }
+
+  void retry_latest(const proto::TaskRef& id,
+                    const std::vector<proto::Flow>& flows) {
+    test::demand(apply_retry(test::unwrap(plan_latest(id, flows))), "accepted");
+    settle();
+  }
+
+  bool refuses(const proto::TaskRef& id, const std::string& why) const {
+    auto planned = plan_latest(id, {chain("new")});
+    return !planned && planned.error().message.find(why) != std::string::npos;
+  }
+
+  proto::TaskRef first_part(proto::TaskRef id) const {
+    id.set_sequence(aut.row(id).job().first());
+    return id;
+  }
+};
+
+} // namespace
+
+CAF_TEST_FIXTURE_SCOPE(run_retries_tests, fixture)
+
+CAF_TEST(what is not up to date runs with the corrected text) {
+  auto id = failed_run();
+  auto command = test::unwrap(plan_latest(id, {chain("new")}));
+  CAF_CHECK(apply_retry(command));
+  change_leader();
+  settle();
+  CAF_CHECK(spec_of(job(id, 1)).text() == "new");
+  CAF_CHECK(state(job(id, 0)) == proto::SUCCEEDED);
+  CAF_MESSAGE("a repetition changes nothing, now or later");
+  CAF_CHECK(!apply_retry(command));
+  work(job(id, 1), proto::FAILED);
+  CAF_CHECK(!apply_retry(command));
+  CAF_CHECK(state(id) == proto::FAILED);
+}
+
+CAF_TEST(the key still names the run and goes with it) {
+  auto id = failed_run();
+  retry_latest(id, {chain("new")});
+  work(job(id, 1), proto::SUCCEEDED);
+  CAF_CHECK(submit(keyed(chain("old"))).sequence() == id.sequence());
+  proto::Command forget;
+  *forget.mutable_forget()->add_ids() = id;
+  run(forget);
+  CAF_CHECK(submit(keyed(chain("old"))).sequence() != id.sequence());
+}
+
+CAF_TEST(a refused retry keeps the old definition) {
+  auto id = submit(keyed(chain("old")));
+  CAF_CHECK(refuses(id, "has not ended"));
+  CAF_CHECK(refuses(job(id, 0), "use --latest with 1.1.1"));
+  work(job(id, 0), proto::SUCCEEDED);
+  work(job(id, 1), proto::SUCCEEDED);
+  CAF_CHECK(!apply_retry(test::unwrap(plan_latest(id, {chain("new")}))));
+  CAF_CHECK(spec_of(id).flow().flow().jobs(1).task().text() == "old");
+}
+
+CAF_TEST(only a distributed job that is unchanged keeps its pieces) {
+  auto x = flow();
+  add(x, "a").set_split("2");
+  auto id = start(x);
+  auto piece = first_part(job(id, 0));
+  work(piece, proto::SUCCEEDED);
+  work(job(piece, 0), proto::FAILED);
+  retry_latest(id, {x});
+  CAF_CHECK(aut.row(job(id, 0)).job().waiting() == 1);
+  work(job(piece, 0), proto::FAILED);
+  x.mutable_jobs(0)->set_split("3");
+  retry_latest(id, {x});
+  CAF_CHECK(aut.row(job(id, 0)).job().waiting() == 3);
+  CAF_CHECK(first_part(job(id, 0)).sequence() != piece.sequence());
+}
+
+CAF_TEST(a nested run goes on with its corrected jobs) {
+  auto inner = chain("old");
+  inner.set_name("p/inner");
+  auto x = flow();
+  auto& sub = add(x, "sub");
+  sub.clear_task();
+  sub.set_flow("p/inner");
+  auto id = start(x, {inner});
+  auto a = first_part(job(id, 0));
+  work(a, proto::SUCCEEDED);
+  work(job(a, 0), proto::FAILED);
+  inner.mutable_jobs(1)->mutable_task()->set_text("new");
+  retry_latest(id, {x, inner});
+  CAF_CHECK(state(a) == proto::SUCCEEDED);
+  CAF_CHECK(spec_of(job(a, 0)).text() == "new");
+}
+
+CAF_TEST(a retried job names the definition of its run) {
+  auto id = failed_run();
+  proto::RetryReply reply;
+  reply.add_items()->set_id(to_string(test::machine::key(job(id, 1))));
+  reply.add_items()->set_id("1.1.99");
+  aut.read([&](const table_view& view) {
+    add_origins(view, reply);
+    return 0;
+  });
+  auto& origin = reply.items(0).origin();
+  CAF_CHECK(origin.run() == "1.1.1" && origin.flow() == "p/f");
+  CAF_CHECK(origin.digest() == digest_of(spec_of(id).flow()));
+  CAF_CHECK(!reply.items(1).has_origin());
+}
+
+CAF_TEST_FIXTURE_SCOPE_END()
