@@ -3,6 +3,8 @@
 
 #include "runtime/error.hpp"
 
+#include "runtime/invariant.hpp"
+
 namespace coppice {
 
 const char* to_string(ec x) noexcept {
@@ -38,6 +40,10 @@ const char* to_string(ec x) noexcept {
 
 std::string to_string(const error& x) {
   return std::string{to_string(x.code)} + ": " + x.message;
+}
+
+void result_policy::misused() {
+  invariant_failed("a result has what is taken from it", __FILE__, __LINE__);
 }
 
 } // namespace coppice

@@ -4,7 +4,7 @@
 #pragma once
 
 #include <boost/outcome/basic_result.hpp>
-#include <boost/outcome/policy/terminate.hpp>
+#include <boost/outcome/policy/base.hpp>
 
 #include <cstdint>
 #include <string>
@@ -59,12 +59,25 @@ struct error {
 /// @relates error
 std::string to_string(const error& x);
 
+/// Makes it a failed check to take from a `result` what it does not have.
+struct result_policy : boost::outcome_v2::policy::base {
+  static constexpr void wide_value_check(const auto& x) {
+    if (!base::_has_value(x))
+      misused();
+  }
+
+  static constexpr void wide_error_check(const auto& x) {
+    if (!base::_has_error(x))
+      misused();
+  }
+
+  [[noreturn, gnu::cold]] static void misused();
+};
+
 /// A value, or the reason why there is none. Accessing the value of a failed
-/// result ends the process.
+/// result throws `std::logic_error`.
 template <class T = void>
-using result
-  = boost::outcome_v2::basic_result<T, error,
-                                    boost::outcome_v2::policy::terminate>;
+using result = boost::outcome_v2::basic_result<T, error, result_policy>;
 
 /// Success, for functions that return no value.
 inline auto ok() {

@@ -3,32 +3,35 @@
 
 #pragma once
 
-#include <cstdio>
-#include <cstdlib>
+#include <atomic>
 
 namespace coppice {
 
-/// Whether `COPPICE_ASSERT` checks. Test programs turn it on before they start
-/// threads, so the simulator checks invariants in the code that users run.
-#if defined(COPPICE_SANITIZE_ADDRESS) || defined(COPPICE_SANITIZE_THREAD)
-inline bool checks_invariants = true;
-#else
-inline bool checks_invariants = false;
-#endif
+/// Whether `COPPICE_AUDIT` checks: in test programs, and where the variable
+/// `COPPICE_AUDIT` of the environment is 1. Set it before any thread starts.
+extern bool audits_invariants;
 
-[[noreturn, gnu::cold]] inline void
-invariant_failed(const char* condition, const char* file, int line) {
-  std::fprintf(stderr, "%s:%d: invariant violated: %s\n", file, line,
-               condition);
-  std::abort();
-}
+/// Number of failed checks in this process. Supervisors recover from them, so a
+/// test has to look here.
+extern std::atomic<int> invariant_violations;
+
+/// Throws `std::logic_error`. Appends its message to the file that the variable
+/// `COPPICE_VIOLATIONS` of the environment names, if there is one.
+[[noreturn, gnu::cold]] void invariant_failed(const char* condition,
+                                              const char* file, int line);
 
 } // namespace coppice
 
-/// Aborts if invariants are checked and *condition* is false. Otherwise the
-/// condition is not evaluated. It is for bugs of this program: what comes from
-/// a user, a peer or the disk gets an error.
+/// Throws if *condition* is false, in every build. That restarts the actor, or
+/// stops the replica until it has read its disk again. It is for bugs of this
+/// program: what comes from a user, a peer or the disk gets an error.
 #define COPPICE_ASSERT(condition)                                              \
-  (!::coppice::checks_invariants || (condition)                                \
+  ((condition) ? void()                                                        \
+               : ::coppice::invariant_failed(#condition, __FILE__, __LINE__))
+
+/// Like `COPPICE_ASSERT`, but evaluated only under test. It is for what costs
+/// too much, and for the state machine, where all replicas would fail alike.
+#define COPPICE_AUDIT(condition)                                               \
+  (!::coppice::audits_invariants || (condition)                                \
      ? void()                                                                  \
      : ::coppice::invariant_failed(#condition, __FILE__, __LINE__))

@@ -120,7 +120,7 @@ void directory_state::change_cluster(
   const lead_info& to, proto::Command x, const reply_handler& f,
   const std::function<const proto::Error*(const proto::Outcome&,
                                           proto::Reply&)>& read) {
-  self->request(to.replicator, caf::infinite, std::move(x))
+  self->request(to.replicator, answer_timeout, std::move(x))
     .then(
       [f, read](const proto::Outcome& outcome) {
         proto::Reply reply;

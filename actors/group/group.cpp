@@ -3,12 +3,12 @@
 
 #include "actors/group/group.hpp"
 
+#include "actors/failed_check.hpp"
 #include "actors/files/file_collector.hpp"
 #include "actors/node_news.hpp"
 #include "actors/replies.hpp"
 #include "actors/triggers/trigger_scheduler.hpp"
 #include "runtime/os/log.hpp"
-#include "storage/rows/task_tables.hpp"
 
 #include <caf/actor_cast.hpp>
 #include <caf/sec.hpp>
@@ -17,13 +17,6 @@
 #include <utility>
 
 namespace coppice {
-
-namespace {
-
-/// Interval between checks whether the former tables are still in use.
-constexpr auto reopen_pause = std::chrono::milliseconds{20};
-
-} // namespace
 
 // -- initialization -----------------------------------------------------------
 
@@ -39,46 +32,6 @@ void group_state::init(group_options xs, group_contacts ys,
   lead.group = options.replicate.group;
   options.follow.group = options.accept.group = lead.group;
   start_replicator();
-}
-
-void group_state::start_replicator() {
-  auto start = [this](auto spawn_options) {
-    return self->spawn<decltype(spawn_options)::value>(
-      state_replicator, options.replicate, log_disk, store);
-  };
-  using detached
-    = std::integral_constant<caf::spawn_options, caf::detached + caf::linked>;
-  using ordinary = std::integral_constant<caf::spawn_options, caf::linked>;
-  replicator = options.threads ? start(detached{}) : start(ordinary{});
-  lead.replicator = replicator;
-  replicator_since_ms = wall_clock_ms();
-  // A link is not enough: sending the replicator an exit removes it.
-  self->monitor(replicator);
-  self->send(replicator, caf::actor_cast<lead_listener>(self));
-  if (facts)
-    self->send(replicator, *facts);
-  if (contacts.links)
-    self->send(contacts.links,
-               own_replica{
-                 options.replicate.group,
-                 caf::actor_cast<peer_actor>(replicator),
-                 caf::actor_cast<decltype(own_replica::replicator)>(replicator),
-                 is_cluster() ? lineage() : std::nullopt});
-  tell_directory();
-}
-
-std::optional<uint64_t> group_state::lineage() const {
-  std::optional<uint64_t> result;
-  if (!options.replicate.raft.voters.empty())
-    result = 0; // Founds the cluster, or continues with one.
-  auto read = store->read([&](const table_view& view, uint64_t applied) {
-    if (applied != 0)
-      result = lineage_of(view);
-  });
-  if (!read)
-    log::error("{} cannot read its tables: {}", options.replicate.group,
-               read.error().message);
-  return result;
 }
 
 void group_state::tell_directory() {
@@ -223,18 +176,14 @@ void group_state::on_overdue(uint64_t number) {
 }
 
 void group_state::on_exit(const caf::exit_msg& x) {
-  if (x.reason == superseded())
-    return; // See on_down.
   auto came_from
     = [&](auto& child) { return child.second.address() == x.source; };
-  if (!replicator || x.source == replicator.address()) {
-    self->quit(x.reason); // The linked actors end with it.
-    return;
-  }
   auto children = children_of(lead);
   auto child = std::find_if(children.begin(), children.end(), came_from);
   if (child != children.end() && !stopping)
     return on_lead_failure(child->first, x.reason);
+  if (x.reason == superseded() || is_failed_check(x.reason))
+    return; // See on_down.
   // A child may end by itself just before it is told to.
   if (ending.count(x.source) > 0)
     return;
@@ -242,6 +191,10 @@ void group_state::on_exit(const caf::exit_msg& x) {
     auto xs = children_of(former);
     if (std::any_of(xs.begin(), xs.end(), came_from))
       return;
+  }
+  if (!replicator || x.source == replicator.address()) {
+    self->quit(x.reason); // The linked actors end with it.
+    return;
   }
   // The replicator goes last: the others report to it. This actor ends with it.
   stopping = true;
@@ -257,31 +210,9 @@ void group_state::on_down(const caf::down_msg& x) {
       resume_lead();
     return;
   }
-  if (x.reason != superseded() || stopping) {
-    self->quit(x.reason);
-    return;
-  }
-  former_store = std::exchange(store, nullptr);
-  replicator = nullptr;
-  lead.replicator = nullptr;
-  tell_directory(); // It must release the tables.
-  on_reopen();
-}
-
-void group_state::on_reopen() {
-  if (!former_store.expired()) {
-    self->delayed_send(self, reopen_pause, atom::reopen::value);
-    return;
-  }
-  auto opened = options.reopen();
-  if (!opened) {
-    log::error("{} cannot open its tables: {}", options.replicate.group,
-               opened.error().message);
-    self->quit(caf::make_error(caf::sec::runtime_error));
-    return;
-  }
-  store = std::move(opened.value());
-  start_replicator();
+  if (stopping || (x.reason != superseded() && !is_failed_check(x.reason)))
+    return self->quit(x.reason);
+  replace_replica(x.reason);
 }
 
 void group_state::stop(uint64_t retirement, const lead_info& x,

@@ -87,6 +87,16 @@ struct group_contacts {
 /// The state of GROUP: its replicator, and, while this manager leads, the
 /// actors that only a leader has.
 struct group_state {
+  // -- member types -----------------------------------------------------------
+
+  /// The failed checks that have stopped the replica.
+  struct replica_stops {
+    uint32_t count = 0;
+    std::string why;                      ///< Of the last one.
+    std::chrono::milliseconds rest{0};    ///< Pause after the last one.
+    caf::actor_clock::time_point started; ///< Last start of the replica.
+  };
+
   // -- constructors, destructors, and assignment operators --------------------
 
   explicit group_state(group_impl::pointer selfptr) : self(selfptr) {}
@@ -109,8 +119,6 @@ struct group_state {
   /// Ends this actor if a child of that retirement is still alive.
   void on_overdue(uint64_t number);
 
-  void on_reopen();
-
   void on_exit(const caf::exit_msg& x);
 
   void on_down(const caf::down_msg& x);
@@ -130,12 +138,20 @@ struct group_state {
   /// have their last proposals.
   void resume_lead();
 
-  // -- parts of the handlers --------------------------------------------------
+  // -- handlers and parts: the replica (group_replica.cpp) --------------------
 
   void start_replicator();
 
   /// Returns the lineage of the tables, if they have a state.
   std::optional<uint64_t> lineage() const;
+
+  /// Drops the tables of a replica that has ended, and starts another one: at
+  /// once if it was superseded, and after a pause if it failed a check.
+  void replace_replica(const caf::error& why);
+
+  void on_reopen();
+
+  // -- parts of the handlers --------------------------------------------------
 
   bool is_cluster() const {
     return options.replicate.group == cluster_group;
@@ -197,6 +213,8 @@ struct group_state {
   /// Term in which leadership will be resumed; 0 if none.
   uint64_t resume_term = 0;
 
+  replica_stops stops;
+
   // -- for the tree -----------------------------------------------------------
 
   int64_t replicator_since_ms = 0;
@@ -222,7 +240,8 @@ std::vector<std::pair<std::string, caf::actor>> children_of(const lead_info& x);
 /// restarted on the same tables, and holders of their handles look again, as
 /// after a change of leader. Ends if they fail too often. Also ends with the
 /// replicator, whose last writes are in doubt until the process starts and
-/// reads them again, except when its tables were replaced.
+/// reads them again, except when its tables were replaced. Failed checks never
+/// end it: they stop the replica for a while.
 /// @param self The actor itself.
 /// @param options Limits and intervals of all children.
 /// @param contacts Actors to inform.

@@ -4,6 +4,7 @@
 // The part of GROUP that supervises the children of a leader and reports their
 // state.
 
+#include "actors/failed_check.hpp"
 #include "actors/group/group.hpp"
 #include "actors/supervise/part_desk.hpp"
 #include "runtime/os/log.hpp"
@@ -50,6 +51,8 @@ caf::result<proto::Reply> group_state::on_request(const proto::Request& x) {
   parts.push_back(running_part("state_replicator",
                                caf::actor_cast<caf::actor>(replicator),
                                replicator_since_ms));
+  parts.back().row.set_restarts(stops.count);
+  parts.back().row.set_last_end(stops.why);
   if (!replicator)
     parts.back().row.set_state(proto::TreePart::ENDED);
   for (auto& [child, handle] : children_of(lead)) {
@@ -81,6 +84,9 @@ void group_state::on_lead_failure(const std::string& child,
   log::error("{}: {} ended: {}", options.replicate.group, child, last_lead_end);
   auto decision
     = policy->ended("leadership", child_end::failure, self->clock().now());
+  // Each leader would fail on the same tables, and take its process along.
+  if (decision.give_up && is_failed_check(why))
+    return self->send_exit(replicator, why);
   if (decision.give_up) {
     auto text = options.replicate.group + " gives up after "
                 + std::to_string(policy->recent()) + " failures: " + child

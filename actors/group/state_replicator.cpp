@@ -3,6 +3,7 @@
 
 #include "actors/group/state_replicator.hpp"
 
+#include "actors/failed_check.hpp"
 #include "actors/replies.hpp"
 #include "actors/ticks.hpp"
 #include "runtime/os/log.hpp"
@@ -141,7 +142,7 @@ void state_replicator_state::on_peer(proto::PeerMessage& x) {
     return ignore(message.error());
   auto taken = member->receive(message.value(), self->clock().now());
   if (!taken && taken.error().code != ec::protocol_violation)
-    return fail(taken.error());
+    return stop(taken.error());
   if (!taken)
     return ignore(taken.error());
   schedule_flush();
@@ -354,8 +355,25 @@ void state_replicator_state::struggle(const char* what, const error& why) {
 }
 
 void state_replicator_state::fail(const error& why) {
+  // The engine refused an event, or the tables a key.
+  if (why.code == ec::invalid_argument)
+    return stop(why);
   log::error("{} failed: {}", options.group, to_string(why));
   self->quit(caf::make_error(caf::sec::runtime_error));
+}
+
+void state_replicator_state::stop(const error& why) {
+  abandon_requests();
+  self->quit(failed_check(why.message));
+}
+
+void state_replicator_state::abandon_requests() {
+  fail_flights();
+  auto why = refused({ec::not_leader, "this manager no longer leads"});
+  for (auto& x : std::exchange(waiting, {}))
+    x.answer.deliver(why);
+  answer(waiting_barriers, why);
+  waiting_barriers.clear();
 }
 
 void state_replicator_state::answer_barriers(uint64_t applied) {
@@ -416,6 +434,10 @@ state_replicator_impl::behavior_type state_replicator(
   self->set_exit_handler([self](caf::exit_msg& x) {
     self->state.on_exit();
     self->quit(std::move(x.reason));
+  });
+  self->set_exception_handler([self](std::exception_ptr& x) {
+    self->state.abandon_requests();
+    return caf::scheduled_actor::default_exception_handler(self, x);
   });
   self->tell = [self] {
     auto& x = *self->state.member;

@@ -78,8 +78,7 @@ struct state_replicator_options {
   /// Minimum free disk space; below it, changes that add data are refused.
   uint64_t reserve_bytes = uint64_t{1} << 30;
   /// Known problems of this node, such as what fills the disk.
-  std::shared_ptr<const node_troubles> troubles
-    = std::make_shared<const node_troubles>();
+  std::shared_ptr<node_troubles> troubles = std::make_shared<node_troubles>();
   /// Interval between checks of timers and of the age of unflushed tables.
   std::chrono::milliseconds tick{25};
   /// The same while it `is_at_rest`.
@@ -220,8 +219,15 @@ struct state_replicator_state {
   /// Records that the disk refused to write *what*.
   void struggle(const char* what, const error& why);
 
-  /// Ends the actor and thereby the process, which the keeper restarts.
+  /// Ends the actor. If the cause is the disk, the process ends with it, and
+  /// the keeper restarts that.
   void fail(const error& why);
+
+  /// Ends the actor with `failed_check`, so that only this replica stops.
+  void stop(const error& why);
+
+  /// Answers all who wait, before the actor ends.
+  void abandon_requests();
 
   // Committed entries: state_replicator_apply.cpp.
 

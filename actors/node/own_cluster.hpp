@@ -32,7 +32,7 @@ struct own_cluster_options {
   std::shared_ptr<firing_board> board;
   /// The real cluster.
   api_actor cluster;
-  std::shared_ptr<const node_troubles> troubles;
+  std::shared_ptr<node_troubles> troubles;
   /// Called with name and handle of each part, and whether it has parts.
   std::function<void(const std::string&, const caf::actor&, bool)> hang;
 };

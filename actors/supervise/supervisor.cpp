@@ -5,6 +5,7 @@
 
 #include "actors/activity.hpp"
 #include "actors/atoms.hpp"
+#include "actors/failed_check.hpp"
 #include "actors/supervise/part_desk.hpp"
 #include "runtime/os/log.hpp"
 
@@ -15,6 +16,7 @@
 
 #include <algorithm>
 #include <exception>
+#include <stdexcept>
 #include <string>
 #include <utility>
 
@@ -25,14 +27,17 @@ caf::error
 caf::scheduled_actor::default_exception_handler(pointer self,
                                                 std::exception_ptr& x) {
   std::string what = "an exception of an unknown type";
+  auto is_check = false;
   try {
     std::rethrow_exception(x);
   } catch (const std::exception& known) {
     what = known.what();
+    is_check = dynamic_cast<const std::logic_error*>(&known) != nullptr;
   } catch (...) {
   }
   coppice::log::error("{} failed with an exception: {}", self->name(), what);
-  return make_error(sec::runtime_error, std::move(what));
+  return is_check ? coppice::failed_check(std::move(what))
+                  : make_error(sec::runtime_error, std::move(what));
 }
 
 namespace coppice {

@@ -3,6 +3,7 @@
 
 #include "runtime/task/attempt_table.hpp"
 
+#include "runtime/invariant.hpp"
 #include "runtime/text/utf8.hpp"
 
 #include <algorithm>
@@ -123,6 +124,8 @@ bool attempt_table::stop_early(const attempt_key& key, proto::Reason reason) {
 }
 
 bool attempt_table::fill(proto::Report& x) {
+  // Otherwise the answer to one report would drop the results of another.
+  COPPICE_ASSERT(in_flight_.empty() || in_flight_.back().first != x.number());
   fill_attempts(x);
   auto keys = fill_finishes(x);
   in_flight_.emplace_back(x.number(), std::move(keys));

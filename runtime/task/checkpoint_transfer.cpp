@@ -3,6 +3,7 @@
 
 #include "runtime/task/checkpoint_transfer.hpp"
 
+#include "runtime/invariant.hpp"
 #include "runtime/task/task_context.hpp"
 
 #include <algorithm>
@@ -88,6 +89,7 @@ result<> checkpoint_download::add(const std::string& chunk) {
 }
 
 std::string checkpoint_download::take() {
+  COPPICE_ASSERT(complete());
   return std::move(bytes_);
 }
 

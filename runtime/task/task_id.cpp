@@ -3,6 +3,7 @@
 
 #include "runtime/task/task_id.hpp"
 
+#include "runtime/invariant.hpp"
 #include "runtime/key_codec.hpp"
 
 #include <charconv>
@@ -49,6 +50,7 @@ void append_key(std::string& key, const task_id& x) {
 }
 
 task_id task_id_from_key(std::string_view bytes) {
+  COPPICE_AUDIT(bytes.size() >= task_key_size);
   return {read_big_endian<uint32_t>(bytes, 0),
           read_big_endian<uint32_t>(bytes, 4),
           read_big_endian<uint64_t>(bytes, 8)};

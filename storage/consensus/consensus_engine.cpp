@@ -3,6 +3,7 @@
 
 #include "storage/consensus/consensus_engine.hpp"
 
+#include "runtime/invariant.hpp"
 #include "storage/consensus/raft_shim.h"
 
 #include <algorithm>
@@ -151,6 +152,7 @@ const char* to_string(role x) noexcept {
 // -- constructors, destructors, and assignment operators ----------------------
 
 consensus_engine::consensus_engine(const engine_options& x) : id_(x.id) {
+  COPPICE_ASSERT(x.id != 0);
   raft_shim_options y{x.id,
                       x.seed,
                       static_cast<uint32_t>(x.election_timeout.count()),
@@ -212,8 +214,11 @@ result<engine_update> consensus_engine::start(
     entry.size = conf.data.size();
   }
   raft_shim_snapshot shim{};
-  if (snapshot)
+  if (snapshot) {
+    COPPICE_ASSERT(x.base.position.index <= snapshot->position.index
+                   && snapshot->position.index <= x.last_index());
     shim = to_shim(*snapshot);
+  }
   raft_shim_update out;
   auto rc
     = raft_shim_start(raft_.get(), to_ms(now), x.state.term, x.state.voted_for,
@@ -254,7 +259,10 @@ result<engine_update> consensus_engine::receive(const peer_message& x,
   std::visit(flattener{y}, x.body);
   std::vector<raft_shim_entry> entries;
   if (auto* append = std::get_if<append_entries>(&x.body)) {
-    entries = to_shim(append->entries);
+    auto& xs = append->entries;
+    COPPICE_ASSERT(xs.empty()
+                   || std::none_of(xs.begin() + 1, xs.end(), is_configuration));
+    entries = to_shim(xs);
     y.entries = entries.data();
     y.n_entries = entries.size();
   }
@@ -265,6 +273,8 @@ result<engine_update> consensus_engine::receive(const peer_message& x,
 
 result<engine_update> consensus_engine::submit(std::span<const log_entry> xs,
                                                time_point now) {
+  auto is_current = [term = state().term](auto& x) { return x.term == term; };
+  COPPICE_ASSERT(!xs.empty() && std::all_of(xs.begin(), xs.end(), is_current));
   auto entries = to_shim(xs);
   raft_shim_update out;
   auto rc = raft_shim_submit(raft_.get(), to_ms(now), entries.data(),
@@ -274,6 +284,7 @@ result<engine_update> consensus_engine::submit(std::span<const log_entry> xs,
 
 result<engine_update> consensus_engine::persisted(uint64_t index,
                                                   time_point now) {
+  COPPICE_ASSERT(index <= last_index());
   raft_shim_update out;
   auto rc = raft_shim_persisted(raft_.get(), to_ms(now), index, &out);
   return finish(id_, raft_.get(), rc, out, "record durable entries");

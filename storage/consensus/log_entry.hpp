@@ -47,6 +47,11 @@ struct log_entry {
   }
 };
 
+/// @relates log_entry
+inline bool is_configuration(const log_entry& x) noexcept {
+  return x.type == entry_type::configuration;
+}
+
 /// Makes an entry that owns *data*.
 /// @relates log_entry
 inline log_entry make_log_entry(uint64_t term, entry_type type,

@@ -83,12 +83,29 @@ static int fill_entries(raft_shim* self, const raft_shim_entry* xs, size_t n,
   return 0;
 }
 
+// Returns whether libraft can decode a configuration without reading beyond it,
+// which it does not check. It has a version and a count, and for each member an
+// id, an address and a role.
+static bool is_complete(const char* conf, size_t size) {
+  if (conf == NULL || size < 9)
+    return false;
+  uint64_t members = 0;
+  for (size_t i = 8; i > 0; --i)
+    members = members << 8 | (unsigned char)conf[i];
+  for (size_t at = 9; members > 0; --members) {
+    at += 8;
+    const char* end = at < size ? memchr(conf + at, 0, size - at - 1) : NULL;
+    if (end == NULL)
+      return false;
+    at = (size_t)(end - conf) + 2;
+  }
+  return true;
+}
+
 static int decode(const void* conf, size_t size, struct raft_configuration* y) {
   struct raft_buffer buf = {(void*)conf, size};
-  // Version byte and count: libraft itself does not check the length.
-  if (conf == NULL || size < 9)
-    return RAFT_MALFORMED;
-  return raft_configuration_decode(&buf, y);
+  return is_complete(conf, size) ? raft_configuration_decode(&buf, y)
+                                 : RAFT_MALFORMED;
 }
 
 static int to_metadata(const raft_shim_snapshot* x,

@@ -120,17 +120,20 @@ result<> replica::submit_proposals() {
 namespace {
 
 bool makes_sense(const append_entries& x) {
-  auto valid = [term = x.previous.term](const log_entry& y) {
-    return y.term >= term && is_entry_type(static_cast<uint32_t>(y.type));
-  };
-  return (x.previous.index == 0) == (x.previous.term == 0)
-         && std::all_of(x.entries.begin(), x.entries.end(), valid)
-         && (x.entries.empty() || x.entries.back().term <= x.term)
-         && (x.entries.empty() || x.entries.front().term > 0);
+  auto term = std::max<uint64_t>(x.previous.term, 1);
+  for (auto& y : x.entries) {
+    if (y.term < std::exchange(term, y.term) || y.term > x.term
+        || !is_entry_type(static_cast<uint32_t>(y.type))
+        || (is_configuration(y) && !decode_members(y.bytes())))
+      return false;
+  }
+  return (x.previous.index == 0) == (x.previous.term == 0);
 }
 
-uint64_t term_in(const peer_message& x) {
-  return std::visit([](auto& y) { return y.term; }, x.body);
+/// A term that was taken over from a peer must leave room for all elections.
+bool has_possible_term(const peer_message& x) {
+  auto term = std::visit([](auto& y) { return y.term; }, x.body);
+  return term > 0 && term < uint64_t{1} << 62;
 }
 
 } // namespace
@@ -138,7 +141,7 @@ uint64_t term_in(const peer_message& x) {
 result<> replica::receive(const peer_message& x, time_point now) {
   now_ = std::max(now_, now);
   auto* entries = std::get_if<append_entries>(&x.body);
-  if (x.from == 0 || x.from == options_.id || term_in(x) == 0
+  if (x.from == 0 || x.from == options_.id || !has_possible_term(x)
       || (entries && !makes_sense(*entries)))
     return error{ec::protocol_violation, "member " + std::to_string(x.from)
                                            + " sent an invalid message"};
@@ -191,9 +194,7 @@ result<> replica::step_parts(const peer_message& x) {
   auto begin = all.entries.begin();
   auto end = all.entries.end();
   auto next_cut = [end](auto i) {
-    auto is_cut
-      = [](const log_entry& y) { return y.type == entry_type::configuration; };
-    return i == end ? end : std::find_if(i + 1, end, is_cut);
+    return i == end ? end : std::find_if(i + 1, end, is_configuration);
   };
   auto next = next_cut(begin);
   if (next == end)
@@ -245,7 +246,7 @@ void replica::append(uint64_t first, std::span<const log_entry> xs) {
   auto index = first;
   for (auto& x : xs) {
     COPPICE_ASSERT(x.term >= term_of(index - 1));
-    if (x.type == entry_type::configuration)
+    if (is_configuration(x))
       configurations_.push_back({index, std::string{x.bytes()}});
     heads_.push_back({x.term, x.type, static_cast<uint32_t>(x.bytes().size())});
     tail_.append(x);

@@ -36,13 +36,11 @@ result<turn> replica::finish_turn(time_point now, const outbox& send) {
 /// change in a crash, and only a member that may no longer stand for election
 /// had it, that member could not lead and would not vote for the other.
 void replica::send_early(const outbox& send) {
-  auto is_change
-    = [](const log_entry& x) { return x.type == entry_type::configuration; };
   auto may_leave = [&](const peer_message& x) {
     auto* body = std::get_if<append_entries>(&x.body);
     return body && body->term == durable_state_.term
            && std::none_of(body->entries.begin(), body->entries.end(),
-                           is_change);
+                           is_configuration);
   };
   auto rest
     = std::stable_partition(waiting_.begin(), waiting_.end(), may_leave);
@@ -71,6 +69,9 @@ result<> replica::persist() {
   COPPICE_ASSERT(state.term > durable_state_.term
                  || durable_state_.voted_for == 0
                  || state.voted_for == durable_state_.voted_for);
+  // The tables are never ahead of the log, and the log keeps what they lack.
+  COPPICE_ASSERT(delivered_ <= durable_index_);
+  COPPICE_ASSERT(!trim_ || trim_->position.index <= delivered_);
   log_write x;
   if (state != durable_state_)
     x.state = state;

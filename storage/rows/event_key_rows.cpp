@@ -3,6 +3,7 @@
 
 #include "storage/rows/event_key_rows.hpp"
 
+#include "runtime/invariant.hpp"
 #include "runtime/sha256.hpp"
 #include "storage/rows/codec.hpp"
 
@@ -34,6 +35,7 @@ std::optional<uint64_t> find_event_key(const table_view& view,
 }
 
 void put_event_key(table_view& view, std::string_view key, event_key_age age) {
+  COPPICE_AUDIT(!find_event_key(view, key));
   auto stored = stored_event_key(key);
   view.put(table::event_key, stored, to_bytes(age.event));
   view.put(table::event_key_age, to_bytes(age.event),

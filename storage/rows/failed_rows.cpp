@@ -3,6 +3,7 @@
 
 #include "storage/rows/failed_rows.hpp"
 
+#include "runtime/invariant.hpp"
 #include "runtime/task/task_state.hpp"
 #include "storage/rows/codec.hpp"
 #include "storage/rows/task_tables.hpp"
@@ -41,6 +42,7 @@ std::string end_key(const submission& x) {
 } // namespace
 
 void put_failed(table_view& view, const task_id& id, int64_t date_ms) {
+  COPPICE_AUDIT(!view.get(table::failed, by_id_mark + to_bytes(id)));
   view.put(table::failed, end_key({date_ms, id}), {});
   view.put(table::failed, by_id_mark + to_bytes(id),
            to_bytes(static_cast<uint64_t>(date_ms)));

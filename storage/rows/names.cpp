@@ -1,8 +1,10 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
+#include "runtime/invariant.hpp"
 #include "storage/rows/codec.hpp"
 #include "storage/rows/task_tables.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <google/protobuf/io/coded_stream.h>
 #include <google/protobuf/wire_format_lite.h>
@@ -187,6 +189,7 @@ void put_key(table_view& view, uint32_t product, std::string_view key,
 
 void put_key(table_view& view, uint32_t product, std::string_view key,
              const task_id& id, const proto::RunSummary& run) {
+  COPPICE_AUDIT(get_format(view) >= scripts_format);
   view.put(table::key, idempotency_row_key(product, key),
            to_bytes(id) + run.SerializeAsString());
 }

@@ -108,7 +108,7 @@ void finish_deploy(proto::ServiceRow& row) {
 
 void give_up_deploy(proto::ServiceRow& row, const std::string& why,
                     int64_t date_ms) {
-  COPPICE_ASSERT(row.deploy().has_good());
+  COPPICE_AUDIT(row.deploy().has_good());
   auto& failed = *row.mutable_failed();
   failed.set_revision(row.revision());
   failed.set_why(why);

@@ -104,6 +104,7 @@ std::string_view overlay::store(std::string_view x) {
 }
 
 overlay::entry& overlay::at(table where, std::string_view key, bool fresh) {
+  ++changes_[to_index(where)];
   auto& map = maps_[to_index(where)];
   auto& i = latest_[to_index(where)];
   i = lower_bound(map, i, key);

@@ -67,6 +67,11 @@ public:
     return maps_[to_index(where)];
   }
 
+  /// Returns how often a table was changed.
+  size_t changes(table where) const noexcept {
+    return changes_[to_index(where)];
+  }
+
   /// Returns the number of keys.
   size_t keys() const noexcept {
     return keys_;
@@ -95,6 +100,8 @@ private:
   /// was erased. Most changes come in the order of their keys, so the next key
   /// is nearby.
   std::array<map_type::iterator, table_count> latest_;
+
+  std::array<size_t, table_count> changes_{};
 
   size_t keys_ = 0;
 

@@ -43,7 +43,7 @@ void table_view::insert_new(table where, std::string_view key,
                             std::string_view value) {
   if (!is_key(key))
     return fail(bad_key(where, key));
-  COPPICE_ASSERT(!get(where, key));
+  COPPICE_AUDIT(!get(where, key));
   layers_.active->insert_new(where, key, value);
 }
 
@@ -120,6 +120,7 @@ table_cursor::table_cursor(const table_view& view, table where)
 table_cursor::table_cursor(const table_view& view, table where,
                            lmdb_cursor* base)
   : view_(&view),
+    where_(where),
     base_(base) {
   auto& layers = view.layers_;
   if (layers.active)
@@ -134,6 +135,7 @@ std::optional<table_row> table_cursor::seek(std::string_view key) {
 
 std::optional<table_row> table_cursor::seek_within(std::string_view prefix,
                                                    std::string_view key) {
+  changes_ = count_changes();
   for (auto& top : tops_)
     if (top.rows)
       top.at = top.rows->lower_bound(key);
@@ -165,7 +167,13 @@ std::optional<std::string_view> table_cursor::smallest() const {
   return key;
 }
 
+size_t table_cursor::count_changes() const {
+  auto* top = view_->layers_.active;
+  return top ? top->changes(where_) : 0;
+}
+
 std::optional<table_row> table_cursor::next_within(std::string_view prefix) {
+  COPPICE_AUDIT(changes_ == count_changes());
   for (;;) {
     // Fetched late, because most seeks want only one row.
     if (std::exchange(base_used_, false))

@@ -95,7 +95,7 @@ private:
 /// Walks over the rows of a table in key order, with all layers merged. Cheaper
 /// than repeated calls to `lower_bound`.
 ///
-/// @pre The table is not changed while the cursor lives.
+/// @pre The table is not changed between a seek and a `next`.
 class table_cursor {
 public:
   // -- constructors, destructors, and assignment operators --------------------
@@ -144,9 +144,16 @@ private:
 
   std::optional<std::string_view> smallest() const;
 
+  size_t count_changes() const;
+
   // -- member variables -------------------------------------------------------
 
   const table_view* view_;
+
+  table where_;
+
+  /// Number of changes of the table before the last seek.
+  size_t changes_ = 0;
 
   /// Positions in the overlays, topmost first.
   std::array<position, 2> tops_;

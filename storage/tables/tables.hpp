@@ -93,7 +93,8 @@ public:
   /// @returns `storage_failure` if the overlay is full and cannot be flushed:
   ///          *fun* was not called, try again. `corrupt_store`, or any other
   ///          error from reading: *fun* was called, and the tables may be half
-  ///          changed and accept nothing more; open them again.
+  ///          changed and accept nothing more; open them again. Do the same
+  ///          if *fun* throws.
   result<> apply(const apply_fun& fun, const log_base& end);
 
   /// Starts to flush changes older than `max_age` at *now*. Call it several

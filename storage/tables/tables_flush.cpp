@@ -15,7 +15,9 @@ void tables::impl::freeze() {
   auto next = std::make_unique<overlay>();
   {
     auto guard = lock.alone();
-    COPPICE_ASSERT(!frozen);
+    // Here, because nobody supervises the thread that flushes.
+    COPPICE_ASSERT(!frozen && !broken);
+    COPPICE_ASSERT(durable <= applied && applied == end.position.index);
     frozen = std::move(active);
     active = std::move(next);
     frozen_end = end;
@@ -86,8 +88,6 @@ bool tables::impl::flush_once() {
   std::unique_ptr<overlay> dropped;
   if (written) {
     auto guard = lock.alone();
-    COPPICE_ASSERT(durable <= frozen_end.position.index);
-    COPPICE_ASSERT(frozen_end.position.index <= applied);
     dropped = std::move(frozen);
     durable = frozen_end.position.index;
   }

@@ -3,32 +3,72 @@
 
 #include "runtime/invariant.hpp"
 
+#include "runtime/error.hpp"
+#include "tests/support/temp_folder.hpp"
+
 #include <caf/test/unit_test.hpp>
 
-#include <sys/resource.h>
-#include <sys/wait.h>
-#include <unistd.h>
+#include <cstdlib>
+#include <fstream>
+#include <stdexcept>
+#include <string>
 
-#include <csignal>
+using namespace coppice;
 
-CAF_TEST(a violated invariant ends a test program) {
-  auto child = ::fork();
-  if (child == 0) {
-    rlimit no_core{};
-    ::setrlimit(RLIMIT_CORE, &no_core);
-    COPPICE_ASSERT(child != 0);
-    ::_exit(0);
+namespace {
+
+/// Returns the text of the one check that *fun* fails, or nothing.
+std::string violation_by(auto fun) {
+  std::string text;
+  try {
+    fun();
+  } catch (const std::logic_error& x) {
+    text = x.what();
   }
-  auto status = 0;
-  CAF_REQUIRE(::waitpid(child, &status, 0) == child);
-  CAF_CHECK(WIFSIGNALED(status) && WTERMSIG(status) == SIGABRT);
+  auto counted = invariant_violations.exchange(0);
+  CAF_CHECK_EQUAL(counted, text.empty() ? 0 : 1);
+  return text;
 }
 
-CAF_TEST(a condition costs nothing where invariants are not checked) {
+} // namespace
+
+CAF_TEST(a failed check throws and says what and where) {
+  auto two = 2;
+  CAF_CHECK_EQUAL(violation_by([&] { COPPICE_ASSERT(two == 2); }), "");
+  auto text = violation_by([&] { COPPICE_ASSERT(two == 3); });
+  CAF_CHECK(text.starts_with("a bug in Coppice: the check 'two == 3' failed"));
+  CAF_CHECK(text.find("invariant_test.cpp:") != text.npos);
+}
+
+CAF_TEST(the released program asserts but does not even evaluate an audit) {
   auto calls = 0;
-  auto is_violated = [&] { return ++calls > 0; };
-  coppice::checks_invariants = false;
-  COPPICE_ASSERT(!is_violated());
-  coppice::checks_invariants = true;
-  CAF_CHECK_EQUAL(calls, 0);
+  auto holds = [&] { return ++calls < 0; };
+  CAF_CHECK_NOT_EQUAL(violation_by([&] { COPPICE_AUDIT(holds()); }), "");
+  audits_invariants = false;
+  auto audited = violation_by([&] { COPPICE_AUDIT(holds()); });
+  auto asserted = violation_by([&] { COPPICE_ASSERT(holds()); });
+  audits_invariants = true;
+  CAF_CHECK_EQUAL(audited, "");
+  CAF_CHECK_NOT_EQUAL(asserted, "");
+  CAF_CHECK_EQUAL(calls, 2);
+}
+
+CAF_TEST(to take from a result what it lacks is a failed check) {
+  result<int> good = 1;
+  result<int> bad = error{ec::invalid_argument, "no"};
+  CAF_CHECK_EQUAL(violation_by([&] { return good.value(); }), "");
+  CAF_CHECK_NOT_EQUAL(violation_by([&] { return good.error(); }), "");
+  CAF_CHECK_NOT_EQUAL(violation_by([&] { return bad.value(); }), "");
+}
+
+CAF_TEST(a failed check is recorded for the trial that started the process) {
+  test::temp_folder folder;
+  auto file = folder.path() / "violations";
+  ::setenv("COPPICE_VIOLATIONS", file.c_str(), 1);
+  auto text = violation_by([&] { COPPICE_ASSERT(file.empty()); });
+  ::unsetenv("COPPICE_VIOLATIONS");
+  std::string line;
+  std::getline(std::ifstream{file} >> std::ws, line);
+  CAF_CHECK_NOT_EQUAL(line, "");
+  CAF_CHECK_EQUAL(line, text);
 }

@@ -60,6 +60,9 @@ int main(int argc, char** argv) {
   // CAF uses it until the process ends.
   static failures_only output{std::cerr.rdbuf()};
   std::cerr.rdbuf(&output);
-  coppice::checks_invariants = true;
-  return coppice::test::verdict(caf::test::main(argc, argv) == 0);
+  coppice::audits_invariants = true;
+  auto passed = caf::test::main(argc, argv) == 0;
+  if (coppice::invariant_violations > 0)
+    std::cerr << "an invariant was violated, and no test expected that\n";
+  return coppice::test::verdict(passed && coppice::invariant_violations == 0);
 }

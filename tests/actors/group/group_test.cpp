@@ -3,6 +3,7 @@
 
 #include "actors/group/group.hpp"
 
+#include "actors/failed_check.hpp"
 #include "tests/actors/manager_fixture.hpp"
 
 using namespace coppice;
@@ -30,6 +31,10 @@ struct fixture : manager_fixture {
     options.accept = scheduler_options;
     options.follow = tracker_options;
     options.threads = false;
+    options.reopen = [this] {
+      return std::shared_ptr{
+        unwrap(tables::open(folder.path() / "tables", quick_tables()))};
+    };
     auto listen = [this](caf::event_based_actor* me, int) -> caf::behavior {
       me->set_default_handler(caf::drop);
       return {[this](lead_info& x) {
@@ -40,7 +45,8 @@ struct fixture : manager_fixture {
     listener = sys.spawn(listen, 0);
     group_contacts contacts;
     contacts.directory = caf::actor_cast<local_directory_actor>(listener);
-    shard = sys.spawn(group, std::move(options), contacts, disk, store);
+    shard
+      = sys.spawn(group, std::move(options), contacts, disk, std::move(store));
     self->monitor(shard);
     consume_messages();
   }
@@ -162,6 +168,43 @@ CAF_TEST(a group whose children fail again and again ends) {
   }
   fail();
   CAF_CHECK(has_ended());
+}
+
+CAF_TEST(a replica that fails a check rests and comes back with its data) {
+  auto id = submit();
+  self->send_exit(newest.replicator, failed_check("a planted bug"));
+  pass(500ms);
+  CAF_CHECK(!newest.leads);
+  auto troubles = replicator_options.troubles->get();
+  CAF_REQUIRE_EQUAL(troubles.size(), 1u);
+  CAF_CHECK_EQUAL(troubles[0], "its replica of shard-0 has stopped, and starts "
+                               "again after 1s: a planted bug");
+  pass(3s);
+  CAF_CHECK(!has_ended());
+  CAF_REQUIRE(newest.leads);
+  CAF_CHECK(replicator_options.troubles->get().empty());
+  auto state = task(id).state();
+  CAF_CHECK_EQUAL(state, proto::WAITING);
+  auto row = tree().parts(0);
+  CAF_CHECK_EQUAL(row.restarts(), 1u);
+  CAF_CHECK_EQUAL(row.last_end(), "a planted bug");
+}
+
+CAF_TEST(children that fail checks again and again do not end the group) {
+  auto id = submit();
+  for (auto i = 0; i < 20; ++i) {
+    for (auto waited = 0; !newest.leads && waited < 70; ++waited)
+      pass(1s);
+    CAF_REQUIRE(newest.leads);
+    self->send_exit(newest.tracker, failed_check("a planted bug"));
+    pass(1s);
+    CAF_REQUIRE(!has_ended());
+  }
+  pass(70s);
+  auto stopped = tree().parts(0).restarts();
+  CAF_CHECK_GREATER(stopped, 0u);
+  auto state = task(id).state();
+  CAF_CHECK_EQUAL(state, proto::WAITING);
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

@@ -295,4 +295,20 @@ CAF_TEST(a restarted follower applies nothing twice and waits for a commit) {
   CAF_CHECK_EQUAL(apply(), "bc");
 }
 
+CAF_TEST(entries that no leader can have are refused before the engine) {
+  auto is_refused = [this](std::vector<log_entry> xs) {
+    auto done
+      = aut->receive({2, 1, append_entries{5, {1, 1}, 1, std::move(xs)}}, now);
+    return !done && done.error().code == ec::protocol_violation;
+  };
+  CAF_CHECK(is_refused({op(3, "a"), op(2, "b"), op(4, "c")}));
+  CAF_CHECK(is_refused({op(6, "a"), op(5, "b")}));
+  std::string whole{voters(5, {1, 2, 3}).bytes()};
+  // Up to seven bytes are padding.
+  for (size_t size = 0; size + 7 < whole.size(); ++size)
+    CAF_CHECK(is_refused(
+      {make_log_entry(5, entry_type::configuration, whole.substr(0, size))}));
+  CAF_CHECK(!is_refused({op(2, "a"), op(5, "b"), voters(5, {1, 2, 3})}));
+}
+
 CAF_TEST_FIXTURE_SCOPE_END()

@@ -1,0 +1,30 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include <caf/atom.hpp>
+#include <caf/error.hpp>
+#include <caf/make_message.hpp>
+
+#include <string>
+#include <utility>
+
+namespace coppice {
+
+/// Exit reason of an actor that found its own state or input inconsistent: a
+/// bug, which says nothing about the disk. Any `std::logic_error` causes it.
+inline caf::error failed_check(std::string what) {
+  return {1, caf::atom("check"), caf::make_message(std::move(what))};
+}
+
+inline bool is_failed_check(const caf::error& x) {
+  return x && x.category() == caf::atom("check");
+}
+
+/// Returns what `failed_check` was given.
+inline const std::string& text_of_check(const caf::error& x) {
+  return x.context().get_as<std::string>(0);
+}
+
+} // namespace coppice

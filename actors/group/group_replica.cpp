@@ -1,0 +1,115 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// The part of GROUP that starts its replica, and replaces it with one that is
+// read from the disk again.
+
+#include "actors/failed_check.hpp"
+#include "actors/group/group.hpp"
+#include "runtime/os/log.hpp"
+#include "runtime/text/duration.hpp"
+#include "storage/rows/task_tables.hpp"
+
+#include <caf/actor_cast.hpp>
+#include <caf/sec.hpp>
+
+#include <algorithm>
+#include <utility>
+
+namespace coppice {
+
+namespace {
+
+/// Interval between checks whether the former tables are still in use.
+constexpr auto reopen_pause = std::chrono::milliseconds{20};
+
+/// How long a replica rests after a failed check. The pause doubles with each
+/// one, and is reset when the replica has run for the longest pause.
+constexpr std::chrono::milliseconds first_rest = std::chrono::seconds{1};
+constexpr std::chrono::milliseconds longest_rest = std::chrono::minutes{1};
+
+} // namespace
+
+void group_state::start_replicator() {
+  auto start = [this](auto spawn_options) {
+    return self->spawn<decltype(spawn_options)::value>(
+      state_replicator, options.replicate, log_disk, store);
+  };
+  using detached
+    = std::integral_constant<caf::spawn_options, caf::detached + caf::linked>;
+  using ordinary = std::integral_constant<caf::spawn_options, caf::linked>;
+  replicator = options.threads ? start(detached{}) : start(ordinary{});
+  lead.replicator = replicator;
+  replicator_since_ms = wall_clock_ms();
+  stops.started = self->clock().now();
+  options.replicate.troubles->set_of(options.replicate.dir, {});
+  // A link is not enough: sending the replicator an exit removes it.
+  self->monitor(replicator);
+  self->send(replicator, caf::actor_cast<lead_listener>(self));
+  if (facts)
+    self->send(replicator, *facts);
+  if (contacts.links)
+    self->send(contacts.links,
+               own_replica{
+                 options.replicate.group,
+                 caf::actor_cast<peer_actor>(replicator),
+                 caf::actor_cast<decltype(own_replica::replicator)>(replicator),
+                 is_cluster() ? lineage() : std::nullopt});
+  tell_directory();
+}
+
+std::optional<uint64_t> group_state::lineage() const {
+  std::optional<uint64_t> result;
+  if (!options.replicate.raft.voters.empty())
+    result = 0; // Founds the cluster, or continues with one.
+  auto read = store->read([&](const table_view& view, uint64_t applied) {
+    if (applied != 0)
+      result = lineage_of(view);
+  });
+  if (!read)
+    log::error("{} cannot read its tables: {}", options.replicate.group,
+               read.error().message);
+  return result;
+}
+
+void group_state::replace_replica(const caf::error& why) {
+  former_store = std::exchange(store, nullptr);
+  replicator = nullptr;
+  lead.replicator = nullptr;
+  if (why == superseded()) {
+    tell_directory(); // It must release the tables.
+    return on_reopen();
+  }
+  auto& group = options.replicate.group;
+  on_lead({newest.term, 0, false, newest.alone, group});
+  ++stops.count;
+  stops.why = text_of_check(why);
+  stops.rest = self->clock().now() - stops.started >= longest_rest
+                 ? first_rest
+                 : std::clamp(2 * stops.rest, first_rest, longest_rest);
+  auto text = "its replica of " + group
+              + " has stopped, and starts again after "
+              + format_duration(stops.rest) + ": " + stops.why;
+  log::error("this manager: {}", text);
+  options.replicate.troubles->set_of(options.replicate.dir, std::move(text));
+  replicator_since_ms = wall_clock_ms();
+  self->delayed_send(self, stops.rest, atom::reopen::value);
+}
+
+void group_state::on_reopen() {
+  if (!former_store.expired()) {
+    self->delayed_send(self, reopen_pause, atom::reopen::value);
+    return;
+  }
+  auto opened = options.reopen();
+  if (!opened) {
+    log::error("{} cannot open its tables: {}", options.replicate.group,
+               opened.error().message);
+    self->quit(caf::make_error(caf::sec::runtime_error));
+    return;
+  }
+  store = std::move(opened.value());
+  start_replicator();
+}
+
+} // namespace coppice
