@@ -8,10 +8,8 @@
 #include "runtime/flow/flow_plan.hpp"
 #include "runtime/flow/flow_start.hpp"
 #include "runtime/flow/flow_values.hpp"
-#include "runtime/spec/secret_names.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/task_files.hpp"
-#include "runtime/spec/task_resources.hpp"
 #include "runtime/text/spelling.hpp"
 #include "runtime/trigger/definition_review.hpp"
 #include "runtime/trigger/firing.hpp"
@@ -19,7 +17,6 @@
 #include "runtime/trigger/schedule.hpp"
 #include "storage/rows/definition_tables.hpp"
 #include "storage/rows/service_tables.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <deque>
@@ -330,50 +327,6 @@ error no_such_definition(const table_view& view, const std::string& name,
           "there is no " + what + " " + in_quotes(name)
             + (meant.empty() ? "; 'coppice " + what + " list' lists them"
                              : "; did you mean " + in_quotes(meant) + "?")};
-}
-
-uint32_t format_of(const proto::DefinitionCommand& x) {
-  if (uses_files(x))
-    return files_format;
-  auto needs_room = [](auto& y) { return asks_for_resources(y); };
-  if (std::ranges::any_of(x.put(), needs_room)
-      || std::ranges::any_of(x.put_triggers(), needs_room,
-                             &proto::Trigger::task))
-    return resources_format;
-  auto needs_secrets = [](auto& y) { return has_secrets(y); };
-  if (std::ranges::any_of(x.put(), needs_secrets)
-      || std::ranges::any_of(x.put_triggers(), needs_secrets,
-                             &proto::Trigger::task))
-    return trust_format;
-  if (std::ranges::any_of(x.put(), is_alert, &proto::Flow::trigger)
-      || std::ranges::any_of(x.put_triggers(), is_alert,
-                             &proto::Trigger::schedule))
-    return causes_format;
-  for (auto& flow : x.put())
-    if (has_script_or_node(flow) || has_extended_dates(flow.trigger())
-        || has_date_arithmetic(flow))
-      return scripts_format;
-  for (auto& trigger : x.put_triggers())
-    if (has_script_or_node(trigger.task())
-        || has_extended_dates(trigger.schedule())
-        || has_date_arithmetic(trigger))
-      return scripts_format;
-  auto has_trigger = [](const proto::Flow& flow) { return flow.has_trigger(); };
-  auto is_old = x.put_triggers_size() + x.remove_triggers_size()
-                    + x.put_calendars_size() + x.remove_calendars_size()
-                    + x.pause_size() + x.resume_size()
-                  == 0
-                && x.handled_ms() == 0
-                && std::none_of(x.put().begin(), x.put().end(), has_trigger);
-  auto has_news = [](const proto::Schedule& y) {
-    return y.on_size() > 0 || !y.where().empty()
-           || y.needs() != proto::NODES_UNSPECIFIED;
-  };
-  auto is_new = std::any_of(x.put().begin(), x.put().end(),
-                            [&](auto& y) { return has_news(y.trigger()); })
-                || std::any_of(x.put_triggers().begin(), x.put_triggers().end(),
-                               [&](auto& y) { return has_news(y.schedule()); });
-  return is_new ? events_format : is_old ? flows_format : triggers_format;
 }
 
 } // namespace coppice

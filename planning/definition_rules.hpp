@@ -60,7 +60,4 @@ trigger_circles circles_after(const table_view& view,
 error no_such_definition(const table_view& view, const std::string& name,
                          bool is_trigger);
 
-/// Returns the table format that a change needs.
-uint32_t format_of(const proto::DefinitionCommand& x);
-
 } // namespace coppice

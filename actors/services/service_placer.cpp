@@ -6,6 +6,7 @@
 #include "actors/replies.hpp"
 #include "actors/tasks/task_reads.hpp"
 #include "actors/ticks.hpp"
+#include "planning/format_needs.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/service/instance_name.hpp"
 #include "runtime/service/service_rules.hpp"
@@ -256,13 +257,11 @@ result<proto::ServiceCommand>
 service_placer_state::command_of(const proto::ServiceRequest& x) {
   proto::ServiceCommand out;
   auto service = service_in(x);
-  if (x.has_stop() || x.has_start() || x.has_restart()
-      || has_deploy_keys(x.apply()))
-    if (auto known = expect_format(*store, deploys_format); !known)
-      return known.error();
-  if (x.apply().secrets_size() > 0)
-    if (auto known = expect_format(*store, trust_format); !known)
-      return known.error();
+  auto format = x.has_stop() || x.has_start() || x.has_restart()
+                  ? deploys_format
+                  : format_needed_by(x.apply()).format;
+  if (auto known = expect_format(*store, format); !known)
+    return known.error();
   if (x.has_apply()) {
     if (auto checked = check_service(x.apply()); !checked)
       return error{checked.error().code, "service " + x.apply().name() + ": "

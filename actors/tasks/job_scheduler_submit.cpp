@@ -6,10 +6,10 @@
 #include "actors/replies.hpp"
 #include "actors/tasks/job_scheduler.hpp"
 #include "actors/tasks/task_reads.hpp"
+#include "planning/format_needs.hpp"
 #include "runtime/files/file_object.hpp"
 #include "runtime/flow/flow_start.hpp"
 #include "runtime/spec/pool_rule.hpp"
-#include "runtime/spec/secret_names.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/submit_item.hpp"
 #include "runtime/spec/task_files.hpp"
@@ -30,24 +30,6 @@ job_scheduler_state::class_needs needs_of(const proto::TaskSpec& x) {
   for (auto& pool : pools_of(x))
     out.pools.push_back({pool.name(), pool.places()});
   return out;
-}
-
-/// Returns the minimum format of the tables that the spec needs; 0 if any will
-/// do.
-uint32_t format_for(const proto::TaskSpec& x) {
-  if (uses_files(x))
-    return files_format;
-  if (asks_for_resources(x))
-    return resources_format;
-  if (has_secrets(x))
-    return trust_format;
-  if (has_script_or_node(x))
-    return scripts_format;
-  if (x.has_flow())
-    return flows_format;
-  if (x.has_split() || x.pools_size() > 0 || may_grow(x))
-    return pieces_format;
-  return starts_later(x) ? pauses_format : 0;
 }
 
 } // namespace
@@ -214,7 +196,7 @@ job_scheduler_state::accept(std::string bytes, const product_routes& products) {
   item.product = *product->second;
   if (item.product.binding() < item.product.newest_binding())
     return item; // This binding accepts nothing new.
-  if (auto format = format_for(spec); format > 0)
+  if (auto format = format_needed_by(spec).format; format > 0)
     if (auto known = expect_format(*store, format); !known)
       return known.error();
   // Its trigger can wait for the zone, while its jobs could only fail.

@@ -6,10 +6,10 @@
 
 #include "actors/replies.hpp"
 #include "actors/tasks/scheduling_client.hpp"
-#include "runtime/dispatch/explain.hpp"
 #include "runtime/lease/lease_rules.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/task/attempt_ref.hpp"
+#include "runtime/task/reason_text.hpp"
 #include "storage/rows/task_tables.hpp"
 
 #include <algorithm>

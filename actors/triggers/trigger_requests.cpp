@@ -6,6 +6,7 @@
 #include "actors/tasks/task_reads.hpp"
 #include "actors/triggers/trigger_scheduler.hpp"
 #include "planning/definition_rules.hpp"
+#include "planning/format_needs.hpp"
 #include "planning/triggers/node_firings.hpp"
 #include "planning/triggers/unstarted_firings.hpp"
 #include "runtime/event/event_data.hpp"
@@ -133,7 +134,7 @@ trigger_scheduler_state::on_request(const proto::Request& x) {
 caf::result<proto::Reply>
 trigger_scheduler_state::change(const proto::ChangeFlowsRequest& request) {
   auto& x = request.change();
-  auto okay = expect_format(*store, format_of(x));
+  auto okay = expect_format(*store, format_needed_by(x).format);
   proto::Reply done;
   auto& warnings = *done.mutable_change_flows()->mutable_warnings();
   if (okay) {

@@ -5,6 +5,7 @@
 
 #include "apps/cli/arguments.hpp"
 #include "apps/client/client.hpp"
+#include "planning/format_needs.hpp"
 #include "runtime/error.hpp"
 
 #include <functional>
@@ -64,8 +65,7 @@ public:
 
   /// Checks that the cluster has a table format, as `ask` does: older managers
   /// ignore the fields that they do not know.
-  /// @param what Names the feature that needs it.
-  bool expect_format(uint32_t format, const std::string& what, exit_code& code);
+  bool expect_format(format_need need, exit_code& code);
 
   /// Reports that nobody answered, and what can be done.
   /// @returns `exit_code::no_cluster`.
@@ -85,6 +85,9 @@ public:
 private:
   client_options how_;
   std::unique_ptr<client> client_;
+
+  /// The cluster has at least this format.
+  uint32_t known_format_ = 0;
 };
 
 /// A parsed command line, ready to run.

@@ -66,8 +66,10 @@ bool context::ask(proto::Request request, proto::Reply& reply,
   return true;
 }
 
-bool context::expect_format(uint32_t format, const std::string& what,
-                            exit_code& code) {
+bool context::expect_format(format_need need, exit_code& code) {
+  // Managers that are older than this format do not report theirs.
+  if (need.format < scripts_format || need.format <= known_format_)
+    return true;
   proto::Request request;
   request.mutable_managers();
   proto::Reply reply;
@@ -79,9 +81,10 @@ bool context::expect_format(uint32_t format, const std::string& what,
       break;
     std::this_thread::sleep_for(std::chrono::milliseconds{100});
   }
-  if (reply.managers().format() >= format)
+  known_format_ = reply.managers().format();
+  if (known_format_ >= need.format)
     return true;
-  complain("the cluster does not support " + what
+  complain(std::string{"the cluster does not support "} + need.what
            + " yet: all managers must run this version for "
              "cluster.upgrade_after (1 hour) first");
   code = exit_code::refused;

@@ -8,7 +8,6 @@
 #include "files/tree_writer.hpp"
 #include "runtime/files/file_paths.hpp"
 #include "runtime/spec/task_files.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -76,7 +75,7 @@ exit_code local_inputs::store(context& ctx, proto::TaskSpec& x,
   for (auto& text : warnings)
     if (!is_quiet_)
       ctx.complain("warning: " + text);
-  if (!expect_files(ctx, code) || !x.exec().has_files())
+  if (!ctx.expect_format(format_needed_by(x), code) || !x.exec().has_files())
     return code;
   for (auto& y : *x.mutable_exec()->mutable_files()->mutable_inputs()) {
     if (!is_local_input(y))
@@ -118,12 +117,6 @@ local_inputs::find(const proto::FileInput& x, const proto::TaskFiles& of,
     said.back() += "; " + std::to_string(more) + " more are like these";
   warnings.insert(warnings.end(), said.begin(), said.end());
   return &(inputs_[key] = {std::move(found.value().files)});
-}
-
-bool local_inputs::expect_files(context& ctx, exit_code& code) {
-  is_expected_ = is_expected_
-                 || ctx.expect_format(files_format, "inputs and outputs", code);
-  return is_expected_;
 }
 
 } // namespace coppice

@@ -42,15 +42,10 @@ private:
                       const std::filesystem::path& base,
                       std::vector<std::string>& warnings);
 
-  /// Checks that the cluster knows files, once.
-  bool expect_files(context& ctx, exit_code& code);
-
   /// By excludes, base and path.
   std::map<std::vector<std::string>, input> inputs_;
 
   bool is_quiet_;
-
-  bool is_expected_ = false;
 };
 
 } // namespace coppice

@@ -7,6 +7,7 @@
 #include "config/node/values.hpp"
 #include "runtime/access/token_rules.hpp"
 #include "runtime/os/wall_clock.hpp"
+#include "runtime/task/reason_text.hpp"
 
 #include <algorithm>
 #include <array>
@@ -49,61 +50,6 @@ bool is_plain(char c) {
 
 unix_ms now_ms() {
   return wall_clock_ms();
-}
-
-std::string reason_text(proto::Reason x) {
-  switch (x) {
-    case proto::ATTEMPT_FAILED:
-      return "the attempt failed";
-    case proto::FINAL_ERROR:
-      return "its error is final";
-    case proto::ATTEMPTS_EXHAUSTED:
-      return "no attempt is left";
-    case proto::NODE_GONE:
-      return "its node was gone";
-    case proto::LEASE_EXPIRED:
-      return "its node was silent";
-    case proto::NEVER_STARTED:
-      return "it never reached its node";
-    case proto::TOTAL_TIMEOUT:
-      return "the total timeout passed";
-    case proto::STALLED:
-      return "its progress stood still";
-    case proto::CANCEL_REQUESTED:
-      return "somebody cancelled it";
-    case proto::RETRY_REQUESTED:
-      return "somebody retried it";
-    case proto::REFUSED_BY_NODE:
-      return "its node refused it";
-    case proto::NODE_STOPPED:
-      return "its node was stopped";
-    case proto::NODE_DRAINED:
-      return "its node is drained";
-    case proto::PIECES_FAILED:
-      return "too many pieces failed";
-    case proto::RESTORED:
-      return "the cluster was restored";
-    case proto::NOT_NEEDED:
-      return "not needed";
-    case proto::FAILED_BEFORE:
-      return "a job before it failed";
-    case proto::LEFT_OUT:
-      return "a user skipped it";
-    case proto::BAD_INPUT:
-      return "one of its values is invalid";
-    case proto::JOB_FAILED:
-      return "a job failed";
-    case proto::NEEDS_APPROVAL:
-      return "somebody has to resume it";
-    case proto::AFTER_OTHERS:
-      return "after other jobs";
-    case proto::OVERLAPPED:
-      return "another run of its trigger";
-    case proto::TOO_LATE:
-      return "later than 'within' allows";
-    default: // The state already says it.
-      return {};
-  }
 }
 
 result<proto::TaskState> parse_state(std::string_view text) {

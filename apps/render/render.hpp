@@ -24,9 +24,6 @@ using unix_ms = int64_t;
 /// Returns the current Unix time.
 unix_ms now_ms();
 
-/// Returns a phrase for *x*: "the node is gone"; empty if there is none.
-std::string reason_text(proto::Reason x);
-
 /// Parses the name of a state for a filter: "waiting", "timed-out", …
 result<proto::TaskState> parse_state(std::string_view text);
 

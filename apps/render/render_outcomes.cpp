@@ -4,6 +4,7 @@
 #include "apps/render/render_outcomes.hpp"
 
 #include "apps/render/text.hpp"
+#include "runtime/task/reason_text.hpp"
 #include "runtime/task/task_state.hpp"
 
 namespace coppice {

@@ -5,6 +5,7 @@
 #include "apps/render/render.hpp"
 #include "apps/render/text.hpp"
 #include "runtime/spec/script.hpp"
+#include "runtime/task/reason_text.hpp"
 
 #include <algorithm>
 

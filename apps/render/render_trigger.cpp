@@ -5,6 +5,7 @@
 
 #include "apps/render/render_outcomes.hpp"
 #include "apps/render/text.hpp"
+#include "runtime/task/reason_text.hpp"
 #include "runtime/text/duration.hpp"
 #include "runtime/trigger/firing.hpp"
 

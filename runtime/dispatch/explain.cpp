@@ -3,6 +3,7 @@
 
 #include "runtime/dispatch/explain.hpp"
 
+#include "runtime/task/reason_text.hpp"
 #include "runtime/task/task_state.hpp"
 #include "runtime/text/duration.hpp"
 
@@ -134,65 +135,6 @@ void explain_live(const proto::Task& x, int64_t now_ms,
 }
 
 } // namespace
-
-const char* describe(proto::Reason x) noexcept {
-  switch (x) {
-    case proto::NEW:
-      return "never tried";
-    case proto::COMPLETED:
-      return "completed";
-    case proto::ATTEMPT_FAILED:
-      return "the attempt failed";
-    case proto::FINAL_ERROR:
-      return "the retry policy calls this error final";
-    case proto::ATTEMPTS_EXHAUSTED:
-      return "the retry policy allows no further attempt";
-    case proto::NODE_GONE:
-      return "the process of its node had ended";
-    case proto::LEASE_EXPIRED:
-      return "its node was silent for too long";
-    case proto::NEVER_STARTED:
-      return "the attempt never reached its node";
-    case proto::TOTAL_TIMEOUT:
-      return "the total timeout passed";
-    case proto::STALLED:
-      return "it made no progress for too long";
-    case proto::CANCEL_REQUESTED:
-      return "it was cancelled";
-    case proto::RETRY_REQUESTED:
-      return "a retry was requested";
-    case proto::REFUSED_BY_NODE:
-      return "its node refused it";
-    case proto::NODE_STOPPED:
-      return "its node was stopped";
-    case proto::NODE_DRAINED:
-      return "its node is drained";
-    case proto::PIECES_FAILED:
-      return "too many pieces failed";
-    case proto::NOT_NEEDED:
-      return "not needed";
-    case proto::FAILED_BEFORE:
-      return "a job before it failed";
-    case proto::LEFT_OUT:
-      return "a user skipped it";
-    case proto::BAD_INPUT:
-      return "one of its values is invalid";
-    case proto::JOB_FAILED:
-      return "a job failed";
-    case proto::NEEDS_APPROVAL:
-      return "it waits for approval";
-    case proto::AFTER_OTHERS:
-      return "jobs before it have not ended";
-    case proto::OVERLAPPED:
-      return "another run of its trigger had not ended, or came later";
-    case proto::TOO_LATE:
-      return "no job started within the time that its trigger allows";
-    case proto::RESTORED:
-      return "the cluster was restored from a backup";
-    default:
-      return "unknown reason";
-  }
-}
 
 std::vector<std::string> explain_state(const proto::Task& x, int64_t now_ms) {
   std::vector<std::string> out;

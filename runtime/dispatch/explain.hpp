@@ -15,7 +15,4 @@ namespace coppice {
 /// @param now_ms Unix time in milliseconds.
 std::vector<std::string> explain_state(const proto::Task& x, int64_t now_ms);
 
-/// Returns a description of *x* for users.
-const char* describe(proto::Reason x) noexcept;
-
 } // namespace coppice

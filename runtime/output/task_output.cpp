@@ -3,8 +3,8 @@
 
 #include "runtime/output/task_output.hpp"
 
-#include "runtime/dispatch/explain.hpp"
 #include "runtime/request/task_path.hpp"
+#include "runtime/task/reason_text.hpp"
 #include "runtime/task/task_state.hpp"
 
 #include <algorithm>

@@ -33,17 +33,4 @@ result<> check_secrets(
   return ok();
 }
 
-bool has_secrets(const proto::TaskSpec& x) {
-  if (!x.has_flow())
-    return x.exec().secrets_size() > 0;
-  return has_secrets(x.flow().flow())
-         || std::ranges::any_of(x.flow().flows(),
-                                [](auto& y) { return has_secrets(y); });
-}
-
-bool has_secrets(const proto::Flow& x) {
-  return std::ranges::any_of(x.jobs(),
-                             [](auto& job) { return has_secrets(job.task()); });
-}
-
 } // namespace coppice

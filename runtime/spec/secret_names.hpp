@@ -27,10 +27,4 @@ result<> check_secrets(
   const secret_list& xs,
   const google::protobuf::Map<std::string, std::string>& environment);
 
-/// Returns whether it, or any job in it, has secrets. Older managers would
-/// ignore them.
-bool has_secrets(const proto::TaskSpec& x);
-
-bool has_secrets(const proto::Flow& x);
-
 } // namespace coppice

@@ -297,20 +297,6 @@ std::vector<std::string> label_rules_of(const proto::TaskSpec& spec) {
   return out;
 }
 
-bool has_script_or_node(const proto::TaskSpec& spec) {
-  if (!spec.has_flow())
-    return !spec.node().empty() || !spec.exec().script().empty();
-  return has_script_or_node(spec.flow().flow())
-         || std::any_of(spec.flow().flows().begin(), spec.flow().flows().end(),
-                        [](auto& x) { return has_script_or_node(x); });
-}
-
-bool has_script_or_node(const proto::Flow& flow) {
-  return std::any_of(flow.jobs().begin(), flow.jobs().end(), [](auto& job) {
-    return job.has_options() || has_script_or_node(job.task());
-  });
-}
-
 bool may_grow(const proto::TaskSpec& spec) {
   return spec.exec().limits().memory_growth() > 1;
 }

@@ -45,12 +45,6 @@ bool starts_later(const proto::TaskSpec& spec);
 /// for `node`, a script, resources and secrets.
 std::vector<std::string> label_rules_of(const proto::TaskSpec& spec);
 
-/// Returns whether it, or any job in it, has a script, a node, or options for a
-/// nested flow. Older managers would ignore these.
-bool has_script_or_node(const proto::TaskSpec& spec);
-
-bool has_script_or_node(const proto::Flow& flow);
-
 /// Returns whether an attempt that ran out of memory is followed by one with
 /// more.
 bool may_grow(const proto::TaskSpec& spec);

@@ -6,10 +6,10 @@
 #include "runtime/files/file_object.hpp"
 #include "runtime/files/file_paths.hpp"
 #include "runtime/spec/payload_check.hpp"
+#include "runtime/spec/spec_visitor.hpp"
 #include "runtime/text/spelling.hpp"
 
 #include <algorithm>
-#include <functional>
 #include <set>
 
 namespace coppice {
@@ -20,41 +20,8 @@ constexpr int max_file_patterns = 64;
 
 constexpr size_t max_pattern_bytes = 1'024;
 
-/// Called with each task, and whether it is a job that is yet to be made.
-using spec_visitor = std::function<void(const proto::TaskSpec&, bool)>;
-
-void visit_specs(const proto::Flow& x, const spec_visitor& visit) {
-  for (auto& job : x.jobs())
-    visit(job.task(), true);
-}
-
-void visit_specs(const proto::TaskSpec& x, const spec_visitor& visit) {
-  visit(x, false);
-  visit_specs(x.flow().flow(), visit);
-  for (auto& flow : x.flow().flows())
-    visit_specs(flow, visit);
-}
-
-void visit_specs(const proto::DefinitionCommand& x, const spec_visitor& visit) {
-  for (auto& flow : x.put())
-    visit_specs(flow, visit);
-  for (auto& trigger : x.put_triggers())
-    visit_specs(trigger.task(), visit);
-}
-
-void visit_specs(const proto::DefinitionRow& x, const spec_visitor& visit) {
-  visit_specs(x.flow(), visit);
-  visit_specs(x.trigger().task(), visit);
-}
-
 bool needs_store(const proto::TaskSpec& x) {
   return has_files(x.exec()) || !x.split().stored_items().empty();
-}
-
-bool any_needs_store(const auto& whole) {
-  auto out = false;
-  visit_specs(whole, [&](auto& x, bool) { out = out || needs_store(x); });
-  return out;
 }
 
 std::vector<std::string> collect_trees(const auto& whole) {
@@ -102,15 +69,7 @@ bool has_files(const proto::ExecPayload& x) {
 }
 
 bool uses_files(const proto::TaskSpec& x) {
-  return x.has_flow() ? any_needs_store(x) : needs_store(x);
-}
-
-bool uses_files(const proto::Flow& x) {
-  return any_needs_store(x);
-}
-
-bool uses_files(const proto::DefinitionCommand& x) {
-  return any_needs_store(x);
+  return any_spec(x, needs_store);
 }
 
 std::vector<std::string> trees_of(const proto::TaskSpec& x) {

@@ -21,8 +21,6 @@ bool has_files(const proto::ExecPayload& x);
 /// Returns whether it, or any job in it, needs the store of files. Older
 /// managers and workers would ignore that.
 bool uses_files(const proto::TaskSpec& x);
-bool uses_files(const proto::Flow& x);
-bool uses_files(const proto::DefinitionCommand& x);
 
 /// Returns the stored trees that it names, sorted and each once.
 std::vector<std::string> trees_of(const proto::TaskSpec& x);

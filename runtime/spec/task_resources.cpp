@@ -11,16 +11,8 @@
 namespace coppice {
 
 bool asks_for_resources(const proto::TaskSpec& x) {
-  if (auto& own = x.exec().resources(); !x.has_flow())
-    return own.cpus() > 0 || own.ram_bytes() > 0 || own.gpus() > 0;
-  return asks_for_resources(x.flow().flow())
-         || std::ranges::any_of(x.flow().flows(),
-                                [](auto& y) { return asks_for_resources(y); });
-}
-
-bool asks_for_resources(const proto::Flow& x) {
-  return std::ranges::any_of(
-    x.jobs(), [](auto& job) { return asks_for_resources(job.task()); });
+  auto& own = x.exec().resources();
+  return own.cpus() > 0 || own.ram_bytes() > 0 || own.gpus() > 0;
 }
 
 resources size_of(const proto::TaskSpec& x) {

@@ -28,11 +28,8 @@ inline constexpr std::string_view out_of_memory_code = "out_of_memory";
 inline constexpr std::array device_variables{"CUDA_VISIBLE_DEVICES",
                                              "ROCR_VISIBLE_DEVICES"};
 
-/// Returns whether it, or any job in it, asks for resources. Older managers and
-/// workers would ignore that.
+/// Returns whether its command asks for processors, memory or GPUs.
 bool asks_for_resources(const proto::TaskSpec& x);
-
-bool asks_for_resources(const proto::Flow& x);
 
 /// Returns what is booked for an attempt.
 resources size_of(const proto::TaskSpec& x);

@@ -135,19 +135,6 @@ CAF_TEST(earlier times do not count once the schedule changes) {
   CAF_CHECK(apply(resume).has_error());
 }
 
-CAF_TEST(older managers are spared what they do not know) {
-  proto::DefinitionCommand x;
-  x.add_put();
-  CAF_CHECK_EQUAL(format_of(x), flows_format);
-  x.mutable_put(0)->mutable_trigger();
-  CAF_CHECK_EQUAL(format_of(x), triggers_format);
-  auto& schedule = *x.add_put_triggers()->mutable_schedule();
-  schedule.add_at("2036-05-01T10:00:00Z");
-  CAF_CHECK_EQUAL(format_of(x), triggers_format);
-  schedule.add_at("2036-05-01T10:00:00.000Z");
-  CAF_CHECK_EQUAL(format_of(x), scripts_format);
-}
-
 CAF_TEST_FIXTURE_SCOPE_END()
 
 CAF_TEST(what has run for a time is known after the run is forgotten) {

@@ -128,12 +128,7 @@ exit_code apply_services(context& ctx,
     proto::ServiceRequest x;
     *x.mutable_apply() = spec;
     auto code = exit_code::success;
-    auto format = spec.secrets_size() > 0 ? trust_format
-                  : has_deploy_keys(spec) ? deploys_format
-                                          : 0;
-    auto is_known = format == 0
-                    || ctx.expect_format(
-                      format, "the settings of service " + spec.name(), code);
+    auto is_known = ctx.expect_format(format_needed_by(spec), code);
     if (auto row = is_known ? ask_for_change(ctx, x, code) : std::nullopt) {
       ctx.out << spec.name() << " is applied"
               << (row->stopped() ? ", and stays stopped" : "") << std::endl;
@@ -152,7 +147,8 @@ exit_code change_service(context& ctx, const std::string& verb,
                          const std::string& name, bool waits) {
   auto code = exit_code::success;
   if (verb != "remove" && verb != "move"
-      && !ctx.expect_format(deploys_format, "'service " + verb + "'", code))
+      && !ctx.expect_format(
+        {deploys_format, ("'service " + verb + "'").c_str()}, code))
     return code;
   proto::ServiceRequest x;
   std::optional<std::string> done = "is to " + verb;

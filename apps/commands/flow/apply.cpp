@@ -7,10 +7,8 @@
 #include "config/definitions/definition_file.hpp"
 #include "config/definitions/toml_limits.hpp"
 #include "config/definitions/user_input.hpp"
-#include "planning/definition_rules.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/trigger/trigger_circles.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <google/protobuf/util/message_differencer.h>
 
@@ -204,15 +202,7 @@ exit_code apply_all(context& ctx, apply_order order) {
         return code == exit_code::success;
       }))
     return code;
-  if (format_of(all) == resources_format
-      && !ctx.expect_format(resources_format, "'cpus', 'ram' or 'gpus'", code))
-    return code;
-  if (format_of(all) == trust_format
-      && !ctx.expect_format(trust_format, "'secret'", code))
-    return code;
-  if (format_of(all) == scripts_format
-      && !ctx.expect_format(
-        scripts_format, "'script', 'node' or options for a nested flow", code))
+  if (!ctx.expect_format(format_needed_by(all), code))
     return code;
   if (!ask_known(ctx, all, known, code))
     return code;

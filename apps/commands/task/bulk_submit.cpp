@@ -5,11 +5,7 @@
 
 #include "apps/render/json.hpp"
 #include "runtime/json/json_cutter.hpp"
-#include "runtime/spec/secret_names.hpp"
-#include "runtime/spec/spec_check.hpp"
-#include "runtime/spec/task_resources.hpp"
 #include "runtime/text/text_decoder.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -86,19 +82,10 @@ void bulk_submit::add(size_t line, const std::string& text) {
     ++refused_;
     return;
   }
-  auto format = asks_for_resources(spec.value())   ? resources_format
-                : has_secrets(spec.value())        ? trust_format
-                : has_script_or_node(spec.value()) ? scripts_format
-                                                   : 0;
-  if (auto code = exit_code::success; format > known_format_) {
-    auto* what = format == resources_format ? "'resources'"
-                 : format == trust_format   ? "'secrets'"
-                                            : "'script' or 'node'";
-    if (!ctx_.expect_format(format, what, code)) {
-      ++refused_;
-      return;
-    }
-    known_format_ = format;
+  if (auto code = exit_code::success;
+      !ctx_.expect_format(format_needed_by(spec.value()), code)) {
+    ++refused_;
+    return;
   }
   if (spec.value().idempotency_key().empty())
     spec.value().set_idempotency_key(make_idempotency_key());

@@ -96,9 +96,6 @@ private:
   size_t duplicates_ = 0;
   size_t refused_ = 0;
   size_t unanswered_ = 0;
-
-  /// The cluster has at least this format.
-  uint32_t known_format_ = 0;
 };
 
 } // namespace coppice

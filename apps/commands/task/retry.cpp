@@ -50,7 +50,7 @@ void add_names(std::string_view text, proto::RetryRequest& out) {
 exit_code retry_with_latest(context& ctx, const task_change<retried_item>& what,
                             const std::vector<std::string>& ids, bool json) {
   auto code = exit_code::success;
-  if (!ctx.expect_format(scripts_format, "--latest", code))
+  if (!ctx.expect_format({scripts_format, "--latest"}, code))
     return code;
   for (auto& id : ids) {
     proto::Request request;

@@ -11,10 +11,7 @@
 #include "apps/render/json.hpp"
 #include "apps/render/render.hpp"
 #include "runtime/flow/task_warnings.hpp"
-#include "runtime/spec/secret_names.hpp"
-#include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/task_resources.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <vector>
@@ -104,14 +101,7 @@ bool submit_run(context& ctx, run_order what, proto::SubmitReply::Item& item,
     what.spec.set_idempotency_key(make_idempotency_key());
   if (!what.quiet)
     warn_of_placeholders(ctx, what.spec);
-  if (asks_for_resources(what.spec)
-      && !ctx.expect_format(resources_format, "--cpus, --ram or --gpus", code))
-    return false;
-  if (has_secrets(what.spec)
-      && !ctx.expect_format(trust_format, "--secret", code))
-    return false;
-  if (has_script_or_node(what.spec)
-      && !ctx.expect_format(scripts_format, "--script or --node", code))
+  if (!ctx.expect_format(format_needed_by(what.spec), code))
     return false;
   if (!start_with_items(ctx, what.spec, item, code))
     return false;

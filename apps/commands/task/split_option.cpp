@@ -44,7 +44,7 @@ exit_code store_long_list(context& ctx, proto::TaskSpec& spec) {
       format != first_tables_format && format < files_format)
     return exit_code::success;
   if (auto code = exit_code::success;
-      !ctx.expect_format(files_format, "so many items", code))
+      !ctx.expect_format({files_format, "so many items"}, code))
     return code;
   file_transfer transfer{ctx, ""};
   auto done = check_items(spec.split());

@@ -53,6 +53,8 @@ public:
       *reply.mutable_log() = output;
     else if (x.has_regenerate())
       *reply.mutable_regenerate() = regenerations;
+    else if (x.has_managers())
+      reply.mutable_managers()->set_format(format);
     else
       reply.mutable_error()->set_message("not here");
     return reply;
@@ -82,6 +84,9 @@ public:
 
   /// Answer to regenerations.
   proto::RegenerateReply regenerations;
+
+  /// Format that the managers report.
+  std::atomic<uint32_t> format{0};
 
   std::atomic<size_t> largest_batch{0};
   std::atomic<size_t> submits{0};

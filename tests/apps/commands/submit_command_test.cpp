@@ -1,8 +1,11 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
+#include "storage/tables/formats.hpp"
 #include "tests/apps/commands/client_commands_fixture.hpp"
+#include "tests/support/temp_folder.hpp"
 
+#include <fstream>
 #include <string>
 #include <thread>
 
@@ -90,6 +93,28 @@ CAF_TEST(a submit survives a node that dies in the middle) {
 CAF_TEST(a file that cannot be read is a usage error) {
   CAF_CHECK(run({"submit", "/no/such/file"}) == exit_code::usage);
   CAF_CHECK(run({"submit", "/"}) == exit_code::usage);
+}
+
+CAF_TEST(no command sends what an older cluster would ignore) {
+  store.format = scripts_format;
+  CAF_CHECK(run({"run", "--secret=key", "--", "true"}) == exit_code::refused);
+  CAF_CHECK(complains("does not support secrets yet"));
+  CAF_CHECK(submit(R"({"kind":"exec","exec":{"resources":{"gpus":1}}})")
+            == exit_code::refused);
+  CAF_CHECK(complains("does not support cpus, ram or gpus yet"));
+  test::temp_folder folder;
+  auto file = folder.path() / "alert.toml";
+  std::ofstream{file} << "[trigger.\"ops/alert\"]\non = 'failed:*'\n"
+                         "script = 'true'\n";
+  CAF_CHECK(run({"apply", file.string()}) == exit_code::refused);
+  CAF_CHECK(complains("does not support triggers on failures yet"));
+  CAF_CHECK_EQUAL(store.submits.load(), 0u);
+  CAF_CHECK(run({"run", "--node=a", "--", "true"}) == exit_code::success);
+}
+
+CAF_TEST(managers that report no format get what they may know) {
+  CAF_CHECK(run({"run", "--in=1h", "--", "true"}) == exit_code::success);
+  CAF_CHECK(run({"run", "--node=a", "--", "true"}) == exit_code::refused);
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

@@ -121,7 +121,8 @@ CAF_TEST(each failure is told with its reason and where to look) {
   auto lines = board.failures(2, now);
   CAF_REQUIRE_EQUAL(lines.size(), 2u);
   CAF_CHECK_EQUAL(lines[0],
-                  "1.1.1 failed (no attempt is left): exit_3: it ended with 3; "
+                  "1.1.1 failed (the retry policy allows no further attempt): "
+                  "exit_3: it ended with 3; "
                   "for its output: coppice logs 1.1.1");
   CAF_CHECK_EQUAL(lines[1], "1.1.3 cancelled");
   board.update(make("1.1.5", proto::TIMED_OUT, 0), now);

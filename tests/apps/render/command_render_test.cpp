@@ -191,9 +191,11 @@ CAF_TEST(the page of a task shows what is known and nothing else) {
     "spec       {\"idempotencyKey\":\"k\",\"exec\":{\"argv\":[\"/bin/"
     "true\"]}}\n"
     "\n"
-    "ATTEMPT  NODE  INCARNATION  OUTCOME                    BEGAN   TOOK  "
+    "ATTEMPT  NODE  INCARNATION  OUTCOME                                    "
+    "BEGAN   TOOK  "
     "RESUMED  MEMORY  CPU  ERROR\n"
-    "1        n1    3            failed, its node was gone  2m ago  1m    - "
+    "1        n1    3            failed, the process of its node had ended  "
+    "2m ago  1m    - "
     "       -       -\n");
 }
 

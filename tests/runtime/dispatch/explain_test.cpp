@@ -3,6 +3,8 @@
 
 #include "runtime/dispatch/explain.hpp"
 
+#include "runtime/task/reason_text.hpp"
+
 #include <caf/test/unit_test.hpp>
 
 #include <limits>
@@ -107,7 +109,7 @@ CAF_TEST(an ended task says why) {
 
 CAF_TEST(each reason has a text of its own) {
   std::set<std::string> texts;
-  for (auto i = static_cast<int>(proto::NEW); i <= proto::NODE_STOPPED; ++i)
+  for (auto i = static_cast<int>(proto::NEW); i <= proto::Reason_MAX; ++i)
     CAF_CHECK(texts.insert(describe(static_cast<proto::Reason>(i))).second);
   CAF_CHECK_EQUAL(texts.count("unknown reason"), 0u);
   CAF_CHECK_EQUAL(std::string{describe(static_cast<proto::Reason>(999))},

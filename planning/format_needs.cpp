@@ -1,0 +1,133 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "planning/format_needs.hpp"
+
+#include "runtime/event/failed_events.hpp"
+#include "runtime/flow/flow_values.hpp"
+#include "runtime/service/service_settings.hpp"
+#include "runtime/spec/spec_check.hpp"
+#include "runtime/spec/spec_visitor.hpp"
+#include "runtime/spec/task_files.hpp"
+#include "runtime/spec/task_resources.hpp"
+#include "runtime/trigger/firing.hpp"
+#include "runtime/trigger/schedule.hpp"
+#include "storage/tables/formats.hpp"
+
+#include <algorithm>
+
+namespace coppice {
+
+namespace {
+
+using std::ranges::any_of;
+
+bool any_schedule(const proto::DefinitionCommand& x, const auto& test) {
+  return any_of(x.put(), test, &proto::Flow::trigger)
+         || any_of(x.put_triggers(), test, &proto::Trigger::schedule);
+}
+
+bool has_job_options(const proto::Flow& x) {
+  return any_of(x.jobs(), &proto::FlowJob::has_options);
+}
+
+bool has_new_dates(const proto::DefinitionCommand& x) {
+  auto computes = [](auto& y) { return has_date_arithmetic(y); };
+  return any_schedule(x, has_extended_dates) || any_of(x.put(), computes)
+         || any_of(x.put_triggers(), computes);
+}
+
+bool has_events_or_place(const proto::Schedule& x) {
+  return x.on_size() > 0 || !x.where().empty()
+         || x.needs() != proto::NODES_UNSPECIFIED;
+}
+
+bool concerns_triggers(const proto::DefinitionCommand& x) {
+  return x.put_triggers_size() + x.remove_triggers_size()
+             + x.put_calendars_size() + x.remove_calendars_size()
+             + x.pause_size() + x.resume_size()
+           > 0
+         || x.handled_ms() != 0 || any_of(x.put(), &proto::Flow::has_trigger);
+}
+
+/// A feature, and how to find it. *in_task* gets each task by itself, also the
+/// jobs of flows and the tasks of triggers.
+struct format_row {
+  format_need need;
+  bool (*in_task)(const proto::TaskSpec&) = nullptr;
+  bool (*in_change)(const proto::DefinitionCommand&) = nullptr;
+  bool (*in_service)(const proto::ServiceSpec&) = nullptr;
+};
+
+// clang-format off
+constexpr format_row format_rows[] = {
+  {.need = {files_format, "inputs and outputs"},
+   .in_task = uses_files},
+  {.need = {resources_format, "cpus, ram or gpus"},
+   .in_task = asks_for_resources},
+  {.need = {trust_format, "secrets"},
+   .in_task = [](auto& x) { return x.exec().secrets_size() > 0; },
+   .in_service = [](auto& x) { return x.secrets_size() > 0; }},
+  {.need = {causes_format, "triggers on failures"},
+   .in_change = [](auto& x) { return any_schedule(x, is_alert); }},
+  {.need = {deploys_format, "these settings of a service"},
+   .in_service = has_deploy_keys},
+  {.need = {scripts_format, "scripts"},
+   .in_task = [](auto& x) { return !x.exec().script().empty(); }},
+  {.need = {scripts_format, "tasks for one node"},
+   .in_task = [](auto& x) { return !x.node().empty(); }},
+  {.need = {scripts_format, "options for a nested flow"},
+   .in_task = [](auto& x) {
+     return has_job_options(x.flow().flow())
+            || any_of(x.flow().flows(), has_job_options);
+   },
+   .in_change = [](auto& x) { return any_of(x.put(), has_job_options); }},
+  {.need = {scripts_format, "these forms of dates"},
+   .in_change = has_new_dates},
+  {.need = {events_format, "triggers on events or on nodes"},
+   .in_change = [](auto& x) { return any_schedule(x, has_events_or_place); }},
+  {.need = {triggers_format, "triggers"},
+   .in_change = concerns_triggers},
+  {.need = {flows_format, "flows"},
+   .in_task = [](auto& x) { return x.has_flow(); },
+   .in_change = [](auto&) { return true; }},
+  {.need = {pieces_format, "pieces, pools or growing memory"},
+   .in_task = [](auto& x) {
+     return x.has_split() || x.pools_size() > 0 || may_grow(x);
+   }},
+  {.need = {pauses_format, "a later start"},
+   .in_task = starts_later},
+};
+// clang-format on
+
+static_assert(std::ranges::is_sorted(format_rows, std::ranges::greater{},
+                                     [](auto& x) { return x.need.format; }),
+              "the first row that applies must have the newest format");
+
+format_need first_need(const auto& applies) {
+  auto row = std::ranges::find_if(format_rows, applies);
+  return row == std::end(format_rows) ? format_need{} : row->need;
+}
+
+} // namespace
+
+format_need format_needed_by(const proto::TaskSpec& x) {
+  return first_need([&](const format_row& row) {
+    return row.in_task
+           && (x.has_flow() ? any_spec(x, row.in_task) : row.in_task(x));
+  });
+}
+
+format_need format_needed_by(const proto::DefinitionCommand& x) {
+  return first_need([&](const format_row& row) {
+    return (row.in_task && any_spec(x, row.in_task))
+           || (row.in_change && row.in_change(x));
+  });
+}
+
+format_need format_needed_by(const proto::ServiceSpec& x) {
+  return first_need(
+    [&](const format_row& row) { return row.in_service && row.in_service(x); });
+}
+
+} // namespace coppice
