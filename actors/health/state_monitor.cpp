@@ -25,7 +25,7 @@ using namespace std::chrono_literals;
 /// Interval between checks of what is wrong with this node.
 constexpr auto look_interval = 1s;
 
-constexpr auto stop_delay = 100ms;
+constexpr auto monitor_stop_delay = 100ms;
 
 } // namespace
 
@@ -360,7 +360,7 @@ state_monitor_state::on_request(const proto::Request& x) {
   if (x.has_stop_node()) {
     log::info("node {} will stop: a client requested it", options.start.node);
     // The answer has to leave before the connection ends.
-    self->delayed_send(self, stop_delay, atom::retire::value);
+    self->delayed_send(self, monitor_stop_delay, atom::retire::value);
     proto::Reply farewell;
     farewell.mutable_stop()->set_node(options.start.node);
     return farewell;

@@ -29,7 +29,7 @@ namespace {
 constexpr auto answer_slack = std::chrono::milliseconds{500};
 
 /// How long a manager may take to introduce itself.
-constexpr auto hello_timeout = std::chrono::seconds{5};
+constexpr auto peer_hello_timeout = std::chrono::seconds{5};
 
 /// Returns the newest table format that a manager knows.
 uint32_t format_of(const proto::ManagerHello& x) {
@@ -363,7 +363,7 @@ void peer_links_state::introduce_to_all() {
 void peer_links_state::introduce(const std::string& whom,
                                  const directory_actor& to) {
   self
-    ->request(to, caf::duration{hello_timeout}, introduction(),
+    ->request(to, caf::duration{peer_hello_timeout}, introduction(),
               caf::actor_cast<caf::strong_actor_ptr>(directory), own())
     .then(
       [this, whom, to](const proto::ManagerHello& x,

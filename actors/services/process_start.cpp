@@ -3,6 +3,7 @@
 
 #include "actors/services/process_start.hpp"
 
+#include "actors/worker/start_command.hpp"
 #include "runtime/os/unique_fd.hpp"
 #include "runtime/service/service_rules.hpp"
 #include "runtime/service/service_settings.hpp"
@@ -18,13 +19,6 @@
 namespace coppice {
 
 namespace {
-
-void add_variable(proto::StartCommand& to, std::string name,
-                  std::string value) {
-  auto& x = *to.add_environment();
-  x.set_name(std::move(name));
-  x.set_value(std::move(value));
-}
 
 std::string with_port(std::string text, uint16_t port) {
   for (auto i = text.find(port_word); i != std::string::npos;

@@ -73,8 +73,8 @@ void pass_on(proto::LaunchEvent x, launch_observers& observers) {
     caf::anon_send(to, launch_event{std::move(x)});
 }
 
-void read_events(int fd, launch_observers& observers,
-                 const closed_observer& link) {
+void read_launcher_events(int fd, launch_observers& observers,
+                          const closed_observer& link) {
   launch_reader reader{fd};
   while (auto x = reader.next())
     pass_on(std::move(*x), observers);
@@ -178,8 +178,8 @@ launcher_link(observed_pointer<launcher_link_impl, launcher_link_state> self,
               int socket) {
   self->state.socket = unique_fd{socket};
   auto link = caf::actor_cast<closed_observer>(self);
-  self->state.reader
-    = std::thread{read_events, socket, std::ref(self->state.observers), link};
+  self->state.reader = std::thread{read_launcher_events, socket,
+                                   std::ref(self->state.observers), link};
   return {
     [self](launch_command& x) { self->state.on_launch(x); },
     [self](const stop_command& x) { self->state.on_stop(x); },

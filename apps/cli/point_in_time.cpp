@@ -15,8 +15,8 @@ namespace coppice {
 namespace {
 
 /// Parses all of *text*; fields that it does not set come from *start*.
-std::optional<tm> read(const std::string& text, const char* format,
-                       const tm& start) {
+std::optional<tm> parse_time(const std::string& text, const char* format,
+                             const tm& start) {
   auto result = start;
   auto* end = ::strptime(text.c_str(), format, &result);
   return end && *end == '\0' ? std::optional{result} : std::nullopt;
@@ -40,7 +40,7 @@ result<int64_t> parse_point_in_time(const std::string& text, int64_t now_s) {
   auto whole = text;
   auto round_up = take_fraction(whole) ? 1 : 0;
   for (auto* format : {"%H:%M", "%H:%M:%S"})
-    if (auto x = read(whole, format, today)) {
+    if (auto x = parse_time(whole, format, today)) {
       if (auto at = to_unix(*x); at && *at + round_up > now_s)
         return *at + round_up;
       ++x->tm_mday;

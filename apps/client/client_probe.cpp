@@ -35,7 +35,7 @@ error unreachable(const host_port& address, const std::string& why) {
           "no cluster reached at " + to_string(address) + ": " + why};
 }
 
-result<endpoints> resolve(const host_port& address, int flags) {
+result<endpoints> look_up(const host_port& address, int flags) {
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
   hints.ai_flags = flags | AI_NUMERICSERV;
@@ -58,12 +58,12 @@ result<endpoints> resolve(const host_port& address, int flags) {
 /// this happens in a detached thread.
 result<endpoints> resolve_within(const host_port& address,
                                  milliseconds timeout) {
-  if (auto xs = resolve(address, AI_NUMERICHOST))
+  if (auto xs = look_up(address, AI_NUMERICHOST))
     return xs;
   auto answer = std::make_shared<std::promise<result<endpoints>>>();
   auto later = answer->get_future();
   std::thread{[answer, address] {
-    answer->set_value(resolve(address, AI_ADDRCONFIG));
+    answer->set_value(look_up(address, AI_ADDRCONFIG));
   }}.detach();
   if (later.wait_for(timeout) != std::future_status::ready)
     return unreachable(address, "the name server does not answer");

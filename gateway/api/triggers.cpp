@@ -43,7 +43,7 @@ proto::DefinitionCommand& change_in(proto::Request& x) {
   return *x.mutable_change_flows()->mutable_change();
 }
 
-http::response answer_change(const call&, const proto::Reply& x) {
+http::response answer_trigger_change(const call&, const proto::Reply& x) {
   return json(x.change_flows());
 }
 
@@ -73,14 +73,14 @@ http::response answer_trigger(const call& x, const proto::Reply& reply) {
   return json(reply.triggers().triggers(0));
 }
 
-result<proto::Request> ask_put(const call& x) {
+result<proto::Request> ask_put_trigger(const call& x) {
   proto::Request request;
   auto read
     = read_body(x, trigger_name(x), *change_in(request).add_put_triggers());
   return read ? result<proto::Request>{request} : read.error();
 }
 
-result<proto::Request> ask_delete(const call& x) {
+result<proto::Request> ask_delete_trigger(const call& x) {
   proto::Request request;
   change_in(request).add_remove_triggers(trigger_name(x));
   return request;
@@ -215,14 +215,16 @@ void add_trigger_routes(std::vector<route>& xs) {
   add("GET", "/v1/triggers", "listTriggers", none,
       {ask_triggers, answer_triggers}, {{"after"}});
   add("GET", one, "getTrigger", none, {ask_trigger, answer_trigger});
-  add("PUT", one, "putTrigger", body_use::required, {ask_put, answer_change});
-  add("DELETE", one, "deleteTrigger", none, {ask_delete, answer_change});
+  add("PUT", one, "putTrigger", body_use::required,
+      {ask_put_trigger, answer_trigger_change});
+  add("DELETE", one, "deleteTrigger", none,
+      {ask_delete_trigger, answer_trigger_change});
   add("POST", "/v1/triggers/{product}/{name}/fire", "fireTrigger", none,
       {ask_fire, answer_fire});
   add("POST", "/v1/triggers/{product}/{name}/pause", "pauseTrigger", none,
-      {ask_pause, answer_change});
+      {ask_pause, answer_trigger_change});
   add("POST", "/v1/triggers/{product}/{name}/resume", "resumeTrigger", none,
-      {ask_resume, answer_change});
+      {ask_resume, answer_trigger_change});
   add("GET", "/v1/triggers/{product}/{name}/history", "getFirings", none,
       {ask_history, answer_history}, {{"limit"}});
   add("GET", "/v1/triggers/{product}/{name}/next", "getNextTimes", none,
@@ -237,9 +239,9 @@ void add_trigger_routes(std::vector<route>& xs) {
       {ask_emit, answer_emit});
   add("GET", calendar, "getCalendar", none, {ask_calendar, answer_calendar});
   add("PUT", calendar, "putCalendar", body_use::required,
-      {ask_put_calendar, answer_change});
+      {ask_put_calendar, answer_trigger_change});
   add("DELETE", calendar, "deleteCalendar", none,
-      {ask_delete_calendar, answer_change});
+      {ask_delete_calendar, answer_trigger_change});
 }
 
 } // namespace coppice::api

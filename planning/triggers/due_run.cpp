@@ -28,7 +28,7 @@ run_fate fate_in(const proto::Reply& reply, size_t place) {
   if (why.code() == 0)
     return {};
   auto is_own = why.code() == static_cast<uint32_t>(ec::invalid_argument);
-  return {is_own ? run_fate::failed : run_fate::refused, why.message()};
+  return {is_own ? run_fate::hopeless : run_fate::refused, why.message()};
 }
 
 bool trigger_plan::add(due_run x) {

@@ -59,7 +59,7 @@ struct run_fate {
     /// It must be tried again a little later.
     refused,
     /// It can never start.
-    failed,
+    hopeless,
   };
   kind what = started;
   std::string why{};

@@ -75,7 +75,7 @@ void firing_desk::settled(const due_run& x, const run_fate& fate, int64_t now) {
   if (fate.what == run_fate::refused)
     return troubles.waits(x.trigger, clean_utf8(fate.why, longest_reason), now,
                           refusal_grace_s);
-  if (fate.what == run_fate::failed)
+  if (fate.what == run_fate::hopeless)
     give_up(x, proto::FAILED, fate.why);
 }
 

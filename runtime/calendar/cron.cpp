@@ -18,16 +18,16 @@ namespace coppice {
 
 namespace {
 
-constexpr std::string_view blanks = " \t\r\n\v\f";
+constexpr std::string_view cron_blanks = " \t\r\n\v\f";
 
 std::vector<std::string_view> split_words(std::string_view text) {
   std::vector<std::string_view> result;
   for (;;) {
-    auto begin = text.find_first_not_of(blanks);
+    auto begin = text.find_first_not_of(cron_blanks);
     if (begin == std::string_view::npos)
       return result;
     text.remove_prefix(begin);
-    auto word = text.substr(0, text.find_first_of(blanks));
+    auto word = text.substr(0, text.find_first_of(cron_blanks));
     result.push_back(word);
     text.remove_prefix(word.size());
   }
@@ -105,9 +105,9 @@ result<void> check_characters(std::string_view text) {
 }
 
 std::string_view trim_blanks(std::string_view text) {
-  auto begin = std::min(text.find_first_not_of(blanks), text.size());
+  auto begin = std::min(text.find_first_not_of(cron_blanks), text.size());
   text.remove_prefix(begin);
-  return text.substr(0, text.find_last_not_of(blanks) + 1);
+  return text.substr(0, text.find_last_not_of(cron_blanks) + 1);
 }
 
 error no_nickname(std::string_view name) {

@@ -13,7 +13,7 @@ using std::chrono::sys_days;
 using std::chrono::year_month;
 
 /// A 29th of February falls on a given day of the week at least this often.
-constexpr auto longest_wait = std::chrono::years{40};
+constexpr auto longest_search = std::chrono::years{40};
 
 constexpr int none = 64;
 
@@ -81,7 +81,7 @@ std::optional<sys_days> cron_calendar::first_day(sys_days from) const {
   std::chrono::year_month_day start{from};
   year_month month{start.year(), start.month()};
   auto day = static_cast<int>(static_cast<unsigned>(start.day()));
-  for (auto end = month + longest_wait; month <= end;
+  for (auto end = month + longest_search; month <= end;
        month += std::chrono::months{1}) {
     if (months & bit(static_cast<unsigned>(month.month())))
       if (auto x = first_in(days_of(month), day); x != none)

@@ -15,7 +15,7 @@ namespace coppice {
 
 namespace {
 
-error bad_field(std::string why) {
+error bad_cron_field(std::string why) {
   return {ec::invalid_argument, std::move(why)};
 }
 
@@ -25,7 +25,7 @@ result<void> for_each_item(std::string_view list, Function f) {
   for (size_t begin = 0; begin <= list.size();) {
     auto end = std::min(list.find(',', begin), list.size());
     if (begin == end)
-      return bad_field("there is an extra comma in " + in_quotes(list));
+      return bad_cron_field("there is an extra comma in " + in_quotes(list));
     if (auto okay = f(list.substr(begin, end - begin)); !okay)
       return okay;
     begin = end + 1;
@@ -37,8 +37,8 @@ result<void> for_each_item(std::string_view list, Function f) {
 result<void> add_one(const cron_field& rule, std::string_view text,
                      std::string_view mark, uint64_t& set) {
   if (text.find_first_of("*-/") != std::string_view::npos)
-    return bad_field(std::string{mark} + " applies to a single day, not "
-                     + in_quotes(text));
+    return bad_cron_field(std::string{mark} + " applies to a single day, not "
+                          + in_quotes(text));
   return add_cron_range(rule, text, set);
 }
 
@@ -66,8 +66,9 @@ result<void> read_day(std::string_view item, cron_calendar& out) {
     return ok();
   }
   if (is_last && (is_working || item[0] != '-'))
-    return bad_field("the last day of the month is L, the last working day LW,"
-                     " and three days before the last L-3");
+    return bad_cron_field(
+      "the last day of the month is L, the last working day LW,"
+      " and three days before the last L-3");
   if (is_last)
     return add_one(day_field, item.substr(1), "L-", out.days_from_end);
   if (is_working)
@@ -82,7 +83,7 @@ result<uint8_t> read_week(std::string_view text) {
   if (text == "L" || text == "l")
     return cron_calendar::last_week;
   if (text.size() != 1 || text[0] < '1' || text[0] > '5')
-    return bad_field("# takes 1 to 5 or L, not " + in_quotes(text));
+    return bad_cron_field("# takes 1 to 5 or L, not " + in_quotes(text));
   return static_cast<uint8_t>(1u << (text[0] - '0'));
 }
 
@@ -93,8 +94,8 @@ result<void> read_weekday(const cron_field& rule, std::string_view item,
   auto day = item.substr(0, hash);
   auto is_last = hash == std::string_view::npos && take_mark(day, 'L');
   if (is_last && day.empty())
-    return bad_field("L alone is Saturday to some programs; write SAT, or"
-                     " FRI#L for the last Friday");
+    return bad_cron_field("L alone is Saturday to some programs; write SAT, or"
+                          " FRI#L for the last Friday");
   auto weeks = hash != std::string_view::npos ? read_week(item.substr(hash + 1))
                : is_last                      ? cron_calendar::last_week
                                               : cron_calendar::each_week;
@@ -142,23 +143,24 @@ bool seems_to_have_year(const std::vector<std::string_view>& words) {
 result<six_fields> arrange(const std::vector<std::string_view>& words) {
   auto count = words.size();
   if (count > 5 && is_command(words[5]))
-    return bad_field("a schedule ends with the day of the week; remove "
-                     + in_quotes(words[5]) + " and everything after it");
+    return bad_cron_field("a schedule ends with the day of the week; remove "
+                          + in_quotes(words[5]) + " and everything after it");
   if (count < 5 || count > 7)
-    return bad_field("it has " + std::to_string(count)
-                     + (count == 1 ? " field" : " fields")
-                     + ", not five: minute, hour, day of the month, month and"
-                       " day of the week, e.g. '30 7 * * *' for 7:30 each day");
+    return bad_cron_field(
+      "it has " + std::to_string(count) + (count == 1 ? " field" : " fields")
+      + ", not five: minute, hour, day of the month, month and"
+        " day of the week, e.g. '30 7 * * *' for 7:30 each day");
   // AWS has a year and no second, so "?" is in other places.
   auto is_aws = count == 6 && (words[2] == "?" || words[4] == "?");
   auto has_year = count == 7 || is_aws || (count == 6 && is_year(words[5]));
   if (has_year && words.back() != "*")
-    return bad_field("a schedule cannot name a year, such as "
-                     + in_quotes(words.back())
-                     + "; for one point in time use 'at'");
+    return bad_cron_field("a schedule cannot name a year, such as "
+                          + in_quotes(words.back())
+                          + "; for one point in time use 'at'");
   if (count == 6 && !is_aws && seems_to_have_year(words))
-    return bad_field("with six fields, seconds come first; remove the last '*',"
-                     " or write the month by name");
+    return bad_cron_field(
+      "with six fields, seconds come first; remove the last '*',"
+      " or write the month by name");
   six_fields result{"0"};
   auto missing = count == 5 || is_aws ? 1 : 0;
   std::copy_n(words.begin(), 6 - missing, result.begin() + missing);

@@ -21,7 +21,7 @@ namespace coppice {
 
 namespace {
 
-constexpr size_t max_name_bytes = 64;
+constexpr size_t max_event_name_bytes = 64;
 
 const std::vector<std::string>& own_events() {
   static const std::vector<std::string> names{
@@ -173,7 +173,7 @@ result<> check_event_data(const std::string& x) {
 }
 
 result<> check_own_event(const std::string& name) {
-  if (!is_name(name, max_name_bytes))
+  if (!is_name(name, max_event_name_bytes))
     return error{
       ec::invalid_argument,
       in_quotes(name)

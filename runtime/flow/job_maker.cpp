@@ -32,7 +32,7 @@ constexpr int64_t always_timeout_s = 3'600;
 /// Room for the conditions and the split of a job, which are not in its spec.
 constexpr size_t spare_bytes = size_t{1} << 20;
 
-constexpr int64_t day_s = 86'400;
+constexpr int64_t job_day_s = 86'400;
 
 error bad_input(std::string what) {
   return {ec::invalid_argument, std::move(what)};
@@ -251,10 +251,10 @@ result<> job_maker::set_start(const proto::FlowJob& x,
     auto& clock = zone.value();
     auto scheduled = run_.scheduled().seconds();
     auto local = clock.to_local(scheduled);
-    auto today = local - local % day_s;
+    auto today = local - local % job_day_s;
     auto at = clock.from_local(today + *time);
     out.mutable_not_before()->set_seconds(
-      at < scheduled ? clock.from_local(today + day_s + *time) : at);
+      at < scheduled ? clock.from_local(today + job_day_s + *time) : at);
     return ok();
   }
   auto pause = parse_duration(text);

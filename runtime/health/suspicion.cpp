@@ -14,7 +14,7 @@ namespace {
 constexpr float weight = 1.0F / 16;
 
 /// Cap for a sample, in intervals: one long silence says little about the next.
-constexpr float longest = 4;
+constexpr float longest_sample = 4;
 
 float to_ms(suspicion::duration x) {
   return std::chrono::duration<float, std::milli>{x}.count();
@@ -29,7 +29,7 @@ suspicion::suspicion(duration interval)
 }
 
 void suspicion::heard(duration silence) {
-  auto sample = std::clamp(to_ms(silence), 0.0F, longest * interval_ms_);
+  auto sample = std::clamp(to_ms(silence), 0.0F, longest_sample * interval_ms_);
   auto difference = sample - mean_ms_;
   auto step = weight * difference;
   mean_ms_ += step;

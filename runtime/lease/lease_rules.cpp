@@ -28,7 +28,7 @@ constexpr size_t max_name_bytes = 64;
 
 constexpr int max_kinds = 64;
 
-constexpr int max_labels = 64;
+constexpr int max_node_labels = 64;
 
 constexpr size_t max_label_bytes = 200;
 
@@ -146,7 +146,7 @@ result<> check_lease_request(const proto::LeaseTasksRequest& x) {
                       [](auto& kind) { return is_name(kind, max_name_bytes); }))
     return invalid("a client names 1 to 64 kinds, each 1 to 64 characters of "
                    "A-Z a-z 0-9 . _ -");
-  if (x.labels_size() > max_labels
+  if (x.labels_size() > max_node_labels
       || std::any_of(x.labels().begin(), x.labels().end(),
                      [](auto& y) { return y.size() > max_label_bytes; }))
     return invalid("a client has at most 64 labels of at most 200 bytes");

@@ -20,21 +20,18 @@
 
 namespace coppice {
 
-namespace {
-
-error refusal(const std::filesystem::path& file, const char* what) {
+error file_refusal(const std::filesystem::path& file, const char* what,
+                   int code) {
   return {ec::storage_failure,
-          "'" + file.string() + "' " + what + ": " + std::strerror(errno)};
+          "'" + file.string() + "' " + what + ": " + std::strerror(code)};
 }
-
-} // namespace
 
 result<std::string> read_file(const std::filesystem::path& file) {
   // Not a stream: its buffer throws when read(2) fails, as it does for a
   // process that ends while we look at it.
   unique_fd fd{::open(file.c_str(), O_RDONLY | O_CLOEXEC)};
   if (!fd)
-    return refusal(file, "cannot be opened");
+    return file_refusal(file, "cannot be opened", errno);
   std::string result;
   std::array<char, 4096> buffer;
   for (;;) {
@@ -42,7 +39,7 @@ result<std::string> read_file(const std::filesystem::path& file) {
     if (n < 0 && errno == EINTR)
       continue;
     if (n < 0)
-      return refusal(file, "cannot be read");
+      return file_refusal(file, "cannot be read", errno);
     if (n == 0)
       return result;
     result.append(buffer.data(), static_cast<size_t>(n));
@@ -77,7 +74,7 @@ result<std::string> read_part(int fd, uint64_t offset, size_t size,
     auto n = ::pread(fd, out.data() + have, size - have,
                      static_cast<off_t>(offset + have));
     if (n < 0 && errno != EINTR)
-      return refusal(file, "cannot be read");
+      return file_refusal(file, "cannot be read", errno);
     if (n == 0)
       break;
     have += static_cast<size_t>(std::max<ssize_t>(n, 0));
@@ -94,7 +91,7 @@ result<> write_all(int fd, uint64_t offset, std::string_view bytes,
     if (n < 0 && errno == EINTR)
       continue;
     if (n < 0)
-      return refusal(file, "cannot be written");
+      return file_refusal(file, "cannot be written", errno);
     bytes.remove_prefix(static_cast<size_t>(n));
     offset += static_cast<uint64_t>(n);
   }
@@ -102,13 +99,15 @@ result<> write_all(int fd, uint64_t offset, std::string_view bytes,
 }
 
 result<> sync_file(int fd, const std::filesystem::path& file) {
-  return ::fsync(fd) == 0 ? ok() : result<>{refusal(file, "cannot be synced")};
+  return ::fsync(fd) == 0
+           ? ok()
+           : result<>{file_refusal(file, "cannot be synced", errno)};
 }
 
 result<> sync_folder(const std::filesystem::path& dir) {
   unique_fd fd{::open(dir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
   if (!fd)
-    return refusal(dir, "cannot be opened");
+    return file_refusal(dir, "cannot be opened", errno);
   return sync_file(fd.get(), dir);
 }
 
@@ -118,7 +117,7 @@ result<> replace_file(const std::filesystem::path& file,
   unique_fd fd{
     ::open(next.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600)};
   if (!fd)
-    return refusal(next, "cannot be written");
+    return file_refusal(next, "cannot be written", errno);
   auto done = write_all(fd.get(), 0, bytes, next);
   if (done)
     done = sync_file(fd.get(), next);
@@ -127,7 +126,7 @@ result<> replace_file(const std::filesystem::path& file,
     return done;
   }
   if (::rename(next.c_str(), file.c_str()) != 0)
-    return refusal(file, "cannot be replaced");
+    return file_refusal(file, "cannot be replaced", errno);
   return sync_folder(file.has_parent_path() ? file.parent_path() : ".");
 }
 

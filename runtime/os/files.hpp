@@ -12,6 +12,11 @@
 
 namespace coppice {
 
+/// Returns a `storage_failure`: *file*, *what*, and the text of the errno
+/// *code*.
+error file_refusal(const std::filesystem::path& file, const char* what,
+                   int code);
+
 /// Reads all of *file*, even if its size is not known in advance, as in /proc.
 /// @returns `storage_failure` if it cannot be opened or read to its end.
 result<std::string> read_file(const std::filesystem::path& file);

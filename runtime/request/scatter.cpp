@@ -16,7 +16,7 @@ namespace coppice {
 
 namespace {
 
-proto::Error to_proto(const error& x) {
+proto::Error as_refusal(const error& x) {
   proto::Error out;
   out.set_code(static_cast<uint32_t>(x.code));
   out.set_message(x.message);
@@ -130,7 +130,7 @@ void refuse_item(proto::Reply& to, int place, const error& why) {
                + to.retry().items_size() + to.hold().items_size();
   if (place >= items)
     to.Clear();
-  refuse(to, place, to_proto(why));
+  refuse(to, place, as_refusal(why));
 }
 
 std::vector<std::string> ids_of(const proto::Request& x) {
@@ -180,8 +180,8 @@ scatter(const proto::Request& x, const shard_finder& find, proto::Reply& out) {
     auto shard = id ? find(id.value()) : std::nullopt;
     if (!id || !shard) {
       refuse(out, place,
-             to_proto(id ? error{ec::not_found, "there is no task " + text}
-                         : id.error()));
+             as_refusal(id ? error{ec::not_found, "there is no task " + text}
+                           : id.error()));
       continue;
     }
     auto& part = parts[*shard];

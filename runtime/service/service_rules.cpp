@@ -19,7 +19,7 @@ namespace coppice {
 
 namespace {
 
-constexpr size_t max_name_bytes = 64;
+constexpr size_t max_service_name_bytes = 64;
 
 /// Bounded because whoever follows the services gets all of them.
 constexpr size_t max_spec_bytes = size_t{16} << 10;
@@ -59,7 +59,7 @@ result<> check_form(const proto::ServiceSpec& x) {
       if (x.memory_limit() > 0)
         return wrong("memory_limit", "a native service lives in the process of "
                                      "its node: see ageing.memory_limit");
-      if (x.native_class().size() > max_name_bytes)
+      if (x.native_class().size() > max_service_name_bytes)
         return wrong("class", "has more than 64 bytes");
       return ok();
     case proto::PROCESS_SERVICE:
@@ -215,10 +215,10 @@ result<> check_gauges(const proto::ServiceSpec& x) {
 } // namespace
 
 result<> check_service_name(std::string_view x) {
-  if (x.empty() || x.size() > max_name_bytes
+  if (x.empty() || x.size() > max_service_name_bytes
       || !std::all_of(x.begin(), x.end(), is_name_byte))
     return error{ec::invalid_argument,
-                 in_quotes(std::string{x.substr(0, max_name_bytes + 1)})
+                 in_quotes(std::string{x.substr(0, max_service_name_bytes + 1)})
                    + " is not a valid service name; use 1 to 64 letters, "
                      "digits, '.', '_' or '-'"};
   return ok();

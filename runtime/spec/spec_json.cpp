@@ -14,7 +14,7 @@ namespace coppice {
 
 namespace {
 
-constexpr auto json_blanks = " \t\r\n";
+constexpr auto spec_blanks = " \t\r\n";
 
 /// What protobuf complains about, and what users can do about it.
 struct hint {
@@ -41,7 +41,7 @@ error with_hint(error x) {
 }
 
 std::string_view skip_blanks(std::string_view x) {
-  x.remove_prefix(std::min(x.size(), x.find_first_not_of(json_blanks)));
+  x.remove_prefix(std::min(x.size(), x.find_first_not_of(spec_blanks)));
   return x;
 }
 
@@ -49,7 +49,7 @@ std::string_view skip_blanks(std::string_view x) {
 /// a list of one, so a command line would become the name of a program.
 bool has_one_text(const proto::TaskSpec& x) {
   return x.exec().script().empty() && x.exec().argv_size() == 1
-         && x.exec().argv(0).find_first_of(json_blanks) != std::string::npos;
+         && x.exec().argv(0).find_first_of(spec_blanks) != std::string::npos;
 }
 
 /// Refuses a command line that is a text instead of a list.
@@ -61,7 +61,7 @@ result<> check_command(std::string_view json) {
       continue;
     rest = skip_blanks(rest.substr(1));
     auto text = rest.substr(0, rest.find('"', 1));
-    if (!text.starts_with('"') || text.find_first_of(json_blanks) == text.npos)
+    if (!text.starts_with('"') || text.find_first_of(spec_blanks) == text.npos)
       continue;
     text.remove_prefix(1);
     return error{ec::invalid_argument,

@@ -54,7 +54,7 @@ std::vector<std::string> plain_lines(std::string_view x) {
   return out;
 }
 
-std::string_view without_blanks(std::string_view x) {
+std::string_view without_spaces(std::string_view x) {
   x.remove_prefix(x.find_first_not_of(' '));
   return x.substr(0, x.find_last_not_of(' ') + 1);
 }
@@ -82,7 +82,7 @@ const std::string* find_exception(const std::vector<std::string>& lines) {
     if (names_exception(line) && (has_frames_above || has_frames_below))
       return &line;
     has_frames_below
-      |= line.starts_with(' ') && without_blanks(line).starts_with("at ");
+      |= line.starts_with(' ') && without_spaces(line).starts_with("at ");
   }
   return nullptr;
 }
@@ -92,16 +92,16 @@ const std::string* find_exception(const std::vector<std::string>& lines) {
 std::string telling_line(std::string_view output) {
   auto lines = plain_lines(output);
   if (auto* exception = find_exception(lines))
-    return clean_utf8(without_blanks(*exception), max_telling_line);
+    return clean_utf8(without_spaces(*exception), max_telling_line);
   for (auto i = lines.rbegin(); i != lines.rend(); ++i) {
-    auto text = without_blanks(*i);
+    auto text = without_spaces(*i);
     auto is_frame = i->starts_with(' ') && begins_with_any(text, frames);
     if (!is_frame && !begins_with_any(*i, afterwords))
       return clean_utf8(text, max_telling_line);
   }
   return lines.empty()
            ? ""
-           : clean_utf8(without_blanks(lines.back()), max_telling_line);
+           : clean_utf8(without_spaces(lines.back()), max_telling_line);
 }
 
 std::optional<proto::LogReply> read_kept(const proto::OutputEnd& x,

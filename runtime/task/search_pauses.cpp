@@ -13,7 +13,7 @@ namespace {
 constexpr uint32_t quick_failures = 2;
 
 /// Maximum doublings: after these, any pause is the longest one.
-constexpr uint32_t most_doublings = 16;
+constexpr uint32_t most_pause_doublings = 16;
 
 /// One of this many repetitions is worth a line in the log.
 constexpr uint32_t many = 32;
@@ -44,7 +44,7 @@ bool search_pauses::election_is_news() const {
 }
 
 search_pauses::milliseconds search_pauses::next(uint64_t chance) {
-  auto doublings = std::min(failures_++, most_doublings);
+  auto doublings = std::min(failures_++, most_pause_doublings);
   auto pause = std::min(least_ * (1 << doublings), most_);
   auto half = static_cast<uint64_t>(pause.count()) / 2;
   return pause - milliseconds{chance % (half + 1)};

@@ -21,7 +21,7 @@ constexpr std::string_view any_node = "any-node";
 
 constexpr std::string_view every_node = "every-node";
 
-constexpr std::string_view resource = "resource:";
+constexpr std::string_view service_mark = "resource:";
 
 constexpr size_t max_service_bytes = 64;
 
@@ -66,7 +66,8 @@ bool is_for_nodes(const proto::Trigger& x) {
 
 std::string service_of(const proto::Trigger& x) {
   auto& where = x.schedule().where();
-  return where.starts_with(resource) ? where.substr(resource.size()) : "";
+  return where.starts_with(service_mark) ? where.substr(service_mark.size())
+                                         : "";
 }
 
 bool starts_at(const firing_place& here, const proto::Trigger& x) {

@@ -30,11 +30,6 @@ fs::path part_of(const fs::path& file) {
   return part;
 }
 
-error refusal(const fs::path& file, const char* what, int code) {
-  return {ec::storage_failure,
-          "'" + file.string() + "' " + what + ": " + std::strerror(code)};
-}
-
 error exists_already(const fs::path& file) {
   return {ec::conflict, "'" + file.string()
                           + "' exists already; choose another name, or replace "
@@ -77,12 +72,12 @@ result<backup_writer> backup_writer::create(const fs::path& file,
   unique_fd fd{
     ::open(part.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600)};
   if (!fd)
-    return refusal(part, "cannot be created", errno);
+    return file_refusal(part, "cannot be created", errno);
   if (::flock(fd.get(), LOCK_EX | LOCK_NB) != 0 || !is_named(fd.get(), part))
     return error{ec::conflict,
                  "'" + part.string() + "' is being written by another backup"};
   if (::ftruncate(fd.get(), 0) != 0)
-    return refusal(part, "cannot be emptied", errno);
+    return file_refusal(part, "cannot be emptied", errno);
   return backup_writer{file, replace, std::move(fd)};
 }
 
@@ -115,7 +110,7 @@ result<> backup_writer::begin(const proto::BackupHeader& x) {
 result<> backup_writer::begin_group(const proto::BackupGroup& x) {
   if (group_at_ != 0) {
     if (::ftruncate(fd_.get(), static_cast<off_t>(group_at_)) != 0)
-      return refusal(part(), "cannot be truncated", errno);
+      return file_refusal(part(), "cannot be truncated", errno);
     size_ = group_at_;
     sum_ = sha256{};
     end_.set_bytes(end_.bytes() - (expected_ - missing_));
@@ -187,7 +182,7 @@ result<> backup_writer::give_name() {
   auto from = part();
   if (replace_) {
     if (::rename(from.c_str(), file_.c_str()) != 0)
-      return refusal(file_, "cannot be replaced", errno);
+      return file_refusal(file_, "cannot be replaced", errno);
     return ok();
   }
   // Use a link, which fails if somebody has taken the name meanwhile.
@@ -199,7 +194,7 @@ result<> backup_writer::give_name() {
     return exists_already(file_);
   // Not every file system supports links.
   if (::rename(from.c_str(), file_.c_str()) != 0)
-    return refusal(file_, "cannot be created", errno);
+    return file_refusal(file_, "cannot be created", errno);
   return ok();
 }
 

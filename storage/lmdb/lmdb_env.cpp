@@ -19,7 +19,7 @@ namespace fs = std::filesystem;
 
 namespace {
 
-constexpr auto format_key = std::string_view{"format"};
+constexpr auto env_format_key = std::string_view{"format"};
 
 /// LMDB requires a multiple of the page size, which this is on every system.
 constexpr size_t map_granularity = size_t{1} << 20;
@@ -274,7 +274,7 @@ result<> lmdb_env::check_format(const lmdb_options& options) {
       return ok();
     if (rc != MDB_SUCCESS)
       return txn.fail(rc, "open the table 'meta'");
-    auto value = txn.get(dbi, format_key);
+    auto value = txn.get(dbi, env_format_key);
     if (!value)
       return value.as_failure();
     if (value.value() && value.value()->size() == sizeof(uint32_t))
@@ -300,7 +300,7 @@ result<> lmdb_env::check_format(const lmdb_options& options) {
   append_big_endian(value,
                     options.new_format != 0 ? options.new_format : known);
   return write(
-    [&](lmdb_txn& txn) { return txn.put(impl_->meta, format_key, value); });
+    [&](lmdb_txn& txn) { return txn.put(impl_->meta, env_format_key, value); });
 }
 
 // -- properties ---------------------------------------------------------------

@@ -16,7 +16,7 @@ namespace {
 // value changes.
 constexpr uint32_t view_format = 1;
 
-constexpr auto head_key = std::string_view{"head"};
+constexpr auto view_head_key = std::string_view{"head"};
 
 constexpr size_t view_map_bytes = size_t{16} << 20;
 
@@ -53,7 +53,7 @@ cluster_view::open(const std::filesystem::path& dir) {
 result<saved_view> cluster_view::load() const {
   saved_view out;
   auto done = env_.read([&](const lmdb_txn& txn) -> result<> {
-    auto head = txn.get(env_.meta(), head_key);
+    auto head = txn.get(env_.meta(), view_head_key);
     if (!head)
       return head.as_failure();
     proto::SavedView x;
@@ -99,13 +99,13 @@ result<> cluster_view::save(const saved_view& x) {
         return done;
       }
     }
-    return txn.put(env_.meta(), head_key, head.SerializeAsString());
+    return txn.put(env_.meta(), view_head_key, head.SerializeAsString());
   });
 }
 
 result<> cluster_view::clear() {
   return env_.write([&](lmdb_txn& txn) -> result<> {
-    if (auto done = txn.erase(env_.meta(), head_key); !done)
+    if (auto done = txn.erase(env_.meta(), view_head_key); !done)
       return done.as_failure();
     return txn.clear(nodes_);
   });

@@ -39,7 +39,7 @@ bool parse_held(std::string_view bytes, proto::HeldRequest& out) {
 
 /// Calls *f* for each row of *table*. It must not write.
 template <class F>
-result<> for_each_row(lmdb_txn& txn, MDB_dbi table, F f) {
+result<> for_each_record(lmdb_txn& txn, MDB_dbi table, F f) {
   auto rows = txn.cursor(table);
   if (!rows)
     return rows.as_failure();
@@ -116,7 +116,7 @@ result<> lmdb_held_store::load_requests(lmdb_txn& txn, held_rows& out) {
     x.number = *number;
     out.requests.push_back(std::move(x));
   };
-  if (auto done = for_each_row(txn, dbis_.request, take); !done)
+  if (auto done = for_each_record(txn, dbis_.request, take); !done)
     return done;
   for (auto& [key, value] : damaged) {
     if (auto done = txn.put(dbis_.damaged, key, value); !done)
@@ -124,7 +124,7 @@ result<> lmdb_held_store::load_requests(lmdb_txn& txn, held_rows& out) {
     if (auto done = txn.erase(dbis_.request, key); !done)
       return done.as_failure();
   }
-  return for_each_row(
+  return for_each_record(
     txn, dbis_.damaged, [&](std::string_view key, std::string_view) {
       ++out.damaged;
       out.last_number = std::max(out.last_number, to_number(key).value_or(0));
@@ -143,7 +143,7 @@ result<> lmdb_held_store::load_marks(lmdb_txn& txn, held_rows& out) {
     else
       orphans.emplace_back(key);
   };
-  if (auto done = for_each_row(txn, dbis_.delivered, take); !done)
+  if (auto done = for_each_record(txn, dbis_.delivered, take); !done)
     return done;
   for (auto& key : orphans)
     if (auto done = txn.erase(dbis_.delivered, key); !done)

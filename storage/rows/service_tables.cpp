@@ -23,7 +23,7 @@ constexpr auto sweep_prefix = std::string_view{"journal_sweep"};
 /// Size of a key made of service and sequence number, or service and snapshot.
 constexpr size_t item_key_size = 12;
 
-constexpr size_t chunk_key_size = 16;
+constexpr size_t snapshot_key_size = 16;
 
 constexpr size_t running_size = sizeof(uint64_t);
 
@@ -242,7 +242,7 @@ std::optional<uint64_t> first_journal_snapshot(const table_view& view,
   auto row = view.lower_bound(table::journal_chunk, item_key(service, from));
   if (!row || !row->first.starts_with(to_bytes(service)))
     return std::nullopt;
-  if (row->first.size() == chunk_key_size)
+  if (row->first.size() == snapshot_key_size)
     return read_big_endian<uint64_t>(row->first, sizeof(service));
   fail_row(view, table::journal_chunk, row->first);
   return std::nullopt;
@@ -255,7 +255,7 @@ void erase_journal_chunks(table_view& view, const journal_chunk& from) {
                 [&](std::string_view key, std::string_view) {
                   if (!key.starts_with(prefix))
                     return false;
-                  if (key.size() == chunk_key_size
+                  if (key.size() == snapshot_key_size
                       && read_big_endian<uint32_t>(key, item_key_size)
                            >= from.chunk)
                     keys.push_back(key);

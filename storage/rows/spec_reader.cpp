@@ -16,7 +16,7 @@ using namespace row_codec;
 namespace {
 
 /// Total size of specs beyond which the cache is cleared.
-constexpr size_t max_bytes = size_t{16} << 20;
+constexpr size_t max_cached_bytes = size_t{16} << 20;
 
 /// Returns a spec as it was submitted. A damaged one is a failure of the view.
 std::optional<proto::TaskSpec> read_submitted(const table_view& view,
@@ -61,7 +61,7 @@ spec_reader::found_piece spec_reader::find_piece(const table_view& view,
     if (!spec)
       return {};
     bytes_ += spec->ByteSizeLong();
-    if (bytes_ > max_bytes) {
+    if (bytes_ > max_cached_bytes) {
       jobs_.clear();
       bytes_ = spec->ByteSizeLong();
     }

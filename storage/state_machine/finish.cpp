@@ -15,7 +15,7 @@ namespace coppice::state_machine {
 
 namespace {
 
-using item_type = proto::FinishCommand::Item;
+using finish_item = proto::FinishCommand::Item;
 
 /// Output is kept of this many of a task's latest attempts, ...
 constexpr uint32_t outputs_of_task = 10;
@@ -26,14 +26,14 @@ constexpr uint32_t outputs_of_job = 100;
 
 /// Returns the outcome of the attempt. An unknown one from a newer peer counts
 /// as a failure: whatever it means, it is not success.
-proto::TaskState outcome_of(const item_type& x) {
+proto::TaskState outcome_of(const finish_item& x) {
   return has_ended(x.outcome()) && x.outcome() != proto::SKIPPED
            ? x.outcome()
            : proto::FAILED;
 }
 
 /// Returns why the attempt ended; by default, that follows from the outcome.
-proto::Reason reason_of(const item_type& x) {
+proto::Reason reason_of(const finish_item& x) {
   if (x.reason() != proto::REASON_UNSPECIFIED)
     return x.reason();
   switch (outcome_of(x)) {
@@ -49,7 +49,7 @@ proto::Reason reason_of(const item_type& x) {
 }
 
 /// Returns whether a failed attempt counts against the retry policy.
-bool counts(const item_type& x) {
+bool counts(const finish_item& x) {
   auto why = reason_of(x);
   return x.started() && why != proto::NODE_STOPPED
          && why != proto::NODE_DRAINED;
@@ -57,14 +57,14 @@ bool counts(const item_type& x) {
 
 /// Returns whether the attempt ran out of memory: the kernel said so, or it
 /// failed by itself after using more than half of its limit.
-bool ran_out_of_memory(const proto::TaskRow& row, const item_type& x) {
+bool ran_out_of_memory(const proto::TaskRow& row, const finish_item& x) {
   return x.out_of_memory()
          || (row.memory_bytes() > 0 && reason_of(x) == proto::ATTEMPT_FAILED
              && x.peak_memory_bytes() > row.memory_bytes() / 2);
 }
 
 proto::Attempt to_attempt(context ctx, const proto::TaskRow& row,
-                          const item_type& item, std::string_view node_name) {
+                          const finish_item& item, std::string_view node_name) {
   proto::Attempt x;
   x.set_number(row.attempt());
   x.set_node(std::string{node_name});
@@ -118,7 +118,7 @@ bool has_room_for_output(context ctx, const task_id& id,
 /// Adds what tells users why an attempt did not succeed.
 /// @param row Already in the state that follows the attempt.
 void add_evidence(context ctx, const task_id& id, const proto::TaskRow& row,
-                  const item_type& item, proto::Attempt& out) {
+                  const finish_item& item, proto::Attempt& out) {
   out.set_checkpoint_refused(
     std::string{utf8_prefix(item.checkpoint_refused(), max_message_bytes)});
   if (out.outcome() == proto::SUCCEEDED)
@@ -163,7 +163,7 @@ std::chrono::milliseconds uncounted_pause(const proto::TaskRow& row) {
 }
 
 void follow_failure(context ctx, const task_id& id, proto::TaskRow& row,
-                    const item_type& item) {
+                    const finish_item& item) {
   auto* job = is_piece(row) ? find_whole(ctx, id, row) : nullptr;
   if (row.cancel_requested() || (job && job->cancel_requested()))
     return end_task(ctx, id, row, proto::CANCELLED, proto::CANCEL_REQUESTED);
@@ -203,7 +203,7 @@ void sweep_checkpoints(context ctx, const task_id& id, bool succeeded) {
 
 /// Handles a report on an attempt that is not the current one.
 void refuse(context ctx, const task_id& id,
-            const std::optional<proto::TaskRow>& row, const item_type& item,
+            const std::optional<proto::TaskRow>& row, const finish_item& item,
             proto::FinishOutcome::Item& out) {
   if (row) {
     out.set_state(row->state());
@@ -224,7 +224,7 @@ void refuse(context ctx, const task_id& id,
     count_fenced(ctx, item.reporter());
 }
 
-void finish(context ctx, const item_type& item,
+void finish(context ctx, const finish_item& item,
             proto::FinishOutcome::Item& out) {
   auto id = to_id(item.id());
   auto row = load_task(ctx, id);

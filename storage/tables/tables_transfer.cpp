@@ -27,11 +27,6 @@ namespace {
 constexpr const char* incoming_name = "tables.incoming";
 constexpr const char* received_name = "tables.received";
 
-error refusal(const fs::path& file, const char* what, int code) {
-  return {ec::storage_failure,
-          "'" + file.string() + "' " + what + ": " + std::strerror(code)};
-}
-
 } // namespace
 
 uint64_t draw_number() {
@@ -48,7 +43,7 @@ result<tables_copy> tables_copy::make(tables& db, const fs::path& dir) {
   auto name = (dir / "tables.copy-XXXXXX").string();
   unique_fd fd{::mkostemp(name.data(), O_CLOEXEC)};
   if (!fd)
-    return refusal(dir, "cannot store a copy of the tables", errno);
+    return file_refusal(dir, "cannot store a copy of the tables", errno);
   ::unlink(name.c_str());
   auto tasks = db.rows_on_disk(table::task);
   if (!tasks)
@@ -57,7 +52,7 @@ result<tables_copy> tables_copy::make(tables& db, const fs::path& dir) {
     return done.as_failure();
   struct stat info {};
   if (::fstat(fd.get(), &info) != 0)
-    return refusal(dir, "cannot store a copy of the tables", errno);
+    return file_refusal(dir, "cannot store a copy of the tables", errno);
   return tables_copy{std::move(fd), draw_number(),
                      static_cast<uint64_t>(info.st_size), tasks.value()};
 }
@@ -96,11 +91,11 @@ result<tables_intake> tables_intake::begin(const fs::path& folder) {
   if (!err)
     fs::create_directories(dir, err);
   if (err)
-    return refusal(dir, "cannot be created", err.value());
+    return file_refusal(dir, "cannot be created", err.value());
   auto file = dir / tables_file_name;
   unique_fd fd{::open(file.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600)};
   if (!fd)
-    return refusal(file, "cannot be created", errno);
+    return file_refusal(file, "cannot be created", errno);
   return tables_intake{folder, std::move(fd)};
 }
 
@@ -108,7 +103,7 @@ result<bool> tables_intake::take(const proto::TablesPart& x) {
   auto file = folder_ / incoming_name / tables_file_name;
   if (x.copy() != copy_ && x.offset() == 0 && x.copy() != 0) {
     if (::ftruncate(fd_.get(), 0) != 0)
-      return refusal(file, "cannot be emptied", errno);
+      return file_refusal(file, "cannot be emptied", errno);
     copy_ = x.copy();
     offset_ = 0;
   }
@@ -136,7 +131,7 @@ result<> tables_intake::finish() {
   if (!err)
     fs::rename(from, to, err);
   if (err)
-    return refusal(from, "cannot be renamed", err.value());
+    return file_refusal(from, "cannot be renamed", err.value());
   return sync_folder(folder_);
 }
 
@@ -161,7 +156,7 @@ result<std::unique_ptr<tables>> open_tables(const fs::path& folder,
     if (!err)
       fs::rename(received, dir, err);
     if (err)
-      return refusal(received, "cannot replace the tables", err.value());
+      return file_refusal(received, "cannot replace the tables", err.value());
     if (auto done = sync_folder(folder); !done)
       return done.as_failure();
   }

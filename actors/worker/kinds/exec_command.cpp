@@ -4,6 +4,7 @@
 #include "actors/worker/kinds/exec_command.hpp"
 
 #include "actors/worker/kinds/small_file.hpp"
+#include "actors/worker/start_command.hpp"
 #include "runtime/lease/attempt_end.hpp"
 #include "runtime/os/files.hpp"
 #include "runtime/spec/script.hpp"
@@ -33,13 +34,6 @@ constexpr auto files_folder = "work";
 
 /// Time that other processes have after the main one has ended by itself.
 constexpr uint64_t linger_ms = 2'000;
-
-void add_variable(proto::StartCommand& to, std::string name,
-                  std::string value) {
-  auto& x = *to.add_environment();
-  x.set_name(std::move(name));
-  x.set_value(std::move(value));
-}
 
 /// Returns whether a command wants its background jobs to finish.
 result<bool> awaits_background(const proto::ExecPayload& x) {

@@ -26,7 +26,7 @@ namespace {
 using namespace std::chrono_literals;
 
 /// Minimum interval between rounds of checks on the output.
-constexpr auto look_interval = 50ms;
+constexpr auto host_look_interval = 50ms;
 
 /// Maximum interval between checks on the output of one command.
 constexpr auto longest_look_interval = 500ms;
@@ -98,7 +98,7 @@ void exec_host_state::on_start(start_exec& what) {
   auto& x
     = attempts.try_emplace(id, std::move(what), options.commands.rights.secrets)
         .first->second;
-  x.look_at = self->clock().now() + look_interval;
+  x.look_at = self->clock().now() + host_look_interval;
   look_by(x.look_at);
   if (!x.start.is_adopted)
     return fetch(x);
@@ -178,7 +178,7 @@ void exec_host_state::on_tick() {
     measure();
   if (!attempts.empty())
     first = std::min(first, measure_at);
-  look_by(std::max(first, now + look_interval));
+  look_by(std::max(first, now + host_look_interval));
 }
 
 // -- parts of the handlers ----------------------------------------------------
@@ -227,7 +227,7 @@ void exec_host_state::started(exec_attempt& x,
   if (!is_policed(x))
     return;
   measure_at = std::min(measure_at, measured_at + policing_pause);
-  look_by(std::max(measure_at, self->clock().now() + look_interval));
+  look_by(std::max(measure_at, self->clock().now() + host_look_interval));
 }
 
 void exec_host_state::add_news(exec_attempt& x, proto::CommandNews& news) {

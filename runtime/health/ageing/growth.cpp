@@ -14,7 +14,7 @@ namespace coppice {
 namespace {
 
 /// Factor between the span lengths of two series.
-constexpr double step = 4;
+constexpr double span_factor = 4;
 
 /// Minimum slope of each third of a series, as a share of the whole slope.
 constexpr double least_part = 0.35;
@@ -129,7 +129,7 @@ void growth_finder::add(seconds at, const ageing_sample& x) {
     for (auto& y : levels_) {
       y.width = width;
       y.open = static_cast<uint64_t>(at / width);
-      width *= step;
+      width *= span_factor;
     }
   }
   for (auto& y : levels_)

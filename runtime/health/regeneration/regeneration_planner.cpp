@@ -25,10 +25,10 @@ namespace {
 using vital_list = google::protobuf::RepeatedPtrField<proto::Vital>;
 
 /// Maximum doublings of the cool-down: about a thousand times as long.
-constexpr uint32_t most_doublings = 10;
+constexpr uint32_t most_cool_down_doublings = 10;
 
 /// Share of `every` by which the maximum ages of nodes may differ.
-constexpr double jitter = 0.25;
+constexpr double age_spread = 0.25;
 
 /// Returns whether a stopped node should come back: it is being regenerated, or
 /// was lost in its last regeneration.
@@ -114,7 +114,7 @@ bool has_service_under_way(const std::string& node,
 /// Returns the state time at which the same target may be regenerated again.
 int64_t rest_after(const proto::RegenerationRow& x, uint32_t in_vain,
                    const regeneration_policy& policy) {
-  auto doublings = std::min(in_vain, most_doublings);
+  auto doublings = std::min(in_vain, most_cool_down_doublings);
   return x.ended_ms() + policy.cooldown.count() * (int64_t{1} << doublings);
 }
 
@@ -335,7 +335,7 @@ std::chrono::milliseconds oldest(std::string_view node,
   auto share = static_cast<double>(stable_hash(node) >> 48) / 0x10000;
   auto every = static_cast<double>(policy.every.count());
   return regeneration_policy::ms{
-    static_cast<int64_t>(every * (1 - jitter * share))};
+    static_cast<int64_t>(every * (1 - age_spread * share))};
 }
 
 std::vector<proto::RegenerationRow>

@@ -16,7 +16,7 @@ namespace coppice {
 namespace {
 
 /// Limit for all names; those of nodes and services are shorter anyway.
-constexpr size_t max_name_bytes = 128;
+constexpr size_t max_target_bytes = 128;
 
 /// Longest duration that is shown: nobody waits for what is a year away.
 constexpr double longest_told_s = 365.0 * 24 * 3'600;
@@ -175,10 +175,10 @@ count_regenerations(const std::vector<proto::RegenerationRow>& kept) {
 }
 
 result<> check_regeneration(const proto::RegenerationRow& x) {
-  if (x.node().empty() || x.node().size() > max_name_bytes
-      || x.service().size() > max_name_bytes)
+  if (x.node().empty() || x.node().size() > max_target_bytes
+      || x.service().size() > max_target_bytes)
     return wrong("a regeneration needs a node name of 1 to "
-                 + std::to_string(max_name_bytes) + " bytes");
+                 + std::to_string(max_target_bytes) + " bytes");
   if (x.reason().size() > max_regeneration_words)
     return wrong("the reason of a regeneration has at most "
                  + std::to_string(max_regeneration_words) + " bytes");
@@ -186,7 +186,8 @@ result<> check_regeneration(const proto::RegenerationRow& x) {
     return wrong("a regeneration has at most " + std::to_string(max_evidence)
                  + " pieces of evidence");
   for (auto& y : x.evidence())
-    if (y.name().size() > max_name_bytes || y.unit().size() > max_name_bytes)
+    if (y.name().size() > max_target_bytes
+        || y.unit().size() > max_target_bytes)
       return wrong("the names of the measurements are too long");
   return ok();
 }
