@@ -1,0 +1,56 @@
+#!/usr/bin/env python3
+# SPDX-FileCopyrightText: 2026 The Coppice contributors
+# SPDX-License-Identifier: BSD-3-Clause
+"""Checks what a release says about itself, and how it was compiled.
+
+version_test.py BINARY BUILD_FOLDER
+"""
+
+import pathlib
+import subprocess
+import sys
+import tempfile
+import unittest
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+FORMATS = ROOT / "tests/process/formats"
+VERSION = (ROOT / "VERSION").read_text().strip()
+BINARY, BUILD = sys.argv[1:]
+
+
+def output(*words):
+    return subprocess.run(words, check=True, capture_output=True, text=True).stdout
+
+
+class VersionTest(unittest.TestCase):
+    def test_the_program_has_the_version(self):
+        self.assertEqual(output(BINARY, "--version"), f"coppice {VERSION}\n")
+
+    def test_a_new_format_has_a_new_minor_version(self):
+        rows = [x.split() for x in (FORMATS / "versions.txt").read_text().splitlines() if not x.startswith("#")]
+        versions = [tuple(map(int, version.split("."))) for version, _ in rows]
+        self.assertEqual(versions, sorted(set(versions)))
+        # formats_test makes sure that the newest format has a folder.
+        newest = max((x.name for x in FORMATS.iterdir() if x.name.isdigit()), key=int)
+        self.assertEqual(rows[-1], [VERSION.rpartition(".")[0], newest], "see tests/process/formats/README.md")
+
+    def test_the_sdk_serves_projects_that_ask_for_an_earlier_version(self):
+        for wanted, is_found in ("0.1", True), ("0.1.0", True), (VERSION, True), ("0.999", False):
+            with self.subTest(wanted), tempfile.TemporaryDirectory() as name:
+                folder = pathlib.Path(name)
+                (folder / "coppice-config.cmake").touch()
+                (folder / "coppice-config-version.cmake").symlink_to(f"{BUILD}/packaging/coppice-config-version.cmake")
+                (folder / "find.cmake").write_text(f"find_package(coppice {wanted} REQUIRED PATHS {folder})")
+                done = subprocess.run(["cmake", "-P", folder / "find.cmake"], capture_output=True, text=True)
+                self.assertEqual(done.returncode == 0, is_found, done.stderr)
+
+    def test_the_program_is_hardened(self):
+        self.assertRegex(output("readelf", "--dynamic", BINARY), r"FLAGS_1.* NOW PIE")
+        self.assertIn("GNU_RELRO", output("readelf", "--segments", BINARY))
+        # The libraries that are built in are hardened anyway, so look at code of our own.
+        calls = output("nm", "--undefined-only", f"{BUILD}/apps/libcoppice_apps.a")
+        self.assertIn("__stack_chk_fail", calls)
+        self.assertRegex(calls, r"printf_chk")
+
+
+unittest.main(argv=sys.argv[:1])
