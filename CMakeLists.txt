@@ -20,7 +20,7 @@ option(COPPICE_BENCH "Build the benchmarks" ${PROJECT_IS_TOP_LEVEL})
 if(NOT PROJECT_IS_TOP_LEVEL AND NOT DEFINED CMAKE_UNITY_BUILD)
   # As the preset release does: most of the time goes into CAF's headers.
   set(CMAKE_UNITY_BUILD ON)
-  set(CMAKE_UNITY_BUILD_BATCH_SIZE 12)
+  set(CMAKE_UNITY_BUILD_BATCH_SIZE 40)
 endif()
 set(COPPICE_DASHBOARD AUTO CACHE STRING
   "The dashboard: ON, OFF, or AUTO, which is ON where npm finds what it needs")
@@ -45,6 +45,7 @@ find_package(ZLIB REQUIRED)
 # The layers: each may use only those above it in this list
 # (scripts/check-layers enforces it for includes).
 add_subdirectory(proto)
+include(PrecompiledHeaders)
 add_subdirectory(runtime)
 add_subdirectory(tls)
 add_subdirectory(files)
@@ -61,6 +62,9 @@ if(PROJECT_IS_TOP_LEVEL)
   add_subdirectory(packaging)
 endif()
 
+if(COPPICE_TESTS OR COPPICE_BENCH)
+  include(TestRegistry)
+endif()
 if(COPPICE_TESTS)
   enable_testing()
   add_subdirectory(tests)

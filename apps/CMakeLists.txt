@@ -19,8 +19,9 @@ if(JEMALLOC_ARCHIVE AND NOT COPPICE_SANITIZE)
     list(APPEND renames --redefine-sym ${name}=coppice_${name})
   endforeach()
   execute_process(
-    COMMAND "${CMAKE_OBJCOPY}" ${renames} "${JEMALLOC_ARCHIVE}" "${new_and_delete}"
+    COMMAND "${CMAKE_OBJCOPY}" ${renames} "${JEMALLOC_ARCHIVE}" "${new_and_delete}.new"
     COMMAND_ERROR_IS_FATAL ANY)
+  file(COPY_FILE "${new_and_delete}.new" "${new_and_delete}" ONLY_IF_DIFFERENT)
   target_link_libraries(coppice_apps PUBLIC "${new_and_delete}")
   set_property(GLOBAL PROPERTY COPPICE_ALLOCATOR "${new_and_delete}")
 endif()
@@ -29,5 +30,6 @@ target_compile_definitions(coppice_apps PRIVATE COPPICE_VERSION="${PROJECT_VERSI
 if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/main.cpp")
   add_executable(coppice main.cpp)
   target_link_libraries(coppice PRIVATE coppice::apps)
+  coppice_use_headers(coppice)
   set_target_properties(coppice PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}")
 endif()

@@ -7,19 +7,30 @@ add_library(coppice::options ALIAS coppice_options)
 
 target_include_directories(coppice_options INTERFACE "${PROJECT_SOURCE_DIR}")
 target_compile_options(coppice_options INTERFACE
-  -Wall -Wextra -Wpedantic -Wshadow -Wundef -Werror
+  -Wall -Wextra -Wpedantic -Wundef -Werror
   $<$<COMPILE_LANGUAGE:CXX>:-Wnon-virtual-dtor -Woverloaded-virtual>
-  -fno-omit-frame-pointer)
+  -fno-omit-frame-pointer "-fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=")
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13)
   # False alarms of GCC 12 in std::string's operator+ (its bug 105651).
   target_compile_options(coppice_options INTERFACE
     -Wno-array-bounds -Wno-restrict -Wno-stringop-overflow)
 endif()
-# Where many files are compiled as one, GCC takes each for a header.
+# Where many files are compiled as one, GCC takes each for a header, and the
+# constants of one file seem to be shadowed in the next.
+set(unity $<BOOL:$<TARGET_PROPERTY:UNITY_BUILD>>)
 target_compile_options(coppice_options INTERFACE
-  $<$<AND:$<COMPILE_LANGUAGE:CXX>,$<BOOL:$<TARGET_PROPERTY:UNITY_BUILD>>>:-Wno-subobject-linkage>)
+  $<IF:${unity},$<$<CXX_COMPILER_ID:GNU>:-Wshadow=local>,-Wshadow>
+  $<$<AND:${unity},$<COMPILE_LANG_AND_ID:CXX,GNU>>:-Wno-subobject-linkage>)
 target_compile_definitions(coppice_options INTERFACE
   $<$<NOT:$<CONFIG:Release>>:_GLIBCXX_ASSERTIONS>)
+
+# Debian's hardening, with all symbols bound at the start. Its compilers make
+# position-independent programs anyway.
+if(CMAKE_BUILD_TYPE MATCHES "Rel")
+  add_compile_options(-fstack-protector-strong -fstack-clash-protection
+    -Wformat -Werror=format-security -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2)
+  add_link_options(LINKER:-z,relro,-z,now)
+endif()
 
 if(COPPICE_SANITIZE)
   # Everything, third-party inline code too. UBSan's null check reports CAF's
@@ -29,11 +40,12 @@ if(COPPICE_SANITIZE)
   add_compile_options(-fsanitize=${COPPICE_SANITIZE})
   add_link_options(-fsanitize=${COPPICE_SANITIZE})
   if(COPPICE_SANITIZE MATCHES "undefined")
-    add_compile_options(-fno-sanitize-recover=all 
+    add_compile_options(-fno-sanitize-recover=all
       -fno-sanitize=null,vptr,object-size,alignment)
   endif()
   # GCC 12 invents uninitialised values in instrumented code.
-  target_compile_options(coppice_options INTERFACE -Wno-maybe-uninitialized)
+  target_compile_options(coppice_options INTERFACE
+    $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
   string(REPLACE "," ";" sanitizers "${COPPICE_SANITIZE}")
   foreach(sanitizer IN LISTS sanitizers)
     string(TOUPPER "COPPICE_SANITIZE_${sanitizer}" macro)
@@ -46,14 +58,28 @@ function(coppice_add_layer name)
   add_library(coppice_${name} STATIC ${ARGN})
   add_library(coppice::${name} ALIAS coppice_${name})
   target_link_libraries(coppice_${name} PUBLIC coppice::options)
+  coppice_use_headers(coppice_${name})
 endfunction()
 
-# Spares sanitizer builds the optimiser for TARGETS: where CAF's headers are, it
-# takes a third of the time, and their tests mostly wait.
-function(coppice_compile_quickly)
-  if(COPPICE_SANITIZE)
-    foreach(target IN LISTS ARGN)
-      target_compile_options(${target} PRIVATE -O0)
-    endforeach()
+# Links the programs of this folder and those below with lld, if it is there,
+# which takes a quarter of the time.
+function(coppice_link_quickly)
+  find_program(COPPICE_LLD ld.lld)
+  if(COPPICE_LLD)
+    add_link_options(-fuse-ld=lld)
   endif()
 endfunction()
+
+# A batch of actors takes 3 GiB to compile.
+cmake_host_system_information(RESULT memory_mib QUERY TOTAL_PHYSICAL_MEMORY)
+cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
+math(EXPR jobs "${memory_mib} / 3500")
+if(jobs LESS 1)
+  set(jobs 1)
+elseif(jobs GREATER cores)
+  set(jobs ${cores})
+endif()
+if(CMAKE_UNITY_BUILD)
+  set_property(GLOBAL APPEND PROPERTY JOB_POOLS coppice_compilers=${jobs})
+  set(CMAKE_JOB_POOL_COMPILE coppice_compilers)
+endif()

@@ -20,4 +20,5 @@ target_include_directories(coppice_sdk SYSTEM PUBLIC "${public}" "${PROJECT_BINA
 target_link_libraries(coppice_sdk
   PUBLIC protobuf::libprotobuf Boost::headers
   PRIVATE coppice::options coppice::apps)
+coppice_use_headers(coppice_sdk)
 add_dependencies(coppice_sdk coppice_proto_headers)

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 
 include(TestSuites)
+coppice_link_quickly()
 
 # CAF's own test library. Its implementation is compiled once, in main.cpp.
 add_library(coppice_test_main STATIC support/main.cpp)
@@ -10,15 +11,9 @@ target_link_libraries(coppice_test_main
 target_compile_definitions(coppice_test_main
   PUBLIC COPPICE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 
-# What scripts/test builds: everything that one label needs.
-foreach(label unit actor cluster process bench fuzz)
-  add_custom_target(coppice_${label}_tests)
-endforeach()
-
 # Adds a program with all suites below FOLDERS, or those that SUITES names, and
 # a CTest entry LABEL.SUITE for each. Each runs in its own process, because a
-# failed CAF_REQUIRE aborts. The timeout, in seconds, only catches hangs: slow
-# machines take many times as long as this one.
+# failed CAF_REQUIRE aborts.
 function(coppice_add_tests program)
   cmake_parse_arguments(PARSE_ARGV 1 arg "" "LABEL;TIMEOUT" "FOLDERS;SUITES;LIBRARIES")
   set(suites ${arg_SUITES})
@@ -31,21 +26,25 @@ function(coppice_add_tests program)
   # `coppice_suite_sources` has combined them already.
   set_target_properties(${program} PROPERTIES UNITY_BUILD OFF)
   target_link_libraries(${program} PRIVATE coppice_test_main ${arg_LIBRARIES})
-  add_dependencies(coppice_${arg_LABEL}_tests ${program})
+  coppice_use_headers(${program})
   foreach(source IN LISTS suites)
     get_filename_component(name "${source}" NAME_WE)
+    # With clang, CAF compares names; with GCC it searches for a pattern.
+    set(filter ${name})
+    if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+      set(filter "^${name}$")
+    endif()
     # Without CAF's watchdog (-r): it is a thread, and some of them fork.
-    add_test(NAME ${arg_LABEL}.${name}
-      COMMAND ${program} -s "^${name}$" -n -v4 -r 0)
-    set_tests_properties(${arg_LABEL}.${name} PROPERTIES LABELS ${arg_LABEL}
-      TIMEOUT ${arg_TIMEOUT} FAIL_REGULAR_EXPRESSION "suites:  0"
-      SKIP_RETURN_CODE 77)
+    coppice_add_test(${arg_LABEL}.${name} FILES "${source}" TIMEOUT ${arg_TIMEOUT}
+      COMMAND ${program} -s "${filter}" -n -v4 -r 0)
+    set_tests_properties(${arg_LABEL}.${name} PROPERTIES
+      FAIL_REGULAR_EXPRESSION "suites:  0")
   endforeach()
 endfunction()
 
 if(COPPICE_SANITIZE STREQUAL "thread")
   # The suites that start threads, in the layers without CAF. Not those of
-  # gateway/api and gateway/forward: protobuf lays out maps differently for
+  # gateway/ above the server: protobuf lays out maps differently for
   # ThreadSanitizer, so a library that was built without it cannot be used.
   set(threaded
     gateway/http/server_input_test.cpp
@@ -56,20 +55,20 @@ if(COPPICE_SANITIZE STREQUAL "thread")
     storage/lmdb/lmdb_env_test.cpp
     storage/tables/tables_test.cpp)
   list(TRANSFORM threaded PREPEND "${CMAKE_CURRENT_SOURCE_DIR}/")
-  coppice_add_tests(thread_tests LABEL unit TIMEOUT 600
-    SUITES ${threaded} LIBRARIES coppice::http)
+  coppice_add_tests(thread_tests LABEL unit
+    SUITES ${threaded} FOLDERS tls files LIBRARIES coppice::http coppice::files)
   return()
 endif()
 
-coppice_add_tests(runtime_tests LABEL unit TIMEOUT 600
+coppice_add_tests(runtime_tests LABEL unit
   FOLDERS runtime tls config LIBRARIES coppice::config)
-coppice_add_tests(storage_tests LABEL unit TIMEOUT 600
+coppice_add_tests(storage_tests LABEL unit
   FOLDERS storage planning files LIBRARIES coppice::planning coppice::config)
-coppice_add_tests(http_tests LABEL unit TIMEOUT 600
+coppice_add_tests(http_tests LABEL unit
   FOLDERS gateway/http LIBRARIES coppice::http)
 coppice_add_tests(cluster_tests LABEL cluster TIMEOUT 1200
   FOLDERS cluster LIBRARIES coppice::planning)
-coppice_add_tests(gateway_tests LABEL unit TIMEOUT 600
+coppice_add_tests(gateway_tests LABEL unit
   FOLDERS gateway/api gateway/forward gateway/host gateway/metrics gateway/upstream
   LIBRARIES coppice::http)
 # It is shorter by default, and longer with `scripts/soak http_fuzz`.
@@ -79,32 +78,43 @@ file(GLOB fixtures CONFIGURE_DEPENDS "actors/*_fixture.cpp")
 add_library(coppice_actor_fixtures STATIC ${fixtures})
 target_link_libraries(coppice_actor_fixtures
   PUBLIC coppice_test_main coppice::actors)
-coppice_add_tests(actor_tests LABEL actor TIMEOUT 600
+coppice_use_headers(coppice_actor_fixtures)
+coppice_add_tests(actor_tests LABEL actor
   FOLDERS actors gateway/actors
   LIBRARIES coppice_actor_fixtures coppice::gateway)
-coppice_add_tests(apps_tests LABEL unit TIMEOUT 600
+coppice_add_tests(apps_tests LABEL unit
   FOLDERS apps examples LIBRARIES coppice::apps seat-desk-service)
-coppice_compile_quickly(coppice_actors coppice_gateway coppice_apps
-  coppice_actor_fixtures actor_tests apps_tests)
 # These connect by TCP. On a busy machine an actor system of CAF 0.17 may end
 # before its broker: memory that is lost at exit says nothing there.
 set_tests_properties(actor.worker_link_test actor.middleman_test unit.client_test
   unit.client_commands_test unit.logs_command_test unit.submit_command_test
   unit.watch_command_test
   PROPERTIES ENVIRONMENT "ASAN_OPTIONS=detect_leaks=0")
+# libraft loses two bytes, its leader's address, after some illegal messages.
+set_tests_properties(unit.wild_peer_test PROPERTIES ENVIRONMENT "ASAN_OPTIONS=detect_leaks=0")
 add_subdirectory(process)
 add_subdirectory(docs)
 add_subdirectory(generated)
 
-add_test(NAME process.lint_test
-  COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/scripts/lint_test.py")
-add_test(NAME process.release_test
-  COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/scripts/release_test.py")
-add_test(NAME process.python
-  COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/python/run" $<TARGET_FILE:coppice>)
-set_tests_properties(process.lint_test process.release_test process.python
-  PROPERTIES LABELS process TIMEOUT 600
-  SKIP_RETURN_CODE 77)
+coppice_add_test(unit.terminal_test FILES browser/terminal_test.mjs
+  COMMAND node "${CMAKE_CURRENT_SOURCE_DIR}/browser/terminal_test.mjs")
+coppice_add_test(process.lint_test COMMAND scripts/lint_test.py)
+coppice_add_test(process.release_test COMMAND scripts/release_test.py)
+coppice_add_test(process.testing_test COMMAND scripts/testing_test.py)
+coppice_add_test(process.version_test
+  COMMAND scripts/version_test.py $<TARGET_FILE:coppice> "${PROJECT_BINARY_DIR}")
+file(GLOB python_tests CONFIGURE_DEPENDS "python/*_test.py")
+coppice_add_test(process.python FILES ${python_tests}
+  COMMAND python/run $<TARGET_FILE:coppice>)
+
+# The npm modules are there if scripts/browser-modules has run.
+get_property(has_dashboard GLOBAL PROPERTY COPPICE_HAS_DASHBOARD)
+if(has_dashboard)
+  foreach(name dashboard_trial chat_trial)
+    coppice_add_test(process.${name} ALONE TIMEOUT 300
+      COMMAND browser/${name}.py $<TARGET_FILE:coppice> "${PROJECT_SOURCE_DIR}/build/browser")
+  endforeach()
+endif()
 
 if(NOT COPPICE_SANITIZE)
   add_subdirectory(fuzz)

@@ -21,7 +21,8 @@
 
 // Sanitizers keep state of their own for each thread.
 #if defined(__x86_64__) && !defined(__SANITIZE_ADDRESS__)                      \
-  && !defined(__SANITIZE_THREAD__)
+  && !defined(__SANITIZE_THREAD__) && !defined(COPPICE_SANITIZE_ADDRESS)       \
+  && !defined(COPPICE_SANITIZE_THREAD)
 #  define COPPICE_CHILD_SHARES_MEMORY
 #endif
 

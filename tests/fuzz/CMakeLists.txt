@@ -41,15 +41,14 @@ function(coppice_add_fuzzer name)
     DEPENDS "${program}.o" coppice_config coppice_tls coppice_files coppice_runtime coppice_proto
     VERBATIM)
   add_custom_target(coppice_${name}_fuzzer ALL DEPENDS "${program}")
-  add_dependencies(coppice_fuzz_tests coppice_${name}_fuzzer)
 
   file(GLOB seeds CONFIGURE_DEPENDS "seeds/${name}/*")
   list(JOIN seeds "," seeds)
   set(run "${program}" "-seed_inputs=${seeds}" -max_len=16384 -timeout=10
     -rss_limit_mb=1024 -malloc_limit_mb=128 -verbosity=0 -print_funcs=0
     -print_final_stats=1)
-  add_test(NAME fuzz.${name} COMMAND ${run} -seed=1 -runs=${arg_RUNS})
-  set_tests_properties(fuzz.${name} PROPERTIES LABELS fuzz TIMEOUT 600)
+  coppice_add_test(fuzz.${name} FILES ${name}_fuzzer.cpp NEEDS coppice_${name}_fuzzer
+    COMMAND ${run} -seed=1 -runs=${arg_RUNS})
   # Only with `ctest -C soak`.
   add_test(NAME soak.${name} CONFIGURATIONS soak COMMAND ${run} -max_total_time=300)
   set_tests_properties(soak.${name} PROPERTIES LABELS soak TIMEOUT 600)

@@ -1,0 +1,60 @@
+# SPDX-FileCopyrightText: 2026 The Coppice contributors
+# SPDX-License-Identifier: BSD-3-Clause
+
+# Each line of tests.tsv has the name of a test, the files that it runs, and the
+# targets that it needs. scripts/test reads it.
+set(COPPICE_TEST_LIST "${PROJECT_BINARY_DIR}/tests.tsv")
+file(WRITE "${COPPICE_TEST_LIST}" "")
+
+# What scripts/test builds: everything that one label needs.
+foreach(label unit actor cluster process bench fuzz)
+  add_custom_target(coppice_${label}_tests)
+endforeach()
+
+# Adds the test LABEL.NAME.
+#
+#   COMMAND  begins with a target, a script in this folder, or another program
+#   FILES    what it runs; by default that script, or the sources of that target
+#   NEEDS    other targets; tests of processes always get the program
+#   TIMEOUT  in seconds; it only catches hangs, since some machines are slow
+#   ALONE    no other test runs beside it, because it depends on time
+function(coppice_add_test name)
+  cmake_parse_arguments(PARSE_ARGV 1 arg "ALONE" "TIMEOUT" "COMMAND;FILES;NEEDS")
+  string(REGEX MATCH "^[a-z]+" label "${name}")
+  list(POP_FRONT arg_COMMAND program)
+  set(own)
+  if(TARGET ${program})
+    list(APPEND arg_NEEDS ${program})
+    get_target_property(own ${program} SOURCES)
+    set(program "$<TARGET_FILE:${program}>")
+  elseif(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/${program}")
+    set(own "${program}")
+    set(program "${CMAKE_CURRENT_SOURCE_DIR}/${program}")
+  endif()
+  if(label MATCHES "process|bench")
+    list(APPEND arg_NEEDS coppice)
+    list(PREPEND program "${PROJECT_SOURCE_DIR}/tests/support/audited")
+  endif()
+  if(NOT arg_TIMEOUT)
+    set(arg_TIMEOUT 600)
+  endif()
+  add_test(NAME ${name} COMMAND ${program} ${arg_COMMAND})
+  set_tests_properties(${name} PROPERTIES LABELS ${label} TIMEOUT ${arg_TIMEOUT}
+    RUN_SERIAL ${arg_ALONE} SKIP_RETURN_CODE 77)
+  if(arg_NEEDS)
+    add_dependencies(coppice_${label}_tests ${arg_NEEDS})
+  endif()
+
+  if(NOT arg_FILES)
+    set(arg_FILES ${own})
+  endif()
+  set(files)
+  foreach(file IN LISTS arg_FILES)
+    cmake_path(ABSOLUTE_PATH file NORMALIZE)
+    cmake_path(RELATIVE_PATH file BASE_DIRECTORY "${PROJECT_SOURCE_DIR}")
+    list(APPEND files "${file}")
+  endforeach()
+  list(JOIN files " " files)
+  list(JOIN arg_NEEDS " " targets)
+  file(APPEND "${COPPICE_TEST_LIST}" "${name}\t${files}\t${targets}\n")
+endfunction()

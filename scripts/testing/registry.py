@@ -1,0 +1,17 @@
+# SPDX-FileCopyrightText: 2026 The Coppice contributors
+# SPDX-License-Identifier: BSD-3-Clause
+"""Reads the list of tests that cmake/TestRegistry.cmake writes."""
+
+import pathlib
+from typing import NamedTuple
+
+
+class Test(NamedTuple):
+    name: str  # LABEL.NAME
+    files: list[str]  # What it runs.
+    targets: list[str]  # What has to be built for it.
+
+
+def tests_of(preset: str) -> list[Test]:
+    rows = (line.split("\t") for line in pathlib.Path("build", preset, "tests.tsv").read_text().splitlines())
+    return [Test(name, files.split(), targets.split()) for name, files, targets in rows]
