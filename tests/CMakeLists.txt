@@ -56,7 +56,9 @@ if(COPPICE_SANITIZE STREQUAL "thread")
     storage/tables/tables_test.cpp)
   list(TRANSFORM threaded PREPEND "${CMAKE_CURRENT_SOURCE_DIR}/")
   coppice_add_tests(thread_tests LABEL unit
-    SUITES ${threaded} FOLDERS tls files LIBRARIES coppice::http coppice::files)
+    SUITES ${threaded} FOLDERS tls files
+    LIBRARIES coppice::http coppice::planning coppice::files)
+  target_sources(thread_tests PRIVATE support/visible_locks.cpp)
   return()
 endif()
 
