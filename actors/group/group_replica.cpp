@@ -87,8 +87,7 @@ void group_state::replace_replica(const caf::error& why) {
   stops.rest = self->clock().now() - stops.started >= longest_rest
                  ? first_rest
                  : std::clamp(2 * stops.rest, first_rest, longest_rest);
-  auto text = "its replica of " + group
-              + " has stopped, and starts again after "
+  auto text = "its replica of " + group + " has stopped for "
               + format_duration(stops.rest) + ": " + stops.why;
   log::error("this manager: {}", text);
   options.replicate.troubles->set_of(options.replicate.dir, std::move(text));

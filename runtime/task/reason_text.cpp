@@ -50,7 +50,7 @@ const char* describe(proto::Reason x) noexcept {
     case proto::JOB_FAILED:
       return "a job failed";
     case proto::NEEDS_APPROVAL:
-      return "it waits for approval";
+      return "it waits for approval: somebody has to resume it";
     case proto::AFTER_OTHERS:
       return "jobs before it have not ended";
     case proto::OVERLAPPED:

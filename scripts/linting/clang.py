@@ -16,7 +16,7 @@ import clang_units
 from changes import Change
 from clang_units import Unit, inputs_of, text_of
 
-FILES_AT_ONCE = 30
+FILES_AT_ONCE = 200
 FINDING = re.compile(r"^(.+?):(\d+):(\d+: (?:fatal )?error: .*)$", re.MULTILINE)
 # Findings that joining can cause: of two equal aliases, one seems unused.
 CLASH = re.compile(r"\[(clang-diagnostic-|misc-unused-alias-decls)")
@@ -48,9 +48,11 @@ def join(units: list[Unit]) -> list[Line]:
         own = [(x, unit.path, number) for number, x in enumerate(text_of(unit.path).split("\n"), 1)]
         if unit.path.endswith((".hpp", ".h")):
             includes.append((f'#include "{unit.path}"', unit.path, 1))
-        elif unit.path.endswith("_test.cpp"):
-            # As in cmake/TestSuites.cmake: a namespace for each suite, and the headers outside.
+        elif unit.path.endswith(("_test.cpp", "_fuzzer.cpp")):
+            # As in cmake/TestSuites.cmake: a namespace for each suite, and the headers outside. A fuzzer has
+            # the name of its entry in no namespace.
             includes += [x for x in own if x[0].startswith("#include ")]
+            own = [(x.replace("LLVMFuzzerTestOneInput", f"fuzz_{len(lines)}"), path, n) for x, path, n in own]
             lines += [(f"namespace suite_{len(lines)} {{", unit.path, 1), *own, ("}", unit.path, 1)]
         else:
             lines += own

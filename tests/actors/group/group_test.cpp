@@ -177,8 +177,8 @@ CAF_TEST(a replica that fails a check rests and comes back with its data) {
   CAF_CHECK(!newest.leads);
   auto troubles = replicator_options.troubles->get();
   CAF_REQUIRE_EQUAL(troubles.size(), 1u);
-  CAF_CHECK_EQUAL(troubles[0], "its replica of shard-0 has stopped, and starts "
-                               "again after 1s: a planted bug");
+  CAF_CHECK_EQUAL(troubles[0],
+                  "its replica of shard-0 has stopped for 1s: a planted bug");
   pass(3s);
   CAF_CHECK(!has_ended());
   CAF_REQUIRE(newest.leads);
