@@ -30,6 +30,5 @@ target_compile_definitions(coppice_apps PRIVATE COPPICE_VERSION="${PROJECT_VERSI
 if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/main.cpp")
   add_executable(coppice main.cpp)
   target_link_libraries(coppice PRIVATE coppice::apps)
-  coppice_use_headers(coppice)
   set_target_properties(coppice PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}")
 endif()
