@@ -57,6 +57,17 @@ result<manifest> inputs_of(const file_access& how,
   return out;
 }
 
+std::string describe_excluded(std::vector<std::string> paths) {
+  constexpr size_t most_named = 5;
+  std::ranges::sort(paths);
+  std::string text = "warning: --exclude leaves out of its outputs: ";
+  for (size_t i = 0; i < std::min(paths.size(), most_named); ++i)
+    text += (i > 0 ? ", " : "") + in_quotes(paths[i]);
+  if (paths.size() > most_named)
+    text += " and " + std::to_string(paths.size() - most_named) + " more";
+  return text;
+}
+
 scan_rules rules_for(const attempt_place& at) {
   return {.owner = at.owner ? std::optional{at.owner->user} : std::nullopt};
 }
@@ -111,20 +122,20 @@ result<> store_outputs(const file_access& how, const attempt_place& at,
   rules.excludes.assign(files.excludes().begin(), files.excludes().end());
   std::vector<file_source> sources;
   for (auto& pattern : files.outputs()) {
-    auto found = find_sources(at.working_folder, pattern, rules);
-    if (found.empty())
-      return error{ec::invalid_argument,
-                   std::string{missing_output_text} + "its output "
-                     + in_quotes(pattern)
-                     + (find_sources(at.working_folder, pattern, {}).empty()
-                          ? ""
-                          : ", except for files that are excluded")};
+    auto found = find_sources(at.working_folder, pattern, {});
+    if (find_sources(at.working_folder, pattern, rules).empty())
+      return error{
+        ec::invalid_argument,
+        std::string{missing_output_text} + "its output " + in_quotes(pattern)
+          + (found.empty() ? "" : ", except for files that are excluded")};
     sources.insert(sources.end(), found.begin(), found.end());
   }
   auto scan = scan_files(sources, rules);
   if (!scan)
     return scan.error();
   warnings = scan.value().warnings;
+  if (!scan.value().excluded.empty())
+    warnings.insert(warnings.begin(), describe_excluded(scan.value().excluded));
   // An input can pass for an output that the command forgot to write.
   for (auto& x : scan.value().files)
     if (!files.inputs().empty() && x.entry.kind() == proto::FileEntry::FILE

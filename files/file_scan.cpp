@@ -90,23 +90,35 @@ private:
                                     + ": " + why};
   }
 
+  /// Only what somebody has named must be there.
+  result<> leave_out(const file_source& x, const std::string& why) {
+    if (!x.is_match)
+      return unreadable(x, why);
+    out_.warnings.push_back(in_quotes(x.name) + " is left out: " + why);
+    return ok();
+  }
+
   result<> add_contents(const file_source& x) {
     std::error_code err;
     for (fs::directory_iterator i{x.from, err}, end; !err && i != end;
          i.increment(err)) {
       auto name = join_paths(x.name, i->path().filename().string());
-      if (is_left_out(rules_, name))
-        continue;
-      if (auto okay = add({i->path(), std::move(name)}, false); !okay)
+      if (auto okay = add({i->path(), std::move(name), true}, false); !okay)
         return okay;
     }
     return err ? result<>{unreadable(x, err.message())} : ok();
   }
 
   result<> add(const file_source& x, bool follows) {
+    if (x.is_match && is_left_out(rules_, x.name)) {
+      out_.excluded.push_back(x.name);
+      return ok();
+    }
     struct stat facts {};
     if ((follows ? ::stat : ::lstat)(x.from.c_str(), &facts) != 0)
-      return unreadable(x, std::strerror(errno));
+      return follows && (errno == ENOENT || errno == ELOOP)
+               ? leave_out(x, std::strerror(errno))
+               : unreadable(x, std::strerror(errno));
     if (rules_.owner && facts.st_uid != *rules_.owner)
       return unreadable(x, "it does not belong to worker.user");
     if (out_.files.size() >= max_manifest_entries)
@@ -123,12 +135,10 @@ private:
     } else if (S_ISREG(facts.st_mode)) {
       entry.set_size(static_cast<uint64_t>(facts.st_size));
       entry.set_written_ns(stamp_of(facts).written_ns);
-    } else if (follows) {
-      return unreadable(x, "it is neither a regular file nor a folder");
     } else {
-      out_.warnings.push_back(in_quotes(x.name)
-                              + " is left out: it is not a regular file");
-      return ok();
+      return leave_out(x, x.is_match
+                            ? "it is not a regular file"
+                            : "it is neither a regular file nor a folder");
     }
     if (!x.name.empty())
       out_.files.push_back({std::move(entry), x.from, stamp_of(facts)});
@@ -202,7 +212,7 @@ std::vector<file_source> find_sources(const fs::path& base,
     if (auto x = source(path); !is_left_out(rules, x.name)
                                && !path.ends_with("/.")
                                && !path.ends_with("/.."))
-      out.push_back(std::move(x));
+      out.push_back({std::move(x.from), std::move(x.name), true});
   return out;
 }
 

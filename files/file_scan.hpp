@@ -25,6 +25,8 @@ namespace coppice {
 struct file_source {
   std::filesystem::path from;
   std::string name;
+  /// Nobody has named it: a pattern matches it.
+  bool is_match = false;
 };
 
 /// Tells whether a file has changed.
@@ -62,6 +64,8 @@ struct file_scan {
   std::vector<scanned_file> files;
   /// About what is left out, or will not work elsewhere.
   std::vector<std::string> warnings;
+  /// Paths of what the excludes have left out.
+  std::vector<std::string> excluded;
 };
 
 /// Returns what *pattern* names, literally or as in a shell; perhaps nothing.

@@ -11,12 +11,14 @@
 #include "apps/render/json.hpp"
 #include "apps/render/text.hpp"
 #include "files/file_scan.hpp"
+#include "files/object_reader.hpp"
 #include "files/task_outputs.hpp"
 #include "files/tree_placer.hpp"
 #include "runtime/files/file_paths.hpp"
 #include "runtime/request/task_path.hpp"
 #include "runtime/text/size_text.hpp"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -48,20 +50,37 @@ result<manifest> select_outputs(context& ctx, const file_access& how,
   return std::move(x.files);
 }
 
-/// An input that comes back untouched must not undo an edit made meanwhile.
-void spare_local_edits(context& ctx, const get_order& what, manifest& xs) {
-  auto sent_ns = what.sent_ms * 1'000'000;
+bool is_same_entry(const proto::FileEntry& x, const proto::FileEntry& y) {
+  return x.kind() == y.kind() && x.mode() == y.mode()
+         && x.target() == y.target() && x.written_ns() == y.written_ns()
+         && std::ranges::equal(x.chunks(), y.chunks());
+}
+
+/// An input that comes back untouched must not undo what happened to it here
+/// meanwhile: an edit, a move, its removal.
+result<manifest> without_untouched(context& ctx, const file_access& how,
+                                   const get_order& what, manifest xs) {
+  auto sent = read_manifests(how, what.sent);
+  if (!sent)
+    return sent.error();
   std::erase_if(xs, [&](auto& x) {
-    struct stat facts {};
-    if (x.kind() != proto::FileEntry::FILE || x.written_ns() > sent_ns
-        || ::lstat(join_paths(what.folder, x.path()).c_str(), &facts) != 0
-        || stamp_of(facts).written_ns <= sent_ns)
+    const proto::FileEntry* before = nullptr;
+    for (auto& input : sent.value())
+      if (auto* found = find_entry(input, x.path()))
+        before = found;
+    if (!before || !is_same_entry(*before, x))
       return false;
-    ctx.complain("warning: " + quote(x.path())
-                 + " has changed here during the task, so its older output is "
-                   "not fetched");
+    if (struct stat facts{};
+        x.kind() == proto::FileEntry::FILE
+        && ::stat(join_paths(what.folder, x.path()).c_str(), &facts) == 0
+        && stamp_of(facts).written_ns != x.written_ns())
+      ctx.complain(
+        "warning: " + quote(x.path())
+        + " has changed here during the task, so its older output is "
+          "not fetched");
     return true;
   });
+  return xs;
 }
 
 std::string mode_text(const proto::FileEntry& x) {
@@ -170,8 +189,9 @@ exit_code get_outputs(context& ctx, const get_order& what) {
   {
     file_transfer transfer{ctx, what.is_quiet ? "" : "fetching outputs"};
     auto files = select_outputs(ctx, transfer.access(), what);
-    if (files && what.sent_ms != 0)
-      spare_local_edits(ctx, what, files.value());
+    if (files && !what.sent.empty())
+      files = without_untouched(ctx, transfer.access(), what,
+                                std::move(files.value()));
     auto to = files ? target_folder::open(what.folder, {}) : files.error();
     auto done = to ? place_files(transfer.access(), files.value(), to.value())
                    : to.error();

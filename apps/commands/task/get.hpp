@@ -6,6 +6,7 @@
 #include "apps/cli/command.hpp"
 
 #include <string>
+#include <vector>
 
 namespace coppice {
 
@@ -17,8 +18,8 @@ struct get_order {
   bool is_quiet = false;
   /// False for a task that names outputs, but may have no pieces.
   bool must_have_outputs = true;
-  /// When the inputs were read from *folder*, Unix time; 0: they were not.
-  int64_t sent_ms = 0;
+  /// Trees of the inputs that were read from *folder*, in their order.
+  std::vector<std::string> sent{};
 };
 
 /// Fetches outputs of a task, and reports what goes wrong.

@@ -10,6 +10,7 @@
 #include "apps/commands/task/watch.hpp"
 #include "apps/render/json.hpp"
 #include "apps/render/render.hpp"
+#include "runtime/files/file_paths.hpp"
 #include "runtime/flow/task_warnings.hpp"
 #include "runtime/spec/task_resources.hpp"
 
@@ -130,13 +131,16 @@ exit_code follow_to_end(context& ctx, const run_order& what, std::string& id) {
 }
 
 exit_code run_followed(context& ctx, run_order what) {
-  auto sent_ms = what.spec.exec().files().inputs().empty() ? 0 : now_ms();
   if (send_files(ctx, what) != exit_code::success)
     return follow_failed;
+  std::vector<std::string> sent;
+  for (auto& x : what.spec.exec().files().inputs())
+    if (x.job().empty() && stays_inside(x.path()))
+      sent.push_back(x.tree());
   std::string id;
   auto code = follow_to_end(ctx, what, id);
   if (code != exit_code::success || what.spec.exec().files().outputs().empty()
-      || get_outputs(ctx, {id, "", ".", what.quiet, false, sent_ms})
+      || get_outputs(ctx, {id, "", ".", what.quiet, false, sent})
            == exit_code::success)
     return code;
   ctx.complain("the task has succeeded; for its outputs: coppice get " + id);

@@ -149,9 +149,15 @@ def check_local_edit(trial):
                                f"cd job; >{trial.top}/runs; until [ -e {trial.top}/go ]; do sleep 0.05; done; >made")
         eventually((trial.top / "runs").exists, "its start")
         (trial.home / "job/code").write_text("new")
+        os.utime(trial.home / "job/code", (1e9, 1e9))  # As after a move.
         (trial.top / "go").touch()
     assert followed.result().returncode == 0 and "'job/code' has changed here" in followed.result().stderr
     assert (trial.home / "job/code").read_text() == "new" and (trial.home / "job/made").exists()
+    said = trial.run("run", "--follow", "--input=job/code", "--exclude=*.pt", "--output=job/*", "--", "sh", "-c",
+                     "cd job; cp -p code was; printf own >code; touch -r was code; >a.pt; mkfifo pipe; ln -s no link")
+    assert said.returncode == 0 and (trial.home / "job/code").read_text() == "own", said
+    for text in "out of its outputs: 'job/a.pt'", "'job/pipe' is left out", "'job/link' is left out":
+        assert text in said.stdout + said.stderr, said
 
 
 def check_mistakes(trial):
