@@ -124,6 +124,9 @@ public:
   void stop() override {
     commands_.successor->has_begun = failure_ == node_exit::regenerate;
     tree_.close();
+    // Its commands need all the time that there is for their checkpoints.
+    if (worker_ && failure_ != node_exit::regenerate)
+      self_->send_exit(worker_, caf::exit_reason::user_shutdown);
     // First the parts that take client requests, then those that serve them.
     for (; !parts_.empty(); parts_.pop_back())
       parts_.back()->stop(failure_ == node_exit::regenerate);

@@ -156,6 +156,7 @@ executor_options executor_options_of(const node_config& x,
   options.data_dir = x.data.dir;
   options.keepalive = x.keepalive.interval;
   options.term_grace = x.task.term_grace;
+  options.stop_budget = x.keeper.stop_timeout * 4 / 5;
   options.logs = {x.worker.logs_keep, x.worker.logs_max_bytes};
   options.output = output_limits_of(x);
   return options;

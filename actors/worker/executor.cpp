@@ -21,6 +21,11 @@ using namespace std::chrono_literals;
 /// How long to wait for acknowledgements when nothing runs any more.
 constexpr auto report_patience = 2s;
 
+bool is_running_command(const held_attempt& x) {
+  return x.control && x.has_started && x.spec->kind() == "exec" && !x.dropped
+         && !x.give_up_at && !x.awaits_checkpoint();
+}
+
 } // namespace
 
 executor_state::~executor_state() {
@@ -117,6 +122,10 @@ void executor_state::on_tick() {
   self->delayed_send(self, tick_interval(), caf::tick_atom::value);
   auto now = self->clock().now();
   abandon_stuck(now);
+  stop_unsaved(now);
+  repeat_chunks();
+  if (stopping && now >= last_report_at())
+    give_up_checkpoints();
   stop_unrenewed();
   begin_slotless();
   give_back_slotless(now);
@@ -140,14 +149,19 @@ void executor_state::on_exit(const caf::exit_msg& x) {
   auto now = self->clock().now();
   stopping = true;
   stop_reason = x.reason;
-  stop_deadline = now + options.term_grace + options.stop_slack;
+  stop_deadline = now + longest_stop(options);
   log::info("{} is stopping while {} attempts run", label(), live.size());
   std::vector<attempt_key> keys;
   for (auto& [key, held] : live)
     if (!stays(held))
       keys.push_back(key);
   for (auto& key : keys)
-    stop_attempt(key, proto::NODE_STOPPED);
+    if (auto i = live.find(key);
+        i != live.end() && is_running_command(i->second))
+      ask_before_stop(i->second, now);
+    else
+      stop_attempt(key, proto::NODE_STOPPED);
+  stop_unsaved(now);
   if (connected())
     send_pull();
   schedule_flush();

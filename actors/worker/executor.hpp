@@ -108,6 +108,15 @@ struct held_attempt {
   uint32_t checkpoint_version = 0;
   /// Its failure, reported when its checkpoint is durable.
   std::optional<proto::FinishCommand::Item> end;
+  /// Its process has ended, and its checkpoint is being put into the store.
+  bool stores_checkpoint = false;
+  /// While the node stops: until when it is waited for to name a checkpoint.
+  std::optional<caf::actor_clock::time_point> save_by;
+
+  /// Returns whether nothing of it runs, and only its checkpoint is left.
+  bool awaits_checkpoint() const {
+    return end || stores_checkpoint;
+  }
 };
 
 /// State of the EXECUTOR: runs what managers assign to this node, and reports
@@ -327,6 +336,24 @@ struct executor_state {
 
   /// Restarts all transfers that the last connection left open.
   void resume_transfers();
+
+  /// Sends the chunks again that a busy manager has refused.
+  void repeat_chunks();
+
+  /// Returns when the last ends must be reported, if the node is stopping.
+  time_point last_report_at() const {
+    return stop_deadline - std::chrono::seconds{1};
+  }
+
+  /// Asks a command for a checkpoint before the node stops.
+  void ask_before_stop(held_attempt& x, time_point now);
+
+  /// Stops the commands that were asked in vain. One that has succeeded gets
+  /// all the time for its outputs.
+  void stop_unsaved(time_point now);
+
+  /// Ends the attempts whose checkpoints the node cannot wait for any longer.
+  void give_up_checkpoints();
 
   // -- parts: adoption (executor_adoption.cpp) --------------------------------
 

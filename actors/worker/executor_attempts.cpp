@@ -24,6 +24,18 @@ using item = proto::FinishCommand::Item;
 
 using attempt_phase = held_attempt::phase;
 
+/// Returns whether a stop only sends the task to another node.
+bool is_move(proto::Reason why) {
+  return why == proto::NODE_STOPPED || why == proto::NODE_DRAINED;
+}
+
+/// Returns whether another attempt follows, which needs the last checkpoint.
+bool will_resume(const held_attempt& x, const item& end) {
+  return x.stop == proto::REASON_UNSPECIFIED
+           ? end.outcome() == proto::FAILED
+           : is_move(x.stop) || x.stop == proto::STALLED;
+}
+
 } // namespace
 
 // -- handlers -----------------------------------------------------------------
@@ -67,6 +79,8 @@ void executor_state::on_run_event(run_event& x) {
     table.progress(x.key, std::move(further->progress));
   } else if (auto* saving = std::get_if<run_checkpoint>(&x.what)) {
     save_checkpoint(i, std::move(*saving));
+    if (std::exchange(i->second.save_by, std::nullopt))
+      stop_attempt(x.key, proto::NODE_STOPPED);
   } else if (auto* wrote = std::get_if<run_wrote>(&x.what)) {
     table.wrote(x.key, std::move(wrote->output));
   } else if (auto* used = std::get_if<run_used>(&x.what)) {
@@ -75,6 +89,7 @@ void executor_state::on_run_event(run_event& x) {
     table.checkpoint_refused(x.key, unsaved->why);
   } else if (auto* moving = std::get_if<run_transfers>(&x.what)) {
     i->second.is_done = moving->is_done;
+    i->second.stores_checkpoint |= moving->is_last_checkpoint;
     table.transfers(x.key, std::move(moving->what));
   } else if (auto* over = std::get_if<run_ended>(&x.what)) {
     // Only managers that let commands be adopted understand such an offer.
@@ -323,12 +338,14 @@ void executor_state::stop_attempt(const attempt_key& key, proto::Reason why) {
   }
   auto& x = i->second;
   // It has ended and only waits for its checkpoint.
-  if (x.end && (why == proto::NODE_STOPPED || why == proto::NODE_DRAINED))
+  if (x.end && is_move(why))
     return;
   if (outranks(why, x.stop))
     x.stop = why;
   if (x.end) {
-    checkpoint_done(i, ok());
+    x.next_checkpoint.reset();
+    checkpoint_done(i, error{ec::deadline_exceeded,
+                             "the attempt was stopped before it was stored"});
     return;
   }
   if (x.give_up_at)
@@ -359,7 +376,8 @@ void executor_state::drop(const attempt_key& key) {
 
 void executor_state::abandon_stuck(time_point now) {
   for (auto& [key, x] : live) {
-    if (!x.give_up_at || now < *x.give_up_at || x.abandoned || x.dropped)
+    if (!x.give_up_at || now < *x.give_up_at || x.abandoned || x.dropped
+        || (x.awaits_checkpoint() && is_move(x.stop)))
       continue;
     log::warn("{} gives up attempt {}: it does not stop, and keeps its slot",
               label(), to_string(key));
@@ -398,8 +416,7 @@ void executor_state::ended(attempt_map::iterator i, item end) {
   auto& [key, x] = *i;
   if (!x.dropped && !x.abandoned) {
     // Its last checkpoint must be stored before the next attempt starts.
-    if (end.outcome() == proto::FAILED && x.upload
-        && x.stop == proto::REASON_UNSPECIFIED) {
+    if (x.upload && will_resume(x, end)) {
       x.end = std::move(end);
       return;
     }

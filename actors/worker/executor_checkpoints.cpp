@@ -7,6 +7,7 @@
 #include "runtime/lease/attempt_end.hpp"
 #include "runtime/os/log.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace coppice {
@@ -18,6 +19,9 @@ using namespace std::chrono_literals;
 result<> to_result(const proto::Error& x) {
   return error{static_cast<ec>(x.code()), x.message()};
 }
+
+/// How long a node that stops waits for a command that has never saved.
+constexpr std::chrono::milliseconds first_save_patience = 2s;
 
 } // namespace
 
@@ -169,7 +173,12 @@ void executor_state::on_chunk_saved(const attempt_key& key,
       drop(key);
       return;
     }
-    checkpoint_done(i, said);
+    // The next leader gets all of it again.
+    if (said.error().code == ec::not_leader
+        || said.error().code == ec::deadline_exceeded)
+      return lose("a checkpoint was not stored: " + said.error().message);
+    if (said.error().code != ec::overloaded)
+      checkpoint_done(i, said);
     return;
   }
   if (x.upload->stored())
@@ -187,16 +196,14 @@ void executor_state::checkpoint_done(attempt_map::iterator i,
     log::warn("{} cannot save a checkpoint of {}: {}", label(), to_string(key),
               outcome.error().message);
   // Do not wait for the next checkpoint: there may always be another one.
-  if (outcome && !x.end && !x.is_done && order_for(x) != proto::NO_DRAIN) {
-    stop_attempt(attempt_key{key}, proto::NODE_DRAINED);
+  auto moves
+    = outcome && !x.end && !x.is_done && order_for(x) != proto::NO_DRAIN;
+  if (auto next = std::exchange(x.next_checkpoint, std::nullopt))
+    save_checkpoint(i, std::move(*next));
+  if (moves)
+    return stop_attempt(attempt_key{key}, proto::NODE_DRAINED);
+  if (x.upload)
     return;
-  }
-  if (x.stop == proto::REASON_UNSPECIFIED && x.next_checkpoint) {
-    auto next = std::move(*x.next_checkpoint);
-    x.next_checkpoint.reset();
-    save_checkpoint(i, std::move(next));
-    return;
-  }
   if (x.end) {
     auto end = std::move(*x.end);
     x.end.reset();
@@ -217,6 +224,45 @@ void executor_state::resume_transfers() {
       x.upload->restart(++x.checkpoint_version);
       send_chunk(i);
     }
+  }
+}
+
+void executor_state::repeat_chunks() {
+  for (auto i = live.begin(); i != live.end(); ++i)
+    if (i->second.upload)
+      send_chunk(i);
+}
+
+// -- while the node stops -----------------------------------------------------
+
+void executor_state::ask_before_stop(held_attempt& x, time_point now) {
+  x.save_by = last_report_at() - options.term_grace;
+  if (x.checkpoint_version == 0 && x.resumed_bytes < 0)
+    x.save_by = std::min(*x.save_by, now + first_save_patience);
+  x.control->ask_for_checkpoint();
+}
+
+void executor_state::stop_unsaved(time_point now) {
+  std::vector<attempt_key> late;
+  for (auto& [key, x] : live)
+    if (x.save_by && now >= (x.is_done ? last_report_at() : *x.save_by)) {
+      x.save_by.reset();
+      late.push_back(key);
+    }
+  for (auto& key : late)
+    stop_attempt(key, proto::NODE_STOPPED);
+}
+
+void executor_state::give_up_checkpoints() {
+  for (auto& [key, x] : live) {
+    if (!x.awaits_checkpoint() || x.dropped || x.abandoned || stays(x))
+      continue;
+    log::warn("{} loses the last checkpoint of {}: the node stops", label(),
+              to_string(key));
+    table.checkpoint_refused(
+      key, "its node stopped before it was stored (keeper.stop_timeout)");
+    x.abandoned = true;
+    finish(key, x, x.end.value_or(stopped(proto::NODE_STOPPED, {})));
   }
 }
 

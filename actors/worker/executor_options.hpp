@@ -13,6 +13,7 @@
 #include "runtime/task/log_bounds.hpp"
 #include "runtime/task/task_context.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <filesystem>
@@ -76,6 +77,8 @@ struct executor_options {
   ms term_grace{10'000};
   /// How long stopping the node may take, beyond *term_grace*.
   ms stop_slack{5'000};
+  /// How long stopping the node may take if checkpoints are due.
+  ms stop_budget{0};
   /// How long a manager may take to answer.
   ms answer_timeout{10'000};
   /// Pauses between failed attempts to connect; they double.
@@ -117,5 +120,10 @@ struct executor_options {
   /// Whether to run what blocks in separate threads.
   bool threads = true;
 };
+
+/// Returns how long an EXECUTOR may take to stop.
+inline std::chrono::milliseconds longest_stop(const executor_options& x) {
+  return std::max(x.stop_budget, x.term_grace + x.stop_slack);
+}
 
 } // namespace coppice

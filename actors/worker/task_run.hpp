@@ -59,6 +59,8 @@ struct run_transfers {
   std::string what;
   /// Its command has succeeded, so moving it would only waste that.
   bool is_done = false;
+  /// Its command has ended, and this is the checkpoint that it has left.
+  bool is_last_checkpoint = false;
 };
 
 /// The attempt has written more output.

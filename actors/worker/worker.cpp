@@ -65,7 +65,7 @@ supervised_child worker_node_state::make_executor(uint32_t shard) {
   own.on_lost_exclusive = [lost_exclusive] { *lost_exclusive = true; };
   supervised_child result;
   result.spec.name = "executor-" + std::to_string(shard);
-  result.spec.shutdown = own.term_grace + own.stop_slack + stop_reserve;
+  result.spec.shutdown = longest_stop(own) + stop_reserve;
   result.start
     = [=, sys = &self->system(),
        starts = uint64_t{0}]() mutable -> coppice::result<caf::actor> {

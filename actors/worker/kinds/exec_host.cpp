@@ -264,7 +264,8 @@ void exec_host_state::exited(exec_attempt& x, const proto::CommandExited& how) {
       && !x.is_stopped)
     *x.cancel = true;
   if (x.transfer)
-    say(x, run_transfers{"storing its checkpoint"});
+    say(x, run_transfers{"storing its checkpoint", false,
+                         x.transfer == transfer_kind::checkpoint});
   x.end = std::move(end);
 }
 

@@ -176,7 +176,8 @@ void exec_host_state::on_transfer_news(const transfer_news& news) {
   // A command that goes on beside its checkpoint can still stall.
   if (x->transfer != transfer_kind::checkpoint || x->end)
     say(*x,
-        run_transfers{std::move(text), x->transfer == transfer_kind::outputs});
+        run_transfers{std::move(text), x->transfer == transfer_kind::outputs,
+                      x->transfer == transfer_kind::checkpoint});
 }
 
 void exec_host_state::on_transfer_done(transfer_done& done) {
