@@ -124,6 +124,8 @@ group_options group_options_of(const node_config& x, uint64_t member,
   options.start.dedupe_window = x.dedupe.window;
   options.accept.node = x.node.id;
   options.follow.lease = x.lease.duration;
+  options.follow.patience = x.lease.patience;
+  options.follow.down_after = x.keepalive.limit;
   options.follow.stop_grace = x.task.term_grace + std::chrono::seconds{5};
   options.follow.history.keep = x.ended_kept();
   options.follow.history.firings = x.history.firings;

@@ -238,6 +238,13 @@ void job_scheduler_state::on_down(const caf::down_msg& x) {
   }
 }
 
+room_answer job_scheduler_state::on_room(const room_question& x) {
+  for (auto number : x.classes)
+    if (!queue.known_class(number))
+      learn_class(number);
+  return {queue.rooms_for(x.classes, x.silent)};
+}
+
 void job_scheduler_state::on_ready(const ready_queues& xs) {
   for (auto& x : xs.items) {
     if (x.task_class == 0) {
@@ -447,6 +454,7 @@ job_scheduler(observed_pointer<job_scheduler_impl, job_scheduler_state> self,
       self->state.on_pull(x, from);
     },
     [self](const ready_queues& xs) { self->state.on_ready(xs); },
+    [self](const room_question& x) { return self->state.on_room(x); },
     [self](job_turns& xs) { return self->state.on_turns(xs); },
     [self](const attempt_ends& xs) { self->state.on_ends(xs); },
     [self](const node_news& x) { self->state.on_nodes(x); },

@@ -152,6 +152,8 @@ struct job_scheduler_state {
   /// Accepts jobs of runs.
   caf::result<proto::Reply> on_turns(job_turns& xs);
 
+  room_answer on_room(const room_question& x);
+
   /// Withholds tasks from nodes that are down or drained, even if connected.
   void on_nodes(const node_news& x);
 

@@ -14,6 +14,7 @@
 #include <chrono>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -101,10 +102,24 @@ struct overdue_tasks {
   proto::Reason why = proto::TOTAL_TIMEOUT;
 };
 
+/// From the TASK_TRACKER to the JOB_SCHEDULER: would tasks of these classes
+/// start at once, one after the other?
+struct room_question {
+  std::vector<uint32_t> classes;
+  /// Nodes whose offers do not count.
+  std::set<std::string> silent;
+};
+
+/// For each class of a `room_question`, whether it has room.
+struct room_answer {
+  std::vector<bool> fits;
+};
+
 /// The JOB_SCHEDULER, as the other actors of the leader see it.
 using local_job_scheduler_actor = job_scheduler_actor::extend<
   caf::reacts_to<ready_queues>, caf::replies_to<job_turns>::with<proto::Reply>,
-  caf::reacts_to<attempt_ends>, caf::reacts_to<node_news>>;
+  caf::reacts_to<attempt_ends>, caf::reacts_to<node_news>,
+  caf::replies_to<room_question>::with<room_answer>>;
 
 /// The TASK_TRACKER, as the other actors of the leader see it.
 using local_task_tracker_actor = task_tracker_actor::extend<
@@ -126,3 +141,5 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::job_turns)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::overdue_tasks)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::ready_queues)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::attempt_ends)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::room_question)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::room_answer)

@@ -9,6 +9,7 @@
 #include "runtime/health/node_card.hpp"
 #include "runtime/health/node_rules.hpp"
 #include "runtime/lease/judgement.hpp"
+#include "runtime/lease/lease_rules.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/task/reason_text.hpp"
 #include "storage/query/task_query.hpp"
@@ -29,7 +30,10 @@ result<> task_tracker_state::init(task_tracker_options xs,
   options = xs;
   store = std::move(db);
   replicator = std::move(log);
-  book = lease_book{lease_limits{xs.lease, xs.tick, xs.stop_grace}};
+  book = lease_book{{.lease = xs.lease,
+                     .tick = xs.tick,
+                     .stop_grace = xs.stop_grace,
+                     .patience = xs.patience}};
   walk = history_walk{xs.history};
   pause_sweep();
   schedule_tick(self, options.tick);
@@ -37,6 +41,7 @@ result<> task_tracker_state::init(task_tracker_options xs,
     auto now = self->clock().now();
     for (auto& x : get_leases(view)) {
       attempt_key key{x.task, x.attempt};
+      x.limits.is_patient &= !x.cancel_requested && !client_of(x.worker.node);
       book.adopt(key, x.worker, x.limits,
                  total_left(x.limits, x.first_leased_ms), now);
       watch(key, x.worker);
@@ -219,6 +224,7 @@ void task_tracker_state::on_granted(granted_leases& xs) {
   for (auto& x : xs.items) {
     attempt_key key{x.task, x.attempt};
     worker_key who{x.node, x.incarnation};
+    x.limits.is_patient &= !client_of(x.node);
     book.grant(key, who, x.limits, total_left(x.limits, x.first_leased_ms),
                self->clock().now());
     watch(key, who);
@@ -244,10 +250,10 @@ void task_tracker_state::on_nodes(const node_news& x) {
   std::vector<verdict> lost;
   auto read = store->read([&](const table_view& view, uint64_t) {
     for (auto& row : *x.rows) {
-      if (task_hold(row))
-        drained[row.start.node] = row;
+      if (row.state == node_state::forgotten)
+        node_rows.erase(row.start.node);
       else
-        drained.erase(row.start.node);
+        (node_rows[row.start.node] = row).card = std::string{};
       book.restarting(row.start.node, is_restarting(row), self->clock().now());
       if (!proves_end(row))
         continue;
@@ -272,6 +278,7 @@ void task_tracker_state::on_tick() {
   for (auto& x : std::exchange(refused_verdicts, {}))
     propose_verdicts(x);
   expire(book.tick(self->clock().now()));
+  review_silences();
   give_up_unconfirmed();
   wake();
   review_dates();

@@ -6,6 +6,7 @@
 #include "actors/observed.hpp"
 #include "actors/tasks/task_messages.hpp"
 #include "runtime/batch.hpp"
+#include "runtime/lease/hello_order.hpp"
 #include "runtime/lease/lease_book.hpp"
 #include "runtime/task/attempt_ref.hpp"
 #include "storage/query/firing_walk.hpp"
@@ -44,6 +45,10 @@ struct task_tracker_options {
   std::string group = "shard-0";
   /// How long the leases of a node last without a report from it.
   std::chrono::milliseconds lease{10'000};
+  /// The longest that those of its commands last.
+  std::chrono::milliseconds patience{0};
+  /// Silence after which the list of nodes shows a node as down.
+  std::chrono::milliseconds down_after{3'000};
   /// How long a worker may take to stop an attempt.
   std::chrono::milliseconds stop_grace{10'000};
   /// Interval between checks of the clocks.
@@ -64,8 +69,8 @@ struct task_tracker_options {
 
 /// State of the TASK_TRACKER of one shard: follows leased attempts by the
 /// reports of workers and the three clocks, knows every task, and removes those
-/// that ended long ago. Clocks, workers, clients, waits and history each have
-/// their own file.
+/// that ended long ago. Clocks, patience, workers, clients, waits and history
+/// each have their own file.
 struct task_tracker_state {
   // -- member types -----------------------------------------------------------
 
@@ -101,6 +106,15 @@ struct task_tracker_state {
     /// Those that may not have ended.
     std::vector<task_id> open;
     caf::typed_response_promise<proto::Reply> promise;
+  };
+
+  /// A command on a silent node, as of the last review.
+  struct awaited_command {
+    stake work;
+    std::chrono::milliseconds silent{0};
+    /// Rest of the wait if another worker has room for it, and otherwise.
+    std::chrono::milliseconds with_room{0};
+    std::chrono::milliseconds at_most{0};
   };
 
   using outcome_handler = std::function<void(proto::Outcome&)>;
@@ -262,6 +276,27 @@ struct task_tracker_state {
 
   void mark_ready(const std::vector<ready_queue>& xs);
 
+  // -- parts: patience (task_tracker_patience.cpp) ----------------------------
+
+  /// Gives up the commands of silent nodes that have been waited for enough.
+  void review_silences();
+
+  std::optional<stake> read_stake(const attempt_key& key);
+
+  /// @pre The book has a `silence_of` *key*.
+  awaited_command weigh(const attempt_key& key, const stake& work) const;
+
+  /// Gives up as many of *ripe* as other workers have room for.
+  void ask_for_room(std::vector<attempt_key> ripe);
+
+  /// Removes the tasks from `displaced` that need no room any more.
+  void forget_placed();
+
+  void lose_patience(const std::vector<attempt_key>& keys);
+
+  /// Says how long *key* will be waited for, if its node is silent.
+  std::optional<std::string> explain_wait(const attempt_key& key) const;
+
   // -- parts: workers ---------------------------------------------------------
 
   worker* find_worker(const std::string& node, uint64_t incarnation);
@@ -349,6 +384,18 @@ struct task_tracker_state {
 
   std::map<std::string, worker> workers;
 
+  hello_order hellos;
+
+  std::map<attempt_key, awaited_command> awaited;
+
+  /// Commands that were given up and have not started again, with their
+  /// classes. The room that is free is theirs.
+  std::map<attempt_key, uint32_t> displaced;
+
+  caf::actor_clock::time_point next_silence_review;
+
+  bool asks_for_room = false;
+
   /// Workers that have held a lease since this leader started.
   std::set<worker_key> holders;
 
@@ -366,10 +413,10 @@ struct task_tracker_state {
   /// Whether no other member could lead.
   bool alone = false;
 
-  /// Nodes that are drained or being regenerated.
-  std::map<std::string, node_entry> drained;
+  /// The list of nodes, without their cards.
+  std::map<std::string, node_entry> node_rows;
 
-  /// Clock for the deadlines in `drained`.
+  /// Clock for the deadlines in `node_rows`.
   std::shared_ptr<const state_clock> cluster_time;
 
   /// Number of shards in the cluster.

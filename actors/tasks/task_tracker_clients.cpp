@@ -154,6 +154,8 @@ proto::Reply task_tracker_state::explain(const proto::ExplainRequest& x) {
       merge_live(book.find({id.value(), task.value().attempt()}), task.value());
       for (auto& line : explain_state(task.value(), wall_clock_ms()))
         out.add_lines(std::move(line));
+      if (auto line = explain_wait({id.value(), task.value().attempt()}))
+        out.add_lines(std::move(*line));
       for (auto& line : explain_run(view, task.value()))
         out.add_lines(std::move(line));
       *out.mutable_task() = std::move(task.value());

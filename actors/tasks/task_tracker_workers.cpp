@@ -83,6 +83,14 @@ void task_tracker_state::on_down(const caf::down_msg& x) {
 
 caf::result<proto::Welcome> task_tracker_state::on_hello(proto::Hello& x,
                                                          worker_actor& from) {
+  if (!hellos.admit({x.node(), x.incarnation()}, from ? from.id() : 0,
+                    x.connection())) {
+    proto::Welcome refused;
+    set_error(
+      *refused.mutable_error(),
+      {ec::conflict, "node " + x.node() + " has connected again since"});
+    return refused;
+  }
   auto promise = self->make_response_promise<proto::Welcome>();
   auto hello = std::make_shared<proto::Hello>(std::move(x));
   // Registering ends what older incarnations held, at the cost of a retry each.
@@ -308,8 +316,8 @@ caf::result<proto::ReportAck> task_tracker_state::on_report(proto::Report& x) {
 
 void task_tracker_state::add_orders(const std::string& node,
                                     proto::ReportAck& out) const {
-  auto i = drained.find(node);
-  if (i == drained.end())
+  auto i = node_rows.find(node);
+  if (i == node_rows.end() || !task_hold(i->second))
     return;
   auto now = cluster_time->at(self->clock().now());
   out.set_drain(drain_order(task_hold(i->second), now));

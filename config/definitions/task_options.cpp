@@ -166,6 +166,12 @@ std::vector<task_option> retry_options() {
      [](spec& to, option_value x) {
        return set_span(to.mutable_timeouts()->mutable_stall(), x);
      }},
+    {"no_answer", "TIME",
+     "give an attempt up when its node is silent this long, or for "
+     "lease.duration if that is longer, whatever work is at stake",
+     [](spec& to, option_value x) {
+       return set_span(to.mutable_timeouts()->mutable_no_answer(), x);
+     }},
   };
 }
 

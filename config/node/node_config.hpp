@@ -159,6 +159,8 @@ struct node_config {
   struct lease_section {
     /// How long a worker may be silent before its attempts are given up.
     ms duration{10'000};
+    /// The longest that a command of a silent worker is waited for.
+    ms patience{1'800'000};
   };
 
   struct keepalive_section {

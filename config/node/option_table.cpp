@@ -163,8 +163,14 @@ void add_task(std::vector<option>& xs) {
      "are kept after the end of the task. Also for keys of events."},
     {1s, 24h * 3650}, [](auto& x) -> auto& { return x.dedupe.window; }));
   xs.push_back(duration(
-    {"lease.duration", "Silence after which a worker loses its attempts."},
+    {"lease.duration", "Silence after which a worker loses its attempts. "
+                       "Commands may get longer."},
     {100ms, 1h}, [](auto& x) -> auto& { return x.lease.duration; }));
+  xs.push_back(duration(
+    {"lease.patience",
+     "The longest wait for the command of a silent worker, however much work "
+     "is at stake. 0s: no longer than lease.duration."},
+    {0s, 24h * 7}, [](auto& x) -> auto& { return x.lease.patience; }));
   xs.push_back(duration(
     {"keepalive.interval", "How often a worker renews its leases and reports "
                            "progress. At most half of lease.duration."},

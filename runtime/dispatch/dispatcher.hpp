@@ -151,6 +151,12 @@ public:
                  const std::vector<std::string>& labels,
                  const slot_offer& slots) const;
 
+  /// Returns for each of *classes* whether a task of it would find room, after
+  /// those before it have taken theirs.
+  /// @param avoided Nodes to leave out.
+  std::vector<bool> rooms_for(const std::vector<uint32_t>& classes,
+                              const std::set<std::string>& avoided) const;
+
   /// Returns whether *id* was picked and is not settled.
   bool in_flight(const task_id& id) const;
 

@@ -219,6 +219,31 @@ bool dispatcher::could_run(uint32_t task_class,
   return i->second.matches(sorted, labels);
 }
 
+std::vector<bool>
+dispatcher::rooms_for(const std::vector<uint32_t>& classes,
+                      const std::set<std::string>& avoided) const {
+  std::vector<std::pair<profile*, slot_offer>> rooms;
+  for (auto& [key, x] : workers_)
+    if (x.what && x.room.free > 0 && !avoided.contains(key.node))
+      rooms.emplace_back(x.what, x.room);
+  // For each class, the number of rooms that are no use to it.
+  std::map<uint32_t, size_t> passed;
+  std::vector<bool> out;
+  for (auto number : classes) {
+    auto x = classes_.find(number);
+    auto& i = passed.try_emplace(number, x == classes_.end() ? rooms.size() : 0)
+                .first->second;
+    while (i < rooms.size()
+           && !(x->second.matching.contains(rooms[i].first)
+                && rooms[i].second.fits(x->second.size)))
+      ++i;
+    out.push_back(i < rooms.size());
+    if (out.back())
+      rooms[i].second = rooms[i].second.less(x->second.size);
+  }
+  return out;
+}
+
 uint64_t dispatcher::free_slots() const {
   uint64_t sum = 0;
   for (auto& [key, x] : workers_)

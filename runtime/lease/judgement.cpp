@@ -79,8 +79,9 @@ item_type judgement(const attempt_key& key, const lease_book::held& x,
                   + "' is gone: it has stopped or restarted");
       break;
     default:
-      set_error(item, "lease_expired",
-                describe_silence("node '" + x.worker.node + "'", x.patience));
+      set_error(
+        item, "lease_expired",
+        describe_silence("node '" + x.worker.node + "'", x.patience, x.limits));
       break;
   }
   return item;

@@ -55,7 +55,10 @@ void lease_book::grant(const attempt_key& key, const worker_key& worker,
   auto& x = entries_[key];
   join(key, x, worker, at);
   x.facts.limits = limits;
-  x.facts.patience = std::max(limits_.lease, limits.no_answer);
+  auto& is_patient = x.facts.limits.is_patient;
+  is_patient = is_patient && limits_.patience > limits_.lease;
+  x.facts.patience
+    = is_patient ? limits_.patience : std::max(limits_.lease, limits.no_answer);
   x.changed = at;
   x.total = limits.total.count() > 0 ? at + bounded(total_left) : never;
   x.wake = next_deadline(x).at;
@@ -114,8 +117,17 @@ bool lease_book::erase(const attempt_key& key) {
 
 void lease_book::heard(const worker_key& worker, time_point now) {
   // A node that holds nothing has nothing to renew.
-  if (auto i = nodes_.find(worker); i != nodes_.end())
-    i->second.heard = std::max(i->second.heard, to_book(now));
+  auto i = nodes_.find(worker);
+  if (i == nodes_.end())
+    return;
+  auto at = std::max(i->second.heard, to_book(now));
+  auto before = std::exchange(i->second.heard, at);
+  if (at - before < bounded(limits_.lease))
+    return;
+  // The stall clock of a patient attempt has stood still.
+  for (auto& key : i->second.attempts)
+    if (auto& x = entries_.at(key); x.facts.limits.is_patient)
+      x.changed += at - std::max(before, x.changed);
 }
 
 void lease_book::started(const attempt_key& key, int64_t started_ms,
@@ -183,6 +195,13 @@ void lease_book::end(const attempt_key& key) {
   schedule(key, i->second);
 }
 
+void lease_book::lose_patience(const attempt_key& key,
+                               std::chrono::milliseconds silent) {
+  if (auto i = entries_.find(key); i != entries_.end())
+    i->second.facts.patience = silent;
+  end(key);
+}
+
 std::vector<attempt_key> lease_book::node_gone(const worker_key& worker) {
   auto result = held_by(worker);
   for (auto& key : result)
@@ -222,6 +241,29 @@ bool lease_book::overdue(const attempt_key& key) const {
   auto& x = i->second;
   return !x.facts.started && !x.facts.ended
          && x.node->second.heard >= x.granted + bounded(limits_.lease) / 2;
+}
+
+std::optional<std::chrono::milliseconds>
+lease_book::silence_of(const attempt_key& key) const {
+  auto i = entries_.find(key);
+  if (i == entries_.end())
+    return std::nullopt;
+  auto& x = i->second;
+  auto length = now_ - silent_since(x);
+  if (!x.facts.limits.is_patient || x.facts.ended || x.facts.stopping
+      || length < bounded(limits_.lease))
+    return std::nullopt;
+  return std::chrono::floor<std::chrono::milliseconds>(length);
+}
+
+std::vector<attempt_key> lease_book::silent() const {
+  std::vector<attempt_key> out;
+  for (auto& [worker, node] : nodes_)
+    if (now_ - node.heard >= bounded(limits_.lease))
+      for (auto& key : node.attempts)
+        if (silence_of(key))
+          out.push_back(key);
+  return out;
 }
 
 std::vector<attempt_key> lease_book::held_by(const worker_key& worker) const {
@@ -278,18 +320,23 @@ lease_book::book_time lease_book::to_book(time_point now) const {
   return now_ + passed;
 }
 
+lease_book::book_time lease_book::silent_since(const entry& x) {
+  return std::max({x.node->second.heard, x.node->second.excused, x.granted});
+}
+
 lease_book::deadline lease_book::next_deadline(const entry& x) const {
   if (x.facts.ended)
     return {never, proto::REASON_UNSPECIFIED};
   if (x.facts.stopping)
     return {x.grace, *x.facts.stopping};
   auto& limits = x.facts.limits;
-  deadline result{
-    std::max({x.node->second.heard, x.node->second.excused, x.granted})
-      + bounded(x.facts.patience),
-    proto::LEASE_EXPIRED};
+  deadline result{silent_since(x) + bounded(x.facts.patience),
+                  proto::LEASE_EXPIRED};
   auto stalls
     = (x.facts.transfer.empty() ? x.changed : now_) + bounded(limits.stall);
+  // A patient attempt has stalled only when its worker has said so.
+  if (limits.is_patient && x.node->second.heard < stalls)
+    stalls = std::max<book_time>(stalls, now_ + limits_.tick);
   if (limits.stall.count() > 0 && stalls < result.at)
     result = {stalls, proto::STALLED};
   // If both end together, prefer the one that no retry can follow.

@@ -30,6 +30,9 @@ struct lease_limits {
   std::chrono::milliseconds stop_grace{10'000};
   /// Longest time for which the silence of a restarting node does not count.
   std::chrono::milliseconds restart{120'000};
+  /// Time that a patient lease lives without a report, if that is longer. Its
+  /// owner may end it sooner.
+  std::chrono::milliseconds patience{0};
 };
 
 /// Watches leased attempts for silence of their worker, lack of progress, and
@@ -156,6 +159,9 @@ public:
   /// clocks is reported any more. Unknown keys are ignored.
   void end(const attempt_key& key);
 
+  /// Does the same as `end` for an attempt whose worker was *silent* too long.
+  void lose_patience(const attempt_key& key, std::chrono::milliseconds silent);
+
   /// Records proof that *worker* is dead.
   /// @returns What it held, in order; the book stops watching it.
   std::vector<attempt_key> node_gone(const worker_key& worker);
@@ -175,6 +181,14 @@ public:
   /// reported at least half a lease after the grant, but never that *key*
   /// started. A silent worker proves nothing.
   bool overdue(const attempt_key& key) const;
+
+  /// Returns for how long the worker of a patient attempt has been silent, if
+  /// that is longer than a lease, and nothing else is ending the attempt.
+  std::optional<std::chrono::milliseconds>
+  silence_of(const attempt_key& key) const;
+
+  /// Returns the attempts that have a `silence_of`.
+  std::vector<attempt_key> silent() const;
 
   /// Returns the attempts that *worker* holds, in order.
   std::vector<attempt_key> held_by(const worker_key& worker) const;
@@ -232,6 +246,8 @@ private:
             book_time at);
 
   void leave(const attempt_key& key, entry& x);
+
+  static book_time silent_since(const entry& x);
 
   deadline next_deadline(const entry& x) const;
 

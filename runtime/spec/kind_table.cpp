@@ -79,7 +79,9 @@ clocks effective_clocks(const proto::TaskSpec& spec,
   return {first_of(x.has_total(), x.total(), y.has_total(), y.total(), off),
           first_of(x.has_no_answer(), x.no_answer(), y.has_no_answer(),
                    y.no_answer(), off),
-          first_of(x.has_stall(), x.stall(), y.has_stall(), y.stall(), off)};
+          first_of(x.has_stall(), x.stall(), y.has_stall(), y.stall(), off),
+          kind.name() == "exec" && !kind.exclusive() && !x.has_no_answer()
+            && !y.has_no_answer()};
 }
 
 retry_rule effective_retry(const proto::TaskSpec& spec,

@@ -18,9 +18,12 @@ std::string describe_timeout(proto::Reason why, const clocks& x) {
 }
 
 std::string describe_silence(std::string_view who,
-                             std::chrono::milliseconds patience) {
+                             std::chrono::milliseconds patience,
+                             const clocks& limits) {
   return std::string{who} + " was silent for " + format_duration(patience)
-         + " (lease.duration, or timeouts.noAnswer if that is longer)";
+         + (limits.is_patient
+              ? " (lease.patience, --no-answer)"
+              : " (lease.duration, or timeouts.noAnswer if that is longer)");
 }
 
 } // namespace coppice

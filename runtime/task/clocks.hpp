@@ -21,6 +21,9 @@ struct clocks {
   std::chrono::milliseconds no_answer{0};
   /// Maximum time without progress while the worker answers.
   std::chrono::milliseconds stall{0};
+  /// Whether the silence may last longer while work is at stake: see
+  /// `patience_for`.
+  bool is_patient = false;
 
   bool operator==(const clocks&) const = default;
 };
@@ -34,6 +37,7 @@ std::string describe_timeout(proto::Reason why, const clocks& x);
 /// @param who Worker or client, with its name.
 /// @param patience Maximum silence.
 std::string describe_silence(std::string_view who,
-                             std::chrono::milliseconds patience);
+                             std::chrono::milliseconds patience,
+                             const clocks& limits = {});
 
 } // namespace coppice

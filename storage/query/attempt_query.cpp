@@ -4,6 +4,7 @@
 // Task queries about attempts and nodes.
 
 #include "runtime/spec/kind_table.hpp"
+#include "runtime/task/retry_policy.hpp"
 #include "storage/query/task_query.hpp"
 #include "storage/rows/spec_reader.hpp"
 #include "storage/rows/task_tables.hpp"
@@ -107,6 +108,25 @@ std::vector<proto::Attempt> attempts_before(const table_view& view,
       break;
     out.push_back(std::move(*ended));
   }
+  return out;
+}
+
+std::optional<stake> get_stake(const table_view& view, const attempt_key& key,
+                               int64_t shift_ms) {
+  auto row = get_task(view, key.task);
+  if (!row || row->attempt() != key.attempt)
+    return std::nullopt;
+  stake out{row->leased_ms(), row->task_class()};
+  if (auto head = get_checkpoint(view, key.task);
+      head && head->attempt() == key.attempt)
+    out.since_ms = std::max(out.since_ms, head->saved_ms() - shift_ms);
+  auto spec = read_rules(view, key.task, *row);
+  auto kind = get_kind(view, spec.kind()).value_or(proto::KindInfo{});
+  out.has_try = decide_retry(effective_retry(spec, kind), row->tries() + 1,
+                             "lease_expired", key.task)
+                  .again;
+  auto whole = spec_reader{}.read(view, key.task);
+  out.ends_with_node = whole && whole->exec().ends_with_node();
   return out;
 }
 

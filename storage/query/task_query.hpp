@@ -6,6 +6,7 @@
 #include "proto/api.pb.h"
 #include "runtime/error.hpp"
 #include "runtime/spec/submission.hpp"
+#include "runtime/task/attempt_key.hpp"
 #include "runtime/task/clocks.hpp"
 #include "runtime/task/task_id.hpp"
 #include "runtime/task/worker_key.hpp"
@@ -14,6 +15,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -81,6 +83,22 @@ std::vector<proto::Attempt> attempts_before(const table_view& view,
 
 /// Copies what a node's row knows about it.
 void describe_node(const proto::NodeRow& row, proto::Node& out);
+
+/// What would follow if a running attempt were given up.
+struct stake {
+  /// State time of its start or its last checkpoint: the work since is lost.
+  int64_t since_ms = 0;
+  uint32_t task_class = 0;
+  /// Whether the retry policy allows another attempt.
+  bool has_try = false;
+  /// Whether it stands in for a resource, which does not wait for its node.
+  bool ends_with_node = false;
+};
+
+/// Returns the stake of *key*, if that is the task's latest attempt.
+/// @param shift_ms Wall clock minus state time.
+std::optional<stake> get_stake(const table_view& view, const attempt_key& key,
+                               int64_t shift_ms);
 
 /// Returns whether attempts of a task must never overlap, not even on a node
 /// that is cut off.

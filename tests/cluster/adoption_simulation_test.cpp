@@ -5,6 +5,7 @@
 // are lost, repeated or late. The log, the state machine, the lease book and
 // the reconciliation are the product's; the actors around them are imitated.
 
+#include "runtime/lease/hello_order.hpp"
 #include "runtime/lease/judgement.hpp"
 #include "runtime/lease/lease_book.hpp"
 #include "runtime/lease/reconcile.hpp"
@@ -102,6 +103,8 @@ private:
       cut_off_until_ = now() + milliseconds{chance_.below(1'000)};
     else if (lot < (is_welcome_ ? 90 : 150))
       crash_node();
+    else if (lot < 170)
+      is_welcome_ = false; // It connects again.
   }
 
   /// Sends a message between the node and the leader.
@@ -109,7 +112,9 @@ private:
     if (now() < cut_off_until_ && in_trouble_)
       return;
     for (auto copies = in_trouble_ ? chance_.below(3) : 1; copies > 0; --copies)
-      in_transit_.emplace(now() + milliseconds{chance_.below(60)}, x);
+      in_transit_.emplace(
+        now() + milliseconds{chance_.below(chance_.permille(50) ? 600 : 60)},
+        x);
   }
 
   // -- the node ---------------------------------------------------------------
@@ -161,6 +166,7 @@ private:
     in_transit_.clear();
     is_welcome_ = false;
     known_ = {};
+    hellos_ = {};
     book_ = lease_book{limits_};
     for (auto& x : read(get_leases))
       book_.adopt({x.task, x.attempt}, x.worker, {}, {}, now());
@@ -203,11 +209,8 @@ private:
 
   void on_hello(const worker_key& who, uint64_t connection,
                 const std::set<attempt_key>& held) {
-    // The hellos of one incarnation keep their order, and each arrives once.
-    auto& last = last_hello_[who.incarnation];
-    if (connection <= last)
+    if (!hellos_.admit(who, 1, connection))
       return;
-    last = connection;
     proto::Command x;
     auto& command = *x.mutable_register_();
     command.set_node(who.node);
@@ -346,8 +349,7 @@ private:
   uint64_t term_ = 0;
   /// The incarnation that this leader has welcomed last.
   worker_key known_;
-  /// Connection of the last hello, by incarnation.
-  std::map<uint64_t, uint64_t> last_hello_;
+  hello_order hellos_;
   uint64_t proposals_ = 0;
   std::map<uint64_t, std::function<void(proto::Outcome&)>> waiting_;
   std::vector<letter> answers_;

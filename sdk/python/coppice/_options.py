@@ -36,6 +36,7 @@ class TaskOptions(KindOptions, total=False):
     pool: str | Iterable[str] | None
     delay: Time | None
     at: datetime | None
+    no_answer: Time | None
 
 
 class CommandOptions(TaskOptions, total=False):
@@ -67,6 +68,7 @@ def count(x: int) -> int:
 FIELDS: dict[str, tuple[str, Callable[[Any], object]]] = {
     "timeout": ("timeouts.total", duration),
     "stall_timeout": ("timeouts.stall", duration),
+    "no_answer": ("timeouts.noAnswer", duration),
     "attempts": ("retry.attempts", count),
     "backoff": ("retry.backoff", duration),
     "max_backoff": ("retry.maxBackoff", duration),

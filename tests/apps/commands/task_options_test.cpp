@@ -22,16 +22,32 @@ using namespace coppice;
 
 namespace {
 
-const std::map<std::string, std::string> samples{
-  {"priority", "-3"},  {"label", "gpu=yes"},     {"node", "w1"},
-  {"weight", "2"},     {"pool", "db:5"},         {"attempts", "7"},
-  {"backoff", "5m"},   {"max_backoff", "1h"},    {"final_errors", "2, stalled"},
-  {"timeout", "30d"},  {"stall_timeout", "0s"},  {"env", "A=b=c"},
-  {"folder", "/srv"},  {"secret", "TOKEN"},      {"stdin", "text"},
-  {"memory", "4G"},    {"memory_growth", "1.5"}, {"memory_max", "8GB"},
-  {"cpus", "4"},       {"ram", "512m"},          {"ram_max", "64Gi"},
-  {"gpus", "2"},       {"input", "src"},         {"output", "*.csv"},
-  {"exclude", "*.log"}};
+const std::map<std::string, std::string> samples{{"priority", "-3"},
+                                                 {"label", "gpu=yes"},
+                                                 {"node", "w1"},
+                                                 {"weight", "2"},
+                                                 {"pool", "db:5"},
+                                                 {"attempts", "7"},
+                                                 {"backoff", "5m"},
+                                                 {"max_backoff", "1h"},
+                                                 {"final_errors", "2, stalled"},
+                                                 {"timeout", "30d"},
+                                                 {"stall_timeout", "0s"},
+                                                 {"no_answer", "2h"},
+                                                 {"env", "A=b=c"},
+                                                 {"folder", "/srv"},
+                                                 {"secret", "TOKEN"},
+                                                 {"stdin", "text"},
+                                                 {"memory", "4G"},
+                                                 {"memory_growth", "1.5"},
+                                                 {"memory_max", "8GB"},
+                                                 {"cpus", "4"},
+                                                 {"ram", "512m"},
+                                                 {"ram_max", "64Gi"},
+                                                 {"gpus", "2"},
+                                                 {"input", "src"},
+                                                 {"output", "*.csv"},
+                                                 {"exclude", "*.log"}};
 
 /// Returns the option that *x* only works with; empty if there is none.
 std::string limit_for(const task_option& x) {

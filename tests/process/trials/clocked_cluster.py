@@ -76,6 +76,7 @@ class Node:
         self.log_file = folder / f"{name}.log"
         self.clock_file = folder / f"{name}.clock"
         self.fakes_time = True
+        self.prefix = []  # Words before the program, such as those that enter a namespace.
         self.keeper = None
         own = {"node.id": name, "node.listen": self.address, "data.dir": folder / name,
                "storage.reserve": "1MiB", "keeper.max_restarts": 10_000, "keeper.backoff_min": "20ms",
@@ -97,7 +98,7 @@ class Node:
         with open(self.log_file, "ab") as log:
             # A trial that is killed stops nothing, but its processes must not live on.
             self.keeper = subprocess.Popen(
-                [self.binary, "node", "--config", self.conf], env=environment, stdin=subprocess.DEVNULL,
+                [*self.prefix, self.binary, "node", "--config", self.conf], env=environment, stdin=subprocess.DEVNULL,
                 stdout=log, stderr=log, start_new_session=True,
                 preexec_fn=lambda: libc.prctl(PR_SET_PDEATHSIG, signal.SIGKILL))
 

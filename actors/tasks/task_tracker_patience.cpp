@@ -1,0 +1,148 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// The part of the TASK_TRACKER that waits for the commands of silent nodes.
+
+#include "actors/tasks/task_tracker.hpp"
+#include "runtime/health/patience.hpp"
+#include "runtime/os/log.hpp"
+#include "runtime/task/task_state.hpp"
+#include "storage/query/task_query.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace coppice {
+
+using std::chrono::milliseconds;
+
+void task_tracker_state::review_silences() {
+  auto now = self->clock().now();
+  if (now < next_silence_review || asks_for_room)
+    return;
+  next_silence_review
+    = now + std::min<milliseconds>(options.lease / 10, std::chrono::seconds{1});
+  auto before = std::exchange(awaited, {});
+  std::vector<attempt_key> over;
+  std::vector<attempt_key> ripe;
+  for (auto& key : book.silent()) {
+    auto known = before.find(key);
+    auto work = known != before.end() ? std::optional{known->second.work}
+                                      : read_stake(key);
+    if (!work)
+      continue;
+    auto& x = awaited[key] = weigh(key, *work);
+    if (x.at_most.count() <= 0)
+      over.push_back(key);
+    else if (x.with_room.count() <= 0)
+      ripe.push_back(key);
+  }
+  lose_patience(over);
+  ask_for_room(std::move(ripe));
+}
+
+std::optional<stake> task_tracker_state::read_stake(const attempt_key& key) {
+  auto read = store->read([&](const table_view& view, uint64_t) {
+    return get_stake(view, key, wall_clock_ms() - state_now());
+  });
+  if (!read)
+    log::error("{} cannot read the attempts of a silent node: {}",
+               options.group, to_string(read.error()));
+  return read ? read.value() : std::nullopt;
+}
+
+task_tracker_state::awaited_command
+task_tracker_state::weigh(const attempt_key& key, const stake& work) const {
+  auto& held = *book.find(key);
+  auto& who = held.worker;
+  const seen_silence seen{
+    who.incarnation, book.silence_of(key).value(),
+    held.adopted && !workers.contains(who.node), wall_clock_ms(),
+    cluster_time ? cluster_time->at(self->clock().now()) : 0};
+  const patience_limits limits{options.lease, options.patience,
+                               options.down_after};
+  silence counted{seen.unheard};
+  if (auto row = node_rows.find(who.node); row != node_rows.end())
+    counted = weigh_silence(seen, row->second, limits);
+  else if (!node_rows.empty())
+    counted.node = node_prospect::written_off;
+  if (work.ends_with_node)
+    counted = {seen.unheard, node_prospect::written_off};
+  auto silent = std::max(seen.unheard, counted.length);
+  auto at_stake = milliseconds{state_now() - work.since_ms} - silent;
+  auto left = [&](bool gains) {
+    return patience_for(at_stake, counted.node, gains, limits) - counted.length;
+  };
+  return {work, silent, left(work.has_try), left(false)};
+}
+
+void task_tracker_state::ask_for_room(std::vector<attempt_key> ripe) {
+  forget_placed();
+  if (ripe.empty() || !scheduler)
+    return;
+  // Room is scarce: it goes to those that lose least.
+  std::ranges::sort(ripe, std::ranges::greater{}, [this](auto& key) {
+    return awaited.at(key).work.since_ms;
+  });
+  room_question question;
+  for (auto& [key, task_class] : displaced)
+    question.classes.push_back(task_class);
+  for (auto& key : ripe)
+    question.classes.push_back(awaited.at(key).work.task_class);
+  for (auto& [key, x] : awaited)
+    question.silent.insert(book.find(key)->worker.node);
+  asks_for_room = true;
+  self->request(scheduler, caf::infinite, std::move(question))
+    .then(
+      [this, ripe](const room_answer& x) {
+        asks_for_room = false;
+        std::vector<attempt_key> over;
+        for (size_t i = 0; i < ripe.size(); ++i)
+          if (x.fits.at(x.fits.size() - ripe.size() + i))
+            over.push_back(ripe[i]);
+        lose_patience(over);
+      },
+      [this](const caf::error&) { asks_for_room = false; });
+}
+
+void task_tracker_state::forget_placed() {
+  if (displaced.empty())
+    return;
+  auto read = store->read([this](const table_view& view, uint64_t) {
+    std::erase_if(displaced, [&](auto& x) {
+      auto row = get_task(view, x.first.task);
+      return !row || row->attempt() != x.first.attempt || row->paused()
+             || has_ended(row->state());
+    });
+  });
+  if (!read)
+    displaced.clear();
+}
+
+void task_tracker_state::lose_patience(const std::vector<attempt_key>& keys) {
+  std::vector<lease_book::expiry> ended;
+  for (auto& key : keys) {
+    if (!book.silence_of(key))
+      continue; // Its node has just come back.
+    auto& x = awaited.at(key);
+    auto is_long = x.silent >= std::chrono::seconds{1};
+    book.lose_patience(
+      key,
+      is_long ? std::chrono::floor<std::chrono::seconds>(x.silent) : x.silent);
+    displaced[key] = x.work.task_class;
+    ended.push_back({key, book.find(key)->worker, proto::LEASE_EXPIRED, true});
+  }
+  expire(ended);
+}
+
+std::optional<std::string>
+task_tracker_state::explain_wait(const attempt_key& key) const {
+  auto i = awaited.find(key);
+  if (i == awaited.end() || !book.silence_of(key))
+    return std::nullopt;
+  auto& x = i->second;
+  return explain_patience(book.find(key)->worker.node, x.silent, x.with_room,
+                          x.at_most);
+}
+
+} // namespace coppice

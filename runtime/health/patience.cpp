@@ -1,0 +1,85 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "runtime/health/patience.hpp"
+
+#include "runtime/health/node_rules.hpp"
+#include "runtime/text/duration.hpp"
+
+#include <algorithm>
+
+namespace coppice {
+
+namespace {
+
+using std::chrono::milliseconds;
+
+/// Shortest wait while giving up gains nothing.
+constexpr milliseconds idle_patience = std::chrono::minutes{5};
+
+/// Longest wait for a process that is gone: a keeper restarts it sooner.
+constexpr milliseconds crash_patience = std::chrono::minutes{2};
+
+node_prospect prospect_of(const seen_silence& x, const node_entry& row,
+                          milliseconds silent) {
+  auto& hold = row.hold;
+  auto is_drained
+    = hold
+      && (hold->since_ms >= x.wall_ms - silent.count()
+          || drain_order(hold, x.cluster_ms) == proto::STOP_ATTEMPTS);
+  if (is_drained || row.state == node_state::left
+      || row.state == node_state::forgotten)
+    return node_prospect::written_off;
+  return proves_end(row) || row.start.incarnation > x.incarnation
+           ? node_prospect::crashed
+           : node_prospect::away;
+}
+
+std::string in_seconds(milliseconds x) {
+  return format_duration(std::chrono::ceil<std::chrono::seconds>(x));
+}
+
+} // namespace
+
+silence weigh_silence(const seen_silence& x, const node_entry& row,
+                      const patience_limits& limits) {
+  constexpr milliseconds none{0};
+  auto is_down = row.state == node_state::down;
+  auto down_for
+    = is_down ? std::max(milliseconds{x.wall_ms - row.changed_ms}, none) : none;
+  auto whole = x.is_inherited ? std::max(x.unheard, down_for) : x.unheard;
+  auto node = prospect_of(x, row, whole);
+  if (node != node_prospect::away)
+    return {whole, node};
+  return {
+    whole
+      - std::clamp(whole - down_for - limits.down_after, none, limits.brake),
+    node};
+}
+
+milliseconds patience_for(milliseconds at_stake, node_prospect node, bool gains,
+                          const patience_limits& limits) {
+  auto wait = at_stake / 10;
+  if (node == node_prospect::written_off)
+    wait = {};
+  else if (node == node_prospect::crashed)
+    wait = std::min(wait, crash_patience);
+  else if (!gains)
+    wait = std::max(wait, idle_patience);
+  return std::max(limits.least, std::min(wait, limits.most));
+}
+
+std::string explain_patience(const std::string& node, milliseconds silent,
+                             milliseconds with_room, milliseconds at_most) {
+  auto text = "node " + node + " has been silent for " + in_seconds(silent)
+              + "; unless it returns, the attempt is given up in "
+              + in_seconds(at_most);
+  if (with_room >= at_most)
+    return text;
+  if (with_room.count() <= 0)
+    return text + ", or as soon as another worker has room for it";
+  return text + ", or in " + in_seconds(with_room)
+         + " if another worker has room for it";
+}
+
+} // namespace coppice

@@ -1,0 +1,181 @@
+#!/usr/bin/env python3
+# SPDX-FileCopyrightText: 2026 The Coppice contributors
+# SPDX-License-Identifier: BSD-3-Clause
+"""Counts the work that is done twice while cables are pulled, leaders killed and nodes regenerated.
+
+Commands take a step each second and write it into a ledger; half of them save checkpoints. The parts run side by side:
+
+  full       all slots are taken: steps needed / steps run must be 0.99 or more
+  impatient  the same with lease.patience = 0s
+  spare      a fourth worker has room: each attempt that is given up must have had its time
+  deaths     two machines die for good: each task must still end once
+"""
+
+import argparse
+import collections
+import concurrent.futures
+import itertools
+import json
+import pathlib
+import random
+import sys
+import time
+
+import clocked_cluster
+import switched_cluster
+from clocked_cluster import eventually
+
+PARTS = ["full", "impatient", "spare", "deaths"]
+SLOTS = 4
+COMMAND = """#!/bin/sh
+step=$(cat "${COPPICE_CHECKPOINT:-/dev/null}")
+note() { echo "$1 $COPPICE_ATTEMPT $(date +%s.%N)" >>"$LEDGERS/$COPPICE_TASK_ID"; }
+note start
+while [ "${step:=0}" -lt "$STEPS" ]; do
+  sleep 1; step=$((step + 1)); note step
+  [ "$SAVE_AFTER" -gt 0 ] && [ $((step % SAVE_AFTER)) = 0 ] || continue
+  echo $step >new; mv new state; echo "checkpoint state" >&"$COPPICE_PROGRESS_FD"; note save
+done
+note end
+"""
+
+Line = collections.namedtuple("Line", "what attempt time")
+
+
+class Part:
+    def __init__(self, given, folder, name):
+        self.given, self.name, self.folder = given, name, folder / name
+        (self.folder / "ledgers").mkdir(parents=True)
+        self.chance = random.Random(given.seed)
+        settings = {"worker.slots": SLOTS, "lease.duration": f"{given.lease}s"}
+        if name == "impatient":
+            settings["lease.patience"] = "0s"
+        self.cluster = switched_cluster.Cluster(given.binary, self.folder, PARTS.index(name),
+                                                4 if name == "spare" else 3, settings)
+        self.steps = given.seconds // 4 if name == "deaths" else given.seconds
+        self.ids = []
+        self.cuts = []  # When each began, and the names of the workers that no leader heard of.
+        self.faults = collections.Counter()
+
+    def ask(self, *words):
+        return self.cluster.ask(*words, "--patience=60s")
+
+    def tasks(self):
+        return [json.loads(line) for line in self.ask("task", "--json", *self.ids).splitlines()]
+
+    def ledger(self, task):
+        lines = (self.folder / "ledgers" / task["id"]).read_text().splitlines()
+        return [Line(what, int(attempt), float(at)) for what, attempt, at in map(str.split, lines)]
+
+    def await_nodes(self):
+        running = sum(bool(x.keeper) for x in self.cluster.nodes)
+        eventually(lambda: self.ask("nodes").count(" healthy ") == running, "all nodes", pause=0.5)
+
+    def begin(self):
+        for node in self.cluster.nodes[:6]:
+            node.start()
+        self.await_nodes()
+        script = self.folder / "command"
+        script.write_text(COMMAND)
+        for i in range(3 * SLOTS):
+            self.ids.append(self.ask("run", "--attempts=100", "--max-backoff=1s", f"--script={script}",
+                                     f"--env=LEDGERS={self.folder}/ledgers", f"--env=STEPS={self.steps}",
+                                     f"--env=SAVE_AFTER={i % 2 * max(2, self.steps // 20)}").strip())
+        eventually(lambda: all(x["state"] == "RUNNING" for x in self.tasks()), "all commands", pause=0.2)
+        for node in self.cluster.nodes[6:]:
+            node.start()
+
+    def cut(self, nodes, seconds):
+        self.cuts.append((time.time(), {x.name for x in nodes}))
+        self.cluster.unplug(nodes)
+        time.sleep(seconds)
+        self.cluster.plug(nodes)
+
+    def disturb(self):
+        """Ends before the first command does: a free slot would be a reason to give one up."""
+        end = time.monotonic() + 0.85 * self.steps - 5
+        shortest, longest = self.given.cuts
+        kinds = ["cuts of a worker", "kills of a leader", "cuts of all managers", "regenerations"]
+        for number, kind in enumerate(itertools.cycle(kinds)):
+            self.await_nodes()
+            left = end - time.monotonic()
+            if left < shortest:
+                return
+            seconds = min(left, longest if number == 0 else self.chance.uniform(shortest, longest / 2))
+            if kind == "cuts of a worker":
+                self.cut([self.chance.choice(self.cluster.workers[:3])], seconds)
+            elif kind == "cuts of all managers":
+                self.cut(self.cluster.managers, seconds)
+            elif kind == "regenerations":
+                self.ask("regenerate", self.chance.choice(self.cluster.nodes).name, "--wait")
+            else:
+                leader = self.cluster.leader()[0]
+                leader.kill()
+                leader.start()
+            self.faults[kind] += 1
+
+    def kill_machines(self):
+        for node in self.cluster.workers[:2]:
+            time.sleep(self.steps / 4)
+            self.cluster.unplug([node])
+            node.kill()
+            self.faults["deaths of a machine"] += 1
+
+    def check_give_up(self, task, attempt, following):
+        """It had a tenth of its work, and then there was room for it."""
+        ended = int(attempt["endedMs"]) / 1000
+        cut = max(at for at, names in self.cuts if at < ended and names & {attempt["node"], "a"})
+        safe = max(x.time for x in self.ledger(task)
+                   if x.attempt == attempt["number"] and x.what in ("start", "save") and x.time < cut)
+        due = max(self.given.lease, (cut - safe) / 10)
+        # Its last report may be a second older than the cut.
+        assert ended - cut >= due - 1.5, f"given up after {ended - cut:.1f} s instead of {due:.1f} s: {task}"
+        assert cut != self.cuts[0][0] or ended - cut <= due + 3, f"given up late, after {ended - cut:.1f} s: {task}"
+        assert int(following["leasedMs"]) / 1000 - ended < 3, f"given up without room: {task}"
+
+    def judge(self):
+        tasks = self.tasks()
+        lost = [(x, a, b) for x in tasks for a, b in itertools.pairwise(x["attempts"])]
+        run = sum(line.what == "step" for x in tasks for line in self.ledger(x))
+        goodput = len(tasks) * self.steps / run
+        assert all(x["state"] == "SUCCEEDED" for x in tasks), tasks
+        assert self.name != "full" or goodput >= 0.99, f"goodput {goodput:.3f}: {tasks}"
+        assert self.name == "full" or lost, "no attempt was lost, so this part shows nothing"
+        if self.name == "spare":
+            for task, attempt, following in lost:
+                self.check_give_up(task, attempt, following)
+        if self.name == "deaths":
+            assert all([line.what for line in self.ledger(x)].count("end") == 1 for x in tasks), tasks
+        faults = ", ".join(f"{n} {what}" for what, n in self.faults.items())
+        return (f"{self.name}: {len(tasks) * self.steps} steps needed / {run} run = {goodput:.3f}; "
+                f"{len(lost)} attempts given up; {faults}")
+
+    def run(self):
+        try:
+            self.begin()
+            (self.kill_machines if self.name == "deaths" else self.disturb)()
+            eventually(lambda: all(x["state"] not in ("WAITING", "LEASED", "RUNNING") for x in self.tasks()),
+                       "the end of all tasks", 4 * self.steps + 60, 1)
+            return self.judge()
+        finally:
+            self.cluster.kill()
+
+
+def run(given, folder):
+    with concurrent.futures.ThreadPoolExecutor(len(PARTS)) as pool:
+        for line in pool.map(Part.run, [Part(given, folder, name) for name in given.parts]):
+            print(line, flush=True)
+    return True
+
+
+if __name__ == "__main__":
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("binary", type=lambda x: pathlib.Path(x).resolve())
+    parser.add_argument("--parts", nargs="+", choices=PARTS, default=PARTS)
+    parser.add_argument("--seconds", type=int, default=360, help="how long a command works")
+    parser.add_argument("--cuts", type=int, nargs=2, default=[15, 120], help="the shortest and the longest, in seconds")
+    parser.add_argument("--lease", type=int, default=10)
+    parser.add_argument("--seed", type=int, default=1)
+    arguments = parser.parse_args()
+    switched_cluster.enter_own_network()
+    sys.exit(clocked_cluster.try_out(run, arguments, "coppice-goodput-"))
