@@ -124,7 +124,7 @@ void executor_state::on_tick() {
   abandon_stuck(now);
   stop_unsaved(now);
   repeat_chunks();
-  if (stopping && now >= last_report_at())
+  if (stopping && now >= uploads_end)
     give_up_checkpoints();
   stop_unrenewed();
   begin_slotless();
@@ -150,6 +150,8 @@ void executor_state::on_exit(const caf::exit_msg& x) {
   stopping = true;
   stop_reason = x.reason;
   stop_deadline = now + longest_stop(options);
+  uploads_end
+    = now + options.stop_budget - std::min<ms>(options.stop_budget / 4, 1s);
   log::info("{} is stopping while {} attempts run", label(), live.size());
   std::vector<attempt_key> keys;
   for (auto& [key, held] : live)

@@ -340,11 +340,6 @@ struct executor_state {
   /// Sends the chunks again that a busy manager has refused.
   void repeat_chunks();
 
-  /// Returns when the last ends must be reported, if the node is stopping.
-  time_point last_report_at() const {
-    return stop_deadline - std::chrono::seconds{1};
-  }
-
   /// Asks a command for a checkpoint before the node stops.
   void ask_before_stop(held_attempt& x, time_point now);
 
@@ -472,6 +467,9 @@ struct executor_state {
   caf::error stop_reason;
 
   time_point stop_deadline;
+
+  /// When checkpoints and outputs are given up, so that this can be reported.
+  time_point uploads_end;
 
   /// Time since which nothing runs.
   std::optional<time_point> idle_since;

@@ -236,7 +236,7 @@ void executor_state::repeat_chunks() {
 // -- while the node stops -----------------------------------------------------
 
 void executor_state::ask_before_stop(held_attempt& x, time_point now) {
-  x.save_by = last_report_at() - options.term_grace;
+  x.save_by = uploads_end - options.term_grace;
   if (x.checkpoint_version == 0 && x.resumed_bytes < 0)
     x.save_by = std::min(*x.save_by, now + first_save_patience);
   x.control->ask_for_checkpoint();
@@ -245,7 +245,7 @@ void executor_state::ask_before_stop(held_attempt& x, time_point now) {
 void executor_state::stop_unsaved(time_point now) {
   std::vector<attempt_key> late;
   for (auto& [key, x] : live)
-    if (x.save_by && now >= (x.is_done ? last_report_at() : *x.save_by)) {
+    if (x.save_by && now >= (x.is_done ? uploads_end : *x.save_by)) {
       x.save_by.reset();
       late.push_back(key);
     }

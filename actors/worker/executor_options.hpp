@@ -78,7 +78,7 @@ struct executor_options {
   /// How long stopping the node may take, beyond *term_grace*.
   ms stop_slack{5'000};
   /// How long stopping the node may take if checkpoints are due.
-  ms stop_budget{0};
+  ms stop_budget{15'000};
   /// How long a manager may take to answer.
   ms answer_timeout{10'000};
   /// Pauses between failed attempts to connect; they double.
