@@ -116,7 +116,9 @@ std::optional<stake> get_stake(const table_view& view, const attempt_key& key,
   auto row = get_task(view, key.task);
   if (!row || row->attempt() != key.attempt)
     return std::nullopt;
-  stake out{row->leased_ms(), row->task_class()};
+  // Commands work on while state time stands still for want of a leader.
+  auto leaderless = std::max<int64_t>(shift_ms - row->changed_shift_ms(), 0);
+  stake out{row->leased_ms() - leaderless, row->task_class()};
   if (auto head = get_checkpoint(view, key.task);
       head && head->attempt() == key.attempt)
     out.since_ms = std::max(out.since_ms, head->saved_ms() - shift_ms);
