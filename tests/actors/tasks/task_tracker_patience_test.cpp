@@ -126,6 +126,7 @@ CAF_TEST(work before a checkpoint is not at stake) {
   chunk.set_version(1);
   chunk.set_data("x");
   chunk.set_last(true);
+  chunk.set_size(1);
   CAF_REQUIRE(!need(request<proto::CheckpointOutcome>(tracker, x)).has_error());
   join("n2", 1);
   pass(1500ms);

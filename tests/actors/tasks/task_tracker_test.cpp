@@ -300,6 +300,7 @@ CAF_TEST(a node is not registered before its last words are durable) {
   CAF_REQUIRE_EQUAL(asked.size(), 1u);
   CAF_CHECK(asked[0].has_finish());
   hello.clear_finishes();
+  hello.set_connection(2); // A worker says one hello on each.
   said = need(request<proto::Welcome>(other, hello, worker->handle));
   CAF_CHECK_EQUAL(asked.size(), 2u);
   end(other);

@@ -120,7 +120,7 @@ CAF_TEST(the end of a stopped command waits for its last checkpoint) {
 }
 
 CAF_TEST(so does that of a drained one) {
-  script->drain = proto::MOVE_ATTEMPTS;
+  script->drain = script->drain_commands = proto::MOVE_ATTEMPTS;
   pass(4s);
   say(run_checkpoint{"asked", {}});
   CAF_REQUIRE(run->stops.size() == 1);

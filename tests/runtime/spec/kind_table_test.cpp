@@ -36,7 +36,7 @@ CAF_TEST(the built in kinds have their defaults) {
     auto retry = effective_retry(spec, *info);
     CAF_CHECK_EQUAL(retry.attempts, attempts);
   };
-  has("exec", {0ms, 0ms, 0ms}, 3);
+  has("exec", {0ms, 0ms, 0ms, true}, 3);
   has("checksum", {0ms, 0ms, 10min}, 5);
   has("sleep", {1h, 0ms, 0ms}, 3);
   has("noop", {60s, 0ms, 0ms}, 3);
