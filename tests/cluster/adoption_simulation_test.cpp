@@ -104,7 +104,7 @@ private:
     else if (lot < (is_welcome_ ? 90 : 150))
       crash_node();
     else if (lot < 170)
-      is_welcome_ = false; // It connects again.
+      lose_connection();
   }
 
   /// Sends a message between the node and the leader.
@@ -118,6 +118,12 @@ private:
   }
 
   // -- the node ---------------------------------------------------------------
+
+  /// Answers on the lost connection are ignored, as an EXECUTOR does.
+  void lose_connection() {
+    is_welcome_ = false;
+    ++connection_;
+  }
 
   void crash_node() {
     ++node_.incarnation;
