@@ -49,8 +49,8 @@ def join(units: list[Unit]) -> list[Line]:
         if unit.path.endswith((".hpp", ".h")):
             includes.append((f'#include "{unit.path}"', unit.path, 1))
         elif unit.path.endswith(("_test.cpp", "_fuzzer.cpp")):
-            # As in cmake/TestSuites.cmake: a namespace for each suite, and the headers outside. A fuzzer has
-            # the name of its entry in no namespace.
+            # As in cmake/TestSuites.cmake: a namespace for each suite, and the headers outside. The entry point
+            # of a fuzzer has C linkage, so it needs a name of its own.
             includes += [x for x in own if x[0].startswith("#include ")]
             own = [(x.replace("LLVMFuzzerTestOneInput", f"fuzz_{len(lines)}"), path, n) for x, path, n in own]
             lines += [(f"namespace suite_{len(lines)} {{", unit.path, 1), *own, ("}", unit.path, 1)]
