@@ -181,7 +181,7 @@ void print_help() {
 int run_launcher_command(const std::vector<std::string>& args) {
   if (args.size() == 2 && args[0] == resume_flag)
     return resume_launcher(std::atoi(args[1].c_str()));
-  if (args.empty() || args[0] != adopts_flag) {
+  if (args.empty() || (args[0] != adopts_flag && args[0] != adopts_logs_flag)) {
     std::fputs("coppice launcher: only a node calls this\n", stderr);
     return usage;
   }

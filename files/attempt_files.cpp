@@ -5,8 +5,10 @@
 
 #include "files/chunk_cache.hpp"
 #include "files/object_reader.hpp"
+#include "files/object_writer.hpp"
 #include "files/tree_placer.hpp"
 #include "files/tree_writer.hpp"
+#include "runtime/files/file_paths.hpp"
 #include "runtime/spec/split_spec.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/text/spelling.hpp"
@@ -23,6 +25,8 @@ namespace {
 constexpr int64_t clock_slack_ms = 500;
 
 constexpr std::string_view missing_output_text = "the command did not write ";
+
+constexpr auto others_text = "; and others cannot be stored: ";
 
 result<std::shared_ptr<const manifest>>
 cached_manifest(const file_access& how, const std::string& tree) {
@@ -68,14 +72,56 @@ std::string describe_excluded(std::vector<std::string> paths) {
   return text;
 }
 
+/// Returns *xs* without as many of its largest files as must go for the rest to
+/// have at most *max_bytes*.
+std::vector<scanned_file> without_largest(std::vector<scanned_file> xs,
+                                          uint64_t max_bytes) {
+  std::ranges::stable_sort(xs, {}, [](auto& x) { return x.entry.size(); });
+  uint64_t bytes = 0;
+  std::erase_if(xs,
+                [&](auto& x) { return (bytes += x.entry.size()) > max_bytes; });
+  std::ranges::sort(
+    xs, {}, [](auto& x) -> auto& { return x.entry.path(); });
+  return xs;
+}
+
+result<> store_what_fits(const file_access& how, const attempt_place& at,
+                         const std::vector<scanned_file>& xs) {
+  auto whole = store_and_attach(how, at, xs, false);
+  if (whole || !is_beyond_limits(whole.error()))
+    return whole ? result<>{ok()} : whole.error();
+  auto store = object_writer::open(how);
+  auto rest
+    = store ? store_and_attach(
+        how, at, without_largest(xs, store.value().max_tree_bytes()), false)
+            : store.error();
+  return !rest && may_pass(rest.error()) ? rest.error() : whole.error();
+}
+
+/// An input can pass for an output that the command forgot to write.
+void warn_of_old_outputs(const attempt_place& at, const proto::TaskFiles& files,
+                         const file_scan& scan, std::vector<std::string>& out) {
+  if (files.inputs().empty() || !files.resume().empty())
+    return;
+  for (auto& x : scan.files)
+    if (x.entry.kind() == proto::FileEntry::FILE
+        && x.entry.written_ns() / 1'000'000 < at.started_ms - clock_slack_ms
+        && std::ranges::count(files.outputs(), x.entry.path()) > 0)
+      out.push_back("the output " + in_quotes(x.entry.path())
+                    + " is older than this attempt; it may be an input that "
+                      "the command has not replaced");
+}
+
+} // namespace
+
 scan_rules rules_for(const attempt_place& at) {
   return {.owner = at.owner ? std::optional{at.owner->user} : std::nullopt};
 }
 
 result<proto::StoredTree>
 store_and_attach(const file_access& how, const attempt_place& at,
-                 const file_scan& scan, bool is_checkpoint) {
-  auto stored = store_files(how, scan.files);
+                 const std::vector<scanned_file>& files, bool is_checkpoint) {
+  auto stored = store_files(how, files);
   if (!stored)
     return stored.error();
   proto::Request request;
@@ -89,10 +135,8 @@ store_and_attach(const file_access& how, const attempt_place& at,
   return stored.value().tree;
 }
 
-} // namespace
-
 result<> fetch_inputs(const file_access& how, const attempt_place& at,
-                      proto::TaskSpec& spec) {
+                      proto::TaskSpec& spec, bool is_resumed) {
   if (auto& list = spec.split().stored_items(); !list.empty()) {
     auto item = read_item(how, list, piece_number(spec));
     if (!item)
@@ -103,6 +147,10 @@ result<> fetch_inputs(const file_access& how, const attempt_place& at,
   if (auto okay = check_files(spec.exec()); !okay || !has_files(spec.exec()))
     return okay;
   auto files = inputs_of(how, spec.exec());
+  if (files && is_resumed)
+    for (auto& pattern : spec.exec().files().resume())
+      std::erase_if(files.value(),
+                    [&](auto& x) { return is_selected(pattern, x.path()); });
   auto to
     = files ? target_folder::open(at.working_folder, at.owner) : files.error();
   return to ? place_files(how, files.value(), to.value()) : to.error();
@@ -120,14 +168,15 @@ result<> store_outputs(const file_access& how, const attempt_place& at,
                        std::vector<std::string>& warnings) {
   auto rules = rules_for(at);
   rules.excludes.assign(files.excludes().begin(), files.excludes().end());
+  rules.top = {at.working_folder, ""};
   std::vector<file_source> sources;
+  std::string missing;
   for (auto& pattern : files.outputs()) {
     auto found = find_sources(at.working_folder, pattern, {});
     if (find_sources(at.working_folder, pattern, rules).empty())
-      return error{
-        ec::invalid_argument,
-        std::string{missing_output_text} + "its output " + in_quotes(pattern)
-          + (found.empty() ? "" : ", except for files that are excluded")};
+      missing
+        += (missing.empty() ? "its output " : ", nor ") + in_quotes(pattern)
+           + (found.empty() ? "" : ", except for files that are excluded");
     sources.insert(sources.end(), found.begin(), found.end());
   }
   auto scan = scan_files(sources, rules);
@@ -136,16 +185,20 @@ result<> store_outputs(const file_access& how, const attempt_place& at,
   warnings = scan.value().warnings;
   if (!scan.value().excluded.empty())
     warnings.insert(warnings.begin(), describe_excluded(scan.value().excluded));
-  // An input can pass for an output that the command forgot to write.
-  for (auto& x : scan.value().files)
-    if (!files.inputs().empty() && x.entry.kind() == proto::FileEntry::FILE
-        && x.entry.written_ns() / 1'000'000 < at.started_ms - clock_slack_ms
-        && std::ranges::count(files.outputs(), x.entry.path()) > 0)
-      warnings.push_back("the output " + in_quotes(x.entry.path())
-                         + " is older than this attempt; it may be an input "
-                           "that the command has not replaced");
-  auto tree = store_and_attach(how, at, scan.value(), false);
-  return tree ? result<>{ok()} : tree.error();
+  warn_of_old_outputs(at, files, scan.value(), warnings);
+  auto done = !missing.empty() && scan.value().files.empty()
+                ? ok()
+                : store_what_fits(how, at, scan.value().files);
+  if (missing.empty() || (!done && may_pass(done.error())))
+    return done;
+  return error{ec::invalid_argument,
+               std::string{missing_output_text} + missing
+                 + (done ? "" : others_text + done.error().message)};
+}
+
+bool leaves_unstored(const error& x) {
+  return !is_missing_output(x)
+         || x.message.find(others_text) != std::string::npos;
 }
 
 bool is_missing_output(const error& x) {
@@ -156,7 +209,8 @@ result<proto::StoredTree> store_checkpoint(const file_access& how,
                                            const attempt_place& at,
                                            const std::filesystem::path& from) {
   auto scan = scan_files({{from, checkpoint_entry}}, rules_for(at));
-  return scan ? store_and_attach(how, at, scan.value(), true) : scan.error();
+  return scan ? store_and_attach(how, at, scan.value().files, true)
+              : scan.error();
 }
 
 } // namespace coppice

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "files/file_access.hpp"
+#include "files/file_scan.hpp"
 #include "files/target_folder.hpp"
 #include "runtime/task/attempt_key.hpp"
 
@@ -19,6 +20,10 @@ namespace coppice {
 /// Name of the checkpoint in the folder of an attempt, and in its tree.
 inline constexpr auto checkpoint_entry = "checkpoint";
 
+/// Name of the subfolder in which a command with files works. The tree of its
+/// files to resume from has them below that name, too.
+inline constexpr auto work_entry = "work";
+
 /// An attempt of a command on this node.
 struct attempt_place {
   attempt_key key;
@@ -33,23 +38,38 @@ struct attempt_place {
 };
 
 /// Completes the spec of a piece, and fetches its inputs.
+/// @param is_resumed Leaves out the inputs that are among its files to resume
+///                   from: its checkpoint says what has become of them.
 /// @pre *how* has a cache.
 result<> fetch_inputs(const file_access& how, const attempt_place& at,
-                      proto::TaskSpec& spec);
+                      proto::TaskSpec& spec, bool is_resumed = false);
 
 result<> fetch_checkpoint(const file_access& how, const attempt_place& at,
                           const std::string& tree);
 
-/// Stores the outputs, and gives them to the attempt.
+/// Stores the outputs, and gives them to the attempt. If some are missing or
+/// too large, it does that with the others before it fails.
 /// @param warnings Gets those of the scan.
 /// @returns The errors of `store_files`; `fenced` if another attempt has taken
-///          its place. See also `is_missing_output`.
+///          its place. See also `is_missing_output` and `is_beyond_limits`.
 result<> store_outputs(const file_access& how, const attempt_place& at,
                        const proto::TaskFiles& files,
                        std::vector<std::string>& warnings);
 
 /// Returns whether *x* says that the command has not written an output.
 bool is_missing_output(const error& x);
+
+/// Returns whether, after this error of `store_outputs`, the command has
+/// written an output that is not in the store.
+bool leaves_unstored(const error& x);
+
+/// Stores files, and gives their tree to the attempt.
+result<proto::StoredTree>
+store_and_attach(const file_access& how, const attempt_place& at,
+                 const std::vector<scanned_file>& files, bool is_checkpoint);
+
+/// Returns how to scan the files of an attempt.
+scan_rules rules_for(const attempt_place& at);
 
 /// Stores a file or folder as the attempt's next checkpoint.
 result<proto::StoredTree> store_checkpoint(const file_access& how,

@@ -45,6 +45,29 @@ std::vector<std::string> expand_wildcards(const std::string& pattern) {
   return out;
 }
 
+/// Returns the target that the link *x* needs in the tree of *top*.
+fs::path target_in_tree(const file_source& x, const fs::path& target,
+                        const file_source& top) {
+  auto folder = fs::path{x.name}.parent_path();
+  std::error_code ignored;
+  auto real_top = fs::weakly_canonical(top.from, ignored);
+  // What it points to may be a link, too, and that one stays.
+  auto place = (x.from.parent_path() / target).lexically_normal();
+  place
+    = fs::weakly_canonical(fs::absolute(place.parent_path(), ignored), ignored)
+      / place.filename();
+  auto below = place.lexically_relative(real_top);
+  if (below.empty() || !stays_inside(below.string()))
+    return target;
+  auto wanted = (fs::path{"/"} / top.name / below).lexically_normal();
+  auto from_top
+    = ("/" / folder).lexically_relative(fs::path{"/"} / top.name) / target;
+  if (target.is_relative()
+      && stays_inside(from_top.lexically_normal().string()))
+    return target;
+  return wanted.lexically_relative("/" / folder);
+}
+
 class file_walk {
 public:
   file_walk(const std::vector<file_source>& sources, const scan_rules& rules)
@@ -55,7 +78,7 @@ public:
 
   result<file_scan> run() {
     for (auto& x : sources_)
-      if (auto okay = add(x, true); !okay)
+      if (auto okay = add(x, rules_.follows); !okay)
         return okay.error();
     while (!folders_.empty()) {
       auto next = std::move(folders_.back());
@@ -150,6 +173,8 @@ private:
     auto target = fs::read_symlink(x.from, err);
     if (err)
       return unreadable(x, err.message());
+    if (rules_.top)
+      target = target_in_tree(x, target, *rules_.top);
     out.set_kind(proto::FileEntry::LINK);
     out.set_target(target.string());
     auto place = (fs::path{x.name}.parent_path() / target).lexically_normal();

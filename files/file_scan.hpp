@@ -57,6 +57,11 @@ struct scan_rules {
   std::vector<std::string> excludes{};
   /// If set, everything must belong to this user: the node can read more.
   std::optional<uid_t> owner{};
+  /// If set, links that lead to somewhere below this are made to do so wherever
+  /// the tree is placed.
+  std::optional<file_source> top{};
+  /// Whether links among the sources are followed.
+  bool follows = true;
 };
 
 struct file_scan {
@@ -74,7 +79,7 @@ std::vector<file_source> find_sources(const std::filesystem::path& base,
                                       std::string_view pattern,
                                       const scan_rules& rules);
 
-/// Lists *xs* with all below them. Follows links only if they are in *xs*.
+/// Lists *xs* with all below them. Follows no link that is not in *xs*.
 result<file_scan> scan_files(const std::vector<file_source>& xs,
                              const scan_rules& rules);
 

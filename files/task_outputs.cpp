@@ -63,6 +63,7 @@ private:
       if (folder.empty()) {
         out_.has_succeeded = x.has_succeeded();
         out_.has_pieces = x.has_pieces();
+        out_.partial_tree = x.partial().id();
       }
       auto okay = x.has_tree() ? add_tree(folder, x.tree()) : ok();
       for (auto& part : x.parts())

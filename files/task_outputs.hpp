@@ -21,6 +21,8 @@ struct task_outputs {
   bool has_outputs = false;
   /// The task has succeeded and has outputs, but the pattern names none.
   bool is_missed = false;
+  /// See `OutputsReply`; not among *files*.
+  std::string partial_tree;
 };
 
 /// Returns the outputs that *pattern* selects; see `is_selected`. It is for the

@@ -12,6 +12,9 @@ namespace {
 /// After this, another node tries to fetch, or a newer checkpoint follows.
 constexpr auto transfer_patience = std::chrono::seconds{20};
 
+/// After this, going on from an older checkpoint is better than waiting.
+constexpr auto last_checkpoint_patience = std::chrono::minutes{10};
+
 constexpr auto transfer_pause = std::chrono::seconds{2};
 
 /// Each try reads all outputs again.
@@ -39,6 +42,9 @@ std::optional<std::chrono::seconds> transfer_retries::failed(const error& why,
     is_repeated = ++races_ < max_store_races;
   else if (kind_ == transfer_kind::outputs)
     is_repeated = may_pass(why);
+  else if (is_last_)
+    is_repeated
+      = may_pass(why) && now < *stuck_since_ + last_checkpoint_patience;
   else
     is_repeated
       = may_pass(why) && !is_full && now < *stuck_since_ + transfer_patience;

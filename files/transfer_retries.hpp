@@ -19,7 +19,10 @@ class transfer_retries {
 public:
   using time_point = std::chrono::steady_clock::time_point;
 
-  explicit transfer_retries(transfer_kind kind) : kind_(kind) {
+  /// @param is_last For a checkpoint: its command has ended, so none follows.
+  explicit transfer_retries(transfer_kind kind, bool is_last = false)
+    : kind_(kind),
+      is_last_(is_last) {
     // nop
   }
 
@@ -31,6 +34,8 @@ public:
 
 private:
   transfer_kind kind_;
+
+  bool is_last_;
 
   uint64_t most_bytes_ = 0;
 

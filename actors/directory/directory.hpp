@@ -315,6 +315,9 @@ struct directory_state {
 
   // -- parts: what all shards know (directory_shards.cpp) ---------------------
 
+  /// Merges the regenerations of tasks that all shards have.
+  void list_task_regenerations(const proto::Request& x, const reply_handler& f);
+
   /// Adds up the task counts of all shards.
   void count(const proto::Request& x, const reply_handler& f);
 

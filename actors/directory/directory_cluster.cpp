@@ -167,8 +167,7 @@ proto::Reply
 directory_state::regenerations(const proto::RegenerationsRequest& x) const {
   proto::Reply reply;
   auto& out = *reply.mutable_regenerations();
-  auto limit
-    = static_cast<int>(x.limit() == 0 ? 20 : std::min(x.limit(), 1'000u));
+  auto limit = static_cast<int>(regenerations_to_list(x.limit()));
   auto read = read_cluster([&](const table_view& view) {
     auto all = get_regenerations(view);
     *out.mutable_counts() = count_regenerations(all);

@@ -6,6 +6,7 @@
 #include "actors/directory/directory.hpp"
 #include "actors/replies.hpp"
 #include "runtime/group_name.hpp"
+#include "runtime/health/regeneration/regeneration_rules.hpp"
 #include "runtime/request/request_rules.hpp"
 #include "runtime/request/request_table.hpp"
 #include "runtime/text/spelling.hpp"
@@ -84,9 +85,10 @@ void directory_state::route(proto::Request& x, const reply_handler& f) {
     case request_scope::lease:
       return lease_tasks(x, f);
     case request_scope::everywhere:
-      return x.has_release()  ? release(x, f)
-             : x.has_counts() ? count(x, f)
-                              : list_nodes(f);
+      return x.has_release()              ? release(x, f)
+             : x.has_counts()             ? count(x, f)
+             : x.has_task_regenerations() ? list_task_regenerations(x, f)
+                                          : list_nodes(f);
     case request_scope::unknown:
       break;
   }
@@ -237,6 +239,26 @@ void directory_state::route_list(proto::Request& x, const reply_handler& f) {
     return ask(cluster_group, std::move(wanted), list);
   auto reply = products(wanted.products());
   list(reply);
+}
+
+void directory_state::list_task_regenerations(const proto::Request& x,
+                                              const reply_handler& f) {
+  auto merge = [limit = x.task_regenerations().limit()](
+                 std::vector<proto::Reply> answers) {
+    std::vector<proto::RegenerationRow> rows;
+    for (auto& answer : answers) {
+      if (answer.has_error())
+        return answer;
+      auto& more = answer.regenerations().regenerations();
+      rows.insert(rows.end(), more.begin(), more.end());
+    }
+    keep_latest(rows, limit);
+    proto::Reply out;
+    out.mutable_regenerations()->mutable_regenerations()->Add(rows.begin(),
+                                                              rows.end());
+    return out;
+  };
+  ask_all(all_shards(), x, merge, f);
 }
 
 void directory_state::count(const proto::Request& x, const reply_handler& f) {

@@ -26,7 +26,6 @@
 #include "config/node/values.hpp"
 #include "runtime/group_name.hpp"
 #include "runtime/guarded.hpp"
-#include "runtime/os/boot_time.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/supervise/restart_backoff.hpp"
 #include "storage/consensus/membership.hpp"
@@ -292,8 +291,8 @@ private:
     if (!config_.node.roles.worker || start_.launcher_fd < 0)
       return true;
     exec_host_options options;
-    options.commands
-      = {port_.address_for_commands(), config_.task.term_grace, rights()};
+    options.commands = {port_.address_for_commands(), config_.task.term_grace,
+                        rights(), stop_budget_of(config_)};
     options.cluster = caf::actor_cast<api_actor>(cluster_);
     options.files = file_access_of(config_);
     auto started = commands_.start(sys_, start_.launcher_fd,
@@ -313,9 +312,7 @@ private:
     if (!config_.node.roles.worker)
       return;
     services_ = std::make_shared<local_services>();
-    service_host_options options;
-    options.node = config_.node.id;
-    options.incarnation = start_.incarnation;
+    auto options = service_options_of(config_, start_.incarnation);
     options.is_registered = registration();
     options.cluster = caf::actor_cast<api_actor>(cluster_);
     options.services = services_;
@@ -323,13 +320,7 @@ private:
     options.classes.try_emplace("counter",
                                 [] { return std::make_unique<counter>(); });
     options.launcher = commands_.launcher;
-    options.folder = config_.data.dir / "services";
-    options.output = output_limits_of(config_);
     options.rights = rights();
-    options.term_grace = config_.task.term_grace;
-    options.stop_grace
-      = std::min(options.stop_grace, config_.keeper.stop_timeout / 2);
-    options.boot_time = read_boot_time;
     host_ = sys_.spawn(service_host, std::move(options));
     tree_.hang("service_host", host_);
   }

@@ -52,6 +52,9 @@ void node_commands::add_troubles(std::vector<std::string>& out) const {
   troubles->with([&](auto& all) {
     if (!all.empty())
       out.push_back(all.begin()->second);
+    if (all.size() > 1)
+      out.back() += "; other tasks with trouble over their files: "
+                    + std::to_string(all.size() - 1);
   });
 }
 

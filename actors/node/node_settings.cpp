@@ -5,6 +5,7 @@
 
 #include "config/node/values.hpp"
 #include "files/chunk_cache.hpp"
+#include "runtime/os/boot_time.hpp"
 #include "runtime/os/gpu_devices.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/os/shared_room.hpp"
@@ -147,6 +148,10 @@ group_options group_options_of(const node_config& x, uint64_t member,
   return options;
 }
 
+std::chrono::milliseconds stop_budget_of(const node_config& x) {
+  return x.keeper.stop_timeout * 4 / 5;
+}
+
 executor_options executor_options_of(const node_config& x,
                                      uint64_t incarnation) {
   executor_options options;
@@ -158,9 +163,24 @@ executor_options executor_options_of(const node_config& x,
   options.data_dir = x.data.dir;
   options.keepalive = x.keepalive.interval;
   options.term_grace = x.task.term_grace;
-  options.stop_budget = x.keeper.stop_timeout * 4 / 5;
+  options.stop_budget = stop_budget_of(x);
   options.logs = {x.worker.logs_keep, x.worker.logs_max_bytes};
+  options.folders = {x.worker.folders_keep, x.worker.folders_max_bytes,
+                     x.storage.reserve_bytes};
   options.output = output_limits_of(x);
+  return options;
+}
+
+service_host_options service_options_of(const node_config& x,
+                                        uint64_t incarnation) {
+  service_host_options options;
+  options.node = x.node.id;
+  options.incarnation = incarnation;
+  options.folder = x.data.dir / "services";
+  options.output = output_limits_of(x);
+  options.term_grace = x.task.term_grace;
+  options.stop_grace = std::min(options.stop_grace, x.keeper.stop_timeout / 2);
+  options.boot_time = read_boot_time;
   return options;
 }
 

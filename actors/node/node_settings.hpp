@@ -4,6 +4,7 @@
 #pragma once
 
 #include "actors/group/group.hpp"
+#include "actors/services/service_host.hpp"
 #include "actors/worker/executor_options.hpp"
 #include "config/node/node_config.hpp"
 #include "config/node/node_credential.hpp"
@@ -20,6 +21,12 @@ namespace coppice {
 /// @param member Its member number in all groups.
 group_options group_options_of(const node_config& x, uint64_t member,
                                uint64_t incarnation);
+
+service_host_options service_options_of(const node_config& x,
+                                        uint64_t incarnation);
+
+/// Returns how long a node that stops may wait for its tasks.
+std::chrono::milliseconds stop_budget_of(const node_config& x);
 
 /// Returns the options for tasks on this node.
 executor_options executor_options_of(const node_config& x,

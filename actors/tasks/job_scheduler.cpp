@@ -327,6 +327,10 @@ void job_scheduler_state::leased(lease_round& round, proto::Outcome& outcome) {
       *assignment->mutable_ref()->mutable_task() = to_ref(pick.id);
       assignment->mutable_ref()->set_attempt(attempt);
       spec->SerializeToString(assignment->mutable_spec());
+      if (spec->exec().resources().ram_bytes() > 0)
+        assignment->set_may_regenerate(!said.is_left_alone()
+                                       && spec->retry().attempts() != 1
+                                       && get_format(view) >= resume_format);
       if (said.has_checkpoint())
         *assignment->mutable_checkpoint() = said.checkpoint();
     }

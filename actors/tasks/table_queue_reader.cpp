@@ -3,6 +3,7 @@
 
 #include "actors/tasks/table_queue_reader.hpp"
 
+#include "runtime/task/retry_policy.hpp"
 #include "storage/query/task_query.hpp"
 #include "storage/rows/task_tables.hpp"
 
@@ -36,8 +37,7 @@ std::vector<std::string> table_queue_reader::failed_on(const task_id& id) {
   constexpr size_t most = 8;
   std::vector<std::string> out;
   for (auto& x : attempts_before(view_, id, next_attempt(id), most))
-    if (x.outcome() == proto::FAILED && x.reason() != proto::NODE_STOPPED
-        && x.reason() != proto::NODE_DRAINED)
+    if (x.outcome() == proto::FAILED && !is_move(x.reason()))
       out.push_back(x.node());
   return out;
 }

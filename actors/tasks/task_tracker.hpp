@@ -82,6 +82,8 @@ struct task_tracker_state {
     bool connected = false;
     /// When the node was last heard from, Unix time in milliseconds.
     int64_t heard_ms = 0;
+    /// See `Hello`.
+    uint32_t format = 0;
   };
 
   /// An attempt that has ended, and why.
@@ -196,10 +198,29 @@ struct task_tracker_state {
 
   caf::result<proto::Reply> read_log(proto::LogRequest& x);
 
+  caf::result<proto::Reply> read_folder(proto::FolderRequest& x);
+
+  /// Asks the node of an attempt, and answers with what *f* makes of its reply,
+  /// or of the refusal if there is none.
+  /// @param what For messages: what the node has.
+  /// @pre *x* names the attempt.
+  caf::result<proto::Reply>
+  ask_node(const std::string& node, const proto::LogRequest& x,
+           const char* what, std::function<proto::Reply(proto::Reply)> f);
+
   /// Answers with the end of the output, as its node last reported it, or with
   /// *otherwise* if that is not known.
   proto::Reply kept_output_or(const task_id& id, const proto::LogRequest& x,
                               proto::Reply otherwise) const;
+
+  // -- handlers: regenerations (task_tracker_regenerations.cpp) ---------------
+
+  proto::Reply regenerate(const proto::RegenerateTaskRequest& x);
+
+  /// Checks that an attempt can be saved and started again.
+  result<> may_regenerate(const table_view& view, const attempt_key& key);
+
+  proto::Reply list_regenerations(const proto::RegenerationsRequest& x) const;
 
   // -- handlers: waits (task_tracker_waits.cpp) -------------------------------
 

@@ -16,6 +16,7 @@
 #include "storage/rows/spec_reader.hpp"
 #include "storage/rows/task_counts.hpp"
 #include "storage/rows/task_tables.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -110,6 +111,12 @@ caf::result<proto::Reply> task_tracker_state::on_request(proto::Request& x) {
       return explain(x.explain());
     case proto::Request::kLog:
       return read_log(*x.mutable_log());
+    case proto::Request::kFolder:
+      return read_folder(*x.mutable_folder());
+    case proto::Request::kRegenerateTask:
+      return regenerate(x.regenerate_task());
+    case proto::Request::kTaskRegenerations:
+      return list_regenerations(x.task_regenerations());
     default:
       return refusal(ec::protocol_violation,
                      "this version of Coppice does not know this request");
@@ -280,6 +287,9 @@ task_tracker_state::hold(const proto::HoldRequest& x) {
 
 caf::result<proto::Reply>
 task_tracker_state::retry(const proto::RetryRequest& x) {
+  if (auto known = x.fresh() ? expect_format(*store, resume_format) : ok();
+      !known)
+    return refusal(known.error());
   auto planned = store->read(
     [&](const table_view& view, uint64_t) { return plan_retry(view, x); });
   if (!planned)

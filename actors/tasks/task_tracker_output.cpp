@@ -1,13 +1,16 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// The part of the TASK_TRACKER that reads the output of attempts.
+// The part of the TASK_TRACKER that reads the output and the folders of
+// attempts.
 
 #include "actors/replies.hpp"
 #include "actors/tasks/task_reads.hpp"
 #include "actors/tasks/task_tracker.hpp"
+#include "runtime/spec/task_files.hpp"
 #include "runtime/task/output_end.hpp"
 #include "storage/query/task_query.hpp"
+#include "storage/rows/spec_reader.hpp"
 #include "storage/rows/task_tables.hpp"
 
 #include <utility>
@@ -30,26 +33,64 @@ caf::result<proto::Reply> task_tracker_state::read_log(proto::LogRequest& x) {
     });
   if (found.has_error())
     return found;
+  x.clear_folder(); // That takes more rights.
+  return ask_node(node, x, "output", [this, task = id.value(), x](auto reply) {
+    return reply.has_error() || reply.log().missing()
+             ? kept_output_or(task, x, std::move(reply))
+             : reply;
+  });
+}
+
+caf::result<proto::Reply>
+task_tracker_state::read_folder(proto::FolderRequest& x) {
+  auto id = parse_task_id(x.id());
+  if (!id)
+    return refusal(id.error());
+  proto::LogRequest question;
+  std::string node;
+  auto found = read_tables(
+    *store, [&](const table_view& view, proto::Reply&) -> result<> {
+      auto where = locate_attempt(view, id.value(), x.attempt());
+      if (!where)
+        return where.error();
+      question.set_attempt(where.value().first);
+      node = where.value().second;
+      auto spec = spec_reader{}.read(view, id.value());
+      x.set_has_files(spec && has_files(spec->exec()));
+      return ok();
+    });
+  if (found.has_error())
+    return found;
+  question.set_id(x.id());
+  question.set_limit(
+    1); // For a node that takes it for a question about output.
+  *question.mutable_folder() = std::move(x);
+  return ask_node(node, question, "folder", [node](auto reply) {
+    return reply.has_log()
+             ? refusal(ec::not_found, "node " + node + " keeps no folders")
+             : reply;
+  });
+}
+
+caf::result<proto::Reply>
+task_tracker_state::ask_node(const std::string& node,
+                             const proto::LogRequest& x, const char* what,
+                             std::function<proto::Reply(proto::Reply)> f) {
   auto w = workers.find(node);
   if (w == workers.end() || !w->second.connected)
-    return kept_output_or(
-      id.value(), x,
-      refusal(ec::unreachable, "the output of attempt "
+    return f(
+      refusal(ec::unreachable, std::string{"the "} + what + " of attempt "
                                  + std::to_string(x.attempt()) + " is on node "
                                  + node + ", which is not connected"));
   auto promise = self->make_response_promise<proto::Reply>();
   self->request(w->second.handle, options.log_timeout, x)
     .then(
-      [this, task = id.value(), x, promise](proto::Reply& reply) mutable {
-        promise.deliver(reply.has_error() || reply.log().missing()
-                          ? kept_output_or(task, x, std::move(reply))
-                          : std::move(reply));
+      [f, promise](proto::Reply& reply) mutable {
+        promise.deliver(f(std::move(reply)));
       },
-      [this, task = id.value(), x, promise, node](caf::error&) mutable {
-        promise.deliver(
-          kept_output_or(task, x,
-                         refusal(ec::deadline_exceeded,
-                                 "node " + node + " did not answer in time")));
+      [f, promise, node](caf::error&) mutable {
+        promise.deliver(f(refusal(ec::deadline_exceeded,
+                                  "node " + node + " did not answer in time")));
       });
   return promise;
 }

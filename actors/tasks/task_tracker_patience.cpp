@@ -55,19 +55,19 @@ task_tracker_state::awaited_command
 task_tracker_state::weigh(const attempt_key& key, const stake& work) const {
   auto& held = *book.find(key);
   auto& who = held.worker;
-  const seen_silence seen{
-    who.incarnation, book.silence_of(key).value(),
-    held.adopted && !workers.contains(who.node), wall_clock_ms(),
-    cluster_time ? cluster_time->at(self->clock().now()) : 0};
+  const seen_silence seen{who.incarnation,
+                          book.silence_of(key).value(),
+                          held.adopted && !workers.contains(who.node),
+                          wall_clock_ms(),
+                          cluster_time ? cluster_time->at(self->clock().now())
+                                       : 0,
+                          work.ends_with_node,
+                          !node_rows.empty()};
   const patience_limits limits{options.lease, options.patience,
                                options.down_after};
-  silence counted{seen.unheard};
-  if (auto row = node_rows.find(who.node); row != node_rows.end())
-    counted = weigh_silence(seen, row->second, limits);
-  else if (!node_rows.empty())
-    counted.node = node_prospect::written_off;
-  if (work.ends_with_node)
-    counted = {seen.unheard, node_prospect::written_off};
+  auto row = node_rows.find(who.node);
+  auto counted = weigh_silence(
+    seen, row == node_rows.end() ? nullptr : &row->second, limits);
   auto silent = std::max(seen.unheard, counted.length);
   auto at_stake = milliseconds{state_now() - work.since_ms} - silent;
   auto left = [&](bool gains) {
@@ -92,6 +92,7 @@ void task_tracker_state::ask_for_room(std::vector<attempt_key> ripe) {
   for (auto& [key, x] : awaited)
     question.silent.insert(book.find(key)->worker.node);
   asks_for_room = true;
+  // No deadline: it is in this process, and its end would be the answer.
   self->request(scheduler, caf::infinite, std::move(question))
     .then(
       [this, ripe](const room_answer& x) {

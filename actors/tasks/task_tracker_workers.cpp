@@ -180,7 +180,8 @@ proto::Welcome task_tracker_state::welcome(const proto::Hello& x,
     if (said.fates(i).state() == proto::WAITING)
       waits(from_ref(said.released(i)), said.fates(i).due_ms());
   auto& w = workers[x.node()];
-  w = worker{from, x.incarnation(), x.connection(), true, wall_clock_ms()};
+  w = worker{from, x.incarnation(), x.connection(),
+             true, wall_clock_ms(), x.format()};
   self->monitor(from);
   book.heard({x.node(), x.incarnation()}, self->clock().now());
   reconcile(x, result);

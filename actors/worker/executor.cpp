@@ -23,7 +23,7 @@ constexpr auto report_patience = 2s;
 
 bool is_running_command(const held_attempt& x) {
   return x.control && x.has_started && x.spec->kind() == "exec" && !x.dropped
-         && !x.give_up_at && !x.awaits_checkpoint();
+         && !x.give_up_at && (x.is_done || !x.awaits_checkpoint());
 }
 
 } // namespace
@@ -47,9 +47,9 @@ executor_state::~executor_state() {
   }
   if (!live.empty())
     options.on_slots();
-  for (auto& [key, id] : with_folder)
-    if (id != 0 && !options.successor->has_begun)
-      options.forget({id});
+  for (auto& [key, x] : with_folder)
+    if (x.launch_id != 0 && !options.successor->has_begun)
+      options.forget({x.launch_id});
   if (!exclusive || stopping)
     return;
   exclusive_end->set({});
@@ -73,8 +73,8 @@ void executor_state::init(executor_options xs) {
   std::vector<attempt_key> adopted;
   for (auto& x : options.kept)
     adopted.push_back(to_attempt_key(x.note.ref()));
-  retire_attempt_folders(paths, adopted);
   inherited = read_last_words(paths.data_dir);
+  retire_attempt_folders(paths, adopted, inherited);
   files = options.threads ? self->spawn<caf::detached>(executor_files, paths)
                           : self->spawn(executor_files, paths);
   starters = options.starters;
@@ -106,6 +106,9 @@ executor_state::on_log_request(const proto::LogRequest& x) {
     reply.mutable_error()->set_message(task.error().message);
     return reply;
   }
+  if (x.has_folder())
+    return self->delegate(
+      files, read_attempt_folder{{task.value(), x.attempt()}, x.folder()});
   read_log ask;
   ask.key = {task.value(), x.attempt()};
   ask.offset = x.offset();
@@ -139,6 +142,11 @@ void executor_state::on_tick() {
   if (now - pruned_at >= options.prune_interval) {
     pruned_at = now;
     prune_logs();
+  }
+  // Often, because running commands may need the room.
+  if (now - folders_pruned_at >= 1s) {
+    folders_pruned_at = now;
+    prune_kept_folders();
   }
   quit_if_done(now);
 }
@@ -196,6 +204,12 @@ void executor_state::prune_logs() {
         log::warn("{} cannot check which old output to remove: {}", label(),
                   caf::to_string(why));
       });
+}
+
+void executor_state::prune_kept_folders() {
+  auto bounds = options.folders;
+  bounds.max_bytes = (bounds.max_bytes + shards - 1) / shards;
+  self->send(files, prune_folders{bounds});
 }
 
 std::string executor_state::label() const {

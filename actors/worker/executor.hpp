@@ -85,6 +85,10 @@ struct held_attempt {
   bool has_started = false;
   /// Only its outputs are left to store.
   bool is_done = false;
+  /// See `Assignment`.
+  bool may_regenerate = false;
+  /// Why it is to be regenerated as soon as it can be saved.
+  std::optional<proto::RegenerationRow> regeneration;
   /// Whether it was dropped: its end is not reported.
   bool dropped = false;
   /// Why it was told to stop.
@@ -117,6 +121,13 @@ struct held_attempt {
   bool awaits_checkpoint() const {
     return end || stores_checkpoint;
   }
+};
+
+/// What is left of an attempt until its end is acknowledged.
+struct attempt_remains {
+  /// 0 unless the launcher keeps its command.
+  uint64_t launch_id = 0;
+  bool has_succeeded = false;
 };
 
 /// State of the EXECUTOR: runs what managers assign to this node, and reports
@@ -185,13 +196,15 @@ struct executor_state {
 
   void on_assignments(const proto::Assignments& x);
 
-  void on_stop_attempts(const proto::StopAttempts& x);
-
   void on_run_event(run_event& x);
 
   void on_pause_over(const pause_over& x);
 
   void on_slots();
+
+  // -- handlers: stops (executor_stops.cpp) -----------------------------------
+
+  void on_stop_attempts(const proto::StopAttempts& x);
 
   // -- handlers: the rest (executor.cpp) --------------------------------------
 
@@ -280,12 +293,6 @@ struct executor_state {
 
   void start_sleep(attempt_map::iterator i);
 
-  /// Asks an attempt to stop, or drops it if *why* is LEASE_EXPIRED.
-  void stop_attempt(const attempt_key& key, proto::Reason why);
-
-  /// Kills an attempt and reports nothing.
-  void drop(const attempt_key& key);
-
   /// Handles the end of an attempt of which nothing runs any more.
   void ended(attempt_map::iterator i, proto::FinishCommand::Item end);
 
@@ -298,6 +305,34 @@ struct executor_state {
 
   /// Forgets an attempt and starts what waits for its end.
   void erase(attempt_map::iterator i);
+
+  // -- parts: stops (executor_stops.cpp) --------------------------------------
+
+  /// Follows a manager's orders while this node is drained.
+  void follow(const proto::ReportAck& x);
+
+  proto::DrainOrder order_for(const held_attempt& x) const;
+
+  /// Ends an attempt that has not started; asks others for a checkpoint.
+  void move_attempt(attempt_map::iterator i);
+
+  /// Asks an attempt for a checkpoint, and stops it once it can be saved.
+  void regenerate(held_attempt& x, proto::RegenerationRow why);
+
+  /// Returns why an attempt stops if it can be saved; unspecified: it goes on.
+  proto::Reason reason_to_leave(const held_attempt& x) const;
+
+  /// Revokes a stop that the success of the command has overtaken.
+  void keep_success(held_attempt& x);
+
+  /// Returns how long an attempt may take to stop, from *now* on.
+  ms grace_of(const held_attempt& x, time_point now) const;
+
+  /// Asks an attempt to stop, or drops it if *why* is LEASE_EXPIRED.
+  void stop_attempt(const attempt_key& key, proto::Reason why);
+
+  /// Kills an attempt and reports nothing.
+  void drop(const attempt_key& key);
 
   /// Reports the end of attempts whose code does not stop.
   void abandon_stuck(time_point now);
@@ -364,21 +399,15 @@ struct executor_state {
   /// Returns whether an attempt is left to the next incarnation.
   bool stays(const held_attempt& x) const;
 
-  /// Removes the folders of attempts, and what the launcher knows about them.
+  /// Clears away the folders of attempts, and what the launcher knows of them.
   void release(const std::vector<attempt_key>& keys);
 
   // -- parts: the rest --------------------------------------------------------
 
-  /// Follows a manager's orders while this node is drained.
-  void follow(const proto::ReportAck& x);
-
-  proto::DrainOrder order_for(const held_attempt& x) const;
-
-  /// Ends an attempt that has not started; asks others for a checkpoint.
-  void move_attempt(attempt_map::iterator i);
-
   /// Removes output that is beyond the bounds.
   void prune_logs();
+
+  void prune_kept_folders();
 
   /// Saves the ends that no manager knows for the next incarnation.
   void leave_words();
@@ -424,8 +453,8 @@ struct executor_state {
 
   prefetch short_commands;
 
-  /// Attempts to `release`, with their launch ids if the launcher keeps them.
-  std::unordered_map<attempt_key, uint64_t> with_folder;
+  /// Attempts to `release`.
+  std::unordered_map<attempt_key, attempt_remains> with_folder;
 
   /// Ends that an earlier incarnation saved, until a manager knows them.
   last_words inherited;
@@ -457,6 +486,8 @@ struct executor_state {
   time_point pulled_at;
 
   time_point pruned_at;
+
+  time_point folders_pruned_at;
 
   std::minstd_rand rng;
 

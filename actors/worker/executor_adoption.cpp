@@ -39,8 +39,9 @@ void executor_state::adopt(kept_attempt what) {
   x.booked = what.booked();
   x.adoptable = x.has_started = true;
   x.resumed_bytes = what.note.resumed_bytes();
-  x.stop = what.stop;
+  x.may_regenerate = what.note.may_regenerate();
   run_start start;
+  x.stop = start.stop = what.stop;
   start.launch_id = what.launch_id;
   start.note = std::move(what.note);
   start.is_adopted = true;
@@ -54,6 +55,7 @@ proto::AttemptNote executor_state::note_of(const attempt_key& key,
   out.set_shard(options.shard);
   assign_ref(*out.mutable_ref(), key);
   out.set_resumed_bytes(x.resumed_bytes);
+  out.set_may_regenerate(x.may_regenerate);
   auto& spec = *out.mutable_spec();
   spec.set_kind(x.spec->kind());
   spec.set_weight(x.booked.size.slots);
@@ -75,18 +77,20 @@ bool executor_state::stays(const held_attempt& x) const {
 }
 
 void executor_state::release(const std::vector<attempt_key>& keys) {
-  remove_folders folders;
+  release_folders folders;
   std::vector<uint64_t> commands;
   for (auto& key : keys) {
     auto found = with_folder.extract(key);
-    if (found)
-      folders.keys.push_back(key);
-    if (found && found.mapped() != 0)
-      commands.push_back(found.mapped());
+    if (!found)
+      continue;
+    auto& x = found.mapped();
+    (x.has_succeeded ? folders.succeeded : folders.others).push_back(key);
+    if (x.launch_id != 0)
+      commands.push_back(x.launch_id);
   }
   if (!commands.empty())
     options.forget(std::move(commands));
-  if (!folders.keys.empty())
+  if (!folders.succeeded.empty() || !folders.others.empty())
     self->send(files, std::move(folders));
 }
 

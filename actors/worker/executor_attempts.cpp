@@ -10,7 +10,9 @@
 #include "runtime/dispatch/offer_messages.hpp"
 #include "runtime/lease/attempt_end.hpp"
 #include "runtime/os/log.hpp"
+#include "runtime/spec/task_files.hpp"
 #include "runtime/spec/task_resources.hpp"
+#include "runtime/task/retry_policy.hpp"
 #include "runtime/text/duration.hpp"
 
 #include <algorithm>
@@ -24,16 +26,19 @@ using item = proto::FinishCommand::Item;
 
 using attempt_phase = held_attempt::phase;
 
-/// Returns whether a stop only sends the task to another node.
-bool is_move(proto::Reason why) {
-  return why == proto::NODE_STOPPED || why == proto::NODE_DRAINED;
-}
-
-/// Returns whether another attempt follows, which needs the last checkpoint.
+/// Returns whether another attempt may follow, which needs the last checkpoint.
 bool will_resume(const held_attempt& x, const item& end) {
   return x.stop == proto::REASON_UNSPECIFIED
            ? end.outcome() == proto::FAILED
-           : is_move(x.stop) || x.stop == proto::STALLED;
+           : is_move(x.stop) || x.stop == proto::STALLED
+               || resumes(x.spec->exec());
+}
+
+proto::RegenerationRow for_wear(proto::Vital evidence) {
+  proto::RegenerationRow out;
+  out.set_cause(proto::WEAR);
+  *out.add_evidence() = std::move(evidence);
+  return out;
 }
 
 } // namespace
@@ -58,11 +63,6 @@ void executor_state::on_assignments(const proto::Assignments& x) {
   schedule_flush();
 }
 
-void executor_state::on_stop_attempts(const proto::StopAttempts& x) {
-  for (auto& ref : x.refs())
-    stop_attempt(to_attempt_key(ref), x.reason());
-}
-
 void executor_state::on_run_event(run_event& x) {
   // An exclusive attempt may have stopped itself before this actor noticed.
   stop_unrenewed();
@@ -79,7 +79,7 @@ void executor_state::on_run_event(run_event& x) {
     table.progress(x.key, std::move(further->progress));
   } else if (auto* saving = std::get_if<run_checkpoint>(&x.what)) {
     save_checkpoint(i, std::move(*saving));
-    if (std::exchange(i->second.save_by, std::nullopt))
+    if (!i->second.is_done && std::exchange(i->second.save_by, std::nullopt))
       stop_attempt(x.key, proto::NODE_STOPPED);
   } else if (auto* wrote = std::get_if<run_wrote>(&x.what)) {
     table.wrote(x.key, std::move(wrote->output));
@@ -87,8 +87,17 @@ void executor_state::on_run_event(run_event& x) {
     table.used(x.key, used->peak_bytes);
   } else if (auto* unsaved = std::get_if<run_unsaved>(&x.what)) {
     table.checkpoint_refused(x.key, unsaved->why);
+    if (i->second.stop == proto::REASON_UNSPECIFIED)
+      i->second.regeneration.reset();
+  } else if (std::holds_alternative<run_succeeded>(x.what)) {
+    keep_success(i->second);
+  } else if (std::holds_alternative<run_may_stop>(x.what)) {
+    if (auto why = reason_to_leave(i->second))
+      stop_attempt(x.key, why);
+  } else if (auto* worn = std::get_if<run_worn>(&x.what)) {
+    if (i->second.may_regenerate)
+      regenerate(i->second, for_wear(std::move(worn->evidence)));
   } else if (auto* moving = std::get_if<run_transfers>(&x.what)) {
-    i->second.is_done = moving->is_done;
     i->second.stores_checkpoint |= moving->is_last_checkpoint;
     table.transfers(x.key, std::move(moving->what));
   } else if (auto* over = std::get_if<run_ended>(&x.what)) {
@@ -147,6 +156,7 @@ void executor_state::assign(const proto::Assignment& x, bool can_adopt) {
   i->second.adoptable = can_adopt && spec->kind() == "exec"
                         && !i->second.exclusive
                         && !spec->exec().ends_with_node();
+  i->second.may_regenerate = x.may_regenerate();
   i->second.booked.size = size_of(*spec);
   i->second.spec = std::move(spec);
   i->second.slot_deadline = self->clock().now() + options.slot_patience;
@@ -246,8 +256,10 @@ void executor_state::start(attempt_map::iterator i) {
   }
   run_start what;
   what.checkpoint = std::exchange(x.checkpoint, std::nullopt);
-  if (x.head)
-    what.checkpoint_tree = x.head->tree();
+  if (x.head && !x.head->tree().empty())
+    what.checkpoint_trees.push_back(x.head->tree());
+  if (x.head && x.head->has_before())
+    what.checkpoint_trees.push_back(x.head->before().tree());
   if (options.pool->has_gpus())
     what.devices = x.booked.devices;
   if (x.exclusive)
@@ -268,7 +280,7 @@ void executor_state::run(attempt_map::iterator i, run_start what) {
   what.output = options.output;
   what.has_store = options.has_store;
   if (options.starters.contains(x.spec->kind()))
-    with_folder.emplace(key, what.launch_id);
+    with_folder.emplace(key, attempt_remains{what.launch_id});
   x.control = starters[x.spec->kind()](caf::actor_cast<run_observer>(self),
                                        std::move(what));
   if (!x.control)
@@ -284,130 +296,6 @@ void executor_state::start_sleep(attempt_map::iterator i) {
   self->delayed_send(self, to_milliseconds(x.spec->sleep().duration()),
                      pause_over{key});
   schedule_flush();
-}
-
-// -- parts: stopping ----------------------------------------------------------
-
-void executor_state::follow(const proto::ReportAck& ack) {
-  auto x = ack.drain();
-  auto for_commands = options.successor->is_possible ? ack.drain_commands() : x;
-  if (!proto::DrainOrder_IsValid(x) || !proto::DrainOrder_IsValid(for_commands)
-      || (x == drain && for_commands == drain_commands))
-    return;
-  drain_commands = for_commands;
-  if (std::exchange(drain, x) != x)
-    log::info("{} {}", label(),
-              x == proto::NO_DRAIN ? "is no longer drained"
-              : x == proto::MOVE_ATTEMPTS
-                ? "is drained: its attempts move to other nodes"
-                : "is drained: the time is up, and its attempts are stopped");
-  std::vector<std::pair<attempt_key, proto::DrainOrder>> orders;
-  for (auto& [key, held] : live)
-    if (order_for(held) != proto::NO_DRAIN && !held.dropped)
-      orders.emplace_back(key, order_for(held));
-  for (auto& [key, order] : orders)
-    if (order == proto::STOP_ATTEMPTS)
-      stop_attempt(key, proto::NODE_DRAINED);
-    else if (auto i = live.find(key); i != live.end())
-      move_attempt(i);
-  schedule_flush(); // The offer has changed.
-}
-
-proto::DrainOrder executor_state::order_for(const held_attempt& x) const {
-  return x.adoptable && x.control ? drain_commands : drain;
-}
-
-void executor_state::move_attempt(attempt_map::iterator i) {
-  auto& x = i->second;
-  if (x.control)
-    x.control->ask_for_checkpoint();
-  else if (x.at != attempt_phase::runs)
-    stop_attempt(attempt_key{i->first}, proto::NODE_DRAINED);
-}
-
-void executor_state::stop_attempt(const attempt_key& key, proto::Reason why) {
-  if (why == proto::LEASE_EXPIRED) {
-    drop(key);
-    return;
-  }
-  auto i = live.find(key);
-  if (i == live.end()) {
-    // Its assignment may be on the way from the JOB_SCHEDULER.
-    table.stop_early(key, why);
-    return;
-  }
-  auto& x = i->second;
-  // It has ended and only waits for its checkpoint.
-  if (x.end && is_move(why))
-    return;
-  if (outranks(why, x.stop))
-    x.stop = why;
-  if (x.end) {
-    x.next_checkpoint.reset();
-    checkpoint_done(i, error{ec::deadline_exceeded,
-                             "the attempt was stopped before it was stored"});
-    return;
-  }
-  if (x.give_up_at)
-    return;
-  if (!x.control) {
-    // Asleep, waiting, or loading its checkpoint: nothing of it runs.
-    ended(i, {});
-    return;
-  }
-  x.give_up_at = self->clock().now() + options.term_grace + ms{1'000};
-  x.control->stop(options.term_grace, x.stop);
-}
-
-void executor_state::drop(const attempt_key& key) {
-  table.refuse(key);
-  auto i = live.find(key);
-  if (i == live.end())
-    return release({key});
-  auto& x = i->second;
-  if (x.dropped)
-    return;
-  x.dropped = true;
-  if (x.control && !x.end)
-    x.control->stop(ms{0}, proto::NODE_STOPPED);
-  else
-    erase(i);
-}
-
-void executor_state::abandon_stuck(time_point now) {
-  for (auto& [key, x] : live) {
-    if (!x.give_up_at || now < *x.give_up_at || x.abandoned || x.dropped
-        || (x.awaits_checkpoint() && is_move(x.stop)))
-      continue;
-    log::warn("{} gives up attempt {}: it does not stop, and keeps its slot",
-              label(), to_string(key));
-    x.abandoned = true;
-    finish(key, x, {});
-  }
-}
-
-std::chrono::nanoseconds executor_state::last_moment() const {
-  auto margin = link.lease / 5 + tick_interval();
-  return link.renewed + link.lease - margin;
-}
-
-void executor_state::renewed(std::chrono::nanoseconds sent) {
-  link.renewed = std::max(link.renewed, sent);
-  exclusive_end->set(last_moment());
-}
-
-void executor_state::stop_unrenewed() {
-  if (options.boot_time() < last_moment())
-    return;
-  std::vector<attempt_key> keys;
-  for (auto& [key, x] : live)
-    if (x.exclusive && !x.dropped)
-      keys.push_back(key);
-  for (auto& key : keys) {
-    log::warn("{} stops attempt {}: its lease may have expired", label(),
-              to_string(key));
-    drop(key);
-  }
 }
 
 // -- parts: ending ------------------------------------------------------------
@@ -443,6 +331,10 @@ void executor_state::finish(const attempt_key& key, held_attempt& x, item end) {
     end.set_peak_memory_bytes(peak);
     end.set_cpu_ms(cpu_ms);
   }
+  if (x.stop == proto::TASK_REGENERATED && x.regeneration)
+    *end.mutable_regeneration() = *x.regeneration;
+  if (auto left = with_folder.find(key); left != with_folder.end())
+    left->second.has_succeeded = end.outcome() == proto::SUCCEEDED;
   auto has_run
     = x.at == attempt_phase::runs && end.reason() != proto::REFUSED_BY_NODE;
   end.set_started(end.started() || has_run);

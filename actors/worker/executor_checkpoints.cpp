@@ -6,6 +6,7 @@
 #include "actors/worker/executor.hpp"
 #include "runtime/lease/attempt_end.hpp"
 #include "runtime/os/log.hpp"
+#include "runtime/spec/task_files.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -143,6 +144,7 @@ void executor_state::send_chunk(attempt_map::iterator i) {
   proto::SaveCheckpoint save;
   save.set_node(options.node);
   *save.mutable_chunk() = x.upload->chunk();
+  save.mutable_chunk()->set_keeps_last(resumes(x.spec->exec()));
   auto serial = link.serial;
   self
     ->request(link.tracker, caf::duration{options.answer_timeout},
@@ -196,12 +198,11 @@ void executor_state::checkpoint_done(attempt_map::iterator i,
     log::warn("{} cannot save a checkpoint of {}: {}", label(), to_string(key),
               outcome.error().message);
   // Do not wait for the next checkpoint: there may always be another one.
-  auto moves
-    = outcome && !x.end && !x.is_done && order_for(x) != proto::NO_DRAIN;
+  auto leaves = outcome ? reason_to_leave(x) : proto::REASON_UNSPECIFIED;
   if (auto next = std::exchange(x.next_checkpoint, std::nullopt))
     save_checkpoint(i, std::move(*next));
-  if (moves)
-    return stop_attempt(attempt_key{key}, proto::NODE_DRAINED);
+  if (leaves != proto::REASON_UNSPECIFIED)
+    return stop_attempt(attempt_key{key}, leaves);
   if (x.upload)
     return;
   if (x.end) {
@@ -236,7 +237,12 @@ void executor_state::repeat_chunks() {
 // -- while the node stops -----------------------------------------------------
 
 void executor_state::ask_before_stop(held_attempt& x, time_point now) {
-  x.save_by = uploads_end - options.term_grace;
+  // It saves when it is stopped.
+  if (resumes(x.spec->exec())) {
+    x.save_by = now;
+    return;
+  }
+  x.save_by = uploads_end - std::min(grace_of(x, now), options.term_grace);
   if (x.checkpoint_version == 0 && x.resumed_bytes < 0)
     x.save_by = std::min(*x.save_by, now + first_save_patience);
   x.control->ask_for_checkpoint();
@@ -255,7 +261,8 @@ void executor_state::stop_unsaved(time_point now) {
 
 void executor_state::give_up_checkpoints() {
   for (auto& [key, x] : live) {
-    if (!x.awaits_checkpoint() || x.dropped || x.abandoned || stays(x))
+    if (!x.awaits_checkpoint() || x.dropped || x.abandoned || x.is_done
+        || stays(x))
       continue;
     log::warn("{} loses the last checkpoint of {}: the node stops", label(),
               to_string(key));

@@ -333,6 +333,7 @@ void executor_state::send_pull() {
   x.add_labels(std::string{runs_scripts_label});
   x.add_labels(std::string{books_resources_label});
   x.add_labels(std::string{moves_files_label});
+  x.add_labels(std::string{resumes_label});
   link.pulled.emplace(slots, std::move(news.line), news.is_shared, x.seen());
   pulled_at = self->clock().now();
   self->send(link.scheduler, std::move(x), caf::actor_cast<worker_actor>(self));

@@ -4,10 +4,13 @@
 #include "actors/worker/executor_files.hpp"
 
 #include "actors/replies.hpp"
+#include "actors/worker/stray_processes.hpp"
 #include "actors/worker/task_run.hpp"
+#include "files/folder_reader.hpp"
 #include "runtime/error.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/os/output_guard.hpp"
+#include "runtime/os/own_thread.hpp"
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -21,6 +24,7 @@
 #include <set>
 #include <string>
 #include <system_error>
+#include <tuple>
 #include <utility>
 
 namespace fs = std::filesystem;
@@ -122,8 +126,7 @@ bool read_part(int fd, uint64_t offset, uint64_t limit, std::string& out) {
 // -- attempt_paths ------------------------------------------------------------
 
 fs::path attempt_paths::folder(const attempt_key& x) const {
-  return work() / "attempts"
-         / (to_string(x.task) + '.' + std::to_string(x.attempt));
+  return work() / "attempts" / attempt_folder_name(x);
 }
 
 fs::path attempt_paths::logs() const {
@@ -139,15 +142,24 @@ fs::path attempt_paths::removal_mark() const {
 }
 
 void retire_attempt_folders(const attempt_paths& paths,
-                            const std::vector<attempt_key>& adopted) {
-  std::set<fs::path> kept;
-  for (auto& key : adopted)
-    kept.insert(paths.folder(key));
+                            const std::vector<attempt_key>& adopted,
+                            const last_words& ends) {
+  const std::set<attempt_key> running{adopted.begin(), adopted.end()};
+  std::set<attempt_key> succeeded;
+  for (auto& x : ends)
+    if (x.outcome() == proto::SUCCEEDED)
+      succeeded.insert(to_attempt_key(x.id(), x.attempt()));
   // One level deeper, because an earlier removal may not have finished.
   auto to = paths.work() / retired / std::to_string(wall_clock_ms());
-  for_each_entry(paths.work() / "attempts", [&](const fs::path& from) {
+  auto attempts = paths.work() / "attempts";
+  std::set<std::string> ended;
+  for_each_entry(attempts, [&](const fs::path& from) {
     std::error_code err;
-    if (kept.contains(from))
+    auto key = parse_folder_name(from.filename());
+    if (key && running.contains(*key))
+      return;
+    ended.insert(from.filename());
+    if (key && !succeeded.contains(*key) && shelve_folder(from, paths.shelf()))
       return;
     fs::create_directories(to, err);
     fs::rename(from, to / from.filename(), err);
@@ -155,6 +167,8 @@ void retire_attempt_folders(const attempt_paths& paths,
       log::warn("executor cannot remove the old attempt {}: {}", from.string(),
                 err.message());
   });
+  if (!ended.empty())
+    std::ignore = run_in_own_thread([=] { kill_strays(attempts, ended); });
 }
 
 // -- executor_files_state -----------------------------------------------------
@@ -207,16 +221,39 @@ proto::Reply executor_files_state::read(const read_log& x) const {
   return reply;
 }
 
-void executor_files_state::remove(const remove_folders& xs) const {
+proto::Reply executor_files_state::read(const read_attempt_folder& x) const {
   std::error_code err;
-  for (auto& key : xs.keys) {
-    auto folder = paths.folder(key);
-    // Most are empty.
-    if (::rmdir(folder.c_str()) != 0)
-      fs::remove_all(folder, err);
-    // Its output ages from now on, no matter when the attempt last wrote.
-    set_changed(paths.log_file(key), wall_clock_ms());
-  }
+  auto folder = paths.folder(x.key);
+  if (!fs::exists(folder, err))
+    folder = kept->path_of(x.key);
+  if (!fs::exists(folder, err))
+    return refusal(ec::not_found,
+                   "the node has no folder of attempt "
+                     + std::to_string(x.key.attempt)
+                     + ": it has succeeded, has written nothing there, or is "
+                       "beyond worker.folders_keep or worker.folders_max");
+  auto found = read_folder(folder, x.what);
+  if (!found)
+    return refusal(found.error());
+  proto::Reply reply;
+  *reply.mutable_folder() = std::move(found.value());
+  reply.mutable_folder()->set_attempt(x.key.attempt);
+  return reply;
+}
+
+void executor_files_state::release(const release_folders& xs) {
+  for (auto* keys : {&xs.succeeded, &xs.others})
+    for (auto& key : *keys) {
+      // Its output ages from now on, no matter when the attempt last wrote.
+      set_changed(paths.log_file(key), wall_clock_ms());
+      auto folder = paths.folder(key);
+      if (::rmdir(folder.c_str()) == 0) // Most are empty.
+        continue;
+      if (keys == &xs.succeeded)
+        remove_folder(folder);
+      else
+        kept->add(key, folder);
+    }
 }
 
 old_logs executor_files_state::find(const find_old_logs& x) const {
@@ -257,12 +294,14 @@ void executor_files_state::remove_some(remove_logs& x) const {
 executor_files_actor::behavior_type executor_files(
   observed_pointer<executor_files_actor, executor_files_state> self,
   attempt_paths paths) {
-  std::error_code err;
-  fs::remove_all(paths.work() / retired, err);
+  remove_folder(paths.work() / retired);
+  self->state.kept.emplace(paths.shelf());
   self->state.paths = std::move(paths);
   return {
     [self](const read_log& x) { return self->state.read(x); },
-    [self](const remove_folders& x) { self->state.remove(x); },
+    [self](const read_attempt_folder& x) { return self->state.read(x); },
+    [self](const release_folders& x) { self->state.release(x); },
+    [self](const prune_folders& x) { self->state.kept->prune(x.bounds); },
     [self](const find_old_logs& x) { return self->state.find(x); },
     [self](remove_logs& x) { self->state.remove_some(x); },
   };

@@ -5,6 +5,8 @@
 
 #include "actors/messages.hpp"
 #include "actors/observed.hpp"
+#include "actors/worker/kept_folders.hpp"
+#include "actors/worker/last_words.hpp"
 #include "runtime/os/secret_store.hpp"
 #include "runtime/task/attempt_key.hpp"
 #include "runtime/task/log_bounds.hpp"
@@ -16,6 +18,7 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <optional>
 #include <vector>
 
 namespace coppice {
@@ -32,8 +35,13 @@ struct attempt_paths {
     return work_dir.empty() ? data_dir : work_dir;
   }
 
-  /// Returns the folder of an attempt, kept until its end is acknowledged.
+  /// Returns the folder of an attempt until its end is acknowledged.
   std::filesystem::path folder(const attempt_key& x) const;
+
+  /// Returns where the folders of those that did not succeed go then.
+  std::filesystem::path shelf() const {
+    return work() / "kept";
+  }
 
   /// Returns the folder of all output.
   std::filesystem::path logs() const;
@@ -58,9 +66,22 @@ struct read_log {
   uint64_t limit = 0;
 };
 
-/// Removes the folders of attempts whose ends were acknowledged or dropped.
-struct remove_folders {
-  std::vector<attempt_key> keys;
+/// Reads from the folder of an attempt.
+struct read_attempt_folder {
+  attempt_key key;
+  proto::FolderRequest what;
+};
+
+/// Clears away the folders of attempts whose ends were acknowledged or dropped.
+struct release_folders {
+  std::vector<attempt_key> succeeded;
+  /// These are kept.
+  std::vector<attempt_key> others;
+};
+
+/// Removes kept folders that are beyond the bounds.
+struct prune_folders {
+  folder_bounds bounds;
 };
 
 /// Finds output that is beyond the bounds.
@@ -84,7 +105,9 @@ struct remove_logs {
 
 /// The EXECUTOR_FILES actor: does the EXECUTOR's blocking disk I/O.
 using executor_files_actor = caf::typed_actor<
-  caf::replies_to<read_log>::with<proto::Reply>, caf::reacts_to<remove_folders>,
+  caf::replies_to<read_log>::with<proto::Reply>,
+  caf::replies_to<read_attempt_folder>::with<proto::Reply>,
+  caf::reacts_to<release_folders>, caf::reacts_to<prune_folders>,
   caf::replies_to<find_old_logs>::with<old_logs>, caf::reacts_to<remove_logs>>;
 
 /// The state of EXECUTOR_FILES.
@@ -98,7 +121,9 @@ struct executor_files_state {
 
   proto::Reply read(const read_log& x) const;
 
-  void remove(const remove_folders& x) const;
+  proto::Reply read(const read_attempt_folder& x) const;
+
+  void release(const release_folders& xs);
 
   old_logs find(const find_old_logs& x) const;
 
@@ -112,10 +137,12 @@ struct executor_files_state {
   executor_files_actor::pointer self;
 
   attempt_paths paths;
+
+  std::optional<kept_folders> kept;
 };
 
 /// Serves the files of a worker. When it starts, it removes the folders that
-/// `retire_attempt_folders` has moved. It blocks on the disk, so spawn
+/// `retire_attempt_folders` has not kept. It blocks on the disk, so spawn
 /// it with `caf::detached` outside of tests.
 /// @param self The actor itself.
 /// @param paths Where the files are.
@@ -123,16 +150,20 @@ executor_files_actor::behavior_type executor_files(
   observed_pointer<executor_files_actor, executor_files_state> self,
   attempt_paths paths);
 
-/// Moves the folders of an earlier incarnation out of the way, so that they can
-/// be removed while new ones are made.
+/// Moves the folders of an earlier incarnation out of the way, so that new ones
+/// can be made at once.
 /// @param adopted Attempts whose folders stay.
+/// @param ends What is known to have become of the others.
 void retire_attempt_folders(const attempt_paths& paths,
-                            const std::vector<attempt_key>& adopted);
+                            const std::vector<attempt_key>& adopted,
+                            const last_words& ends);
 
 } // namespace coppice
 
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::read_log)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::remove_folders)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::read_attempt_folder)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::release_folders)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::prune_folders)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::find_old_logs)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::old_logs)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::remove_logs)

@@ -10,6 +10,7 @@
 #include "runtime/dispatch/slot_pool.hpp"
 #include "runtime/os/output_guard.hpp"
 #include "runtime/os/secret_store.hpp"
+#include "runtime/task/folder_bounds.hpp"
 #include "runtime/task/log_bounds.hpp"
 #include "runtime/task/task_context.hpp"
 
@@ -103,6 +104,8 @@ struct executor_options {
 
   /// How much output is kept of ended attempts; the rest is removed regularly.
   log_bounds logs;
+  /// The same for the folders of attempts that did not succeed.
+  folder_bounds folders;
   /// How much output is kept of one attempt.
   output_limits output;
   /// See `attempt_paths`. WORKER appends the name of the shard to the folder.

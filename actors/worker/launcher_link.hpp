@@ -71,11 +71,17 @@ struct note_memory {
   proto::NoteMemory memory;
 };
 
+/// Freezes a command for a while, or lets it go on.
+struct pause_command {
+  proto::PauseCommand pause;
+};
+
 /// The LAUNCHER_LINK of a node: its end of the socket to the launcher.
 using launcher_actor = caf::typed_actor<
   caf::reacts_to<launch_command>, caf::reacts_to<stop_command>,
   caf::reacts_to<renew_command>, caf::reacts_to<adopt_command>,
-  caf::reacts_to<forget_commands>, caf::reacts_to<note_memory>>;
+  caf::reacts_to<forget_commands>, caf::reacts_to<note_memory>,
+  caf::reacts_to<pause_command>>;
 
 /// The launcher has closed its socket, or sent garbage.
 struct launcher_closed {};
@@ -102,6 +108,8 @@ struct launcher_link_state {
   void on_renew(const renew_command& x);
 
   void on_memory(const note_memory& x);
+
+  void on_pause(const pause_command& x);
 
   void on_adopt(const adopt_command& x);
 
@@ -159,3 +167,4 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::renew_command)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::stop_command)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::launcher_closed)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::note_memory)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::pause_command)

@@ -57,10 +57,20 @@ struct run_checkpoint {
 struct run_transfers {
   /// For users; empty at the end.
   std::string what;
-  /// Its command has succeeded, so moving it would only waste that.
-  bool is_done = false;
   /// Its command has ended, and this is the checkpoint that it has left.
   bool is_last_checkpoint = false;
+};
+
+/// The command has succeeded before any stop reached it, so moving the attempt
+/// would only waste that. From here on, only a stop without grace moves it.
+struct run_succeeded {};
+
+/// Answers `ask_for_checkpoint`: the attempt is saved when it is stopped.
+struct run_may_stop {};
+
+/// The attempt is about to run out of memory.
+struct run_worn {
+  proto::Vital evidence;
 };
 
 /// The attempt has written more output.
@@ -87,7 +97,8 @@ struct run_ended {
 struct run_event {
   attempt_key key;
   std::variant<run_started, run_progressed, run_checkpoint, run_wrote, run_used,
-               run_unsaved, run_transfers, run_ended>
+               run_unsaved, run_transfers, run_succeeded, run_may_stop,
+               run_worn, run_ended>
     what;
 };
 
@@ -121,8 +132,9 @@ struct run_start {
   std::shared_ptr<const proto::TaskSpec> spec;
   /// Last checkpoint of the earlier attempts.
   std::optional<std::string> checkpoint;
-  /// The same if it is in the store of files; only for a command.
-  std::string checkpoint_tree;
+  /// The same if it is in the store of files, and the one before if that is
+  /// kept; only for a command.
+  std::vector<std::string> checkpoint_trees;
   /// False in the node's own cluster.
   bool has_store = true;
   /// A folder of its own; created by whoever needs it.
@@ -141,6 +153,8 @@ struct run_start {
   std::optional<proto::AttemptNote> note;
   /// An earlier incarnation has started it.
   bool is_adopted = false;
+  /// Why that one has told it to stop.
+  proto::Reason stop = proto::REASON_UNSPECIFIED;
 };
 
 /// Starts an attempt; returns null at the limit of processes.

@@ -196,7 +196,7 @@ error hand_over(const program_call& x, const keeper_estate& estate) {
 }
 
 bool next_program_adopts(const program_call& x) {
-  return !ask_program(x, launcher_word, adopts_flag)
+  return !ask_program(x, launcher_word, adopts_logs_flag)
          || ask_program(x, "node", "--check");
 }
 

@@ -26,6 +26,12 @@ constexpr auto drain_time = std::chrono::milliseconds{200};
 /// Interval between checks for leftovers whose end another process reaps.
 constexpr auto leftover_interval = std::chrono::seconds{1};
 
+/// Interval between checks for the answer of an `output_probe`.
+constexpr uint64_t probe_interval_ms = 10;
+
+/// How long the end of a command waits for a slow disk to take its output.
+constexpr auto flush_time = std::chrono::seconds{5};
+
 constexpr int max_named_leftovers = 10;
 
 /// In a control group the kernel judges, which counts shared memory otherwise.
@@ -68,6 +74,21 @@ void name_leftovers(const std::vector<pid_t>& xs, proto::CommandExited& out) {
   }
 }
 
+/// Puts off the stop of leftovers that may be writing outputs.
+void spare_writers(launcher_command& command, const std::vector<pid_t>& orphans,
+                   launch_time now) {
+  using enum output_probe::finding;
+  auto& x = command.record;
+  if (x.phase() != command_record::LINGERS || now.count() < x.deadline_ns()
+      || now.count() >= x.writing_until_ns())
+    return;
+  if (auto found = command.probe.look(x, orphans); found != quiet)
+    x.set_deadline_ns(
+      std::min(x.writing_until_ns(),
+               deadline_after(now, found == busy ? x.leftovers().linger_ms()
+                                                 : probe_interval_ms)));
+}
+
 /// Enters the phases whose time has come.
 void pass_deadlines(command_record& x, const std::vector<pid_t>& orphans,
                     launch_time now) {
@@ -88,7 +109,8 @@ void terminate_once(command_record& x, pid_t group) {
   if (group <= 0 || std::ranges::count(x.terminated(), group) > 0)
     return;
   x.add_terminated(group);
-  kill(-group, SIGTERM);
+  auto is_asked = x.stop() != proto::REASON_UNSPECIFIED && x.stop_signal() != 0;
+  kill(-group, is_asked ? x.stop_signal() : SIGTERM);
   // A stopped process would sleep through the grace period.
   kill(-group, SIGCONT);
 }
@@ -120,13 +142,19 @@ launch_time next_check(const command_record& x, launch_time now) {
 }
 
 /// Handles a command of which no known process is left.
-launch_time finish_quietly(launcher_command& command, launch_time now) {
+launch_time finish_quietly(launcher_command& command, const log_pump& logs,
+                           launch_time now) {
   auto& x = command.record;
   if (x.drain_until_ns() == 0)
     x.set_drain_until_ns((now + drain_time).count());
   if (command.drain_progress() && now.count() < x.drain_until_ns())
     return launch_time{x.drain_until_ns()};
+  if (!logs.is_drained(x.id())
+      && now < launch_time{x.drain_until_ns()} + flush_time)
+    return now + std::chrono::milliseconds{1};
   command.end_progress();
+  x.mutable_exited()->set_is_unstopped(x.stop() == proto::REASON_UNSPECIFIED);
+  x.mutable_exited()->set_was_killed(x.phase() == command_record::KILLED);
   x.set_phase(command_record::OVER);
   return launch_time::max();
 }
@@ -175,13 +203,17 @@ void record_exit(command_record& x, int wait_status, const rusage& usage,
   x.set_deadline_ns(x.leftovers().are_awaited()
                       ? launch_time::max().count()
                       : deadline_after(now, x.leftovers().linger_ms()));
+  if (wait_status == 0 && !x.leftovers().outputs().empty())
+    x.set_writing_until_ns(deadline_after(now, x.leftovers().linger_ms()
+                                                 + x.leftovers().writing_ms()));
 }
 
 launch_time advance_end(launcher_command& command, std::vector<pid_t> orphans,
-                        launch_time now) {
+                        const log_pump& logs, launch_time now) {
   auto& x = command.record;
   if (x.has_exited() && !has_leftovers(x, orphans))
-    return finish_quietly(command, now);
+    return finish_quietly(command, logs, now);
+  spare_writers(command, orphans, now);
   pass_deadlines(x, orphans, now);
   // Before the exec there may be no group yet.
   if (x.phase() == command_record::TERMINATED && !command.exec_status)

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "apps/launcher/launcher_command.hpp"
+#include "apps/launcher/log_pump.hpp"
 
 #include <sys/resource.h>
 #include <sys/types.h>
@@ -34,6 +35,6 @@ void record_exit(proto::CommandRecord& x, int wait_status, const rusage& usage,
 ///                matter only once its main process has ended.
 /// @returns When to call it again, unless something happens before.
 launch_time advance_end(launcher_command& x, std::vector<pid_t> orphans,
-                        launch_time now);
+                        const log_pump& logs, launch_time now);
 
 } // namespace coppice

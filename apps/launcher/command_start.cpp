@@ -133,7 +133,7 @@ variable_map inherited_variables() {
   // The output of a command goes to a file. Many programs only look whether
   // this is set, and then write for the journal, or to it.
   out.erase(log::journal_variable);
-  // Python buffers what it writes to a file, and loses that when it is stopped.
+  // Python buffers what it writes to a pipe, and loses that when it is stopped.
   out.emplace("PYTHONUNBUFFERED", "1");
   return out;
 }
@@ -233,8 +233,20 @@ result<unique_fd> open_log(const std::string& file) {
   return out ? std::move(out) : or_exhausted(out.error());
 }
 
-/// Sets who runs the command. That user gets its output and its pipe, since
-/// /dev/stderr opens the file again.
+/// Returns where the command writes its output.
+result<unique_fd> open_output(const proto::StartCommand& x, log_pump& logs) {
+  auto file = open_log(x.log_file());
+  if (!file || x.log_file().empty())
+    return file;
+  unique_fd read_end;
+  auto out = open_pipe(read_end);
+  if (out)
+    logs.add(x.id(), std::move(read_end), std::move(file.value()));
+  return out;
+}
+
+/// Sets who runs the command. That user gets its pipes, since /dev/stderr opens
+/// one again.
 result<> set_user(const proto::StartCommand& x, child_setup& out) {
   auto& user = x.user();
   out.user
@@ -247,13 +259,14 @@ result<> set_user(const proto::StartCommand& x, child_setup& out) {
 }
 
 result<> create_process(const proto::StartCommand& x, rlim_t open_files,
-                        command_groups& groups, launcher_command& out) {
+                        command_groups& groups, log_pump& logs,
+                        launcher_command& out) {
   if (auto checked = check_start(x); !checked)
     return checked;
   auto progress = open_pipe(out.progress);
   auto status = open_pipe(out.exec_status);
   auto input = open_input(x.standard_input());
-  auto log = open_log(x.log_file());
+  auto log = open_output(x, logs);
   for (auto* opened : {&progress, &status, &input, &log})
     if (!*opened)
       return opened->error();
@@ -296,15 +309,16 @@ void lower_session(pid_t pid) {
 } // namespace
 
 launcher_command start_command(const proto::StartCommand& x, rlim_t open_files,
-                               command_groups& groups) {
+                               command_groups& groups, log_pump& logs) {
   launcher_command out;
+  out.record.set_stop_signal(x.stop_signal());
   out.record.set_ram_bytes(x.limits().ram_bytes());
   out.record.set_id(x.id());
   out.record.set_note(x.note());
   out.record.set_ends_at_ns(x.ends_at_ns());
   out.record.set_folder(x.working_folder());
   *out.record.mutable_leftovers() = x.leftovers();
-  if (auto created = create_process(x, open_files, groups, out); !created)
+  if (auto created = create_process(x, open_files, groups, logs, out); !created)
     set_not_started(out.record, created.error());
   return out;
 }
@@ -322,6 +336,7 @@ bool read_exec_status(launcher_command& x) {
   auto& started = *x.record.mutable_started();
   started.set_id(x.record.id());
   started.set_pid(x.record.pid());
+  started.set_can_pause(true);
   started.set_at_ms(wall_clock_ms());
   started.set_guard(x.record.group().empty() ? proto::NOTES
                                              : proto::CONTROL_GROUP);

@@ -5,6 +5,7 @@
 
 #include "apps/launcher/command_groups.hpp"
 #include "apps/launcher/launcher_command.hpp"
+#include "apps/launcher/log_pump.hpp"
 
 #include <sys/resource.h>
 
@@ -15,7 +16,7 @@ namespace coppice {
 /// @returns The command, whose exec may still fail. If there is no child, its
 ///          record has `not_started`.
 launcher_command start_command(const proto::StartCommand& x, rlim_t open_files,
-                               command_groups& groups);
+                               command_groups& groups, log_pump& logs);
 
 /// Checks whether the exec of *x* has happened. If so, the record gets
 /// `started` or `not_started`, and the caller must close `exec_status`.

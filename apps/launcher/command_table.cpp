@@ -34,6 +34,7 @@ command_table::command_table(launcher_channel& node,
     open_files_(estate.open_files()),
     pipes_(epoll_create1(EPOLL_CLOEXEC)),
     groups_(claimed_control_group()),
+    logs_(estate),
     last_id_(estate.last_id()) {
   if (estate.items().empty())
     groups_.remove_all();
@@ -53,6 +54,8 @@ void command_table::handle(const proto::LaunchRequest& x) {
       return renew(x.renew());
     case proto::LaunchRequest::kMemory:
       return note(x.memory());
+    case proto::LaunchRequest::kPause:
+      return pause(x.pause());
     case proto::LaunchRequest::kList:
       return list();
     case proto::LaunchRequest::kAdopt:
@@ -91,7 +94,7 @@ void command_table::start(const proto::StartCommand& x) {
     return node_.distrust("the node used an id twice");
   last_id_ = std::max(last_id_, x.id());
   rank_.raise(true);
-  auto command = start_command(x, open_files_, groups_);
+  auto command = start_command(x, open_files_, groups_, logs_);
   command.is_watched = true;
   if (command.record.has_not_started()) {
     groups_.close(command.record);
@@ -106,6 +109,7 @@ void command_table::stop(const proto::StopCommand& x) {
   // It may have ended while the request was in transit.
   if (!command || command->is_over())
     return;
+  pauses_.end(x.id());
   command->record.set_stop(x.reason());
   request_stop(command->record, x.grace_ms(), read_boot_time());
   check_soon(*command);
@@ -125,6 +129,18 @@ void command_table::note(const proto::NoteMemory& x) {
     return;
   record_memory(command->record, x.bytes(), read_boot_time());
   check_soon(*command);
+}
+
+void command_table::pause(const proto::PauseCommand& x) {
+  constexpr uint64_t longest_ms = 60'000;
+  auto* command = find(x.id());
+  if (x.ms() == 0 || !command || !command->record.has_started()
+      || command->record.phase() != proto::CommandRecord::RUNS)
+    return pauses_.end(x.id());
+  owners_.refresh();
+  pauses_.begin(command->record, owners_,
+                read_boot_time()
+                  + std::chrono::milliseconds{std::min(x.ms(), longest_ms)});
 }
 
 void command_table::list() {
@@ -166,6 +182,7 @@ void command_table::forget(uint64_t id) {
 }
 
 void command_table::lose_node() {
+  pauses_.end_until(launch_time::max());
   for (auto& [id, x] : commands_) {
     x.is_watched = false;
     if (x.is_kept())
@@ -229,6 +246,7 @@ void command_table::reap() {
     auto& x = commands_.at(*id);
     if (pid == x.record.pid() && !x.record.has_exited()) {
       check_exec(x);
+      pauses_.end(*id);
       record_exit(x.record, status, usage, read_boot_time());
     }
     check_soon(x);
@@ -244,7 +262,7 @@ void command_table::check_soon(launcher_command& x) {
 
 launch_time command_table::attend() {
   auto now = read_boot_time();
-  auto first = launch_time::max();
+  auto first = pauses_.end_until(now);
   knows_orphans_ = false;
   for (auto i = timed_.begin(); i != timed_.end();) {
     auto next = attend(commands_.at(*i), now);
@@ -261,7 +279,7 @@ launch_time command_table::attend(launcher_command& x, launch_time now) {
     auto had_exited = x.record.has_exited();
     if (had_exited && !std::exchange(knows_orphans_, true))
       owners_.refresh();
-    x.check_at = advance_end(x, owners_.orphans_of(x.record.id()), now);
+    x.check_at = advance_end(x, owners_.orphans_of(x.record.id()), logs_, now);
     if (!had_exited && x.record.has_exited())
       owners_.release(x.record.pid()); // It counts as an orphan.
   }
@@ -333,11 +351,13 @@ void command_table::send_end(const launcher_command& x) {
 void command_table::bequeath(proto::LauncherEstate& out) {
   rank_.raise(false);
   out.set_last_id(last_id_);
+  logs_.bequeath(out);
   for (auto& [id, x] : commands_)
     *out.add_items() = x.bequeath();
 }
 
-void command_table::keep_estate() const {
+void command_table::keep_estate() {
+  logs_.keep_estate();
   for (auto& [id, x] : commands_)
     for (auto fd : {x.exec_status.get(), x.progress.get()})
       fcntl(fd, F_SETFD, FD_CLOEXEC);

@@ -4,8 +4,10 @@
 #pragma once
 
 #include "apps/launcher/command_groups.hpp"
+#include "apps/launcher/command_pauses.hpp"
 #include "apps/launcher/launcher_channel.hpp"
 #include "apps/launcher/launcher_command.hpp"
+#include "apps/launcher/log_pump.hpp"
 #include "apps/launcher/oom_rank.hpp"
 #include "apps/launcher/process_owners.hpp"
 
@@ -49,7 +51,7 @@ public:
   void bequeath(proto::LauncherEstate& out);
 
   /// Undoes `bequeath`, because there is no next program.
-  void keep_estate() const;
+  void keep_estate();
 
   // -- properties -------------------------------------------------------------
 
@@ -76,6 +78,8 @@ private:
   void renew(const proto::RenewCommand& x);
 
   void note(const proto::NoteMemory& x);
+
+  void pause(const proto::PauseCommand& x);
 
   void list();
 
@@ -123,6 +127,10 @@ private:
   command_groups groups_;
 
   process_owners owners_{groups_};
+
+  command_pauses pauses_;
+
+  log_pump logs_;
 
   oom_rank rank_;
 

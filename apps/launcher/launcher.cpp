@@ -81,7 +81,7 @@ void set_inheritable(const proto::LauncherEstate& x, bool is_inherited) {
 
 // -- the loop -----------------------------------------------------------------
 
-/// The launcher: a single poll loop, without threads or blocking calls.
+/// The launcher: a single poll loop, without blocking calls.
 class launcher {
 public:
   launcher(unique_fd socket, proto::LauncherEstate estate)
@@ -91,6 +91,7 @@ public:
       state_(node_.connected() ? state::serves : state::keeps),
       commands_(node_, estate_, [this] { return take_signals(); }) {
     estate_.clear_items();
+    estate_.clear_logs();
   }
 
   int run() {

@@ -12,10 +12,12 @@ inline constexpr const char* launcher_name = "coppice-launch";
 
 /// Calls between versions of the program, not for users. `coppice launcher
 /// --resume FD` runs `resume_launcher`. `coppice launcher --adopts ARGUMENTS`
-/// exits with 0 if `coppice node ARGUMENTS` would adopt commands.
+/// exits with 0 if `coppice node ARGUMENTS` would adopt commands;
+/// `--adopts-logs` asks the same about commands whose output is a pipe.
 inline constexpr const char* launcher_word = "launcher";
 inline constexpr const char* resume_flag = "--resume";
 inline constexpr const char* adopts_flag = "--adopts";
+inline constexpr const char* adopts_logs_flag = "--adopts-logs";
 
 /// Start options of a launcher. All other descriptors above 2 are closed.
 struct launcher_start {

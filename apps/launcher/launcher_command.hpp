@@ -4,6 +4,7 @@
 #pragma once
 
 #include "apps/launcher/command_child.hpp"
+#include "apps/launcher/late_outputs.hpp"
 #include "apps/launcher/process_tree.hpp"
 #include "proto/launcher.pb.h"
 #include "runtime/os/line_cutter.hpp"
@@ -62,8 +63,9 @@ struct launcher_command {
   /// Read end of the progress pipe. Open until the command is over, because its
   /// processes can open the pipe again through /proc.
   unique_fd progress;
-  /// Its log file; not known after an exec of the launcher.
+  /// The pipe to its log; not known after an exec of the launcher.
   std::optional<file_id> log;
+  output_probe probe;
   line_cutter lines;
   progress_digest digest;
   /// The current node gets its events.

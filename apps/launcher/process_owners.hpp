@@ -24,7 +24,7 @@ public:
 
   /// Adds a command whose main process is *pid*.
   /// @param runs Whether that process has not been reaped.
-  /// @param outputs Its log file and its progress pipe.
+  /// @param outputs Its pipes for output and progress.
   void add(uint64_t id, pid_t pid, bool runs, std::vector<file_id> outputs);
 
   /// Removes a command that is over.

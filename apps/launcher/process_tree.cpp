@@ -70,6 +70,27 @@ std::vector<pid_t> own_children() {
   return result;
 }
 
+std::vector<pid_t> with_descendants(std::vector<pid_t> xs) {
+  for (size_t i = 0; i < xs.size(); ++i)
+    for (auto child : children_of(xs[i]))
+      xs.push_back(child);
+  return xs;
+}
+
+std::vector<std::string> files_written_by(pid_t pid) {
+  std::vector<std::string> result;
+  auto folder = proc_folder(pid) + "/fd/";
+  for (auto& name : names_in(folder)) {
+    // The permissions of the link tell how the file was opened.
+    struct stat facts {};
+    std::error_code ignored;
+    if (lstat((folder + name).c_str(), &facts) == 0
+        && (facts.st_mode & S_IWUSR) != 0)
+      result.push_back(std::filesystem::read_symlink(folder + name, ignored));
+  }
+  return result;
+}
+
 bool kill_tree(pid_t pid) {
   // Listed before the kill, which makes them children of the subreaper.
   auto children = children_of(pid);

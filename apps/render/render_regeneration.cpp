@@ -35,11 +35,12 @@ std::string phases_of(const proto::RegenerationRow& x, unix_ms now) {
 std::string render_regeneration(const proto::RegenerationRow& x, unix_ms now) {
   auto began = x.steps().empty() ? 0 : x.steps(0).at_ms();
   auto until = is_under_way(x) ? now : x.ended_ms();
-  std::string out = render_time(began) + "  " + std::to_string(x.number())
-                    + "  " + printable(describe_target(x)) + ": "
-                    + describe(x.outcome())
-                    + (is_under_way(x) ? " for " : " after ")
-                    + render_duration(std::max<int64_t>(0, until - began));
+  std::string out
+    = render_time(began) + "  "
+      + (x.task().empty() ? std::to_string(x.number()) + "  " : "")
+      + printable(describe_target(x)) + ": " + describe(x.outcome())
+      + (is_under_way(x) ? " for " : " after ")
+      + render_duration(std::max<int64_t>(0, until - began));
   if (!x.why().empty())
     out += "; " + printable(x.why());
   out += "\n    " + std::string{describe(x.cause())};

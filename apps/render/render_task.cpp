@@ -5,6 +5,7 @@
 #include "apps/render/render.hpp"
 #include "apps/render/text.hpp"
 #include "runtime/spec/script.hpp"
+#include "runtime/task/lost_time.hpp"
 #include "runtime/task/reason_text.hpp"
 
 #include <algorithm>
@@ -66,8 +67,22 @@ void add_checkpoint(page& out, const proto::Task& x, unix_ms now) {
     out.add("checkpoint", "the last was refused: " + x.checkpoint_refused());
 }
 
-std::string cpu_text(uint64_t ms) {
+std::string span_text(uint64_t ms) {
   return render_duration(static_cast<int64_t>(ms));
+}
+
+void add_lost_time(page& out, const proto::Task& x) {
+  auto lost = lost_time_of(x);
+  uint64_t sum = 0;
+  std::string causes;
+  for (auto& y : lost.items()) {
+    sum += y.ms();
+    auto cause = y.cause();
+    std::ranges::replace(cause, '_', ' ');
+    causes += (causes.empty() ? "" : ", ") + cause + ' ' + span_text(y.ms());
+  }
+  if (sum > 0)
+    out.add("lost", span_text(sum) + " of running time: " + causes);
 }
 
 void add_usage(page& out, const proto::Pieces& x) {
@@ -76,8 +91,8 @@ void add_usage(page& out, const proto::Pieces& x) {
   out.add("memory", "median " + render_bytes(x.median().peak_memory_bytes())
                       + ", largest "
                       + render_bytes(x.largest().peak_memory_bytes()));
-  out.add("cpu", "median " + cpu_text(x.median().cpu_ms()) + ", largest "
-                   + cpu_text(x.largest().cpu_ms()));
+  out.add("cpu", "median " + span_text(x.median().cpu_ms()) + ", largest "
+                   + span_text(x.largest().cpu_ms()));
 }
 
 void add_outcome(page& out, const proto::Task& x) {
@@ -88,6 +103,9 @@ void add_outcome(page& out, const proto::Task& x) {
     out.add("error", render_error(x.error()));
   if (x.exit_status() != 0)
     out.add("exit", std::to_string(x.exit_status()));
+  if (x.error().code() == "missing_output" || x.error().code() == "bad_output")
+    out.add("files", "coppice get " + x.id());
+  out.add("warning", x.warning());
   out.add("result", printable(x.result()));
   if (!x.result_lost().empty())
     out.add("result", "lost: " + x.result_lost());
@@ -135,6 +153,8 @@ std::string attempt_error(const proto::Attempt& x) {
   if (!x.checkpoint_refused().empty())
     out += (out.empty() ? "" : "; ") + std::string{"checkpoint refused: "}
            + x.checkpoint_refused();
+  if (x.fell_back())
+    out += "; the task fell back to its checkpoint before";
   return out;
 }
 
@@ -147,7 +167,7 @@ std::string attempts_table(const proto::Task& x, unix_ms now) {
       {std::to_string(a.number()), a.node(), std::to_string(a.incarnation()),
        attempt_outcome(a), render_age(begin, now) + " ago",
        render_duration(end - begin), resumed_text(a), memory_text(a, x.spec()),
-       a.cpu_ms() > 0 ? cpu_text(a.cpu_ms()) : "-", attempt_error(a)});
+       a.cpu_ms() > 0 ? span_text(a.cpu_ms()) : "-", attempt_error(a)});
   }
   return render_table({"ATTEMPT", "NODE", "INCARNATION", "OUTCOME", "BEGAN",
                        "TOOK", "RESUMED", "MEMORY", "CPU", "ERROR"},
@@ -175,6 +195,7 @@ std::string render_task(const proto::Task& x, unix_ms now) {
           render_age(x.changed_ms(), now) + " ago");
   add_progress(out, x);
   add_checkpoint(out, x, now);
+  add_lost_time(out, x);
   add_usage(out, x.pieces());
   add_outcome(out, x);
   if (x.has_spec())

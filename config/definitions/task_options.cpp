@@ -7,6 +7,7 @@
 #include "config/node/values.hpp"
 #include "runtime/spec/kind_table.hpp"
 #include "runtime/spec/label_rules.hpp"
+#include "runtime/spec/stop_signal.hpp"
 #include "runtime/spec/task_resources.hpp"
 #include "runtime/text/duration.hpp"
 
@@ -219,6 +220,32 @@ std::vector<task_option> command_options() {
        return set_text(files_in(to).add_excludes(), x);
      },
      task_option::shape::list},
+    {"resume", "PATH",
+     "save this file or folder, which the next attempt finds in place",
+     [](spec& to, option_value x) {
+       return set_text(files_in(to).add_resume(), x);
+     },
+     task_option::shape::list},
+    {"resume_every", "TIME",
+     "time between copies of those (default 10m); 0s: only when it is stopped",
+     [](spec& to, option_value x) {
+       return set_span(files_in(to).mutable_resume_every(), x);
+     }},
+    {"stop_signal", "NAME",
+     "signal that tells it to stop, e.g. INT or USR1 (default TERM)",
+     [](spec& to, option_value x) {
+       return set_parsed(parse_stop_signal(x), [&](auto& name) {
+         to.mutable_exec()->set_stop_signal(name);
+       });
+     }},
+    {"stop_timeout", "TIME",
+     "time from that signal to SIGKILL (default: task.term_grace)",
+     [](spec& to, option_value x) {
+       using namespace std::chrono_literals;
+       return set_parsed(parse_duration(x, {1ms, 24h}), [&](auto span) {
+         *to.mutable_timeouts()->mutable_stop() = to_proto(span);
+       });
+     }},
     {"env", "KEY=VALUE", "set an environment variable", add_variable,
      task_option::shape::table},
     {"secret", "NAME",

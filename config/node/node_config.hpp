@@ -253,6 +253,9 @@ struct node_config {
     ms logs_keep{std::chrono::hours{7 * 24}};
     /// Maximum size of the output kept of attempts that have ended.
     uint64_t logs_max_bytes = uint64_t{1} << 30;
+    /// See `folder_bounds`.
+    ms folders_keep{std::chrono::hours{7 * 24}};
+    uint64_t folders_max_bytes = uint64_t{10} << 30;
     /// Maximum size of the output kept of one attempt or service.
     uint64_t output_max_bytes = uint64_t{1} << 30;
     /// Address to which gateways send requests for services on this node. The

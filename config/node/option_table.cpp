@@ -353,6 +353,16 @@ void add_worker(std::vector<option>& xs) {
     {"worker.logs_max", "Maximum size of the output of all ended attempts. The "
                         "oldest is removed first, the latest never."},
     {0, TiB}, [](auto& x) -> auto& { return x.worker.logs_max_bytes; }));
+  xs.push_back(duration(
+    {"worker.folders_keep",
+     "How long the folder of an attempt that did not succeed is kept."},
+    {1s, 24h * 3650}, [](auto& x) -> auto& { return x.worker.folders_keep; }));
+  xs.push_back(size(
+    {"worker.folders_max",
+     "Maximum size of these folders, except for the latest and those with "
+     "outputs that are not stored. 0B keeps only those with such outputs."},
+    {0, 1024 * TiB},
+    [](auto& x) -> auto& { return x.worker.folders_max_bytes; }));
   xs.push_back(size(
     {"worker.output_max", "How much output is kept of one running attempt or "
                           "service; beyond that, its beginning and end. 16 MiB "

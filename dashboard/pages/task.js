@@ -96,6 +96,7 @@ function Story({ task, reasons }) {
       ${(task.state === 'WAITING' || task.queued) && reasons?.lines?.map((x) => html`<p class="soft">${x}</p>`)}
       ${task.result && html`<p>Result: ${task.result}</p>`}
       ${task.resultLost && html`<p>The result is lost: ${task.resultLost}</p>`}
+      ${task.warning && html`<p>Warning: ${task.warning}</p>`}
       <${Usage} pieces=${task.pieces} /><${Checkpoint} task=${task} /><${Relatives} task=${task} /></div>
     ${stages.length ? html`<${Stages} stages=${stages} />`
     : percent > 0 && html`<div class="inside"><${Bar} percent=${percent} state=${task.state} /></div>`}</section>`;

@@ -5,6 +5,7 @@
 
 #include "gateway/metrics/metrics_page.hpp"
 #include "runtime/service/service_rules.hpp"
+#include "runtime/task/lost_time.hpp"
 #include "runtime/trigger/last_run_concern.hpp"
 
 #include <algorithm>
@@ -153,6 +154,19 @@ void add_totals(metrics_page& out, const std::vector<product_series>& xs) {
       out.add(x.labels + ',' + metric_label("outcome", outcome), sample_of(n));
 }
 
+void add_lost_time(metrics_page& out, proto::LostTime all) {
+  // A series that appears with its first value has no increase.
+  for (auto cause : causes_of_loss)
+    add_loss(all, cause, 0);
+  out.family(
+    "coppice_tasks_lost_seconds_total", "counter",
+    "Running time that was lost with attempts, from their start or last"
+    " checkpoint.");
+  for (auto& x : all.items())
+    out.add(metric_label("cause", x.cause()),
+            seconds_of(static_cast<int64_t>(x.ms())));
+}
+
 size_t add_tasks(metrics_page& out, const proto::CountsReply& counts,
                  size_t most) {
   auto xs = products_in(counts);
@@ -177,6 +191,8 @@ size_t add_tasks(metrics_page& out, const proto::CountsReply& counts,
              [](auto& x) { return seconds_of(x.whole->longest_wait_ms()); });
   if (counts.has_totals())
     add_totals(out, xs);
+  if (counts.has_lost())
+    add_lost_time(out, counts.lost());
   return left_out;
 }
 

@@ -93,7 +93,11 @@ result<proto::RetryCommand> plan_retry(const table_view& view,
   if (x.jobs_size() > 0 && x.ids_size() != 1)
     return error{ec::invalid_argument,
                  "jobs can only be named for a single run"};
+  if (x.jobs_size() > 0 && x.fresh())
+    return error{ec::invalid_argument,
+                 "to retry a job without its checkpoint, name it as RUN/JOB"};
   proto::RetryCommand out;
+  out.set_fresh(x.fresh());
   for (auto& text : x.ids()) {
     auto id = parse_task_id(text);
     if (!id)

@@ -69,6 +69,15 @@ bool is_selected(std::string_view pattern, std::string_view path) {
                          FNM_PERIOD | FNM_LEADING_DIR);
 }
 
+bool may_select_below(std::string_view pattern, std::string_view folder) {
+  auto wanted = tidy_path(pattern);
+  auto end = wanted.find('/');
+  for (auto c : folder)
+    if (c == '/' && end != wanted.npos)
+      end = wanted.find('/', end + 1);
+  return is_selected(wanted.substr(0, end), folder);
+}
+
 bool may_select_nothing(std::string_view pattern, const manifest& xs) {
   auto wanted = tidy_path(pattern);
   auto slash = wanted.rfind('/');

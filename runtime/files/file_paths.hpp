@@ -36,6 +36,9 @@ bool is_excluded(std::string_view pattern, const std::string& path);
 /// in a shell.
 bool is_selected(std::string_view pattern, std::string_view path);
 
+/// Returns whether *pattern* can select anything in or below *folder*.
+bool may_select_below(std::string_view pattern, std::string_view folder);
+
 /// Returns whether it is no mistake that *pattern* selects nothing: it has
 /// wildcards only in its last part, and that is in an empty folder of *xs*.
 bool may_select_nothing(std::string_view pattern, const manifest& xs);

@@ -16,6 +16,8 @@ namespace coppice {
 
 namespace {
 
+constexpr auto too_large_text = " are more than the store takes at once (";
+
 /// Size at which a page is full. A piece reads one to find its item.
 constexpr size_t page_bytes = size_t{64} << 10;
 
@@ -136,9 +138,13 @@ result<> check_size(const manifest& xs, uint64_t max_bytes) {
     names += (names.empty() ? "" : ", ") + in_quotes(x->path()) + " ("
              + render_bytes(x->size()) + ")";
   return error{ec::invalid_argument,
-               render_bytes(bytes) + " are more than the store takes at once ("
-                 + render_bytes(max_bytes)
+               render_bytes(bytes) + too_large_text + render_bytes(max_bytes)
                  + ", see files.max_size); the largest: " + names};
+}
+
+bool is_beyond_limits(const error& x) {
+  return x.message.find(too_many_files().message) != std::string::npos
+         || x.message.find(too_large_text) != std::string::npos;
 }
 
 result<std::vector<proto::FileObject>> encode_tree(const manifest& xs) {

@@ -47,6 +47,9 @@ proto::StoredTree measure(const manifest& xs);
 /// @returns `invalid_argument` that names the largest ones.
 result<> check_size(const manifest& xs, uint64_t max_bytes);
 
+/// Returns whether *x* is that error, or `too_many_files`.
+bool is_beyond_limits(const error& x);
+
 /// Returns the pages of a tree and, last, the tree itself.
 /// @returns `invalid_argument` if it is too large.
 result<std::vector<proto::FileObject>> encode_tree(const manifest& xs);

@@ -21,6 +21,8 @@ void for_each_text(proto::TaskSpec& x,
             fun("exec.files.inputs", *input.mutable_path());
         for (auto& output : *files.mutable_outputs())
           fun("exec.files.outputs", output);
+        for (auto& path : *files.mutable_resume())
+          fun("exec.files.resume", path);
       }
       return fun("exec.folder", *x.mutable_exec()->mutable_folder());
     case spec_t::kChecksum:

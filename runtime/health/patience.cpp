@@ -41,8 +41,13 @@ std::string in_seconds(milliseconds x) {
 
 } // namespace
 
-silence weigh_silence(const seen_silence& x, const node_entry& row,
+silence weigh_silence(const seen_silence& x, const node_entry* listed,
                       const patience_limits& limits) {
+  if (x.ends_with_node || (!listed && x.has_list))
+    return {x.unheard, node_prospect::written_off};
+  if (!listed)
+    return {x.unheard};
+  auto& row = *listed;
   constexpr milliseconds none{0};
   auto is_down = row.state == node_state::down;
   auto down_for

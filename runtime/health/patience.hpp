@@ -56,10 +56,15 @@ struct seen_silence {
   /// The present, as Unix time and as state time of the cluster group.
   int64_t wall_ms = 0;
   int64_t cluster_ms = 0;
+  /// The command does not outlive the process of its node.
+  bool ends_with_node = false;
+  /// Whether the list of nodes has reached this leader.
+  bool has_list = true;
 };
 
-/// Combines what a leader has seen with the node's *row* in the list.
-silence weigh_silence(const seen_silence& x, const node_entry& row,
+/// Combines what a leader has seen with the node's row in the list.
+/// @param listed Null if there is none.
+silence weigh_silence(const seen_silence& x, const node_entry* listed,
                       const patience_limits& limits);
 
 /// Returns the length of silence after which a command is given up.

@@ -38,6 +38,7 @@ int rank(proto::Reason why) {
       return 1;
     case proto::NODE_STOPPED:
     case proto::NODE_DRAINED:
+    case proto::TASK_REGENERATED:
       return 2;
     case proto::TOTAL_TIMEOUT:
       return 3;
@@ -79,6 +80,8 @@ finish_item stopped(proto::Reason why, const clocks& limits) {
       return with_reason(failed("stalled", describe_timeout(why, limits)), why);
     case proto::NODE_DRAINED:
       return with_reason(failed("node_drained", "the node is drained"), why);
+    case proto::TASK_REGENERATED:
+      return with_reason(failed("regenerated", "the task is regenerated"), why);
     default:
       return with_reason(failed("node_stopping", "the node was stopped"), why);
   }

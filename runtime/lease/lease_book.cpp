@@ -156,8 +156,11 @@ void lease_book::transfers(const attempt_key& key, const std::string& what,
   auto i = entries_.find(key);
   if (i == entries_.end() || i->second.facts.transfer == what)
     return;
-  i->second.facts.transfer = what;
-  i->second.changed = to_book(now);
+  auto& x = i->second;
+  x.facts.transfer = what;
+  x.changed = to_book(now);
+  if (x.facts.stopping)
+    x.grace = std::max(x.grace, x.changed + bounded(limits_.stop_grace));
 }
 
 void lease_book::details(const attempt_key& key,
@@ -181,7 +184,7 @@ bool lease_book::stopping(const attempt_key& key, proto::Reason reason,
     return false;
   auto& x = i->second;
   x.facts.stopping = reason;
-  x.grace = to_book(now) + bounded(limits_.stop_grace);
+  x.grace = to_book(now) + grace_of(x);
   // The grace may end before the clock that the wake was set for.
   schedule(key, x);
   return true;
@@ -324,6 +327,10 @@ lease_book::book_time lease_book::silent_since(const entry& x) {
   return std::max({x.node->second.heard, x.node->second.excused, x.granted});
 }
 
+lease_book::book_time lease_book::grace_of(const entry& x) const {
+  return bounded(limits_.stop_grace) + bounded(x.facts.limits.stop);
+}
+
 lease_book::deadline lease_book::next_deadline(const entry& x) const {
   if (x.facts.ended)
     return {never, proto::REASON_UNSPECIFIED};
@@ -361,7 +368,7 @@ lease_book::expiry lease_book::expire(const attempt_key& key, entry& x,
   facts.ended = facts.stopping || reason == proto::LEASE_EXPIRED;
   if (!facts.ended) {
     facts.stopping = reason;
-    x.grace = now_ + bounded(limits_.stop_grace);
+    x.grace = now_ + grace_of(x);
   }
   schedule(key, x);
   return {key, facts.worker, reason, facts.ended};

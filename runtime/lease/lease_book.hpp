@@ -26,7 +26,7 @@ struct lease_limits {
   std::chrono::milliseconds lease{10'000};
   /// Interval between calls of `lease_book::tick`.
   std::chrono::milliseconds tick{100};
-  /// Time that a worker has to stop an attempt.
+  /// Time that a worker has to stop an attempt, beyond `clocks::stop`.
   std::chrono::milliseconds stop_grace{10'000};
   /// Longest time for which the silence of a restarting node does not count.
   std::chrono::milliseconds restart{120'000};
@@ -141,7 +141,8 @@ public:
   bool progress(const attempt_key& key, proto::Progress x, time_point now);
 
   /// Records which files an attempt waits for; empty: none. Its stall clock
-  /// starts over when that ends.
+  /// starts over when that ends. If it is being stopped, each change renews
+  /// `lease_limits::stop_grace`.
   void transfers(const attempt_key& key, const std::string& what,
                  time_point now);
 
@@ -248,6 +249,8 @@ private:
   void leave(const attempt_key& key, entry& x);
 
   static book_time silent_since(const entry& x);
+
+  book_time grace_of(const entry& x) const;
 
   deadline next_deadline(const entry& x) const;
 

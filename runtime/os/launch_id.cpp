@@ -10,18 +10,18 @@
 
 namespace coppice {
 
-std::optional<uint64_t> launch_id_of(pid_t pid) {
+std::string variable_of(pid_t pid, const std::string& name) {
   auto file = read_file("/proc/" + std::to_string(pid) + "/environ");
-  if (!file)
-    return std::nullopt;
-  auto text = '\0' + file.value();
-  auto key = '\0' + std::string{launch_id_variable} + '=';
+  auto text = '\0' + (file ? file.value() : "");
+  auto key = '\0' + name + '=';
   auto at = text.find(key);
-  if (at == text.npos)
-    return std::nullopt;
+  return at == text.npos ? "" : text.c_str() + at + key.size();
+}
+
+std::optional<uint64_t> launch_id_of(pid_t pid) {
+  auto text = variable_of(pid, launch_id_variable);
   uint64_t id = 0;
-  auto read = std::from_chars(text.data() + at + key.size(),
-                              text.data() + text.size(), id);
+  auto read = std::from_chars(text.data(), text.data() + text.size(), id);
   return read.ec == std::errc{} ? std::optional{id} : std::nullopt;
 }
 

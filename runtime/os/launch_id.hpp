@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 
 namespace coppice {
 
@@ -14,8 +15,11 @@ namespace coppice {
 /// stray processes that left the command's session.
 inline constexpr const char* launch_id_variable = "COPPICE_LAUNCH_ID";
 
-/// Returns the id in the environment that *pid* was started with; absent if it
-/// has none or cannot be read.
+/// Returns a variable of the environment that *pid* was started with; empty if
+/// it has none or cannot be read.
+std::string variable_of(pid_t pid, const std::string& name);
+
+/// Returns the id in that environment, if there is one.
 std::optional<uint64_t> launch_id_of(pid_t pid);
 
 } // namespace coppice

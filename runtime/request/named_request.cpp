@@ -36,6 +36,10 @@ std::string& task_field(proto::Request& x, int place) {
       return *x.mutable_retry_latest()->mutable_id();
     case proto::Request::kExplain:
       return *x.mutable_explain()->mutable_id();
+    case proto::Request::kFolder:
+      return *x.mutable_folder()->mutable_id();
+    case proto::Request::kRegenerateTask:
+      return *x.mutable_regenerate_task()->mutable_id();
     case proto::Request::kOutputs:
       return *x.mutable_outputs()->mutable_id();
     case proto::Request::kLog:

@@ -40,6 +40,7 @@ void add_id(proto::Request& to, const proto::Request& whole,
       to.mutable_cancel()->set_now(whole.cancel().now());
       return to.mutable_cancel()->add_ids(id);
     case proto::Request::kRetry:
+      to.mutable_retry()->set_fresh(whole.retry().fresh());
       to.mutable_retry()->set_how(whole.retry().how());
       *to.mutable_retry()->mutable_jobs() = whole.retry().jobs();
       return to.mutable_retry()->add_ids(id);
@@ -149,6 +150,10 @@ std::vector<std::string> ids_of(const proto::Request& x) {
       return {x.explain().id()};
     case proto::Request::kLog:
       return {x.log().id()};
+    case proto::Request::kFolder:
+      return {x.folder().id()};
+    case proto::Request::kRegenerateTask:
+      return {x.regenerate_task().id()};
     case proto::Request::kOutputs:
       return {x.outputs().id()};
     case proto::Request::kAttachFiles:

@@ -81,7 +81,8 @@ clocks effective_clocks(const proto::TaskSpec& spec,
                    y.no_answer(), off),
           first_of(x.has_stall(), x.stall(), y.has_stall(), y.stall(), off),
           kind.name() == "exec" && !kind.exclusive() && !x.has_no_answer()
-            && !y.has_no_answer()};
+            && !y.has_no_answer(),
+          to_milliseconds(x.stop())};
 }
 
 retry_rule effective_retry(const proto::TaskSpec& spec,

@@ -46,6 +46,9 @@ inline constexpr std::string_view books_resources_label = "@books=resources";
 /// Label of the workers that fetch and store files. They know resources, too.
 inline constexpr std::string_view moves_files_label = "@moves=files";
 
+/// Label of the workers that know `has_resume_options`, and all of the above.
+inline constexpr std::string_view resumes_label = "@resumes=files";
+
 /// Begins the label by which the dispatcher finds a node; its name follows.
 inline constexpr std::string_view node_label_prefix = "@node=";
 

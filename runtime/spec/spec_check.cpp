@@ -9,6 +9,7 @@
 #include "runtime/spec/script.hpp"
 #include "runtime/spec/secret_names.hpp"
 #include "runtime/spec/split_spec.hpp"
+#include "runtime/spec/stop_signal.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/spec/task_resources.hpp"
 #include "runtime/text/duration.hpp"
@@ -78,8 +79,9 @@ result<> check_weight(const proto::TaskSpec& spec) {
 
 result<> check_labels(const proto::TaskSpec& spec) {
   auto own = spec.labels_size();
-  auto books
-    = spec.has_exec() && (asks_for_resources(spec) || uses_files(spec));
+  auto books = spec.has_exec()
+               && (asks_for_resources(spec) || uses_files(spec)
+                   || has_resume_options(spec));
   auto others = (spec.node().empty() ? 0 : 1)
                 + (spec.exec().script().empty() && !books ? 0 : 1)
                 + spec.exec().secrets_size();
@@ -286,7 +288,9 @@ std::vector<std::string> label_rules_of(const proto::TaskSpec& spec) {
   std::vector<std::string> out{spec.labels().begin(), spec.labels().end()};
   if (!spec.node().empty())
     out.push_back(std::string{node_label_prefix} + spec.node());
-  if (spec.has_exec() && uses_files(spec))
+  if (has_resume_options(spec))
+    out.emplace_back(resumes_label);
+  else if (spec.has_exec() && uses_files(spec))
     out.emplace_back(moves_files_label);
   else if (spec.has_exec() && asks_for_resources(spec))
     out.emplace_back(books_resources_label);
@@ -345,6 +349,8 @@ result<> check_spec(const proto::TaskSpec& spec, size_t encoded_size,
   if (!kind)
     return unknown_kind(spec.kind(), kinds);
   if (auto checked = check_timeouts("timeouts", spec.timeouts()); !checked)
+    return checked;
+  if (auto checked = check_stop(spec); !checked)
     return checked;
   if (auto checked = check_start(spec); !checked)
     return checked;

@@ -7,6 +7,7 @@
 #include "runtime/files/file_paths.hpp"
 #include "runtime/spec/payload_check.hpp"
 #include "runtime/spec/spec_visitor.hpp"
+#include "runtime/text/duration.hpp"
 #include "runtime/text/spelling.hpp"
 
 #include <algorithm>
@@ -65,7 +66,20 @@ result<> check_pattern(const char* field, const std::string& x,
 } // namespace
 
 bool has_files(const proto::ExecPayload& x) {
-  return x.files().inputs_size() + x.files().outputs_size() > 0;
+  return x.files().inputs_size() + x.files().outputs_size() > 0 || resumes(x);
+}
+
+std::chrono::milliseconds resume_period(const proto::ExecPayload& x) {
+  if (!resumes(x))
+    return {};
+  return x.files().has_resume_every()
+           ? to_milliseconds(x.files().resume_every())
+           : std::chrono::minutes{10};
+}
+
+bool has_resume_options(const proto::TaskSpec& x) {
+  return resumes(x.exec()) || !x.exec().stop_signal().empty()
+         || x.timeouts().has_stop();
 }
 
 bool uses_files(const proto::TaskSpec& x) {
@@ -101,11 +115,13 @@ result<> check_files(const proto::ExecPayload& exec) {
   if (!has_files(exec))
     return ok();
   if (!exec.folder().empty())
-    return bad_field("exec.folder",
-                     "cannot be used with inputs or outputs, which are in a "
-                     "new folder for each attempt");
+    return bad_field(
+      "exec.folder",
+      "cannot be used with inputs, outputs or resume, which are in a "
+      "new folder for each attempt");
   for (auto [field, n] : {std::pair{"exec.files.inputs", x.inputs_size()},
                           {"exec.files.outputs", x.outputs_size()},
+                          {"exec.files.resume", x.resume_size()},
                           {"exec.files.excludes", x.excludes_size()}})
     if (n > max_file_patterns)
       return bad_field(field, "has more than 64 paths; name a folder, or use "
@@ -124,7 +140,10 @@ result<> check_files(const proto::ExecPayload& exec) {
   for (auto& y : x.excludes())
     if (auto okay = check_pattern("exec.files.excludes", y, false); !okay)
       return okay;
-  return ok();
+  for (auto& y : x.resume())
+    if (auto okay = check_pattern("exec.files.resume", y, true); !okay)
+      return okay;
+  return check_duration("exec.files.resume_every", x.resume_every());
 }
 
 result<> check_stored(const proto::TaskSpec& x) {

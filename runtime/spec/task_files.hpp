@@ -7,6 +7,7 @@
 #include "proto/task.pb.h"
 #include "runtime/error.hpp"
 
+#include <chrono>
 #include <string>
 #include <vector>
 
@@ -14,9 +15,20 @@
 
 namespace coppice {
 
-/// Returns whether a command has inputs or outputs, and so works in a folder
-/// that has nothing else.
+/// Returns whether a command has inputs, outputs or files to resume from, and
+/// so works in a folder that has nothing else.
 bool has_files(const proto::ExecPayload& x);
+
+/// Returns whether files in its folder are the checkpoint of a command.
+inline bool resumes(const proto::ExecPayload& x) {
+  return x.files().resume_size() > 0;
+}
+
+/// Returns the time between copies of those files; 0 if there are none.
+std::chrono::milliseconds resume_period(const proto::ExecPayload& x);
+
+/// Returns whether a task `resumes`, or says how to stop it.
+bool has_resume_options(const proto::TaskSpec& x);
 
 /// Returns whether it, or any job in it, needs the store of files. Older
 /// managers and workers would ignore that.

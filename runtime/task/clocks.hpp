@@ -24,6 +24,8 @@ struct clocks {
   /// Whether the silence may last longer while work is at stake: see
   /// `patience_for`.
   bool is_patient = false;
+  /// Time that it has to stop, if its spec says so.
+  std::chrono::milliseconds stop{0};
 
   bool operator==(const clocks&) const = default;
 };

@@ -14,6 +14,17 @@
 
 namespace coppice {
 
+/// Most attempts of a task that are no try because they had made progress, or
+/// were regenerated without a user's request. Stored rows depend on it.
+inline constexpr uint32_t max_spared_attempts = 100;
+
+/// Returns whether an attempt was stopped only to go on in another one. That is
+/// never a try.
+inline bool is_move(proto::Reason why) {
+  return why == proto::NODE_STOPPED || why == proto::NODE_DRAINED
+         || why == proto::TASK_REGENERATED;
+}
+
 /// When a failed attempt is followed by another one: a `proto::RetryPolicy`
 /// with its gaps filled.
 struct retry_rule {

@@ -194,6 +194,22 @@ void warn_of_excludes(const proto::Flow& x, warning_list& out) {
       return out.push_back("jobs." + job.name() + "." + idle_exclude);
 }
 
+constexpr auto idle_period = "resume_every: has no effect without 'resume'";
+
+bool has_idle_period(const proto::ExecPayload& x) {
+  return x.files().has_resume_every() && !resumes(x);
+}
+
+/// Warns only if no job resumes: the period may come from the defaults.
+void warn_of_periods(const proto::Flow& x, warning_list& out) {
+  if (std::ranges::any_of(x.jobs(),
+                          [](auto& y) { return resumes(y.task().exec()); }))
+    return;
+  for (auto& job : x.jobs())
+    if (has_idle_period(job.task().exec()))
+      return out.push_back("jobs." + job.name() + "." + idle_period);
+}
+
 warning_list job_warnings(const proto::Flow& flow, const proto::FlowJob& x) {
   auto out = task_warnings(x.task(), [&](std::string_view name) {
     auto is_of_piece = name == "item" || name == "piece" || name == "pieces";
@@ -208,6 +224,8 @@ warning_list job_warnings(const proto::Flow& flow, const proto::FlowJob& x) {
         && text.find("{{") == text.npos)
       out.push_back("env: " + in_quotes(name)
                     + " hides the parameter of that name from the script");
+  if (has_idle_period(x.task().exec()))
+    out.emplace_back(idle_period);
   if (x.has_task() && !x.with().empty())
     out.emplace_back("with: has no effect: only a job that runs a flow has it");
   auto& task = x.has_task() ? x.task() : x.options();
@@ -259,6 +277,7 @@ std::vector<std::string> warnings_of(const proto::Flow& x) {
   warning_list out;
   warn_of_parameters(x, out);
   warn_of_excludes(x, out);
+  warn_of_periods(x, out);
   warn_of_conditions("trigger.when", x.trigger().when(), out);
   for (auto& job : x.jobs())
     for (auto& text : job_warnings(x, job))

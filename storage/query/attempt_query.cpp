@@ -6,6 +6,7 @@
 #include "runtime/spec/kind_table.hpp"
 #include "runtime/task/retry_policy.hpp"
 #include "storage/query/task_query.hpp"
+#include "storage/rows/spared_attempts.hpp"
 #include "storage/rows/spec_reader.hpp"
 #include "storage/rows/task_tables.hpp"
 #include "storage/tables/formats.hpp"
@@ -124,7 +125,9 @@ std::optional<stake> get_stake(const table_view& view, const attempt_key& key,
     out.since_ms = std::max(out.since_ms, head->saved_ms() - shift_ms);
   auto spec = read_rules(view, key.task, *row);
   auto kind = get_kind(view, spec.kind()).value_or(proto::KindInfo{});
-  out.has_try = decide_retry(effective_retry(spec, kind), row->tries() + 1,
+  auto tries
+    = row->tries() + (has_earned_try(view, key.task, *row, spec) ? 0 : 1);
+  out.has_try = decide_retry(effective_retry(spec, kind), tries,
                              "lease_expired", key.task)
                   .again;
   auto whole = spec_reader{}.read(view, key.task);

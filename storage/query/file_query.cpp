@@ -7,6 +7,7 @@
 #include "runtime/files/file_object.hpp"
 #include "runtime/group_name.hpp"
 #include "runtime/spec/task_files.hpp"
+#include "runtime/task/task_state.hpp"
 #include "storage/rows/definition_tables.hpp"
 #include "storage/rows/file_rows.hpp"
 #include "storage/rows/spec_reader.hpp"
@@ -109,7 +110,7 @@ proto::FileMarksReply list_marks(const table_view& view,
   }
   for_each_task_files(view, x.after(), [&](auto key, auto& row) {
     std::vector trees{row.outputs().id(), row.checkpoint(),
-                      row.next_checkpoint()};
+                      row.next_checkpoint(), row.checkpoint_before()};
     trees.insert(trees.end(), row.inputs().begin(), row.inputs().end());
     return add(key, row.ByteSizeLong(), trees);
   });
@@ -129,6 +130,9 @@ result<proto::OutputsReply> find_outputs(const table_view& view,
   out.set_has_pieces(row->has_job() && !row->job().flow());
   if (auto tree = outputs_of(view, id.value(), *row))
     *out.mutable_tree() = std::move(*tree);
+  if (auto files = get_task_files(view, id.value());
+      has_failed(row->state()) && files.has_outputs())
+    *out.mutable_partial() = files.outputs();
   if (!row->has_job() || row->state() == proto::SKIPPED)
     return out;
   auto parts = parts_of(id.value(), *row);

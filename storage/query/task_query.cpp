@@ -73,6 +73,7 @@ std::string parts_text(const proto::JobRow& job, const proto::Pieces& parts) {
 /// Adds the progress of a distributed job or a run.
 void add_parts(const table_view& view, const task_id& id,
                const proto::TaskRow& row, proto::Task& out) {
+  out.set_warning(row.warning());
   auto& job = row.job();
   auto& parts = *(job.flow() ? out.mutable_jobs() : out.mutable_pieces());
   parts.set_count(job.pieces());
@@ -120,6 +121,7 @@ void add_latest(const table_view& view, const task_id& id,
   out.set_result(last->result());
   out.set_result_lost(last->result_lost());
   out.set_checkpoint_refused(last->checkpoint_refused());
+  out.set_warning(last->warning());
 }
 
 /// Adds what the pieces of a distributed job have used.

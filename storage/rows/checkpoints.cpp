@@ -56,7 +56,10 @@ std::optional<proto::CheckpointHead> get_checkpoint(const table_view& view,
 void put_checkpoint(table_view& view, const task_id& id,
                     const proto::CheckpointHead& x) {
   put_message(view, table::checkpoint, to_bytes(id), x);
-  change_task_files(view, id, [&](auto& row) { row.set_checkpoint(x.tree()); });
+  change_task_files(view, id, [&](auto& row) {
+    row.set_checkpoint(x.tree());
+    row.set_checkpoint_before(x.before().tree());
+  });
 }
 
 void erase_checkpoint(table_view& view, const task_id& id) {
@@ -64,6 +67,7 @@ void erase_checkpoint(table_view& view, const task_id& id) {
   change_task_files(view, id, [](auto& row) {
     row.clear_checkpoint();
     row.clear_next_checkpoint();
+    row.clear_checkpoint_before();
   });
 }
 

@@ -10,8 +10,8 @@
 #include <optional>
 #include <vector>
 
-// Regenerations, in the tables of the cluster group. Only the state machine
-// changes them.
+// Regenerations: of nodes and services in the tables of the cluster group, and
+// of tasks in those of their shard. Only the state machine changes them.
 
 namespace coppice {
 
@@ -23,6 +23,10 @@ std::optional<proto::RegenerationRow> get_regeneration(const table_view& view,
 std::vector<proto::RegenerationRow> get_regenerations(const table_view& view);
 
 void put_regeneration(table_view& view, const proto::RegenerationRow& x);
+
+/// Gives *x* the next number, and keeps the last *most* rows. Only in a shard.
+void append_regeneration(table_view& view, proto::RegenerationRow x,
+                         uint64_t most);
 
 void erase_regeneration(table_view& view, uint64_t number);
 

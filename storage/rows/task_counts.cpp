@@ -3,6 +3,7 @@
 
 #include "storage/rows/task_counts.hpp"
 
+#include "runtime/task/lost_time.hpp"
 #include "storage/rows/codec.hpp"
 #include "storage/rows/task_tables.hpp"
 #include "storage/tables/formats.hpp"
@@ -40,6 +41,13 @@ constexpr uint32_t totals_hour = 0;
 constexpr size_t ended_key_size = 3 * sizeof(uint32_t);
 
 constexpr size_t ended_row_size = 3 * sizeof(uint64_t);
+
+constexpr std::string_view lost_key = "lost";
+
+proto::LostTime get_lost(const table_view& view) {
+  return get_message<proto::LostTime>(view, table::meta, lost_key)
+    .value_or(proto::LostTime{});
+}
 
 uint32_t hour_of(int64_t date_ms) {
   return static_cast<uint32_t>(date_ms / hour_ms);
@@ -236,6 +244,12 @@ void count_ended(table_view& view, int64_t date_ms, const ended_works& more) {
       forget_before(view, hour - hours_kept);
 }
 
+void count_lost(table_view& view, std::string_view cause, uint64_t ms) {
+  auto all = get_lost(view);
+  add_loss(all, cause, ms);
+  put_message(view, table::meta, lost_key, all);
+}
+
 proto::CountsReply count_work(const table_view& view, int64_t now_ms) {
   proto::CountsReply out;
   work_table all{view};
@@ -290,10 +304,14 @@ void count_products(const table_view& view, int64_t state_ms,
   }
   set_products(out, std::move(all));
   out.set_has_totals(get_format(view) >= causes_format);
+  if (get_format(view) >= resume_format)
+    *out.mutable_lost() = get_lost(view);
 }
 
 void merge_counts(proto::CountsReply& to, const proto::CountsReply& more) {
   merge_products(to, more);
+  for (auto& x : more.lost().items())
+    add_loss(*to.mutable_lost(), x.cause(), x.ms());
   to.set_sleeping(to.sleeping() + more.sleeping());
   for (auto& x : more.hours()) {
     auto& hours = *to.mutable_hours();

@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <map>
+#include <string_view>
 #include <utility>
 
 // Counts work without reading each task: the list of running tasks is short,
@@ -35,6 +36,9 @@ using ended_works = std::map<std::pair<uint32_t, uint32_t>, ended_work>;
 /// Adds *more* to the hour of *date_ms*. Counts older than a day are erased,
 /// and from `causes_format` on added to the total of their product.
 void count_ended(table_view& view, int64_t date_ms, const ended_works& more);
+
+/// Adds to the time that the attempts of a shard have lost.
+void count_lost(table_view& view, std::string_view cause, uint64_t ms);
 
 /// Counts the work of a shard.
 /// @param now_ms Unix time in milliseconds.

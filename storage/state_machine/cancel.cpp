@@ -125,6 +125,19 @@ void retry(context ctx, const task_id& id, proto::RetryOutcome::Item& out) {
   out.set_task_class(row->task_class());
 }
 
+/// Retries a task without its checkpoints.
+void retry_fresh(context ctx, const task_id& id,
+                 proto::RetryOutcome::Item& out) {
+  if (auto row = load_task(ctx, id); row && row->has_job())
+    return set_error(*out.mutable_error(), ec::invalid_argument,
+                     "task " + to_string(id)
+                       + " has no checkpoint of its own; use --fresh with its "
+                       + (row->job().flow() ? "jobs" : "pieces"));
+  retry(ctx, id, out);
+  if (!out.has_error())
+    drop_checkpoints(ctx, id);
+}
+
 /// Retries a run that has ended, and replaces its spec if that succeeds.
 void renew(context ctx, const proto::RetryCommand& command,
            proto::RetryOutcome::Item& out) {
@@ -240,7 +253,10 @@ void apply_retry(context ctx, const proto::RetryCommand& command,
   if (command.jobs_size() > 0 && command.ids_size() == 1)
     return retry_jobs(ctx, command, *outcome.add_items());
   for (auto& id : command.ids())
-    retry(ctx, to_id(id), *outcome.add_items());
+    if (command.fresh() && get_format(ctx.view) >= resume_format)
+      retry_fresh(ctx, to_id(id), *outcome.add_items());
+    else
+      retry(ctx, to_id(id), *outcome.add_items());
 }
 
 void apply_hold(context ctx, const proto::HoldCommand& command,

@@ -4,6 +4,7 @@
 #include "runtime/files/file_object.hpp"
 #include "storage/rows/file_rows.hpp"
 #include "storage/state_machine/commands.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 
@@ -49,6 +50,33 @@ std::optional<uint64_t> staged_size(context ctx, const task_id& id,
   return size;
 }
 
+/// @pre The chunks of both are stored.
+bool has_same_content(context ctx, const task_id& id,
+                      const proto::CheckpointHead& x,
+                      const proto::CheckpointHead& y) {
+  if (x.tree() != y.tree() || x.size() != y.size() || x.chunks() != y.chunks())
+    return false;
+  for (uint32_t i = 0; i < x.chunks(); ++i)
+    if (get_chunk(ctx.view, id, name_of(x), i)
+        != get_chunk(ctx.view, id, name_of(y), i))
+      return false;
+  return true;
+}
+
+/// Records in *head* how it relates to the checkpoint that it replaces.
+void succeed_checkpoint(context ctx, const task_id& id, bool keeps_last,
+                        proto::CheckpointHead& head) {
+  auto last = get_checkpoint(ctx.view, id);
+  auto is_same = last && has_same_content(ctx, id, *last, head);
+  head.set_is_progress(
+    !is_same || (last->attempt() == head.attempt() && last->is_progress()));
+  if (!keeps_last || !last || last->tree().empty()
+      || (is_same && !last->has_before()))
+    return;
+  *head.mutable_before() = is_same ? last->before() : *last;
+  head.mutable_before()->clear_before();
+}
+
 /// Makes the checkpoint that *command* ends the current one.
 void make_current(context ctx, const task_id& id,
                   const proto::CheckpointCommand& command) {
@@ -62,6 +90,8 @@ void make_current(context ctx, const task_id& id,
   head.set_saved_ms(ctx.date_ms);
   if (command.has_progress())
     *head.mutable_progress() = bounded(command.progress());
+  if (get_format(ctx.view) >= resume_format)
+    succeed_checkpoint(ctx, id, command.keeps_last(), head);
   put_checkpoint(ctx.view, id, head);
   erase_chunks(ctx.view, id,
                [&](const checkpoint_name& x) { return x != name; });

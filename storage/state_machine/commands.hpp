@@ -342,6 +342,9 @@ void put_waiting(context ctx, const task_id& id, const proto::TaskRow& row);
 /// would not.
 int64_t due_if_resumed(context ctx, const proto::TaskRow& row);
 
+/// Makes the retry policy of a task count from zero.
+void forget_tries(proto::TaskRow& row);
+
 /// Queues an ended task again, with fresh tries.
 void queue_again(context ctx, const task_id& id, proto::TaskRow& row);
 
@@ -369,6 +372,21 @@ proto::Progress bounded(const proto::Progress& x);
 /// Records the last runs of *command*, and forgets those of what it removes.
 /// @pre Its definitions have been changed.
 void change_last_runs(context ctx, const proto::DefinitionCommand& command);
+
+// -- what becomes of the work of an attempt (attempt_work.cpp) ----------------
+
+/// Erases all checkpoints of a task.
+void drop_checkpoints(context ctx, const task_id& id);
+
+/// Records what an attempt that did not succeed has lost, and its regeneration.
+/// Falls back to the checkpoint before if the current one may have failed it.
+/// @pre The tables have `resume_format`, and *row* is not `touch`ed yet.
+void settle_work(context ctx, const task_id& id, proto::TaskRow& row,
+                 const proto::FinishCommand::Item& item, proto::Attempt& out);
+
+/// Shows the warning of an attempt in all that its task is part of.
+void warn_wholes(context ctx, const task_id& id, const proto::TaskRow& row,
+                 const proto::Attempt& x);
 
 // -- memory (memory.cpp) ------------------------------------------------------
 

@@ -5,6 +5,7 @@
 #include "runtime/spec/task_resources.hpp"
 #include "runtime/task/retry_policy.hpp"
 #include "runtime/text/utf8.hpp"
+#include "storage/rows/spared_attempts.hpp"
 #include "storage/rows/spec_reader.hpp"
 #include "storage/state_machine/commands.hpp"
 #include "storage/tables/formats.hpp"
@@ -49,10 +50,17 @@ proto::Reason reason_of(const finish_item& x) {
 }
 
 /// Returns whether a failed attempt counts against the retry policy.
-bool counts(const finish_item& x) {
+bool counts(context ctx, const finish_item& x) {
   auto why = reason_of(x);
-  return x.started() && why != proto::NODE_STOPPED
-         && why != proto::NODE_DRAINED;
+  auto is_unknown
+    = why == proto::TASK_REGENERATED && get_format(ctx.view) < resume_format;
+  return x.started() && (!is_move(why) || is_unknown);
+}
+
+/// Returns whether progress would have spared the attempt from being a try.
+bool is_mishap(const finish_item& x) {
+  return reason_of(x) == proto::NODE_GONE
+         || reason_of(x) == proto::LEASE_EXPIRED || x.out_of_memory();
 }
 
 /// Returns whether the attempt ran out of memory: the kernel said so, or it
@@ -151,8 +159,9 @@ void wait_again(context ctx, const task_id& id, proto::TaskRow& row,
 }
 
 std::chrono::milliseconds uncounted_pause(const proto::TaskRow& row) {
-  // The task moves: its node is given nothing more, so this cannot loop.
-  if (row.reason() == proto::NODE_DRAINED)
+  // A drained node is given nothing more, and regenerations are bounded.
+  if (row.reason() == proto::NODE_DRAINED
+      || row.reason() == proto::TASK_REGENERATED)
     return {};
   auto uncounted
     = attempt_count(row) - std::min(row.tries(), attempt_count(row));
@@ -173,14 +182,22 @@ void follow_failure(context ctx, const task_id& id, proto::TaskRow& row,
   if (item.error().code() == out_of_memory_code
       && get_format(ctx.view) >= resources_format)
     grow_ram(ctx, id, row);
-  if (!counts(item))
+  if (!counts(ctx, item))
     return wait_again(ctx, id, row, uncounted_pause(row));
-  row.set_tries(row.tries() + 1);
   // The spec is decoded only after a failure, which is rare.
   auto spec = read_rules(ctx.view, id, row);
-  auto kind = get_kind(ctx.view, spec.kind()).value_or(proto::KindInfo{});
-  auto next = decide_retry(effective_retry(spec, kind), row.tries(),
-                           item.error().code(), id);
+  auto rule = effective_retry(
+    spec, get_kind(ctx.view, spec.kind()).value_or(proto::KindInfo{}));
+  auto& code = item.error().code();
+  if (is_mishap(item) && std::ranges::count(rule.final_errors, code) == 0
+      && has_earned_try(ctx.view, id, row, spec)) {
+    row.set_spared(row.spared() + 1);
+    return wait_again(ctx, id, row, min_uncounted_pause);
+  }
+  row.set_tries(row.tries() + 1);
+  if (item.is_final() && get_format(ctx.view) >= resume_format)
+    return end_task(ctx, id, row, proto::FAILED, proto::FINAL_ERROR);
+  auto next = decide_retry(rule, row.tries(), code, id);
   if (next.again)
     wait_again(ctx, id, row, next.delay);
   else
@@ -261,8 +278,15 @@ void end_attempt(context ctx, const task_id& id, proto::TaskRow& row,
   }
   erase_live(ctx.view, {row.node(), id, row.attempt()});
   count_in_pools(ctx, id, row, false);
-  touch(ctx, row);
   auto outcome = outcome_of(item);
+  if (outcome != proto::SUCCEEDED && get_format(ctx.view) >= resume_format)
+    settle_work(ctx, id, row, item, attempt);
+  touch(ctx, row);
+  if (!item.warning().empty() && get_format(ctx.view) >= resume_format) {
+    attempt.set_warning(
+      std::string{utf8_prefix(item.warning(), max_message_bytes)});
+    warn_wholes(ctx, id, row, attempt);
+  }
   if (outcome == proto::FAILED) {
     follow_failure(ctx, id, row, item);
   } else {

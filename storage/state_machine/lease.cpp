@@ -1,6 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
+#include "runtime/task/retry_policy.hpp"
 #include "storage/state_machine/commands.hpp"
 
 namespace coppice::state_machine {
@@ -21,6 +22,8 @@ void lease(context ctx, const proto::LeaseCommand::Item& item, uint32_t node,
   out.set_first_leased_ms(row->first_leased_ms());
   out.set_memory_bytes(row->memory_bytes());
   out.set_ram_bytes(row->ram_bytes());
+  out.set_is_left_alone(row->stopped_in_vain()
+                        || row->spared() >= max_spared_attempts);
   // The first attempt of a task has no checkpoint to resume from.
   if (row->attempt() > 1)
     if (auto head = get_checkpoint(ctx.view, id))

@@ -20,9 +20,6 @@ namespace coppice::state_machine {
 
 namespace {
 
-/// Number of regenerations that are kept.
-constexpr size_t max_regenerations = 1'000;
-
 /// Context and outcome of a command.
 struct regeneration_change {
   context ctx;

@@ -31,8 +31,8 @@ bool is_open(context ctx, const task_id& run, const proto::TaskRow& row,
 
 /// Erases what earlier attempts have left: the next one begins from scratch.
 void forget_progress(context ctx, const task_id& id, proto::TaskRow& row) {
-  erase_checkpoint(ctx.view, id);
-  erase_chunks(ctx.view, id, [](auto&) { return true; });
+  drop_checkpoints(ctx, id);
+  row.clear_warning();
   // A run keeps the ids of its jobs; a distributed job gets new pieces.
   if (row.job().flow())
     row.mutable_job()->set_anew(last_number(row) + 1);
@@ -69,7 +69,7 @@ std::optional<decided_job> begin_turn(context ctx, const task_id& run,
   row.set_always(turn.always());
   row.set_paused(turn.approve());
   row.set_reason(turn.approve() ? proto::NEEDS_APPROVAL : proto::NEW);
-  row.set_tries(0);
+  forget_tries(row);
   // The total clock of a job that always runs starts now: the run has to end.
   row.set_first_leased_ms(turn.always() ? ctx.now_ms : 0);
   row.set_cancel_requested(false);

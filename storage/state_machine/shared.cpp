@@ -144,11 +144,17 @@ int64_t due_if_resumed(context ctx, const proto::TaskRow& row) {
   return due > ctx.now_ms ? due : 0;
 }
 
+void forget_tries(proto::TaskRow& row) {
+  row.clear_tries();
+  row.clear_spared();
+  row.clear_stopped_in_vain();
+}
+
 void queue_again(context ctx, const task_id& id, proto::TaskRow& row) {
   if (is_piece(row))
     erase_listed(ctx.view, task_list::failed_pieces, id);
   row.set_reason(proto::RETRY_REQUESTED);
-  row.set_tries(0);
+  forget_tries(row);
   row.set_first_leased_ms(0);
   row.set_cancel_requested(false);
   touch(ctx, row);

@@ -61,8 +61,12 @@ inline constexpr uint32_t files_format = 16;
 /// Adds a write-ahead file to the log.
 inline constexpr uint32_t wal_format = 17;
 
+/// Adds files that tasks resume from, regenerations of tasks, attempts that are
+/// no try because of their progress, their lost time, and their warnings.
+inline constexpr uint32_t resume_format = 18;
+
 /// Newest format that this version knows. An entry of the log raises the tables
 /// of a group to it once all managers know it.
-inline constexpr uint32_t tables_format = wal_format;
+inline constexpr uint32_t tables_format = resume_format;
 
 } // namespace coppice

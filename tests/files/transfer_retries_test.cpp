@@ -31,6 +31,13 @@ CAF_TEST(a fetch is given up when it has got no further for a while) {
   }
 }
 
+CAF_TEST(the last checkpoint waits ten minutes even for a full store) {
+  transfer_retries x{transfer_kind::checkpoint, true};
+  CAF_CHECK(repeats(x, ec::storage_failure, 0s));
+  CAF_CHECK(repeats(x, ec::unreachable, 599s));
+  CAF_CHECK(!repeats(x, ec::unreachable, 600s));
+}
+
 CAF_TEST(outputs wait for the store but not for files that keep changing) {
   transfer_retries x{transfer_kind::outputs};
   for (auto at = 0s; at < 100h; at += 10h)

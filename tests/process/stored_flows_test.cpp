@@ -197,7 +197,21 @@ struct fixture : stored_data {
     CAF_CHECK(has_result(run.substr(0, run.find('\n')), "stored code"));
     CAF_CHECK_EQUAL(node.stop(), 0);
   }
+
+  /// 1.1.1 was regenerated, then cancelled. It fails on its last checkpoint,
+  /// and succeeds on the one before. 1.1.2 has left a process behind.
+  void check_format_18() {
+    start();
+    check_tasks(formats / "18/tasks.json", 2);
+    CAF_CHECK(says({"regenerations", "1.1.1"}, "by hand"));
+    CAF_CHECK(says({"task", "1.1.2"}, "may be incomplete"));
+    CAF_CHECK_EQUAL(coppice({"retry", "1.1.1"}).code, 0);
+    CAF_CHECK(has_result("1.1.1", "from-1"));
+    CAF_CHECK_EQUAL(node.stop(), 0);
+  }
 };
+
+constexpr int64_t format_18_at = 1'798'514'834;
 
 constexpr int64_t format_17_at = 1'798'408'538;
 
@@ -347,6 +361,18 @@ CAF_TEST(a backup of format 17 opens whole) {
   start();
   check_tasks(formats / "17/tasks.json", 2);
   CAF_CHECK_EQUAL(node.stop(), 0);
+}
+
+CAF_TEST(a data folder of format 18 opens whole) {
+  set_date(format_18_at);
+  unpack(formats / "18/data.tar.zst");
+  check_format_18();
+}
+
+CAF_TEST(a backup of format 18 opens whole) {
+  set_date(format_18_at);
+  restore(formats / "18/backup.coppice.zst");
+  check_format_18();
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

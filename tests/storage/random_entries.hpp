@@ -187,7 +187,9 @@ private:
       item.set_outcome(static_cast<proto::TaskState>(below(10)));
       item.set_started(below(4) != 0);
       if (below(4) == 0)
-        item.set_reason(proto::NODE_STOPPED);
+        item.set_reason(id.sequence % 3 == 0   ? proto::TASK_REGENERATED
+                        : id.sequence % 3 == 1 ? proto::NODE_STOPPED
+                                               : proto::NODE_GONE);
       item.set_result(std::string(below(3), 'r'));
       if (below(3))
         item.set_reporter(below(8) ? "n" + std::to_string(row.node()) : node());

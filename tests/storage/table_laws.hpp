@@ -178,6 +178,7 @@ private:
                      read_big_endian<uint32_t>(x->first, 20)});
     if (auto head = get_checkpoint(view, id)) {
       demand(row.state() != proto::SUCCEEDED, "a success has no checkpoint");
+      demand(!head->before().has_before(), "one earlier checkpoint is kept");
       checkpoint_name name{head->attempt(), head->version()};
       for (uint32_t i = 0; i < head->chunks(); ++i)
         demand(get_chunk(view, id, name, i).has_value(),

@@ -17,6 +17,13 @@ namespace coppice {
 /// in the folder of the attempt. The node takes it by renaming it.
 inline constexpr auto snapshot_name = ".coppice-snapshot";
 
+/// Is set for a command whose checkpoint is its files to resume from.
+inline constexpr auto resumes_variable = "COPPICE_RESUMES";
+
+/// Why such a command can name no other.
+inline constexpr auto resumes_instead
+  = "the task has --resume, whose files are its checkpoint";
+
 /// Returns whether *path* is a folder, or too large to be kept in a shard.
 bool is_large_checkpoint(const std::filesystem::path& path);
 

@@ -3,15 +3,20 @@
 
 #include "actors/worker/kinds/exec_command.hpp"
 
+#include "actors/worker/kinds/checkpoint_file.hpp"
 #include "actors/worker/kinds/small_file.hpp"
 #include "actors/worker/start_command.hpp"
+#include "actors/worker/stray_processes.hpp"
+#include "files/attempt_files.hpp"
 #include "runtime/lease/attempt_end.hpp"
 #include "runtime/os/files.hpp"
 #include "runtime/spec/script.hpp"
+#include "runtime/spec/stop_signal.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/spec/task_resources.hpp"
 #include "runtime/task/memory_rules.hpp"
 #include "runtime/text/spelling.hpp"
+#include "runtime/text/utf8.hpp"
 
 #include <sys/stat.h>
 #include <unistd.h>
@@ -29,11 +34,11 @@ namespace {
 /// Hidden, because the command may work in the same folder.
 constexpr auto script_file = ".script";
 
-/// Where a command with inputs or outputs works.
-constexpr auto files_folder = "work";
-
 /// Time that other processes have after the main one has ended by itself.
 constexpr uint64_t linger_ms = 2'000;
+
+/// Further time for those that may be writing its outputs.
+constexpr uint64_t writing_ms = 30'000;
 
 /// Returns whether a command wants its background jobs to finish.
 result<bool> awaits_background(const proto::ExecPayload& x) {
@@ -54,7 +59,7 @@ result<> give_folder(const std::filesystem::path& dir,
     return ::lchown(x.c_str(), user.uid(), user.gid()) == 0 || errno == ENOENT;
   };
   auto is_done = ::chmod(dir.c_str(), 0700) == 0 && give(dir / script_file)
-                 && give(dir / "checkpoint") && give(dir / files_folder)
+                 && give(dir / "checkpoint") && give(dir / work_entry)
                  && give(dir);
   // "attempts", the shard, and `node_config::work_folder`, whatever the umask
   // is.
@@ -100,6 +105,13 @@ proto::FinishCommand::Item ran_out_of_ram(const proto::CommandExited& x,
   return end;
 }
 
+std::string leftover_names(const proto::CommandExited& x) {
+  std::string out;
+  for (auto& name : x.left_behind())
+    out += (out.empty() ? "" : ", ") + name;
+  return clean_utf8(out, 1'024);
+}
+
 proto::StartCommand command_for(const run_start& start,
                                 const command_settings& settings) {
   auto& exec = start.spec->exec();
@@ -122,10 +134,13 @@ proto::StartCommand command_for(const run_start& start,
   add_variable(x, "COPPICE_TASK_ID", to_string(start.key.task));
   add_variable(x, "COPPICE_ATTEMPT", std::to_string(start.key.attempt));
   add_variable(x, "COPPICE_CHECKPOINT",
-               start.checkpoint || !start.checkpoint_tree.empty()
+               (start.checkpoint || !start.checkpoint_trees.empty())
+                   && !resumes(exec)
                  ? (start.folder / "checkpoint").string()
                  : "");
-  add_variable(x, "COPPICE_ATTEMPT_FOLDER", start.folder.string());
+  if (resumes(exec))
+    add_variable(x, resumes_variable, "1");
+  add_variable(x, attempt_folder_variable, start.folder.string());
   add_variable(x, "COPPICE_ADDRESS", settings.client_address);
   if (asked.ram_bytes() > 0)
     add_variable(x, "COPPICE_RAM_MIB", std::to_string(asked.ram_bytes() >> 20));
@@ -139,7 +154,10 @@ proto::StartCommand command_for(const run_start& start,
   limits.set_ram_bytes(asked.ram_bytes());
   limits.set_open_files(exec.limits().open_files());
   limits.set_cpu_seconds(exec.limits().cpu_seconds());
+  x.set_stop_signal(stop_signal_number(exec.stop_signal()));
   x.mutable_leftovers()->set_linger_ms(linger_ms);
+  x.mutable_leftovers()->set_writing_ms(writing_ms);
+  *x.mutable_leftovers()->mutable_outputs() = exec.files().outputs();
   x.mutable_leftovers()->set_grace_ms(
     static_cast<uint64_t>(settings.term_grace.count()));
   return x;
@@ -150,7 +168,7 @@ proto::StartCommand command_for(const run_start& start,
 std::filesystem::path working_folder_of(const run_start& x) {
   auto& own = x.spec->exec().folder();
   if (has_files(x.spec->exec()))
-    return x.folder / files_folder;
+    return x.folder / work_entry;
   return own.empty() ? x.folder : std::filesystem::path{own};
 }
 
@@ -192,6 +210,12 @@ proto::FinishCommand::Item end_of_command(const proto::CommandExited& x,
     end.set_exit_status(128 + x.signal());
   } else if (x.code() == 0) {
     end = succeeded("");
+    if (!x.left_behind().empty() && !exec.files().outputs().empty())
+      end.set_warning(
+        "its outputs may be incomplete, because processes that "
+        "the command left behind were stopped: "
+        + leftover_names(x)
+        + "; let it wait for them, or set COPPICE_BACKGROUND=wait");
   } else {
     auto number = std::to_string(x.code());
     end = failed("exit_" + number,
@@ -213,12 +237,9 @@ proto::FinishCommand::Item end_of_command(const proto::CommandNotStarted& x) {
 
 std::vector<std::string> describe_leftovers(const proto::CommandExited& x) {
   std::vector<std::string> out;
-  std::string names;
-  for (auto& name : x.left_behind())
-    names += (names.empty() ? "" : ", ") + name;
-  if (!names.empty())
+  if (!x.left_behind().empty())
     out.push_back("killed the processes that the command left behind: "
-                  + names);
+                  + leftover_names(x));
   if (x.outlived_by() > 0)
     out.push_back(
       "process " + std::to_string(x.outlived_by())

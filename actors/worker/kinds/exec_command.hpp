@@ -23,6 +23,8 @@ struct command_settings {
   /// Time from SIGTERM to SIGKILL for processes that a command leaves behind.
   std::chrono::milliseconds term_grace{10'000};
   command_rights rights{};
+  /// How long a node that stops can wait for a command.
+  std::chrono::milliseconds stop_budget = std::chrono::milliseconds::max();
 };
 
 /// Returns where relative paths of the command begin.

@@ -10,6 +10,8 @@
 #include "runtime/progress/progress_digest.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/spec/task_resources.hpp"
+#include "runtime/task/retry_policy.hpp"
+#include "runtime/text/duration.hpp"
 #include "runtime/text/utf8.hpp"
 
 #include <caf/actor_cast.hpp>
@@ -103,6 +105,8 @@ void exec_host_state::on_start(start_exec& what) {
   if (!x.start.is_adopted)
     return fetch(x);
   x.oom_kills = x.start.note->oom_kills();
+  if (auto& exec = x.start.spec->exec(); resumes(exec))
+    x.resume = {std::make_shared<resume_files>(place_of(x), exec.files())};
   self->send(options.launcher,
              adopt_command{id, caf::actor_cast<launch_observer>(self)});
 }
@@ -126,7 +130,10 @@ void exec_host_state::on_event(proto::LaunchEvent& event) {
 
 void exec_host_state::on_stop(const stop_command& what) {
   if (auto* x = find(what.stop.id())) {
-    x->is_stopped = true;
+    if (x->has_succeeded && is_move(what.stop.reason())
+        && what.stop.grace_ms() > 0)
+      return; // It has crossed `run_succeeded`.
+    x->stop = what.stop.reason();
     x->is_killed = x->is_killed || what.stop.grace_ms() == 0;
     if (x->transfer && x->gives_up(*x->transfer))
       *x->cancel = true;
@@ -138,6 +145,8 @@ void exec_host_state::on_want_checkpoint(uint64_t id) {
   auto* x = find(id);
   if (!x)
     return;
+  if (resumes(x->start.spec->exec()))
+    return x->resume ? check_fit(*x) : say(*x, run_may_stop{});
   auto asked = write_small_file(x->start.folder / "checkpoint-wanted", "");
   if (!asked)
     note_in_log(*x, "it cannot be asked for a checkpoint: "
@@ -148,10 +157,8 @@ void exec_host_state::on_checkpoint_read(checkpoint_read& read) {
   auto* x = find(read.id);
   if (!x)
     return;
-  for (auto& why : read.content.problems) {
-    note_unsaved(*x, why);
-    say(*x, run_unsaved{why});
-  }
+  for (auto& why : read.content.problems)
+    report_unsaved(*x, why);
   if (read.content.bytes)
     say(*x, run_checkpoint{std::move(*read.content.bytes), x->progress});
   x->is_reading = false;
@@ -171,6 +178,8 @@ void exec_host_state::on_tick() {
       x.look_at = now + std::min(x.guard.look(), longest_look_interval);
       if (auto news = x.output.news(now))
         say(x, run_wrote{std::move(*news)});
+      if (x.resume)
+        tend_copies(x, now);
     }
     first = std::min(first, x.look_at);
   }
@@ -200,6 +209,13 @@ void exec_host_state::launch(exec_attempt& x) {
       note_in_log(x, variable
                        + " is ignored on a node that hands out its GPUs; "
                          "ask for them with --gpus");
+  if (auto asked = to_milliseconds(x.start.spec->timeouts().stop());
+      asked > options.commands.stop_budget)
+    note_in_log(x,
+                "warning: if this node is stopped, the command has less than "
+                "its --stop-timeout of "
+                  + format_duration(asked)
+                  + "; raise keeper.stop_timeout, or drain the node first");
   x.oom_kills = count_oom_kills_within(1s);
   command.value().set_id(x.start.launch_id);
   if (auto note = std::exchange(x.start.note, std::nullopt)) {
@@ -224,6 +240,12 @@ void exec_host_state::started(exec_attempt& x,
   say(x, run_started{how.at_ms(), x.lacks_checkpoint});
   if (how.peak_bytes() > 0)
     say(x, run_used{how.peak_bytes()});
+  if (auto period = resume_period(x.start.spec->exec()); period.count() > 0) {
+    x.resume->current_at = self->clock().now();
+    // One that is adopted may have had no copy for long.
+    x.resume->due_at
+      = x.resume->current_at + (x.start.is_adopted ? 0ms : period);
+  }
   if (!is_policed(x))
     return;
   measure_at = std::min(measure_at, measured_at + policing_pause);
@@ -240,6 +262,8 @@ void exec_host_state::add_news(exec_attempt& x, proto::CommandNews& news) {
   }
   if (news.checkpoints().empty())
     return;
+  if (x.resume)
+    return note_unsaved(x, resumes_instead);
   x.named.named_ms = news.named_ms();
   auto& paths = x.named.paths;
   auto at = paths.begin();
@@ -257,15 +281,25 @@ void exec_host_state::exited(exec_attempt& x, const proto::CommandExited& how) {
   auto killed = end.exit_status() == 128 + SIGKILL;
   if (killed && count_oom_kills_within(0s) > x.oom_kills)
     end.set_out_of_memory(true);
-  x.owes_outputs = end.outcome() == proto::SUCCEEDED
-                   && x.start.spec->exec().files().outputs_size() > 0;
+  if (!end.warning().empty())
+    note_in_log(x, "warning: " + end.warning());
+  auto is_success = end.outcome() == proto::SUCCEEDED;
+  if (is_success && how.is_unstopped() && !x.is_killed
+      && (!x.is_stopped() || is_move(x.stop))) {
+    x.stop = proto::REASON_UNSPECIFIED;
+    x.has_succeeded = true;
+    say(x, run_succeeded{});
+  }
+  is_success = is_success && !x.is_stopped();
+  x.owes_outputs
+    = is_success && x.start.spec->exec().files().outputs_size() > 0;
+  if (x.resume)
+    owe_last_copy(x, how);
   // No attempt will need its checkpoint.
-  if (x.transfer && end.outcome() == proto::SUCCEEDED && !x.owes_outputs
-      && !x.is_stopped)
+  if (x.transfer && is_success && (!x.owes_outputs || x.resume))
     *x.cancel = true;
   if (x.transfer)
-    say(x, run_transfers{"storing its checkpoint", false,
-                         x.transfer == transfer_kind::checkpoint});
+    say(x, run_transfers{"storing its checkpoint", true});
   x.end = std::move(end);
 }
 
@@ -285,13 +319,17 @@ void exec_host_state::go_on(exec_attempt& x) {
     // A file on a dead network mount must not hold up the other commands.
     if (!options.threads || !run_in_own_thread(read))
       read();
+  } else if (x.resume && x.resume->is_owed) {
+    store_last_copy(x);
   } else if (x.owes_outputs) {
     store_outputs_of(x);
   } else if (x.end) {
-    if (x.is_stopped || x.end->outcome() != proto::SUCCEEDED)
+    if (x.is_stopped() || x.end->outcome() != proto::SUCCEEDED)
       say(x, run_wrote{x.output.read()});
     say(x, run_ended{std::move(*x.end)});
     *options.used_bytes -= x.used_bytes;
+    if (x.resume)
+      show_trouble(x);
     attempts.erase(id);
   }
 }
@@ -324,6 +362,12 @@ void exec_host_state::note_unsaved(exec_attempt& x, const std::string& why) {
          + (x.unsaved < max_unsaved_notes ? "" : " (noted once a minute)"));
 }
 
+void exec_host_state::report_unsaved(exec_attempt& x, const std::string& why) {
+  note_unsaved(x, why);
+  say(x, run_unsaved{why});
+  x.leak = {}; // If it grows on, that is worth another try.
+}
+
 // -- exec_host ----------------------------------------------------------------
 
 exec_host_actor::behavior_type
@@ -339,6 +383,8 @@ exec_host(observed_pointer<exec_host_actor, exec_host_state> self,
     [self](const stop_command& x) { self->state.on_stop(x); },
     [self](const transfer_news& x) { self->state.on_transfer_news(x); },
     [self](transfer_done& x) { self->state.on_transfer_done(x); },
+    [self](const hold_command& x) { self->state.on_hold(x); },
+    [self](const fit_checked& x) { self->state.on_fit_checked(x); },
     [self](const want_checkpoint& x) { self->state.on_want_checkpoint(x.id); },
     [self](const checkpoint_refused& x) {
       if (auto* attempt = self->state.find(x.id))

@@ -12,9 +12,11 @@
 #include "actors/worker/task_run.hpp"
 #include "actors/worker/task_run_log.hpp"
 #include "files/attempt_files.hpp"
+#include "files/resume_files.hpp"
 #include "files/transfer_retries.hpp"
 #include "runtime/guarded.hpp"
 #include "runtime/os/memory_meter.hpp"
+#include "runtime/task/leak_watch.hpp"
 
 #include <caf/atom.hpp>
 #include <caf/stateful_actor.hpp>
@@ -80,11 +82,26 @@ struct transfer_done {
   /// After its inputs: the complete spec, and whether the checkpoint is lost.
   std::shared_ptr<proto::TaskSpec> spec{};
   bool lacks_checkpoint = false;
-  /// After a checkpoint.
-  proto::StoredTree tree{};
+  /// Also after its inputs, if it has files to resume from.
+  std::shared_ptr<resume_files> resume{};
+  /// After a checkpoint; absent if there was nothing new.
+  std::optional<proto::StoredTree> tree{};
 };
 
-/// Why transfers wait, by the launch ids of their attempts.
+/// From the thread that copies the files of a command: see `command_holder`.
+struct hold_command {
+  uint64_t id = 0;
+  bool is_held = false;
+};
+
+/// From the thread that has checked whether they fit the store.
+struct fit_checked {
+  uint64_t id = 0;
+  std::optional<error> failure{};
+};
+
+/// Why transfers wait or copies are overdue, by the launch ids of their
+/// attempts.
 using transfer_troubles = guarded<std::map<uint64_t, std::string>>;
 
 /// The EXEC_HOST of a node: follows all its attempts of the kind "exec".
@@ -93,6 +110,7 @@ using exec_host_actor = launch_observer::extend<
   caf::reacts_to<want_checkpoint>, caf::reacts_to<checkpoint_refused>,
   caf::reacts_to<checkpoint_read>, caf::reacts_to<memory_read>,
   caf::reacts_to<transfer_news>, caf::reacts_to<transfer_done>,
+  caf::reacts_to<hold_command>, caf::reacts_to<fit_checked>,
   caf::reacts_to<caf::tick_atom>>;
 
 /// Start options of the EXEC_HOST.
@@ -115,25 +133,53 @@ struct exec_host_options {
 /// Returns the starter for attempts of the kind "exec".
 run_starter exec_starter(exec_host_actor host);
 
+/// The copies of a command's files to resume from.
+struct resume_state {
+  using time_point = caf::actor_clock::time_point;
+
+  std::shared_ptr<resume_files> files;
+  /// When the next copy is due, and when the last one was up to date.
+  time_point due_at = time_point::max();
+  time_point current_at{};
+  /// Why the last copy has failed, if it has.
+  std::optional<error> failure{};
+  /// When to check whether the command may be stopped.
+  time_point check_at = time_point::max();
+  /// The task has a checkpoint.
+  bool has_copy = false;
+  bool is_held = false;
+  /// The command was stopped, and what it has left is not saved yet.
+  bool is_owed = false;
+  /// That is being saved.
+  bool is_last = false;
+};
+
 /// An attempt of the kind "exec" whose end has not been passed on.
 struct exec_attempt {
   exec_attempt(start_exec x, secret_store_ptr secrets)
     : observer(std::move(x.observer)),
       start(std::move(x.start)),
       guard(start.log_file, start.output),
-      output(start.log_file, std::move(secrets)) {}
+      output(start.log_file, std::move(secrets)),
+      stop(start.stop) {}
+
+  /// Returns whether it was told to stop: then exit status 0 is no success.
+  bool is_stopped() const {
+    return stop != proto::REASON_UNSPECIFIED;
+  }
 
   /// A checkpoint has as much time to end as the command.
   bool gives_up(transfer_kind x) const {
-    return x == transfer_kind::checkpoint ? is_killed : is_stopped;
+    return x == transfer_kind::checkpoint ? is_killed : is_stopped();
   }
 
   run_observer observer;
   run_start start;
   output_guard guard;
   output_watch output;
-  /// Whether it was told to stop: then exit status 0 is no success.
-  bool is_stopped = false;
+  proto::Reason stop;
+  /// See `run_succeeded`.
+  bool has_succeeded = false;
   /// It was told to stop at once, so not even its checkpoint counts.
   bool is_killed = false;
   /// When to check the size of its output.
@@ -144,13 +190,17 @@ struct exec_attempt {
   proto::CommandStarted process;
   /// Its memory when that was last measured.
   uint64_t used_bytes = 0;
+  leak_watch leak;
   proto::Progress progress;
+  std::optional<resume_state> resume;
   /// Checkpoints that wait while another is read.
   checkpoint_files named;
   bool is_reading = false;
   /// What a thread is moving for it, and the flag that ends that.
   std::optional<transfer_kind> transfer;
   cancel_flag cancel;
+  /// Why that waits; empty if it does not.
+  std::string held_up;
   bool lacks_checkpoint = false;
   /// Its command has succeeded, and its outputs are not stored yet.
   bool owes_outputs = false;
@@ -194,7 +244,8 @@ struct exec_host_state {
 
   void on_memory_read(const memory_read& x);
 
-  /// Returns whether only measuring keeps *x* within its memory.
+  /// Returns whether only measuring keeps *x* within its memory, or may soon
+  /// find that it is to be regenerated.
   static bool is_policed(const exec_attempt& x);
 
   // -- files (exec_host_files.cpp) --------------------------------------------
@@ -213,9 +264,44 @@ struct exec_host_state {
   /// Runs *work* in a thread, and repeats it while that may help.
   void begin_transfer(exec_attempt& x, transfer_kind kind, transfer_work work);
 
+  /// Returns how a thread reaches the store.
+  file_access access_for(cancel_flag cancel);
+
+  attempt_place place_of(const exec_attempt& x) const;
+
+  /// Updates what `status` says about *x*.
+  void show_trouble(const exec_attempt& x);
+
   void on_transfer_news(const transfer_news& x);
 
   void on_transfer_done(transfer_done& x);
+
+  void on_inputs_done(exec_attempt& x, transfer_done& done);
+
+  void on_checkpoint_done(exec_attempt& x, transfer_done& done);
+
+  // -- files to resume from (exec_host_resume.cpp) ----------------------------
+
+  /// Begins the copy and the check that are due.
+  /// @pre *x* has a `resume_state`.
+  void tend_copies(exec_attempt& x, time_point now);
+
+  void check_fit(exec_attempt& x);
+
+  void on_fit_checked(const fit_checked& x);
+
+  void on_hold(const hold_command& x);
+
+  /// Records the end of a periodic copy.
+  void note_copy(exec_attempt& x, const transfer_done& done);
+
+  /// Decides whether to save what a command has left.
+  void owe_last_copy(exec_attempt& x, const proto::CommandExited& how);
+
+  void store_last_copy(exec_attempt& x);
+
+  /// Says why *x* has had no copy for three periods; empty if it has.
+  std::string describe_overdue(const exec_attempt& x) const;
 
   // -- parts of the handlers --------------------------------------------------
 
@@ -240,6 +326,9 @@ struct exec_host_state {
   uint64_t count_oom_kills_within(std::chrono::seconds age);
 
   void note_unsaved(exec_attempt& x, const std::string& why);
+
+  /// Also tells the EXECUTOR, which then gives up a regeneration.
+  void report_unsaved(exec_attempt& x, const std::string& why);
 
   template <class T>
   void say(const exec_attempt& x, T what) {
@@ -295,3 +384,5 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::checkpoint_read)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::memory_read)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::transfer_news)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::transfer_done)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::hold_command)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::fit_checked)

@@ -3,7 +3,11 @@
 
 // The part of the EXEC_HOST that moves the files of commands.
 
+#include "actors/worker/kept_folders.hpp"
 #include "actors/worker/kinds/exec_host.hpp"
+#include "actors/worker/kinds/small_file.hpp"
+#include "files/folder_reader.hpp"
+#include "runtime/files/manifest.hpp"
 #include "runtime/lease/attempt_end.hpp"
 #include "runtime/os/own_thread.hpp"
 #include "runtime/spec/task_files.hpp"
@@ -13,6 +17,7 @@
 #include <algorithm>
 #include <system_error>
 #include <thread>
+#include <tuple>
 #include <utility>
 
 namespace coppice {
@@ -28,10 +33,10 @@ const char* describe_transfer(transfer_kind x) {
 }
 
 /// The thread of a transfer.
-void run_transfer(const caf::actor_addr& host, uint64_t id, transfer_kind kind,
-                  file_access how, const attempt_place& at,
+void run_transfer(const caf::actor_addr& host, uint64_t id,
+                  transfer_retries retries, file_access how,
+                  const attempt_place& at,
                   const exec_host_state::transfer_work& work) {
-  transfer_retries retries{kind};
   how.on_progress = [&](uint64_t done, uint64_t all) {
     retries.progress(done);
     if (done > 0)
@@ -55,18 +60,42 @@ void run_transfer(const caf::actor_addr& host, uint64_t id, transfer_kind kind,
   send_if_alive(host, std::move(out));
 }
 
+/// Fetches the inputs, and the first of the checkpoints *trees* that is intact.
 /// Better to start over than not at all.
-result<>
-fetch_checkpoint_if_intact(const file_access& how, const attempt_place& at,
-                           const std::string& tree, transfer_done& out) {
-  auto done = fetch_checkpoint(how, at, tree);
-  if (done || may_pass(done.error()))
-    return done;
-  std::error_code ignored;
-  std::filesystem::remove_all(at.folder / checkpoint_entry, ignored);
-  out.lacks_checkpoint = true;
-  out.notes = {"it starts without its checkpoint: " + done.error().message};
-  return ok();
+result<> fetch_all(const file_access& how, const attempt_place& at,
+                   const proto::TaskSpec& spec,
+                   const std::vector<std::string>& trees, transfer_done& out) {
+  out.notes.clear();
+  for (size_t i = 0;; ++i) {
+    out.spec = std::make_shared<proto::TaskSpec>(spec);
+    out.lacks_checkpoint = i > 0 && i == trees.size();
+    auto done = fetch_inputs(how, at, *out.spec, i < trees.size());
+    if (!done || i == trees.size())
+      return done;
+    done = fetch_checkpoint(how, at, trees[i]);
+    if (done || may_pass(done.error()))
+      return done;
+    remove_folder(resumes(spec.exec()) ? at.working_folder
+                                       : at.folder / checkpoint_entry);
+    out.notes.push_back((i + 1 < trees.size()
+                           ? "it starts from the checkpoint before its last: "
+                           : "it starts without its checkpoint: ")
+                        + done.error().message);
+  }
+}
+
+/// Stores the outputs, and marks the folder for as long as the store lacks any.
+result<> store_marked(const file_access& how, const attempt_place& at,
+                      const proto::TaskFiles& files, transfer_done& out) {
+  auto mark = at.folder / unstored_entry;
+  auto note = files;
+  note.clear_inputs();
+  // On a full disk the upload matters more.
+  std::ignore = write_small_file(mark, note.SerializeAsString());
+  auto done = store_outputs(how, at, files, out.notes);
+  if (std::error_code ignored; !done && !leaves_unstored(done.error()))
+    std::filesystem::remove(mark, ignored);
+  return done;
 }
 
 proto::FinishCommand::Item end_without_inputs(const error& why) {
@@ -75,11 +104,16 @@ proto::FinishCommand::Item end_without_inputs(const error& why) {
 }
 
 /// Turns the end of a command that has succeeded into a failure.
-void lose_outputs(proto::FinishCommand::Item& end, const error& why) {
-  auto failure
-    = is_missing_output(why)
-        ? failed("missing_output", why.message)
-        : failed("bad_output", "cannot store its outputs: " + why.message);
+void lose_outputs(proto::FinishCommand::Item& end, const task_id& id,
+                  const error& why) {
+  auto text = why.message;
+  if (is_beyond_limits(why))
+    text += "; 'coppice get " + to_string(id) + "' fetches them from the node";
+  auto failure = is_missing_output(why)
+                   ? failed("missing_output", text)
+                   : failed("bad_output", "cannot store its outputs: " + text);
+  failure.set_is_final(is_beyond_limits(why));
+  failure.set_result(end.result());
   failure.set_peak_memory_bytes(end.peak_memory_bytes());
   failure.set_cpu_ms(end.cpu_ms());
   end = std::move(failure);
@@ -88,29 +122,32 @@ void lose_outputs(proto::FinishCommand::Item& end, const error& why) {
 } // namespace
 
 void exec_host_state::fetch(exec_attempt& x) {
-  auto& tree = x.start.checkpoint_tree;
-  if (x.start.spec->exec().files().inputs().empty()
-      && !x.start.spec->has_split() && tree.empty()) {
+  auto& exec = x.start.spec->exec();
+  if (exec.files().inputs().empty() && !resumes(exec)
+      && !x.start.spec->has_split() && x.start.checkpoint_trees.empty()) {
     // An item may have led an output out of the folder.
-    auto okay = check_files(x.start.spec->exec());
+    auto okay = check_files(exec);
     if (okay)
       return launch(x);
     x.end = failed("bad_input", okay.error().message);
     return go_on(x);
   }
   begin_transfer(x, transfer_kind::inputs,
-                 [spec = x.start.spec, tree](auto& how, auto& at, auto& out) {
-                   out.spec = std::make_shared<proto::TaskSpec>(*spec);
-                   auto done = fetch_inputs(how, at, *out.spec);
-                   return done && !tree.empty()
-                            ? fetch_checkpoint_if_intact(how, at, tree, out)
-                            : done;
+                 [spec = x.start.spec, trees = x.start.checkpoint_trees](
+                   auto& how, auto& at, auto& out) {
+                   auto done = fetch_all(how, at, *spec, trees, out);
+                   if (done && resumes(spec->exec())) {
+                     out.resume = std::make_shared<resume_files>(
+                       at, out.spec->exec().files());
+                     out.resume->note_start();
+                   }
+                   return done;
                  });
 }
 
 void exec_host_state::store_large_checkpoint(
   exec_attempt& x, const std::filesystem::path& from) {
-  if (x.end && x.end->outcome() == proto::SUCCEEDED && !x.is_stopped)
+  if (x.end && x.end->outcome() == proto::SUCCEEDED && !x.is_stopped())
     return;
   begin_transfer(x, transfer_kind::checkpoint,
                  [from](auto& how, auto& at, auto& out) -> result<> {
@@ -126,8 +163,7 @@ void exec_host_state::store_outputs_of(exec_attempt& x) {
   x.owes_outputs = false;
   begin_transfer(x, transfer_kind::outputs,
                  [spec = x.start.spec](auto& how, auto& at, auto& out) {
-                   return store_outputs(how, at, spec->exec().files(),
-                                        out.notes);
+                   return store_marked(how, at, spec->exec().files(), out);
                  });
 }
 
@@ -142,21 +178,43 @@ void exec_host_state::begin_transfer(exec_attempt& x, transfer_kind kind,
       transfer_done{id, error{ec::invalid_argument,
                               "what a node starts by itself can only save "
                               "a file of up to 16 MiB"}});
-  if (!line)
-    line.emplace(self->system(), options.cluster, options.files);
-  attempt_place at{x.start.key,
-                   x.start.folder,
-                   working_folder_of(x.start),
-                   {},
-                   x.process.at_ms()};
-  if (auto& user = options.commands.rights.user)
-    at.owner = {user->ids.uid(), user->ids.gid()};
   on_transfer_news({id, ""});
-  auto run
-    = [=, host = self->address(), how = line->access(x.cancel),
-       work = std::move(work)] { run_transfer(host, id, kind, how, at, work); };
+  const transfer_retries retries{kind, x.end.has_value()};
+  auto run = [=, host = self->address(), how = access_for(x.cancel),
+              at = place_of(x), work = std::move(work)] {
+    run_transfer(host, id, retries, how, at, work);
+  };
   if (!run_in_own_thread(run))
     self->send(self, transfer_done{id, no_thread_for_files()});
+}
+
+file_access exec_host_state::access_for(cancel_flag cancel) {
+  if (!line)
+    line.emplace(self->system(), options.cluster, options.files);
+  return line->access(std::move(cancel));
+}
+
+attempt_place exec_host_state::place_of(const exec_attempt& x) const {
+  attempt_place out{x.start.key,
+                    x.start.folder,
+                    working_folder_of(x.start),
+                    {},
+                    x.process.at_ms()};
+  if (auto& user = options.commands.rights.user)
+    out.owner = {user->ids.uid(), user->ids.gid()};
+  return out;
+}
+
+void exec_host_state::show_trouble(const exec_attempt& x) {
+  auto text
+    = x.held_up.empty() ? describe_overdue(x) : "is held up " + x.held_up;
+  options.troubles->with([&](auto& all) {
+    if (text.empty())
+      all.erase(x.start.launch_id);
+    else
+      all[x.start.launch_id]
+        = "task " + to_string(x.start.key.task) + ' ' + text;
+  });
 }
 
 void exec_host_state::on_transfer_news(const transfer_news& news) {
@@ -166,22 +224,15 @@ void exec_host_state::on_transfer_news(const transfer_news& news) {
   auto text = clean_utf8(describe_transfer(*x->transfer)
                            + (news.text.empty() ? "" : ": " + news.text),
                          1'024);
-  options.troubles->with([&](auto& all) {
-    if (!news.is_trouble)
-      all.erase(news.id);
-    else
-      all[news.id]
-        = "task " + to_string(x->start.key.task) + " is held up " + text;
-  });
+  x->held_up = news.is_trouble ? text : "";
+  show_trouble(*x);
   // A command that goes on beside its checkpoint can still stall.
   if (x->transfer != transfer_kind::checkpoint || x->end)
-    say(*x,
-        run_transfers{std::move(text), x->transfer == transfer_kind::outputs,
-                      x->transfer == transfer_kind::checkpoint});
+    say(*x, run_transfers{std::move(text),
+                          x->transfer == transfer_kind::checkpoint});
 }
 
 void exec_host_state::on_transfer_done(transfer_done& done) {
-  options.troubles->with([&](auto& all) { all.erase(done.id); });
   auto* x = find(done.id);
   if (!x || !x->transfer)
     return;
@@ -189,26 +240,45 @@ void exec_host_state::on_transfer_done(transfer_done& done) {
   say(*x, run_transfers{});
   for (size_t i = 0; i < std::min<size_t>(done.notes.size(), 10); ++i)
     note_in_log(*x, done.notes[i]);
-  if (kind == transfer_kind::inputs && !done.failure && !x->is_stopped) {
-    x->start.spec = std::move(done.spec);
-    x->lacks_checkpoint = done.lacks_checkpoint;
-    if (done.lacks_checkpoint)
-      x->start.checkpoint_tree.clear();
-    return launch(*x);
-  }
-  if (kind == transfer_kind::inputs) {
-    x->end = done.failure ? end_without_inputs(*done.failure)
-                          : refused_by_node("it was stopped");
-  } else if (kind == transfer_kind::outputs) {
-    if (done.failure)
-      lose_outputs(*x->end, *done.failure);
-  } else if (!done.failure) {
-    say(*x, run_checkpoint{{}, x->progress, std::move(done.tree)});
-  } else if (!*x->cancel) {
-    note_unsaved(*x, done.failure->message);
-    say(*x, run_unsaved{clean_utf8(done.failure->message, 1'024)});
+  if (kind == transfer_kind::checkpoint)
+    on_checkpoint_done(*x, done);
+  x->held_up.clear();
+  show_trouble(*x);
+  if (kind == transfer_kind::inputs)
+    return on_inputs_done(*x, done);
+  if (kind == transfer_kind::outputs && done.failure) {
+    if (x->is_stopped())
+      x->end = stopped(x->stop, {});
+    else
+      lose_outputs(*x->end, x->start.key.task, *done.failure);
   }
   go_on(*x);
+}
+
+void exec_host_state::on_inputs_done(exec_attempt& x, transfer_done& done) {
+  if (done.failure || x.is_stopped()) {
+    x.end = done.failure ? end_without_inputs(*done.failure)
+                         : refused_by_node("it was stopped");
+    return go_on(x);
+  }
+  x.start.spec = std::move(done.spec);
+  x.lacks_checkpoint = done.lacks_checkpoint;
+  if (done.lacks_checkpoint)
+    x.start.checkpoint_trees.clear();
+  if (done.resume)
+    x.resume = {.files = std::move(done.resume),
+                .has_copy = !x.start.checkpoint_trees.empty()};
+  launch(x);
+}
+
+void exec_host_state::on_checkpoint_done(exec_attempt& x, transfer_done& done) {
+  if (x.resume)
+    note_copy(x, done);
+  if (done.tree) {
+    say(x, run_checkpoint{{}, x.progress, std::move(done.tree)});
+  } else if (done.failure && !*x.cancel) {
+    report_unsaved(x, done.failure->message);
+  }
 }
 
 } // namespace coppice

@@ -16,9 +16,17 @@
 
 namespace coppice {
 
+namespace {
+
+uint64_t ram_of(const exec_attempt& x) {
+  return x.start.spec->exec().resources().ram_bytes();
+}
+
+} // namespace
+
 bool exec_host_state::is_policed(const exec_attempt& x) {
-  return x.process.guard() == proto::NOTES
-         && x.start.spec->exec().resources().ram_bytes() > 0;
+  return ram_of(x) > 0
+         && (x.process.guard() == proto::NOTES || x.used_bytes > ram_of(x) / 2);
 }
 
 void exec_host_state::measure() {
@@ -45,6 +53,9 @@ void exec_host_state::on_memory_read(const memory_read& read) {
     if (!x)
       continue;
     *options.used_bytes += bytes - std::exchange(x->used_bytes, bytes);
+    if (auto evidence
+        = x->leak.measured(bytes, ram_of(*x), self->clock().now()))
+      say(*x, run_worn{std::move(*evidence)});
     if (bytes <= x->process.peak_bytes())
       continue;
     x->process.set_peak_bytes(bytes);

@@ -1,11 +1,16 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
+#include "actors/replies.hpp"
 #include "apps/cli/command_list.hpp"
+#include "apps/cli/job_names.hpp"
 #include "apps/render/json.hpp"
 #include "apps/render/render.hpp"
 #include "apps/render/text.hpp"
 #include "runtime/health/regeneration/regeneration_rules.hpp"
+#include "runtime/request/task_path.hpp"
+#include "runtime/task/reason_text.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <set>
@@ -100,7 +105,48 @@ exit_code await_end(context& ctx, std::set<uint64_t> numbers,
   return code;
 }
 
+/// Asks until the attempt has ended, since nothing of the request is durable.
+exit_code regenerate_task(context& ctx, const std::string& id,
+                          const std::string& reason) {
+  auto code = exit_code::success;
+  if (!ctx.expect_format({resume_format, "regenerations of tasks"}, code))
+    return code;
+  proto::Request request;
+  auto& x = *request.mutable_regenerate_task();
+  x.set_id(id);
+  x.set_reason(reason);
+  for (proto::Reply reply; ctx.ask(request, reply, code);
+       std::this_thread::sleep_for(progress_pause)) {
+    auto& said = reply.regenerate_task();
+    auto name = "attempt " + std::to_string(said.attempt()) + " of task " + id;
+    if (x.attempt() == 0)
+      ctx.out << name << " stops as soon as it can be saved" << std::endl;
+    x.set_attempt(said.attempt());
+    if (!said.has_ended())
+      continue;
+    auto& end = said.ended();
+    ctx.out << name << " has ended: " << describe(end.reason()) << '\n';
+    if (!end.checkpoint_refused().empty())
+      ctx.complain("its last checkpoint was not saved: "
+                   + end.checkpoint_refused());
+    return end.reason() == proto::TASK_REGENERATED
+               && end.checkpoint_refused().empty()
+             ? exit_code::success
+             : exit_code::work_failed;
+  }
+  return code;
+}
+
+/// A node may have a name that looks like the id of a task.
+bool names_task(context& ctx, const std::string& target) {
+  return check_task_path(target) && !find_node(look_at_nodes(ctx), target);
+}
+
 exit_code regenerate(context& ctx, const regenerate_order& x) {
+  if (names_task(ctx, x.target))
+    return with_tasks({x.target}, [&](context&, auto& ids) {
+      return regenerate_task(ctx, ids[0], x.reason);
+    })(ctx);
   proto::Request request;
   request.mutable_regenerate()->set_target(x.target);
   request.mutable_regenerate()->set_reason(x.reason);
@@ -126,7 +172,7 @@ exit_code regenerate(context& ctx, const regenerate_order& x) {
 }
 
 result<action> prepare_regenerate(const arguments& args) {
-  if (auto okay = expect_words(args, 1, 1, "node or service"); !okay)
+  if (auto okay = expect_words(args, 1, 1, "node, service or task"); !okay)
     return okay.error();
   regenerate_order x{args.words[0],
                      args.has("reason") ? args.text("reason") : "",
@@ -151,6 +197,25 @@ void declare_history(po::options_description& x) {
     "json", "print one JSON object per line");
 }
 
+/// The others are worth showing even if a shard does not answer.
+void add_those_of_tasks(context& ctx, const history_order& x,
+                        std::vector<proto::RegenerationRow>& rows) {
+  proto::Request request;
+  request.mutable_task_regenerations()->set_of(x.of);
+  request.mutable_task_regenerations()->set_limit(x.last);
+  auto reply = ctx.cluster().ask(std::move(request));
+  auto why = reply ? to_error(reply.value().error()) : reply.error();
+  // Older managers regenerate no tasks.
+  if ((!reply || reply.value().has_error())
+      && why.code != ec::protocol_violation)
+    ctx.complain("warning: those of tasks are left out: " + why.message);
+  if (!reply || reply.value().regenerations().regenerations().empty())
+    return;
+  auto& more = reply.value().regenerations().regenerations();
+  rows.insert(rows.end(), more.begin(), more.end());
+  keep_latest(rows, x.last);
+}
+
 exit_code show(context& ctx, const history_order& x) {
   proto::Request request;
   request.mutable_regenerations()->set_of(x.of);
@@ -159,7 +224,9 @@ exit_code show(context& ctx, const history_order& x) {
   auto code = exit_code::success;
   if (!ctx.ask(std::move(request), reply, code))
     return code;
-  auto& rows = *reply.mutable_regenerations()->mutable_regenerations();
+  auto& known = reply.regenerations().regenerations();
+  std::vector<proto::RegenerationRow> rows{known.begin(), known.end()};
+  add_those_of_tasks(ctx, x, rows);
   // The latest comes last, as with events.
   std::reverse(rows.begin(), rows.end());
   for (auto& row : rows)
@@ -169,22 +236,26 @@ exit_code show(context& ctx, const history_order& x) {
 }
 
 result<action> prepare_history(const arguments& args) {
-  if (auto okay = expect_words(args, 0, 1, "node or service"); !okay)
+  if (auto okay = expect_words(args, 0, 1, "node, service or task"); !okay)
     return okay.error();
   auto last = args.number("last", 20, 1, most_regenerations);
   if (!last)
     return last.error();
   history_order x{args.words.empty() ? "" : args.words[0],
                   static_cast<uint32_t>(last.value()), args.has("json")};
-  return action{[x](context& ctx) { return show(ctx, x); }};
+  if (x.of.find('/') == std::string::npos || !check_task_path(x.of))
+    return action{[x](context& ctx) { return show(ctx, x); }};
+  return with_tasks({x.of}, [x](context& ctx, auto& ids) {
+    return show(ctx, {ids[0], x.last, x.json});
+  });
 }
 
 } // namespace
 
 const command regenerate_command_info{
   .name = "regenerate",
-  .brief = "restart a node or service without losing work",
-  .synopsis = "[options] NODE | SERVICE[/INSTANCE]",
+  .brief = "restart a node, service or task without losing work",
+  .synopsis = "[options] NODE | SERVICE[/INSTANCE] | TASK",
   .text
   = "The node gets no new work. Its tasks move at their next checkpoint, and\n"
     "its services to other nodes; the state of those that cannot move is\n"
@@ -196,6 +267,9 @@ const command regenerate_command_info{
     "The instances of a service restart one after the other. A request that\n"
     "would cost the managers their quorum is refused.\n"
     "\n"
+    "A task needs --resume or a checkpoint. It is saved, and goes on in a new\n"
+    "attempt; the command always waits until the old one has ended.\n"
+    "\n"
     "Example: coppice regenerate worker-3 --reason 'new kernel' --wait\n"
     "         coppice regenerate web\n",
   .declare = declare_regenerate,
@@ -205,8 +279,9 @@ const command regenerate_command_info{
 const command regenerations_command_info{
   .name = "regenerations",
   .brief = "show what was regenerated, why, and how long it took",
-  .synopsis = "[options] [NODE | SERVICE]",
-  .text = "The latest comes last. The cluster keeps the last 1,000.\n"
+  .synopsis = "[options] [NODE | SERVICE | TASK]",
+  .text = "The latest comes last. The cluster keeps the last 1,000, and as\n"
+          "many of the tasks in each shard.\n"
           "\n"
           "Example: coppice regenerations --last 5\n"
           "         coppice regenerations worker-3 --json\n",

@@ -57,6 +57,8 @@ result<fs::path> write_copy(const fs::path& folder, std::string_view bytes) {
 /// Copies *file*, because the node reads a checkpoint some time later, while
 /// the script may write to the file at any time.
 result<fs::path> copy_aside(const fs::path& file) {
+  if (std::getenv(resumes_variable) != nullptr)
+    return error{ec::invalid_argument, resumes_instead};
   auto is_large = is_large_checkpoint(file);
   auto bytes = is_large ? std::string{} : read_checkpoint(file);
   if (!bytes)

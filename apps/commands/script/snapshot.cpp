@@ -6,12 +6,10 @@
 #include "actors/worker/kinds/checkpoint_file.hpp"
 #include "apps/render/text.hpp"
 #include "files/attempt_files.hpp"
+#include "files/file_copy.hpp"
 #include "files/file_scan.hpp"
 #include "runtime/os/files.hpp"
-#include "runtime/os/unique_fd.hpp"
 
-#include <fcntl.h>
-#include <sys/sendfile.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -27,36 +25,9 @@ error cannot_copy(const scanned_file& x) {
                                 + std::strerror(errno)};
 }
 
-/// Shares the blocks where the file system can.
-result<> copy_contents(const scanned_file& x, const std::filesystem::path& to) {
-  unique_fd in{::open(x.from.c_str(), O_RDONLY | O_CLOEXEC)};
-  unique_fd out{
-    ::open(to.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600)};
-  if (!in || !out)
-    return cannot_copy(x);
-  for (uint64_t at = 0; at < x.entry.size();) {
-    auto left = x.entry.size() - at;
-    auto n = ::copy_file_range(in.get(), nullptr, out.get(), nullptr, left, 0);
-    if (n < 0 && errno != ENOSPC) // Such as between file systems.
-      n = ::sendfile(out.get(), in.get(), nullptr, left);
-    if (n < 0)
-      return cannot_copy(x);
-    if (n == 0)
-      break;
-    at += static_cast<uint64_t>(n);
-  }
-  if (!restore_attributes(out.get(), x.entry))
-    return cannot_copy(x);
-  if (struct stat facts{};
-      ::fstat(in.get(), &facts) != 0 || stamp_of(facts) != x.stamp)
-    return error{ec::conflict,
-                 quote(x.from.string()) + " changed while it was read"};
-  return ok();
-}
-
 result<> copy_entry(const scanned_file& x, const std::filesystem::path& to) {
   if (x.entry.kind() == proto::FileEntry::FILE)
-    return copy_contents(x, to);
+    return copy_scanned(x, to);
   auto failed = x.entry.kind() == proto::FileEntry::LINK
                   ? ::symlink(x.entry.target().c_str(), to.c_str())
                   : ::mkdir(to.c_str(), x.entry.mode() | 0700);
@@ -66,7 +37,8 @@ result<> copy_entry(const scanned_file& x, const std::filesystem::path& to) {
 result<> copy_tree(const std::filesystem::path& from,
                    const std::filesystem::path& draft) {
   // The command may work in the folder of its attempt.
-  auto scan = scan_files({{from, checkpoint_entry}}, {{".coppice-*"}});
+  const file_source top{from, checkpoint_entry};
+  auto scan = scan_files({top}, {.excludes = {".coppice-*"}, .top = top});
   if (!scan)
     return scan.error();
   // Otherwise one that could not be written would replace a good checkpoint.

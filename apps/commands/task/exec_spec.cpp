@@ -110,9 +110,11 @@ result<> set_options(const arguments& args, proto::TaskSpec& spec) {
     return usage_error("--ram-max is less than --ram");
   if (args.has("exclude") && !has_files(spec.exec()))
     return usage_error("--exclude only works with --input or --output");
+  if (args.has("resume-every") && !args.has("resume"))
+    return usage_error("--resume-every only works with --resume");
   if (args.has("folder") && has_files(spec.exec()))
     return usage_error(
-      "--folder cannot be used with --input or --output, whose "
+      "--folder cannot be used with --input, --output or --resume, whose "
       "files are in a new folder for each attempt");
   complete_options(spec);
   return ok();
@@ -134,7 +136,8 @@ result<> set_script(const std::string& file, proto::ExecPayload& exec) {
 result<> set_command(const arguments& args, proto::TaskSpec& spec) {
   auto has_script = args.has("script");
   if (!args.words.empty() && !args.tail.empty()
-      && (args.has("input") || args.has("output") || args.has("exclude")))
+      && (args.has("input") || args.has("output") || args.has("exclude")
+          || args.has("resume")))
     return usage_error(quote(args.words[0])
                        + " belongs to no option; put patterns in quotes");
   if (!args.words.empty() || (!args.separated && !has_script))

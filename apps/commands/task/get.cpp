@@ -8,47 +8,24 @@
 #include "apps/cli/command_list.hpp"
 #include "apps/cli/file_transfer.hpp"
 #include "apps/cli/job_names.hpp"
+#include "apps/commands/task/file_choice.hpp"
 #include "apps/render/json.hpp"
 #include "apps/render/text.hpp"
 #include "files/file_scan.hpp"
 #include "files/object_reader.hpp"
-#include "files/task_outputs.hpp"
 #include "files/tree_placer.hpp"
 #include "runtime/files/file_paths.hpp"
 #include "runtime/request/task_path.hpp"
 #include "runtime/text/size_text.hpp"
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 #include <vector>
 
 namespace coppice {
 
 namespace {
-
-/// @returns `not_found` if there are none.
-result<manifest> select_outputs(context& ctx, const file_access& how,
-                                const get_order& what) {
-  auto found = read_outputs(how, what.id, what.pattern);
-  if (!found)
-    return found.error();
-  auto& x = found.value();
-  if (x.is_missed)
-    return error{ec::not_found,
-                 "no output of " + what.id + " matches " + quote(what.pattern)};
-  if (x.files.empty() && !x.has_succeeded)
-    return error{ec::not_found,
-                 what.id + " has no such outputs: it has not succeeded"};
-  if (x.files.empty() && !x.has_outputs && what.must_have_outputs)
-    return error{ec::not_found, what.id
-                                  + " has no outputs; name them with --output, "
-                                    "or with 'output' in a definition"};
-  if (!x.has_succeeded)
-    ctx.complain("warning: " + what.id
-                 + " has not succeeded; these are the "
-                   "outputs of the parts that have");
-  return std::move(x.files);
-}
 
 bool is_same_entry(const proto::FileEntry& x, const proto::FileEntry& y) {
   return x.kind() == y.kind() && x.mode() == y.mode()
@@ -92,12 +69,23 @@ std::string mode_text(const proto::FileEntry& x) {
   return out;
 }
 
+/// Names what could not be had of a folder, and returns the exit code.
+exit_code conclude(context& ctx, const get_order& what, const file_choice& x) {
+  auto is_partial = x.is_partial;
+  for (auto& flaw : x.folder ? x.folder->flaws : std::vector<error>{}) {
+    ctx.complain("warning: " + flaw.message);
+    // The files of a running attempt are expected to change.
+    is_partial |= flaw.code != ec::conflict || !what.attempt;
+  }
+  return is_partial ? exit_code::refused : exit_code::success;
+}
+
 exit_code list_outputs(context& ctx, const get_order& what, bool json) {
   file_transfer transfer{ctx, ""};
-  auto files = select_outputs(ctx, transfer.access(), what);
-  if (!files)
-    return transfer.fail(files.error());
-  for (auto& x : files.value()) {
+  auto chosen = choose_files(ctx, transfer.access(), what);
+  if (!chosen)
+    return transfer.fail(chosen.error());
+  for (auto& x : chosen.value().files) {
     if (json) {
       ctx.out << to_json(describe_file(x)) << '\n';
       continue;
@@ -109,7 +97,22 @@ exit_code list_outputs(context& ctx, const get_order& what, bool json) {
             << (x.target().empty() ? "" : " -> " + printable(x.target()))
             << '\n';
   }
-  return exit_code::success;
+  return conclude(ctx, what, chosen.value());
+}
+
+result<> write_files(context& ctx, const file_access& how,
+                     const get_order& what, file_choice& x) {
+  if (!what.sent.empty()) {
+    auto touched = without_untouched(ctx, how, what, std::move(x.files));
+    if (!touched)
+      return touched.error();
+    x.files = std::move(touched.value());
+  }
+  auto to = target_folder::open(what.folder, {});
+  if (!to)
+    return to.error();
+  return x.folder ? fetch_folder(how, *x.folder, x.files, to.value())
+                  : place_files(how, x.files, to.value());
 }
 
 exit_code show_store(context& ctx, bool json) {
@@ -137,11 +140,21 @@ result<get_order> read_get_order(const arguments& args) {
     return usage_error(quote(out.pattern)
                        + " is not a path among the outputs; for the folder to "
                          "write to, use --to");
+  if (!args.has("attempt"))
+    return out;
+  auto number
+    = args.text("attempt") == "last"
+        ? int64_t{0}
+        : args.number("attempt", 0, 1, std::numeric_limits<uint32_t>::max());
+  if (!number)
+    return usage_error("--attempt: " + quote(args.text("attempt"))
+                       + " is neither the number of an attempt nor 'last'");
+  out.attempt = static_cast<uint32_t>(number.value());
   return out;
 }
 
 result<action> prepare_files(const arguments& args) {
-  if (args.words.empty())
+  if (args.words.empty() && !args.has("attempt"))
     return action{[json = args.has("json")](context& ctx) {
       return show_store(ctx, json);
     }};
@@ -151,7 +164,9 @@ result<action> prepare_files(const arguments& args) {
   return with_tasks(
     {order.value().id},
     [what = order.value(), json = args.has("json")](context& ctx, auto& ids) {
-      return list_outputs(ctx, {ids[0], what.pattern, ""}, json);
+      auto named = what;
+      named.id = ids[0];
+      return list_outputs(ctx, named, json);
     });
 }
 
@@ -172,11 +187,20 @@ result<action> prepare_get(const arguments& args) {
                     });
 }
 
+void declare_attempt(boost::program_options::options_description& x) {
+  x.add_options()(
+    "attempt", text_value("N|last"),
+    "instead of the outputs, use the folder that this attempt has "
+    "on its node: while it runs, or if it did not succeed");
+}
+
 void declare_files(boost::program_options::options_description& x) {
+  declare_attempt(x);
   x.add_options()("json", "print a JSON object for each file");
 }
 
 void declare_get(boost::program_options::options_description& x) {
+  declare_attempt(x);
   x.add_options()("to", text_value("DIR"),
                   "folder to write to (default: the current one)")(
     "quiet,q", "print only errors");
@@ -185,25 +209,22 @@ void declare_get(boost::program_options::options_description& x) {
 } // namespace
 
 exit_code get_outputs(context& ctx, const get_order& what) {
-  proto::StoredTree all;
+  file_choice chosen;
   {
     file_transfer transfer{ctx, what.is_quiet ? "" : "fetching outputs"};
-    auto files = select_outputs(ctx, transfer.access(), what);
-    if (files && !what.sent.empty())
-      files = without_untouched(ctx, transfer.access(), what,
-                                std::move(files.value()));
-    auto to = files ? target_folder::open(what.folder, {}) : files.error();
-    auto done = to ? place_files(transfer.access(), files.value(), to.value())
-                   : to.error();
+    auto found = choose_files(ctx, transfer.access(), what);
+    auto done = found ? write_files(ctx, transfer.access(), what, found.value())
+                      : found.error();
     if (!done)
       return transfer.fail(done.error());
-    all = measure(files.value());
+    chosen = std::move(found.value());
   }
+  auto all = measure(chosen.files);
   if (!what.is_quiet)
     ctx.complain("fetched " + std::to_string(all.files())
                  + (all.files() == 1 ? " file, " : " files, ")
                  + render_bytes(all.bytes()));
-  return exit_code::success;
+  return conclude(ctx, what, chosen);
 }
 
 const command files_command_info{

@@ -5,6 +5,8 @@
 
 #include "apps/cli/command.hpp"
 
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -20,6 +22,8 @@ struct get_order {
   bool must_have_outputs = true;
   /// Trees of the inputs that were read from *folder*, in their order.
   std::vector<std::string> sent{};
+  /// Instead of the outputs: the folder of this attempt; 0: of the latest.
+  std::optional<uint32_t> attempt{};
 };
 
 /// Fetches outputs of a task, and reports what goes wrong.

@@ -33,7 +33,8 @@ void declare_retry(po::options_description& x) {
   x.add_options()("from", text_value("JOB[,...]"),
                   "of a run: rerun these jobs, and all that depend on them")(
     "only", text_value("JOB[,...]"), "of a run: rerun only these jobs")(
-    "latest", "of a run: use the current definition of its flow");
+    "latest", "of a run: use the current definition of its flow")(
+    "fresh", "drop the task's checkpoints, so that it starts from scratch");
 }
 
 void add_names(std::string_view text, proto::RetryRequest& out) {
@@ -68,6 +69,21 @@ exit_code retry_with_latest(context& ctx, const task_change<retried_item>& what,
   return code;
 }
 
+result<action> prepare_fresh(const arguments& args,
+                             task_change<retried_item> what) {
+  if (args.has("from") || args.has("only") || args.has("latest"))
+    return usage_error("--fresh is for single tasks; name a job as RUN/JOB");
+  what.request.mutable_retry()->set_fresh(true);
+  auto retry = prepare_change<retried_item>(args, what);
+  if (!retry)
+    return retry;
+  return action{[retry = retry.value()](context& ctx) {
+    auto code = exit_code::success;
+    return ctx.expect_format({resume_format, "--fresh"}, code) ? retry(ctx)
+                                                               : code;
+  }};
+}
+
 result<action> prepare_retry(const arguments& args) {
   if (args.has("from") && args.has("only"))
     return usage_error("--from and --only contradict each other");
@@ -86,6 +102,8 @@ result<action> prepare_retry(const arguments& args) {
     }
   if (args.has("only"))
     request.set_how(proto::ONLY_THESE);
+  if (args.has("fresh"))
+    return prepare_fresh(args, std::move(what));
   if (!args.has("latest"))
     return prepare_change<retried_item>(args, what);
   auto ids = task_ids(args, 1);

@@ -104,6 +104,10 @@ public:
     }
   }
 
+  const watch_board& board() const {
+    return board_;
+  }
+
 private:
   /// Reports the failures once all tasks have ended.
   exit_code judge() {
@@ -227,7 +231,10 @@ bool is_accepted(context& ctx, const proto::SubmitReply& reply,
 exit_code watch_tasks(context& ctx, const std::vector<std::string>& ids,
                       std::ostream& to, const screen_probe& look) {
   watcher x{ctx, ids, to, look};
-  return x.run(shortest_pause, nullptr);
+  auto code = x.run(shortest_pause, nullptr);
+  for (auto& line : x.board().warnings(most_failures))
+    ctx.complain(line);
+  return code;
 }
 
 exit_code watch_quietly(context& ctx, const std::vector<std::string>& ids,

@@ -155,6 +155,14 @@ std::vector<std::string> watch_board::failures(size_t most, unix_ms now) const {
   return result;
 }
 
+std::vector<std::string> watch_board::warnings(size_t most) const {
+  std::vector<std::string> result;
+  for (auto& x : rows_)
+    if (!x.task.warning().empty() && result.size() < most)
+      result.push_back("warning: " + x.task.id() + ": " + x.task.warning());
+  return result;
+}
+
 std::vector<size_t> watch_board::visible(size_t room) const {
   std::vector<size_t> result(rows_.size());
   for (size_t i = 0; i < result.size(); ++i)

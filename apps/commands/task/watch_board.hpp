@@ -49,6 +49,9 @@ public:
   /// learn more. If there are more than *most*, one line stands for the rest.
   std::vector<std::string> failures(size_t most, unix_ms now) const;
 
+  /// Returns a line for each of the first *most* tasks that have a warning.
+  std::vector<std::string> warnings(size_t most) const;
+
   /// Renders the lines of a screen: as many tasks as fit, running ones first,
   /// and a summary line.
   /// @param note Shown below the summary unless it is empty.

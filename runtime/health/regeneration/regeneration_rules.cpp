@@ -107,6 +107,9 @@ const char* describe(proto::RegenerationEnd x) noexcept {
 }
 
 std::string describe_target(const proto::RegenerationRow& x) {
+  if (!x.task().empty())
+    return "task " + x.task() + ", attempt " + std::to_string(x.attempt())
+           + ", on node " + x.node();
   if (!is_of_service(x))
     return "node " + x.node();
   return "service " + x.service() + '/' + std::to_string(x.instance())
@@ -172,6 +175,13 @@ count_regenerations(const std::vector<proto::RegenerationRow>& kept) {
   for (auto& x : kept)
     count_regeneration(out, x.outcome());
   return out;
+}
+
+void keep_latest(std::vector<proto::RegenerationRow>& xs, uint32_t limit) {
+  std::ranges::stable_sort(xs, std::ranges::greater{}, [](auto& x) {
+    return x.steps().empty() ? 0 : x.steps(0).at_ms();
+  });
+  xs.resize(std::min(xs.size(), regenerations_to_list(limit)));
 }
 
 result<> check_regeneration(const proto::RegenerationRow& x) {

@@ -6,6 +6,7 @@
 #include "proto/regeneration.pb.h"
 #include "runtime/error.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -16,6 +17,9 @@
 namespace coppice {
 
 inline constexpr size_t max_regeneration_words = size_t{1} << 10;
+
+/// Number of regenerations that a group remembers.
+inline constexpr size_t max_regenerations = 1'000;
 
 inline constexpr int max_evidence = 16;
 
@@ -72,6 +76,15 @@ void count_regeneration(
 /// @param kept All remembered regenerations, in order.
 google::protobuf::RepeatedPtrField<proto::RegenerationCount>
 count_regenerations(const std::vector<proto::RegenerationRow>& kept);
+
+/// Returns what the *limit* of a `RegenerationsRequest` means.
+inline size_t regenerations_to_list(uint32_t limit) {
+  return limit == 0 ? 20 : std::min<size_t>(limit, max_regenerations);
+}
+
+/// Orders rows of several groups, latest first, and applies that *limit*.
+/// @pre They are `with_dates`.
+void keep_latest(std::vector<proto::RegenerationRow>& xs, uint32_t limit);
 
 /// Checks the names and sizes of a regeneration that is about to begin.
 /// @returns `invalid_argument` with what is wrong.

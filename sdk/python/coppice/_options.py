@@ -8,6 +8,7 @@ import base64
 import difflib
 import math
 import os
+import signal
 import warnings
 from collections.abc import Callable, Collection, Iterable, Mapping
 from datetime import datetime, timezone
@@ -43,6 +44,10 @@ class CommandOptions(TaskOptions, total=False):
     input: AnyPath | Iterable[AnyPath] | None
     output: AnyPath | Iterable[AnyPath] | None
     exclude: str | Iterable[str] | None
+    resume: AnyPath | Iterable[AnyPath] | None
+    resume_every: Time | None
+    stop_signal: str | signal.Signals | None
+    stop_timeout: Time | None
     cpus: int | None
     ram: Size | None
     ram_max: Size | None
@@ -86,6 +91,10 @@ FIELDS: dict[str, tuple[str, Callable[[Any], object]]] = {
     "input": ("exec.files.inputs", lambda xs: [{"path": x} for x in words(xs)]),
     "output": ("exec.files.outputs", words),
     "exclude": ("exec.files.excludes", words),
+    "resume": ("exec.files.resume", words),
+    "resume_every": ("exec.files.resumeEvery", duration),
+    "stop_signal": ("exec.stopSignal", lambda x: x.name if isinstance(x, signal.Signals) else word(x)),
+    "stop_timeout": ("timeouts.stop", duration),
     "cpus": ("exec.resources.cpus", count),
     "ram": ("exec.resources.ramBytes", size),
     "ram_max": ("exec.resources.ramMaxBytes", size),
@@ -137,6 +146,8 @@ def command_spec(argv: Iterable[Word], options: Mapping[str, object]) -> Json:
     files = spec["exec"].get("files", {})
     if files.get("excludes") and not (files.get("inputs") or files.get("outputs")):
         warnings.warn("exclude has no effect without input or output", stacklevel=3)
+    if "resumeEvery" in files and not files.get("resume"):
+        warnings.warn("resume_every has no effect without resume", stacklevel=3)
     return spec | {"kind": "exec"}
 
 

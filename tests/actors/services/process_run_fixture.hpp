@@ -48,6 +48,7 @@ inline launcher_actor::behavior_type fake_launcher(launcher_actor::pointer,
     [](const adopt_command&) {},
     [](const forget_commands&) {},
     [](const note_memory&) {},
+    [](const pause_command&) {},
   };
 }
 

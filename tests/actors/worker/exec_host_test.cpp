@@ -52,6 +52,7 @@ launcher_actor::behavior_type fake_link(launcher_actor::pointer,
     [log](const adopt_command& x) { log->adopted.push_back(x.id); },
     [](const forget_commands&) {},
     [](const note_memory&) {},
+    [](const pause_command&) {},
   };
 }
 

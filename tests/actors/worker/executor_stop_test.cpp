@@ -96,10 +96,21 @@ CAF_TEST(it is stopped as soon as it has named a checkpoint) {
 }
 
 CAF_TEST(one that succeeds meanwhile has time for its outputs) {
+  say(run_succeeded{});
+  say(run_transfers{"storing its checkpoint", true});
   stop_node();
-  say(run_transfers{"storing its outputs", true});
   pass(20s);
   CAF_CHECK(run->stops.empty());
+  say(run_ended{succeeded("")});
+  CAF_CHECK(reported().outcome() == proto::SUCCEEDED);
+}
+
+CAF_TEST(a success that overtakes the stop is kept) {
+  stop_node();
+  say(run_checkpoint{"last", {}});
+  CAF_REQUIRE(run->stops.size() == 1);
+  say(run_succeeded{});
+  pass(20s);
   say(run_ended{succeeded("")});
   CAF_CHECK(reported().outcome() == proto::SUCCEEDED);
 }
@@ -136,7 +147,7 @@ CAF_TEST(so does that of a drained one) {
 CAF_TEST(a checkpoint for which the time is too short is reported as lost) {
   stop_node();
   pass(3s);
-  say(run_transfers{"storing its checkpoint", false, true});
+  say(run_transfers{"storing its checkpoint", true});
   pass(19s);
   CAF_CHECK(script->finishes().empty());
   pass(1s);

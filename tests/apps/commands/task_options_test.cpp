@@ -47,13 +47,18 @@ const std::map<std::string, std::string> samples{{"priority", "-3"},
                                                  {"gpus", "2"},
                                                  {"input", "src"},
                                                  {"output", "*.csv"},
-                                                 {"exclude", "*.log"}};
+                                                 {"exclude", "*.log"},
+                                                 {"resume", "state"},
+                                                 {"resume_every", "90s"},
+                                                 {"stop_signal", "sigusr1"},
+                                                 {"stop_timeout", "2m"}};
 
 /// Returns the option that *x* only works with; empty if there is none.
 std::string limit_for(const task_option& x) {
   std::string key = x.key;
   return key.starts_with("memory_") ? "memory"
          : key == "ram_max"         ? "ram"
+         : key == "resume_every"    ? "resume"
          : key == "exclude"         ? "output"
                                     : "";
 }

@@ -40,6 +40,7 @@ note end
 """
 
 Line = collections.namedtuple("Line", "what attempt time")
+Cut = collections.namedtuple("Cut", "time names elections")
 
 
 class Part:
@@ -54,7 +55,7 @@ class Part:
                                                 4 if name == "spare" else 3, settings)
         self.steps = given.seconds // 4 if name == "deaths" else given.seconds
         self.ids = []
-        self.cuts = []  # When each began, and the names of the workers that no leader heard of.
+        self.cuts = []
         self.faults = collections.Counter()
 
     def ask(self, *words):
@@ -85,11 +86,15 @@ class Part:
         for node in self.cluster.nodes[6:]:
             node.start()
 
+    def count_elections(self):
+        return sum(x.log().count(" shard-0 is led by this manager") for x in self.cluster.managers)
+
     def cut(self, nodes, seconds):
-        self.cuts.append((time.time(), {x.name for x in nodes}))
+        before, began = self.count_elections(), time.time()
         self.cluster.unplug(nodes)
         time.sleep(seconds)
         self.cluster.plug(nodes)
+        self.cuts.append(Cut(began, {x.name for x in nodes}, self.count_elections() - before))
 
     def disturb(self):
         """Ends before the first command does: a free slot would be a reason to give one up."""
@@ -124,14 +129,16 @@ class Part:
     def check_give_up(self, task, attempt, following):
         """It had a tenth of its work, and then there was room for it."""
         ended = int(attempt["endedMs"]) / 1000
-        cut = max(at for at, names in self.cuts if at < ended and names & {attempt["node"], "a"})
+        cut = max(x for x in self.cuts if x.time < ended and x.names & {attempt["node"], "a"})
         safe = max(x.time for x in self.ledger(task)
-                   if x.attempt == attempt["number"] and x.what in ("start", "save") and x.time < cut)
-        due = max(self.given.lease, (cut - safe) / 10)
+                   if x.attempt == attempt["number"] and x.what in ("start", "save") and x.time < cut.time)
+        due, took = max(self.given.lease, (cut.time - safe) / 10), ended - cut.time
         # Its last report may be a second older than the cut.
-        assert ended - cut >= due - 1.5, f"given up after {ended - cut:.1f} s instead of {due:.1f} s: {task}"
-        assert cut != self.cuts[0][0] or ended - cut <= due + 3, f"given up late, after {ended - cut:.1f} s: {task}"
-        assert int(following["leasedMs"]) / 1000 - ended < 3, f"given up without room: {task}"
+        assert took >= due - 1.5, f"given up after {took:.1f} s instead of {due:.1f} s: {task}"
+        # In the first cut there is room at once. Each new leader grants a whole lease.
+        latest = due + 3 + cut.elections * (self.given.lease + 3)
+        assert cut != self.cuts[0] or took <= latest, f"given up late, after {took:.1f} s: {task}"
+        assert int(following["startedMs"]) / 1000 - ended < 3, f"given up without room: {task}"
 
     def judge(self):
         tasks = self.tasks()
@@ -163,8 +170,9 @@ class Part:
 
 def run(given, folder):
     with concurrent.futures.ThreadPoolExecutor(len(PARTS)) as pool:
-        for line in pool.map(Part.run, [Part(given, folder, name) for name in given.parts]):
-            print(line, flush=True)
+        parts = [pool.submit(Part(given, folder, name).run) for name in given.parts]
+        for part in sorted(parts, key=lambda x: x.exception() is not None):  # Failures last.
+            print(part.result(), flush=True)
     return True
 
 

@@ -41,17 +41,18 @@ names allowed_to(proto::TokenRole role) {
 CAF_TEST(each role may send these requests and no others) {
   names may;
   CAF_CHECK(allowed_to(proto::TOKEN_ROLE_UNKNOWN) == may);
-  may.insert({"list",     "get",         "explain",       "log",
-              "nodes",    "counts",      "managers",      "products",
-              "events",   "services",    "regenerations", "history",
-              "tree",     "service_log", "node_tasks",    "flows",
-              "triggers", "firings",     "shards",        "credentials",
-              "renew",    "read_files",  "outputs"});
+  may.insert(
+    {"list",     "get",         "explain",       "log",
+     "nodes",    "counts",      "managers",      "products",
+     "events",   "services",    "regenerations", "history",
+     "tree",     "service_log", "node_tasks",    "flows",
+     "triggers", "firings",     "shards",        "credentials",
+     "renew",    "read_files",  "outputs",       "task_regenerations"});
   CAF_CHECK(allowed_to(proto::VIEWER) == may);
   may.insert({"submit", "cancel", "retry", "retry_latest", "hold",
               "lease_tasks", "client_lease", "release", "drain", "service",
               "regenerate", "change_flows", "fire", "emit", "start_flow",
-              "store_files"});
+              "store_files", "folder", "regenerate_task"});
   CAF_CHECK(allowed_to(proto::OPERATOR) == may);
   may.insert({"forget_node", "manager", "backup", "bind", "tokens", "token",
               "part", "stop_node", "stop", "invite", "trust"});

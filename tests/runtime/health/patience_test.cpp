@@ -25,7 +25,7 @@ struct fixture {
 
   silence weigh(std::chrono::milliseconds unheard, const node_entry& x) {
     seen.unheard = unheard;
-    return weigh_silence(seen, x, limits);
+    return weigh_silence(seen, &x, limits);
   }
 
   patience_limits limits;
@@ -99,6 +99,14 @@ CAF_TEST(a drain ends the wait if it is overdue or came during the silence) {
   CAF_CHECK(weigh(20s, x).node == written_off);
   x.hold = node_hold{seen.wall_ms - 19'000, 0};
   CAF_CHECK(weigh(20s, x).node == written_off);
+}
+
+CAF_TEST(nobody waits for an unlisted node or a command that ends with it) {
+  CAF_CHECK(weigh_silence(seen, nullptr, limits).node == written_off);
+  seen.has_list = false;
+  CAF_CHECK(weigh_silence(seen, nullptr, limits).node == away);
+  seen.ends_with_node = true;
+  CAF_CHECK(weigh(1s, row(node_state::healthy, 1h)).node == written_off);
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

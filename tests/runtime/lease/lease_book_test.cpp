@@ -322,4 +322,19 @@ CAF_TEST(the longest clocks do not overflow) {
   CAF_CHECK(pass_reporting(100s).empty());
 }
 
+CAF_TEST(a stop waits for the stop timeout and for an upload that gets on) {
+  clocks slow;
+  slow.stop = 60s;
+  aut.grant(a, n1, slow, 0ms, now);
+  aut.stopping(a, proto::CANCEL_REQUESTED, now);
+  CAF_CHECK(pass_reporting(64s).empty());
+  for (auto* text : {"1 of 3", "2 of 3", "3 of 3"}) {
+    aut.transfers(a, text, now);
+    CAF_CHECK(pass_reporting(4s).empty());
+  }
+  aut.transfers(a, "3 of 3", now);
+  CAF_CHECK(pass_reporting(2s)
+            == (expiries{{a, n1, proto::CANCEL_REQUESTED, true}}));
+}
+
 CAF_TEST_FIXTURE_SCOPE_END()

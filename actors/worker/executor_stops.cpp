@@ -1,0 +1,205 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// The part of the EXECUTOR that stops attempts.
+
+#include "actors/worker/executor.hpp"
+#include "runtime/lease/attempt_end.hpp"
+#include "runtime/os/log.hpp"
+#include "runtime/os/wall_clock.hpp"
+#include "runtime/spec/task_files.hpp"
+#include "runtime/task/retry_policy.hpp"
+#include "runtime/text/duration.hpp"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+namespace coppice {
+
+namespace {
+
+/// Returns whether a stop leaves an attempt the time to store its checkpoint.
+bool awaits_saving(const held_attempt& x, proto::Reason why) {
+  return is_move(why) || resumes(x.spec->exec());
+}
+
+} // namespace
+
+void executor_state::on_stop_attempts(const proto::StopAttempts& x) {
+  proto::RegenerationRow asked;
+  asked.set_cause(proto::ASKED);
+  asked.set_reason(x.why());
+  for (auto& ref : x.refs())
+    if (x.reason() != proto::TASK_REGENERATED)
+      stop_attempt(to_attempt_key(ref), x.reason());
+    else if (auto i = live.find(to_attempt_key(ref)); i != live.end())
+      regenerate(i->second, asked);
+}
+
+void executor_state::follow(const proto::ReportAck& ack) {
+  auto x = ack.drain();
+  auto for_commands = options.successor->is_possible ? ack.drain_commands() : x;
+  if (!proto::DrainOrder_IsValid(x) || !proto::DrainOrder_IsValid(for_commands)
+      || (x == drain && for_commands == drain_commands))
+    return;
+  drain_commands = for_commands;
+  if (std::exchange(drain, x) != x)
+    log::info("{} {}", label(),
+              x == proto::NO_DRAIN ? "is no longer drained"
+              : x == proto::MOVE_ATTEMPTS
+                ? "is drained: its attempts move to other nodes"
+                : "is drained: the time is up, and its attempts are stopped");
+  std::vector<std::pair<attempt_key, proto::DrainOrder>> orders;
+  for (auto& [key, held] : live)
+    if (order_for(held) != proto::NO_DRAIN && !held.dropped)
+      orders.emplace_back(key, order_for(held));
+  for (auto& [key, order] : orders)
+    if (order == proto::STOP_ATTEMPTS)
+      stop_attempt(key, proto::NODE_DRAINED);
+    else if (auto i = live.find(key); i != live.end())
+      move_attempt(i);
+  schedule_flush(); // The offer has changed.
+}
+
+proto::DrainOrder executor_state::order_for(const held_attempt& x) const {
+  return x.adoptable && x.control ? drain_commands : drain;
+}
+
+void executor_state::move_attempt(attempt_map::iterator i) {
+  auto& x = i->second;
+  if (x.control)
+    x.control->ask_for_checkpoint();
+  else if (x.at != held_attempt::phase::runs)
+    stop_attempt(attempt_key{i->first}, proto::NODE_DRAINED);
+}
+
+void executor_state::regenerate(held_attempt& x, proto::RegenerationRow why) {
+  if (!x.control || !x.has_started || x.regeneration || x.is_done
+      || x.stop != proto::REASON_UNSPECIFIED)
+    return;
+  why.add_steps()->set_at_ms(wall_clock_ms());
+  x.regeneration = std::move(why);
+  x.control->ask_for_checkpoint();
+}
+
+proto::Reason executor_state::reason_to_leave(const held_attempt& x) const {
+  if (x.end || x.is_done || x.stop != proto::REASON_UNSPECIFIED)
+    return proto::REASON_UNSPECIFIED;
+  if (order_for(x) != proto::NO_DRAIN)
+    return proto::NODE_DRAINED;
+  return x.regeneration ? proto::TASK_REGENERATED : proto::REASON_UNSPECIFIED;
+}
+
+void executor_state::keep_success(held_attempt& x) {
+  x.is_done = true;
+  if (!is_move(x.stop))
+    return;
+  x.stop = proto::REASON_UNSPECIFIED;
+  x.give_up_at.reset();
+  if (stopping)
+    x.save_by = uploads_end;
+}
+
+executor_state::ms executor_state::grace_of(const held_attempt& x,
+                                            time_point now) const {
+  if (!x.spec->timeouts().has_stop())
+    return options.term_grace;
+  auto asked = to_milliseconds(x.spec->timeouts().stop());
+  auto left = std::chrono::duration_cast<ms>(uploads_end - now);
+  return stopping ? std::min(asked, std::max(left, options.term_grace)) : asked;
+}
+
+void executor_state::stop_attempt(const attempt_key& key, proto::Reason why) {
+  if (why == proto::LEASE_EXPIRED) {
+    drop(key);
+    return;
+  }
+  auto i = live.find(key);
+  if (i == live.end()) {
+    // Its assignment may be on the way from the JOB_SCHEDULER.
+    table.stop_early(key, why);
+    return;
+  }
+  auto& x = i->second;
+  // It has ended and only waits for its checkpoint.
+  if (x.end && is_move(why))
+    return;
+  if (outranks(why, x.stop))
+    x.stop = why;
+  if (x.end && awaits_saving(x, why))
+    return;
+  if (x.end) {
+    x.next_checkpoint.reset();
+    checkpoint_done(i, error{ec::deadline_exceeded,
+                             "the attempt was stopped before it was stored"});
+    return;
+  }
+  if (!x.control) {
+    // Asleep, waiting, or loading its checkpoint: nothing of it runs.
+    ended(i, {});
+    return;
+  }
+  auto now = self->clock().now();
+  auto grace = x.is_done ? ms{0} : grace_of(x, now);
+  auto give_up_at = now + grace + ms{1'000};
+  if (x.give_up_at && *x.give_up_at <= give_up_at)
+    return;
+  x.give_up_at = give_up_at;
+  x.control->stop(grace, x.stop);
+}
+
+void executor_state::drop(const attempt_key& key) {
+  table.refuse(key);
+  if (auto left = with_folder.find(key); left != with_folder.end())
+    left->second.has_succeeded = false;
+  auto i = live.find(key);
+  if (i == live.end())
+    return release({key});
+  auto& x = i->second;
+  if (x.dropped)
+    return;
+  x.dropped = true;
+  if (x.control && !x.end)
+    x.control->stop(ms{0}, proto::NODE_STOPPED);
+  else
+    erase(i);
+}
+
+void executor_state::abandon_stuck(time_point now) {
+  for (auto& [key, x] : live) {
+    if (!x.give_up_at || now < *x.give_up_at || x.abandoned || x.dropped
+        || (x.awaits_checkpoint() && awaits_saving(x, x.stop)))
+      continue;
+    log::warn("{} gives up attempt {}: it does not stop, and keeps its slot",
+              label(), to_string(key));
+    x.abandoned = true;
+    finish(key, x, {});
+  }
+}
+
+std::chrono::nanoseconds executor_state::last_moment() const {
+  auto margin = link.lease / 5 + tick_interval();
+  return link.renewed + link.lease - margin;
+}
+
+void executor_state::renewed(std::chrono::nanoseconds sent) {
+  link.renewed = std::max(link.renewed, sent);
+  exclusive_end->set(last_moment());
+}
+
+void executor_state::stop_unrenewed() {
+  if (options.boot_time() < last_moment())
+    return;
+  std::vector<attempt_key> keys;
+  for (auto& [key, x] : live)
+    if (x.exclusive && !x.dropped)
+      keys.push_back(key);
+  for (auto& key : keys) {
+    log::warn("{} stops attempt {}: its lease may have expired", label(),
+              to_string(key));
+    drop(key);
+  }
+}
+
+} // namespace coppice

@@ -1,0 +1,125 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "actors/worker/kept_folders.hpp"
+
+#include "files/attempt_files.hpp"
+#include "files/folder_reader.hpp"
+#include "runtime/lease/lease_rules.hpp"
+#include "runtime/os/log.hpp"
+#include "runtime/os/wall_clock.hpp"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <system_error>
+#include <utility>
+#include <vector>
+
+namespace coppice {
+
+namespace fs = std::filesystem;
+
+namespace {
+
+/// Calls *f* with each entry below *folder* before it enters that, and with its
+/// depth. Follows no link.
+template <class F>
+void for_each_below(const fs::path& folder, F f) {
+  std::error_code err;
+  for (fs::recursive_directory_iterator
+         i{folder, fs::directory_options::skip_permission_denied, err},
+       end;
+       !err && i != end; i.increment(err))
+    if (struct stat facts{}; ::lstat(i->path().c_str(), &facts) == 0)
+      f(i->path(), facts, i.depth());
+}
+
+} // namespace
+
+std::string attempt_folder_name(const attempt_key& x) {
+  return to_lease_id(x);
+}
+
+std::optional<attempt_key> parse_folder_name(const std::string& name) {
+  auto key = parse_lease_id(name);
+  return key ? std::optional{key.value()} : std::nullopt;
+}
+
+void remove_folder(const fs::path& folder) {
+  std::error_code err;
+  fs::remove_all(folder, err);
+  if (err == std::errc::permission_denied && ::geteuid() != 0) {
+    ::chmod(folder.c_str(), 0700);
+    for_each_below(folder, [](auto& path, auto& facts, int) {
+      if (S_ISDIR(facts.st_mode))
+        ::chmod(path.c_str(), 0700);
+    });
+    fs::remove_all(folder, err);
+  }
+  if (err)
+    log::warn("executor cannot remove {}: {}", folder.string(), err.message());
+}
+
+bool shelve_folder(const fs::path& folder, const fs::path& shelf) {
+  std::error_code err;
+  fs::create_directories(shelf, err);
+  // It ages from now on, no matter when the attempt last wrote.
+  ::utimensat(AT_FDCWD, folder.c_str(), nullptr, AT_SYMLINK_NOFOLLOW);
+  fs::rename(folder, shelf / folder.filename(), err);
+  return !err;
+}
+
+kept_folders::kept_folders(fs::path shelf) : shelf_(std::move(shelf)) {
+  std::error_code err;
+  for (fs::directory_iterator i{shelf_, err}, end; !err && i != end;
+       i.increment(err))
+    if (auto key = parse_folder_name(i->path().filename()))
+      enter(*key);
+}
+
+void kept_folders::add(const attempt_key& key, const fs::path& folder) {
+  if (shelve_folder(folder, shelf_))
+    enter(key);
+  else
+    remove_folder(folder);
+}
+
+void kept_folders::prune(const folder_bounds& bounds) {
+  if (all_.empty())
+    return;
+  std::error_code err;
+  auto disk = fs::space(shelf_, err);
+  std::vector<kept_folder> xs;
+  for (auto& [key, x] : all_)
+    xs.push_back(x);
+  for (auto& key :
+       folders_to_remove(std::move(xs), bounds, {disk.capacity, disk.available},
+                         wall_clock_ms())) {
+    if (all_.extract(key).mapped().has_outputs)
+      log::warn("executor removes the folder of {}, with the outputs in it",
+                to_string(key));
+    remove_folder(path_of(key));
+  }
+}
+
+void kept_folders::enter(const attempt_key& key) {
+  kept_folder out{key};
+  auto has_work = false;
+  for_each_below(path_of(key), [&](auto& path, auto& facts, int depth) {
+    auto name = path.filename().string();
+    out.bytes += static_cast<uint64_t>(facts.st_blocks) * 512;
+    out.has_outputs |= depth == 0 && name == unstored_entry;
+    has_work
+      |= !S_ISDIR(facts.st_mode)
+         && (depth > 0 || (!is_nodes_own(name) && name != checkpoint_entry));
+  });
+  struct stat facts {};
+  if (!has_work || ::lstat(path_of(key).c_str(), &facts) != 0)
+    return remove_folder(path_of(key));
+  out.ended_ms = stamp_of(facts).written_ns / 1'000'000;
+  all_[key] = out;
+}
+
+} // namespace coppice

@@ -1,0 +1,107 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/commands/task/file_choice.hpp"
+
+#include "apps/render/text.hpp"
+#include "files/attempt_files.hpp"
+#include "files/object_reader.hpp"
+#include "files/task_outputs.hpp"
+#include "runtime/files/file_paths.hpp"
+#include "runtime/request/task_path.hpp"
+
+#include <utility>
+
+namespace coppice {
+
+namespace {
+
+result<file_choice> choose_in_folder(const file_access& how,
+                                     const get_order& what, bool only_outputs) {
+  attempt_folder from{what.id, what.attempt.value_or(0)};
+  auto files = list_folder(how, from, what.pattern, only_outputs);
+  if (!files)
+    return files.error();
+  if (files.value().empty() && (only_outputs || !what.pattern.empty()))
+    return error{ec::not_found,
+                 "the folder of attempt " + std::to_string(from.attempt)
+                   + (what.pattern.empty() ? " has no outputs"
+                                           : " has no " + quote(what.pattern))};
+  return file_choice{std::move(files.value()), from};
+}
+
+result<file_choice> choose_in_tree(const file_access& how,
+                                   const get_order& what,
+                                   const std::string& tree) {
+  auto all = read_manifests(how, {tree});
+  if (!all)
+    return all.error();
+  file_choice out{std::move(all.value().front()), std::nullopt, true};
+  std::erase_if(out.files,
+                [&](auto& x) { return !is_selected(what.pattern, x.path()); });
+  return out;
+}
+
+/// Finds what a command has left that has succeeded although its task has not.
+result<file_choice> salvage_outputs(context& ctx, const file_access& how,
+                                    const get_order& what,
+                                    const std::string& partial_tree) {
+  proto::Request request;
+  request.mutable_get()->add_ids(what.id);
+  auto reply = ask_one(how, std::move(request));
+  auto task = reply ? only_task(reply.value(), what.id) : reply.error();
+  if (!task)
+    return task.error();
+  auto& x = task.value();
+  auto has_folder = x.kind() == "exec" && x.attempt() > 0 && !x.has_pieces();
+  auto& code = x.error().code();
+  const error why{ec::invalid_argument, x.error().message()};
+  auto is_on_node = has_folder && x.state() == proto::FAILED
+                    && (code == "bad_output" || code == "missing_output")
+                    && leaves_unstored(why);
+  if (!is_on_node && partial_tree.empty())
+    return error{ec::not_found,
+                 what.id + " has no such outputs: it has not succeeded"
+                   + (has_folder ? "; for what it has written, add "
+                                   "--attempt=last, or the number of an attempt"
+                                 : "")};
+  ctx.complain("warning: " + what.id + " has failed: " + why.message);
+  if (!is_on_node)
+    return choose_in_tree(how, what, partial_tree);
+  auto out = choose_in_folder(how, what, true);
+  if (out)
+    out.value().is_partial = is_missing_output(why) || !is_beyond_limits(why);
+  if (out || partial_tree.empty())
+    return out;
+  ctx.complain("warning: these are only the outputs that were stored: "
+               + out.error().message);
+  return choose_in_tree(how, what, partial_tree);
+}
+
+} // namespace
+
+result<file_choice> choose_files(context& ctx, const file_access& how,
+                                 const get_order& what) {
+  if (what.attempt)
+    return choose_in_folder(how, what, false);
+  auto found = read_outputs(how, what.id, what.pattern);
+  if (!found)
+    return found.error();
+  auto& x = found.value();
+  if (x.is_missed)
+    return error{ec::not_found,
+                 "no output of " + what.id + " matches " + quote(what.pattern)};
+  if (x.files.empty() && !x.has_succeeded)
+    return salvage_outputs(ctx, how, what, x.partial_tree);
+  if (x.files.empty() && !x.has_outputs && what.must_have_outputs)
+    return error{ec::not_found, what.id
+                                  + " has no outputs; name them with --output, "
+                                    "or with 'output' in a definition"};
+  if (!x.has_succeeded)
+    ctx.complain("warning: " + what.id
+                 + " has not succeeded; these are the "
+                   "outputs of the parts that have");
+  return file_choice{std::move(x.files)};
+}
+
+} // namespace coppice

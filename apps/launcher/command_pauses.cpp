@@ -1,0 +1,54 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/launcher/command_pauses.hpp"
+
+#include "apps/launcher/process_tree.hpp"
+
+#include <signal.h>
+
+#include <algorithm>
+#include <set>
+
+namespace coppice {
+
+void command_pauses::begin(const proto::CommandRecord& x,
+                           const process_owners& owners, launch_time until) {
+  auto& to = all_[x.id()];
+  to.until = until;
+  to.group = x.pid();
+  kill(-to.group, SIGSTOP);
+  auto tops = owners.orphans_of(x.id());
+  tops.push_back(x.pid());
+  std::set<pid_t> known{to.processes.begin(), to.processes.end()};
+  // Twice, because those in other groups may fork until they are stopped.
+  for (auto round = 0; round < 2; ++round)
+    for (auto pid : with_descendants(tops))
+      if (known.insert(pid).second && kill(pid, SIGSTOP) == 0)
+        to.processes.push_back(pid);
+}
+
+void command_pauses::end(uint64_t id) {
+  auto x = all_.extract(id);
+  if (!x)
+    return;
+  // Children first: a parent with job control must not find them stopped.
+  auto& processes = x.mapped().processes;
+  for (auto i = processes.rbegin(); i != processes.rend(); ++i)
+    kill(*i, SIGCONT);
+  kill(-x.mapped().group, SIGCONT);
+}
+
+launch_time command_pauses::end_until(launch_time now) {
+  auto next = launch_time::max();
+  for (auto i = all_.begin(); i != all_.end();) {
+    auto& [id, x] = *i++;
+    if (x.until <= now)
+      end(id);
+    else
+      next = std::min(next, x.until);
+  }
+  return next;
+}
+
+} // namespace coppice

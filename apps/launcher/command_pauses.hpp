@@ -1,0 +1,41 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "apps/launcher/launcher_command.hpp"
+#include "apps/launcher/process_owners.hpp"
+
+#include <cstdint>
+#include <map>
+#include <vector>
+
+namespace coppice {
+
+/// The commands that are frozen with SIGSTOP. Each pause has a deadline, so
+/// none depends on the node for its end.
+class command_pauses {
+public:
+  /// Freezes a running command, or moves the end of its pause.
+  void begin(const proto::CommandRecord& x, const process_owners& owners,
+             launch_time until);
+
+  /// Lets a command go on, if it is paused.
+  void end(uint64_t id);
+
+  /// Ends the pauses whose time is up at *now*.
+  /// @returns The next deadline.
+  launch_time end_until(launch_time now);
+
+private:
+  struct pause {
+    launch_time until{0};
+    pid_t group = 0;
+    /// Parents before their children.
+    std::vector<pid_t> processes;
+  };
+
+  std::map<uint64_t, pause> all_;
+};
+
+} // namespace coppice

@@ -1,0 +1,154 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/launcher/log_pump.hpp"
+
+#include "apps/launcher/launcher.hpp"
+#include "runtime/os/journal.hpp"
+#include "runtime/os/log.hpp"
+
+#include <fcntl.h>
+#include <sys/epoll.h>
+#include <sys/eventfd.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <span>
+#include <string_view>
+#include <system_error>
+#include <utility>
+
+namespace coppice {
+
+namespace {
+
+/// The usual size of a pipe.
+constexpr ssize_t pump_bytes = 64 << 10;
+
+void watch_input(const unique_fd& set, const unique_fd& fd, void* tag) {
+  epoll_event event{EPOLLIN, {tag}};
+  epoll_ctl(set.get(), EPOLL_CTL_ADD, fd.get(), &event);
+}
+
+int bytes_in(const unique_fd& pipe) {
+  auto size = 0;
+  ioctl(pipe.get(), FIONREAD, &size);
+  return size;
+}
+
+bool append_all(const unique_fd& file, std::string_view rest) {
+  while (!rest.empty()) {
+    auto n = ::write(file.get(), rest.data(), rest.size());
+    if (n < 0 && errno != EINTR)
+      return false;
+    rest.remove_prefix(static_cast<size_t>(std::max<ssize_t>(n, 0)));
+  }
+  return true;
+}
+
+} // namespace
+
+log_pump::log_pump(const proto::LauncherEstate& estate)
+  : pipes_(epoll_create1(EPOLL_CLOEXEC)),
+    alarm_(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {
+  watch_input(pipes_, alarm_, nullptr);
+  for (auto& x : estate.logs())
+    add(x.id(), unique_fd{x.pipe()}, unique_fd{x.file()});
+  keep_estate();
+}
+
+log_pump::~log_pump() {
+  stop();
+  for (auto& x : lines_)
+    for (ssize_t left = bytes_in(x.second.pipe); left > 0; left -= pump_bytes)
+      copy(x);
+}
+
+void log_pump::add(uint64_t id, unique_fd pipe, unique_fd file) {
+  std::lock_guard lock{mutex_};
+  auto& x = *lines_.emplace(id, line{std::move(pipe), std::move(file)});
+  watch_input(pipes_, x.second.pipe, &x);
+}
+
+bool log_pump::is_drained(uint64_t id) const {
+  std::lock_guard lock{mutex_};
+  auto [first, end] = lines_.equal_range(id);
+  // In this order: the thread is busy before it empties the pipe.
+  return std::all_of(first, end, [this](auto& x) {
+    return bytes_in(x.second.pipe) == 0 && busy_ != &x.second;
+  });
+}
+
+void log_pump::bequeath(proto::LauncherEstate& out) {
+  stop();
+  set_inheritable(true);
+  for (auto& [id, x] : lines_) {
+    auto& item = *out.add_logs();
+    item.set_id(id);
+    item.set_pipe(x.pipe.get());
+    item.set_file(x.file.get());
+  }
+}
+
+void log_pump::keep_estate() {
+  set_inheritable(false);
+  thread_ = std::thread{[this] { run(); }};
+}
+
+void log_pump::stop() {
+  eventfd_write(alarm_.get(), 1);
+  thread_.join();
+  eventfd_t count = 0;
+  eventfd_read(alarm_.get(), &count);
+}
+
+void log_pump::run() {
+  std::array<epoll_event, 64> ready{};
+  for (;;) {
+    auto n = epoll_wait(pipes_.get(), ready.data(), ready.size(), -1);
+    for (auto& event :
+         std::span{ready}.first(static_cast<size_t>(std::max(n, 0)))) {
+      auto* x = static_cast<entry*>(event.data.ptr);
+      if (!x)
+        return;
+      if (copy(*x) == 0)
+        remove(*x);
+    }
+  }
+}
+
+ssize_t log_pump::copy(entry& x) {
+  auto& [id, from] = x;
+  std::array<char, pump_bytes> buffer;
+  busy_ = &from;
+  auto n = read(from.pipe.get(), buffer.data(), buffer.size());
+  // The work matters more than its log, so the command does not notice.
+  if (n > 0 && !append_all(from.file, {buffer.data(), static_cast<size_t>(n)})
+      && !std::exchange(from.has_failed, true))
+    log::print(log::level::warn,
+               fmt::format("{}: a command's output is lost: {}", launcher_name,
+                           std::system_category().message(errno)));
+  busy_ = nullptr;
+  return n;
+}
+
+void log_pump::remove(entry& x) {
+  // Children have copies until their exec, which would keep it in the set.
+  epoll_ctl(pipes_.get(), EPOLL_CTL_DEL, x.second.pipe.get(), nullptr);
+  // Closed after the lock is released, because that may wait for the disk.
+  auto file = std::move(x.second.file);
+  std::lock_guard lock{mutex_};
+  auto [first, end] = lines_.equal_range(x.first);
+  lines_.erase(std::find_if(first, end, [&](auto& y) { return &y == &x; }));
+}
+
+void log_pump::set_inheritable(bool is_inherited) const {
+  for (auto& [id, x] : lines_)
+    for (auto fd : {x.pipe.get(), x.file.get()})
+      fcntl(fd, F_SETFD, is_inherited ? 0 : FD_CLOEXEC);
+}
+
+} // namespace coppice

@@ -1,0 +1,21 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "files/file_scan.hpp"
+
+#include <filesystem>
+#include <functional>
+
+namespace coppice {
+
+/// Copies a regular file with its attributes to the new file *to*. Shares the
+/// blocks where the file system can.
+/// @param on_part Called before each part of 16 MiB.
+/// @returns `conflict` if it has changed since it was scanned.
+result<> copy_scanned(
+  const scanned_file& x, const std::filesystem::path& to,
+  const std::function<void()>& on_part = [] {});
+
+} // namespace coppice

@@ -1,0 +1,139 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// What the launcher does so that no work of a command is lost.
+
+#include "runtime/os/files.hpp"
+#include "tests/apps/launcher/launcher_fixture.hpp"
+
+#include <filesystem>
+
+using namespace coppice;
+
+namespace {
+
+std::string text_of(const std::string& file) {
+  auto text = read_file(file);
+  return text ? text.value() : "";
+}
+
+struct fixture : test::launcher_fixture {
+  /// Runs a script whose leftovers get *writing_ms* for the output "out".
+  proto::CommandExited run_with_output(const std::string& script,
+                                       uint64_t writing_ms) {
+    auto x = shell(++last_id, "rm -f out; " + script);
+    x.set_working_folder(folder.path());
+    x.mutable_leftovers()->set_linger_ms(100);
+    x.mutable_leftovers()->set_writing_ms(writing_ms);
+    x.mutable_leftovers()->add_outputs("ou*");
+    start(x);
+    started();
+    return exited();
+  }
+
+  /// Starts a shell, and a child of it in another session.
+  void start_family() {
+    auto x
+      = shell(1, "setsid sh -c 'echo message $$ >&3; exec sleep 1000' & wait");
+    x.set_note("kept");
+    start(x);
+    parent = started().pid();
+    child = std::stoi(message());
+  }
+
+  void pause(uint64_t ms) {
+    proto::LaunchRequest request;
+    request.mutable_pause()->set_id(1);
+    request.mutable_pause()->set_ms(ms);
+    send_request(request);
+  }
+
+  /// Waits until both processes are stopped, or both are not.
+  bool are_paused(bool wanted) const {
+    auto is = [wanted](pid_t pid) {
+      auto text = text_of("/proc/" + std::to_string(pid) + "/stat");
+      return (text.find(") T ") != std::string::npos) == wanted;
+    };
+    return test::eventually([&] { return is(parent) && is(child); });
+  }
+
+  uint64_t last_id = 0;
+  pid_t parent = 0;
+  pid_t child = 0;
+};
+
+} // namespace
+
+CAF_TEST_FIXTURE_SCOPE(launcher_work_tests, fixture)
+
+CAF_TEST(opening the output again erases nothing) {
+  run(
+    shell(1, "echo 1; echo 2 >/dev/stderr; echo 3 | tee /dev/stdout; echo 4"));
+  CAF_CHECK(text_of(path("log")) == "1\n2\n3\n3\n4\n");
+}
+
+CAF_TEST(all output is in the log when the end is told) {
+  for (uint64_t id = 1; id <= 20; ++id) {
+    run(shell(id, "head -c 300000 /dev/zero"));
+    CAF_CHECK(std::filesystem::file_size(path("log")) == id * 300'000);
+  }
+}
+
+CAF_TEST(a log that cannot be written fails no command) {
+  auto x = shell(1, "head -c 300000 /dev/zero");
+  x.set_log_file("/dev/full");
+  CAF_CHECK(run(x) == 0);
+}
+
+CAF_TEST(leftovers may finish an output that is open or missing) {
+  for (auto* script : {"exec 7>out; (sleep 0.5; echo 1 >&7) &",
+                       "(sleep 0.5; echo 1 >out) &"}) {
+    CAF_CHECK(run_with_output(script, 60'000).left_behind().empty());
+    CAF_CHECK(text_of(path("out")) == "1\n");
+  }
+}
+
+CAF_TEST(other leftovers get no more time and writers not for ever) {
+  for (auto [script, ms] :
+       {std::pair{"echo >out; sleep 1000 <out &", 3'600'000},
+        {"sleep 1000 >out & exit 1", 3'600'000},
+        {"sleep 1000 >out &", 300}})
+    CAF_CHECK(run_with_output(script, ms).left_behind_size() == 1);
+}
+
+CAF_TEST(a stop uses the signal of the command and shows in its end) {
+  proto::LaunchRequest request;
+  request.mutable_stop()->set_reason(proto::NODE_DRAINED);
+  for (auto obeys : {true, false}) {
+    auto x = shell(++last_id, std::string{"trap '"} + (obeys ? "exit 0" : "")
+                                + "' USR1; echo message ready >&3;"
+                                  " while :; do sleep 0.01; done");
+    x.set_stop_signal(SIGUSR1);
+    start(x);
+    started();
+    message();
+    request.mutable_stop()->set_id(last_id);
+    request.mutable_stop()->set_grace_ms(obeys ? 60'000 : 50);
+    send_request(request);
+    auto end = exited();
+    CAF_CHECK(!end.is_unstopped() && end.was_killed() != obeys);
+    CAF_CHECK(end.signal() == (obeys ? 0 : SIGKILL));
+  }
+  CAF_CHECK(run_with_output("true", 0).is_unstopped());
+}
+
+CAF_TEST(a pause ends on request and by itself and with the node) {
+  start_family();
+  for (uint64_t ms : {0, 100}) {
+    pause(60'000);
+    CAF_CHECK(are_paused(true));
+    pause(ms);
+    CAF_CHECK(are_paused(false));
+  }
+  pause(60'000);
+  CAF_CHECK(are_paused(true));
+  socket.reset();
+  CAF_CHECK(are_paused(false) && test::is_alive(parent));
+}
+
+CAF_TEST_FIXTURE_SCOPE_END()

@@ -1,0 +1,282 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// Outputs, files to resume from, and folders of attempts.
+
+#include "files/attempt_files.hpp"
+
+#include "files/chunk_cache.hpp"
+#include "files/folder_fetcher.hpp"
+#include "files/folder_reader.hpp"
+#include "files/resume_files.hpp"
+#include "runtime/os/files.hpp"
+#include "tests/files/memory_cluster.hpp"
+
+#include <caf/test/unit_test.hpp>
+
+#include <sys/stat.h>
+
+#include <string>
+
+using namespace coppice;
+using namespace coppice::test;
+
+namespace fs = std::filesystem;
+
+namespace {
+
+std::string paths_in(const manifest& xs) {
+  std::string out;
+  for (auto& x : xs)
+    out += x.path() + (x.target().empty() ? "" : ">" + x.target()) + ' ';
+  return out;
+}
+
+struct fixture : memory_cluster {
+  fixture() {
+    fs::create_directories(work);
+    on_node.ask = [this](std::vector<proto::Request> xs) {
+      std::vector<proto::Reply> replies(xs.size());
+      for (size_t i = 0; i < xs.size(); ++i) {
+        xs[i].mutable_folder()->set_has_files(true);
+        auto said = requests_left-- > 0 ? read_folder(at.folder, xs[i].folder())
+                                        : error{ec::unreachable, "away"};
+        if (said)
+          *replies[i].mutable_folder() = said.value();
+        else
+          replies[i].mutable_error()->set_code(
+            static_cast<uint32_t>(said.error().code));
+      }
+      return replies;
+    };
+  }
+
+  std::string paths_of(const std::string& tree) {
+    return paths_in(unwrap(read_manifests(access(), {tree})).front());
+  }
+
+  result<> store_all(std::initializer_list<const char*> outputs) {
+    proto::TaskFiles files;
+    for (auto* x : outputs)
+      files.add_outputs(x);
+    std::vector<std::string> warnings;
+    return store_outputs(access(), at, files, warnings);
+  }
+
+  std::string stored_outputs() {
+    return paths_of(shard.read([&](auto& view) {
+      return get_task_files(view, at.key.task).outputs().id();
+    }));
+  }
+
+  resume_files resuming(std::initializer_list<const char*> paths) const {
+    proto::TaskFiles files;
+    for (auto* x : paths)
+      files.add_resume(x);
+    resume_files made{at, files};
+    made.note_start();
+    return made;
+  }
+
+  std::string text_in(const resume_files::saved& tree, const char* name) {
+    unwrap(fetch(unwrap(tree).value().id(), out, access()));
+    return unwrap(read_file(out / "work" / name));
+  }
+
+  result<> get(manifest xs) {
+    auto to = unwrap(target_folder::open(out, {}));
+    return fetch_folder(on_node, from, xs, to);
+  }
+
+  result<> get() {
+    return get(unwrap(list_folder(on_node, from, "", false)));
+  }
+
+  temp_folder folder;
+  fs::path work = folder.path() / "attempt/work";
+  fs::path out = folder.path() / "out";
+  attempt_place at{
+    {machine::key(shard.leased_task()), 1}, work.parent_path(), work, {}};
+  command_holder no_hold = [](bool) {};
+  attempt_folder from{"1.1.1"};
+  file_access on_node;
+  int requests_left = 1'000'000;
+};
+
+} // namespace
+
+CAF_TEST_FIXTURE_SCOPE(attempt_files_tests, fixture)
+
+CAF_TEST(an output that is missing or too large costs no other) {
+  policy.max_tree_bytes = 10;
+  write_text(work / "a", "1234");
+  write_text(work / "model", "1234567");
+  write_text(work / "z", "1234");
+  auto missing = store_all({"a", "b", "c"});
+  CAF_CHECK(missing.error().message
+            == "the command did not write its output 'b', nor 'c'");
+  CAF_CHECK(stored_outputs() == "a ");
+  CAF_CHECK(is_beyond_limits(store_all({"."}).error()));
+  CAF_CHECK(stored_outputs() == "a z ");
+  auto both = store_all({".", "typo"}).error();
+  CAF_CHECK(is_missing_output(both) && is_beyond_limits(both));
+  CAF_CHECK(leaves_unstored(both) && !leaves_unstored(missing.error()));
+}
+
+CAF_TEST(links into the folder work wherever it is placed) {
+  write_text(work / "d/real", "x");
+  fs::create_symlink(work / "d/real", work / "d/absolute");
+  fs::create_symlink(work / "d/absolute", work / "d/chained");
+  fs::create_symlink("../../work/d/real", work / "d/around");
+  fs::create_symlink("./real", work / "d/plain");
+  fs::create_symlink("/etc/passwd", work / "d/outside");
+  unwrap(store_all({"d"}));
+  CAF_CHECK_EQUAL(stored_outputs(),
+                  "d d/absolute>real d/around>real d/chained>absolute "
+                  "d/outside>/etc/passwd d/plain>./real d/real ");
+}
+
+CAF_TEST(a link to resume from brings what it points to) {
+  auto files = resuming({"latest", "way/state"});
+  write_text(work / "epoch-7", "7");
+  write_text(work / "real/state", "s");
+  fs::create_symlink(work / "epoch-7", work / "latest");
+  fs::create_symlink("real", work / "way");
+  CAF_CHECK_EQUAL(paths_of(unwrap(files.save_ended(access())).value().id()),
+                  "work/epoch-7 work/latest>epoch-7 work/real/state ");
+  fs::remove(work / "latest");
+  fs::create_symlink("/etc/passwd", work / "latest");
+  CAF_CHECK(!files.check_fit(access()));
+}
+
+CAF_TEST(only files that have changed make a copy) {
+  write_text(work / "input", "in");
+  auto files = resuming({"."});
+  CAF_CHECK(!unwrap(files.save_running(access(), no_hold)));
+  CAF_CHECK(!unwrap(files.save_ended(access())));
+  write_text(work / "state", "1");
+  CAF_CHECK(text_in(files.save_running(access(), no_hold), "state") == "1");
+  CAF_CHECK(!unwrap(files.save_running(access(), no_hold)));
+  CAF_CHECK(!fs::exists(at.folder.string() + "-copy"));
+  fs::remove(work / "state");
+  fs::remove(work / "input");
+  CAF_CHECK(!unwrap(files.save_ended(access())));
+}
+
+CAF_TEST(a copy shows one moment although the pause fails) {
+  auto files = resuming({"a", "b"});
+  std::string text;
+  auto step = [&] {
+    text += "x";
+    write_text(work / "a", text);
+    write_text(work / "b", text);
+  };
+  step();
+  auto is_held = false;
+  auto steps_left = 5;
+  auto hold = [&](bool x) {
+    if (is_held = x; x && steps_left-- > 0)
+      step();
+  };
+  auto tree = files.save_running(access(), hold);
+  CAF_CHECK(!is_held && text_in(tree, "a") == text
+            && text_in(tree, "b") == text);
+  step();
+  steps_left = 1'000;
+  CAF_CHECK(files.save_running(access(), hold).error().code == ec::conflict);
+  CAF_CHECK(!is_held);
+}
+
+CAF_TEST(a quiet file that changes during the upload is copied after all) {
+  write_text(work / "old", "before");
+  fs::last_write_time(work / "old", fs::last_write_time(work / "old")
+                                      - std::chrono::hours{1});
+  auto files = resuming({"."});
+  write_text(work / "state", "1");
+  auto pauses = 0;
+  auto tree = files.save_running(access(), [&](bool is_held) {
+    if (!is_held)
+      write_text(work / "old", "after " + std::to_string(++pauses));
+  });
+  CAF_CHECK(text_in(tree, "old") == "after 1");
+}
+
+CAF_TEST(a command whose files do not fit is never paused) {
+  policy.max_tree_bytes = 3;
+  auto files = resuming({"state"});
+  write_text(work / "state", "1234");
+  CAF_CHECK(is_beyond_limits(files.check_fit(access()).error()));
+  CAF_CHECK(!files.save_running(access(), [](bool) { CAF_CHECK(false); }));
+}
+
+CAF_TEST(an input that the command has removed stays away) {
+  write_text(out / "todo/1", "1");
+  write_text(out / "program", "p");
+  proto::TaskSpec spec;
+  auto& files = *spec.mutable_exec()->mutable_files();
+  files.add_resume("todo");
+  auto& input = *files.add_inputs();
+  input.set_path(".");
+  input.set_tree(unwrap(store(out)).tree.id());
+  auto how = access();
+  how.cache = std::make_shared<chunk_cache>(folder.path() / "cache", 1 << 20);
+  unwrap(fetch_inputs(how, at, spec, true));
+  CAF_CHECK(fs::exists(work / "program") && !fs::exists(work / "todo"));
+}
+
+CAF_TEST(a folder is listed in pages and by pattern) {
+  for (auto i = 0; i < 700; ++i)
+    write_text(work / "many" / (std::string(200, 'n') + std::to_string(i)), "");
+  write_text(work / "a/b/c.csv", "1");
+  write_text(work / "a/b/d.txt", "1");
+  CAF_CHECK(unwrap(list_folder(on_node, from, "many", false)).size() == 701);
+  requests_left = 3;
+  CAF_CHECK(paths_in(unwrap(list_folder(on_node, from, "a/*/*.csv", false)))
+            == "a/b/c.csv ");
+}
+
+CAF_TEST(no link leads a reader out of the folder) {
+  write_text(folder.path() / "secret/key", "k");
+  fs::create_symlink(folder.path() / "secret", work / "dir");
+  fs::create_symlink(folder.path() / "secret/key", work / "file");
+  CAF_REQUIRE(::mkfifo((work / "pipe").c_str(), 0600) == 0);
+  proto::FolderRequest x;
+  x.set_has_files(true);
+  for (auto* path :
+       {"dir", "dir/key", "file", "pipe", "..", "../../secret/key", "/etc"}) {
+    x.set_path(path);
+    x.clear_offset();
+    CAF_CHECK(!read_folder(at.folder, x));
+    x.set_offset(0);
+    CAF_CHECK(!read_folder(at.folder, x));
+  }
+  CAF_CHECK(get() && from.flaws.empty());
+  CAF_CHECK(fs::is_symlink(out / "file") && !fs::exists(out / "pipe"));
+  fs::remove_all(work);
+  fs::create_symlink(folder.path() / "secret", work);
+  CAF_CHECK(!list_folder(on_node, from, "", false));
+}
+
+CAF_TEST(a fetch from a folder goes on where it was) {
+  std::string data(40 * folder_part_bytes + 1, 'a');
+  data.back() = 'z';
+  write_text(work / "model", data);
+  requests_left = 35;
+  CAF_CHECK(!get() && !fs::exists(out / "model"));
+  requests_left = 10;
+  CAF_CHECK(get() && from.flaws.empty()
+            && unwrap(read_file(out / "model")) == data);
+}
+
+CAF_TEST(a file that changes or goes during a fetch is named) {
+  for (auto* name : {"gone", "grown", "same", "shrunk"})
+    write_text(work / name, "12");
+  auto listed = unwrap(list_folder(on_node, from, "", false));
+  fs::remove(work / "gone");
+  write_text(work / "grown", "123");
+  write_text(work / "shrunk", "1");
+  CAF_CHECK(get(listed) && from.flaws.size() == 3);
+  CAF_CHECK(std::distance(fs::directory_iterator{out}, {}) == 3);
+}
+
+CAF_TEST_FIXTURE_SCOPE_END()

@@ -1,0 +1,42 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "runtime/task/leak_watch.hpp"
+
+#include <caf/test/unit_test.hpp>
+
+#include <vector>
+
+using namespace coppice;
+
+namespace {
+
+/// Measures once a second, of a limit of 1,000.
+std::vector<proto::Vital> findings(const std::vector<uint64_t>& readings) {
+  leak_watch watch;
+  leak_watch::time_point now;
+  std::vector<proto::Vital> out;
+  for (auto bytes : readings)
+    if (auto x = watch.measured(bytes, 1'000, now += std::chrono::seconds{1}))
+      out.push_back(*x);
+  return out;
+}
+
+} // namespace
+
+CAF_TEST(a leak is found once at nine tenths) {
+  auto all = findings({700, 800, 850, 900, 950, 990});
+  CAF_REQUIRE(all.size() == 1);
+  CAF_CHECK(all[0].value() == 900 && all[0].limit() == 1'000);
+  CAF_CHECK(all[0].growth_per_hour() == 50 * 3'600 && all[0].left_s() == 2);
+}
+
+CAF_TEST(a large command that does not grow is left alone) {
+  CAF_CHECK(findings({100, 800, 850, 899, 850, 899}).empty());
+  CAF_CHECK(findings({100, 950, 955, 950, 959}).empty());
+  CAF_CHECK(findings({100, 950, 955, 960}).size() == 1);
+}
+
+CAF_TEST(growth counts from when it last got above eight tenths) {
+  CAF_CHECK(findings({810, 100, 950, 950}).empty());
+}

@@ -1,0 +1,245 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// What becomes of the work of attempts that end.
+
+#include "runtime/task/retry_policy.hpp"
+#include "storage/rows/file_rows.hpp"
+#include "storage/rows/regeneration_tables.hpp"
+#include "storage/rows/task_counts.hpp"
+#include "storage/tables/formats.hpp"
+#include "tests/storage/machine.hpp"
+
+#include <caf/test/unit_test.hpp>
+
+#include <string>
+
+using namespace coppice;
+
+namespace {
+
+struct fixture : test::machine {
+  fixture() {
+    use_format(resume_format);
+    enrol("n1", 1);
+  }
+
+  void use_format(uint32_t x) {
+    edit([x](auto& view) { put_format(view, x); });
+  }
+
+  /// Submits a task, and starts its first attempt.
+  void begin(const proto::RetryPolicy& retry = {}) {
+    proto::TaskSpec spec;
+    spec.set_kind("noop");
+    *spec.mutable_retry() = retry;
+    auto x = item();
+    x.set_spec(spec.SerializeAsString());
+    id = submit(x).id();
+    leased = lease(id, attempt = 1);
+  }
+
+  void save_text(const std::string& text) {
+    CAF_REQUIRE(!save(id, attempt, ++version, 0, text, text.size()).code());
+  }
+
+  static std::string tree(char name) {
+    return "t" + std::string(64, name);
+  }
+
+  void save_tree(char name) {
+    edit([&](auto& view) {
+      change_task_files(view, key(id),
+                        [&](auto& x) { x.set_next_checkpoint(tree(name)); });
+    });
+    proto::Command command;
+    auto& x = *command.mutable_checkpoint();
+    *x.mutable_id() = id;
+    x.set_attempt(attempt);
+    x.set_version(++version);
+    x.set_tree(tree(name));
+    x.set_keeps_last(true);
+    CAF_REQUIRE(!run(command).checkpoint().has_error());
+  }
+
+  proto::FinishCommand::Item failure(proto::Reason why) const {
+    auto x = ending(id, attempt, proto::FAILED);
+    x.set_reason(why);
+    x.set_exit_status(1);
+    return x;
+  }
+
+  /// Ends the attempt, and starts the next if there is one.
+  void end(const proto::FinishCommand::Item& x) {
+    if (finish(x).state() != proto::WAITING)
+      return;
+    now_ms += 100'000;
+    wake(id);
+    leased = lease(id, ++attempt);
+    CAF_REQUIRE(leased.granted());
+  }
+
+  void end(proto::Reason why) {
+    end(failure(why));
+  }
+
+  std::vector<proto::RegenerationRow> regenerations() const {
+    return read([](auto& view) { return get_regenerations(view); });
+  }
+
+  proto::TaskRef id;
+  uint32_t attempt = 0;
+  uint32_t version = 0;
+  proto::LeaseOutcome::Item leased;
+};
+
+} // namespace
+
+CAF_TEST_FIXTURE_SCOPE(state_machine_work_tests, fixture)
+
+CAF_TEST(time is lost from the start or the last checkpoint) {
+  begin();
+  now_ms += 5'000;
+  end(proto::LEASE_EXPIRED);
+  now_ms += 9'000;
+  save_text("a");
+  now_ms += 2'000;
+  end(proto::NODE_DRAINED);
+  now_ms += 700;
+  end(proto::LEASE_EXPIRED);
+  now_ms += 60'000;
+  finish(id, attempt, proto::SUCCEEDED);
+  std::string each;
+  for (auto& x : attempts(id))
+    each += std::to_string(x.lost_ms()) + ' ';
+  CAF_CHECK(each == "5000 2000 700 0 ");
+  proto::CountsReply counts;
+  read([&](auto& view) { count_products(view, now_ms, counts); });
+  merge_counts(counts, proto::CountsReply{counts});
+  CAF_CHECK(counts.lost().ShortDebugString()
+            == R"(items { cause: "drained" ms: 4000 } )"
+               R"(items { cause: "node_silent" ms: 11400 })");
+}
+
+CAF_TEST(a mishap after progress is no try up to a bound) {
+  begin();
+  for (uint32_t i = 0; i < max_spared_attempts; ++i) {
+    save_text(std::to_string(i));
+    auto x = failure(i % 2 == 0 ? proto::NODE_GONE : proto::ATTEMPT_FAILED);
+    x.set_out_of_memory(i % 2 == 1);
+    end(x);
+  }
+  CAF_CHECK(row(id).tries() == 0 && leased.is_left_alone());
+  save_text("more");
+  end(proto::NODE_GONE);
+  CAF_CHECK(row(id).tries() == 1);
+}
+
+CAF_TEST(the same checkpoint or a plain failure earns nothing) {
+  begin();
+  save_text("a");
+  end(proto::ATTEMPT_FAILED);
+  save_text("a");
+  save_text("a");
+  end(proto::LEASE_EXPIRED);
+  CAF_CHECK(row(id).tries() == 2);
+  save_text("b");
+  save_text("b");
+  end(proto::LEASE_EXPIRED);
+  CAF_CHECK(row(id).tries() == 2);
+  end(proto::LEASE_EXPIRED);
+  CAF_CHECK(row(id).state() == proto::FAILED);
+}
+
+CAF_TEST(explicit attempts and final errors keep their meaning) {
+  proto::RetryPolicy once;
+  once.set_attempts(1);
+  proto::RetryPolicy strict;
+  strict.add_final_errors("node_gone");
+  for (auto& policy : {once, strict}) {
+    begin(policy);
+    save_text("a");
+    auto x = failure(proto::NODE_GONE);
+    x.mutable_error()->set_code("node_gone");
+    end(x);
+    CAF_CHECK(row(id).state() == proto::FAILED);
+  }
+}
+
+CAF_TEST(a failure before a new save falls back once) {
+  begin();
+  for (auto name : {'a', 'b', 'c', 'c'})
+    save_tree(name);
+  end(proto::NODE_DRAINED);
+  CAF_CHECK(read([&](auto& view) {
+              return get_task_files(view, key(id));
+            }).checkpoint_before()
+            == tree('b'));
+  end(proto::NODE_STOPPED);
+  CAF_CHECK(leased.checkpoint().tree() == tree('c'));
+  for (auto first : {true, false}) {
+    end(proto::ATTEMPT_FAILED);
+    CAF_CHECK(leased.checkpoint().tree() == tree('b'));
+    CAF_CHECK(attempts(id).back().fell_back() == first);
+  }
+}
+
+CAF_TEST(a failure after a new save keeps it and a fresh retry drops all) {
+  begin();
+  for (auto name : {'a', 'b', 'c'}) {
+    save_tree(name);
+    end(proto::ATTEMPT_FAILED);
+    CAF_CHECK(!attempts(id).back().fell_back());
+  }
+  proto::Command command;
+  *command.mutable_retry()->add_ids() = id;
+  command.mutable_retry()->set_fresh(true);
+  CAF_CHECK(!run(command).retry().items(0).has_error());
+  CAF_CHECK(!lease(id, 4).has_checkpoint());
+  CAF_CHECK(read([&](auto& view) {
+              return get_task_files(view, key(id));
+            }).ByteSizeLong()
+            == 0);
+}
+
+CAF_TEST(a regeneration that saves nothing new is the last automatic one) {
+  begin();
+  for (auto is_new : {true, false}) {
+    save_text("a");
+    end(proto::TASK_REGENERATED);
+    CAF_CHECK(leased.is_left_alone() != is_new);
+    CAF_CHECK(regenerations().back().outcome()
+              == (is_new ? proto::REGENERATED : proto::NOT_CURED));
+  }
+  CAF_CHECK(row(id).tries() == 0 && regenerations().back().attempt() == 2);
+}
+
+CAF_TEST(one that a user asked for costs nothing) {
+  begin();
+  auto x = failure(proto::TASK_REGENERATED);
+  x.mutable_regeneration()->set_cause(proto::ASKED);
+  x.mutable_regeneration()->add_steps();
+  end(x);
+  CAF_CHECK(!leased.is_left_alone() && row(id).spared() == 0);
+}
+
+CAF_TEST(an earlier format gets the rows that earlier versions write) {
+  for (auto format : {resume_format, wal_format}) {
+    use_format(format);
+    auto is_new = format == resume_format;
+    begin();
+    save_text("a");
+    end(proto::NODE_GONE);
+    CAF_CHECK(row(id).tries() == (is_new ? 0 : 1));
+    now_ms += 10;
+    auto x = failure(proto::ATTEMPT_FAILED);
+    x.set_is_final(true);
+    x.set_warning("w");
+    CAF_CHECK(finish(x).state() == (is_new ? proto::FAILED : proto::WAITING));
+    auto last = attempts(id).back();
+    CAF_CHECK((last.lost_ms() > 0) == is_new
+              && last.warning().empty() != is_new);
+  }
+}
+
+CAF_TEST_FIXTURE_SCOPE_END()
