@@ -34,7 +34,8 @@ def python(code, *words):
 class ClientTest(ClusterTest):
     def test_options_mean_what_they_do_on_the_command_line(self):
         self.assertEqual(cli("--version"), "coppice " + importlib.metadata.version("coppice"))
-        documented = set(re.findall(r"^\| `--.*?` \| `(\w+)`", (ROOT / "docs/tasks.md").read_text(), re.MULTILINE))
+        table = (ROOT / "docs/tasks.md").read_text().split("\n## ")[1]
+        documented = set(re.findall(r"^\| `--.*?` \| `(\w+)`", table, re.MULTILINE))
         self.assertEqual(documented - set(FIELDS), {"memory", "memory_growth", "memory_max"})
         self.assertEqual(set(FIELDS), CommandOptions.__optional_keys__)
         options = dict(priority=-2, label="a=b", node="x", weight=2, pool="db:2", backoff="1h30m", final_errors=2,

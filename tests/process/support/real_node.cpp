@@ -296,6 +296,8 @@ void real_node::set_clock(const std::string& much) {
     throw std::runtime_error{"the package faketime is missing"};
   set_environment("LD_PRELOAD", much.empty() ? "" : library);
   set_environment("FAKETIME_DONT_FAKE_MONOTONIC", "1");
+  // There all processes share a lock, which a killed one would keep for ever.
+  set_environment("NO_FAKE_STAT", "1");
   set_environment("FAKETIME", much);
 }
 

@@ -171,7 +171,11 @@ def check_mistakes(trial):
     for script, cause in ("true", "did not write its output 'o'"), ("truncate -s 41M o", "the largest: 'o'"):
         task = trial.run("run", "--wait", "--attempts=1", "--output=o", "--", "sh", "-c", script).stdout.strip()
         assert cause in trial.task(task)["cause"], trial.task(task)
-        trial.refuses("has not succeeded", "get", task)
+    got = trial.run("get", task, "--to=large")
+    assert got.returncode == 0 and "has failed" in got.stderr, got
+    assert (trial.home / "large/o").stat().st_size == 41 << 20
+    task = trial.run("run", "--wait", "--attempts=1", "--output=o", "--", "false").stdout.strip()
+    trial.refuses("has not succeeded", "get", task)
 
 
 def check_long_list(trial):
