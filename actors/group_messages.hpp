@@ -28,6 +28,14 @@ struct peer_link_state {
   peer_actor replica;
   /// Newest table format that the member's manager supports.
   uint32_t format = 0;
+  /// See `disk_watch`.
+  bool is_fit = true;
+};
+
+/// From PEER_LINKS to GROUP: another manager says that it leads the group.
+struct lead_claim {
+  uint64_t term = 0;
+  uint64_t leader = 0;
 };
 
 /// From the STATE_REPLICATOR: the leader of its group.
@@ -61,6 +69,8 @@ struct group_roster {
   std::vector<uint64_t> voters{};
   /// Founders of the group "files"; set only for the cluster group.
   std::optional<proto::ShardRow> files{};
+  /// False if the tables are damaged: only the members are certain then.
+  bool is_complete = true;
 };
 
 /// Facts from the cluster group for the actors of a shard.
@@ -80,14 +90,17 @@ using lead_listener
 /// Tells PEER_LINKS which replica this manager has of a group.
 struct own_replica {
   std::string group;
+  /// Invalid, like the next one, if its log is damaged.
   peer_actor replica;
   /// Actor that is told of the other managers' replicas.
   caf::typed_actor<caf::reacts_to<peer_link_state>> replicator;
   /// See `lineage_of`; `nullopt` while the group has no state.
   std::optional<uint64_t> lineage{};
+  caf::typed_actor<caf::reacts_to<lead_claim>> claims{};
 };
 
-/// From PEER_LINKS: member numbers of the other managers that are connected.
+/// From PEER_LINKS: member numbers of the other managers that are connected,
+/// and fit to lead.
 struct reachable_members {
   std::vector<uint64_t> ids;
 };
@@ -175,6 +188,7 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::own_replica)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::founding)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::peer_link_state)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::lead_change)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::lead_claim)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::lead_listener)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::group_roster)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::cluster_facts)

@@ -3,6 +3,7 @@
 
 #include "apps/program.hpp"
 
+#include "apps/check_command.hpp"
 #include "apps/commands/commands.hpp"
 #include "apps/keeper/init_process.hpp"
 #include "apps/keeper/succession.hpp"
@@ -49,6 +50,8 @@ int run_program(int argc, char** argv, node_code code) {
     return run_launcher_command({argv + 2, argv + argc});
   if (word == "restore")
     return run_restore_command({argv + 2, argv + argc});
+  if (word == "check")
+    return run_check_command({argv + 2, argv + argc});
   if (word == "--version") {
     std::puts("coppice " COPPICE_VERSION);
     return 0;

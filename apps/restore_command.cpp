@@ -8,6 +8,7 @@
 #include "apps/render/text.hpp"
 #include "config/node/data_folder.hpp"
 #include "config/node/options.hpp"
+#include "config/node/replica_records.hpp"
 #include "storage/backup/backup_file.hpp"
 #include "storage/backup/remains.hpp"
 #include "storage/backup/restore_group.hpp"
@@ -264,7 +265,9 @@ int run_restore_command(const std::vector<std::string>& args) {
       return refuse_restore(lock.error().message);
     tables_options options;
     options.environment.map_size_bytes = config.value().storage.map_size_bytes;
-    return restore_from(remains::open(x.file / groups_folder_name, options),
+    return restore_from(remains::open(x.file / groups_folder_name,
+                                      read_replica_records(x.file).groups,
+                                      options),
                         config.value());
   }
   return restore_from(backup_file::open(x.file), config.value());

@@ -15,9 +15,4 @@ namespace coppice {
 /// @returns An error, and erases nothing, if a group cannot be read.
 result<> collect_files(const file_access& how);
 
-/// Deletes the objects in buckets that no row of the store names, and that can
-/// no longer get one.
-/// @param former_too Also those that the cluster wrote before a restore.
-result<> clean_buckets(const file_access& how, bool former_too);
-
 } // namespace coppice

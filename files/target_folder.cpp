@@ -63,6 +63,13 @@ bool target_folder::give(int dir, const char* name) const {
               == 0;
 }
 
+result<> target_folder::sync() const {
+  // One call for any number of files and folders.
+  if (::syncfs(top_.get()) != 0)
+    return cannot_write("");
+  return ok();
+}
+
 error target_folder::cannot_write(std::string_view path) const {
   auto code = errno;
   auto is_in_the_way = code == ELOOP || code == ENOTDIR;

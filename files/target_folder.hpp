@@ -38,6 +38,9 @@ public:
   /// @returns False, with `errno`, if that fails.
   bool give(int dir, const char* name) const;
 
+  /// Makes all that was written durable.
+  result<> sync() const;
+
   /// Returns the error for `errno`: `storage_failure` if the disk may do better
   /// later, else `invalid_argument`.
   error cannot_write(std::string_view path) const;

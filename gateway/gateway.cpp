@@ -201,6 +201,10 @@ private:
                        " services with save = disk: move the folder away to"
                        " start without them"};
     auto& x = opened.value();
+    if (x.damage)
+      log::error("{}; any requests that it held were set aside in {}.damaged, "
+                 "and will not be delivered",
+                 x.damage->message, dir.string());
     if (x.found.damaged > 0)
       log::error("{} held requests in {} are damaged: they were set aside and "
                  "will not be delivered",

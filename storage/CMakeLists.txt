@@ -8,4 +8,4 @@ set_source_files_properties(consensus/raft_shim.c PROPERTIES
   SKIP_PRECOMPILE_HEADERS ON SKIP_UNITY_BUILD_INCLUSION ON)
 target_link_libraries(coppice_storage
   PUBLIC coppice::runtime lmdb::lmdb
-  PRIVATE libraft::libraft ZLIB::ZLIB)
+  PRIVATE libraft::libraft xxhash::xxhash ZLIB::ZLIB)

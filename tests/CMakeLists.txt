@@ -52,6 +52,8 @@ if(COPPICE_SANITIZE STREQUAL "thread")
     gateway/http/server_test.cpp
     runtime/dispatch/slot_pool_test.cpp
     runtime/os/files_test.cpp
+    storage/check/group_check_test.cpp
+    storage/lmdb/file_check_test.cpp
     storage/lmdb/lmdb_env_test.cpp
     storage/tables/tables_test.cpp)
   list(TRANSFORM threaded PREPEND "${CMAKE_CURRENT_SOURCE_DIR}/")

@@ -158,7 +158,11 @@ caf::result<directory_actor> directory_state::on_find(std::string& group) {
 }
 
 void directory_state::on_lead(lead_info& x) {
-  leads[x.group] = std::move(x);
+  auto& known = leads[x.group];
+  auto has_led = known.leads;
+  known = std::move(x);
+  if (has_led && !known.leads)
+    close_questions(known.group, self->address());
 }
 
 void directory_state::on_leader(leader_address& x) {
@@ -167,12 +171,16 @@ void directory_state::on_leader(leader_address& x) {
                 ? known.directory.address()
                 : caf::actor_addr{};
   known = std::move(x);
-  if (!lost)
-    return;
+  if (lost)
+    close_questions(known.group, lost);
+}
+
+void directory_state::close_questions(const std::string& group,
+                                      const caf::actor_addr& whom) {
   std::vector<uint64_t> open;
   for (auto& [number, asked] : questions)
-    if (asked.group == known.group && asked.whom == lost) {
-      if (asked.hasty)
+    if (asked.group == group && asked.whom == whom) {
+      if (asked.hasty && whom != self->address())
         open.push_back(number);
       else
         self->delayed_send(self, last_word, atom::overdue::value, number);
@@ -206,6 +214,8 @@ proto::Reply directory_state::not_leader(const std::string& group) const {
                                      + options.managers + " (--connect)");
   if (auto loss = lost_data(); !loss.empty())
     return refusal(ec::not_leader, loss);
+  if (auto damage = options.disk->damage(group); !damage.empty())
+    return refusal(ec::not_leader, "node " + options.node + ": " + damage);
   auto first = leaders.find(cluster_group);
   if (first != leaders.end() && !first->second.awaited.empty())
     return refusal(ec::not_leader, "waiting for " + first->second.awaited
@@ -260,25 +270,39 @@ void directory_state::ask(const std::string& group, proto::Request x,
   f(reply);
 }
 
+directory_state::reply_handler
+directory_state::open_question(const std::string& group, caf::actor_addr whom,
+                               const proto::Request& x, reply_handler f) {
+  auto number = ++last_question;
+  questions.emplace(number, question{group, std::move(whom), changes_nothing(x),
+                                     is_settled_by_asking(x), std::move(f)});
+  return [this, number](proto::Reply& reply) {
+    auto open = questions.extract(number);
+    if (open.empty())
+      return;
+    // The leader that has met damage hands over, and its successor answers.
+    if (open.mapped().harmless && open.mapped().whom == self->address()
+        && leaders[open.mapped().group].managers > 1
+        && reply.error().code() == static_cast<uint32_t>(ec::corrupt_store))
+      reply.mutable_error()->set_code(static_cast<uint32_t>(ec::not_leader));
+    open.mapped().answer(reply);
+  };
+}
+
 void directory_state::ask_other(const leader_address& to, proto::Request x,
                                 reply_handler f) {
   x.set_group(to.group);
-  auto number = ++last_question;
-  questions.emplace(number, question{to.group, to.directory.address(),
-                                     changes_nothing(x),
-                                     is_settled_by_asking(x), std::move(f)});
-  auto settle = [this, number](proto::Reply& reply) {
-    auto open = questions.extract(number);
-    if (!open.empty())
-      open.mapped().answer(reply);
-  };
+  auto settle
+    = open_question(to.group, to.directory.address(), x, std::move(f));
   auto lost = when_lost(x, settle);
   self->request(to.directory, answer_timeout, std::move(x))
     .then([settle](proto::Reply& reply) { settle(reply); }, lost);
 }
 
 void directory_state::ask_here(const lead_info& to, proto::Request x,
-                               const reply_handler& f) {
+                               const reply_handler& then) {
+  // A replica that hangs on its disk answers nothing, but others take over.
+  auto f = links ? open_question(to.group, self->address(), x, then) : then;
   if (!rule_of(x.kind_case()).barrier)
     return answer(to, std::move(x), f);
   auto lost = when_lost(x, f);

@@ -7,6 +7,7 @@
 #include "actors/links/peer_links.hpp"
 #include "actors/observed.hpp"
 #include "actors/replies.hpp"
+#include "runtime/health/disk_watch.hpp"
 #include "runtime/health/node_troubles.hpp"
 #include "runtime/request/scatter.hpp"
 #include "runtime/task/product_route.hpp"
@@ -64,6 +65,7 @@ struct directory_options {
   std::chrono::milliseconds validity{0};
   /// False in a node's own cluster.
   bool keeps_files = true;
+  std::shared_ptr<const disk_watch> disk = std::make_shared<disk_watch>();
 };
 
 /// The state of the DIRECTORY: handles of the actors that answer, here and on
@@ -78,7 +80,7 @@ struct directory_state {
 
   using error_handler = std::function<void(const caf::error&)>;
 
-  /// A request to another manager.
+  /// A request to a leader, which may lose the lead before it answers.
   struct question {
     std::string group;
     caf::actor_addr whom;
@@ -147,7 +149,8 @@ struct directory_state {
   void ask_other(const leader_address& to, proto::Request x, reply_handler f);
 
   /// Asks a group that this manager leads.
-  void ask_here(const lead_info& to, proto::Request x, const reply_handler& f);
+  void ask_here(const lead_info& to, proto::Request x,
+                const reply_handler& then);
 
   /// Wraps *f*: the reply waits until the list of events has recorded which
   /// user wanted this change of the cluster.
@@ -168,6 +171,13 @@ struct directory_state {
     self->request(to, answer_timeout, std::move(x))
       .then([f](proto::Reply& reply) { f(reply); }, lost);
   }
+
+  /// Records a `question`, and returns the handler for its answer.
+  reply_handler open_question(const std::string& group, caf::actor_addr whom,
+                              const proto::Request& x, reply_handler f);
+
+  /// Ends the wait for a former leader, at once or after its last word.
+  void close_questions(const std::string& group, const caf::actor_addr& whom);
 
   // -- parts: the cluster group (directory_cluster.cpp) -----------------------
 

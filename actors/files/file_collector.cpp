@@ -3,45 +3,84 @@
 
 #include "actors/files/file_collector.hpp"
 
+#include "files/bucket_cleaner.hpp"
 #include "files/collector.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/os/own_thread.hpp"
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
+#include <tuple>
 #include <utility>
 
 namespace coppice {
 
 namespace {
 
+constexpr auto first_mark_pause = std::chrono::milliseconds{20};
+
 std::chrono::milliseconds round_pause(const file_policy& x) {
   return std::min<std::chrono::milliseconds>(x.grace / 5,
                                              std::chrono::minutes{10});
 }
 
+/// Marks the bucket that gets new chunks first: uploads wait for that.
+result<> mark_all_buckets(const file_access& how, const file_options& x) {
+  auto is_current = [&](const proto::Bucket& y) {
+    auto& z = x.policy.bucket;
+    return z && y.endpoint() == z->endpoint() && y.name() == z->name()
+           && y.prefix() == z->prefix();
+  };
+  auto done = mark_buckets(how, x.policy.grace, is_current);
+  // If it was not this manager's turn yet, the next round is soon enough.
+  if (done || done.error().code != ec::not_leader)
+    *x.awaits_mark = false;
+  // Any other may have been given up.
+  std::ignore = mark_buckets(how, x.policy.grace, std::not_fn(is_current));
+  return done;
+}
+
 } // namespace
 
+file_collector_state::~file_collector_state() {
+  options.troubles->set_of(name, {});
+}
+
 void file_collector_state::on_tick() {
-  auto run = [how = line->access(), cleans = self->clock().now() >= clean_at,
-              former_too = options.cleans_restored, to = self->address()] {
-    auto done = collect_files(how);
-    if (done && cleans)
-      done = clean_buckets(how, former_too);
-    send_if_alive(to,
-                  round_done{done ? "" : done.error().message, done && cleans});
+  auto collects = !*options.awaits_mark;
+  auto run = [how = line->access(), x = options, collects, to = self->address(),
+              cleans = collects && self->clock().now() >= clean_at] {
+    auto marked = mark_all_buckets(how, x);
+    auto done = collects ? collect_files(how) : ok();
+    if (done)
+      done = marked && cleans ? clean_buckets(how, x.cleans_restored) : marked;
+    auto is_conflict = !done && done.error().code == ec::conflict;
+    send_if_alive(to, round_done{done ? "" : done.error().message,
+                                 done && cleans, is_conflict});
   };
-  if (!run_in_own_thread(run))
-    on_done({no_thread_for_files().message});
+  if (run_in_own_thread(run))
+    return;
+  *options.awaits_mark = false;
+  on_done({no_thread_for_files().message});
 }
 
 void file_collector_state::on_done(const round_done& x) {
+  if (*options.awaits_mark)
+    return self->delayed_send(self, first_mark_pause, atom::tick::value);
   self->delayed_send(self, round_pause(options.policy), atom::tick::value);
   if (x.has_cleaned)
     clean_at = self->clock().now() + options.policy.grace / 5;
-  if (std::exchange(trouble, x.trouble) != x.trouble && !trouble.empty())
+  if (x.is_conflict) // The next round shows whether it is over.
+    clean_at = {};
+  if (x.is_conflict || x.has_cleaned)
+    options.troubles->set_of(name, x.is_conflict ? x.trouble : "");
+  if (!x.trouble.empty() && x.trouble != trouble
+      && !(x.is_conflict && has_conflict))
     log::warn("{} cannot remove unused files, and tries again: {}", name,
-              trouble);
+              x.trouble);
+  trouble = x.trouble;
+  has_conflict = x.is_conflict;
 }
 
 file_collector_impl::behavior_type
@@ -51,7 +90,10 @@ file_collector(observed_pointer<file_collector_impl, file_collector_state> self,
   state.options = std::move(options);
   state.line.emplace(self->system(), front,
                      file_access{{}, state.options.keys});
-  state.on_done({});
+  if (*state.options.awaits_mark)
+    self->send(self, atom::tick::value);
+  else
+    state.on_done({});
   self->tell = [self] { return self->state.trouble; };
   return {
     [self](atom::tick) { self->state.on_tick(); },

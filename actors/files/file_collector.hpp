@@ -23,6 +23,8 @@ struct round_done {
   /// Why it is incomplete; empty if it is not.
   std::string trouble;
   bool has_cleaned = false;
+  /// The trouble is that another cluster uses a bucket.
+  bool is_conflict = false;
 };
 
 using file_collector_impl
@@ -32,6 +34,8 @@ using file_collector_impl
 struct file_collector_state {
   explicit file_collector_state(file_collector_impl::pointer selfptr)
     : self(selfptr) {}
+
+  ~file_collector_state();
 
   /// Begins a round.
   void on_tick();
@@ -50,6 +54,8 @@ struct file_collector_state {
   caf::actor_clock::time_point clean_at;
 
   std::string trouble;
+
+  bool has_conflict = false;
 };
 
 /// Removes unused files, at the leader of the group "files".

@@ -61,6 +61,8 @@ caf::result<proto::Reply> file_desk_state::change(proto::Request& x) {
   // The cluster group has the format, or there would be no files.
   if (format.value() < files_format)
     return refusal(ec::not_leader, "the store of files is being created");
+  if (x.has_store_files() && *options.awaits_mark)
+    return refusal(ec::not_leader, "the store of files is being opened");
   auto command = command_for_files(std::move(x), options.policy);
   if (!command)
     return refusal(command.error());

@@ -7,12 +7,14 @@
 #include "actors/group_messages.hpp"
 #include "actors/observed.hpp"
 #include "planning/file_requests.hpp"
+#include "runtime/health/node_troubles.hpp"
 #include "storage/tables/tables.hpp"
 
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
+#include <atomic>
 #include <cstdint>
 #include <filesystem>
 #include <functional>
@@ -36,6 +38,10 @@ struct file_options {
   file_policy policy;
   std::filesystem::path keys;
   bool cleans_restored = false;
+  std::shared_ptr<node_troubles> troubles = std::make_shared<node_troubles>();
+  /// Set until FILE_COLLECTOR has tried to mark the bucket.
+  std::shared_ptr<std::atomic<bool>> awaits_mark
+    = std::make_shared<std::atomic<bool>>(false);
 };
 
 /// The state of FILE_DESK.

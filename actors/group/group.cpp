@@ -18,6 +18,14 @@
 
 namespace coppice {
 
+namespace {
+
+bool outlives_replica(const caf::error& why) {
+  return why == superseded() || why == log_damaged() || is_failed_check(why);
+}
+
+} // namespace
+
 // -- initialization -----------------------------------------------------------
 
 void group_state::init(group_options xs, group_contacts ys,
@@ -31,7 +39,12 @@ void group_state::init(group_options xs, group_contacts ys,
   policy->add({"leadership"});
   lead.group = options.replicate.group;
   options.follow.group = options.accept.group = lead.group;
-  start_replicator();
+  options.replicate.front = api_actor{contacts.directory};
+  options.files.troubles = options.replicate.troubles;
+  if (log_disk)
+    start_replicator();
+  else
+    go_without_replica();
 }
 
 void group_state::tell_directory() {
@@ -45,6 +58,8 @@ void group_state::tell_directory() {
 // -- handlers -----------------------------------------------------------------
 
 void group_state::on_lead(const lead_change& x) {
+  if (x.term < claimed_term)
+    return;
   lead.term = x.term;
   if (contacts.links)
     self->send(contacts.links, x);
@@ -72,6 +87,13 @@ void group_state::on_lead(const lead_change& x) {
   tell_directory();
 }
 
+void group_state::on_claim(const lead_claim& x) {
+  if (x.term < newest.term || (x.term == newest.term && replicator))
+    return;
+  claimed_term = x.term;
+  on_lead({x.term, x.leader, false, false, options.replicate.group});
+}
+
 void group_state::on_roster(group_roster& x) {
   if (contacts.links)
     self->send(contacts.links, x);
@@ -92,6 +114,9 @@ void group_state::begin_to_lead() {
             term);
   led_term = term;
   lead_since_ms = wall_clock_ms();
+  // Each leader marks the bucket before it lets anybody write there.
+  options.files.awaits_mark = std::make_shared<std::atomic<bool>>(
+    lead.group == files_group && options.files.policy.bucket);
   lead.files = caf::actor_cast<api_actor>(
     self->spawn<caf::linked>(file_desk, options.files, store, replicator,
                              api_actor{contacts.directory}));
@@ -182,7 +207,7 @@ void group_state::on_exit(const caf::exit_msg& x) {
   auto child = std::find_if(children.begin(), children.end(), came_from);
   if (child != children.end() && !stopping)
     return on_lead_failure(child->first, x.reason);
-  if (x.reason == superseded() || is_failed_check(x.reason))
+  if (outlives_replica(x.reason))
     return; // See on_down.
   // A child may end by itself just before it is told to.
   if (ending.count(x.source) > 0)
@@ -210,7 +235,7 @@ void group_state::on_down(const caf::down_msg& x) {
       resume_lead();
     return;
   }
-  if (stopping || (x.reason != superseded() && !is_failed_check(x.reason)))
+  if (stopping || !outlives_replica(x.reason))
     return self->quit(x.reason);
   replace_replica(x.reason);
 }
@@ -238,6 +263,7 @@ group_impl::behavior_type group(observed_pointer<group_impl, group_state> self,
     [self](const caf::down_msg& x) { self->state.on_down(x); });
   return {
     [self](const lead_change& x) { self->state.on_lead(x); },
+    [self](const lead_claim& x) { self->state.on_claim(x); },
     [self](group_roster& x) { self->state.on_roster(x); },
     [self](cluster_facts& x) { self->state.on_facts(x); },
     [self](atom::transfer, uint64_t to) {

@@ -44,6 +44,7 @@ using group_impl
   = group_actor::extend<caf::reacts_to<atom::retire, uint64_t>,
                         caf::reacts_to<atom::overdue, uint64_t>,
                         caf::reacts_to<atom::reopen>,
+                        caf::reacts_to<lead_claim>,
                         // Answers for its part of the supervision tree.
                         caf::replies_to<proto::Request>::with<proto::Reply>>;
 
@@ -110,6 +111,9 @@ struct group_state {
 
   void on_lead(const lead_change& x);
 
+  /// Believes another manager, if the replica here cannot know better.
+  void on_claim(const lead_claim& x);
+
   void on_roster(group_roster& x);
 
   void on_facts(cluster_facts& x);
@@ -142,11 +146,17 @@ struct group_state {
 
   void start_replicator();
 
+  /// Goes on without a replica, only to pass requests to the leader.
+  void go_without_replica();
+
+  void tell_links();
+
   /// Returns the lineage of the tables, if they have a state.
   std::optional<uint64_t> lineage() const;
 
   /// Drops the tables of a replica that has ended, and starts another one: at
-  /// once if it was superseded, and after a pause if it failed a check.
+  /// once if it was superseded, after a pause if it failed a check, and
+  /// never if its log is damaged.
   void replace_replica(const caf::error& why);
 
   void on_reopen();
@@ -189,6 +199,9 @@ struct group_state {
 
   /// Term in which this manager leads; 0 if it does not.
   uint64_t term = 0;
+
+  /// Newest term of a `lead_claim`. The replica's news from before is stale.
+  uint64_t claimed_term = 0;
 
   /// Last term in which this manager led.
   uint64_t led_term = 0;
@@ -245,7 +258,7 @@ std::vector<std::pair<std::string, caf::actor>> children_of(const lead_info& x);
 /// @param self The actor itself.
 /// @param options Limits and intervals of all children.
 /// @param contacts Actors to inform.
-/// @param log The durable log of the group.
+/// @param log The durable log of the group; null if it is damaged.
 /// @param store The tables behind the log.
 group_impl::behavior_type group(observed_pointer<group_impl, group_state> self,
                                 group_options options, group_contacts contacts,

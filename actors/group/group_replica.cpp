@@ -31,6 +31,8 @@ constexpr std::chrono::milliseconds longest_rest = std::chrono::minutes{1};
 } // namespace
 
 void group_state::start_replicator() {
+  options.replicate.troubles->set_of(options.replicate.dir, {});
+  options.replicate.disk->set_damage(options.replicate.group, {});
   auto start = [this](auto spawn_options) {
     return self->spawn<decltype(spawn_options)::value>(
       state_replicator, options.replicate, log_disk, store);
@@ -42,20 +44,37 @@ void group_state::start_replicator() {
   lead.replicator = replicator;
   replicator_since_ms = wall_clock_ms();
   stops.started = self->clock().now();
-  options.replicate.troubles->set_of(options.replicate.dir, {});
   // A link is not enough: sending the replicator an exit removes it.
   self->monitor(replicator);
   self->send(replicator, caf::actor_cast<lead_listener>(self));
   if (facts)
     self->send(replicator, *facts);
-  if (contacts.links)
-    self->send(contacts.links,
-               own_replica{
-                 options.replicate.group,
-                 caf::actor_cast<peer_actor>(replicator),
-                 caf::actor_cast<decltype(own_replica::replicator)>(replicator),
-                 is_cluster() ? lineage() : std::nullopt});
+  tell_links();
   tell_directory();
+}
+
+void group_state::go_without_replica() {
+  log_disk = nullptr;
+  auto& group = options.replicate.group;
+  tell_links();
+  on_lead({newest.term, 0, false, false, group});
+  if (contacts.observer)
+    self->send(contacts.observer, group_roster{.group = group,
+                                               .members = {},
+                                               .managers = {},
+                                               .shards = {},
+                                               .is_complete = false});
+}
+
+void group_state::tell_links() {
+  if (!contacts.links)
+    return;
+  self->send(contacts.links,
+             own_replica{
+               options.replicate.group, caf::actor_cast<peer_actor>(replicator),
+               caf::actor_cast<decltype(own_replica::replicator)>(replicator),
+               is_cluster() && store ? lineage() : std::nullopt,
+               caf::actor_cast<decltype(own_replica::claims)>(self)});
 }
 
 std::optional<uint64_t> group_state::lineage() const {
@@ -66,10 +85,7 @@ std::optional<uint64_t> group_state::lineage() const {
     if (applied != 0)
       result = lineage_of(view);
   });
-  if (!read)
-    log::error("{} cannot read its tables: {}", options.replicate.group,
-               read.error().message);
-  return result;
+  return read ? result : std::nullopt; // The replica reports any damage.
 }
 
 void group_state::replace_replica(const caf::error& why) {
@@ -80,6 +96,8 @@ void group_state::replace_replica(const caf::error& why) {
     tell_directory(); // It must release the tables.
     return on_reopen();
   }
+  if (why == log_damaged())
+    return go_without_replica();
   auto& group = options.replicate.group;
   on_lead({newest.term, 0, false, newest.alone, group});
   ++stops.count;

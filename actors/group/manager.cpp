@@ -4,8 +4,12 @@
 #include "actors/group/manager.hpp"
 
 #include "actors/supervise/part_desk.hpp"
+#include "config/node/data_folder.hpp"
+#include "config/node/replica_records.hpp"
 #include "runtime/group_name.hpp"
 #include "runtime/os/log.hpp"
+#include "runtime/os/own_thread.hpp"
+#include "runtime/text/size_text.hpp"
 #include "storage/consensus/lead_balance.hpp"
 #include "storage/consensus/membership.hpp"
 #include "storage/rows/file_rows.hpp"
@@ -35,32 +39,46 @@ group_founders founders_by_group(const std::vector<proto::ShardRow>& shards,
   return out;
 }
 
-result<group_founders> read_founders(const tables& cluster) {
-  return cluster.read([](const table_view& view, uint64_t) {
-    return founders_by_group(get_shards(view), get_files_group(view));
-  });
+/// Returns the other groups. If the cluster group cannot tell them, they are
+/// those that this manager *has*.
+group_founders read_founders(const group_storage& cluster,
+                             const opened_groups& has) {
+  if (cluster.store)
+    if (auto read = cluster.store->read([](const table_view& view, uint64_t) {
+          return founders_by_group(get_shards(view), get_files_group(view));
+        }))
+      return std::move(read.value());
+  group_founders out;
+  for (auto& [group, storage] : has)
+    out[group];
+  return out;
 }
 
 } // namespace
 
 result<opened_groups> open_groups(const std::filesystem::path& dir,
-                                  size_t map_size_bytes) {
+                                  const storage_options& options) {
+  auto recorded = read_replica_records(dir).groups;
   opened_groups opened;
   auto open = [&](const std::string& group) -> result<> {
-    auto x = open_group(dir / group, map_size_bytes);
+    if (opened.contains(group))
+      return ok();
+    auto x = open_group(dir / groups_folder_name / group,
+                        recorded.contains(group), options);
     if (!x)
       return x.as_failure();
     opened.emplace(group, std::move(x.value()));
     return ok();
   };
-  if (auto done = open(cluster_group); !done)
+  auto done = open(cluster_group);
+  for (auto& group : recorded)
+    done = done ? open(group) : done;
+  if (done)
+    for (auto& [group, founders] :
+         read_founders(opened.at(cluster_group), opened))
+      done = done ? open(group) : done;
+  if (!done)
     return done.as_failure();
-  auto others = read_founders(*opened.at(cluster_group).store);
-  if (!others)
-    return others.as_failure();
-  for (auto& [group, founders] : others.value())
-    if (auto done = open(group); !done)
-      return done.as_failure();
   return opened;
 }
 
@@ -75,13 +93,16 @@ void manager_state::init(manager_options xs, group_contacts ys,
   facts.managers = options.groups.replicate.managers;
   self->delayed_send(self, options.balance, atom::tick::value);
   auto& cluster = opened.at(cluster_group);
+  if (contacts.links)
+    set_aside = groups_set_aside(options.dir);
+  options.groups.replicate.disk->set_catching_up(set_aside.has_value());
   if (!cluster.blank() || !contacts.links) {
-    auto others = read_founders(*cluster.store);
+    auto others = read_founders(cluster, opened);
     start(cluster_group, {options.member});
-    if (others)
-      start_others(others.value());
-    return;
+    return start_others(others);
   }
+  if (set_aside) // There is a cluster, whoever else has lost data.
+    return start(cluster_group, {});
   log::info("{} waits for the other managers, to found the cluster with them",
             name);
   self->request(contacts.links, caf::infinite, atom::found::value)
@@ -98,7 +119,8 @@ void manager_state::start(const std::string& group,
     return;
   auto found = opened.extract(group);
   if (found.empty()) {
-    auto made = open_group(options.dir / group, options.map_size_bytes);
+    auto made = open_group(options.dir / groups_folder_name / group, false,
+                           options.storage);
     if (!made) {
       log::error("{} cannot open the data of {}: {}", name, group,
                  to_string(made.error()));
@@ -123,9 +145,21 @@ void manager_state::start(const std::string& group,
   // Its entries are large.
   if (group == files_group)
     own.replicate.trim_step = std::min<uint64_t>(own.replicate.trim_step, 64);
-  own.reopen
-    = [where = group_storage{storage.folder, storage.map_size_bytes, nullptr,
-                             nullptr}] { return reopen_tables(where); };
+  own.replicate.raft.had_log = storage.had_log;
+  own.replicate.record_log
+    = [dir = options.dir, member = options.member, group] {
+        return record_replica(dir, member, group);
+      };
+  options.checks->watch(group, storage.log, storage.store);
+  own.reopen = [folder = storage.folder, how = options.storage, group,
+                checks = options.checks, log = std::weak_ptr{storage.log}] {
+    auto store = reopen_tables(folder, how);
+    if (store)
+      checks->watch(group, log, store.value());
+    return store;
+  };
+  if (!storage.log && storage.damage)
+    report_damage(own.replicate, *storage.damage);
   auto hdl = self->spawn(coppice::group, std::move(own), contacts,
                          std::move(storage.log), std::move(storage.store));
   self->monitor(hdl);
@@ -143,7 +177,10 @@ void manager_state::start_others(const group_founders& xs) {
 void manager_state::on_roster(const group_roster& x) {
   parts[x.group].members = x.members;
   parts[x.group].votes = x.votes;
-  if (x.group != cluster_group)
+  look_after_set_aside();
+  if (!x.is_complete)
+    options.groups.replicate.disk->set_obstacle(obstacle());
+  if (x.group != cluster_group || !x.is_complete)
     return;
   facts.managers = x.managers;
   facts.shards = static_cast<uint32_t>(x.shards.size());
@@ -167,9 +204,44 @@ void manager_state::on_tick() {
   self->delayed_send(self, options.balance, atom::tick::value);
   if (!contacts.links || stopping)
     return;
+  if (auto& disk = *options.groups.replicate.disk; !disk.damage().empty())
+    disk.set_obstacle(obstacle());
   self->request(contacts.links, options.balance, atom::reachable::value)
     .then([this](const reachable_members& x) { balance(x.ids); },
           [](const caf::error&) { /* The next tick asks again. */ });
+}
+
+std::string manager_state::obstacle() const {
+  // Without its tables it would refuse a leader that it does not know.
+  auto& configured = options.groups.replicate.managers;
+  for (auto& x : facts.managers)
+    if (!x.removed()
+        && std::ranges::count(configured, x.name(), &proto::ManagerRow::name)
+             == 0)
+      return "its cluster.managers does not name manager " + x.name();
+  std::error_code err;
+  auto free = std::filesystem::space(options.dir, err).available;
+  auto needed
+    = size_of_groups(options.dir) + options.groups.replicate.reserve_bytes;
+  if (err || free >= needed)
+    return {};
+  return "a second copy of its groups and storage.reserve need "
+         + render_bytes(needed) + " on its disk; free some space";
+}
+
+void manager_state::look_after_set_aside() {
+  auto votes = [this](const std::string& group) {
+    auto i = parts.find(group);
+    return i != parts.end() && i->second.votes.value_or(false);
+  };
+  if (!set_aside || !votes(cluster_group)
+      || !std::ranges::all_of(*set_aside, votes))
+    return;
+  log::info("{} has caught up, and deletes the groups that it set aside", name);
+  set_aside.reset();
+  options.groups.replicate.disk->set_catching_up(false);
+  // Without a thread, the next start deletes them.
+  run_in_own_thread([dir = options.dir] { discard_set_aside(dir); });
 }
 
 std::vector<uint64_t>

@@ -8,6 +8,7 @@
 #include "actors/group_messages.hpp"
 #include "actors/node_news.hpp"
 #include "actors/observed.hpp"
+#include "storage/check/scrubber.hpp"
 
 #include <caf/actor_clock.hpp>
 #include <caf/stateful_actor.hpp>
@@ -17,6 +18,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -47,9 +49,10 @@ struct manager_options {
   group_options groups;
   /// Member number of this manager.
   uint64_t member = 0;
-  /// Folder that contains the folders of the groups.
+  /// The data folder.
   std::filesystem::path dir;
-  size_t map_size_bytes = size_t{1} << 30;
+  storage_options storage;
+  std::shared_ptr<scrubber> checks;
   /// Interval between checks whether another manager should lead a group.
   std::chrono::milliseconds balance{1'000};
   /// How long this manager leads a group before it hands it over for balance:
@@ -63,11 +66,11 @@ using group_founders = std::map<std::string, std::vector<uint64_t>>;
 /// Storage that is open already, by group.
 using opened_groups = std::map<std::string, group_storage>;
 
-/// Opens the storage of the cluster group and of the shards that it knows, so
-/// that damage is found before anything runs.
-/// @param dir Folder that contains the folders of the groups.
+/// Opens the storage of the cluster group and of all others that this manager
+/// knows, so that damage is found before anything runs.
+/// @param dir The data folder.
 result<opened_groups> open_groups(const std::filesystem::path& dir,
-                                  size_t map_size_bytes);
+                                  const storage_options& options);
 
 /// The state of MANAGER: it starts the cluster group, and each shard as soon as
 /// the cluster group knows it.
@@ -126,6 +129,12 @@ struct manager_state {
   /// Starts the groups that do not run yet.
   void start_others(const group_founders& xs);
 
+  /// Returns why this manager could not replace its groups, if so.
+  std::string obstacle() const;
+
+  /// Deletes the groups that were set aside, once it votes in the new ones.
+  void look_after_set_aside();
+
   /// Returns the managers that may lead a group instead of this one.
   std::vector<uint64_t> heirs(const member_of& part,
                               const std::vector<uint64_t>& reachable) const;
@@ -151,6 +160,9 @@ struct manager_state {
   std::map<std::string, member_of> parts; ///< By group.
 
   cluster_facts facts;
+
+  /// The groups that were set aside, until it has caught up.
+  std::optional<std::set<std::string>> set_aside;
 
   /// Tags of managers about to restart for a regeneration; see `tag_of`.
   std::set<uint32_t> closing;

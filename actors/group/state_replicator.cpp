@@ -13,13 +13,12 @@
 #include <google/protobuf/arena.h>
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 namespace coppice {
 
 namespace {
-
-constexpr auto disk_check_interval = std::chrono::seconds{1};
 
 /// Interval at which an idle leader records the state time.
 constexpr auto time_mark_interval = std::chrono::minutes{1};
@@ -55,20 +54,30 @@ result<> state_replicator_state::init(state_replicator_options xs,
   trimmed = store->durable_index();
   auto known = store->read(
     [](const table_view& view, uint64_t) { return get_format(view); });
-  if (!known)
+  if (!known && !store->damage())
     return known.as_failure();
-  take_format(known.value());
+  take_format(known ? known.value() : first_tables_format);
   auto started = replica::start(options.raft, *log_disk, store->position(),
                                 self->clock().now());
   if (!started)
     return started.error();
   member.emplace(std::move(started.value()));
+  if (auto why = store->damage())
+    lose_tables(*why);
   cutter.emplace(options.max_part_bytes);
   joiner.emplace(options.max_message_bytes);
   schedule_tick(self, options.tick);
   self->send(self, atom::flush::value);
   flush_scheduled = true;
   return ok();
+}
+
+void state_replicator_state::refuse_start(const error& why) {
+  if (why.code == ec::corrupt_store)
+    return lose_log(
+      log_disk->damage().value_or(file_is_damaged(options.dir, why.message)));
+  log::error("{} cannot start: {}", name, to_string(why));
+  self->quit(caf::make_error(caf::sec::runtime_error));
 }
 
 // -- handlers -----------------------------------------------------------------
@@ -141,6 +150,8 @@ void state_replicator_state::on_peer(proto::PeerMessage& x) {
   if (!message)
     return ignore(message.error());
   auto taken = member->receive(message.value(), self->clock().now());
+  if (!taken && member->has_lost_entries())
+    return lose_entries(taken.error());
   if (!taken && taken.error().code != ec::protocol_violation)
     return stop(taken.error());
   if (!taken)
@@ -150,7 +161,7 @@ void state_replicator_state::on_peer(proto::PeerMessage& x) {
 
 void state_replicator_state::on_link(peer_link_state& x) {
   if (x.replica)
-    peers[x.member] = {std::move(x.replica), x.format};
+    peers[x.member] = {std::move(x.replica), x.format, x.is_fit};
   else if (peers.erase(x.member) > 0)
     member->lost_link(x.member, self->clock().now());
 }
@@ -183,8 +194,13 @@ void state_replicator_state::on_tick() {
   schedule_tick(self, is_at_rest() ? options.resting_tick : options.tick);
   auto now = self->clock().now();
   watch_disk();
+  shun_damage();
+  if (care.has_lost_log)
+    return;
+  yield_lead();
   look_after_clock();
-  store->flush_due(now);
+  if (member->has_tables())
+    store->flush_due(now);
   look_after_tables();
   if (auto done = trim_log(); !done)
     return fail(done.error());
@@ -202,6 +218,10 @@ void state_replicator_state::on_tick() {
 }
 
 void state_replicator_state::on_exit() {
+  // Damage in the last record of the write-ahead file would go unnoticed.
+  std::ignore = log_disk->settle();
+  if (!member->has_tables())
+    return;
   // This only speeds up the next start: what is not flushed is in the log.
   if (auto done = store->flush_now(); !done)
     log::warn("{} could not flush its tables to disk, so its next start takes "
@@ -323,12 +343,18 @@ void state_replicator_state::fail_flights() {
 
 void state_replicator_state::end_turn() {
   auto send = [this](peer_message&& x) { send_out(std::move(x)); };
+  options.disk->begin_write(options.group, self->clock().now());
   auto ended = member->finish_turn(self->clock().now(), send);
+  options.disk->end_write(options.group, ended && ended.value().has_written,
+                          self->clock().now());
   if (!ended) {
     if (ended.error().code != ec::storage_failure)
       return fail(ended.error());
     return struggle("log", ended.error());
   }
+  // If that fails, `watch_disk` tries again.
+  if (!options.raft.had_log && ended.value().has_written)
+    options.raft.had_log = options.record_log().has_value();
   if (auto& offer = ended.value().missing_snapshot)
     on_behind(*offer);
   if (ended.value().leadership_lost) {
@@ -341,23 +367,19 @@ void state_replicator_state::end_turn() {
       return fail(done.error());
     return struggle("tables", done.error());
   }
-  if (std::exchange(failing, false))
+  if (std::exchange(failing, false)) {
     log::info("{} can write again", options.group);
+    options.disk->set_failure(options.group, {}, self->clock().now());
+  }
   tell_listener();
-}
-
-void state_replicator_state::struggle(const char* what, const error& why) {
-  stuck = true;
-  if (!std::exchange(failing, true))
-    log::error("{} cannot write its {}; it keeps trying, and answers no "
-               "requests until it succeeds: {}",
-               options.group, what, to_string(why));
 }
 
 void state_replicator_state::fail(const error& why) {
   // The engine refused an event, or the tables a key.
   if (why.code == ec::invalid_argument)
     return stop(why);
+  if (why.code == ec::corrupt_store && shun_damage())
+    return;
   log::error("{} failed: {}", options.group, to_string(why));
   self->quit(caf::make_error(caf::sec::runtime_error));
 }
@@ -398,25 +420,6 @@ void state_replicator_state::tell_listener() {
   self->send(listener, now);
 }
 
-void state_replicator_state::watch_disk() {
-  auto now = self->clock().now();
-  if (now < disk_checked + disk_check_interval)
-    return;
-  disk_checked = now;
-  std::error_code err;
-  auto space = std::filesystem::space(options.dir, err);
-  disk_gone = disk_gone || err == std::errc::no_such_file_or_directory;
-  if (err)
-    return; // The next write reports the error.
-  auto full = space.available < options.reserve_bytes;
-  if (full != disk_full)
-    log::warn("{} {}", options.group,
-              full ? "accepts no new work: less than storage.reserve is free "
-                     "on its disk; free some space"
-                   : "accepts new work again: its disk has enough free space");
-  disk_full = full;
-}
-
 // -- state_replicator ---------------------------------------------------------
 
 state_replicator_impl::behavior_type state_replicator(
@@ -426,9 +429,7 @@ state_replicator_impl::behavior_type state_replicator(
   auto started
     = self->state.init(std::move(options), std::move(log), std::move(store));
   if (!started) {
-    log::error("{} cannot start: {}", self->state.name,
-               to_string(started.error()));
-    self->quit(caf::make_error(caf::sec::runtime_error));
+    self->state.refuse_start(started.error());
     return state_replicator_impl::behavior_type::make_empty_behavior();
   }
   self->set_exit_handler([self](caf::exit_msg& x) {

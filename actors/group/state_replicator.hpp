@@ -3,10 +3,11 @@
 
 #pragma once
 
+#include "actors/group/replica_care.hpp"
+#include "actors/group/state_replicator_options.hpp"
 #include "actors/group_messages.hpp"
 #include "actors/observed.hpp"
 #include "runtime/group_name.hpp"
-#include "runtime/health/node_troubles.hpp"
 #include "storage/consensus/log_store.hpp"
 #include "storage/consensus/peer_codec.hpp"
 #include "storage/consensus/replica.hpp"
@@ -19,11 +20,8 @@
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
-#include <chrono>
 #include <cstdint>
 #include <deque>
-#include <filesystem>
-#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -35,6 +33,11 @@ namespace coppice {
 /// the leader's tables: start another one on what `open_tables` returns.
 inline caf::error superseded() {
   return {1, caf::atom("superseded")};
+}
+
+/// Exit reason of a STATE_REPLICATOR whose log is damaged: start no other.
+inline caf::error log_damaged() {
+  return {1, caf::atom("damaged")};
 }
 
 /// To the STATE_REPLICATOR, from the actor that copies its tables.
@@ -49,62 +52,6 @@ using state_replicator_impl
   = state_replicator_actor::extend<caf::reacts_to<atom::flush>,
                                    caf::reacts_to<atom::tick>,
                                    caf::reacts_to<copied_tables>>;
-
-/// Start options of the STATE_REPLICATOR.
-struct state_replicator_options {
-  /// Name of the group.
-  std::string group = shard_group(0);
-  replica_options raft;
-  /// In the cluster group: minimum number of shards.
-  uint32_t shards = 0;
-  /// Name of this manager.
-  std::string node;
-  /// In the cluster group: the managers in the config file. In a shard: all
-  /// managers, until a `cluster_facts` arrives.
-  std::vector<proto::ManagerRow> managers;
-  /// In a shard: the table format of the cluster group, until a `cluster_facts`
-  /// arrives.
-  uint32_t format = tables_format;
-  /// In the cluster group: returns the newest format that it may adopt.
-  std::function<uint32_t()> newest_format = [] { return tables_format; };
-  /// How long all managers must know a newer format before an existing cluster
-  /// adopts it. Until then, people can go back to an older version.
-  std::chrono::milliseconds upgrade_after{0};
-  /// Interval between reviews of the membership.
-  std::chrono::milliseconds review{500};
-  /// Folder of the group. Its disk is watched; copies of the tables, and tables
-  /// from a leader, are stored there.
-  std::filesystem::path dir;
-  /// Minimum free disk space; below it, changes that add data are refused.
-  uint64_t reserve_bytes = uint64_t{1} << 30;
-  /// Known problems of this node, such as what fills the disk.
-  std::shared_ptr<node_troubles> troubles = std::make_shared<node_troubles>();
-  /// Interval between checks of timers and of the age of unflushed tables.
-  std::chrono::milliseconds tick{25};
-  /// The same while it `is_at_rest`.
-  std::chrono::milliseconds resting_tick = tick;
-  /// Maximum total size of waiting proposals; more are refused.
-  size_t max_waiting_bytes = size_t{64} << 20;
-  /// Approximate size of the entries that commands are packed into.
-  size_t pack_bytes = size_t{192} << 10;
-  /// Minimum number of entries to trim from the log at once.
-  uint64_t trim_step = 1'024;
-  /// Maximum size of a message between replicas; larger ones are sent in parts.
-  size_t max_part_bytes = size_t{256} << 10;
-  /// Maximum size of a whole message; larger ones are refused.
-  size_t max_message_bytes = size_t{64} << 20;
-  /// How long a copy of the tables is kept when nobody asks for it. The log
-  /// keeps the entries that follow a copy for members just as long.
-  std::chrono::milliseconds copy_kept{30'000};
-  /// Pause before the next part of the leader's tables is requested again.
-  std::chrono::milliseconds part_patience{200};
-  /// Whether each copy is made in a thread of its own. Tests use the shared
-  /// threads.
-  bool threads = true;
-  /// Pause after the disk refused a copy of the tables or the leader's tables.
-  /// Others request the one, and offer the other, several times a second.
-  std::chrono::milliseconds refused_pause{5'000};
-};
 
 /// The state of the STATE_REPLICATOR: everything that waits in its mailbox
 /// becomes one turn of the replica, with one write to the disk.
@@ -140,6 +87,7 @@ struct state_replicator_state {
   struct peer {
     peer_actor replica;
     uint32_t format = 0;
+    bool is_fit = true;
   };
 
   /// Requests that wait until the entry at *where* is applied.
@@ -158,6 +106,9 @@ struct state_replicator_state {
   /// Continues where the log and the tables ended.
   result<> init(state_replicator_options xs, std::shared_ptr<log_store> log,
                 std::shared_ptr<tables> db);
+
+  /// Ends the actor, because `init` has failed.
+  void refuse_start(const error& why);
 
   // -- handlers ---------------------------------------------------------------
 
@@ -216,11 +167,8 @@ struct state_replicator_state {
   /// Makes everything durable, applies committed entries, and answers.
   void end_turn();
 
-  /// Records that the disk refused to write *what*.
-  void struggle(const char* what, const error& why);
-
-  /// Ends the actor. If the cause is the disk, the process ends with it, and
-  /// the keeper restarts that.
+  /// Stops using what is damaged. Any other cause ends the actor; if it is the
+  /// disk, the process ends with it, and the keeper restarts that.
   void fail(const error& why);
 
   /// Ends the actor with `failed_check`, so that only this replica stops.
@@ -349,7 +297,35 @@ struct state_replicator_state {
 
   void tell_listener();
 
+  // A bad disk: state_replicator_disk.cpp.
+
+  /// Records that the disk refused to write *what*.
+  void struggle(const char* what, const error& why);
+
+  /// Checks once a second for free space, lost files and damaged chunks.
   void watch_disk();
+
+  void watch_files();
+
+  void watch_chunks();
+
+  /// Stops using what is known to be damaged.
+  /// @returns Whether anything is.
+  bool shun_damage();
+
+  /// Goes on as a voter without tables.
+  void lose_tables(const error& why);
+
+  /// Ends the actor for good.
+  void lose_log(const error& why);
+
+  /// Does the same, and keeps later starts from voting, which find no damage.
+  void lose_entries(const error& proof);
+
+  /// Hands the lead to a manager with a better disk.
+  void yield_lead();
+
+  void watch_voters();
 
   // -- member variables -------------------------------------------------------
 
@@ -465,7 +441,7 @@ struct state_replicator_state {
   /// Earliest time for the next intake.
   caf::actor_clock::time_point intake_after;
 
-  caf::actor_clock::time_point disk_checked;
+  replica_care care;
 };
 
 /// Replicates the state of one group.

@@ -52,8 +52,12 @@ result<> state_replicator_state::apply(const std::vector<committed_entry>& xs) {
       state_ms = get_time(view).state_ms;
     },
     member->position_at(xs.back().index));
-  if (!done)
+  if (!done) {
+    // They are committed, but their outcomes may rest on damage.
+    for (auto& [answer, outcome] : out)
+      answer.deliver(caf::make_error(caf::sec::runtime_error));
     return done.error();
+  }
   // Entries of the first format may come after the one that ended it.
   store->clock().reached(state_ms, self->clock().now());
   tell_flows(out);
@@ -75,8 +79,11 @@ void state_replicator_state::tell_flows(const answers& xs) {
 void state_replicator_state::take_format(uint32_t x) {
   format = x;
   roster_changed = true;
-  if (auto done = format >= wal_format ? log_disk->use_wal() : ok(); !done)
-    log::warn("{} writes its log more slowly until its next start: {}",
+  auto done = format >= wal_format ? log_disk->use_wal() : ok();
+  if (done && format >= checksums_format)
+    done = log_disk->use_checksums();
+  if (!done)
+    log::warn("{} keeps the older format of its log until its next start: {}",
               options.group, to_string(done.error()));
 }
 

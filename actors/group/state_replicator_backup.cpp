@@ -21,7 +21,7 @@ constexpr size_t max_backups = 4;
 std::optional<error> lacks_room(const state_replicator_options& options) {
   namespace fs = std::filesystem;
   std::error_code err;
-  auto file = options.dir / tables_folder_name / tables_file_name;
+  auto file = options.dir / tables_folder_name / lmdb_file_name;
   auto size = fs::file_size(file, err);
   if (err)
     return std::nullopt;
@@ -41,6 +41,9 @@ caf::result<proto::Reply>
 state_replicator_state::on_backup(const proto::BackupRequest& x) {
   if (x.copy() != 0)
     return backup_part(x);
+  if (!member->alone() && !store->damaged_chunks().empty())
+    return refusal(ec::not_leader,
+                   "manager " + options.node + " has damaged chunks of files");
   if (backups.size() >= max_backups)
     return refusal(ec::overloaded,
                    "the maximum number of backups is running; try again later");
@@ -103,7 +106,7 @@ void state_replicator_state::copy_for_backups() {
   if (copying || next_backups.empty())
     return;
   copied_backups = std::exchange(next_backups, {});
-  disk_checked = {};
+  care.look_at = {};
   watch_disk();
   std::error_code ignored;
   if (disk_gone) // The copy is made there.
@@ -127,8 +130,12 @@ void state_replicator_state::deliver_to_backups(const copied_tables& x) {
     if (i == backups.end())
       continue; // Dropped meanwhile.
     i->second.copy = x.copy;
-    if (!x.copy)
-      i->second.why = x.why;
+    if (x.copy)
+      continue;
+    i->second.why = x.why;
+    // Another manager is about to lead, and the client starts again there.
+    if (x.why.code == ec::corrupt_store && !member->alone())
+      i->second.why->code = ec::not_found;
   }
 }
 

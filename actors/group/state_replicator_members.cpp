@@ -42,7 +42,7 @@ proto::Manager& add_manager(proto::ManagersReply& out, uint64_t member) {
 // -- the roster ---------------------------------------------------------------
 
 std::vector<proto::ManagerRow> state_replicator_state::roster() const {
-  if (!is_cluster())
+  if (!is_cluster() || !member->has_tables())
     return options.managers;
   manager_sources known{options.managers, {}};
   auto read = store->read([&](const table_view& view, uint64_t) {
@@ -73,12 +73,15 @@ void state_replicator_state::tell_roster() {
       x.voters.push_back(y.id);
     x.votes = x.votes || (y.id == options.raft.id && y.votes);
   }
-  if (is_cluster()) {
+  if (is_cluster())
     x.managers = roster();
+  x.is_complete = member->has_tables();
+  if (is_cluster() && x.is_complete) {
     auto read = store->read([&](const table_view& view, uint64_t) {
       x.shards = get_shards(view);
       x.files = get_files_group(view);
     });
+    x.is_complete = read.has_value();
     if (!read)
       log::error("{} cannot read the list of shards: {}", options.group,
                  read.error().message);

@@ -15,7 +15,8 @@ namespace coppice {
 
 void state_replicator_state::on_tables_wanted(const proto::PeerMessage& x) {
   auto to = peers.find(x.from());
-  if (member->current_role() != role::leader || to == peers.end())
+  if (member->current_role() != role::leader || to == peers.end()
+      || !member->has_tables())
     return;
   copy_used = self->clock().now();
   if (!copy)
@@ -88,7 +89,7 @@ result<> state_replicator_state::trim_log() {
   auto to = store->durable_index();
   if (keep_from != 0)
     to = std::min(to, keep_from - 1);
-  if (to < trimmed + options.trim_step)
+  if (to < trimmed + options.trim_step || !member->has_tables())
     return ok();
   trimmed = to;
   stuck = true; // The timer ends the turn.

@@ -83,6 +83,8 @@ struct information_centre_state {
     state_monitor_actor handle;
     /// What it reports to be wrong with it.
     std::vector<std::string> troubles{};
+    /// Managers that lag behind it.
+    std::vector<std::string> lagging{};
     /// Has no size until the node reports one.
     proto::DiskSpace disk{};
     std::optional<proto::NodeResources> resources{};

@@ -11,6 +11,7 @@
 #include "runtime/text/spelling.hpp"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 namespace coppice {
@@ -97,9 +98,13 @@ proto::Reply information_centre_state::list_nodes() const {
   proto::Reply reply;
   auto& out = *reply.mutable_nodes();
   auto shift_ms = wall_clock_ms() - state_now();
+  std::set<std::string> lagging;
+  for (auto& [node, x] : subscribers)
+    lagging.insert(x.lagging.begin(), x.lagging.end());
   for (auto& row : list->table().rows()) {
     auto& node = *out.add_nodes();
     describe(row, shift_ms, node);
+    node.set_lags(lagging.contains(row.start.node));
     if (auto known = list->book().find(row.start.node, now())) {
       node.set_suspicion(known->level);
       node.set_suspected(known->suspected);

@@ -4,6 +4,7 @@
 #include "actors/health/regenerator.hpp"
 
 #include "actors/replies.hpp"
+#include "actors/tasks/task_reads.hpp"
 #include "actors/ticks.hpp"
 #include "runtime/health/regeneration/regeneration_rules.hpp"
 #include "runtime/health/regeneration/regeneration_targets.hpp"
@@ -86,29 +87,34 @@ regenerator_state::on_request(const proto::Request& x) {
 proto::Reply regenerator_state::on_vitals(const proto::VitalsRequest& x) {
   history.add(x, wall_clock_ms());
   auto& known = said[x.node()];
+  auto is_news = x.damage() != known.damage() || x.checked() != known.checked();
   if (x.incarnation() >= known.incarnation())
     known = x;
-  if (x.regeneration() != 0)
+  if (x.regeneration() != 0 || is_news)
     loop.schedule();
   proto::Reply reply;
-  reply.mutable_vitals()->set_services(services_of(x));
+  auto& out = *reply.mutable_vitals();
+  out.set_check(permit.check());
+  out.set_no_permit(permit.refusal(x.node()));
+  if (x.regeneration() != 0)
+    advise(x, out);
   return reply;
 }
 
-proto::VitalsReply::Services
-regenerator_state::services_of(const proto::VitalsRequest& x) const {
-  if (x.regeneration() == 0)
-    return proto::VitalsReply::NONE;
+void regenerator_state::advise(const proto::VitalsRequest& x,
+                               proto::VitalsReply& out) const {
   auto now = read();
   if (!now)
-    return proto::VitalsReply::NONE;
+    return;
   auto& [all, nodes, services, managers] = now.value();
-  for (auto& row : all)
-    if (row.number() == x.regeneration() && is_under_way(row))
-      return services_before_restart(
-        row, facts_of(row, {nodes, services, managers, said, clock}),
-        options.limits);
-  return proto::VitalsReply::NONE;
+  for (auto& row : all) {
+    if (row.number() != x.regeneration() || !is_under_way(row))
+      continue;
+    out.set_has_permit(row.cause() == proto::DAMAGE);
+    out.set_services(services_before_restart(
+      row, facts_of(row, {nodes, services, managers, said, clock}),
+      options.limits));
+  }
 }
 
 void regenerator_state::on_tick() {
@@ -160,16 +166,24 @@ void regenerator_state::on_review() {
   }
   if (!asks.empty())
     return begin_asked(known);
-  if (!options.by_itself)
-    return;
+  begin_unasked(known);
+}
+
+void regenerator_state::begin_unasked(const scene& known) {
   std::vector<const proto::VitalsRequest*> vitals;
   for (auto& x : known.nodes)
     if (auto y = said.find(x.start.node);
         y != said.end() && y->second.incarnation() == x.start.incarnation
         && x.state == node_state::healthy)
       vitals.push_back(&y->second);
-  auto worn = what_wears({known.all, known.nodes, known.managers, vitals},
-                         options.policy, {state_now(), wall_clock_ms()});
+  regeneration_scene all{known.all, known.nodes, known.managers, vitals};
+  if (!expect_format(*store, checksums_format))
+    permit.refuse_all(all);
+  else if (auto row = permit.review(all, options.policy, state_now()))
+    return begin(std::move(*row), [](const proto::Outcome&) {});
+  if (!options.by_itself)
+    return;
+  auto worn = what_wears(all, options.policy, {state_now(), wall_clock_ms()});
   if (!worn.empty())
     begin(std::move(worn.front()), [](const proto::Outcome&) {});
 }

@@ -6,6 +6,7 @@
 #include "actors/health/health_messages.hpp"
 #include "actors/leader_loop.hpp"
 #include "actors/observed.hpp"
+#include "runtime/health/regeneration/damage_permit.hpp"
 #include "runtime/health/regeneration/regeneration_planner.hpp"
 #include "runtime/health/regeneration/regeneration_steps.hpp"
 #include "runtime/health/vital_history.hpp"
@@ -110,8 +111,11 @@ struct regenerator_state {
 
   proto::Reply on_vitals(const proto::VitalsRequest& x);
 
-  /// Returns what happens to the services of the node that sent *x*.
-  proto::VitalsReply::Services services_of(const proto::VitalsRequest& x) const;
+  /// Tells the node that sent *x* about its regeneration.
+  void advise(const proto::VitalsRequest& x, proto::VitalsReply& out) const;
+
+  /// Begins what no user has asked for.
+  void begin_unasked(const scene& known);
 
   caf::result<proto::Reply> ask(const proto::RegenerateRequest& x);
 
@@ -155,6 +159,8 @@ struct regenerator_state {
   vital_history history;
 
   phase_clock clock;
+
+  damage_permit permit;
 
   std::deque<waiting_ask> asks;
 

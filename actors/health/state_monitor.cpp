@@ -14,6 +14,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <iterator>
 #include <utility>
 
 namespace coppice {
@@ -210,8 +211,12 @@ void state_monitor_state::on_tick(uint64_t which) {
   schedule_tick();
   if (now() >= next_look) {
     next_look = now() + look_interval;
-    options.troubles->set(options.find_troubles());
+    auto all = options.find_troubles();
+    std::ranges::move(options.disk->troubles(now()), std::back_inserter(all));
+    options.troubles->set(std::move(all));
     disk = options.measure_disk();
+    if (disk)
+      disk->set_health(options.disk->health(now()));
   }
   if (at != phase::registered)
     return;
@@ -225,6 +230,8 @@ void state_monitor_state::keep_alive() {
   x.set_incarnation(options.start.incarnation);
   for (auto& trouble : options.troubles->get())
     x.add_troubles(std::move(trouble));
+  for (auto& other : options.disk->lagging())
+    x.add_lagging(std::move(other));
   if (disk)
     *x.mutable_disk() = *disk;
   if (options.measure_resources)

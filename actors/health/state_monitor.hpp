@@ -8,6 +8,7 @@
 #include "actors/health/health_messages.hpp"
 #include "actors/observed.hpp"
 #include "runtime/health/changes_parts.hpp"
+#include "runtime/health/disk_watch.hpp"
 #include "runtime/health/health_limits.hpp"
 #include "runtime/health/node_cache.hpp"
 #include "runtime/health/node_troubles.hpp"
@@ -22,6 +23,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <filesystem>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -57,6 +59,7 @@ struct state_monitor_options {
   cache_limits cache;
   /// Limits until an INFORMATION_CENTRE names others.
   health_limits limits;
+  std::shared_ptr<const disk_watch> disk = std::make_shared<disk_watch>();
   /// View that an earlier start of this node saved.
   saved_view saved;
   /// May be invalid.
@@ -245,6 +248,12 @@ state_monitor(observed_pointer<state_monitor_impl, state_monitor_state> self,
 view_saver::behavior_type
 cluster_view_saver(view_saver::pointer self,
                    std::shared_ptr<cluster_view> store);
+
+/// Puts the view that is saved in *dir* into *out*, with an actor that saves
+/// the next ones. Logs any trouble.
+/// @returns Whether there is such an actor.
+bool restore_view(caf::actor_system& sys, const std::filesystem::path& dir,
+                  state_monitor_options& out);
 
 } // namespace coppice
 

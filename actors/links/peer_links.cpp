@@ -135,7 +135,7 @@ void peer_links_state::on_tick() {
 
 void peer_links_state::on_roster(group_roster& x) {
   members[x.group] = std::move(x.members);
-  if (x.group == cluster_group) {
+  if (x.group == cluster_group && x.is_complete) {
     managers = std::move(x.managers);
     format = x.format;
     voters = std::move(x.voters);
@@ -196,7 +196,7 @@ caf::result<founding> peer_links_state::on_found() {
 reachable_members peer_links_state::on_reachable() const {
   reachable_members result;
   for (auto& [whom, x] : peers)
-    if (x.hello)
+    if (x.hello && !x.hello->is_unfit())
       result.ids.push_back(x.hello->member());
   return result;
 }
@@ -229,9 +229,22 @@ void peer_links_state::link_replicas(const proto::ManagerHello& x,
   for (auto i = 0; i < x.groups_size(); ++i) {
     auto own = replicas.find(x.groups(i));
     auto place = static_cast<size_t>(i);
-    if (own != replicas.end() && place < theirs.size() && theirs[place])
+    if (own != replicas.end() && place < theirs.size())
       self->send(own->second.replicator,
-                 peer_link_state{x.member(), theirs[place], format_of(x)});
+                 peer_link_state{x.member(), theirs[place], format_of(x),
+                                 !x.is_unfit()});
+  }
+}
+
+void peer_links_state::pass_claims(const proto::ManagerHello& x) {
+  for (auto& claim : x.leads()) {
+    auto own = replicas.find(claim.group());
+    auto known = leads.find(claim.group());
+    if (own == replicas.end() || known == leads.end())
+      continue;
+    auto& lead = known->second;
+    if (claim.term() > lead.term || (claim.term() == lead.term && !lead.leader))
+      self->send(own->second.claims, lead_claim{claim.term(), x.member()});
   }
 }
 
@@ -255,6 +268,13 @@ proto::ManagerHello peer_links_state::introduction() const {
   if (auto own = lineage())
     x.set_lineage(*own);
   x.mutable_voters()->Add(voters.begin(), voters.end());
+  for (auto& [group, lead] : leads)
+    if (lead.leader == options.member) {
+      auto& claim = *x.add_leads();
+      claim.set_group(group);
+      claim.set_term(lead.term);
+    }
+  x.set_is_unfit(!options.disk->is_fit(self->clock().now()));
   return x;
 }
 
@@ -317,6 +337,7 @@ std::optional<error> peer_links_state::learn(const proto::ManagerHello& x,
   }
   to.hello = x;
   link_replicas(x, theirs);
+  pass_claims(x);
   try_found();
   tell_leaders();
   return std::nullopt;

@@ -6,6 +6,7 @@
 #include "actors/group_messages.hpp"
 #include "actors/observed.hpp"
 #include "config/node/node_config.hpp"
+#include "runtime/health/disk_watch.hpp"
 
 #include <caf/io/middleman_actor.hpp>
 #include <caf/response_promise.hpp>
@@ -59,6 +60,7 @@ struct peer_links_options {
   std::vector<uint64_t> founders;
   /// All managers, including this one.
   std::vector<node_config::manager_address> managers;
+  std::shared_ptr<const disk_watch> disk = std::make_shared<disk_watch>();
   /// Creates a middleman that dials one peer; see `net::spawn_middleman`.
   std::function<caf::io::middleman_actor()> make_dialler;
   /// Deadline for dialling, handshake included.
@@ -135,6 +137,10 @@ struct peer_links_state {
 
   /// Tells this manager's replicas about those of the peer, group by group.
   void link_replicas(const proto::ManagerHello& x, const peer_actors& theirs);
+
+  /// Tells the groups about leaders that their replicas do not know, because
+  /// they have stopped or wait for the disk.
+  void pass_claims(const proto::ManagerHello& x);
 
   /// Returns whether the manager *name* is a member of any group.
   bool is_member(const std::string& name) const;

@@ -11,6 +11,7 @@
 #include "actors/links/peer_links.hpp"
 #include "actors/links/worker_link.hpp"
 #include "actors/node/node_commands.hpp"
+#include "actors/node/node_manager.hpp"
 #include "actors/node/node_port.hpp"
 #include "actors/node/node_settings.hpp"
 #include "actors/node/node_tree.hpp"
@@ -28,7 +29,6 @@
 #include "runtime/guarded.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/supervise/restart_backoff.hpp"
-#include "storage/consensus/membership.hpp"
 #include "storage/consensus/replica_boot.hpp"
 
 #include <caf/actor_system.hpp>
@@ -81,6 +81,7 @@ public:
     options.cluster = config_.cluster.name;
     options.parts = tree_.root();
     options.troubles = troubles_;
+    options.disk = disk_;
     options.keys = start_.security.keys;
     options.validity = config_.tls.validity;
     options.trust_keeper = port_.start_keeper();
@@ -152,32 +153,31 @@ private:
   }
 
   std::optional<int> start_manager() {
-    auto cannot = [&](const error& why) {
-      log::error("node {} cannot open its state: {}", config_.node.id,
-                 to_string(why));
-      return why.code == ec::corrupt_store ? node_exit::usage
-                                           : node_exit::gave_up;
-    };
-    auto member = member_number(config_.data.dir, manager_tag(config_.node.id));
-    if (!member)
-      return cannot(member.error());
-    auto dir = config_.data.dir / groups_folder_name;
-    auto opened = open_groups(dir, config_.storage.map_size_bytes);
-    if (!opened)
-      return cannot(opened.error());
-    manager_options options;
-    options.member = member.value();
-    options.dir = dir;
-    options.map_size_bytes = config_.storage.map_size_bytes;
-    options.groups
-      = group_options_of(config_, member.value(), start_.incarnation);
+    auto prepared
+      = prepare_manager(config_, start_.incarnation, is_fault(start_.last_end));
+    auto why = prepared ? prepared.value().damage() : prepared.error();
+    // Other managers can replace it, and a restart must spare the commands.
+    if (prepared
+        && (config_.cluster.managers.size() > 1 || start_.restarts > 0))
+      why.reset();
+    if (why) {
+      log::error("node {} cannot open its state: {}{}", config_.node.id,
+                 to_string(*why),
+                 prepared ? "; restore a backup with 'coppice restore'" : "");
+      return why->code == ec::corrupt_store ? node_exit::usage
+                                            : node_exit::gave_up;
+    }
+    auto& [options, opened] = prepared.value();
     options.groups.observe.probe = net::thread_prober(sys_);
     options.groups.replicate.troubles = troubles_;
-    if (!config_.cluster.managers.empty())
-      start_peers(member.value(), opened.value().at(cluster_group));
+    options.groups.replicate.disk = disk_;
+    if (!config_.cluster.managers.empty()) {
+      start_peers(options.member, opened.at(cluster_group));
+      damage_.emplace(config_.data.dir, disk_, options.checks, troubles_);
+    }
     group_contacts contacts{directory_, peers_, {}, monitor_};
     manager_ = sys_.spawn(manager, std::move(options), std::move(contacts),
-                          std::move(opened.value()));
+                          std::move(opened));
     tree_.hang("manager", manager_, true);
     return std::nullopt;
   }
@@ -189,7 +189,9 @@ private:
     options.member = member;
     options.incarnation = start_.incarnation;
     options.blank = cluster.blank();
-    options.founders = founders_of(*cluster.log);
+    if (cluster.log)
+      options.founders = founders_of(*cluster.log);
+    options.disk = disk_;
     options.managers = config_.cluster.managers;
     options.make_dialler = [this, patience = options.patience] {
       return port_.make_dialler(patience);
@@ -214,6 +216,7 @@ private:
     options.registered = [this] { is_registered_ = true; };
     options.over = [this] { give_up(); };
     options.troubles = troubles_;
+    options.disk = disk_;
     auto reserve
       = config_.node.roles.manager ? config_.storage.reserve_bytes : 0;
     options.measure_disk
@@ -242,21 +245,8 @@ private:
         service_logs, config_.data.dir / "services", rights().secrets);
       tree_.hang("service_logs", options.service_logs);
     }
-    auto dir = config_.data.dir / "view";
-    if (auto opened = cluster_view::open_or_renew(dir)) {
-      auto& x = opened.value();
-      if (x.damage)
-        log::warn("the list of nodes in {} was damaged and is rebuilt: {}",
-                  dir.string(), to_string(*x.damage));
-      options.saved = std::move(x.saved);
-      options.saver = sys_.spawn<caf::detached>(
-        cluster_view_saver, std::shared_ptr<cluster_view>{std::move(x.view)});
+    if (restore_view(sys_, config_.data.dir / "view", options))
       tree_.hang("view_saver", options.saver);
-    } else {
-      log::warn("cannot save the list of nodes, so this node will know no "
-                "others after a restart: {}",
-                to_string(opened.error()));
-    }
     // Needs a thread of its own: while it is blocked, this node looks silent.
     monitor_ = sys_.spawn<caf::detached>(state_monitor, std::move(options));
     tree_.hang("state_monitor", monitor_);
@@ -294,6 +284,7 @@ private:
     options.commands = {port_.address_for_commands(), config_.task.term_grace,
                         rights(), stop_budget_of(config_)};
     options.cluster = caf::actor_cast<api_actor>(cluster_);
+    options.disk = disk_;
     options.files = file_access_of(config_);
     auto started = commands_.start(sys_, start_.launcher_fd,
                                    config_.cluster.name, std::move(options));
@@ -415,6 +406,8 @@ private:
     options.is_registered = registration();
     options.cluster = caf::actor_cast<api_actor>(cluster_);
     options.manager = manager_;
+    options.disk = disk_;
+    options.damage = std::exchange(damage_, std::nullopt);
     options.slots = commands_.pool;
     options.successor = commands_.successor;
     if (commands_.launcher)
@@ -441,6 +434,7 @@ private:
 
   void equip(executor_options& x, bool is_own) const {
     commands_.equip(x, is_own);
+    x.disk = disk_;
     set_rights(config_, rights(), is_own, x);
   }
 
@@ -466,6 +460,9 @@ private:
   std::atomic<bool> is_registered_ = false;
   std::atomic<bool> lacks_own_cluster_ = false;
   std::shared_ptr<node_troubles> troubles_ = std::make_shared<node_troubles>();
+  std::shared_ptr<disk_watch> disk_ = std::make_shared<disk_watch>();
+  /// Until REGENERATION_AGENT takes it.
+  std::optional<damage_desk> damage_;
 
   directory_impl directory_;
   peer_links_actor peers_;

@@ -5,12 +5,12 @@
 
 #include "actors/directory/directory.hpp"
 #include "actors/group/manager.hpp"
+#include "actors/node/node_manager.hpp"
 #include "actors/node/node_settings.hpp"
 #include "actors/worker/worker.hpp"
 #include "config/node/data_folder.hpp"
 #include "runtime/error.hpp"
 #include "runtime/os/log.hpp"
-#include "storage/consensus/membership.hpp"
 
 #include <caf/actor_cast.hpp>
 #include <caf/actor_system.hpp>
@@ -42,17 +42,16 @@ node_config alone(node_config x) {
 
 result<api_actor> start(caf::actor_system& sys, own_cluster_options options) {
   auto config = alone(std::move(options.config));
-  auto dir = config.data.dir / groups_folder_name;
   std::error_code err;
-  std::filesystem::create_directories(dir, err);
+  std::filesystem::create_directories(config.data.dir, err);
   if (err)
-    return error{ec::system_failure, dir.string() + ": " + err.message()};
-  auto member = member_number(config.data.dir, manager_tag(config.node.id));
-  if (!member)
-    return member.error();
-  auto opened = open_groups(dir, config.storage.map_size_bytes);
-  if (!opened)
-    return opened.error();
+    return error{ec::system_failure,
+                 config.data.dir.string() + ": " + err.message()};
+  auto prepared = prepare_manager(config, options.incarnation, true);
+  if (!prepared)
+    return prepared.error();
+  if (auto why = prepared.value().damage())
+    return *why;
   directory_options front;
   front.node = config.node.id;
   front.cluster = config.cluster.name;
@@ -60,11 +59,7 @@ result<api_actor> start(caf::actor_system& sys, own_cluster_options options) {
   front.troubles = options.troubles;
   front.keeps_files = false;
   auto face = sys.spawn(directory, std::move(front));
-  manager_options part;
-  part.member = member.value();
-  part.dir = dir;
-  part.map_size_bytes = config.storage.map_size_bytes;
-  part.groups = group_options_of(config, member.value(), options.incarnation);
+  auto& [part, opened] = prepared.value();
   part.groups.replicate.troubles = options.troubles;
   // The node can be downgraded for as long as the real cluster can.
   part.groups.replicate.newest_format = [board = options.board] {
@@ -77,9 +72,8 @@ result<api_actor> start(caf::actor_system& sys, own_cluster_options options) {
   raft.max_inflight_bytes = raft.max_inflight_entries * max_own_entry_bytes;
   part.groups.start.place = [board = options.board] { return board->look(); };
   part.groups.start.cluster = options.cluster;
-  auto boss
-    = sys.spawn(manager, std::move(part), group_contacts{face, {}, {}, {}},
-                std::move(opened.value()));
+  auto boss = sys.spawn(manager, std::move(part),
+                        group_contacts{face, {}, {}, {}}, std::move(opened));
   auto runs = executor_options_of(config, options.incarnation);
   runs.kinds = std::move(options.kinds);
   options.equip(runs);

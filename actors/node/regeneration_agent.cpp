@@ -47,18 +47,33 @@ void regeneration_agent_state::on_nodes(const node_news& x) {
 void regeneration_agent_state::on_tick() {
   if (restarting)
     return;
-  if (here.is_closing() && here.order->phase == proto::RESTART) {
-    restarting = true;
-    return options.restart();
-  }
+  if (here.is_closing() && here.order->phase == proto::RESTART)
+    return restart();
   if (here.is_closing())
     hand_over();
+  here.has_failing_disk = options.disk->fails(self->clock().now());
   ask_successor();
   count_slots();
   if (options.gate)
     move_gate();
-  if (here.order || learns != 0u || self->clock().now() >= next_word)
+  if (here.order || learns != 0u || self->clock().now() >= next_word
+      || (options.damage && options.damage->has_news()))
     say();
+}
+
+void regeneration_agent_state::restart() {
+  auto ready = options.damage && here.order
+                 ? options.damage->prepare_restart(here.order->number)
+                 : ok();
+  // On such a disk no node could start. The regeneration is rolled back.
+  if (!ready) {
+    if (!std::exchange(has_complained, true))
+      log::error("{} cannot restart this node: {}", name,
+                 ready.error().message);
+    return;
+  }
+  restarting = true;
+  options.restart();
 }
 
 void regeneration_agent_state::hand_over() {
@@ -172,6 +187,8 @@ void regeneration_agent_state::tell() {
   }
   // A manager that has just started keeps its votes, unless it is new.
   x.set_learns(learns.value_or(0));
+  if (options.damage)
+    options.damage->fill(x, self->clock().now());
   if (auto& order = here.order) {
     count_slots();
     auto waits = here.waits_for();
@@ -188,6 +205,8 @@ void regeneration_agent_state::tell() {
     .then(
       [this, about = here.order](const proto::Reply& reply) {
         saying = false;
+        if (reply.has_vitals() && options.damage)
+          options.damage->take(reply.vitals(), about ? about->number : 0);
         if (reply.has_vitals() && about == here.order)
           here.services = reply.vitals().services();
       },

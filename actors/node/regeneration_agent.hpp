@@ -6,6 +6,7 @@
 #include "actors/atoms.hpp"
 #include "actors/group/manager.hpp"
 #include "actors/messages.hpp"
+#include "actors/node/damage_desk.hpp"
 #include "actors/node_news.hpp"
 #include "actors/observed.hpp"
 #include "actors/worker/handover.hpp"
@@ -36,6 +37,9 @@ struct regeneration_agent_options {
   api_actor cluster;
   /// Invalid if this node is not a manager.
   manager_actor manager;
+  std::shared_ptr<const disk_watch> disk = std::make_shared<disk_watch>();
+  /// Unset unless there are other managers.
+  std::optional<damage_desk> damage{};
   /// Slots of the worker; null if this node is not one.
   std::shared_ptr<const slot_pool> slots;
   /// Gets the answer of *next_adopts*.
@@ -84,6 +88,8 @@ struct regeneration_agent_state {
   void on_tick();
 
   // -- parts of the handlers --------------------------------------------------
+
+  void restart();
 
   /// Hands over leadership of all groups that others can lead.
   void hand_over();
@@ -137,6 +143,9 @@ struct regeneration_agent_state {
   caf::actor_clock::time_point next_word{};
 
   bool restarting = false;
+
+  /// Whether it has logged why it cannot restart.
+  bool has_complained = false;
 };
 
 /// Takes part in the regeneration of its node.

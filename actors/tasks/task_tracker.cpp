@@ -28,6 +28,7 @@ result<> task_tracker_state::init(task_tracker_options xs,
                                   std::shared_ptr<const tables> db,
                                   state_replicator_actor log) {
   options = xs;
+  leads_since = self->clock().now();
   store = std::move(db);
   replicator = std::move(log);
   book = lease_book{{.lease = xs.lease,

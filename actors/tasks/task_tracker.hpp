@@ -389,6 +389,8 @@ struct task_tracker_state {
 
   task_tracker_options options;
 
+  caf::actor_clock::time_point leads_since;
+
   std::shared_ptr<const tables> store;
 
   state_replicator_actor replicator;

@@ -17,6 +17,13 @@
 
 namespace coppice {
 
+namespace {
+
+/// How long workers take to find a new leader.
+constexpr auto hello_time = std::chrono::seconds{2};
+
+} // namespace
+
 caf::result<proto::Reply> task_tracker_state::read_log(proto::LogRequest& x) {
   auto id = parse_task_id(x.id());
   if (!id)
@@ -77,6 +84,9 @@ task_tracker_state::ask_node(const std::string& node,
                              const proto::LogRequest& x, const char* what,
                              std::function<proto::Reply(proto::Reply)> f) {
   auto w = workers.find(node);
+  if (w == workers.end() && self->clock().now() < leads_since + hello_time)
+    return refusal(ec::not_leader,
+                   "node " + node + " has not found the new leader yet");
   if (w == workers.end() || !w->second.connected)
     return f(
       refusal(ec::unreachable, std::string{"the "} + what + " of attempt "

@@ -358,7 +358,8 @@ slot_offer executor_state::free_slots() const {
   for (auto& key : slotless)
     if (auto i = live.find(key); i != live.end())
       out = out.less(i->second.booked.size);
-  if (stopping || full || drain != proto::NO_DRAIN)
+  if (stopping || full || drain != proto::NO_DRAIN
+      || options.disk->is_failing(commands_writer))
     out.free = 0;
   return out;
 }

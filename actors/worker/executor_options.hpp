@@ -8,6 +8,7 @@
 #include "actors/worker/handover.hpp"
 #include "actors/worker/task_run.hpp"
 #include "runtime/dispatch/slot_pool.hpp"
+#include "runtime/health/disk_watch.hpp"
 #include "runtime/os/output_guard.hpp"
 #include "runtime/os/secret_store.hpp"
 #include "runtime/task/folder_bounds.hpp"
@@ -122,6 +123,8 @@ struct executor_options {
   uint32_t seed = 0;
   /// Whether to run what blocks in separate threads.
   bool threads = true;
+  /// Nothing is offered while the folders of commands cannot be written.
+  std::shared_ptr<const disk_watch> disk = std::make_shared<disk_watch>();
 };
 
 /// Returns how long an EXECUTOR may take to stop.

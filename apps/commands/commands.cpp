@@ -57,7 +57,8 @@ const command* find_command(const std::string& name) {
 }
 
 error unknown_command(const std::string& name) {
-  std::vector<std::string> names{"node", "restore", "help", "--version"};
+  std::vector<std::string> names{"node", "restore", "check", "help",
+                                 "--version"};
   for (auto& x : all_commands())
     names.emplace_back(x.name);
   auto text = "there is no command " + quote(name);
@@ -236,6 +237,7 @@ std::string command_overview() {
       << "Usage: coppice COMMAND [options]\n\n";
   add("node", "start a node from its config file");
   add("restore", "create a node's data folder from a backup");
+  add("check", "look for damage in a backup or a data folder");
   out << "\nCommands for a running cluster:\n";
   list(true);
   out << "\nCommands for scripts that run as a task:\n";

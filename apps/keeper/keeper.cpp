@@ -166,17 +166,23 @@ private:
 
   // -- start ------------------------------------------------------------------
 
-  /// Takes the number of the next incarnation. Waits while the disk is full,
-  /// because that must not count as a crash, of which only a few are allowed.
+  /// Takes the number of the next incarnation. Waits while the disk is full, or
+  /// fails after the first start: that must not count as a crash, of which only
+  /// a few are allowed.
   result<uint64_t> take_number() {
     for (auto told = false;; told = true) {
       auto number
         = next_incarnation(config_.data.dir, std::chrono::system_clock::now());
-      if (number || !is_disk_full(config_.data.dir))
+      auto is_full = !number && is_disk_full(config_.data.dir);
+      if (number
+          || (!is_full
+              && (restarts_ == 0
+                  || !is_locked_by(config_.data.dir, lock_.get()))))
         return number;
       if (!told)
-        keeper_log("error", number.error().message
-                              + "; the node starts when there is free space");
+        keeper_log("error",
+                   number.error().message + "; the node starts when "
+                     + (is_full ? "there is free space" : "its disk works"));
       if (!pause(disk_pause))
         return number;
     }

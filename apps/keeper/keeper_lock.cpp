@@ -80,6 +80,11 @@ result<unique_fd> lock_data_folder(const std::filesystem::path& dir,
   return fd;
 }
 
+bool is_data_folder_in_use(const std::filesystem::path& dir) {
+  unique_fd fd{open((dir / lock_file_name).c_str(), O_RDONLY | O_CLOEXEC)};
+  return fd && flock(fd.get(), LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+}
+
 bool is_locked_by(const std::filesystem::path& dir, int lock) {
   struct stat here {};
   struct stat held {};

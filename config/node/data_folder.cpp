@@ -3,6 +3,7 @@
 
 #include "config/node/data_folder.hpp"
 
+#include "config/node/replica_records.hpp"
 #include "runtime/os/files.hpp"
 
 #include <sys/stat.h>
@@ -13,7 +14,9 @@
 #include <charconv>
 #include <cstring>
 #include <fstream>
+#include <functional>
 #include <limits>
+#include <numeric>
 #include <optional>
 #include <random>
 #include <set>
@@ -28,7 +31,6 @@ namespace {
 
 constexpr const char* version_file = "VERSION";
 constexpr const char* incarnation_file = "incarnation";
-constexpr const char* member_file = "member";
 
 /// Marks where a data folder was deleted while its node ran.
 constexpr const char* deleted_file = "DELETED";
@@ -74,8 +76,43 @@ bool is_of_creation(const std::string& name) {
 /// Returns whether *name* may be left of an unfinished restore, or of a data
 /// folder that is new.
 bool is_of_restore(const std::string& name) {
-  return name == restoring_folder || name == version_file || name == member_file
-         || name == deleted_file || name == std::string{member_file} + ".tmp";
+  return name == restoring_folder || name == version_file
+         || name == member_file_name || name == deleted_file
+         || name == std::string{member_file_name} + ".tmp";
+}
+
+/// Returns whether VERSION is damaged in a folder that is certainly a
+/// manager's.
+bool has_lost_version(const fs::path& dir) {
+  std::error_code ignored;
+  return read_number(dir / version_file).value_or(0) == 0
+         && !fs::exists(dir / deleted_file, ignored)
+         && read_replica_records(dir).member;
+}
+
+/// Returns whether *x* may be *y* with a flipped bit.
+bool differs_in_a_digit(uint64_t x, uint64_t y) {
+  auto a = std::to_string(x);
+  auto b = std::to_string(y);
+  a.insert(0, b.size() - std::min(a.size(), b.size()), '0');
+  return a.size() == b.size()
+         && std::inner_product(a.begin(), a.end(), b.begin(), 0, std::plus{},
+                               std::not_equal_to{})
+              == 1;
+}
+
+/// Makes the file with the member number and the records agree.
+result<> mend_member(const fs::path& dir) {
+  auto recorded = read_replica_records(dir).member;
+  auto stored = read_number(dir / member_file_name);
+  if (!recorded || stored == recorded)
+    return ok();
+  if (!stored || differs_in_a_digit(*stored, *recorded))
+    return write_number(dir, member_file_name, *recorded);
+  // A version without records has become another member since.
+  std::error_code ignored;
+  fs::remove_all(dir / records_folder_name, ignored);
+  return ok();
 }
 
 result<> check_version(const fs::path& file) {
@@ -124,6 +161,8 @@ result<> check_data_folder(const fs::path& dir) {
     return refuse(
       ec::conflict, dir,
       "contains an unfinished restore: restore again, or remove the folder");
+  if (has_lost_version(dir))
+    return ok();
   if (names.value().contains(version_file))
     return check_version(dir / version_file);
   if (names.value().contains(deleted_file))
@@ -141,14 +180,14 @@ result<> check_data_folder(const fs::path& dir) {
 
 bool is_data_folder(const fs::path& dir) {
   std::error_code ignored;
-  return fs::exists(dir / version_file, ignored);
+  return fs::exists(dir / version_file, ignored) || has_lost_version(dir);
 }
 
 result<> create_data_folder(const fs::path& dir) {
   if (auto checked = check_data_folder(dir); !checked)
     return checked;
   std::error_code err;
-  if (fs::exists(dir / version_file, err))
+  if (fs::exists(dir / version_file, err) && !has_lost_version(dir))
     return ok();
   auto made = fs::create_directories(dir, err);
   if (err)
@@ -163,7 +202,9 @@ result<> create_data_folder(const fs::path& dir) {
 }
 
 result<uint64_t> member_number(const fs::path& dir, uint32_t tag) {
-  auto file = dir / member_file;
+  if (auto mended = mend_member(dir); !mended)
+    return mended.error();
+  auto file = dir / member_file_name;
   std::error_code err;
   if (fs::exists(file, err)) {
     auto stored = read_number(file);
@@ -177,7 +218,7 @@ result<uint64_t> member_number(const fs::path& dir, uint32_t tag) {
     return *stored;
   }
   auto drawn = uint64_t{tag} << 32 | std::random_device{}();
-  if (auto done = write_number(dir, member_file, drawn); !done)
+  if (auto done = write_number(dir, member_file_name, drawn); !done)
     return done.error();
   return drawn;
 }
@@ -185,17 +226,10 @@ result<uint64_t> member_number(const fs::path& dir, uint32_t tag) {
 result<uint64_t> next_incarnation(const fs::path& dir,
                                   std::chrono::system_clock::time_point now) {
   using std::chrono::milliseconds;
-  auto file = dir / incarnation_file;
-  uint64_t last = 0;
-  std::error_code err;
-  if (fs::exists(file, err)) {
-    auto stored = read_number(file);
-    // Starting over could repeat a number that others have seen.
-    if (!stored || *stored == std::numeric_limits<uint64_t>::max())
-      return refuse(ec::corrupt_store, file,
-                    "does not contain the number of the last start");
-    last = *stored;
-  }
+  // If the number is damaged or gone, the clock alone has to do.
+  auto last = read_number(dir / incarnation_file).value_or(0);
+  if (last == std::numeric_limits<uint64_t>::max())
+    last = 0;
   auto since_epoch = now.time_since_epoch();
   auto wall = std::chrono::duration_cast<milliseconds>(since_epoch).count();
   auto next
@@ -203,6 +237,16 @@ result<uint64_t> next_incarnation(const fs::path& dir,
   if (auto done = write_number(dir, incarnation_file, next); !done)
     return done.error();
   return next;
+}
+
+void forget_lost_member(const fs::path& dir) {
+  std::error_code err;
+  auto has = [&](auto* name) { return fs::exists(dir / name, err) || err; };
+  if (has(groups_folder_name)
+      || (has(member_file_name) && read_replica_records(dir).member))
+    return;
+  fs::remove(dir / member_file_name, err);
+  fs::remove_all(dir / records_folder_name, err);
 }
 
 // -- restore ------------------------------------------------------------------
@@ -256,7 +300,8 @@ void abandon_restore(const fs::path& dir) {
   std::error_code ignored;
   if (fs::exists(dir / deleted_file, ignored))
     fs::remove_all(dir / groups_folder_name, ignored);
-  for (auto name : {deleted_file, member_file, version_file, restoring_folder})
+  for (auto name : {deleted_file, member_file_name, records_folder_name,
+                    version_file, restoring_folder})
     fs::remove_all(dir / name, ignored);
 }
 

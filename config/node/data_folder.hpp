@@ -23,11 +23,15 @@ inline constexpr const char* lock_file_name = "keeper.lock";
 /// Name of the folder within a data folder that has a folder for each group.
 inline constexpr const char* groups_folder_name = "groups";
 
+/// Name of the file with a manager's member number.
+inline constexpr const char* member_file_name = "member";
+
 /// Checks that *dir* is a data folder, or can become one. Changes nothing.
-/// @returns `corrupt_store` if another version wrote it or VERSION is
-///          malformed; `conflict` if it is not a folder, has other files in it,
-///          was deleted while its node ran, or has an unfinished restore;
-///          `system_failure` if it cannot be read.
+/// @returns `corrupt_store` if another version wrote it, or VERSION is
+/// malformed
+///          and no replica is recorded; `conflict` if it is not a folder, has
+///          other files in it, was deleted while its node ran, or has an
+///          unfinished restore; `system_failure` if it cannot be read.
 result<> check_data_folder(const std::filesystem::path& dir);
 
 /// Returns whether *dir* is a data folder already.
@@ -42,8 +46,7 @@ result<> create_data_folder(const std::filesystem::path& dir);
 /// clock does not go back. Durable once it returns.
 /// @param dir The data folder.
 /// @param now The wall clock.
-/// @returns `corrupt_store` if the stored number is malformed;
-///          `storage_failure`.
+/// @returns `storage_failure`.
 result<uint64_t> next_incarnation(const std::filesystem::path& dir,
                                   std::chrono::system_clock::time_point now);
 
@@ -62,10 +65,16 @@ void mark_deleted(const std::filesystem::path& dir);
 /// Returns the number by which the groups know the manager on *dir*: *tag* (see
 /// `manager_tag`), and a half that the first call draws and stores. A manager
 /// that lost its folder becomes another member, so it cannot break earlier
-/// promises (a vote, an entry). Durable once it returns.
-/// @returns `corrupt_store` if the stored number is malformed; `conflict` if it
+/// promises (a vote, an entry). Durable once it returns. A damaged number is
+/// restored from the records of its replicas.
+/// @returns `corrupt_store` if it is malformed and there are none; `conflict`
+/// if it
 ///          is that of another manager; `storage_failure`.
 result<uint64_t> member_number(const std::filesystem::path& dir, uint32_t tag);
+
+/// Drops the member number and the records of a manager whose groups are gone
+/// along with one of the two: it starts as a new member.
+void forget_lost_member(const std::filesystem::path& dir);
 
 // -- restore ------------------------------------------------------------------
 

@@ -59,6 +59,14 @@ groups:
         annotations:
           summary: "Node {{ $labels.node }} can use less than a tenth of its disk"
 
+      - alert: CoppiceBadDisk
+        expr: max by (job, node) (coppice_node_disk_health) > 0 or max by (job, node) (coppice_manager_lagging) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The disk of node {{ $labels.node }} is slow, failing or damaged, or the node lags"
+          hint: coppice status
+
       - alert: CoppiceSeriesLeftOut
         expr: max by (job, subject) (coppice_cluster_left_out) > 0
         for: 15m

@@ -16,6 +16,9 @@ tests:
       - {series: 'coppice_cluster_up{job="coppice", instance="a"}', values: 1x19 0}
       - {series: 'coppice_group_has_leader{job="coppice", group="cluster"}', values: 1x19 0}
       - {series: 'coppice_cluster_data_lost{job="coppice"}', values: 0x20}
+      - {series: 'coppice_node_disk_health{job="coppice", node="a"}', values: 0x20}
+      - {series: 'coppice_node_disk_health{job="coppice", node="w2"}', values: 2x20}
+      - {series: 'coppice_manager_lagging{job="coppice", node="a"}', values: 0x20}
       - {series: 'coppice_cluster_left_out{job="coppice", subject="nodes"}', values: 0x20}
       - {series: 'coppice_tasks_ended_total{job="coppice", product="p", outcome="failed"}', values: 7x20}
       - {series: 'coppice_tasks_ended_total{job="coppice", product="p", outcome="succeeded"}', values: 0+9x20}
@@ -79,6 +82,7 @@ tests:
         exp_samples:
           - {labels: '{alertname="CoppiceNodeDown"}', value: 1}
           - {labels: '{alertname="CoppiceDiskAlmostFull"}', value: 1}
+          - {labels: '{alertname="CoppiceBadDisk"}', value: 1}
           - {labels: '{alertname="CoppiceSeriesLeftOut"}', value: 1}
           - {labels: '{alertname="CoppiceAccessLogIncomplete"}', value: 1}
 

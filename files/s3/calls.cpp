@@ -288,4 +288,17 @@ result<> run_calls(std::vector<call>& xs,
   return ok();
 }
 
+result<key_page> list_keys(const proto::Bucket& bucket,
+                           const std::string& token, std::string_view within,
+                           const std::filesystem::path& keys_file,
+                           const std::function<bool()>& is_cancelled) {
+  std::vector<call> list{
+    {call::verb::get, bucket, list_query(bucket, token, within)}};
+  auto okay = run_calls(list, keys_file, is_cancelled);
+  auto page = okay ? parse_key_page(list[0].answer) : okay.error();
+  if (page && !token.empty() && page.value().next == token)
+    return error{ec::unreachable, "S3 sends the same page of a list again"};
+  return page;
+}
+
 } // namespace coppice::s3

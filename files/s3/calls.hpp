@@ -45,4 +45,10 @@ result<> run_calls(std::vector<call>& xs,
                    const std::filesystem::path& keys_file,
                    const std::function<bool()>& is_cancelled);
 
+/// Returns a page of `list_query`.
+result<key_page> list_keys(const proto::Bucket& bucket,
+                           const std::string& token, std::string_view within,
+                           const std::filesystem::path& keys_file,
+                           const std::function<bool()>& is_cancelled);
+
 } // namespace coppice::s3

@@ -157,11 +157,12 @@ std::optional<proto::FileObject> parse_key(const proto::Bucket& bucket,
   return key_of(bucket, out) == key ? std::optional{out} : std::nullopt;
 }
 
-std::string list_query(const proto::Bucket& x, std::string_view token) {
+std::string list_query(const proto::Bucket& x, std::string_view token,
+                       std::string_view within) {
   // In this order: older versions of libcurl sign the query as it is.
   return (token.empty() ? "?"
                         : "?continuation-token=" + query_value(token) + '&')
-         + "list-type=2&prefix=" + query_value(folder_of(x));
+         + "list-type=2&prefix=" + query_value(folder_of(x).append(within));
 }
 
 result<key_page> parse_key_page(const std::string& xml) {

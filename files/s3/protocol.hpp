@@ -47,7 +47,9 @@ std::optional<proto::FileObject> parse_key(const proto::Bucket& bucket,
                                            std::string_view key);
 
 /// Returns the query that lists the keys of a bucket's owner.
-std::string list_query(const proto::Bucket& x, std::string_view token);
+/// @param within Only those that go on with this.
+std::string list_query(const proto::Bucket& x, std::string_view token,
+                       std::string_view within = {});
 
 struct key_page {
   std::vector<std::string> keys;

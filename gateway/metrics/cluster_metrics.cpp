@@ -95,7 +95,9 @@ size_t add_nodes(metrics_page& out, const proto::NodesReply& all, size_t most) {
   auto left_out = keep_first(xs, most, [](auto& x) {
     auto has_room
       = x.node->disk().free_bytes() >= x.node->disk().size_bytes() / 5;
-    return std::tuple{!x.node->manager(), x.is_up(), has_room};
+    return std::tuple{!x.node->manager(), x.is_up(),
+                      x.node->disk().health() == proto::DiskSpace::SOUND,
+                      has_room};
   });
   add_gauges(out, xs, "coppice_node_up",
              "1 if a node is healthy, 0 if it is down. One that has left has no"
@@ -112,6 +114,15 @@ size_t add_nodes(metrics_page& out, const proto::NodesReply& all, size_t most) {
              "Free space below which a manager refuses new work; 0 on other"
              " nodes.",
              [](auto& x) { return sample_of(x.node->disk().reserve_bytes()); });
+  add_gauges(out, xs, "coppice_node_disk_health",
+             "0 if a node's disk is sound, 1 if it is slow, 2 if writes fail or"
+             " hang, 3 if it has damaged data.",
+             [](auto& x) { return std::to_string(x.node->disk().health()); });
+  std::erase_if(xs, [](auto& x) { return !x.node->manager(); });
+  add_gauges(out, xs, "coppice_manager_lagging",
+             "1 if a manager votes in a group, but lacks entries that are 10 s"
+             " old.",
+             [](auto& x) { return sample_of(x.node->lags()); });
   return left_out;
 }
 

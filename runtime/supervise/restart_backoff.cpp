@@ -4,6 +4,8 @@
 #include "runtime/supervise/restart_backoff.hpp"
 
 #include <algorithm>
+#include <array>
+#include <csignal>
 #include <cstring>
 #include <utility>
 
@@ -30,6 +32,13 @@ std::string to_string(const process_exit& x) {
   if (!x.by_signal)
     return "exit code " + number;
   return "signal " + number + " (" + strsignal(x.status) + ")";
+}
+
+bool is_fault(std::string_view reason) {
+  return std::ranges::any_of(
+    std::array{SIGABRT, SIGBUS, SIGFPE, SIGSEGV}, [&](int number) {
+      return reason.starts_with(to_string(process_exit{number, true}));
+    });
 }
 
 restart_decision restart_backoff::decide(process_exit x,

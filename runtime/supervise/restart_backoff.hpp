@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <deque>
 #include <string>
+#include <string_view>
 
 namespace coppice {
 
@@ -136,5 +137,9 @@ private:
 
   bool is_disk_full_ = false;
 };
+
+/// Returns whether the reason of a `restart_decision` is a signal that a
+/// damaged file could have caused.
+bool is_fault(std::string_view reason);
 
 } // namespace coppice

@@ -244,6 +244,12 @@ std::vector<std::string> backup_file::group_names() const {
   return {header_.groups().begin(), header_.groups().end()};
 }
 
+file_findings backup_file::check(size_t group) const {
+  return check_file(file_within(fd_.get(), places_[group].first,
+                                groups_[group].size(), file_,
+                                checksums_format));
+}
+
 result<> backup_file::extract(size_t group, const fs::path& to) const {
   unique_fd out{
     ::open(to.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600)};

@@ -8,6 +8,7 @@
 #include "runtime/os/unique_fd.hpp"
 #include "runtime/sha256.hpp"
 #include "storage/backup/restore_source.hpp"
+#include "storage/lmdb/file_check.hpp"
 
 #include <cstdint>
 #include <filesystem>
@@ -139,6 +140,10 @@ public:
   /// @returns `corrupt_store` if the backup has changed since `open`.
   result<> extract(size_t group,
                    const std::filesystem::path& to) const override;
+
+  /// Checks the tables of a group. The sums of a backup show only what has
+  /// happened to it since it was made.
+  file_findings check(size_t group) const;
 
 private:
   friend class backup_reader;

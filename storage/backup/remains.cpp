@@ -5,6 +5,7 @@
 
 #include "runtime/group_name.hpp"
 #include "runtime/os/unique_fd.hpp"
+#include "storage/check/group_check.hpp"
 #include "storage/consensus/lmdb_log_store.hpp"
 #include "storage/state_machine/state_machine.hpp"
 #include "storage/tables/tables_transfer.hpp"
@@ -29,18 +30,27 @@ constexpr size_t step_bytes = size_t{1} << 20;
 } // namespace
 
 result<remains> remains::open(const fs::path& groups,
+                              const std::set<std::string>& recorded,
                               const tables_options& options) {
-  remains out;
+  auto names = recorded;
   std::error_code err;
   for (fs::directory_iterator i{groups, err}, end; !err && i != end;
-       i.increment(err)) {
+       i.increment(err))
+    names.insert(i->path().filename());
+  remains out;
+  for (auto& name : names) {
     part x;
-    x.name = i->path().filename().string();
-    auto store = open_tables(i->path(), options);
+    x.name = name;
+    auto found = check_group(groups / name, recorded.contains(name));
+    if (!found)
+      return found.as_failure();
+    if (auto why = found.value().damage())
+      return *why;
+    auto store = open_tables(groups / name, options);
     if (!store)
       return store.as_failure();
     x.store = std::move(store.value());
-    auto log = lmdb_log_store::open(i->path() / "log",
+    auto log = lmdb_log_store::open(groups / name / log_folder_name,
                                     options.environment.map_size_bytes);
     if (!log)
       return log.as_failure();

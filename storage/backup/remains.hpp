@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <set>
 
 namespace coppice {
 
@@ -16,9 +17,11 @@ namespace coppice {
 class remains : public restore_source {
 public:
   /// @param groups The folder in the data folder that contains the groups.
+  /// @param recorded The groups whose logs it is known to have written.
   /// @returns `corrupt_store` if there is no state of a manager, or it cannot
   ///          be read; `storage_failure`.
   static result<remains> open(const std::filesystem::path& groups,
+                              const std::set<std::string>& recorded,
                               const tables_options& options);
 
   std::vector<std::string> group_names() const override;

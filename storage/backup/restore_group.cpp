@@ -77,8 +77,15 @@ restore_group(const restore_source& from, size_t group,
   if (err)
     return error{ec::storage_failure,
                  "'" + dir.string() + "' cannot be created: " + err.message()};
-  if (auto done = from.extract(group, dir / tables_file_name); !done)
+  if (auto done = from.extract(group, dir / lmdb_file_name); !done)
     return done.as_failure();
+  // The source may have been damaged before it got its own sums.
+  auto found = check_folder(dir, checksums_format);
+  if (!found)
+    return found.as_failure();
+  if (auto why = found.value().damage())
+    return error{why->code, "the tables of group " + from.group_names()[group]
+                              + " cannot be restored: " + why->message};
   auto db = tables::open(dir, options.tables);
   if (!db)
     return db.as_failure();

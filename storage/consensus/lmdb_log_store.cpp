@@ -15,9 +15,13 @@ namespace coppice {
 
 namespace {
 
-// Newest format that this file reads and writes. Raise it whenever a key or a
-// value changes. A log has format 1 until it gets a write-ahead file.
-constexpr uint32_t log_format = 2;
+// Formats of a log, which begins with 1. Add one whenever a key or a value
+// changes.
+constexpr uint32_t log_with_wal = 2;
+constexpr uint32_t log_with_checksums = 3;
+constexpr uint32_t log_format = log_with_checksums;
+
+constexpr auto wal_name = "wal";
 
 constexpr auto salt_key = std::string_view{"salt"};
 
@@ -141,6 +145,32 @@ uint64_t draw_salt() {
 
 } // namespace
 
+result<log_findings> check_log(const std::filesystem::path& dir) {
+  auto found = check_folder(dir, log_with_checksums);
+  if (!found)
+    return found.as_failure();
+  log_findings out{std::move(found.value())};
+  auto& [file, damage, base] = out;
+  if (file.format > log_format)
+    return newer_format(dir, file.format, log_format);
+  damage = file.damage();
+  if (damage)
+    return out;
+  if (auto row = file.meta.find(base_key); row != file.meta.end())
+    base = decode_log_base(row->second).value_or(log_base{});
+  if (auto salt = file.meta.find(salt_key);
+      salt != file.meta.end() && salt->second.size() == sizeof(uint64_t)) {
+    auto entries = wal_file::read(dir / wal_name,
+                                  read_big_endian<uint64_t>(salt->second, 0),
+                                  file.format >= log_with_checksums);
+    if (!entries && entries.error().code != ec::corrupt_store)
+      return entries.as_failure();
+    if (!entries)
+      damage = entries.error();
+  }
+  return out;
+}
+
 // -- constructors, destructors, and assignment operators ----------------------
 
 lmdb_log_store::lmdb_log_store(lmdb_env env, MDB_dbi log)
@@ -157,6 +187,7 @@ lmdb_log_store::open(const std::filesystem::path& dir, size_t map_size_bytes) {
   options.max_readers = 8;
   options.format = log_format;
   options.new_format = 1;
+  options.checksums_from = log_with_checksums;
   auto env = lmdb_env::open(dir, options);
   if (!env)
     return env.as_failure();
@@ -176,7 +207,10 @@ lmdb_log_store::open(const std::filesystem::path& dir, size_t map_size_bytes) {
 
 result<> lmdb_log_store::open_wal() {
   return env_.read([&](const lmdb_txn& txn) -> result<> {
-    auto found = txn.get(env_.meta(), salt_key);
+    auto format = txn.get(env_.meta(), format_row_key);
+    if (format && format.value())
+      format_ = read_big_endian<uint32_t>(*format.value(), 0);
+    auto found = format ? txn.get(env_.meta(), salt_key) : format;
     if (!found)
       return found.as_failure();
     auto& salt = found.value();
@@ -184,8 +218,9 @@ result<> lmdb_log_store::open_wal() {
       return ok();
     if (salt->size() != sizeof(uint64_t))
       return error{ec::corrupt_store, "the salt of the log is damaged"};
-    auto opened
-      = wal_file::open(env_.dir() / "wal", read_big_endian<uint64_t>(*salt, 0));
+    auto opened = wal_file::open(env_.dir() / wal_name,
+                                 read_big_endian<uint64_t>(*salt, 0),
+                                 format_ >= log_with_checksums);
     if (!opened)
       return opened.as_failure();
     wal_ = std::move(opened.value());
@@ -194,13 +229,34 @@ result<> lmdb_log_store::open_wal() {
 }
 
 result<> lmdb_log_store::use_wal() {
-  if (wal_)
+  return wal_ ? ok() : renew_wal(std::max(format_, log_with_wal));
+}
+
+result<> lmdb_log_store::use_checksums() {
+  if (format_ >= log_with_checksums)
     return ok();
-  auto made = wal_file::create(env_.dir() / "wal");
+  // Once it is empty, the old file and the new one mean the same in either
+  // format.
+  auto done = settle();
+  if (done)
+    done = renew_wal(log_with_checksums);
+  return done ? commit({}) : done;
+}
+
+result<> lmdb_log_store::renew_wal(uint32_t format) {
+  // It may be replaced even if this fails. Without it, all goes to LMDB.
+  wal_.reset();
+  auto made
+    = wal_file::create(env_.dir() / wal_name, format >= log_with_checksums);
   if (!made)
     return made.as_failure();
   wal_ = std::move(made.value());
+  format_ = format;
   return ok();
+}
+
+result<> lmdb_log_store::settle() {
+  return wal_ ? commit({}) : ok();
 }
 
 result<> lmdb_log_store::write(const log_write& x) {
@@ -250,7 +306,7 @@ result<> lmdb_log_store::absorb_wal(lmdb_txn& txn, uint64_t next_salt) const {
   auto done = append(txn, last_ + 1 - in_wal().size(), in_wal());
   if (done)
     done = put(salt_key, next_salt);
-  return done ? put("format", log_format) : done;
+  return done ? put(format_row_key, format_) : done;
 }
 
 result<lmdb_log_store::extent>
@@ -305,28 +361,32 @@ result<> lmdb_log_store::erase(lmdb_txn& txn, uint64_t from,
 result<> lmdb_log_store::append(lmdb_txn& txn, uint64_t first,
                                 std::span<const log_entry> xs) const {
   auto index = first;
-  std::string header;
+  std::string row;
   for (auto& x : xs) {
-    header.clear();
-    append_big_endian(header, x.term);
-    header.push_back(static_cast<char>(x.type));
-    auto data = x.bytes();
-    MDB_val key{sizeof(index), &index};
-    MDB_val value{header_size + data.size(), nullptr};
-    // Reserve space, so that the data is copied once, straight into the map.
-    auto rc
-      = mdb_put(txn.native(), log_, &key, &value, MDB_APPEND | MDB_RESERVE);
-    if (rc != MDB_SUCCESS)
-      return txn.fail(rc, "append to the log");
-    auto* out = static_cast<char*>(value.mv_data);
-    std::copy(header.begin(), header.end(), out);
-    std::copy(data.begin(), data.end(), out + header_size);
+    row.clear();
+    append_big_endian(row, x.term);
+    row.push_back(static_cast<char>(x.type));
+    row += x.bytes();
+    if (auto done = txn.put(log_, as_key(index), row, MDB_APPEND); !done)
+      return done;
     ++index;
   }
   return ok();
 }
 
 // -- properties ---------------------------------------------------------------
+
+std::optional<error> lmdb_log_store::damage() const {
+  auto& found = env_.damage();
+  if (auto rows = found.rows(); !rows.empty())
+    return file_is_damaged(env_.dir() / lmdb_file_name, *rows.begin());
+  return found.broken();
+}
+
+std::optional<error> lmdb_log_store::loss() const {
+  auto why = env_.deletion();
+  return why || !wal_ ? why : wal_->loss();
+}
 
 result<log_image> lmdb_log_store::load() {
   log_image image;

@@ -15,6 +15,19 @@
 
 namespace coppice {
 
+/// What `check_log` has found.
+struct log_findings {
+  file_findings file;
+  /// Any damage, that of the write-ahead file included.
+  std::optional<error> damage{};
+  log_base base{};
+};
+
+/// Checks the whole log in the folder *dir*, and changes nothing.
+/// @returns `corrupt_store` if a newer version wrote it, `storage_failure` if
+///          it cannot be opened.
+result<log_findings> check_log(const std::filesystem::path& dir);
+
 /// Stores a replica's log in an LMDB environment of its own, and its newest
 /// entries in a `wal_file`. Each transaction moves those to LMDB.
 /// `docs/disk-format.md` has the layout.
@@ -36,7 +49,20 @@ public:
 
   result<> use_wal() override;
 
+  result<> use_checksums() override;
+
+  result<> settle() override;
+
+  /// Returns the file, for checks and upkeep from any thread.
+  lmdb_env& environment() noexcept {
+    return env_;
+  }
+
   // -- properties -------------------------------------------------------------
+
+  std::optional<error> damage() const override;
+
+  std::optional<error> loss() const override;
 
   result<log_image> load() override;
 
@@ -67,6 +93,7 @@ private:
   // -- modifiers --------------------------------------------------------------
 
   result<> open_wal();
+  result<> renew_wal(uint32_t format);
   result<> commit(const log_write& x);
   result<> absorb_wal(lmdb_txn& txn, uint64_t next_salt) const;
   result<> put_meta(lmdb_txn& txn, const log_write& x) const;
@@ -91,6 +118,9 @@ private:
   MDB_dbi log_;
 
   std::optional<wal_file> wal_;
+
+  /// Format that the next transaction stores.
+  uint32_t format_ = 1;
 
   uint64_t base_ = 0;
 

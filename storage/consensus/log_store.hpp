@@ -70,7 +70,29 @@ public:
     return ok();
   }
 
+  /// The same for checksums.
+  /// @pre `use_wal` was called.
+  virtual result<> use_checksums() {
+    return ok();
+  }
+
+  /// Makes the last entries as safe from damage as the others, before a stop.
+  virtual result<> settle() {
+    return ok();
+  }
+
   // -- properties -------------------------------------------------------------
+
+  /// Returns the damage that has been found. Such a log may lack promises that
+  /// this member has made, so it must not vote again.
+  virtual std::optional<error> damage() const {
+    return std::nullopt;
+  }
+
+  /// Returns an error if a file is gone, though everything can still be read.
+  virtual std::optional<error> loss() const {
+    return std::nullopt;
+  }
 
   /// Reads what the engine needs at startup.
   /// @returns `ec::corrupt_store` if the log has a gap or an invalid row.

@@ -26,6 +26,7 @@ struct encoder {
     auto& y = *out.mutable_append();
     set(*y.mutable_previous(), x.previous);
     y.set_commit(x.commit);
+    y.set_confirmed(x.confirmed);
     for (auto& entry : x.entries) {
       auto& z = *y.add_entries();
       z.set_term(entry.term);
@@ -70,7 +71,8 @@ error nonsense(const proto::PeerMessage& x, const char* what) {
 
 result<append_entries> decode_append(const proto::PeerMessage& x) {
   auto& y = x.append();
-  append_entries result{x.term(), get(y.previous()), y.commit(), {}};
+  append_entries result{
+    x.term(), get(y.previous()), y.commit(), {}, y.confirmed()};
   result.entries.reserve(static_cast<size_t>(y.entries_size()));
   for (auto& entry : y.entries()) {
     if (!is_entry_type(entry.type()))

@@ -17,6 +17,8 @@ struct append_entries {
   log_position previous; ///< Entry right before the first one.
   uint64_t commit = 0;   ///< The leader's commit index.
   std::vector<log_entry> entries;
+  /// Index up to which the receiver has confirmed the log to this leader.
+  uint64_t confirmed = 0;
 };
 
 /// The answer to `append_entries`.

@@ -145,6 +145,14 @@ result<> replica::receive(const peer_message& x, time_point now) {
       || (entries && !makes_sense(*entries)))
     return error{ec::protocol_violation, "member " + std::to_string(x.from)
                                            + " sent an invalid message"};
+  // Only a later leader may have made it cut those entries.
+  if (entries && entries->term >= term() && entries->confirmed > last_index()) {
+    has_lost_entries_ = true;
+    return error{ec::corrupt_store,
+                 "its log ends with entry " + std::to_string(last_index())
+                   + ", although it has confirmed entry "
+                   + std::to_string(entries->confirmed) + " to the leader"};
+  }
   if (entries)
     return step_append(x);
   if (!std::holds_alternative<install_snapshot>(x.body))
@@ -276,6 +284,8 @@ void replica::enqueue_messages(std::vector<engine_message>&& xs) {
     if (entries && entries->previous.index < base_.position.index)
       x.message.body = install_snapshot{entries->term, base_.position,
                                         base_.configuration.index, 0};
+    else if (entries && engine_.current_role() == role::leader)
+      entries->confirmed = engine_.match_index(x.message.to);
     if (auto* offer = std::get_if<install_snapshot>(&x.message.body))
       offer->first = first_index();
     if (x.entries == 0) {
@@ -297,9 +307,10 @@ result<> replica::fill(engine_message&& x) {
     auto xs = read(from, end, options_.max_message_bytes);
     if (!xs)
       return xs.as_failure();
-    auto part
-      = peer_message{x.message.from, x.message.to,
-                     append_entries{body.term, body.previous, body.commit, {}}};
+    auto part = peer_message{
+      x.message.from, x.message.to,
+      append_entries{
+        body.term, body.previous, body.commit, {}, body.confirmed}};
     from += xs.value().size();
     body.previous = {from - 1, xs.value().back().term};
     std::get<append_entries>(part.body).entries = std::move(xs.value());
@@ -350,8 +361,8 @@ result<> replica::note_commit() {
 // -- properties ---------------------------------------------------------------
 
 bool replica::ready_to_lead() const {
-  return leading_ && !engine_.transferring() && barrier_.index != 0
-         && applied_ >= barrier_.index;
+  return leading_ && has_tables_ && !engine_.transferring()
+         && barrier_.index != 0 && applied_ >= barrier_.index;
 }
 
 replica::time_point replica::next_timeout() const {

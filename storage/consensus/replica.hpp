@@ -20,6 +20,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace coppice {
@@ -33,6 +34,10 @@ struct replica_options {
   /// later the log itself says who is a member. If there are none, this member
   /// waits until a leader takes it in.
   std::vector<uint64_t> voters;
+
+  /// Whether this member is known to have written its log before. An empty log
+  /// then means that its votes and entries are lost.
+  bool had_log = false;
 
   std::chrono::milliseconds election_timeout{500};
 
@@ -82,6 +87,7 @@ struct turn {
   bool role_changed = false;
   bool term_changed = false;
   bool leader_changed = false;
+  bool has_written = false;
 
   /// This member led and has lost the lead, even if it leads again in a newer
   /// term: the outcome of all uncommitted proposals is unknown.
@@ -167,6 +173,12 @@ public:
   /// leader, a missed heartbeat starts the election, instead of the timeout.
   void lost_link(uint64_t id, time_point now);
 
+  /// Records that the caller's tables are damaged. This member keeps its log
+  /// and its vote, but gets no more entries and is never `ready_to_lead`.
+  void lose_tables() noexcept {
+    has_tables_ = false;
+  }
+
   /// Advances the time. Call it when `next_timeout()` has come.
   result<> tick(time_point now);
 
@@ -175,7 +187,8 @@ public:
   /// then all is made durable in one transaction, then the rest is sent.
   /// @returns `ec::storage_failure` if the store failed: nothing of this turn
   ///          was answered or committed, nothing is lost, and the next call
-  ///          tries again. Any other error is final.
+  ///          tries again. Until that succeeds nothing is sent, so the others
+  ///          elect another leader. Any other error is final.
   result<turn> finish_turn(time_point now, const outbox& send);
 
   /// Returns the next committed entries in order, at most *max_bytes* of data,
@@ -195,6 +208,22 @@ public:
   /// Returns whether this member leads and has applied everything that earlier
   /// leaders committed. Only then may its tables be queried.
   bool ready_to_lead() const;
+
+  bool has_tables() const noexcept {
+    return has_tables_;
+  }
+
+  /// Returns whether a leader has proved that this member's log lacks entries
+  /// that it has confirmed, as after a rollback of its disk.
+  bool has_lost_entries() const noexcept {
+    return has_lost_entries_;
+  }
+
+  /// Returns whether the lead was lost since the last turn that ended well, or
+  /// the last call.
+  bool take_lost_lead() noexcept {
+    return std::exchange(lost_, false);
+  }
 
   /// Returns when to call `tick` and `finish_turn` next.
   time_point next_timeout() const;
@@ -353,6 +382,13 @@ private:
   std::optional<error> fault_;
 
   bool leading_ = false;
+
+  bool has_tables_ = true;
+
+  bool has_lost_entries_ = false;
+
+  /// Whether the store refused the last write.
+  bool is_failing_ = false;
 
   bool lost_ = false;
 

@@ -75,7 +75,7 @@ result<log_image> reset(const replica_options& options, log_store& store,
     return error{ec::corrupt_store,
                  "the tables are at entry " + std::to_string(applied.index)
                    + ", but their log is gone, and with it the votes of this "
-                     "member: remove its tables and let it rejoin"};
+                     "member"};
   log_write x;
   auto term = std::max({old.state.term, applied.term, uint64_t{1}});
   x.state = old.state.term == term ? old.state : hard_state{term, 0};
@@ -139,6 +139,9 @@ result<log_image> prepare_log(const replica_options& options, log_store& store,
     return checked.as_failure();
   auto applied = tables.position;
   auto image = store.load();
+  if (image && options.had_log && blank(image.value()))
+    return error{ec::corrupt_store,
+                 "its log is empty, although this member has written it"};
   if (image && !leads_to(image.value(), tables))
     image = reset(options, store, image.value(), tables);
   else if (image && blank(image.value()) && !options.voters.empty())

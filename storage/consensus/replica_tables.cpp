@@ -15,7 +15,7 @@ namespace coppice {
 result<std::vector<committed_entry>> replica::next_committed(size_t max_bytes) {
   std::vector<committed_entry> result;
   auto end = commit_index() + 1;
-  if (delivered_ + 1 >= end)
+  if (delivered_ + 1 >= end || !has_tables_)
     return result;
   auto xs = read(delivered_ + 1, end, max_bytes);
   if (!xs)

@@ -12,22 +12,39 @@
 
 namespace coppice {
 
+namespace {
+
+/// Messages that wait for a failing disk; older ones count as lost.
+constexpr ptrdiff_t max_withheld = 256;
+
+} // namespace
+
 result<turn> replica::finish_turn(time_point now, const outbox& send) {
   now_ = std::max(now_, now);
   if (auto done = submit_proposals(); !done)
     return done.as_failure();
-  send_early(send);
-  if (dirty())
-    if (auto done = persist(); !done)
-      return done.as_failure();
+  if (!is_failing_)
+    send_early(send);
+  auto writes = dirty();
+  auto written = writes ? persist() : ok();
+  is_failing_ = !written;
+  if (is_failing_) {
+    if (std::ssize(waiting_) > max_withheld)
+      waiting_.erase(waiting_.begin(), waiting_.end() - max_withheld);
+    return written.as_failure();
+  }
   send_all(send);
   if (fault_) {
     auto x = std::move(*fault_);
     fault_.reset();
     return x;
   }
-  tail_.shrink(std::min(delivered_, durable_index_), options_.tail_bytes);
-  return report();
+  tail_.shrink(has_tables_ ? std::min(delivered_, durable_index_)
+                           : durable_index_,
+               options_.tail_bytes);
+  auto out = report();
+  out.has_written = writes;
+  return out;
 }
 
 /// Sends a leader's entries before its own disk has them: nobody counts this
@@ -103,7 +120,7 @@ turn replica::report() {
   reported_.role_changed = reported_.current_role != before.current_role;
   reported_.term_changed = reported_.term != before.term;
   reported_.leader_changed = reported_.leader != before.leader;
-  reported_.leadership_lost = std::exchange(lost_, false);
+  reported_.leadership_lost = take_lost_lead();
   auto result = reported_;
   result.missing_snapshot = std::exchange(missing_snapshot_, std::nullopt);
   return result;

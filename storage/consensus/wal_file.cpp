@@ -7,11 +7,13 @@
 #include "runtime/os/files.hpp"
 
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 #include <zlib.h>
 
 #include <cerrno>
 #include <cstring>
+#include <tuple>
 #include <utility>
 
 namespace coppice {
@@ -32,17 +34,47 @@ constexpr size_t record_head_bytes = 16;
 /// Term, type, and size of the data.
 constexpr size_t entry_head_bytes = 13;
 
+constexpr std::string_view wal_magic = "COPPICE-WAL\r\n";
+
+/// The magic, a salt, the end of its synced records, and a checksum.
+constexpr size_t wal_header_bytes = wal_magic.size() + 16;
+
+uint32_t crc_of(std::string_view x) {
+  return static_cast<uint32_t>(
+    ::crc32_z(0, reinterpret_cast<const Bytef*>(x.data()), x.size()));
+}
+
+std::string encode_header(uint64_t salt, size_t end) {
+  std::string out{wal_magic};
+  append_big_endian(out, salt, static_cast<uint32_t>(end));
+  append_big_endian(out, crc_of(out));
+  return out;
+}
+
+/// Returns how far the records with *salt* must reach, if the header is whole.
+std::optional<size_t> decode_header(std::string_view in, uint64_t salt) {
+  if (in.size() < wal_header_bytes)
+    return std::nullopt;
+  auto its_salt = read_big_endian<uint64_t>(in, wal_magic.size());
+  auto end = read_big_endian<uint32_t>(in, wal_magic.size() + 8);
+  if (!in.starts_with(encode_header(its_salt, end)))
+    return std::nullopt;
+  return its_salt == salt ? end : 0;
+}
+
+size_t first_record(bool has_header) {
+  return has_header ? wal_block_bytes : 0;
+}
+
 size_t record_bytes(size_t body) {
   return (record_head_bytes + body + wal_block_bytes - 1) / wal_block_bytes
          * wal_block_bytes;
 }
 
 std::string record_head(uint64_t salt, std::string_view body) {
-  auto sum
-    = ::crc32_z(0, reinterpret_cast<const Bytef*>(body.data()), body.size());
   std::string out;
   append_big_endian(out, salt, static_cast<uint32_t>(body.size()),
-                    static_cast<uint32_t>(sum));
+                    crc_of(body));
   return out;
 }
 
@@ -85,11 +117,13 @@ bool decode_record(std::string_view body, std::vector<log_entry>& out) {
   return body.empty();
 }
 
-/// Returns false if a record is missing before the last one.
-bool decode_wal(std::string_view all, uint64_t salt,
+/// Returns false if a record is missing before the last one, or one that the
+/// header knows.
+bool decode_wal(std::string_view all, uint64_t salt, bool has_header,
                 std::vector<log_entry>& out) {
-  size_t end = 0;
-  for (size_t at = 0; at < all.size(); at += wal_block_bytes) {
+  auto synced = has_header ? decode_header(all, salt) : 0;
+  auto end = first_record(has_header);
+  for (auto at = end; at < all.size(); at += wal_block_bytes) {
     auto body = at < end ? std::nullopt : record_body(all.substr(at), salt);
     if (!body)
       continue;
@@ -97,42 +131,59 @@ bool decode_wal(std::string_view all, uint64_t salt,
       return false;
     end += record_bytes(body->size());
   }
-  return true;
+  return synced && end >= *synced;
 }
 
 } // namespace
 
-wal_file::wal_file(std::filesystem::path file)
+wal_file::wal_file(std::filesystem::path file, bool has_header)
   : path_(std::move(file)),
-    fd_(::open(path_.c_str(), O_RDWR | O_CLOEXEC)) {
+    fd_(::open(path_.c_str(), O_RDWR | O_CLOEXEC)),
+    begin_(first_record(has_header)) {
   // nop
 }
 
-result<wal_file> wal_file::create(const std::filesystem::path& file) {
+result<wal_file> wal_file::create(const std::filesystem::path& file,
+                                  bool has_header) {
   // Real zeros: a write into a hole would have to sync metadata, too.
-  if (auto made = replace_file(file, std::string(wal_bytes, '\0')); !made)
+  auto bytes = has_header ? encode_header(0, 0) : "";
+  bytes.resize(wal_bytes);
+  if (auto made = replace_file(file, bytes); !made)
     return made.as_failure();
-  return open(file, 1);
+  return open(file, 1, has_header);
 }
 
-result<wal_file> wal_file::open(const std::filesystem::path& file,
-                                uint64_t salt) {
-  wal_file x{file};
-  if (auto why = errno; !x.fd_)
+result<std::vector<log_entry>> wal_file::read(const std::filesystem::path& file,
+                                              uint64_t salt, bool has_header) {
+  unique_fd fd{::open(file.c_str(), O_RDONLY | O_CLOEXEC)};
+  if (auto why = errno; !fd)
     return error{why == ENOENT ? ec::corrupt_store : ec::storage_failure,
                  "cannot open '" + file.string()
                    + "', which has the end of the log: " + std::strerror(why)};
-  // A process may have died between its write and its sync.
-  if (auto synced = sync_file(x.fd_.get(), file); !synced)
-    return synced.as_failure();
-  auto bytes = read_part(x.fd_.get(), 0, wal_bytes, file);
+  auto bytes = read_part(fd.get(), 0, wal_bytes, file);
   if (!bytes)
-    return bytes.as_failure();
-  if (bytes.value().size() != wal_bytes
-      || !decode_wal(bytes.value(), salt, x.entries_))
+    return error{ec::corrupt_store, bytes.error().message};
+  std::string_view all = bytes.value();
+  std::vector<log_entry> out;
+  if (all.size() != wal_bytes || !decode_wal(all, salt, has_header, out))
     return error{ec::corrupt_store,
                  "'" + file.string()
                    + "', which has the end of the log, is damaged"};
+  return out;
+}
+
+result<wal_file> wal_file::open(const std::filesystem::path& file,
+                                uint64_t salt, bool has_header) {
+  auto entries = read(file, salt, has_header);
+  if (!entries)
+    return entries.as_failure();
+  wal_file x{file, has_header};
+  if (!x.fd_)
+    return file_refusal(file, "cannot be opened", errno);
+  // A process may have died between its write and its sync.
+  if (auto synced = sync_file(x.fd_.get(), file); !synced)
+    return synced.as_failure();
+  x.entries_ = std::move(entries.value());
   // The kernel may have cached it in large pieces, and would sync each whole.
   ::posix_fadvise(x.fd_.get(), 0, 0, POSIX_FADV_DONTNEED);
   return x;
@@ -140,8 +191,20 @@ result<wal_file> wal_file::open(const std::filesystem::path& file,
 
 void wal_file::restart(uint64_t salt) {
   salt_ = salt;
-  end_ = 0;
+  end_ = begin_;
   entries_.clear();
+}
+
+std::optional<error> wal_file::loss() const {
+  struct stat x {};
+  if (::fstat(fd_.get(), &x) != 0)
+    return std::nullopt;
+  auto header = read_part(fd_.get(), 0, wal_header_bytes, path_);
+  if (x.st_nlink > 0 && static_cast<size_t>(x.st_size) == wal_bytes
+      && (begin_ == 0 || (header && decode_header(header.value(), 0))))
+    return std::nullopt;
+  return error{ec::corrupt_store,
+               "'" + path_.string() + "' was deleted or damaged"};
 }
 
 bool wal_file::append(std::span<const log_entry> xs) {
@@ -156,6 +219,9 @@ bool wal_file::append(std::span<const log_entry> xs) {
     return false;
   }
   end_ += size;
+  // Only after the sync, and durable with the next one: it may lag, never lead.
+  if (begin_ > 0)
+    std::ignore = write_all(fd_.get(), 0, encode_header(*salt_, end_), path_);
   entries_.insert(entries_.end(), xs.begin(), xs.end());
   return true;
 }

@@ -25,12 +25,19 @@ public:
   // -- constructors, destructors, and assignment operators --------------------
 
   /// Creates an empty file, or replaces the one that is there.
-  static result<wal_file> create(const std::filesystem::path& file);
+  /// @param has_header Whether its first block says how far the synced records
+  ///                   reach, which tells a damaged one from a torn one.
+  static result<wal_file> create(const std::filesystem::path& file,
+                                 bool has_header);
 
   /// Reads the records with *salt*, and drops the last one if it is torn.
   /// @returns `corrupt_store` if the file or any other record is damaged.
-  static result<wal_file> open(const std::filesystem::path& file,
-                               uint64_t salt);
+  static result<wal_file> open(const std::filesystem::path& file, uint64_t salt,
+                               bool has_header);
+
+  /// Returns the entries that `open` would find, or its error. Only reads.
+  static result<std::vector<log_entry>> read(const std::filesystem::path& file,
+                                             uint64_t salt, bool has_header);
 
   // -- modifiers --------------------------------------------------------------
 
@@ -49,12 +56,15 @@ public:
 
   // -- properties -------------------------------------------------------------
 
+  /// Returns an error if the next `open` would not find the whole file.
+  std::optional<error> loss() const;
+
   std::span<const log_entry> entries() const {
     return entries_;
   }
 
 private:
-  explicit wal_file(std::filesystem::path file);
+  wal_file(std::filesystem::path file, bool has_header);
 
   std::filesystem::path path_;
 
@@ -62,7 +72,9 @@ private:
 
   std::optional<uint64_t> salt_;
 
-  /// Where the next record begins.
+  /// Where the first record begins, and the next one.
+  size_t begin_;
+
   size_t end_ = 0;
 
   std::vector<log_entry> entries_;

@@ -3,8 +3,10 @@
 
 #pragma once
 
+#include <chrono>
 #include <mutex>
 #include <shared_mutex>
+#include <thread>
 
 namespace coppice {
 
@@ -19,6 +21,15 @@ public:
   std::unique_lock<std::shared_mutex> alone() {
     std::unique_lock turn{gate_};
     return std::unique_lock{lock_};
+  }
+
+  /// Does the same, but gives up rather than hold others up for long.
+  std::unique_lock<std::shared_mutex> alone_if_soon() {
+    std::unique_lock turn{gate_};
+    std::unique_lock out{lock_, std::defer_lock};
+    for (auto i = 0; i < 50 && !out.try_lock(); ++i)
+      std::this_thread::sleep_for(std::chrono::milliseconds{1});
+    return out;
   }
 
   /// Takes the lock shared.

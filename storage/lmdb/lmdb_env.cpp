@@ -4,22 +4,19 @@
 #include "storage/lmdb/lmdb_env.hpp"
 
 #include "runtime/key_codec.hpp"
-#include "storage/lmdb/fair_lock.hpp"
+#include "runtime/os/files.hpp"
+#include "storage/lmdb/lmdb_env_impl.hpp"
 
 #include <algorithm>
-#include <atomic>
 #include <cerrno>
 #include <mutex>
 #include <utility>
-#include <vector>
 
 namespace coppice {
 
 namespace fs = std::filesystem;
 
 namespace {
-
-constexpr auto env_format_key = std::string_view{"format"};
 
 /// LMDB requires a multiple of the page size, which this is on every system.
 constexpr size_t map_granularity = size_t{1} << 20;
@@ -44,7 +41,7 @@ int clarify(int rc, const fs::path& dir) {
 /// Opens the files in *dir*. Leaves no new database half written, which LMDB
 /// would take for a damaged one ever after.
 int open_files(MDB_env* env, const fs::path& dir, unsigned flags) {
-  auto file = dir / "data.mdb";
+  auto file = dir / lmdb_file_name;
   std::error_code code;
   auto is_new = fs::file_size(file, code) == 0
                 || code == std::errc::no_such_file_or_directory;
@@ -54,100 +51,117 @@ int open_files(MDB_env* env, const fs::path& dir, unsigned flags) {
   return rc;
 }
 
-struct abort_txn {
-  void operator()(MDB_txn* x) const noexcept {
-    mdb_txn_abort(x);
-  }
-};
-
-using txn_ptr = std::unique_ptr<MDB_txn, abort_txn>;
-
 } // namespace
 
-struct lmdb_env::impl {
-  // -- constructors, destructors, and assignment operators --------------------
+error newer_format(const fs::path& dir, uint32_t found, uint32_t known) {
+  return {ec::corrupt_store,
+          "'" + dir.string()
+            + "' was written by a newer version of Coppice: its format is "
+            + std::to_string(found) + ", this version knows up to "
+            + std::to_string(known)};
+}
 
-  impl(fs::path where, MDB_env* handle) : dir(std::move(where)), env(handle) {
-    // nop
-  }
+// -- lmdb_env::impl -----------------------------------------------------------
 
-  ~impl() {
-    spare_readers.clear();
-    mdb_env_close(env);
-  }
+lmdb_env::impl::impl(const fs::path& where, const lmdb_options& xs)
+  : options(xs),
+    map_size(round_up(xs.map_size_bytes)) {
+  dir = where;
+  tables.resize(xs.max_dbs + 2); // LMDB has two of its own.
+}
 
-  // -- modifiers --------------------------------------------------------------
+result<> lmdb_env::impl::open() {
+  auto rc = mdb_env_create(&env);
+  if (rc == MDB_SUCCESS)
+    rc = mdb_env_set_mapsize(env, map_size);
+  if (rc == MDB_SUCCESS)
+    rc = mdb_env_set_maxdbs(env, options.max_dbs);
+  if (rc == MDB_SUCCESS)
+    rc = mdb_env_set_maxreaders(env, options.max_readers);
+  if (rc == MDB_SUCCESS)
+    rc = open_files(env, dir, options.flags | MDB_NOTLS);
+  if (int dead = 0; rc == MDB_SUCCESS)
+    rc = mdb_reader_check(env, &dead);
+  if (rc == MDB_SUCCESS)
+    rc = mdb_env_get_fd(env, &fd);
+  if (rc != MDB_SUCCESS)
+    return lmdb_error(rc, "open the database", dir);
+  map_size = info().me_mapsize;
+  return ok();
+}
 
-  /// Doubles the map, unless it has changed since it was *seen* bytes large.
-  result<> grow(size_t seen) {
-    // LMDB does not check that no transaction is open; this lock ensures it.
-    auto guard = map_lock.alone();
-    if (map_size != seen)
-      return ok();
-    std::error_code code;
-    auto disk = fs::space(dir, code);
-    auto room = code ? map_size : static_cast<size_t>(disk.available);
-    auto wanted
-      = map_size + std::min(map_size, room) / map_granularity * map_granularity;
-    if (wanted == map_size)
-      return lmdb_error(ENOSPC, "grow the map", dir);
-    if (auto rc = mdb_env_set_mapsize(env, wanted); rc != MDB_SUCCESS)
-      return lmdb_error(rc, "grow the map", dir);
-    map_size = wanted;
+void lmdb_env::impl::close() {
+  spare_readers.clear();
+  mdb_env_close(std::exchange(env, nullptr));
+  fd = -1;
+}
+
+result<> lmdb_env::impl::grow(size_t seen) {
+  // LMDB does not check that no transaction is open; this lock ensures it.
+  auto guard = map_lock.alone();
+  if (auto why = refusal())
+    return *why;
+  if (map_size != seen)
     return ok();
-  }
+  std::error_code code;
+  auto disk = fs::space(dir, code);
+  auto room = code ? map_size : static_cast<size_t>(disk.available);
+  auto wanted
+    = map_size + std::min(map_size, room) / map_granularity * map_granularity;
+  if (wanted == map_size)
+    return lmdb_error(ENOSPC, "grow the map", dir);
+  if (auto rc = mdb_env_set_mapsize(env, wanted); rc != MDB_SUCCESS)
+    return lmdb_error(rc, "grow the map", dir);
+  map_size = wanted;
+  return ok();
+}
 
-  /// Takes a read transaction from the pool, or begins a new one.
-  /// @pre The caller holds `map_lock`.
-  result<txn_ptr> take_reader() {
-    txn_ptr spare;
-    {
-      std::unique_lock guard{spare_lock};
-      if (!spare_readers.empty()) {
-        spare = std::move(spare_readers.back());
-        spare_readers.pop_back();
-      }
-    }
-    if (spare) {
-      if (auto rc = mdb_txn_renew(spare.get()); rc != MDB_SUCCESS)
-        return lmdb_error(rc, "begin to read", dir);
-      return spare;
-    }
-    MDB_txn* txn = nullptr;
-    auto rc = mdb_txn_begin(env, nullptr, MDB_RDONLY, &txn);
-    if (rc != MDB_SUCCESS)
-      return lmdb_error(rc, "begin to read", dir);
-    return txn_ptr{txn};
-  }
+result<> lmdb_env::impl::grow_ahead() {
+  auto guard = map_lock.shared();
+  if (auto why = refusal())
+    return *why;
+  MDB_stat stat{};
+  mdb_env_stat(env, &stat);
+  auto used = (info().me_last_pgno + 1) * stat.ms_psize;
+  auto seen = map_size;
+  guard.unlock();
+  return used > seen / 2 ? grow(seen) : ok();
+}
 
-  void give_back(txn_ptr txn) {
-    mdb_txn_reset(txn.get());
+result<lmdb_txn_ptr> lmdb_env::impl::take_reader() {
+  if (auto why = refusal())
+    return *why;
+  lmdb_txn_ptr spare;
+  {
     std::unique_lock guard{spare_lock};
-    spare_readers.push_back(std::move(txn));
+    if (!spare_readers.empty()) {
+      spare = std::move(spare_readers.back());
+      spare_readers.pop_back();
+    }
   }
+  if (spare) {
+    if (auto rc = mdb_txn_renew(spare.get()); rc != MDB_SUCCESS)
+      return lmdb_error(rc, "begin to read", dir);
+    return spare;
+  }
+  MDB_txn* txn = nullptr;
+  auto rc = mdb_txn_begin(env, nullptr, MDB_RDONLY, &txn);
+  if (rc != MDB_SUCCESS)
+    return lmdb_error(rc, "begin to read", dir);
+  return lmdb_txn_ptr{txn};
+}
 
-  // -- member variables -------------------------------------------------------
+void lmdb_env::impl::give_back(lmdb_txn_ptr txn) {
+  mdb_txn_reset(txn.get());
+  std::unique_lock guard{spare_lock};
+  spare_readers.push_back(std::move(txn));
+}
 
-  fs::path dir;
-
-  MDB_env* env;
-
-  MDB_dbi meta = 0;
-
-  /// Held shared during a transaction, and exclusively to resize the map.
-  mutable fair_lock map_lock;
-
-  /// Guarded by `map_lock`.
-  size_t map_size = 0;
-
-  std::atomic<int> last_code = MDB_SUCCESS;
-
-  std::mutex spare_lock;
-
-  /// Read transactions that were reset: renewing one is much cheaper than
-  /// beginning a new one. Guarded by `spare_lock`.
-  std::vector<txn_ptr> spare_readers;
-};
+MDB_envinfo lmdb_env::impl::info() const {
+  MDB_envinfo out{};
+  mdb_env_info(env, &out);
+  return out;
+}
 
 // -- constructors, destructors, and assignment operators ----------------------
 
@@ -167,31 +181,20 @@ result<lmdb_env> lmdb_env::open(const fs::path& dir,
   fs::create_directories(dir, code);
   if (code)
     return lmdb_error(code.value(), "create the folder", dir);
-  MDB_env* env = nullptr;
-  if (auto rc = mdb_env_create(&env); rc != MDB_SUCCESS)
-    return lmdb_error(rc, "open the database", dir);
-  // From here on the handle is closed even if opening fails.
-  lmdb_env result{std::make_unique<impl>(dir, env)};
-  auto check = [rc = MDB_SUCCESS](int x) mutable {
-    return rc = rc == MDB_SUCCESS ? x : rc;
-  };
-  check(mdb_env_set_mapsize(env, round_up(options.map_size_bytes)));
-  check(mdb_env_set_maxdbs(env, options.max_dbs));
-  auto rc = check(mdb_env_set_maxreaders(env, options.max_readers));
-  if (rc == MDB_SUCCESS)
-    rc = open_files(env, dir, options.flags | MDB_NOTLS);
-  int dead = 0;
-  if (rc == MDB_SUCCESS)
-    rc = mdb_reader_check(env, &dead);
-  MDB_envinfo info{};
-  if (rc == MDB_SUCCESS)
-    rc = mdb_env_info(env, &info);
-  if (rc != MDB_SUCCESS)
-    return lmdb_error(rc, "open the database", dir);
-  result.impl_->map_size = info.me_mapsize;
-  if (auto checked = result.check_format(options); !checked)
-    return checked.as_failure();
-  return result;
+  fs::remove(dir / lmdb_copy_name, code);
+  lmdb_env out{std::make_unique<impl>(dir, options)};
+  auto done = out.impl_->open();
+  if (done)
+    done = out.check_format(options);
+  if (!done)
+    return done.as_failure();
+  return out;
+}
+
+lmdb_env lmdb_env::unusable(const fs::path& dir, error why) {
+  lmdb_env out{std::make_unique<impl>(dir, lmdb_options{})};
+  out.damage().set_broken(std::move(why));
+  return out;
 }
 
 // -- modifiers ----------------------------------------------------------------
@@ -227,40 +230,54 @@ result<> lmdb_env::write(const write_fun& fun) {
 
 result<> lmdb_env::write_once(const write_fun& fun, int& rc) {
   auto guard = impl_->map_lock.shared();
+  if (auto why = impl_->refusal())
+    return *why;
   MDB_txn* raw = nullptr;
   rc = mdb_txn_begin(impl_->env, nullptr, 0, &raw);
   if (rc != MDB_SUCCESS)
     return lmdb_error(rc, "begin to write", impl_->dir);
-  txn_ptr owner{raw};
-  lmdb_txn txn{raw, &impl_->dir};
-  auto done = fun(txn);
+  lmdb_txn_ptr owner{raw};
+  lmdb_txn txn{raw, *impl_};
+  auto done = load_mark(txn);
+  if (done)
+    done = fun(txn);
+  if (done && txn.failure_ == MDB_SUCCESS)
+    done = follow_format(txn);
   // Checked even if *fun* ignored the failure: nothing can be committed then.
   rc = txn.failure_;
   if (!done)
     return done;
-  if (rc == MDB_SUCCESS)
+  if (rc == MDB_SUCCESS) {
+    std::unique_lock commits{impl_->commit_lock};
     rc = clarify(mdb_txn_commit(owner.release()), impl_->dir); // Frees it.
+  }
   if (rc != MDB_SUCCESS)
-    return lmdb_error(rc, "commit", impl_->dir);
+    return txn.fail(rc, "commit");
+  if (txn.mark_.is_complete)
+    impl_->has_checksums = true;
   return ok();
 }
 
 result<> lmdb_env::copy_to(int fd) {
-  // Grow the map first if it is more than half full: it cannot grow during the
-  // copy, and a writer that needed it to would block everybody.
-  MDB_envinfo info{};
-  MDB_stat stat{};
-  mdb_env_info(impl_->env, &info);
-  mdb_env_stat(impl_->env, &stat);
-  auto used = (info.me_last_pgno + 1) * stat.ms_psize;
-  if (auto seen = map_size_bytes(); used > seen / 2)
-    if (auto grown = impl_->grow(seen); !grown)
-      return grown;
+  auto found = inspect({});
+  if (!found)
+    return found.as_failure();
+  if (auto why = found.value().damage())
+    return *why;
   auto guard = impl_->map_lock.shared();
+  if (auto why = impl_->refusal())
+    return *why;
   auto rc = mdb_env_copyfd2(impl_->env, fd, MDB_CP_COMPACT);
   if (rc != MDB_SUCCESS)
     return lmdb_error(clarify(rc, impl_->dir), "copy the database", impl_->dir);
   return ok();
+}
+
+result<> lmdb_env::raise_format(uint32_t x) {
+  std::string value;
+  append_big_endian(value, x);
+  return write(
+    [&](lmdb_txn& txn) { return txn.put(impl_->meta, format_row_key, value); });
 }
 
 result<> lmdb_env::check_format(const lmdb_options& options) {
@@ -269,12 +286,12 @@ result<> lmdb_env::check_format(const lmdb_options& options) {
   std::optional<uint32_t> found;
   auto have = read([&](const lmdb_txn& txn) -> result<> {
     MDB_dbi dbi = 0;
-    auto rc = mdb_dbi_open(txn.native(), "meta", 0, &dbi);
+    auto rc = mdb_dbi_open(txn.txn_, "meta", 0, &dbi);
     if (rc == MDB_NOTFOUND)
       return ok();
     if (rc != MDB_SUCCESS)
       return txn.fail(rc, "open the table 'meta'");
-    auto value = txn.get(dbi, env_format_key);
+    auto value = txn.get(dbi, format_row_key);
     if (!value)
       return value.as_failure();
     if (value.value() && value.value()->size() == sizeof(uint32_t))
@@ -284,34 +301,41 @@ result<> lmdb_env::check_format(const lmdb_options& options) {
   if (!have)
     return have;
   if (found && *found > known)
-    return error{
-      ec::corrupt_store,
-      "'" + impl_->dir.string()
-        + "' was written by a newer version of Coppice: its format is "
-        + std::to_string(*found) + ", this version knows up to "
-        + std::to_string(known)};
+    return newer_format(impl_->dir, *found, known);
   auto dbi = open_table("meta");
   if (!dbi)
     return dbi.as_failure();
   impl_->meta = dbi.value();
   if (found)
     return ok();
-  std::string value;
-  append_big_endian(value,
-                    options.new_format != 0 ? options.new_format : known);
-  return write(
-    [&](lmdb_txn& txn) { return txn.put(impl_->meta, env_format_key, value); });
+  // A commit syncs the file, but not its name.
+  if ((options.flags & MDB_NOSYNC) == 0)
+    for (auto& folder : {impl_->dir, impl_->dir / ".."})
+      if (auto synced = sync_folder(folder); !synced)
+        return synced;
+  return raise_format(options.new_format != 0 ? options.new_format : known);
+}
+
+lmdb_damage& lmdb_env::damage() const noexcept {
+  return impl_->damage;
 }
 
 // -- properties ---------------------------------------------------------------
 
 result<> lmdb_env::read(const read_fun& fun) const {
+  // Before the transaction begins, which may be older than the last checksums.
+  auto has_checksums = impl_->has_checksums.load();
   auto guard = impl_->map_lock.shared();
   auto reader = impl_->take_reader();
   if (!reader)
     return reader.as_failure();
-  lmdb_txn txn{reader.value().get(), &impl_->dir};
-  auto done = fun(txn);
+  lmdb_txn txn{reader.value().get(), *impl_};
+  txn.mark_.is_complete = has_checksums;
+  auto done = has_checksums ? ok() : load_mark(txn);
+  if (done)
+    done = fun(txn);
+  if (txn.mark_.is_complete && !has_checksums)
+    impl_->has_checksums = true;
   impl_->give_back(std::move(reader.value()));
   return done;
 }

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "runtime/error.hpp"
+#include "storage/lmdb/file_check.hpp"
 #include "storage/lmdb/lmdb_txn.hpp"
 
 #include <lmdb.h>
@@ -13,6 +14,7 @@
 #include <filesystem>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 namespace coppice {
@@ -38,7 +40,18 @@ struct lmdb_options {
 
   /// Format of a new folder; 0 selects the newest.
   uint32_t new_format = 0;
+
+  /// Format from which rows have checksums; 0: none has them. The transaction
+  /// that stores it begins to add them, and `add_checksums` does the rest.
+  uint32_t checksums_from = 0;
+
+  /// A smaller file is never compacted.
+  size_t compact_from_bytes = size_t{32} << 20;
 };
+
+/// Returns the `corrupt_store` for a folder with a format above *known*.
+error newer_format(const std::filesystem::path& dir, uint32_t found,
+                   uint32_t known);
 
 /// One folder of LMDB files, open in this process. The only class that knows
 /// how transactions begin and end.
@@ -63,11 +76,16 @@ public:
 
   /// Opens *dir*, creating it if needed, and drops readers of dead processes.
   /// @param dir A folder on a local disk that nothing else writes to and that
-  ///            is not already open in this process.
+  ///            is not already open in this process. Damage may crash LMDB, so
+  ///            call `check_folder` first.
   /// @returns `corrupt_store` if its format is newer than `options.format`;
   ///          nothing is changed then.
   static result<lmdb_env> open(const std::filesystem::path& dir,
                                const lmdb_options& options);
+
+  /// Returns a stand-in for a file that must not be opened: all that it does
+  /// fails with *why*.
+  static lmdb_env unusable(const std::filesystem::path& dir, error why);
 
   lmdb_env(lmdb_env&&) noexcept;
 
@@ -97,8 +115,29 @@ public:
   /// Writes a compacted copy of the last committed state to the file *fd*,
   /// usable as `data.mdb` in another folder. Others can read and write
   /// meanwhile.
-  /// @returns `storage_failure` if a disk fails.
+  /// @returns `storage_failure` if a disk fails. `corrupt_store` if a check of
+  ///          the whole file finds any damage; nothing is written then.
   result<> copy_to(int fd);
+
+  /// Stores another format.
+  result<> raise_format(uint32_t x);
+
+  /// Adds checksums to some of the rows that lack them, in a short transaction.
+  /// @returns Whether more are waiting for that.
+  result<bool> add_checksums();
+
+  /// Checks a part of the file, and records in `damage` what it finds.
+  /// @returns Where the pass goes on.
+  result<check_position> check(const check_step& step);
+
+  /// Replaces the file by a compact copy, unless somebody writes meanwhile, or
+  /// reads for long.
+  /// @returns Whether it was replaced.
+  result<bool> compact();
+
+  /// Returns the damage that reads and checks have found. Once the file is
+  /// broken, they and all writes fail.
+  lmdb_damage& damage() const noexcept;
 
   // -- properties -------------------------------------------------------------
 
@@ -109,6 +148,13 @@ public:
   /// Returns the table that has the format number under the key `format`. Other
   /// keys are free for the user of the environment.
   MDB_dbi meta() const noexcept;
+
+  /// Returns whether three quarters of a large file are free.
+  bool is_sparse() const;
+
+  /// Returns an error if the file was deleted: it still works, but nothing in
+  /// it outlives this process.
+  std::optional<error> deletion() const;
 
   /// Returns the current address space for the data, in bytes.
   size_t map_size_bytes() const;
@@ -135,6 +181,14 @@ private:
   result<> write_once(const write_fun& fun, int& rc);
 
   result<> check_format(const lmdb_options& options);
+
+  result<> load_mark(lmdb_txn& txn) const;
+
+  result<> follow_format(lmdb_txn& txn) const;
+
+  result<> advance_mark(lmdb_txn& txn) const;
+
+  result<file_findings> inspect(const check_step& step);
 
   // -- member variables -------------------------------------------------------
 

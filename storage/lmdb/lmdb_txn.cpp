@@ -63,47 +63,97 @@ error lmdb_error(int rc, std::string_view attempt,
                           + dir.string() + "': " + describe(rc)};
 }
 
+template <class Put>
+result<> lmdb_txn::write_row(const lmdb_table& table, lmdb_row row, Put put) {
+  auto key = to_val(row.first);
+  auto value = to_val(row.second);
+  auto has_checksum = mark_.covers(table, row.first);
+  value.mv_size += has_checksum ? row_checksum_bytes : 0;
+  if (auto rc = put(&key, &value, has_checksum ? unsigned{MDB_RESERVE} : 0u);
+      rc != MDB_SUCCESS)
+    return fail(rc, "write a row");
+  if (has_checksum)
+    row_checksum{table, row.first}.write(row.second,
+                                         static_cast<char*>(value.mv_data));
+  return ok();
+}
+
 // -- lmdb_cursor --------------------------------------------------------------
 
 result<std::optional<lmdb_row>> lmdb_cursor::go(MDB_cursor_op op,
                                                 std::string_view at) {
   auto key = to_val(at);
   MDB_val value{};
+  checksum_.reset();
   auto rc = mdb_cursor_get(cursor_.get(), &key, &value, op);
   if (rc == MDB_NOTFOUND)
     return std::optional<lmdb_row>{};
   if (rc != MDB_SUCCESS)
     return txn_->fail(rc, "read rows");
-  return std::optional{lmdb_row{to_view(key), to_view(value)}};
+  stored_ = {to_view(key), to_view(value)};
+  if (!txn_->mark_.covers(*table_, stored_.first))
+    return std::optional{stored_};
+  if (!checksum_.emplace(*table_, stored_.first).matches_key(stored_.second))
+    return txn_->bad_key(*table_);
+  return std::optional{
+    lmdb_row{stored_.first, stored_.second.substr(row_checksum_bytes)}};
+}
+
+result<std::optional<lmdb_row>> lmdb_cursor::find(std::string_view key) {
+  auto found = go(MDB_SET_RANGE, key);
+  if (!found || !txn_->mark_.exists()
+      || (found.value() && found.value()->first == key))
+    return found;
+  // A search that a damaged key has misled ends beside that key, or between two
+  // rows that do not enclose *key*.
+  auto before = go(found.value() ? MDB_PREV : MDB_LAST, {});
+  if (!before)
+    return before;
+  if ((before.value() && !table_->is_before(before.value()->first, key))
+      || (found.value() && table_->is_before(found.value()->first, key)))
+    return txn_->bad_key(*table_);
+  return go(before.value() ? MDB_NEXT : MDB_FIRST, {});
+}
+
+result<std::optional<lmdb_row>>
+lmdb_cursor::checked(result<std::optional<lmdb_row>> x) {
+  if (x && !defers_checks_)
+    if (auto okay = check_value(); !okay)
+      return okay.as_failure();
+  return x;
+}
+
+result<> lmdb_cursor::check_value() const {
+  if (checksum_ && !checksum_->matches_value(stored_.second))
+    return txn_->bad_value(*table_, stored_.first);
+  return ok();
 }
 
 result<std::optional<lmdb_row>> lmdb_cursor::seek(std::string_view key) {
   // LMDB accepts no empty key, which would sort before all others.
-  return key.empty() ? first() : go(MDB_SET_RANGE, key);
+  return key.empty() ? first() : checked(find(key));
 }
 
 result<std::optional<lmdb_row>> lmdb_cursor::first() {
-  return go(MDB_FIRST, {});
+  return checked(go(MDB_FIRST, {}));
 }
 
 result<std::optional<lmdb_row>> lmdb_cursor::last() {
-  return go(MDB_LAST, {});
+  return checked(go(MDB_LAST, {}));
 }
 
 result<std::optional<lmdb_row>> lmdb_cursor::next() {
-  return go(MDB_NEXT, {});
+  return checked(go(MDB_NEXT, {}));
 }
 
 result<std::optional<lmdb_row>> lmdb_cursor::previous() {
-  return go(MDB_PREV, {});
+  return checked(go(MDB_PREV, {}));
 }
 
 result<> lmdb_cursor::put(std::string_view key, std::string_view value) {
-  auto k = to_val(key);
-  auto v = to_val(value);
-  if (auto rc = mdb_cursor_put(cursor_.get(), &k, &v, 0); rc != MDB_SUCCESS)
-    return txn_->fail(rc, "write a row");
-  return ok();
+  return txn_->write_row(*table_, {key, value}, [this](auto... xs) {
+    return mdb_cursor_put(cursor_.get(), xs...);
+  });
 }
 
 result<bool> lmdb_cursor::erase(std::string_view at) {
@@ -123,11 +173,10 @@ result<bool> lmdb_cursor::erase(std::string_view at) {
 
 result<> lmdb_txn::put(MDB_dbi table, std::string_view key,
                        std::string_view value, unsigned flags) {
-  auto k = to_val(key);
-  auto v = to_val(value);
-  if (auto rc = mdb_put(txn_, table, &k, &v, flags); rc != MDB_SUCCESS)
-    return fail(rc, "write a row");
-  return ok();
+  return write_row(env_->tables[table], {key, value},
+                   [&](MDB_val* k, MDB_val* v, unsigned more) {
+                     return mdb_put(txn_, table, k, v, flags | more);
+                   });
 }
 
 result<bool> lmdb_txn::erase(MDB_dbi table, std::string_view key) {
@@ -151,6 +200,8 @@ result<MDB_dbi> lmdb_txn::open_table(const std::string& name, unsigned flags) {
   auto rc = mdb_dbi_open(txn_, name.c_str(), flags | MDB_CREATE, &dbi);
   if (rc != MDB_SUCCESS)
     return fail(rc, "open the table '" + name + "'");
+  if (auto& known = env_->tables.at(dbi); known.name != name)
+    known = {name, flags};
   return dbi;
 }
 
@@ -159,11 +210,33 @@ lmdb_txn::get(MDB_dbi table, std::string_view key) const {
   auto k = to_val(key);
   MDB_val value{};
   auto rc = mdb_get(txn_, table, &k, &value);
-  if (rc == MDB_NOTFOUND)
+  if (rc == MDB_NOTFOUND) {
+    if (auto absent = confirm_absence(table, key); !absent)
+      return absent.as_failure();
     return std::optional<std::string_view>{};
+  }
   if (rc != MDB_SUCCESS)
     return fail(rc, "read a row");
-  return std::optional{to_view(value)};
+  auto stored = to_view(value);
+  auto& where = env_->tables[table];
+  if (!mark_.covers(where, key))
+    return std::optional{stored};
+  row_checksum sum{where, key};
+  if (!sum.matches_key(stored))
+    return bad_key(where);
+  if (!sum.matches_value(stored))
+    return bad_value(where, key);
+  return std::optional{stored.substr(row_checksum_bytes)};
+}
+
+result<> lmdb_txn::confirm_absence(MDB_dbi table, std::string_view key) const {
+  if (!mark_.exists())
+    return ok();
+  if (auto count = size(table); count && count.value() == 0)
+    return ok();
+  auto rows = cursor(table);
+  auto found = rows ? rows.value().find(key) : rows.as_failure();
+  return found ? result<>{ok()} : found.as_failure();
 }
 
 result<lmdb_cursor> lmdb_txn::cursor(MDB_dbi table) const {
@@ -171,7 +244,7 @@ result<lmdb_cursor> lmdb_txn::cursor(MDB_dbi table) const {
   if (auto rc = mdb_cursor_open(txn_, table, &x); rc != MDB_SUCCESS)
     return fail(rc, "open a cursor");
   // A cursor can write only if its transaction can.
-  return lmdb_cursor{x, const_cast<lmdb_txn*>(this)};
+  return lmdb_cursor{x, const_cast<lmdb_txn*>(this), env_->tables[table]};
 }
 
 result<size_t> lmdb_txn::size(MDB_dbi table) const {
@@ -184,7 +257,20 @@ result<size_t> lmdb_txn::size(MDB_dbi table) const {
 error lmdb_txn::fail(int rc, std::string_view attempt) const {
   if (failure_ == MDB_SUCCESS)
     failure_ = rc;
-  return lmdb_error(rc, attempt, *dir_);
+  if (classify(rc) == ec::corrupt_store)
+    return env_->damage.set_broken(
+      file_is_damaged(env_->file(), "a page is invalid"));
+  return lmdb_error(rc, attempt, env_->dir);
+}
+
+error lmdb_txn::bad_key(const lmdb_table& table) const {
+  return env_->damage.set_broken(
+    file_is_damaged(env_->file(), "a key of the table '" + table.name
+                                    + "' has a wrong checksum or place"));
+}
+
+error lmdb_txn::bad_value(const lmdb_table& table, std::string_view key) const {
+  return env_->damage.add(env_->file(), {table.name, std::string{key}});
 }
 
 } // namespace coppice

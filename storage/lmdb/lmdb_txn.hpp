@@ -4,6 +4,8 @@
 #pragma once
 
 #include "runtime/error.hpp"
+#include "storage/lmdb/lmdb_damage.hpp"
+#include "storage/lmdb/row_checksum.hpp"
 
 #include <lmdb.h>
 
@@ -13,6 +15,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 namespace coppice {
 
@@ -29,11 +32,28 @@ using lmdb_row = std::pair<std::string_view, std::string_view>;
 error lmdb_error(int rc, std::string_view attempt,
                  const std::filesystem::path& dir);
 
+/// What the transactions of an environment share.
+struct lmdb_context {
+  std::filesystem::path file() const {
+    return dir / lmdb_file_name;
+  }
+
+  std::filesystem::path dir;
+  /// By LMDB's handle. Changes only while tables are opened.
+  std::vector<lmdb_table> tables;
+  lmdb_damage damage;
+};
+
 /// Walks over one table of a transaction in key order. Must not outlive the
 /// call of `lmdb_env::read` or `lmdb_env::write` that it was made in.
 class lmdb_cursor {
 public:
   // -- modifiers --------------------------------------------------------------
+
+  /// Leaves it to the caller to call `check_value` for the rows that it uses.
+  void defer_value_checks() noexcept {
+    defers_checks_ = true;
+  }
 
   /// Goes to the first row whose key is not less than *key*.
   result<std::optional<lmdb_row>> seek(std::string_view key);
@@ -57,6 +77,11 @@ public:
   /// @returns Whether there was one.
   result<bool> erase(std::string_view key);
 
+  // -- properties -------------------------------------------------------------
+
+  /// Compares the value of the current row with its checksum.
+  result<> check_value() const;
+
 private:
   // -- member types -----------------------------------------------------------
 
@@ -70,15 +95,21 @@ private:
 
   // -- constructors, destructors, and assignment operators --------------------
 
-  lmdb_cursor(MDB_cursor* cursor, class lmdb_txn* txn)
+  lmdb_cursor(MDB_cursor* cursor, class lmdb_txn* txn, const lmdb_table& table)
     : cursor_(cursor),
-      txn_(txn) {
+      txn_(txn),
+      table_(&table) {
     // nop
   }
 
   // -- modifiers --------------------------------------------------------------
 
+  /// Moves, and checks only the key.
   result<std::optional<lmdb_row>> go(MDB_cursor_op op, std::string_view key);
+
+  result<std::optional<lmdb_row>> find(std::string_view key);
+
+  result<std::optional<lmdb_row>> checked(result<std::optional<lmdb_row>> x);
 
   // -- member variables -------------------------------------------------------
 
@@ -86,10 +117,20 @@ private:
 
   /// Records failures, so that a full map is not missed.
   class lmdb_txn* txn_;
+
+  const lmdb_table* table_;
+
+  /// The current row as it is stored, and its checksum if it has one.
+  lmdb_row stored_;
+
+  std::optional<row_checksum> checksum_;
+
+  bool defers_checks_ = false;
 };
 
 /// A transaction, as `lmdb_env` passes it to a function. Valid only during that
-/// call and on its thread.
+/// call and on its thread. It adds the checksums of rows, and checks and strips
+/// them: a read that meets damage returns `corrupt_store`.
 class lmdb_txn {
 public:
   // -- constructors, destructors, and assignment operators --------------------
@@ -129,12 +170,6 @@ public:
   /// Returns the number of rows in *table*.
   result<size_t> size(MDB_dbi table) const;
 
-  /// Returns LMDB's handle, for what this class does not offer. Pass any error
-  /// codes to `fail`.
-  MDB_txn* native() const noexcept {
-    return txn_;
-  }
-
   /// Returns the error for *rc* and records the code: that is how
   /// `lmdb_env::write` notices that the map is full.
   error fail(int rc, std::string_view attempt) const;
@@ -142,22 +177,39 @@ public:
 private:
   // -- member types -----------------------------------------------------------
 
+  friend class lmdb_cursor;
+
   friend class lmdb_env;
 
   // -- constructors, destructors, and assignment operators --------------------
 
-  lmdb_txn(MDB_txn* txn, const std::filesystem::path* dir)
-    : txn_(txn),
-      dir_(dir) {
+  lmdb_txn(MDB_txn* txn, lmdb_context& env) : txn_(txn), env_(&env) {
     // nop
   }
+
+  // -- modifiers --------------------------------------------------------------
+
+  /// Writes a row with *put*, which takes LMDB's key, value and flags.
+  template <class Put>
+  result<> write_row(const lmdb_table& table, lmdb_row row, Put put);
+
+  // -- properties -------------------------------------------------------------
+
+  /// Fails if *key* was missed because it, or a key on the way, is damaged.
+  result<> confirm_absence(MDB_dbi table, std::string_view key) const;
+
+  error bad_key(const lmdb_table& table) const;
+
+  error bad_value(const lmdb_table& table, std::string_view key) const;
 
   // -- member variables -------------------------------------------------------
 
   MDB_txn* txn_;
 
-  /// Owned by the environment.
-  const std::filesystem::path* dir_;
+  lmdb_context* env_;
+
+  /// As of this transaction.
+  checksum_mark mark_;
 
   /// First code that was not a success; mutable because reads fail too.
   mutable int failure_ = MDB_SUCCESS;

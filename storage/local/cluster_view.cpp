@@ -14,7 +14,7 @@ namespace {
 
 // Newest format that this file reads and writes. Raise it whenever a key or a
 // value changes.
-constexpr uint32_t view_format = 1;
+constexpr uint32_t view_format = 2;
 
 constexpr auto view_head_key = std::string_view{"head"};
 
@@ -40,12 +40,23 @@ cluster_view::open(const std::filesystem::path& dir) {
   options.max_dbs = 4;
   options.max_readers = 8;
   options.format = view_format;
+  options.checksums_from = view_format;
+  auto found = check_folder(dir, view_format);
+  if (!found)
+    return found.as_failure();
+  if (auto why = found.value().damage())
+    return *why;
   auto env = lmdb_env::open(dir, options);
   if (!env)
     return env.as_failure();
   auto nodes = env.value().open_table("node");
   if (!nodes)
     return nodes.as_failure();
+  if (found.value().format == 1)
+    if (auto raised = env.value().raise_format(view_format); !raised)
+      return raised.as_failure();
+  for (result<bool> more = true; more && more.value();)
+    more = env.value().add_checksums();
   return std::unique_ptr<cluster_view>{
     new cluster_view{std::move(env.value()), nodes.value()}};
 }

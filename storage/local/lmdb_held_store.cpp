@@ -68,6 +68,16 @@ lmdb_held_store::open(const std::filesystem::path& dir) {
   options.max_dbs = 8;
   options.max_readers = 8;
   options.format = held_format;
+  auto checked = check_folder(dir, 0, {.bytes_per_table = quick_check_bytes});
+  opened_store out;
+  out.damage = checked ? checked.value().broken : std::nullopt;
+  if (out.damage) {
+    auto aside = dir.string() + ".damaged";
+    std::error_code err;
+    std::filesystem::remove_all(aside, err);
+    if (std::filesystem::rename(dir, aside, err); err)
+      return *out.damage;
+  }
   auto env = lmdb_env::open(dir, options);
   if (!env)
     return env.as_failure();
@@ -80,7 +90,6 @@ lmdb_held_store::open(const std::filesystem::path& dir) {
       return opened.as_failure();
     *to = opened.value();
   }
-  opened_store out;
   out.store.reset(new lmdb_held_store{std::move(env.value()), dbis});
   auto found = out.store->load();
   if (!found)

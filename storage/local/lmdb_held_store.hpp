@@ -8,6 +8,7 @@
 
 #include <filesystem>
 #include <memory>
+#include <optional>
 
 namespace coppice {
 
@@ -19,10 +20,13 @@ public:
   struct opened_store {
     std::unique_ptr<lmdb_held_store> store;
     held_rows found;
+    /// Why the former folder was moved away, if it was.
+    std::optional<error> damage;
   };
 
   /// Opens the store in the folder *dir*, creating it if needed. Moves rows
-  /// that cannot be read to a table of their own.
+  /// that cannot be read to a table of their own, and a folder with damaged
+  /// pages to DIR.damaged.
   /// @returns `corrupt_store` if a newer program wrote it or it cannot be read
   ///          at all; nothing is changed then.
   static result<opened_store> open(const std::filesystem::path& dir);

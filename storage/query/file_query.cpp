@@ -12,6 +12,7 @@
 #include "storage/rows/file_rows.hpp"
 #include "storage/rows/spec_reader.hpp"
 #include "storage/rows/task_tables.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <optional>
@@ -78,6 +79,7 @@ proto::SweepFilesReply list_objects(const table_view& view,
   proto::SweepFilesReply out;
   *out.mutable_head() = get_files_head(view);
   out.set_now_ms(get_time(view).state_ms);
+  out.set_keeps_marks(get_format(view) >= checksums_format);
   auto& named = x.find();
   for (auto& id : !x.loose_after().empty()
                     ? get_loose_ids(view, x.loose_after(), max_message_objects)

@@ -3,24 +3,11 @@
 
 #include "storage/rows/codec.hpp"
 
+#include "runtime/key_codec.hpp"
+
 #include <array>
 
 namespace coppice::row_codec {
-
-namespace {
-
-std::string to_hex(std::string_view bytes) {
-  constexpr auto digits = std::string_view{"0123456789abcdef"};
-  std::string out;
-  for (auto byte : bytes) {
-    auto x = static_cast<unsigned char>(byte);
-    out += digits[x >> 4];
-    out += digits[x & 15];
-  }
-  return out;
-}
-
-} // namespace
 
 void fail_row(const table_view& view, table where, std::string_view key) {
   view.fail({ec::corrupt_store, "the row " + to_hex(key) + " of the table '"

@@ -94,8 +94,9 @@ void put_object(table_view& view, proto::FileObject x) {
 }
 
 void erase_object(table_view& view, std::string_view id) {
-  for (auto where : {table::file_object, table::file_data, table::file_loose})
+  for (auto where : {table::file_object, table::file_loose})
     erase_if_there(view, where, id);
+  put_object_data(view, id, {});
 }
 
 std::string_view get_object_data(const table_view& view, std::string_view id) {
@@ -104,8 +105,9 @@ std::string_view get_object_data(const table_view& view, std::string_view id) {
 
 void put_object_data(table_view& view, std::string_view id,
                      std::string_view data) {
+  // Without reading the old bytes, which may be damaged.
   if (data.empty())
-    erase_if_there(view, table::file_data, id);
+    view.erase(table::file_data, id);
   else
     view.put(table::file_data, id, data);
 }

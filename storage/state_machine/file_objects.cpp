@@ -20,6 +20,9 @@ namespace {
 /// Longer than a backup may pause.
 constexpr int64_t backup_hold_ms = 60'000;
 
+/// A mark that is not in its bucket may still be on its way there.
+constexpr auto recent_marks = 8;
+
 void count_bytes(proto::FilesHead& head, const proto::FileObject& x, int sign) {
   auto bytes = static_cast<uint64_t>(int64_t{x.size()} * sign);
   if (x.bucket() == 0)
@@ -165,7 +168,9 @@ private:
 };
 
 void erase_with_links(table_view& view, const proto::FileObject& x) {
-  auto ids = children_of(x.id(), get_object_data(view, x.id()));
+  // A chunk names nothing, and its bytes may be damaged on this replica.
+  auto is_chunk = is_object_id(x.id(), object_kind::chunk);
+  auto ids = children_of(x.id(), is_chunk ? "" : get_object_data(view, x.id()));
   for (auto& id : ids ? ids.value() : std::vector<std::string>{})
     if (auto child = get_object(view, id); child && child->parents() > 0) {
       child->set_parents(child->parents() - 1);
@@ -174,6 +179,16 @@ void erase_with_links(table_view& view, const proto::FileObject& x) {
       put_object(view, std::move(*child));
     }
   erase_object(view, x.id());
+}
+
+void add_mark(proto::FilesHead& head, const proto::SweepFilesCommand& x) {
+  auto& all = *head.mutable_marks();
+  auto newer = 0;
+  for (auto i = all.size() - 1; i >= 0; --i)
+    if (all[i].bucket() == x.mark().bucket() && newer++ >= recent_marks
+        && std::ranges::count(x.found_marks(), all[i].name()) == 0)
+      all.DeleteSubrange(i, 1);
+  *all.Add() = x.mark();
 }
 
 } // namespace
@@ -187,6 +202,8 @@ void apply_sweep_files(context ctx, const proto::SweepFilesCommand& command) {
   auto head = get_files_head(ctx.view);
   head.set_least_ticket_ms(
     std::max(head.least_ticket_ms(), command.least_ticket_ms()));
+  if (command.has_mark())
+    add_mark(head, command);
   if (command.backup())
     head.set_held_ms(ctx.now_ms + std::min(command.grace_ms(), backup_hold_ms));
   for (auto& id : command.used())

@@ -163,6 +163,7 @@ void restore_files(table_view& view, uint64_t member) {
   // The former cluster may still use its place in a bucket.
   if (auto head = get_files_head(view); !head.owner().empty()) {
     head.clear_owner();
+    head.clear_marks();
     put_files_head(view, head);
   }
 }

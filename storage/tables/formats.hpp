@@ -65,8 +65,12 @@ inline constexpr uint32_t wal_format = 17;
 /// no try because of their progress, their lost time, and their warnings.
 inline constexpr uint32_t resume_format = 18;
 
+/// Adds checksums to rows and log entries, a header to the write-ahead file,
+/// regenerations for damage, and marks in buckets.
+inline constexpr uint32_t checksums_format = 19;
+
 /// Newest format that this version knows. An entry of the log raises the tables
 /// of a group to it once all managers know it.
-inline constexpr uint32_t tables_format = resume_format;
+inline constexpr uint32_t tables_format = checksums_format;
 
 } // namespace coppice

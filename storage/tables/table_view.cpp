@@ -91,6 +91,7 @@ std::optional<table_row> table_view::first_within(table where,
       return std::nullopt;
     }
     cached = std::move(x).value();
+    cached->defer_value_checks();
   }
   return table_cursor{*this, where, cached ? &*cached : nullptr}.seek_within(
     prefix, key);
@@ -115,6 +116,7 @@ table_cursor::table_cursor(const table_view& view, table where)
   }
   own_base_ = std::move(x).value();
   base_ = &*own_base_;
+  base_->defer_value_checks();
 }
 
 table_cursor::table_cursor(const table_view& view, table where,
@@ -157,6 +159,14 @@ void table_cursor::take(result<std::optional<lmdb_row>> x) {
     view_->fail(std::move(x).error());
 }
 
+std::optional<table_row> table_cursor::checked_base_row() const {
+  auto checked = base_->check_value();
+  if (checked)
+    return base_row_;
+  view_->fail(std::move(checked).error());
+  return std::nullopt;
+}
+
 std::optional<std::string_view> table_cursor::smallest() const {
   std::optional<std::string_view> key;
   for (auto& top : tops_)
@@ -193,7 +203,7 @@ std::optional<table_row> table_cursor::next_within(std::string_view prefix) {
     }
     base_used_ = base_row_ && base_row_->first == *key;
     if (!decides)
-      return table_row{*key, base_row_->second};
+      return checked_base_row();
     if (!decides->erased)
       return table_row{*key, decides->value};
   }

@@ -142,6 +142,8 @@ private:
 
   // -- properties -------------------------------------------------------------
 
+  std::optional<table_row> checked_base_row() const;
+
   std::optional<std::string_view> smallest() const;
 
   size_t count_changes() const;

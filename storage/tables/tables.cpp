@@ -3,6 +3,7 @@
 
 #include "storage/tables/tables.hpp"
 
+#include "runtime/files/file_object.hpp"
 #include "runtime/key_codec.hpp"
 #include "storage/tables/tables_impl.hpp"
 
@@ -10,6 +11,15 @@
 #include <string>
 
 namespace coppice {
+
+namespace {
+
+bool is_chunk_row(const bad_row& x) {
+  return x.table == to_string(table::file_data)
+         && is_object_id(x.key, object_kind::chunk);
+}
+
+} // namespace
 
 // -- constructors, destructors, and assignment operators ----------------------
 
@@ -61,6 +71,15 @@ result<std::unique_ptr<tables>> tables::open(const std::filesystem::path& dir,
   auto state = std::make_unique<impl>(std::move(env).value(), options);
   if (auto loaded = state->load(); !loaded)
     return loaded.as_failure();
+  return std::unique_ptr<tables>{new tables(std::move(state))};
+}
+
+std::unique_ptr<tables> tables::unusable(const std::filesystem::path& dir,
+                                         error why, const log_base& end) {
+  auto state = std::make_unique<impl>(lmdb_env::unusable(dir, std::move(why)),
+                                      tables_options{.background = false});
+  state->end = state->frozen_end = end;
+  state->applied = state->durable = end.position.index;
   return std::unique_ptr<tables>{new tables(std::move(state))};
 }
 
@@ -119,7 +138,7 @@ void tables::flush_due(time_point now) {
   }
   if (!self.dirty_since)
     self.dirty_since = now;
-  if (now - *self.dirty_since < self.options.max_age)
+  if (now - *self.dirty_since < self.options.max_age || self.is_compacting)
     return;
   if (!self.options.background && self.is_pending())
     self.flush_once();
@@ -143,7 +162,45 @@ result<> tables::copy_to(int fd) {
   return impl_->env.copy_to(fd);
 }
 
+result<bool> tables::compact() {
+  auto& self = *impl_;
+  self.is_compacting = true;
+  if (std::unique_lock guard{self.flush_lock}; self.options.background)
+    self.flushed.wait(guard, [&] { return !self.pending || self.last_error; });
+  auto done = self.env.compact();
+  self.is_compacting = false;
+  return done;
+}
+
+lmdb_env& tables::environment() const noexcept {
+  return impl_->env;
+}
+
 // -- properties ---------------------------------------------------------------
+
+std::optional<error> tables::damage() const {
+  auto& found = impl_->env.damage();
+  if (auto why = found.broken())
+    return why;
+  for (auto& x : found.rows())
+    if (!is_chunk_row(x))
+      return file_is_damaged(impl_->env.dir() / lmdb_file_name, x);
+  return std::nullopt;
+}
+
+std::vector<std::string> tables::damaged_chunks() const {
+  std::vector<std::string> out;
+  for (auto& x : impl_->env.damage().rows()) {
+    if (!is_chunk_row(x))
+      continue;
+    // It may have been replaced or erased since.
+    if (read_view([&](auto& view, auto) { view.get(table::file_data, x.key); }))
+      impl_->env.damage().forget(x);
+    else
+      out.push_back(x.key);
+  }
+  return out;
+}
 
 const log_base& tables::position() const {
   return impl_->end;

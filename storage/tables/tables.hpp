@@ -17,15 +17,18 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <string>
 #include <type_traits>
 #include <utility>
+#include <vector>
 
 namespace coppice {
 
 /// Options for the tables of a group.
 struct tables_options {
   lmdb_options environment{.format = tables_format,
-                           .new_format = first_tables_format};
+                           .new_format = first_tables_format,
+                           .checksums_from = checksums_format};
 
   /// A flush rewrites each changed page, however few of its rows have changed.
   /// So changes are flushed only once they reach this many keys, ...
@@ -73,6 +76,11 @@ public:
   static result<std::unique_ptr<tables>>
   open(const std::filesystem::path& dir, const tables_options& options = {});
 
+  /// Returns a stand-in for damaged tables that end at *end*: every read fails
+  /// with *why*.
+  static std::unique_ptr<tables> unusable(const std::filesystem::path& dir,
+                                          error why, const log_base& end);
+
   tables(const tables&) = delete;
 
   tables& operator=(const tables&) = delete;
@@ -108,8 +116,16 @@ public:
 
   /// Writes what is on disk to the file *fd*, usable as `data.mdb` in a folder
   /// that `open` opens. From any thread; takes as long as the disk needs.
-  /// @returns `storage_failure` if a disk fails.
+  /// @returns `storage_failure` if a disk fails; `corrupt_store` for damage.
   result<> copy_to(int fd);
+
+  /// Shrinks the file, and postpones flushes meanwhile as far as it can; from
+  /// any thread.
+  /// @returns False if one could not wait.
+  result<bool> compact();
+
+  /// Returns the file, for checks and upkeep.
+  lmdb_env& environment() const noexcept;
 
   /// Returns the state time, which advances while this manager leads. Set by
   /// the thread that applies.
@@ -137,6 +153,13 @@ public:
   /// Returns the number of rows that a table has on disk; from any thread.
   /// @returns `storage_failure` if it cannot be read.
   result<uint64_t> rows_on_disk(table where) const;
+
+  /// Returns the damage that has been found, except in chunks; from any thread.
+  std::optional<error> damage() const;
+
+  /// Returns the ids of the chunks of files whose bytes are damaged. No entry
+  /// reads these, so the rest of the tables stays usable.
+  std::vector<std::string> damaged_chunks() const;
 
   /// Returns why the last flush failed, or `nullopt` if it succeeded.
   std::optional<error> last_error() const;

@@ -106,6 +106,9 @@ struct tables::impl {
 
   std::atomic<uint64_t> durable = 0;
 
+  /// While it is set, only a full overlay is flushed.
+  std::atomic<bool> is_compacting = false;
+
   // Only for the thread that applies.
 
   /// Set once something could not be read: the tables are then half changed.

@@ -92,7 +92,7 @@ result<tables_intake> tables_intake::begin(const fs::path& folder) {
     fs::create_directories(dir, err);
   if (err)
     return file_refusal(dir, "cannot be created", err.value());
-  auto file = dir / tables_file_name;
+  auto file = dir / lmdb_file_name;
   unique_fd fd{::open(file.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600)};
   if (!fd)
     return file_refusal(file, "cannot be created", errno);
@@ -100,7 +100,7 @@ result<tables_intake> tables_intake::begin(const fs::path& folder) {
 }
 
 result<bool> tables_intake::take(const proto::TablesPart& x) {
-  auto file = folder_ / incoming_name / tables_file_name;
+  auto file = folder_ / incoming_name / lmdb_file_name;
   if (x.copy() != copy_ && x.offset() == 0 && x.copy() != 0) {
     if (::ftruncate(fd_.get(), 0) != 0)
       return file_refusal(file, "cannot be emptied", errno);
@@ -121,7 +121,7 @@ result<bool> tables_intake::take(const proto::TablesPart& x) {
 
 result<> tables_intake::finish() {
   auto from = folder_ / incoming_name;
-  if (auto done = sync_file(fd_.get(), from / tables_file_name); !done)
+  if (auto done = sync_file(fd_.get(), from / lmdb_file_name); !done)
     return done;
   if (auto done = sync_folder(from); !done)
     return done;
@@ -143,6 +143,12 @@ proto::TablesWanted tables_intake::wanted() const {
 }
 
 // -- open_tables --------------------------------------------------------------
+
+fs::path current_tables(const fs::path& folder) {
+  std::error_code ignored;
+  auto received = folder / received_name;
+  return fs::exists(received, ignored) ? received : folder / tables_folder_name;
+}
 
 result<std::unique_ptr<tables>> open_tables(const fs::path& folder,
                                             const tables_options& options) {

@@ -88,8 +88,8 @@ uint64_t draw_number();
 /// Name of the folder with a group's tables, within the folder of the group.
 inline constexpr const char* tables_folder_name = "tables";
 
-/// Name that LMDB gives its file in a folder.
-inline constexpr const char* tables_file_name = "data.mdb";
+/// Returns the folder with the tables that `open_tables` would open.
+std::filesystem::path current_tables(const std::filesystem::path& folder);
 
 /// Opens the tables of a group. If a `tables_intake` has received others, they
 /// replace the old ones first.

@@ -43,7 +43,7 @@ struct fixture : manager_fixture {
   std::unique_ptr<tables> fetch(uint64_t copy) {
     auto dir = folder.path() / ("copy" + std::to_string(copy));
     std::filesystem::create_directory(dir);
-    std::ofstream out{dir / tables_file_name, std::ios::binary};
+    std::ofstream out{dir / lmdb_file_name, std::ios::binary};
     uint64_t have = 0;
     uint64_t total = 1;
     while (have < total) {

@@ -7,6 +7,7 @@
 #include "tests/cluster/recovery.hpp"
 #include "tests/cluster/world.hpp"
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 
@@ -33,6 +34,11 @@ public:
       reshapes_(newcomers > 0),
       restless_(restless) {
     // nop
+  }
+
+  /// From here on tables get damaged, and one member loses its log.
+  void rot() {
+    rots_ = true;
   }
 
   /// Causes trouble for *time*, then heals everything and checks that the group
@@ -68,6 +74,8 @@ private:
     if (restless_ && chance_.permille(50))
       reshape_and_die();
     auto& x = world_.anybody();
+    if (rots_ && x.alive() && chance_.permille(15))
+      damage(x);
     auto lot = chance_.below(1000);
     if (lot < 10)
       new_weather();
@@ -94,6 +102,15 @@ private:
       read_somewhere();
     else
       propose_somewhere();
+  }
+
+  void damage(simulated_member& x) {
+    auto is_lost = [](auto& y) { return y.has_lost_log; };
+    if (chance_.permille(500)
+        && std::ranges::none_of(world_.members(), is_lost))
+      world_.lose_log(x);
+    else
+      world_.damage_tables(x);
   }
 
   simulated_member& leader_of(const simulated_member& x) {
@@ -154,6 +171,7 @@ private:
   world world_;
   bool reshapes_;
   bool restless_;
+  bool rots_ = false;
 };
 
 } // namespace coppice::test

@@ -13,13 +13,15 @@ namespace {
 
 /// Runs chaos with many seeds; `COPPICE_SEED=<n>` replays one.
 void run_chaos(uint64_t members, uint32_t seeds, uint64_t newcomers = 0,
-               bool restless = false) {
+               bool restless = false, bool rots = false) {
   size_t acknowledged = 0;
   size_t installs = 0;
   size_t changes = 0;
   test::milliseconds longest{0};
   for (auto seed : test::seeds(test::seed_count(seeds))) {
     test::chaos aut{seed, members, newcomers, restless};
+    if (rots)
+      aut.rot();
     auto x = aut.run(test::milliseconds{6'000});
     acknowledged += x.acknowledged;
     installs += x.installs;
@@ -60,4 +62,8 @@ CAF_TEST(members agree whatever happens while they come and go) {
 
 CAF_TEST(members agree while leaders die of changes) {
   run_chaos(3, 1000, 2, true);
+}
+
+CAF_TEST(members agree while their stores are damaged or lost) {
+  run_chaos(3, 1000, 0, false, true);
 }

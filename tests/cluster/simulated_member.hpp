@@ -64,6 +64,10 @@ struct simulated_member {
   replica_options options;
   simulated_disk disk;
   simulated_tables tables;
+  /// Until the world heals.
+  bool has_damaged_tables = false;
+  /// For good: another member takes its place.
+  bool has_lost_log = false;
 
   std::optional<replica> aut;
   std::map<uint64_t, log_position> pending;                    ///< By index.

@@ -60,11 +60,17 @@ public:
       applied = {x.tables.durable(), {}};
     if (applied.configuration.index == 0 && chance.permille(500))
       applied.position.term = 0; // As with a caller that does not keep it.
+    if (x.has_damaged_tables)
+      applied = x.disk.load().value().base;
     set_disk(x);
     try {
       auto started = replica::start(x.options, x.disk, applied, now);
       if (!started && started.error().code == ec::storage_failure) {
         x.restart_at = now + milliseconds{10};
+        return;
+      }
+      if (!started && x.has_lost_log) {
+        x.restart_at = time_point::max();
         return;
       }
       if (!started)
@@ -74,6 +80,8 @@ public:
       power_off(x, milliseconds{10});
       return;
     }
+    if (x.has_damaged_tables)
+      x.aut->lose_tables();
     x.seen_commit = applied.position.index;
     x.busy_until = now;
     if (x.aut->commit_index() < applied.position.index)
@@ -83,6 +91,25 @@ public:
   void crash(simulated_member& x, milliseconds pause) {
     x.crash();
     x.restart_at = now + pause;
+  }
+
+  /// Restarts *x* with an empty log, and without tables or with its old ones.
+  void lose_log(simulated_member& x) {
+    crash(x, milliseconds{0});
+    x.has_lost_log = x.options.had_log;
+    if (!x.has_lost_log)
+      return;
+    x.disk = {};
+    if (chance.permille(500))
+      x.tables = {};
+  }
+
+  /// Lets *x* go on without tables.
+  void damage_tables(simulated_member& x) {
+    x.has_damaged_tables = true;
+    x.aut->lose_tables();
+    x.pending.clear();
+    x.reads.clear();
   }
 
   /// Asks *x* to append a new op, whether it leads or not.
@@ -116,6 +143,8 @@ public:
   /// Writes the tables of *x*, and drops the log before them except for the
   /// trailing entries. A member that lacks the dropped ones needs the tables.
   void flush(simulated_member& x) {
+    if (x.has_damaged_tables)
+      return;
     x.tables.durable_rows = x.tables.rows.size();
     must(x, x.aut->trim(x.tables.durable().index, now));
   }
@@ -127,7 +156,7 @@ public:
     auto offer = std::exchange(x.missing_snapshot, std::nullopt);
     auto& leader = members_[offer->leader - 1];
     if (!leader.alive() || leader.aut->current_role() != role::leader
-        || !network.connected(leader.id(), x.id())
+        || leader.has_damaged_tables || !network.connected(leader.id(), x.id())
         || leader.tables.durable().index <= x.aut->commit_index())
       return;
     x.tables.rows = leader.tables.rows;
@@ -135,6 +164,7 @@ public:
     x.tables.durable_rows = leader.tables.durable_rows;
     x.tables.installed = leader.aut->position_at(leader.tables.durable().index);
     ++x.installs;
+    x.has_damaged_tables = false;
     x.crash();
     start(x);
   }
@@ -184,6 +214,8 @@ public:
       must(x, x.aut->receive(*message, now));
     }
     must(x, x.aut->tick(now));
+    if (x.has_damaged_tables && chance.permille(100))
+      (void)x.aut->transfer(0, now);
     finish(x);
     if (x.alive() && x.missing_snapshot && chance.permille(300))
       install(x);
@@ -225,6 +257,8 @@ public:
         x.options.seed += static_cast<uint32_t>(x.id());
         x.crash();
       }
+      if (std::exchange(x.has_damaged_tables, false))
+        x.crash();
       if (!x.alive())
         x.restart_at = now;
     }
@@ -254,7 +288,7 @@ public:
     std::vector<simulated_member*> result;
     auto* leader = ready_leader();
     for (auto& x : members_)
-      if (!leader || is_in(*leader, x.id()))
+      if ((!leader || is_in(*leader, x.id())) && !x.has_lost_log)
         result.push_back(&x);
     return result;
   }
@@ -390,6 +424,7 @@ private:
 
   void note(simulated_member& x, const turn& y) {
     checks.note_turn(x);
+    x.options.had_log = x.options.had_log || y.has_written;
     if (y.missing_snapshot)
       x.missing_snapshot = y.missing_snapshot;
     if (y.leadership_lost) {

@@ -67,6 +67,9 @@ coppice_add_fuzzer(gauge RUNS 10000 SOURCES runtime/service/gauge_text.cpp)
 coppice_add_fuzzer(json RUNS 5000
   SOURCES runtime/json/json_cutter.cpp runtime/json/json_shape.cpp)
 coppice_add_fuzzer(output RUNS 10000 SOURCES runtime/task/output_end.cpp)
+coppice_add_fuzzer(pages RUNS 5000
+  SOURCES storage/lmdb/file_check.cpp storage/lmdb/lmdb_damage.cpp storage/lmdb/lmdb_pages.cpp
+    storage/lmdb/row_checksum.cpp storage/lmdb/tree_walk.cpp)
 coppice_add_fuzzer(placeholders RUNS 10000
   SOURCES runtime/fill/placeholders.cpp runtime/fill/date_form.cpp
     runtime/spec/item_list.cpp runtime/fill/text_filler.cpp

@@ -95,6 +95,11 @@ coppice_add_test(process.goodput_trial
 foreach(name shell output renewal resume)
   coppice_add_test(process.${name}_trial ALONE COMMAND trials/${name}_trial.py ${coppice})
 endforeach()
+add_library(bad_disk MODULE support/bad_disk.c)
+coppice_add_test(process.disks_trial ALONE NEEDS bad_disk
+  COMMAND trials/disks_trial.py ${coppice} $<TARGET_FILE:bad_disk>)
+coppice_add_test(process.damage_trial
+  COMMAND trials/damage_trial.py ${coppice} --three 3 --one 6 --lanes 3)
 foreach(name visitor secrets resources)
   coppice_add_test(process.${name}_trial COMMAND trials/${name}_trial.py ${coppice})
 endforeach()

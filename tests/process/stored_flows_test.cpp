@@ -209,7 +209,19 @@ struct fixture : stored_data {
     CAF_CHECK(has_result("1.1.1", "from-1"));
     CAF_CHECK_EQUAL(node.stop(), 0);
   }
+
+  void check_format_19() {
+    start();
+    check_tasks(formats / "19/tasks.json", 2);
+    CAF_CHECK(says({"files", "1.1.1"}, "answer"));
+    CAF_CHECK_EQUAL(node.stop(), 0);
+    auto checked = run_coppice({"check", node.data().string()});
+    CAF_CHECK_EQUAL(checked.code, 0);
+    CAF_CHECK(checked.out.find("no checksums") == std::string::npos);
+  }
 };
+
+constexpr int64_t format_19_at = 1'798'519'164;
 
 constexpr int64_t format_18_at = 1'798'514'834;
 
@@ -373,6 +385,18 @@ CAF_TEST(a backup of format 18 opens whole) {
   set_date(format_18_at);
   restore(formats / "18/backup.coppice.zst");
   check_format_18();
+}
+
+CAF_TEST(a data folder of format 19 opens whole) {
+  set_date(format_19_at);
+  unpack(formats / "19/data.tar.zst");
+  check_format_19();
+}
+
+CAF_TEST(a backup of format 19 opens whole) {
+  set_date(format_19_at);
+  restore(formats / "19/backup.coppice.zst");
+  check_format_19();
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

@@ -23,6 +23,7 @@ inline std::map<std::string, std::string> dump(const table_view& view) {
   // The time of the last flush is not part of the state.
   out.erase("meta/applied");
   out.erase("meta/format");
+  out.erase("meta/checksums");
   return out;
 }
 

@@ -120,7 +120,7 @@ void exec_host_state::on_event(proto::LaunchEvent& event) {
   if (event.has_started())
     started(*x, event.started());
   else if (event.has_not_started())
-    x->end = end_of_command(event.not_started());
+    fail_start(*x, end_of_command(event.not_started()));
   else if (event.has_news())
     add_news(*x, *event.mutable_news());
   else if (event.has_exited())
@@ -185,6 +185,8 @@ void exec_host_state::on_tick() {
   }
   if (now >= measure_at)
     measure();
+  if (!suspect_folder.empty() && !probe_disk())
+    first = std::min<time_point>(first, now + 1s);
   if (!attempts.empty())
     first = std::min(first, measure_at);
   look_by(std::max(first, now + host_look_interval));
@@ -201,7 +203,7 @@ void exec_host_state::launch(exec_attempt& x) {
   auto command = prepare_command(x.start, options.commands);
   x.start.checkpoint.reset();
   if (!command) {
-    x.end = failed("cannot_start", command.error().message);
+    fail_start(x, failed("cannot_start", command.error().message));
     return go_on(x);
   }
   for (std::string variable : device_variables)

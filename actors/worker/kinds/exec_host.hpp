@@ -15,6 +15,7 @@
 #include "files/resume_files.hpp"
 #include "files/transfer_retries.hpp"
 #include "runtime/guarded.hpp"
+#include "runtime/health/disk_watch.hpp"
 #include "runtime/os/memory_meter.hpp"
 #include "runtime/task/leak_watch.hpp"
 
@@ -128,6 +129,7 @@ struct exec_host_options {
   file_access files{};
   std::shared_ptr<transfer_troubles> troubles
     = std::make_shared<transfer_troubles>();
+  std::shared_ptr<disk_watch> disk = std::make_shared<disk_watch>();
 };
 
 /// Returns the starter for attempts of the kind "exec".
@@ -310,6 +312,13 @@ struct exec_host_state {
 
   void launch(exec_attempt& x);
 
+  /// Ends an attempt that has not started. If the disk is to blame, the node
+  /// refuses it instead, and takes no more until the disk works again.
+  void fail_start(exec_attempt& x, proto::FinishCommand::Item end);
+
+  /// Tries to write in `suspect_folder`, which it clears on success.
+  result<> probe_disk();
+
   void started(exec_attempt& x, const proto::CommandStarted& how);
 
   void add_news(exec_attempt& x, proto::CommandNews& news);
@@ -342,6 +351,9 @@ struct exec_host_state {
   exec_host_actor::pointer self;
 
   exec_host_options options;
+
+  /// Where the disk has refused to write; empty if it works.
+  std::filesystem::path suspect_folder;
 
   /// By their ids with the launcher.
   std::unordered_map<uint64_t, exec_attempt> attempts;

@@ -111,8 +111,9 @@ result<> write_files(context& ctx, const file_access& how,
   auto to = target_folder::open(what.folder, {});
   if (!to)
     return to.error();
-  return x.folder ? fetch_folder(how, *x.folder, x.files, to.value())
-                  : place_files(how, x.files, to.value());
+  auto done = x.folder ? fetch_folder(how, *x.folder, x.files, to.value())
+                       : place_files(how, x.files, to.value());
+  return done ? to.value().sync() : done;
 }
 
 exit_code show_store(context& ctx, bool json) {

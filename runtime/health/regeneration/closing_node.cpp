@@ -31,6 +31,8 @@ std::string closing_node::waits_for() const {
     return {};
   if (lacks_processes)
     return "room below its limit of processes";
+  if (has_failing_disk)
+    return "its disk to work";
   if (!leads)
     return "its groups";
   if (*leads > 0)

@@ -51,6 +51,9 @@ struct closing_node {
   /// fail and take them along.
   bool lacks_processes = false;
 
+  /// No new start would succeed on its disk.
+  bool has_failing_disk = false;
+
   bool is_gateway = false;
 
   /// Whether the gateway is closed to new clients.

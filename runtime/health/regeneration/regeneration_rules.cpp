@@ -84,6 +84,8 @@ const char* describe(proto::RegenerationCause x) noexcept {
       return "limit";
     case proto::AGE:
       return "age";
+    case proto::DAMAGE:
+      return "damage";
     default:
       return "unknown";
   }

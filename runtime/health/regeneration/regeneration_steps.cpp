@@ -182,7 +182,20 @@ step restore(const look& x) {
                 + x.waits_for());
 }
 
+/// Waits until the manager has copied all groups, however large they are.
+step verify_replicas(const look& x) {
+  if (x.is_done() && !x.said()->damage().empty())
+    return x.end(proto::NOT_CURED, "it still has damage");
+  if (x.is_done() && x.said()->learns() == 0)
+    return x.readmit(x.said()->waits_for());
+  if (x.lasts(x.limits.turn))
+    return x.end(proto::NOT_CURED, "it has not caught up with the others");
+  return std::nullopt;
+}
+
 step verify(const look& x) {
+  if (x.row.cause() == proto::DAMAGE)
+    return verify_replicas(x);
   auto judge = [&]() -> std::optional<bool> {
     if (!x.is_done())
       return std::nullopt;

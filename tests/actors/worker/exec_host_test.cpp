@@ -247,11 +247,11 @@ CAF_TEST(a command that cannot be started fails with the reason) {
   CAF_CHECK_EQUAL(x.error().message(), "no such file");
 }
 
-CAF_TEST(a folder that cannot be made fails the attempt) {
+CAF_TEST(a folder that cannot be made costs no try) {
   std::ofstream{folder.path() / "attempts"} << "in the way";
   launch();
   CAF_CHECK(log->launched.empty());
-  CAF_CHECK_EQUAL(end().error().code(), "cannot_start");
+  CAF_CHECK(end().reason() == proto::REFUSED_BY_NODE);
 }
 
 CAF_TEST(a node that is out of processes refuses the attempt) {

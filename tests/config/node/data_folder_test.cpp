@@ -3,6 +3,7 @@
 
 #include "config/node/data_folder.hpp"
 
+#include "config/node/replica_records.hpp"
 #include "tests/support/temp_folder.hpp"
 
 #include <caf/test/dsl.hpp>
@@ -116,14 +117,55 @@ CAF_TEST(incarnations follow the wall clock and never go back) {
   CAF_CHECK_EQUAL(names(), (std::set<std::string>{"VERSION", "incarnation"}));
 }
 
-CAF_TEST(an incarnation that cannot be read is refused) {
+CAF_TEST(an incarnation that cannot be read follows the clock) {
   CAF_REQUIRE(create_data_folder(dir));
   for (auto text : {"", "12", "x\n", "18446744073709551615\n"}) {
     write("incarnation", text);
-    CAF_CHECK_EQUAL(
-      error_of(next_incarnation(dir, at(5ms))),
-      "'D/incarnation' does not contain the number of the last start");
+    CAF_CHECK_EQUAL(next_incarnation(dir, at(5ms)).value(), 5u);
   }
+}
+
+CAF_TEST(the records of replicas restore the member number and the version) {
+  CAF_REQUIRE(create_data_folder(dir));
+  auto member = member_number(dir, 7).value();
+  CAF_REQUIRE(record_replica(dir, member, "cluster"));
+  for (auto& text : {std::to_string(member ^ 1) + '\n', std::string{"3"}}) {
+    write("member", text);
+    CAF_CHECK_EQUAL(member_number(dir, 7).value(), member);
+  }
+  fs::remove(dir / "VERSION");
+  CAF_CHECK(create_data_folder(dir));
+  CAF_CHECK(names().contains("VERSION"));
+  // An older version has drawn another number.
+  write("member", std::to_string(member ^ 0xFFFFFF) + '\n');
+  CAF_CHECK_EQUAL(member_number(dir, 7).value(), member ^ 0xFFFFFF);
+  CAF_CHECK(read_replica_records(dir).groups.empty());
+}
+
+CAF_TEST(a member whose groups are gone is new unless it knows of their loss) {
+  CAF_REQUIRE(create_data_folder(dir));
+  auto member = member_number(dir, 7).value();
+  CAF_REQUIRE(record_replica(dir, member, "cluster"));
+  forget_lost_member(dir);
+  CAF_CHECK_EQUAL(member_number(dir, 7).value(), member);
+  fs::remove_all(dir / "replicas");
+  forget_lost_member(dir);
+  CAF_CHECK_NOT_EQUAL(member_number(dir, 7).value(), member);
+}
+
+CAF_TEST(groups are set aside only on order and also after a crash) {
+  CAF_REQUIRE(create_data_folder(dir));
+  fs::create_directories(dir / "groups/cluster");
+  CAF_REQUIRE(record_replica(dir, member_number(dir, 7).value(), "cluster"));
+  CAF_REQUIRE(set_replicas_aside(dir, 1));
+  CAF_CHECK(!groups_set_aside(dir));
+  CAF_REQUIRE(order_new_replicas(dir));
+  fs::rename(dir / "groups", dir / "damaged.next/groups");
+  CAF_REQUIRE(set_replicas_aside(dir, 2));
+  CAF_CHECK_EQUAL(names(), (std::set<std::string>{"VERSION", "damaged-2"}));
+  CAF_CHECK(groups_set_aside(dir) == std::set<std::string>{"cluster"});
+  discard_set_aside(dir);
+  CAF_CHECK_EQUAL(names(), std::set<std::string>{"VERSION"});
 }
 
 CAF_TEST(a restore makes a data folder when it is finished and not before) {

@@ -237,12 +237,16 @@ def check_kills(trial):
     trial.last_run = run
 
 
+def chunks_in(s3):
+    return {key for key in s3.keys() if "/marks/" not in key}
+
+
 def check_restore(trial):
     """A restored cluster has code and outputs, and removes what it no longer needs, but nothing of the former one."""
     trial.ask("backup", "all.coppice")
     for node in trial.nodes:
         node.kill()
-    former = set(trial.s3.keys()) if trial.s3 else set()
+    former = chunks_in(trial.s3) if trial.s3 else set()
     single = trial.node("r", next(trial.ports), {"node.roles": "manager,worker"})
     trial.nodes, trial.address = [single], single.address
     trial.ask("restore", "all.coppice", "--config", single.conf)
@@ -257,11 +261,11 @@ def check_restore(trial):
     eventually(lambda: trial.run("files").stdout == "0 B on the managers, 0 B in buckets\n", "an empty store",
                pause=0.2)
     if trial.s3:
-        eventually(lambda: set(trial.s3.keys()) == former, "only the objects of the former cluster", pause=0.2)
+        eventually(lambda: chunks_in(trial.s3) == former, "only the objects of the former cluster", pause=0.2)
         assert single.stop() == 0
         single.conf.write_text(single.conf.read_text() + "files.clean_restored = yes\n")
         single.start()
-        eventually(lambda: not trial.s3.keys(), "an empty bucket", pause=0.2)
+        eventually(lambda: not chunks_in(trial.s3), "an empty bucket", pause=0.2)
 
 
 def main():

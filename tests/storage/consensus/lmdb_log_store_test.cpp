@@ -195,14 +195,10 @@ CAF_TEST(a newer format does not open) {
   aut.reset();
   {
     lmdb_options options;
-    options.format = 3;
+    options.format = 4;
     auto env = lmdb_env::open(dir.path(), options);
     CAF_REQUIRE(env);
-    std::string three;
-    append_big_endian(three, uint32_t{3});
-    CAF_REQUIRE(env.value().write([&](lmdb_txn& txn) {
-      return txn.put(env.value().meta(), "format", three);
-    }));
+    CAF_REQUIRE(env.value().raise_format(4));
   }
   auto x = lmdb_log_store::open(dir.path());
   CAF_REQUIRE(!x);

@@ -311,4 +311,21 @@ CAF_TEST(entries that no leader can have are refused before the engine) {
   CAF_CHECK(!is_refused({op(2, "a"), op(5, "b"), voters(5, {1, 2, 3})}));
 }
 
+CAF_TEST(a member that lacks what it has confirmed has lost data) {
+  append(2, {2, {1, 1}, 0, {}, 1});
+  append(3, {1, {1, 1}, 0, {}, 5}); // A later leader may have cut that.
+  CAF_CHECK(!aut->has_lost_entries());
+  CAF_CHECK(!aut->receive({2, 1, append_entries{2, {5, 2}, 0, {}, 5}}, now));
+  CAF_CHECK(aut->has_lost_entries());
+}
+
+CAF_TEST(a member without tables keeps its log and its vote) {
+  aut->lose_tables();
+  append(2, {2, {1, 1}, 2, {make_log_entry(2, entry_type::command, "x")}});
+  finish();
+  CAF_CHECK_EQUAL(reply<append_reply>().last_index, 2u);
+  CAF_CHECK_EQUAL(apply(), "");
+  CAF_CHECK(asked_for_votes() == (std::set<uint64_t>{2, 3}));
+}
+
 CAF_TEST_FIXTURE_SCOPE_END()

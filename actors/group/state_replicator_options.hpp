@@ -1,0 +1,88 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "actors/messages.hpp"
+#include "runtime/group_name.hpp"
+#include "runtime/health/disk_watch.hpp"
+#include "runtime/health/node_troubles.hpp"
+#include "storage/consensus/replica.hpp"
+#include "storage/tables/formats.hpp"
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <filesystem>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+namespace coppice {
+
+/// Start options of the STATE_REPLICATOR.
+struct state_replicator_options {
+  /// Name of the group.
+  std::string group = shard_group(0);
+  replica_options raft;
+  /// In the cluster group: minimum number of shards.
+  uint32_t shards = 0;
+  /// Name of this manager.
+  std::string node;
+  /// In the cluster group: the managers in the config file. In a shard: all
+  /// managers, until a `cluster_facts` arrives.
+  std::vector<proto::ManagerRow> managers;
+  /// In a shard: the table format of the cluster group, until a `cluster_facts`
+  /// arrives.
+  uint32_t format = tables_format;
+  /// In the cluster group: returns the newest format that it may adopt.
+  std::function<uint32_t()> newest_format = [] { return tables_format; };
+  /// How long all managers must know a newer format before an existing cluster
+  /// adopts it. Until then, people can go back to an older version.
+  std::chrono::milliseconds upgrade_after{0};
+  /// Interval between reviews of the membership.
+  std::chrono::milliseconds review{500};
+  /// Folder of the group. Its disk is watched; copies of the tables, and tables
+  /// from a leader, are stored there.
+  std::filesystem::path dir;
+  /// Minimum free disk space; below it, changes that add data are refused.
+  uint64_t reserve_bytes = uint64_t{1} << 30;
+  /// Known problems of this node, such as what fills the disk.
+  std::shared_ptr<node_troubles> troubles = std::make_shared<node_troubles>();
+  std::shared_ptr<disk_watch> disk = std::make_shared<disk_watch>();
+  /// Makes `raft.had_log` true for all later starts.
+  std::function<result<>()> record_log = [] { return ok(); };
+  /// The DIRECTORY, to fetch damaged chunks again; invalid in tests.
+  api_actor front;
+  /// Interval between checks of timers and of the age of unflushed tables.
+  std::chrono::milliseconds tick{25};
+  /// The same while it `is_at_rest`.
+  std::chrono::milliseconds resting_tick = tick;
+  /// Maximum total size of waiting proposals; more are refused.
+  size_t max_waiting_bytes = size_t{64} << 20;
+  /// Approximate size of the entries that commands are packed into.
+  size_t pack_bytes = size_t{192} << 10;
+  /// Minimum number of entries to trim from the log at once.
+  uint64_t trim_step = 1'024;
+  /// Maximum size of a message between replicas; larger ones are sent in parts.
+  size_t max_part_bytes = size_t{256} << 10;
+  /// Maximum size of a whole message; larger ones are refused.
+  size_t max_message_bytes = size_t{64} << 20;
+  /// How long a copy of the tables is kept when nobody asks for it. The log
+  /// keeps the entries that follow a copy for members just as long.
+  std::chrono::milliseconds copy_kept{30'000};
+  /// Pause before the next part of the leader's tables is requested again.
+  std::chrono::milliseconds part_patience{200};
+  /// Whether each copy is made in a thread of its own. Tests use the shared
+  /// threads.
+  bool threads = true;
+  /// Pause after the disk refused a copy of the tables or the leader's tables.
+  /// Others request the one, and offer the other, several times a second.
+  std::chrono::milliseconds refused_pause{5'000};
+};
+
+/// Tells the log, `status` and the rest of the node that a replica has stopped.
+void report_damage(const state_replicator_options& x, const error& why);
+
+} // namespace coppice

@@ -1,0 +1,59 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/api.pb.h"
+#include "runtime/health/disk_watch.hpp"
+#include "runtime/health/node_troubles.hpp"
+#include "storage/check/scrubber.hpp"
+
+#include <cstdint>
+#include <filesystem>
+#include <memory>
+#include <string>
+
+namespace coppice {
+
+/// A manager's side of `damage_permit`, for its REGENERATION_AGENT: reports
+/// damage, checks its groups on request, and uses a permit.
+class damage_desk {
+public:
+  /// @param dir The data folder.
+  damage_desk(std::filesystem::path dir, std::shared_ptr<const disk_watch> disk,
+              std::shared_ptr<scrubber> checks,
+              std::shared_ptr<node_troubles> troubles);
+
+  /// Returns whether anything has changed since the last `fill`.
+  bool has_news() const;
+
+  void fill(proto::VitalsRequest& out, disk_watch::time_point now);
+
+  /// @param regeneration The one that the report has named.
+  void take(const proto::VitalsReply& x, uint64_t regeneration);
+
+  /// Makes the next start replace the groups, if *regeneration* permits that.
+  result<> prepare_restart(uint64_t regeneration) const;
+
+private:
+  std::filesystem::path dir_;
+
+  std::shared_ptr<const disk_watch> disk_;
+
+  std::shared_ptr<scrubber> checks_;
+
+  std::shared_ptr<node_troubles> troubles_;
+
+  /// The regeneration with a permit; 0 if none.
+  uint64_t permit_ = 0;
+
+  // As last reported.
+
+  std::string node_;
+
+  std::string damage_;
+
+  uint64_t checked_ = 0;
+};
+
+} // namespace coppice

@@ -1,0 +1,113 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/check_command.hpp"
+
+#include "apps/keeper/keeper_lock.hpp"
+#include "config/node/data_folder.hpp"
+#include "config/node/replica_records.hpp"
+#include "runtime/text/printable.hpp"
+#include "storage/backup/backup_file.hpp"
+#include "storage/check/group_check.hpp"
+
+#include <cstdio>
+#include <filesystem>
+#include <optional>
+
+namespace coppice {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr auto found_whole = 0;
+constexpr auto found_damage = 1;
+
+int refuse_check(const std::string& why) {
+  std::fprintf(stderr, "coppice check: %s\n", printable(why).c_str());
+  return 2;
+}
+
+/// Prints one line, and returns the exit code for it.
+int report_group(const std::string& group, const std::optional<error>& damage,
+                 const file_findings& tables) {
+  auto text = damage ? damage->message
+                     : "whole, " + std::to_string(tables.rows) + " rows";
+  if (!damage && !tables.has_checksums && tables.rows > 0)
+    text += "; some have no checksums, so only their pages were checked";
+  std::printf("%s\n", printable(group + ": " + text).c_str());
+  return damage ? found_damage : found_whole;
+}
+
+int check_data(const fs::path& dir) {
+  auto recorded = read_replica_records(dir).groups;
+  auto groups = recorded;
+  std::error_code err;
+  for (fs::directory_iterator i{dir / groups_folder_name, err}, end;
+       !err && i != end; i.increment(err))
+    groups.insert(i->path().filename());
+  if (err && err != std::errc::no_such_file_or_directory)
+    return refuse_check("'" + dir.string()
+                        + "' cannot be read: " + err.message());
+  if (groups.empty())
+    return refuse_check("'" + dir.string()
+                        + "' is not the data folder of a manager");
+  if (is_data_folder_in_use(dir))
+    return refuse_check("a node runs on '" + dir.string()
+                        + "'; it checks its data by itself, and 'coppice "
+                          "status' shows what it finds");
+  auto code = found_whole;
+  for (auto& group : groups) {
+    auto found
+      = check_group(dir / groups_folder_name / group, recorded.contains(group));
+    if (!found)
+      return refuse_check(found.error().message);
+    code |= report_group(group, found.value().damage(), found.value().tables);
+  }
+  return code;
+}
+
+int check_backup(const fs::path& file) {
+  auto backup = backup_file::open(file);
+  if (!backup && backup.error().code != ec::corrupt_store)
+    return refuse_check(backup.error().message);
+  if (!backup) {
+    std::printf("%s\n", printable(backup.error().message).c_str());
+    return found_damage;
+  }
+  auto code = found_whole;
+  auto names = backup.value().group_names();
+  for (size_t i = 0; i < names.size(); ++i) {
+    auto found = backup.value().check(i);
+    code |= report_group(names[i], found.damage(), found);
+  }
+  return code;
+}
+
+void print_check_help() {
+  std::printf(
+    "Reads all of a backup, or all groups in the data folder of a stopped\n"
+    "manager, and prints a line for each group: whole, or what is damaged.\n"
+    "Changes nothing.\n\n"
+    "Usage: coppice check PATH\n\n"
+    "Exit codes: 0 all is whole; 1 something is damaged, or the file is no\n"
+    "backup that this version can restore; 2 wrong usage, or PATH cannot be\n"
+    "checked.\n\n"
+    "Example: coppice check /backup/coppice-Mon\n");
+}
+
+} // namespace
+
+int run_check_command(const std::vector<std::string>& args) {
+  if (!args.empty() && (args[0] == "--help" || args[0] == "-h")) {
+    print_check_help();
+    return 0;
+  }
+  if (args.size() != 1 || args[0].starts_with('-'))
+    return refuse_check("name one backup or data folder: coppice check PATH");
+  std::error_code ignored;
+  return fs::is_directory(args[0], ignored) ? check_data(args[0])
+                                            : check_backup(args[0]);
+}
+
+} // namespace coppice

@@ -1,0 +1,195 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "files/bucket_cleaner.hpp"
+
+#include "files/s3/calls.hpp"
+#include "files/store_state.hpp"
+#include "runtime/files/bucket_mark.hpp"
+#include "runtime/sha256.hpp"
+
+#include <random>
+#include <set>
+#include <utility>
+
+namespace coppice {
+
+namespace {
+
+constexpr auto marks_folder = "marks/";
+
+int64_t marks_now_ms() {
+  using namespace std::chrono;
+  return duration_cast<milliseconds>(system_clock::now().time_since_epoch())
+    .count();
+}
+
+std::string key_of_mark(const proto::Bucket& bucket, const std::string& name) {
+  return s3::folder_of(bucket) + marks_folder + name;
+}
+
+const proto::Bucket& bucket_in(const proto::FilesHead& head, uint32_t number) {
+  return head.buckets(static_cast<int>(number - 1));
+}
+
+result<sorted_marks> read_marks(const file_access& how,
+                                const proto::Bucket& bucket, uint32_t number) {
+  std::vector<std::string> names;
+  std::string token;
+  do {
+    auto page
+      = s3::list_keys(bucket, token, marks_folder, how.keys, how.is_cancelled);
+    if (!page)
+      return page.error();
+    for (auto& key : page.value().keys)
+      if (auto folder = key_of_mark(bucket, ""); key.starts_with(folder))
+        names.push_back(key.substr(folder.size()));
+    token = page.value().next;
+  } while (!token.empty());
+  // After the list: a mark is in the tables before it is in the bucket.
+  auto state = ask_store(how, {});
+  if (!state)
+    return state.error();
+  return sort_marks(names, state.value().head(), number, marks_now_ms());
+}
+
+result<> replace_mark(const file_access& how, const proto::Bucket& bucket,
+                      proto::BucketMark mark) {
+  auto found = read_marks(how, bucket, mark.bucket());
+  if (!found)
+    return found.error();
+  auto& older = found.value().own;
+  constexpr std::string_view text = "A Coppice cluster uses this folder.\n";
+  sha256 sum;
+  sum.update(text);
+  auto hash = sum.finish();
+  std::vector<s3::call> calls{{s3::call::verb::put, bucket,
+                               key_of_mark(bucket, mark.name()), text, hash}};
+  proto::SweepFilesCommand command;
+  *command.mutable_mark() = std::move(mark);
+  command.mutable_found_marks()->Assign(older.begin(), older.end());
+  auto done = change_store(how, std::move(command));
+  if (done)
+    done = s3::run_calls(calls, how.keys, how.is_cancelled);
+  calls.clear();
+  for (auto& name : older)
+    calls.push_back(
+      {s3::call::verb::remove, bucket, key_of_mark(bucket, name)});
+  return done ? s3::run_calls(calls, how.keys, how.is_cancelled) : done;
+}
+
+result<> check_sole_user(const file_access& how, const proto::Bucket& bucket,
+                         uint32_t number) {
+  auto found = read_marks(how, bucket, number);
+  if (!found)
+    return found.error();
+  if (found.value().foreign.empty())
+    return ok();
+  auto store = "s3://" + bucket.name() + '/';
+  return error{ec::conflict,
+               "another cluster uses " + store + s3::folder_of(bucket)
+                 + ", so nothing is deleted there; if it is gone for good, "
+                   "remove its mark "
+                 + store + key_of_mark(bucket, found.value().foreign.back())};
+}
+
+/// Deletes those of *keys* that are older than *least_ticket_ms* and have no
+/// row.
+result<> delete_orphans(const file_access& how, const proto::Bucket& bucket,
+                        const std::vector<std::string>& keys,
+                        int64_t least_ticket_ms) {
+  std::set<std::string> orphans;
+  proto::SweepFilesRequest request;
+  for (auto& key : keys)
+    if (auto x = s3::parse_key(bucket, key);
+        x && x->ticket_ms() < least_ticket_ms) {
+      orphans.insert(key);
+      request.add_find(x->id());
+    }
+  auto rows = ask_store(how, std::move(request));
+  if (!rows)
+    return rows.error();
+  // Whatever its bucket: two of them may be one, at different addresses.
+  for (auto& row : rows.value().objects())
+    if (row.bucket() != 0)
+      orphans.erase(s3::key_of(bucket, row));
+  std::vector<s3::call> calls;
+  calls.reserve(orphans.size());
+  for (auto& key : orphans)
+    calls.push_back({s3::call::verb::remove, bucket, key});
+  return s3::run_calls(calls, how.keys, how.is_cancelled);
+}
+
+result<> clean_bucket(const file_access& how, const proto::Bucket& bucket,
+                      uint32_t number, int64_t least_ticket_ms) {
+  std::string token;
+  do {
+    auto page = s3::list_keys(bucket, token, {}, how.keys, how.is_cancelled);
+    // After the list: whoever has written these keys had a mark by then.
+    auto okay = page ? check_sole_user(how, bucket, number) : page.error();
+    if (okay)
+      okay = delete_orphans(how, bucket, page.value().keys, least_ticket_ms);
+    if (!okay)
+      return okay;
+    token = page.value().next;
+  } while (!token.empty());
+  return ok();
+}
+
+} // namespace
+
+result<>
+mark_buckets(const file_access& how, std::chrono::milliseconds lasts,
+             const std::function<bool(const proto::Bucket&)>& is_wanted) {
+  auto state = ask_store(how, {});
+  if (!state)
+    return state.error();
+  result<> out = ok();
+  if (!state.value().keeps_marks())
+    return out;
+  auto& head = state.value().head();
+  std::random_device source;
+  for (uint32_t number = 1; std::cmp_less_equal(number, head.buckets_size());
+       ++number) {
+    if (!is_wanted(bucket_in(head, number)))
+      continue;
+    proto::BucketMark mark;
+    mark.set_bucket(number);
+    mark.set_name(mark_name(head, number, marks_now_ms() + lasts.count(),
+                            std::uniform_int_distribution<uint64_t>{}(source)));
+    if (auto okay = replace_mark(how, bucket_in(head, number), std::move(mark));
+        !okay)
+      out = okay;
+    else if (bucket_in(head, number).owner() == head.owner())
+      if (okay = check_sole_user(how, bucket_in(head, number), number); !okay)
+        out = okay;
+  }
+  return out;
+}
+
+result<> clean_buckets(const file_access& how, bool former_too) {
+  auto began = read_store(how);
+  if (!began)
+    return began.error();
+  auto& [now_ms, grace_ms, head, keeps_marks] = began.value();
+  if (head.buckets().empty())
+    return ok();
+  proto::SweepFilesCommand close;
+  close.set_least_ticket_ms(now_ms - grace_ms);
+  auto out = change_store(how, close);
+  if (!out)
+    return out;
+  // One that was given up must not keep the others from being cleaned.
+  for (uint32_t number = 1; std::cmp_less_equal(number, head.buckets_size());
+       ++number) {
+    auto& bucket = bucket_in(head, number);
+    if (bucket.owner() != head.owner() && !(former_too && keeps_marks))
+      continue;
+    if (auto okay = clean_bucket(how, bucket, number, close.least_ticket_ms());
+        !okay && (out || out.error().code != ec::conflict))
+      out = okay;
+  }
+  return out;
+}
+
+} // namespace coppice

@@ -1,0 +1,40 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "files/store_state.hpp"
+
+#include <utility>
+
+namespace coppice {
+
+result<proto::SweepFilesReply> ask_store(const file_access& how,
+                                         proto::SweepFilesRequest x) {
+  proto::Request request;
+  *request.mutable_sweep_files() = std::move(x);
+  auto reply = ask_one(how, std::move(request));
+  if (!reply)
+    return reply.error();
+  return std::move(*reply.value().mutable_sweep_files());
+}
+
+result<> change_store(const file_access& how, proto::SweepFilesCommand x) {
+  proto::SweepFilesRequest request;
+  *request.mutable_change() = std::move(x);
+  auto reply = ask_store(how, std::move(request));
+  return reply ? result<>{ok()} : reply.error();
+}
+
+result<store_state> read_store(const file_access& how) {
+  // A command, which brings the state time up to date.
+  proto::Request nothing;
+  nothing.mutable_store_files();
+  auto terms = ask_one(how, std::move(nothing));
+  auto state = terms ? ask_store(how, {}) : terms.error();
+  if (!state)
+    return state.error();
+  return store_state{state.value().now_ms(),
+                     terms.value().store_files().grace_ms(),
+                     state.value().head(), state.value().keeps_marks()};
+}
+
+} // namespace coppice

@@ -1,0 +1,29 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "files/file_access.hpp"
+
+#include <cstdint>
+
+// What the parts of the collector ask the store.
+
+namespace coppice {
+
+result<proto::SweepFilesReply> ask_store(const file_access& how,
+                                         proto::SweepFilesRequest x);
+
+result<> change_store(const file_access& how, proto::SweepFilesCommand x);
+
+/// The state of the store at the beginning of a round.
+struct store_state {
+  int64_t now_ms = 0;
+  int64_t grace_ms = 0;
+  proto::FilesHead head;
+  bool keeps_marks = false;
+};
+
+result<store_state> read_store(const file_access& how);
+
+} // namespace coppice

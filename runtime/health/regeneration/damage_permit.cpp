@@ -1,0 +1,111 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "runtime/health/regeneration/damage_permit.hpp"
+
+#include "runtime/health/regeneration/regeneration_rules.hpp"
+#include "runtime/health/regeneration/regeneration_targets.hpp"
+#include "runtime/text/utf8.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+namespace coppice {
+
+namespace {
+
+const proto::VitalsRequest* report_of(const std::string& node,
+                                      const regeneration_scene& scene) {
+  auto i = std::ranges::find(scene.said, node, &proto::VitalsRequest::node);
+  return i == scene.said.end() ? nullptr : *i;
+}
+
+/// Returns why the manager *other* could not stand in for a damaged one.
+std::string why_not_whole(const std::string& other,
+                          const regeneration_scene& scene) {
+  auto* said = report_of(other, scene);
+  auto* node = find_node(scene.nodes, other);
+  if (!said || !node)
+    return "manager " + other + " is not healthy";
+  if (!said->damage().empty())
+    return "manager " + other + " has damage, too";
+  if (said->learns() > 0 || node->regeneration)
+    return "manager " + other + " is not ready yet";
+  return {};
+}
+
+std::string why_no_permit(const proto::VitalsRequest& x,
+                          const regeneration_scene& scene, int64_t now_ms) {
+  if (scene.managers.size() < 3)
+    return "that needs three managers; 'coppice restore' makes a new cluster "
+           "from a backup, or from the data folder of a sound manager";
+  if (!x.obstacle().empty())
+    return x.obstacle();
+  constexpr auto day = std::chrono::milliseconds{std::chrono::days{1}};
+  auto is_recent = [&](const proto::RegenerationRow& y) {
+    return y.cause() == proto::DAMAGE && y.node() == x.node()
+           && now_ms - y.ended_ms() < day.count();
+  };
+  if (std::ranges::count_if(scene.all, is_recent) >= max_permits_per_day)
+    return "that has happened " + std::to_string(max_permits_per_day)
+           + " times within a day; replace its disk";
+  for (auto& other : scene.managers)
+    if (auto why
+        = other.name == x.node() ? "" : why_not_whole(other.name, scene);
+        !why.empty())
+      return why;
+  return {};
+}
+
+} // namespace
+
+std::optional<proto::RegenerationRow>
+damage_permit::review(const regeneration_scene& scene,
+                      const regeneration_policy& policy, int64_t now_ms) {
+  refusals_.clear();
+  std::optional<proto::RegenerationRow> out;
+  for (auto* x : scene.said) {
+    auto* node
+      = x->damage().empty() ? nullptr : find_node(scene.nodes, x->node());
+    if (!node || node->regeneration)
+      continue;
+    if (auto why = why_no_permit(*x, scene, now_ms); !why.empty()) {
+      refusals_[x->node()] = std::move(why);
+      continue;
+    }
+    out.emplace().set_node(x->node());
+    out->set_cause(proto::DAMAGE);
+    out->set_reason(clean_utf8(x->damage(), max_regeneration_words));
+  }
+  if (!out || !may_begin(*out, scene, policy)) {
+    check_ = 0; // A later permit needs a later check.
+    return std::nullopt;
+  }
+  // State time only grows, so no leader repeats the number of another.
+  if (check_ == 0)
+    check_ = static_cast<uint64_t>(now_ms) + 1;
+  auto has_checked = [&](const known_manager& x) {
+    return x.name == out->node()
+           || report_of(x.name, scene)->checked() == check_;
+  };
+  if (!std::ranges::all_of(scene.managers, has_checked))
+    return std::nullopt;
+  check_ = 0;
+  return out;
+}
+
+void damage_permit::refuse_all(const regeneration_scene& scene) {
+  refusals_.clear();
+  for (auto* x : scene.said)
+    if (!x->damage().empty())
+      refusals_[x->node()] = "the upgrade of the cluster is not complete; stop "
+                             "it, and start it with an empty data folder";
+}
+
+std::string damage_permit::refusal(const std::string& node) const {
+  auto i = refusals_.find(node);
+  return i == refusals_.end() ? std::string{} : i->second;
+}
+
+} // namespace coppice

@@ -1,0 +1,35 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <vector>
+
+namespace coppice {
+
+/// Tells a leader which voters do not keep up with its log.
+class lag_watch {
+public:
+  using time_point = std::chrono::steady_clock::time_point;
+
+  /// A voter lags if it lacks an entry that the leader had this long ago.
+  static constexpr auto limit = std::chrono::seconds{10};
+
+  /// @param matches For each voter to judge: up to where it has the log.
+  /// @returns Those that lag.
+  std::vector<uint64_t> look(const std::map<uint64_t, uint64_t>& matches,
+                             uint64_t last_index, time_point now);
+
+private:
+  struct goal {
+    uint64_t index = 0;
+    time_point since;
+  };
+
+  std::map<uint64_t, goal> goals_;
+};
+
+} // namespace coppice

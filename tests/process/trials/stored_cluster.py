@@ -1,0 +1,129 @@
+# SPDX-FileCopyrightText: 2026 The Coppice contributors
+# SPDX-License-Identifier: BSD-3-Clause
+
+"""Managers with tasks and files, and what the trials of disks ask them."""
+
+import contextlib
+import itertools
+import json
+import pathlib
+import random
+import shutil
+import subprocess
+import tempfile
+
+from clocked_cluster import Node, eventually, free_ports
+
+BLOB = random.Random(0).randbytes(600_000)
+
+
+class Cluster:
+    """Managers that are workers and gateways too. It remembers each task that they have acknowledged."""
+
+    def __init__(self, binary, folder, names, settings):
+        self.binary, self.folder = binary, folder
+        self.ports = free_ports()
+        places = {name: next(self.ports) for name in names}
+        common = {"node.roles": "manager,worker,gateway", "keepalive.interval": "300ms",
+                  "raft.election_timeout": "400ms", "raft.trailing_entries": 16, **settings}
+        if len(names) > 1:
+            common["cluster.managers"] = ",".join(f"{name}=127.0.0.1:{port}" for name, port in places.items())
+        self.nodes = [Node(binary, folder, name, port, common | {"http.listen": f"127.0.0.1:{next(self.ports)}"})
+                      for name, port in places.items()]
+        for node in self.nodes:
+            node.fakes_time = False
+        self.tasks = {}
+        self.numbers = itertools.count(1000)
+        self.with_file = None
+
+    def start(self):
+        for node in self.nodes:
+            node.start()
+        eventually(lambda: self.run("shards").returncode == 0, "the managers")
+
+    def run(self, *words, at=None, text=None):
+        addresses = ",".join(x.address for x in at or self.nodes)
+        return subprocess.run([self.binary, words[0], f"--connect={addresses}", *map(str, words[1:])], input=text,
+                              cwd=self.folder, capture_output=True, text=True, timeout=120, check=False)
+
+    def ask(self, *words, **more):
+        done = self.run(*words, **more)
+        assert done.returncode == 0, done
+        return done.stdout
+
+    def rows(self, *words, **more):
+        return [json.loads(line) for line in self.run(*words, "--json", **more).stdout.splitlines()]
+
+    def submit(self, count=1, at=None):
+        names = [f"pay-{next(self.numbers)}" for _ in range(count)]
+        specs = ({"kind": "exec", "name": x, "idempotencyKey": x, "exec": {"argv": ["echo", x]}, "delay": "100h"}
+                 for x in names)
+        ids = self.ask("submit", "--patience=30s", "-", at=at, text="\n".join(map(json.dumps, specs))).split()
+        self.tasks.update(zip(ids, names, strict=True))
+
+    def fill(self):
+        self.submit(300)
+        (self.folder / "blob").write_bytes(BLOB)
+        self.with_file = self.ask("run", "--wait", "--input=blob", "--output=copy", "--", "cp", "blob", "copy").strip()
+
+    def has_file(self):
+        shutil.rmtree(self.folder / "got", ignore_errors=True)
+        if self.run("get", self.with_file, "--to=got").returncode != 0:
+            return False
+        assert (self.folder / "got/copy").read_bytes() == BLOB, "the file has changed"
+        return True
+
+    def tasks_of(self, node):
+        """Returns what a manager's own tables have, as far as it answers. None of it may be wrong."""
+        found = {x["id"]: x["name"] for x in self.rows("tasks", "--all", "--stale", "--patience=200ms", at=[node])
+                 if "name" in x}
+        assert found.items() <= self.tasks.items(), found.items() - self.tasks.items()
+        return found
+
+    def leader(self, group="shard-0"):
+        def look():
+            names = [x.split()[1] for x in self.run("shards").stdout.splitlines() if x.startswith(f"{group} ")]
+            return next((x for x in self.nodes if [x.name] == names), None)
+        return eventually(look, f"a leader of {group}")
+
+    def regenerations(self):
+        return [x for x in self.rows("regenerations") if x.get("cause") == "DAMAGE"]
+
+    def is_whole(self):
+        """Returns whether nothing is wrong or under way, and all managers have all tasks."""
+        return (self.run("status", "--check").returncode == 0 and all("outcome" in x for x in self.regenerations())
+                and not any(self.folder.glob("*/damaged*")) and all(self.tasks_of(x) == self.tasks for x in self.nodes))
+
+    def await_success(self, task):
+        eventually(lambda: self.rows("task", task)[0]["state"] == "SUCCEEDED", f"the end of {task}", pause=0.1)
+
+    def says(self, text):
+        eventually(lambda: text in self.run("status").stdout, f"status with '{text}'", pause=0.2)
+
+    def check(self, path):
+        return subprocess.run([self.binary, "check", path], capture_output=True, text=True, check=False)
+
+    def stop(self):
+        alive = [x for x in self.nodes if x.keeper]
+        for node in alive:
+            node.keeper.terminate()
+        return [x.stop() for x in alive]
+
+    def kill(self):
+        for node in self.nodes:
+            node.kill()
+
+
+@contextlib.contextmanager
+def cluster(binary, names="abc", **settings):
+    """Yields a cluster that is not started yet. Its folder is kept after a failure."""
+    folder = pathlib.Path(tempfile.mkdtemp(prefix="coppice-disks-"))
+    made = Cluster(str(pathlib.Path(binary).resolve()), folder, names, settings)
+    try:
+        yield made
+    except BaseException:
+        print(f"logs and data are in {folder}")
+        raise
+    finally:
+        made.kill()
+    shutil.rmtree(folder)
