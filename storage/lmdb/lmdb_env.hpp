@@ -122,6 +122,10 @@ public:
   /// Stores another format.
   result<> raise_format(uint32_t x);
 
+  /// Begins to add checksums if *txn* has raised the format that far. `write`
+  /// does that at its end; an earlier call spares later rows their conversion.
+  result<> follow_format(lmdb_txn& txn) const;
+
   /// Adds checksums to some of the rows that lack them, in a short transaction.
   /// @returns Whether more are waiting for that.
   result<bool> add_checksums();
@@ -183,8 +187,6 @@ private:
   result<> check_format(const lmdb_options& options);
 
   result<> load_mark(lmdb_txn& txn) const;
-
-  result<> follow_format(lmdb_txn& txn) const;
 
   result<> advance_mark(lmdb_txn& txn) const;
 

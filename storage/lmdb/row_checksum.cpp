@@ -10,7 +10,6 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
-#include <algorithm>
 #include <cstring>
 
 namespace coppice {
@@ -58,7 +57,7 @@ void row_checksum::write(std::string_view value, char* out) const noexcept {
   auto of_value = static_cast<uint32_t>(hash_bytes(value, key_hash_));
   std::memcpy(out, &of_key, sizeof(of_key));
   std::memcpy(out + sizeof(of_key), &of_value, sizeof(of_value));
-  std::ranges::copy(value, out + row_checksum_bytes);
+  value.copy(out + row_checksum_bytes, value.size());
 }
 
 bool row_checksum::matches_key(std::string_view stored) const noexcept {

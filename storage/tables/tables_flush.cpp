@@ -125,6 +125,9 @@ result<> tables::impl::write_frozen() {
           return done;
         }
       }
+      if (i == to_index(table::meta))
+        if (auto done = env.follow_format(txn); !done)
+          return done;
     }
     return txn.put(handles[to_index(table::meta)], applied_key,
                    encode(frozen_end));
