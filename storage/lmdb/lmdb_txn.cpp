@@ -112,6 +112,10 @@ result<std::optional<lmdb_row>> lmdb_cursor::find(std::string_view key) {
   if ((before.value() && !table_->is_before(before.value()->first, key))
       || (found.value() && table_->is_before(found.value()->first, key)))
     return txn_->bad_key(*table_);
+  if (!found.value()) {
+    checksum_.reset();
+    return found;
+  }
   return go(before.value() ? MDB_NEXT : MDB_FIRST, {});
 }
 
