@@ -13,6 +13,7 @@ import collections
 import concurrent.futures
 import os
 import random
+import re
 import shutil
 import sys
 import time
@@ -136,7 +137,7 @@ def try_one(cluster, fault):
     found = cluster.tasks_of(node)
     assert node.log().count("ended with signal") <= 1, "a loop of crashes"
     if " error " in node.log():
-        assert node.log().count("this manager: ") == 1, "the damage is not named once"
+        assert len(re.findall("this manager: |were set aside", node.log())) == 1, "the damage is not named once"
         return "named the file, and went on without it"
     assert found == cluster.tasks, "tasks are lost"
     assert cluster.has_file() or "damaged chunks" in node.log(), "the file cannot be had"

@@ -87,7 +87,7 @@ class Part:
             node.start()
 
     def count_elections(self):
-        return sum(x.log().count(" shard-0 is led by this manager") for x in self.cluster.managers)
+        return sum(x.log().count(" is led by this manager") for x in self.cluster.managers)
 
     def cut(self, nodes, seconds):
         before, began = self.count_elections(), time.time()
