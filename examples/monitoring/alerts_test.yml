@@ -17,7 +17,6 @@ tests:
       - {series: 'coppice_group_has_leader{job="coppice", group="cluster"}', values: 1x19 0}
       - {series: 'coppice_cluster_data_lost{job="coppice"}', values: 0x20}
       - {series: 'coppice_node_disk_health{job="coppice", node="a"}', values: 0x20}
-      - {series: 'coppice_node_disk_health{job="coppice", node="w2"}', values: 2x20}
       - {series: 'coppice_manager_lagging{job="coppice", node="a"}', values: 0x20}
       - {series: 'coppice_cluster_left_out{job="coppice", subject="nodes"}', values: 0x20}
       - {series: 'coppice_tasks_ended_total{job="coppice", product="p", outcome="failed"}', values: 7x20}
@@ -74,6 +73,7 @@ tests:
       - {series: 'coppice_node_disk_size_bytes{job="coppice", node="w2"}', values: 100x20}
       - {series: 'coppice_node_disk_free_bytes{job="coppice", node="w2"}', values: 12x20}
       - {series: 'coppice_node_disk_reserve_bytes{job="coppice", node="w2"}', values: 0x20}
+      - {series: 'coppice_node_disk_health{job="coppice", node="w2"}', values: 2x20}
       - {series: 'coppice_cluster_left_out{job="coppice", subject="nodes"}', values: 5x20}
       - {series: 'coppice_access_log_dropped_lines_total{job="coppice", instance="a"}', values: 0+1x20}
     promql_expr_test:

@@ -108,6 +108,8 @@ def try_three(cluster, fault):
     assert cluster.has_file(), "the file cannot be had"
     if "cannot be used" in node.log():
         eventually(cluster.regenerations, "a regeneration", pause=0.2)
+    elif "damaged chunks" in node.log():
+        eventually(lambda: stored_cluster.has_all_chunks(fault.file), "the new chunk", pause=0.2)
     eventually(cluster.is_whole, "three whole managers", pause=0.2)
     rows = cluster.regenerations()
     assert [(x["node"], x["outcome"]) for x in rows] in ([], [(node.name, "REGENERATED")]), rows

@@ -16,7 +16,7 @@ import sys
 
 import s3_servers
 from clocked_cluster import eventually, free_ports
-from stored_cluster import BLOB, cluster
+from stored_cluster import BLOB, cluster, has_all_chunks
 
 BINARY = sys.argv[1]
 
@@ -185,10 +185,10 @@ def chunk():
         trial.start()
         trial.fill()
         file = trial.folder / trial.leader("files").name / "groups/files/tables/data.mdb"
-        eventually(lambda: BLOB[:16] in file.read_bytes(), "a flush")
+        eventually(lambda: has_all_chunks(file), "a flush")
         rot(file, BLOB[:16], bytes(16))
         assert trial.has_file()
-        eventually(lambda: BLOB[:16] in file.read_bytes() and trial.is_whole(), "the new chunk", pause=0.2)
+        eventually(lambda: has_all_chunks(file) and trial.is_whole(), "the new chunk", pause=0.2)
         assert not trial.regenerations()
 
 

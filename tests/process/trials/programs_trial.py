@@ -64,7 +64,8 @@ class Gromacs(Program):
         return (self.home / "confout.gro").read_bytes() == (self.home / "whole.gro").read_bytes()
 
     def repeated(self, attempts):
-        steps = [[int(x) for x in re.findall(r"\rstep (\d+)", text.replace("\n", "\r"))] for text in self.logs(attempts)]
+        steps = [[int(x) for x in re.findall(r"\rstep (\d+)", text.replace("\n", "\r"))]
+                 for text in self.logs(attempts)]
         return [max(a[-1] - b[0], 0) / self.rate for a, b in itertools.pairwise(steps)]
 
 
@@ -115,8 +116,9 @@ class Make(Program):
         numbers = range(SECONDS)
         for i in numbers:
             (self.home / f"src/f{i}.c").write_text(f"int f{i}(void) {{ return {i}; }}\n")
+        total = "+".join(f"f{i}()" for i in numbers)
         (self.home / "src/main.c").write_text("#include <stdio.h>\n" + "".join(f"int f{i}(void);\n" for i in numbers)
-                                              + f'int main() {{ printf("%d", {"+".join(f"f{i}()" for i in numbers)}); }}')
+                                              + f'int main() {{ printf("%d", {total}); }}')
         (self.home / "src/Makefile").write_text(
             "sum: $(patsubst %.c,%.o,$(wildcard *.c))\n\t@cc -o $@.new $^ && mv $@.new $@\n"
             "%.o: %.c\n\t@echo compiling $<; cc -c -o $@.new $< && sleep 1 && mv $@.new $@\n")

@@ -15,6 +15,12 @@ import tempfile
 from clocked_cluster import Node, eventually, free_ports
 
 BLOB = random.Random(0).randbytes(600_000)
+CHUNK = 256 << 10
+
+
+def has_all_chunks(file):
+    data = file.read_bytes()
+    return all(BLOB[at:at + CHUNK] in data for at in range(0, len(BLOB), CHUNK))
 
 
 class Cluster:
