@@ -82,7 +82,14 @@ result<unique_fd> lock_data_folder(const std::filesystem::path& dir,
 
 bool is_data_folder_in_use(const std::filesystem::path& dir) {
   unique_fd fd{open((dir / lock_file_name).c_str(), O_RDONLY | O_CLOEXEC)};
-  return fd && flock(fd.get(), LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+  auto end = clock::now() + dying_time;
+  while (fd && flock(fd.get(), LOCK_SH | LOCK_NB) != 0
+         && errno == EWOULDBLOCK) {
+    if (clock::now() >= end)
+      return true;
+    std::this_thread::sleep_for(std::chrono::milliseconds{10});
+  }
+  return false;
 }
 
 bool is_locked_by(const std::filesystem::path& dir, int lock) {

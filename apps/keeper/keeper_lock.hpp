@@ -27,7 +27,8 @@ inline constexpr const char* keeper_name = "coppice-keeper";
 result<unique_fd> lock_data_folder(const std::filesystem::path& dir,
                                    std::chrono::milliseconds patience);
 
-/// Returns whether a keeper runs on *dir*. Changes nothing.
+/// Returns whether a keeper runs on *dir*, after a wait for processes that were
+/// just killed. Changes nothing.
 bool is_data_folder_in_use(const std::filesystem::path& dir);
 
 /// Returns whether *dir* is still the folder that *lock* locks.
