@@ -64,6 +64,7 @@ result<> state_replicator_state::init(state_replicator_options xs,
   member.emplace(std::move(started.value()));
   if (auto why = store->damage())
     lose_tables(*why);
+  is_founder = !options.raft.voters.empty() && shard_count() == 0;
   cutter.emplace(options.max_part_bytes);
   joiner.emplace(options.max_message_bytes);
   schedule_tick(self, options.tick);

@@ -397,6 +397,9 @@ struct state_replicator_state {
   /// Since when all members know a newer format than that of the tables.
   std::optional<caf::actor_clock::time_point> upgradable;
 
+  /// In the cluster group: this start is one of those that founded it.
+  bool is_founder = false;
+
   caf::actor_clock::time_point reviewed;
 
   /// Whether the listener must be told of changes in the group or the cluster.

@@ -325,8 +325,10 @@ void state_replicator_state::review_format(
   auto now = self->clock().now();
   if (!upgradable)
     upgradable = now;
-  // A new cluster has no older version to go back to, and shards follow.
-  auto waits = is_cluster() && shard_count() > 0;
+  // A new cluster has no older version to go back to, and shards follow. Its
+  // last founder may connect after the shards were made.
+  auto is_new = is_founder && format == first_tables_format;
+  auto waits = is_cluster() && shard_count() > 0 && !is_new;
   if (waits && now - *upgradable < options.upgrade_after)
     return;
   if (waits)

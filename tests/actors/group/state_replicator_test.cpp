@@ -182,6 +182,20 @@ CAF_TEST(as long as older managers may come state time is the wall clock) {
   CAF_CHECK(time().state_ms - now.state_ms >= 600'000);
 }
 
+CAF_TEST(only the first format of a new cluster comes without a wait) {
+  auto agreed = std::make_shared<uint32_t>(format = 1);
+  replicator_options.newest_format = [agreed] { return *agreed; };
+  replicator_options.upgrade_after = 1h;
+  start_cluster();
+  for (auto next : {5u, 6u}) {
+    *agreed = next;
+    pass(2s);
+    auto used = cluster_store->read(
+      [](const table_view& view, uint64_t) { return get_format(view); });
+    CAF_CHECK_EQUAL(used.value(), 5u);
+  }
+}
+
 CAF_TEST(text that is not UTF - 8 stops nobody) {
   start_log();
   auto x = register_command();
