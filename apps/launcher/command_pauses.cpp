@@ -6,11 +6,34 @@
 #include "apps/launcher/process_tree.hpp"
 
 #include <signal.h>
+#include <unistd.h>
 
 #include <algorithm>
+#include <chrono>
 #include <set>
+#include <thread>
 
 namespace coppice {
+
+namespace {
+
+/// How long the launcher waits for processes to act on SIGSTOP.
+constexpr auto freezing_time = std::chrono::milliseconds{300};
+
+/// Waits until none of *xs* runs, and removes them.
+/// @returns False if one still runs at *end*.
+bool await_frozen(std::vector<pid_t>& xs,
+                  std::chrono::steady_clock::time_point end) {
+  for (; !xs.empty(); xs.pop_back())
+    while (is_runnable(xs.back())) {
+      if (std::chrono::steady_clock::now() >= end)
+        return false;
+      std::this_thread::sleep_for(std::chrono::microseconds{200});
+    }
+  return true;
+}
+
+} // namespace
 
 void command_pauses::begin(const proto::CommandRecord& x,
                            const process_owners& owners, launch_time until) {
@@ -21,11 +44,19 @@ void command_pauses::begin(const proto::CommandRecord& x,
   auto tops = owners.orphans_of(x.id());
   tops.push_back(x.pid());
   std::set<pid_t> known{to.processes.begin(), to.processes.end()};
+  auto freezing = to.processes;
+  auto end = std::chrono::steady_clock::now() + freezing_time;
   // Twice, because those in other groups may fork until they are stopped.
   for (auto round = 0; round < 2; ++round)
-    for (auto pid : with_descendants(tops))
-      if (known.insert(pid).second && kill(pid, SIGSTOP) == 0)
-        to.processes.push_back(pid);
+    for (auto pid : with_descendants(tops)) {
+      if (!known.insert(pid).second)
+        continue;
+      // A shell with job control that sees its job stop begins the next one.
+      if (getpgid(pid) != to.group && !await_frozen(freezing, end))
+        return;
+      if (kill(pid, SIGSTOP) == 0)
+        freezing.push_back(to.processes.emplace_back(pid));
+    }
 }
 
 void command_pauses::end(uint64_t id) {

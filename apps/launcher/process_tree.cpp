@@ -154,6 +154,11 @@ unsigned long long start_time(pid_t pid) {
   return result;
 }
 
+bool is_runnable(pid_t pid) {
+  auto text = read_all(proc_folder(pid) + "/stat");
+  return text.substr(text.rfind(')') + 1).starts_with(" R");
+}
+
 void close_descriptors_but(std::initializer_list<int> kept) {
   for (auto& name : names_in("/proc/self/fd")) {
     auto fd = -1;

@@ -136,4 +136,19 @@ CAF_TEST(a pause ends on request and by itself and with the node) {
   CAF_CHECK(are_paused(false) && test::is_alive(parent));
 }
 
+CAF_TEST(a shell with job control does not notice pauses) {
+  auto x = shell(1, "exec bash -c 'set -m; sh -c \"echo message \\$\\$ >&3; "
+                    "exec sleep 1000\"; exit 1'");
+  x.set_note("kept");
+  start(x);
+  parent = started().pid();
+  child = std::stoi(message());
+  for (auto i = 0; i < 30; ++i) {
+    pause(60'000);
+    CAF_REQUIRE(are_paused(true));
+    pause(0);
+    CAF_REQUIRE(are_paused(false));
+  }
+}
+
 CAF_TEST_FIXTURE_SCOPE_END()
