@@ -157,6 +157,10 @@ private:
       auto counts = restore_group(from_, i, groups.value() / names[i], options);
       if (!counts)
         return counts.as_failure();
+      if (auto done
+          = record_replica(config_.data.dir, member.value(), names[i]);
+          !done)
+        return done;
       counts_.tasks += counts.value().tasks;
       counts_.unfinished += counts.value().unfinished;
       counts_.interrupted += counts.value().interrupted;

@@ -259,7 +259,9 @@ result<> check_restorable(const fs::path& dir) {
   if (names.value().contains(deleted_file))
     return ok();
   for (auto& name : names.value())
-    if (!is_of_creation(name) && !is_of_restore(name))
+    if (!is_of_creation(name) && !is_of_restore(name)
+        && !(name == records_folder_name
+             && names.value().contains(restoring_folder)))
       return refuse(
         ec::conflict, dir,
         "contains '" + name

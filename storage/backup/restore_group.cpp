@@ -4,7 +4,9 @@
 #include "storage/backup/restore_group.hpp"
 
 #include "runtime/os/files.hpp"
+#include "storage/check/group_check.hpp"
 #include "storage/consensus/configuration.hpp"
+#include "storage/consensus/lmdb_log_store.hpp"
 #include "storage/tables/tables_transfer.hpp"
 
 #include <string>
@@ -65,6 +67,19 @@ private:
   log_base end_;
 };
 
+/// Makes a log that continues after the tables, so that their loss is noticed.
+result<> begin_log(const std::filesystem::path& folder, const log_base& after,
+                   const restore_options& options) {
+  auto log = lmdb_log_store::open(folder / log_folder_name,
+                                  options.tables.environment.map_size_bytes);
+  if (!log)
+    return log.as_failure();
+  log_write x;
+  x.state = hard_state{after.position.term, 0};
+  x.reset = after;
+  return log.value()->write(x);
+}
+
 } // namespace
 
 result<state_machine::restore_counts>
@@ -89,14 +104,16 @@ restore_group(const restore_source& from, size_t group,
   auto db = tables::open(dir, options.tables);
   if (!db)
     return db.as_failure();
+  if (auto done = from.complete(group, *db.value()); !done)
+    return done.as_failure();
   if (db.value()->applied() == 0)
     return error{ec::corrupt_store, "the tables of group "
                                       + from.group_names()[group]
                                       + " are empty"};
-  if (auto done = from.complete(group, *db.value()); !done)
-    return done.as_failure();
   rebirth work{*db.value(), options};
   if (auto done = work.run(options.member); !done)
+    return done.as_failure();
+  if (auto done = begin_log(folder, db.value()->position(), options); !done)
     return done.as_failure();
   if (auto done = sync_folder(dir); !done)
     return done.as_failure();

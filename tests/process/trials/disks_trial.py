@@ -149,14 +149,29 @@ def lost_shard():
         shutil.rmtree(trial.folder / lost.name / "groups/shard-0")
         found = trial.check(trial.folder / lost.name)
         assert found.returncode == 1 and "shard-0/log/data.mdb' is missing" in found.stdout, found
-        restored = subprocess.run([BINARY, "restore", trial.folder / lost.name, "--config", lost.conf,
-                                   f"--data.dir={trial.folder}/new"], capture_output=True, check=False)
-        assert restored.returncode == 2 and b"is missing" in restored.stderr, restored
+        done = subprocess.run([BINARY, "restore", trial.folder / lost.name, "--config", lost.conf,
+                               f"--data.dir={trial.folder}/new"], capture_output=True, check=False)
+        assert done.returncode == 2 and b"is missing" in done.stderr, done
         behind.start()
         lost.start()
         assert trial.run("tasks", "--patience=2s").returncode != 0
         whole.start()
         eventually(trial.is_whole, "three whole managers", pause=0.2)
+
+
+def restored():
+    """The folder of a young cluster can be restored, and a loss before the next start is found."""
+    with cluster(BINARY, "x") as trial:
+        trial.start()
+        trial.fill()
+        trial.kill()
+        for i, lost in enumerate(["files", "shard-0/tables"]):
+            new = trial.folder / f"new-{i}"
+            subprocess.run([BINARY, "restore", trial.folder / "x", "--config", trial.nodes[0].conf,
+                            f"--data.dir={new}"], stdout=subprocess.DEVNULL, check=True)
+            assert trial.check(new).returncode == 0
+            shutil.rmtree(new / "groups" / lost)
+            assert trial.check(new).returncode == 1
 
 
 def rolled_back():
@@ -236,7 +251,7 @@ def clone():
         eventually(trial.is_whole, "the end of the conflict", pause=0.2)
 
 
-PARTS = [space, rolled_back, no_permit, hung, failing, lost_shard, clone, chunk, slow, read_only, no_start]
+PARTS = [space, rolled_back, no_permit, hung, failing, lost_shard, clone, chunk, slow, read_only, no_start, restored]
 
 
 def run_part(part):
