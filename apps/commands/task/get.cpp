@@ -171,6 +171,16 @@ result<action> prepare_files(const arguments& args) {
     });
 }
 
+/// Says so if the outputs of a task may be incomplete.
+void repeat_warning(context& ctx, const std::string& id) {
+  proto::Request request;
+  request.mutable_get()->add_ids(id);
+  if (auto reply = ctx.cluster().ask(std::move(request)))
+    for (auto& x : reply.value().get().items())
+      if (!x.task().warning().empty())
+        ctx.complain("warning: " + x.task().warning());
+}
+
 result<action> prepare_get(const arguments& args) {
   auto order = read_get_order(args);
   if (!order)
@@ -184,7 +194,10 @@ result<action> prepare_get(const arguments& args) {
                     [what = order.value()](context& ctx, auto& ids) {
                       auto named = what;
                       named.id = ids[0];
-                      return get_outputs(ctx, named);
+                      auto code = get_outputs(ctx, named);
+                      if (code == exit_code::success)
+                        repeat_warning(ctx, named.id);
+                      return code;
                     });
 }
 
