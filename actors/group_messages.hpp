@@ -5,6 +5,7 @@
 
 #include "actors/atoms.hpp"
 #include "actors/messages.hpp"
+#include "runtime/share/product_limits.hpp"
 #include "runtime/task/task_id.hpp"
 
 #include <caf/allowed_unsafe_message_type.hpp>
@@ -71,6 +72,8 @@ struct group_roster {
   std::optional<proto::ShardRow> files{};
   /// False if the tables are damaged: only the members are certain then.
   bool is_complete = true;
+  /// Set only for the cluster group.
+  limits_by_product limits{};
 };
 
 /// Facts from the cluster group for the actors of a shard.
@@ -80,6 +83,7 @@ struct cluster_facts {
   uint32_t shards = 1;
   /// Format of the cluster group's tables, which shards follow.
   uint32_t format = 1;
+  limits_by_product limits{};
 };
 
 /// Listener for the leader and the members of a group: told at first, and

@@ -10,7 +10,6 @@
 #include <cmath>
 #include <cstdio>
 #include <cstdlib>
-#include <limits>
 
 using namespace coppice;
 
@@ -65,6 +64,7 @@ struct setup {
 outcome simulate(const mix& x, const setup& how) {
   auto nodes = make_nodes();
   test::simulated_placement cluster{nodes, how.shards, how.seed};
+  cluster.demand_interval_ms = 4'000; // Its tasks take minutes.
   std::mt19937 rng{how.seed};
   for (size_t i = 0; i < how.tasks; ++i) {
     auto next = make_task(x, rng);
@@ -78,7 +78,7 @@ outcome simulate(const mix& x, const setup& how) {
   std::map<resource, double> used;
   while (cluster.waiting > 0) {
     auto [before, in_use] = std::pair{cluster.now_ms, cluster.in_use};
-    if (!cluster.step(std::numeric_limits<int64_t>::max()))
+    if (!cluster.step(int64_t{365} * 86'400'000))
       std::abort(); // Tasks wait, and nothing will happen.
     for (auto what : all_resources)
       used[what] += static_cast<double>(in_use[what])

@@ -337,20 +337,36 @@ private:
     else if (auto* news = std::get_if<api::own_news>(&how))
       serve_news(*news, call, std::move(who), std::move(to));
     else
-      caf::anon_send(bridge_, std::make_shared<api_call>(
-                                api_call{std::move(call), std::move(to)}));
+      ask_cluster(std::move(call), std::move(who), std::move(to));
   }
 
+  /// Returns a check whether the sender of a call may still read.
   /// @param who The request without headers and body.
+  std::function<bool()> access_check(const api::routed_call& call,
+                                     http::request who) const {
+    who.headers = call.x.headers;
+    return [book = book_, who = std::move(who)] {
+      auto known = book->load();
+      return !api::admit(who, known.get(), wall_clock_ms(), proto::VIEWER);
+    };
+  }
+
+  void ask_cluster(api::routed_call call, http::request who,
+                   http::exchange_ptr to) {
+    auto x
+      = std::make_shared<api_call>(api_call{std::move(call), std::move(to)});
+    if (auto& what = *x->request.what;
+        what.method == "GET"
+        && std::holds_alternative<api::streaming>(what.serve))
+      x->may_go_on = access_check(x->request, std::move(who));
+    caf::anon_send(bridge_, std::move(x));
+  }
+
   void serve_news(api::own_news what, const api::routed_call& call,
                   http::request who, http::exchange_ptr to) {
     auto operation = call.what->operation;
     if (what == api::own_news::changes) {
-      who.headers = call.x.headers;
-      auto may_go_on = [book = book_, who = std::move(who)] {
-        auto known = book->load();
-        return !api::admit(who, known.get(), wall_clock_ms(), proto::VIEWER);
-      };
+      auto may_go_on = access_check(call, std::move(who));
       caf::anon_send(news_, std::make_shared<news_reader>(news_reader{
                               std::move(to), std::move(may_go_on), operation}));
       return;

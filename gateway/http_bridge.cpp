@@ -34,7 +34,7 @@ void http_bridge_state::on_resume(const bridge_resume& x) {
   auto stream = streams.find(x.stream);
   if (stream == streams.end())
     return;
-  if (!x.sent || !stream->second.to->is_open())
+  if (!x.sent || !stream->second.to->is_open() || !stream->second.may_go_on())
     streams.erase(stream);
   else if (x.pause.count() > 0)
     self->delayed_send(self, x.pause, bridge_resume{x.stream});
@@ -58,7 +58,7 @@ void http_bridge_state::ask_tokens() {
   if (std::exchange(asks_tokens, true))
     return;
   proto::Request request;
-  request.mutable_tokens();
+  request.mutable_tokens()->set_with_sign_ins(true);
   auto on_reply = [this, waited = std::exchange(token_waiters, {})](auto& x) {
     asks_tokens = false;
     if (x.has_tokens() && options.on_tokens)
@@ -125,8 +125,8 @@ void http_bridge_state::begin_stream(const api_call_ptr& x,
     return;
   }
   auto number = ++last_stream;
-  streams.emplace(number,
-                  streaming{std::move(opened.value()), x->reply, operation});
+  streams.emplace(number, streaming{std::move(opened.value()), x->reply,
+                                    operation, x->request.x.by, x->may_go_on});
   // The exchange ends with the stream, not with this message.
   x->reply = nullptr;
   advance(number);
@@ -134,6 +134,7 @@ void http_bridge_state::begin_stream(const api_call_ptr& x,
 
 void http_bridge_state::advance(uint64_t number) {
   auto request = streams.at(number).what->next();
+  request.set_by(streams.at(number).by);
   // A submit may be large, and only long polls matter afterwards.
   auto poll = request.has_submit() ? proto::Request{} : request;
   ask(std::move(request), caf::infinite,

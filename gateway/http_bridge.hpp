@@ -30,6 +30,8 @@ namespace coppice {
 struct api_call {
   api::routed_call request;
   http::exchange_ptr reply;
+  /// For an answer in parts: whether its reader still has access.
+  std::function<bool()> may_go_on = [] { return true; };
 };
 
 /// To HTTP_BRIDGE: always answered through the exchange.
@@ -81,6 +83,8 @@ struct http_bridge_state {
     api::stream_ptr what;
     http::exchange_ptr to;
     std::string_view operation;
+    std::string by;
+    std::function<bool()> may_go_on;
   };
 
   // -- constructors, destructors, and assignment operators --------------------

@@ -185,19 +185,35 @@ struct directory_state {
   void answer_own(const lead_info& to, const proto::Request& x,
                   const reply_handler& f);
 
-  proto::Reply products(const proto::ProductsRequest& x) const;
-
   proto::Reply events(const proto::EventsRequest& x) const;
-
-  proto::Reply tokens() const;
 
   proto::Reply regenerations(const proto::RegenerationsRequest& x) const;
 
-  void change_token(const lead_info& to, const proto::TokenRequest& x,
-                    const reply_handler& f);
+  // -- parts: products (directory_products.cpp) -------------------------------
 
+  proto::Reply products(const proto::ProductsRequest& x) const;
+
+  /// Lists products with what they hold, if their shards answer.
+  void list_holdings(const proto::Request& x, const reply_handler& f);
+
+  /// @param limits Their change, if there is one.
   void bind(const lead_info& to, const proto::BindRequest& x,
-            const reply_handler& f);
+            const reply_handler& f,
+            const proto::LimitsChange* limits = nullptr);
+
+  void set_limits(const lead_info& to, const proto::LimitsRequest& x,
+                  const reply_handler& f);
+
+  /// Adds up the usage of all shards.
+  void add_up_usage(const proto::Request& x, const reply_handler& f);
+
+  // -- parts: tokens (directory_tokens.cpp) -----------------------------------
+
+  proto::Reply tokens(const proto::TokensRequest& x) const;
+
+  /// Answers a request for a change of the tokens, or for a sign-in.
+  void change_token(const lead_info& to, const proto::Request& x,
+                    const reply_handler& f);
 
   // -- parts: credentials (directory_trust.cpp) -------------------------------
 
@@ -255,7 +271,7 @@ struct directory_state {
   proto::Reply flows(const proto::FlowsRequest& x) const;
 
   /// Creates a task that runs a flow, and submits it.
-  void start_run(const proto::StartFlowRequest& x, const reply_handler& f);
+  void start_run(const proto::Request& x, const reply_handler& f);
 
   /// @param known The flow, and all flows that it runs.
   result<proto::TaskSpec> make_run(const proto::StartFlowRequest& x,
@@ -294,6 +310,9 @@ struct directory_state {
 
   /// Routes a client's request.
   void route(proto::Request& x, const reply_handler& f);
+
+  /// Routes a request that all shards must get.
+  void route_to_all(proto::Request& x, const reply_handler& f);
 
   /// Asks the shard that *x* names.
   void ask_shard(proto::Request& x, const reply_handler& f);
@@ -343,7 +362,7 @@ struct directory_state {
 
   // -- parts: submit (directory_submit.cpp) -----------------------------------
 
-  void submit(proto::SubmitRequest& x, const reply_handler& f);
+  void submit(proto::Request& x, const reply_handler& f);
 
   /// Looks up products that are unknown or outdated, and continues.
   void find_products(const submission_ptr& x);

@@ -5,7 +5,6 @@
 
 #include "actors/directory/directory.hpp"
 #include "actors/replies.hpp"
-#include "runtime/access/token_rules.hpp"
 #include "runtime/group_name.hpp"
 #include "runtime/health/node_overview.hpp"
 #include "runtime/health/regeneration/regeneration_rules.hpp"
@@ -19,16 +18,6 @@
 #include <utility>
 
 namespace coppice {
-
-namespace {
-
-void describe(const proto::ProductRow& row, proto::Product& out) {
-  out.set_name(row.name());
-  out.set_number(row.number());
-  *out.mutable_shards() = row.shards();
-}
-
-} // namespace
 
 bool directory_state::read_cluster(
   const std::function<void(const table_view&)>& f) const {
@@ -49,26 +38,6 @@ uint32_t directory_state::shard_count() const {
     result = static_cast<uint32_t>(get_shards(view).size());
   });
   return result;
-}
-
-proto::Reply directory_state::products(const proto::ProductsRequest& x) const {
-  proto::Reply reply;
-  auto& out = *reply.mutable_products();
-  auto add = [&](const std::optional<proto::ProductRow>& row) {
-    if (row)
-      describe(*row, *out.add_products());
-  };
-  auto read = read_cluster([&](const table_view& view) {
-    for (auto number : x.numbers())
-      add(get_product(view, number));
-    for (auto& product : x.names())
-      if (auto number = find_product(view, product))
-        add(get_product(view, *number));
-    if (x.numbers_size() == 0 && x.names_size() == 0)
-      for (auto& row : get_products(view))
-        add(row);
-  });
-  return read ? reply : not_leader(cluster_group);
 }
 
 proto::Reply directory_state::events(const proto::EventsRequest& x) const {
@@ -92,30 +61,6 @@ proto::Reply directory_state::events(const proto::EventsRequest& x) const {
   return read ? reply : not_leader(cluster_group);
 }
 
-void directory_state::bind(const lead_info& to, const proto::BindRequest& x,
-                           const reply_handler& f) {
-  proto::Command command;
-  auto& product = *command.mutable_product();
-  product.set_name(x.product());
-  product.set_shard(x.shard());
-  product.set_rebind(!x.keep());
-  auto known = shard_count();
-  // Happens shortly after the first start; the caller retries.
-  if (known < options.shards && (x.keep() || x.shard() >= known)) {
-    auto reply = refusal(ec::not_leader, "shard " + std::to_string(known)
-                                           + " is being created");
-    return f(reply);
-  }
-  if (x.keep())
-    product.set_shard(first_shard(x.product(), known));
-  change_cluster(to, std::move(command), f,
-                 [](const proto::Outcome& said, proto::Reply& reply) {
-                   describe(said.product().product(),
-                            *reply.mutable_bind()->mutable_product());
-                   return &said.product().error();
-                 });
-}
-
 void directory_state::change_cluster(
   const lead_info& to, proto::Command x, const reply_handler& f,
   const std::function<const proto::Error*(const proto::Outcome&,
@@ -135,32 +80,6 @@ void directory_state::change_cluster(
         auto reply = refusal(to_error(unknown_outcome(err)));
         f(reply);
       });
-}
-
-proto::Reply directory_state::tokens() const {
-  proto::Reply reply;
-  auto& out = *reply.mutable_tokens();
-  auto read = read_cluster([&](const table_view& view) {
-    for (auto& row : get_tokens(view))
-      *out.add_tokens() = std::move(row);
-  });
-  return read ? reply : not_leader(cluster_group);
-}
-
-void directory_state::change_token(const lead_info& to,
-                                   const proto::TokenRequest& x,
-                                   const reply_handler& f) {
-  if (auto okay = check_token_change(x.change()); !okay) {
-    auto reply = refusal(okay.error());
-    return f(reply);
-  }
-  proto::Command command;
-  *command.mutable_token() = x.change();
-  change_cluster(to, std::move(command), f,
-                 [](const proto::Outcome& said, proto::Reply& reply) {
-                   reply.mutable_token();
-                   return &said.token().error();
-                 });
 }
 
 proto::Reply
@@ -183,8 +102,10 @@ void directory_state::answer_own(const lead_info& to, const proto::Request& x,
                                  const reply_handler& f) {
   if (x.has_bind())
     return bind(to, x.bind(), f);
-  if (x.has_token())
-    return change_token(to, x.token(), f);
+  if (x.has_limits())
+    return set_limits(to, x.limits(), f);
+  if (x.has_token() || x.has_sign_in())
+    return change_token(to, x, f);
   if (x.has_credentials() || x.has_trust())
     return answer_trust(to, x, f);
   if (x.has_check_in())
@@ -193,7 +114,8 @@ void directory_state::answer_own(const lead_info& to, const proto::Request& x,
                : x.has_renew()         ? renew(x.renew())
                : x.has_flows()         ? flows(x.flows())
                : x.has_regenerations() ? regenerations(x.regenerations())
-               : x.has_tokens()        ? tokens()
+               : x.has_tokens()        ? tokens(x.tokens())
+               : x.has_invited()       ? proto::Reply{}
                                        : products(x.products());
   f(reply);
 }

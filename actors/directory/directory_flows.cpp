@@ -52,21 +52,22 @@ proto::Reply directory_state::flows(const proto::FlowsRequest& x) const {
   return read ? reply : not_leader(cluster_group);
 }
 
-void directory_state::start_run(const proto::StartFlowRequest& x,
+void directory_state::start_run(const proto::Request& x,
                                 const reply_handler& f) {
   // The leader knows every change; this manager's tables may lag behind.
   proto::Request definition;
-  definition.mutable_flows()->add_names(x.name());
+  definition.mutable_flows()->add_names(x.start_flow().name());
   ask(cluster_group, std::move(definition), [this, x, f](proto::Reply& reply) {
     if (reply.has_error())
       return f(reply);
-    auto spec = make_run(x, reply.flows());
+    auto spec = make_run(x.start_flow(), reply.flows());
     if (!spec) {
       reply = refusal(spec.error());
       return f(reply);
     }
-    proto::SubmitRequest request;
-    request.add_specs(spec.value().SerializeAsString());
+    proto::Request request;
+    request.set_by(x.by());
+    request.mutable_submit()->add_specs(spec.value().SerializeAsString());
     submit(request, f);
   });
 }

@@ -9,6 +9,7 @@
 #include "runtime/health/regeneration/regeneration_rules.hpp"
 #include "runtime/request/request_rules.hpp"
 #include "runtime/request/request_table.hpp"
+#include "runtime/share/owner.hpp"
 #include "runtime/text/spelling.hpp"
 #include "storage/rows/task_counts.hpp"
 #include "storage/rows/task_tables.hpp"
@@ -63,8 +64,9 @@ void directory_state::route(proto::Request& x, const reply_handler& f) {
     case request_scope::node:
       return ask_node(x, f);
     case request_scope::cluster:
-      return x.has_change_flows() ? change_flows(x, f)
-                                  : ask(cluster_group, std::move(x), f);
+      return x.has_change_flows()       ? change_flows(x, f)
+             : x.products().with_held() ? list_holdings(x, f)
+                                        : ask(cluster_group, std::move(x), f);
     case request_scope::files:
       return ask_files(x, f);
     case request_scope::group:
@@ -77,24 +79,39 @@ void directory_state::route(proto::Request& x, const reply_handler& f) {
              : x.has_attach_files() ? attach_files(x, f)
                                     : route_ids(x, f);
     case request_scope::submit:
-      return submit(*x.mutable_submit(), f);
+      return submit(x, f);
     case request_scope::flow:
-      return start_run(x.start_flow(), f);
+      return start_run(x, f);
     case request_scope::list:
       return route_list(x, f);
     case request_scope::lease:
       return lease_tasks(x, f);
     case request_scope::everywhere:
-      return x.has_release()              ? release(x, f)
-             : x.has_counts()             ? count(x, f)
-             : x.has_task_regenerations() ? list_task_regenerations(x, f)
-                                          : list_nodes(f);
+      return route_to_all(x, f);
     case request_scope::unknown:
       break;
   }
   auto reply = refusal(ec::protocol_violation,
                        "this version of Coppice does not know this request");
   f(reply);
+}
+
+void directory_state::route_to_all(proto::Request& x, const reply_handler& f) {
+  switch (x.kind_case()) {
+    case proto::Request::kRelease:
+      return release(x, f);
+    case proto::Request::kCounts:
+      return count(x, f);
+    case proto::Request::kTaskRegenerations:
+      return list_task_regenerations(x, f);
+    case proto::Request::kUsage:
+      return add_up_usage(x, f);
+    case proto::Request::kDemand:
+      return ask_all(
+        all_shards(), x, [](const auto&) { return proto::Reply{}; }, f);
+    default:
+      return list_nodes(f);
+  }
 }
 
 void directory_state::ask_shard(proto::Request& x, const reply_handler& f) {
@@ -213,6 +230,8 @@ void directory_state::ask_all(
 }
 
 void directory_state::route_list(proto::Request& x, const reply_handler& f) {
+  if (x.list().mine() && x.list().owner().empty())
+    x.mutable_list()->set_owner(owner_named_by(x.by()));
   auto limit = page_limit(x.list());
   x.mutable_list()->set_limit(limit);
   auto newest_first = x.list().newest_first();

@@ -48,6 +48,7 @@ struct directory_state::submission {
   };
 
   proto::SubmitRequest request;
+  std::string by;
   proto::Reply reply;
   reply_handler then;
   /// By name.
@@ -68,6 +69,7 @@ struct directory_state::submission {
 
   void add_specs(part& to, const std::string& name, const product& x,
                  const shard_visit& next) const {
+    to.request.set_by(by);
     auto& out = *to.request.mutable_submit();
     auto& route = *out.add_products();
     route.set_name(name);
@@ -112,10 +114,11 @@ struct directory_state::submission {
   }
 };
 
-void directory_state::submit(proto::SubmitRequest& x, const reply_handler& f) {
+void directory_state::submit(proto::Request& x, const reply_handler& f) {
   auto all = std::make_shared<submission>();
   all->then = f;
-  all->request = std::move(x);
+  all->request = std::move(*x.mutable_submit());
+  all->by = x.by();
   all->reply.mutable_submit();
   for (auto place = 0; place < all->request.specs_size(); ++place) {
     all->reply.mutable_submit()->add_items();

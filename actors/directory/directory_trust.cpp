@@ -7,6 +7,7 @@
 #include "actors/replies.hpp"
 #include "actors/tasks/task_reads.hpp"
 #include "runtime/access/identity.hpp"
+#include "runtime/access/sign_ins.hpp"
 #include "runtime/group_name.hpp"
 #include "runtime/os/wall_clock.hpp"
 #include "storage/rows/task_tables.hpp"
@@ -32,10 +33,22 @@ proto::Reply lacks_credential(const std::string& node) {
 } // namespace
 
 void directory_state::invite(proto::Request& x, const reply_handler& f) {
-  if (options.trust_keeper)
-    return deliver(options.trust_keeper, std::move(x), f);
-  auto reply = lacks_credential(options.node);
-  f(reply);
+  if (!options.trust_keeper) {
+    auto reply = lacks_credential(options.node);
+    return f(reply);
+  }
+  proto::Request note;
+  *note.mutable_invited() = x.invite();
+  note.set_by(x.by());
+  deliver(options.trust_keeper, std::move(x),
+          [this, note, f](proto::Reply& made) {
+            if (made.has_error())
+              return f(made);
+            // Managers are invited before there is a leader; only the log has
+            // those.
+            ask(cluster_group, note,
+                [made, f](const proto::Reply&) mutable { f(made); });
+          });
 }
 
 void directory_state::answer_trust(const lead_info& to, const proto::Request& x,
@@ -44,9 +57,12 @@ void directory_state::answer_trust(const lead_info& to, const proto::Request& x,
   auto keys = options.keys ? options.keys->get() : nullptr;
   tls::trust_view known{
     keys ? &keys->own : nullptr, {}, {}, {}, wall_clock_ms()};
+  std::string remaining;
   auto read = read_cluster([&](const table_view& view) {
     known.trust = get_trust(view);
     known.rows = get_credentials(view);
+    if (x.trust().has_revoke())
+      remaining = mention_tokens(get_tokens(view), x.trust().revoke());
     for (auto& row : get_managers(view))
       known.managers.push_back(row.name());
   });
@@ -64,6 +80,8 @@ void directory_state::answer_trust(const lead_info& to, const proto::Request& x,
   auto change = plan_change(known, x.trust());
   if (!change)
     return answer(refusal(change.error()));
+  if (auto& text = change.value().warning; !remaining.empty())
+    text += (text.empty() ? "" : "; ") + remaining;
   proto::Command command;
   *command.mutable_trust() = std::move(change.value().command);
   change_cluster(to, std::move(command), f,

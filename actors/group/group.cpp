@@ -106,6 +106,8 @@ void group_state::on_facts(cluster_facts& x) {
     self->send(replicator, x);
   if (lead.tracker)
     self->send(lead.tracker, x);
+  if (lead.scheduler)
+    self->send(lead.scheduler, x);
   facts = std::move(x);
 }
 
@@ -149,6 +151,7 @@ void group_state::begin_to_lead() {
     = self->spawn<caf::linked>(task_tracker, options.follow, store, replicator);
   auto accept = options.accept;
   accept.cluster = api_actor{contacts.directory};
+  accept.facts = facts;
   accept.awaits_nodes = static_cast<bool>(contacts.monitor);
   lead.scheduler = self->spawn<caf::linked>(job_scheduler, accept, store,
                                             replicator, lead.tracker);

@@ -185,6 +185,7 @@ void manager_state::on_roster(const group_roster& x) {
   facts.managers = x.managers;
   facts.shards = static_cast<uint32_t>(x.shards.size());
   facts.format = x.format;
+  facts.limits = x.limits;
   start_others(founders_by_group(x.shards, x.files));
   for (auto& [group, part] : parts)
     if (group != cluster_group && part.handle)

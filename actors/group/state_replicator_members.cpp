@@ -8,6 +8,7 @@
 #include "runtime/os/log.hpp"
 #include "storage/consensus/membership.hpp"
 #include "storage/rows/file_rows.hpp"
+#include "storage/rows/share_rows.hpp"
 #include "storage/rows/task_tables.hpp"
 
 #include <algorithm>
@@ -57,7 +58,8 @@ std::vector<proto::ManagerRow> state_replicator_state::roster() const {
 void state_replicator_state::note_roster(const proto::Entry& x) {
   for (auto& command : x.commands())
     roster_changed = roster_changed || command.has_manager()
-                     || command.has_shard() || command.has_found_files();
+                     || command.has_shard() || command.has_found_files()
+                     || command.product().has_limits();
 }
 
 void state_replicator_state::tell_roster() {
@@ -80,6 +82,7 @@ void state_replicator_state::tell_roster() {
     auto read = store->read([&](const table_view& view, uint64_t) {
       x.shards = get_shards(view);
       x.files = get_files_group(view);
+      x.limits = get_product_limits(view);
     });
     x.is_complete = read.has_value();
     if (!read)

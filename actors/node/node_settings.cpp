@@ -99,6 +99,15 @@ file_options file_options_of(const node_config::files_section& x) {
   return out;
 }
 
+/// Returns the URL of a port; empty if the system chooses it.
+/// @param name Replaces an address that stands for all.
+std::string url_of(host_port at, const std::string& name, bool is_secure) {
+  if (at.host == "0.0.0.0" || at.host == "::")
+    at.host = name;
+  return at.port == 0 ? ""
+                      : (is_secure ? "https://" : "http://") + to_string(at);
+}
+
 } // namespace
 
 std::string address_list(const std::vector<host_port>& xs) {
@@ -124,6 +133,8 @@ group_options group_options_of(const node_config& x, uint64_t member,
   options.start.self = {x.node.id, incarnation};
   options.start.dedupe_window = x.dedupe.window;
   options.accept.node = x.node.id;
+  options.accept.settling = std::chrono::seconds{1};
+  options.follow.date_interval = std::chrono::seconds{5};
   options.follow.lease = x.lease.duration;
   options.follow.patience = x.lease.patience;
   options.follow.down_after = x.keepalive.limit;
@@ -250,6 +261,16 @@ proto::NodeCard card_of(const node_config& x, host_port listening,
   }
   if (security.keys)
     card.set_tls(x.node.insecure ? proto::TLS_OR_PLAIN : proto::ONLY_TLS);
+  if (x.node.roles.gateway) {
+    auto is_secure = security.keys || !x.http.certificate.empty();
+    auto name = !x.tls.hosts.empty()     ? x.tls.hosts.front()
+                : is_loopback(listening) ? std::string{host}
+                                         : listening.host;
+    card.set_api_url(url_of(x.http.listen, name, is_secure));
+    // A browser on this machine then needs no CA.
+    if (auto& at = x.http.dashboard)
+      card.set_dashboard_url(url_of(*at, name, is_secure && !is_loopback(*at)));
+  }
   card.set_host(host);
   card.set_pid(static_cast<uint64_t>(::getpid()));
   card.set_memory_bytes(memory_room(control_groups()).limit);

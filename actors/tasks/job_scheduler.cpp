@@ -6,7 +6,6 @@
 #include "actors/replies.hpp"
 #include "actors/tasks/table_queue_reader.hpp"
 #include "actors/tasks/task_reads.hpp"
-#include "runtime/dispatch/explain.hpp"
 #include "runtime/dispatch/offer_messages.hpp"
 #include "runtime/health/node_rules.hpp"
 #include "runtime/os/log.hpp"
@@ -40,14 +39,14 @@ std::vector<pool_limit> limits_of(const proto::ClassRow& x) {
 
 /// Moves assignments into messages, and sums up what each takes.
 auto cut_delivery(job_scheduler_state::delivery& x, batch_limit limit) {
-  std::vector<std::pair<proto::Assignments, resources>> out;
+  std::vector<std::pair<proto::Assignments, holdings>> out;
   batch_room room{limit};
   auto size = x.sizes.begin();
   for (auto& item : *x.message.mutable_items()) {
     if (room.begins_batch(item.ByteSizeLong()))
       out.emplace_back();
+    out.back().second[item.ref().task().product()] += *size++;
     *out.back().first.add_items() = std::move(item);
-    out.back().second += *size++;
   }
   return out;
 }
@@ -70,6 +69,9 @@ result<> job_scheduler_state::init(job_scheduler_options xs,
                                    state_replicator_actor log,
                                    local_task_tracker_actor task_tracker) {
   options = xs;
+  settled_at = self->clock().now() + xs.settling;
+  if (xs.facts)
+    on_facts(*xs.facts);
   bad_nodes = quarantine{xs.bad_nodes};
   store = std::move(db);
   replicator = std::move(log);
@@ -78,8 +80,12 @@ result<> job_scheduler_state::init(job_scheduler_options xs,
   return store->read([this](const table_view& view, uint64_t) {
     for (uint32_t number = 1; load_class(view, number);)
       ++number;
-    for (auto& waiting : get_queues(view))
+    std::set<uint32_t> products;
+    for (auto& waiting : get_queues(view)) {
       queue.mark_ready(waiting.product, waiting.task_class);
+      products.insert(waiting.product);
+    }
+    inherited_products = products.size();
   });
 }
 
@@ -106,9 +112,11 @@ void job_scheduler_state::learn_class(uint32_t number) {
 }
 
 void job_scheduler_state::add_class(uint32_t number, const class_needs& needs) {
-  if (classes.try_emplace(needs, number).second)
-    queue.define_class(number, needs.kind, needs.labels, needs.size,
-                       needs.pools);
+  if (!classes.try_emplace(needs, number).second)
+    return;
+  queue.define_class(number, needs.kind, needs.labels, needs.size, needs.pools);
+  if (std::ranges::count(needs.labels, preempts_label) > 0)
+    preemptible.classes.emplace(number, needs.size);
 }
 
 void job_scheduler_state::load_kinds() {
@@ -137,7 +145,9 @@ void job_scheduler_state::learn_kind(const std::string& kind) {
 caf::result<proto::Reply> job_scheduler_state::on_request(proto::Request& x) {
   switch (x.kind_case()) {
     case proto::Request::kSubmit:
-      return submit(*x.mutable_submit());
+      return submit(x);
+    case proto::Request::kDemand:
+      return on_demand(x.demand());
     case proto::Request::kExplain:
       return explain(x);
     case proto::Request::kNodes:
@@ -169,8 +179,12 @@ void job_scheduler_state::on_pull(proto::Pull& x, worker_actor& from) {
     self->monitor(from);
     load_kinds();
   }
-  w.credit.pulled(read_offer(x), x.seen());
+  w.credit.pulled(read_offer(x), x.seen(), read_holdings(x));
+  read_clock();
   refresh_offer(key);
+  queue.hear_holdings(key, w.credit.held());
+  for (auto& end : x.ended())
+    queue.hear_end(end.first, end.second);
   queue.hear(key, read_saving_news(x));
   schedule_dispatch();
 }
@@ -231,6 +245,7 @@ void job_scheduler_state::on_down(const caf::down_msg& x) {
   for (auto i = workers.begin(); i != workers.end();) {
     if (i->second.handle.address() == x.source) {
       queue.withdraw(i->first);
+      queue.hear_holdings(i->first, {});
       i = workers.erase(i);
     } else {
       ++i;
@@ -248,15 +263,16 @@ room_answer job_scheduler_state::on_room(const room_question& x) {
 void job_scheduler_state::on_ready(const ready_queues& xs) {
   for (auto& x : xs.items) {
     if (x.task_class == 0) {
-      queue.pool_freed(x.product);
+      if (queue.lease_ended(x.product))
+        schedule_dispatch();
       continue;
     }
     // A task whose memory has grown may be the first of its class.
     if (!queue.known_class(x.task_class))
       learn_class(x.task_class);
     queue.mark_ready(x.product, x.task_class, x.first);
+    schedule_dispatch();
   }
-  schedule_dispatch();
 }
 
 // -- leases -------------------------------------------------------------------
@@ -270,8 +286,10 @@ void job_scheduler_state::schedule_dispatch() {
 
 void job_scheduler_state::on_dispatch() {
   dispatch_scheduled = false;
-  queue.set_time(std::chrono::duration_cast<std::chrono::milliseconds>(
-    self->clock().now().time_since_epoch()));
+  read_clock();
+  keep_ticking();
+  if (is_settling())
+    return;
   auto round = std::make_shared<lease_round>();
   proto::Command command;
   auto& items = *command.mutable_lease();
@@ -307,7 +325,7 @@ void job_scheduler_state::leased(lease_round& round, proto::Outcome& outcome) {
   if (outcome.has_error() || outcome.lease().items_size() != n)
     return lease_failed(round, outcome.error().message());
   deliveries out;
-  auto again = outcome.ready_size() > 0;
+  auto again = false;
   auto read = store->read([&](const table_view& view, uint64_t) {
     for (auto i = 0; i < n; ++i) {
       auto& pick = round.picks[static_cast<size_t>(i)];
@@ -340,8 +358,9 @@ void job_scheduler_state::leased(lease_round& round, proto::Outcome& outcome) {
                to_string(read.error()));
   deliver(out);
   tell_savings();
+  on_ready(ready_after(outcome));
   if (again)
-    on_ready(ready_after(outcome));
+    schedule_dispatch();
 }
 
 void job_scheduler_state::add_lease(delivery& to, const task_id& task,
@@ -351,6 +370,7 @@ void job_scheduler_state::add_lease(delivery& to, const task_id& task,
   if (bad_nodes.judge(who.node, self->clock().now())
       == quarantine::standing::trial_due)
     bad_nodes.begin_trial(who.node, task);
+  backlogs[task.product].started();
   auto* kind = kinds.find(spec.kind());
   to.sizes.push_back(size_of(spec));
   to.leases.push_back({task, attempt, who.node, who.incarnation,
@@ -373,6 +393,7 @@ void job_scheduler_state::deliver(deliveries& xs) {
   for (auto& [key, x] : xs) {
     auto w = workers.find(key);
     if (w == workers.end() || !w->second.handle) {
+      queue.hear_holdings(key, {});
       undelivered_leases lost;
       for (auto& lease : x.leases)
         lost.items.emplace_back(lease.task, lease.attempt);
@@ -383,7 +404,7 @@ void job_scheduler_state::deliver(deliveries& xs) {
     self->send(tracker, granted_leases{std::move(x.leases)});
     for (auto& [message, size] : cut_delivery(x, options.max_assignments)) {
       message.set_can_adopt(can_adopt);
-      message.set_number(w->second.credit.send(size));
+      message.set_number(w->second.credit.send(std::move(size)));
       self->send(w->second.handle, std::move(message));
     }
   }
@@ -399,36 +420,6 @@ void job_scheduler_state::tell_savings() {
     message.set_number(w->second.credit.send({}));
     self->send(w->second.handle, std::move(message));
   }
-}
-
-// -- explain ------------------------------------------------------------------
-
-caf::result<proto::Reply> job_scheduler_state::explain(proto::Request& x) {
-  auto id = parse_task_id(x.explain().id());
-  if (!id)
-    return refusal(id.error());
-  proto::Reply reply;
-  auto read = store->read([&](const table_view& view, uint64_t) {
-    auto row = get_task(view, id.value());
-    auto queued = row && row->state() == proto::WAITING && row->due_ms() == 0;
-    auto task = read_task(view, id.value(), false);
-    if (!queued || !task)
-      return;
-    auto& out = *reply.mutable_explain();
-    out.add_lines(explain_queued(view, id.value(), row->task_class()));
-    out.set_stuck(queue.explain(row->task_class()).is_stuck());
-    for (auto& line : explain_withheld(row->task_class()))
-      out.add_lines(std::move(line));
-    for (auto& line : explain_state(task.value(), wall_clock_ms()))
-      out.add_lines(std::move(line));
-    *out.mutable_task() = std::move(task.value());
-  });
-  if (!read)
-    return refusal(read.error());
-  // Only the TASK_TRACKER knows about tasks that are not queued.
-  if (!reply.has_explain())
-    return self->delegate(tracker, std::move(x));
-  return reply;
 }
 
 // -- job_scheduler ------------------------------------------------------------
@@ -464,6 +455,8 @@ job_scheduler(observed_pointer<job_scheduler_impl, job_scheduler_state> self,
     [self](const node_news& x) { self->state.on_nodes(x); },
     [self](atom::dispatch) { self->state.on_dispatch(); },
     [self](atom::review) { self->state.on_review(); },
+    [self](atom::tick) { self->state.on_tick(); },
+    [self](const cluster_facts& x) { self->state.on_facts(x); },
   };
 }
 

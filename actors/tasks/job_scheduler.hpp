@@ -10,6 +10,7 @@
 #include "runtime/dispatch/dispatcher.hpp"
 #include "runtime/dispatch/worker_credit.hpp"
 #include "runtime/health/quarantine.hpp"
+#include "runtime/share/backlog_watch.hpp"
 #include "runtime/spec/kind_table.hpp"
 #include "storage/rows/spec_reader.hpp"
 #include "storage/tables/tables.hpp"
@@ -26,6 +27,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <unordered_map>
 #include <vector>
 
 namespace coppice {
@@ -33,7 +35,8 @@ namespace coppice {
 /// The JOB_SCHEDULER, including its messages to itself.
 using job_scheduler_impl
   = local_job_scheduler_actor::extend<caf::reacts_to<atom::dispatch>,
-                                      caf::reacts_to<atom::review>>;
+                                      caf::reacts_to<atom::review>,
+                                      caf::reacts_to<atom::tick>>;
 
 /// Start options of the JOB_SCHEDULER.
 struct job_scheduler_options {
@@ -57,6 +60,11 @@ struct job_scheduler_options {
   /// Whether to lease nothing before the list of nodes arrives, because a node
   /// may be drained.
   bool awaits_nodes = false;
+  /// What this manager knows of the cluster at the start, if anything.
+  std::optional<cluster_facts> facts{};
+  /// Time in which a new leader hears what products hold, and what other shards
+  /// want. It leases nothing before that if products may be competing.
+  std::chrono::milliseconds settling{0};
 };
 
 /// State of the JOB_SCHEDULER of one shard: accepts tasks and assigns waiting
@@ -174,6 +182,34 @@ struct job_scheduler_state {
 
   proto::Reply release(const proto::ReleaseRequest& x);
 
+  // -- handlers: shares (job_scheduler_shares.cpp) ----------------------------
+
+  void on_facts(const cluster_facts& x);
+
+  proto::Reply on_demand(const proto::Demand& x);
+
+  /// Tells other shards what waits, and has attempts move aside.
+  void on_tick();
+
+  // -- parts: shares ----------------------------------------------------------
+
+  /// Returns the time of the dispatcher, after setting it.
+  std::chrono::milliseconds read_clock();
+
+  /// See `job_scheduler_options::settling`.
+  bool is_settling() const;
+
+  /// Starts the timer of `on_tick` if that has something to do.
+  void keep_ticking();
+
+  /// Reads the queue. A failure is only logged, since the next tick tries
+  /// again.
+  void read_queue(const std::function<void(queue_reader&)>& f);
+
+  void tell_demand();
+
+  void make_room();
+
   // -- parts: bad nodes -------------------------------------------------------
 
   void on_end(const attempt_end& x);
@@ -197,13 +233,21 @@ struct job_scheduler_state {
   /// Records that no other shard has tasks of earlier bindings that count.
   void clear_pools(uint32_t product, uint32_t binding);
 
+  // -- parts: explanations (job_scheduler_explain.cpp) ------------------------
+
+  /// Explains why a task is queued; asks the TASK_TRACKER about all others.
+  caf::result<proto::Reply> explain(proto::Request& x);
+
+  void explain_product(const table_view& view, uint32_t product,
+                       const proto::TaskRow& row, proto::ExplainReply& out);
+
   /// Explains why a queued task does not run.
   std::string explain_queued(const table_view& view, const task_id& id,
                              uint32_t task_class);
 
   // -- parts of the handlers --------------------------------------------------
 
-  caf::result<proto::Reply> submit(proto::SubmitRequest& request);
+  caf::result<proto::Reply> submit(proto::Request& asked);
 
   /// Proposes the accepted specs, and answers for the refused ones.
   void submit(const std::shared_ptr<submission>& batch,
@@ -233,9 +277,6 @@ struct job_scheduler_state {
   /// @copydoc submitted
   void submit_failed(submission& batch, size_t first, size_t n,
                      const proto::Error& why);
-
-  /// Explains why a task is queued; asks the TASK_TRACKER about all others.
-  caf::result<proto::Reply> explain(proto::Request& x);
 
   void leased(lease_round& round, proto::Outcome& outcome);
 
@@ -316,6 +357,21 @@ struct job_scheduler_state {
   std::set<std::string> quarantined;
 
   bool review_scheduled = false;
+
+  caf::actor_clock::time_point settled_at;
+
+  /// Number of products that had waiting tasks at the start.
+  size_t inherited_products = 0;
+
+  bool tick_scheduled = false;
+
+  /// The last demand that it sent was not empty.
+  bool has_demanded = false;
+
+  movable_question preemptible;
+
+  /// By product.
+  std::unordered_map<uint32_t, backlog_watch> backlogs;
 };
 
 /// Accepts tasks and gives them to workers.

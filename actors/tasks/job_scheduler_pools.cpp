@@ -58,18 +58,4 @@ void job_scheduler_state::clear_pools(uint32_t product, uint32_t binding) {
   schedule_dispatch();
 }
 
-std::string job_scheduler_state::explain_queued(const table_view& view,
-                                                const task_id& id,
-                                                uint32_t task_class) {
-  table_queue_reader reader{view, queue, pools_clear_to};
-  if (auto full = queue.full_pool(reader, id.product, task_class))
-    return describe_full(*full);
-  auto known = pools_clear_to.find(id.product);
-  if (id.binding > 1 && queue.has_pools(task_class)
-      && (known == pools_clear_to.end() || known->second < id.binding))
-    return "its product moved to this shard, and tasks in the same pools may"
-           " still be running in the old one";
-  return to_string(queue.explain(task_class));
-}
-
 } // namespace coppice

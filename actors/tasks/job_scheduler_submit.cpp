@@ -7,10 +7,13 @@
 #include "actors/tasks/job_scheduler.hpp"
 #include "actors/tasks/task_reads.hpp"
 #include "planning/format_needs.hpp"
+#include "runtime/event/failed_events.hpp"
 #include "runtime/files/file_object.hpp"
 #include "runtime/flow/flow_start.hpp"
+#include "runtime/share/owner.hpp"
 #include "runtime/spec/pool_rule.hpp"
 #include "runtime/spec/spec_check.hpp"
+#include "runtime/spec/split_spec.hpp"
 #include "runtime/spec/submit_item.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/spec/task_resources.hpp"
@@ -32,6 +35,13 @@ job_scheduler_state::class_needs needs_of(const proto::TaskSpec& x) {
   return out;
 }
 
+/// Returns how many tasks want a worker as soon as *x* is accepted.
+int64_t tasks_due_with(const proto::TaskSpec& x) {
+  if (x.has_flow() || starts_later(x))
+    return 0;
+  return x.has_split() ? count_pieces(x.split()) : 1;
+}
+
 } // namespace
 
 /// A submit that is being committed.
@@ -39,6 +49,7 @@ struct job_scheduler_state::submission {
   caf::typed_response_promise<proto::Reply> promise;
   proto::Reply reply;
   std::vector<accepted> items;
+  std::string owner;
   /// Number of commands not answered yet.
   size_t open_parts = 0;
 
@@ -48,8 +59,8 @@ struct job_scheduler_state::submission {
   }
 };
 
-caf::result<proto::Reply>
-job_scheduler_state::submit(proto::SubmitRequest& request) {
+caf::result<proto::Reply> job_scheduler_state::submit(proto::Request& asked) {
+  auto& request = *asked.mutable_submit();
   product_routes products;
   for (auto& x : request.products())
     products[x.name()] = &x;
@@ -58,6 +69,7 @@ job_scheduler_state::submit(proto::SubmitRequest& request) {
     items.push_back(accept(std::move(spec), products));
   auto batch = std::make_shared<submission>();
   batch->promise = self->make_response_promise<proto::Reply>();
+  batch->owner = owner_named_by(asked.by());
   std::set<std::string> trees;
   for (auto& x : items)
     if (x)
@@ -157,6 +169,8 @@ void job_scheduler_state::submit(const std::shared_ptr<submission>& batch,
   // applied late still queues or leases its tasks.
   for (auto& x : parts) {
     auto n = static_cast<size_t>(x.command.submit().items_size());
+    if (!batch->owner.empty())
+      x.command.set_by(batch->owner);
     self->request(replicator, caf::infinite, std::move(x.command))
       .then(
         [this, batch, first = x.first, n](proto::Outcome& outcome) {
@@ -205,7 +219,8 @@ job_scheduler_state::accept(std::string bytes, const product_routes& products) {
         !zone && needs_zone(run))
       return zone.error();
   if (starts_later(spec) || spec.has_split() || spec.has_flow()
-      || !item.trees.empty())
+      || !item.trees.empty() || is_settling()
+      || queue.shares().is_capped(item.product.number()))
     return item; // Not for a worker, or not yet.
   auto known = classes.find(needs_of(spec));
   if (known != classes.end()) {
@@ -222,6 +237,8 @@ void job_scheduler_state::fill(proto::SubmitCommand::Item& out,
   out.set_binding(item.product.binding());
   out.set_newest_binding(item.product.newest_binding());
   describe_spec(item.spec, out);
+  out.set_is_alert(item.spec.has_flow()
+                   && is_about_failure(item.spec.flow().event()));
   if (item.turn)
     *out.mutable_turn() = *item.turn;
   if (!item.claimed) {
@@ -238,17 +255,21 @@ void job_scheduler_state::submitted(submission& batch, size_t first, size_t n,
   if (outcome.has_error())
     return submit_failed(batch, first, n, outcome.error());
   deliveries out;
+  auto now = read_clock();
   for (auto i = 0; i < outcome.submit().items_size(); ++i) {
     auto& item = batch.items[first + static_cast<size_t>(i)];
-    item_submitted(item, outcome.submit().items(i), out);
+    auto& said = outcome.submit().items(i);
+    if (said.leased() || said.task_class() != 0)
+      backlogs[said.id().product()].arrived(tasks_due_with(item.spec), now);
+    item_submitted(item, said, out);
     auto& reply = *batch.reply.mutable_submit()->mutable_items(item.place);
-    if (outcome.submit().items(i).has_error()) {
-      *reply.mutable_error() = outcome.submit().items(i).error();
-    } else if (outcome.submit().items(i).moved()) {
+    if (said.has_error()) {
+      *reply.mutable_error() = said.error();
+    } else if (said.moved()) {
       reply.set_moved(true);
     } else {
-      reply.set_id(to_string(from_ref(outcome.submit().items(i).id())));
-      reply.set_duplicate(outcome.submit().items(i).duplicate());
+      reply.set_id(to_string(from_ref(said.id())));
+      reply.set_duplicate(said.duplicate());
     }
   }
   deliver(out);

@@ -4,6 +4,7 @@
 #include "actors/tasks/scheduling_client.hpp"
 
 #include "actors/replies.hpp"
+#include "runtime/dispatch/offer_messages.hpp"
 #include "runtime/lease/lease_rules.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/task/attempt_ref.hpp"
@@ -237,6 +238,11 @@ void scheduling_client_state::send_pull() {
   x.set_free(std::min(wanted, static_cast<uint32_t>(room)));
   x.set_idle(x.free());
   x.set_slots(std::max(x.free(), 1u));
+  holdings taken;
+  for (auto& [key, lease] : book.all())
+    if (!lease.end)
+      taken[key.task.product] += 1;
+  write_holdings(taken, x);
   for (auto& kind : kinds)
     x.add_kinds(kind);
   for (auto& label : labels)

@@ -5,6 +5,7 @@
 
 #include "runtime/task/retry_policy.hpp"
 #include "storage/query/task_query.hpp"
+#include "storage/rows/share_rows.hpp"
 #include "storage/rows/task_tables.hpp"
 
 #include <algorithm>
@@ -52,6 +53,10 @@ uint32_t table_queue_reader::next_attempt(const task_id& id) const {
 uint32_t table_queue_reader::leased_in(uint32_t product,
                                        const std::string& pool) {
   return get_pool(view_, product, pool);
+}
+
+resources table_queue_reader::leased_by(uint32_t product) {
+  return from_room(get_leased(view_, product).room());
 }
 
 bool table_queue_reader::is_clear(uint32_t product, uint32_t task_class,

@@ -39,6 +39,8 @@ public:
 
   uint32_t leased_in(uint32_t product, const std::string& pool) override;
 
+  resources leased_by(uint32_t product) override;
+
   std::vector<std::string> failed_on(const task_id& id) override;
 
   /// Returns the number of the attempt that a lease of a waiting task starts.

@@ -48,7 +48,7 @@ struct undelivered_leases {
 /// A queue that may have waiting tasks.
 struct ready_queue {
   uint32_t product = 0;
-  /// 0 if no task is new, but a place in a pool of the product is free.
+  /// 0 if no task is new, but a lease of the product has ended.
   uint32_t task_class = 0;
   /// Position of the first new task; `nullopt` if it could be any.
   std::optional<queue_position> first{};
@@ -59,8 +59,8 @@ struct ready_queues {
   std::vector<ready_queue> items;
 };
 
-/// Returns the queues that gained pieces of distributed jobs or a place in a
-/// pool.
+/// Returns the queues that gained pieces of distributed jobs, and the products
+/// whose leases ended.
 inline ready_queues ready_after(const proto::Outcome& x) {
   ready_queues out;
   for (auto& y : x.ready()) {
@@ -69,6 +69,8 @@ inline ready_queues ready_after(const proto::Outcome& x) {
       out.items.back().first
         = {y.priority(), y.first().binding(), y.first().sequence()};
   }
+  for (auto product : x.freed())
+    out.items.push_back({product});
   return out;
 }
 
@@ -115,10 +117,26 @@ struct room_answer {
   std::vector<bool> fits;
 };
 
+/// From the JOB_SCHEDULER to the TASK_TRACKER: which attempts could move aside?
+struct movable_question {
+  /// The preemptible classes, and what their tasks take.
+  std::map<uint32_t, resources> classes;
+};
+
+struct movable_answer {
+  std::vector<movable> items;
+};
+
+/// From the JOB_SCHEDULER to the TASK_TRACKER: these attempts must move aside.
+struct move_order {
+  std::vector<attempt_key> items;
+};
+
 /// The JOB_SCHEDULER, as the other actors of the leader see it.
 using local_job_scheduler_actor = job_scheduler_actor::extend<
   caf::reacts_to<ready_queues>, caf::replies_to<job_turns>::with<proto::Reply>,
   caf::reacts_to<attempt_ends>, caf::reacts_to<node_news>,
+  caf::reacts_to<cluster_facts>,
   caf::replies_to<room_question>::with<room_answer>>;
 
 /// The TASK_TRACKER, as the other actors of the leader see it.
@@ -126,6 +144,8 @@ using local_task_tracker_actor = task_tracker_actor::extend<
   caf::reacts_to<granted_leases>, caf::reacts_to<undelivered_leases>,
   caf::reacts_to<overdue_tasks>, caf::reacts_to<lead_change>,
   caf::reacts_to<cluster_facts>, caf::reacts_to<node_news>,
+  caf::replies_to<movable_question>::with<movable_answer>,
+  caf::reacts_to<move_order>,
   // Tasks may have ended that clients wait for.
   caf::reacts_to<atom::review>,
   // Sent once, when both exist.
@@ -143,3 +163,6 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::ready_queues)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::attempt_ends)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::room_question)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::room_answer)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::movable_question)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::movable_answer)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::move_order)

@@ -6,6 +6,7 @@
 #include "actors/replies.hpp"
 #include "storage/query/keyed_runs.hpp"
 #include "storage/rows/task_tables.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <utility>
 
@@ -52,6 +53,9 @@ result<> expect_format(const tables& from, uint32_t format) {
 
 proto::Reply list_reply(const tables& from, const proto::ListRequest& x,
                         const task_amendment& amend) {
+  if (!x.owner().empty())
+    if (auto known = expect_format(from, sharing_format); !known)
+      return refusal(known.error());
   task_id after;
   if (!x.after().empty()) {
     auto parsed = parse_task_id(x.after());

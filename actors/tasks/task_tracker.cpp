@@ -13,6 +13,7 @@
 #include "runtime/os/log.hpp"
 #include "runtime/task/reason_text.hpp"
 #include "storage/query/task_query.hpp"
+#include "storage/rows/share_rows.hpp"
 #include "storage/rows/task_tables.hpp"
 #include "storage/tables/formats.hpp"
 
@@ -28,7 +29,7 @@ result<> task_tracker_state::init(task_tracker_options xs,
                                   std::shared_ptr<const tables> db,
                                   state_replicator_actor log) {
   options = xs;
-  leads_since = self->clock().now();
+  proposed_at = leads_since = self->clock().now();
   store = std::move(db);
   replicator = std::move(log);
   book = lease_book{{.lease = xs.lease,
@@ -40,6 +41,7 @@ result<> task_tracker_state::init(task_tracker_options xs,
   schedule_tick(self, options.tick);
   return store->read([&](const table_view& view, uint64_t) {
     auto now = self->clock().now();
+    inherited_date_ms = get_time(view).date_ms;
     for (auto& x : get_leases(view)) {
       attempt_key key{x.task, x.attempt};
       x.limits.is_patient &= !x.cancel_requested && !client_of(x.worker.node);
@@ -70,6 +72,7 @@ void task_tracker_state::watch(const attempt_key& key, const worker_key& who) {
 }
 
 void task_tracker_state::propose(proto::Command x, outcome_handler f) {
+  proposed_at = self->clock().now();
   self->request(replicator, caf::infinite, std::move(x))
     .then(
       [this, f](proto::Outcome& outcome) {
@@ -174,6 +177,11 @@ void task_tracker_state::waits(const task_id& id, int64_t due_ms) {
     mark_ready({{id.product, row.value()->task_class()}});
 }
 
+int64_t task_tracker_state::last_sign_of(const worker_key& x) {
+  auto* known = find_worker(x.node, x.incarnation);
+  return known ? known->heard_ms : inherited_date_ms;
+}
+
 void task_tracker_state::give_up(const std::vector<verdict>& xs) {
   if (xs.empty())
     return;
@@ -186,6 +194,8 @@ void task_tracker_state::give_up(const std::vector<verdict>& xs) {
           attempts_before(view, key.task, key.attempt, max_free_losses));
         if (auto head = get_checkpoint(view, key.task))
           add_checkpoint(*head, item);
+        if (auto row = get_task(view, key.task))
+          item.set_held_ms(held_until(*row, last_sign_of(held->worker)));
       }
   });
   if (!read)
@@ -286,6 +296,28 @@ void task_tracker_state::on_tick() {
   // For the ends that nobody announces, such as those of skipped jobs.
   schedule_wait_review();
   sweep();
+  if (leading && book.size() > 0 && options.date_interval.count() > 0
+      && self->clock().now() - proposed_at >= options.date_interval)
+    propose({}, [](proto::Outcome&) { /* The next one follows. */ });
+}
+
+movable_answer task_tracker_state::on_movable(const movable_question& x) {
+  auto found = store->read([&](const table_view& view, uint64_t) {
+    return moves.find(view, book, x.classes, state_now());
+  });
+  if (found)
+    return {std::move(found.value())};
+  log::error("{} cannot read its preemptible attempts: {}", options.group,
+             to_string(found.error()));
+  return {};
+}
+
+void task_tracker_state::on_move(const move_order& x) {
+  for (auto& key : x.items)
+    if (auto* held = leading ? book.find(key) : nullptr) {
+      moves.told(key, state_now());
+      stop_attempt(held->worker, key, proto::PREEMPTED);
+    }
 }
 
 void task_tracker_state::expire(const std::vector<lease_book::expiry>& xs) {
@@ -369,6 +401,8 @@ task_tracker(observed_pointer<task_tracker_impl, task_tracker_state> self,
     [self](proto::Hello& x, worker_actor& from) {
       return self->state.on_hello(x, from);
     },
+    [self](const movable_question& x) { return self->state.on_movable(x); },
+    [self](const move_order& x) { self->state.on_move(x); },
     [self](atom::tick) { self->state.on_tick(); },
     [self](atom::review) { self->state.review_waits(); },
     [self](atom::overdue, uint64_t number) { self->state.answer_wait(number); },

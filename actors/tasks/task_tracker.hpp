@@ -5,6 +5,8 @@
 
 #include "actors/observed.hpp"
 #include "actors/tasks/task_messages.hpp"
+#include "actors/tasks/task_tracker_options.hpp"
+#include "planning/move_book.hpp"
 #include "runtime/batch.hpp"
 #include "runtime/lease/hello_order.hpp"
 #include "runtime/lease/lease_book.hpp"
@@ -38,34 +40,6 @@ using task_tracker_impl
                                      caf::reacts_to<atom::sweep>,
                                      // The wait with this number is over.
                                      caf::reacts_to<atom::overdue, uint64_t>>;
-
-/// Start options of the TASK_TRACKER.
-struct task_tracker_options {
-  /// Name of the shard, for the log.
-  std::string group = "shard-0";
-  /// How long the leases of a node last without a report from it.
-  std::chrono::milliseconds lease{10'000};
-  /// The longest that those of its commands last.
-  std::chrono::milliseconds patience{0};
-  /// Silence after which the list of nodes shows a node as down.
-  std::chrono::milliseconds down_after{3'000};
-  /// How long a worker may take to stop an attempt.
-  std::chrono::milliseconds stop_grace{10'000};
-  /// Interval between checks of the clocks.
-  std::chrono::milliseconds tick{100};
-  /// Timeout for a worker to send its part of a log.
-  std::chrono::milliseconds log_timeout{3'000};
-  /// Maximum number of requests that wait for the end of tasks. Further ones
-  /// are answered at once.
-  size_t max_waits = 2'000;
-  /// How long tasks are kept after their end, and how many are removed at a
-  /// time.
-  history_limits history;
-  /// Limit for each command that ends or cancels tasks on its own accord.
-  batch_limit batch{};
-  /// The option `task.max_payload`.
-  size_t max_payload_bytes = size_t{1} << 20;
-};
 
 /// State of the TASK_TRACKER of one shard: follows leased attempts by the
 /// reports of workers and the three clocks, knows every task, and removes those
@@ -155,6 +129,10 @@ struct task_tracker_state {
 
   void on_tick();
 
+  movable_answer on_movable(const movable_question& x);
+
+  void on_move(const move_order& x);
+
   // -- handlers: history (task_tracker_history.cpp) ---------------------------
 
   /// Takes the next step to remove tasks that ended long ago, if it is due.
@@ -185,16 +163,24 @@ struct task_tracker_state {
 
   proto::Reply nodes();
 
-  caf::result<proto::Reply> cancel(const proto::CancelRequest& x);
+  proto::Reply count(const proto::CountsRequest& x) const;
+
+  proto::Reply usage(const proto::UsageRequest& x) const;
+
+  caf::result<proto::Reply> cancel(const proto::CancelRequest& x,
+                                   const std::string& by);
 
   /// Cancels tasks that must end but that no node holds.
   void on_overdue(const overdue_tasks& xs);
 
-  caf::result<proto::Reply> retry(const proto::RetryRequest& x);
+  caf::result<proto::Reply> retry(const proto::RetryRequest& x,
+                                  const std::string& by);
 
-  caf::result<proto::Reply> retry(const proto::RetryLatestRequest& x);
+  caf::result<proto::Reply> retry(const proto::RetryLatestRequest& x,
+                                  const std::string& by);
 
-  caf::result<proto::Reply> hold(const proto::HoldRequest& x);
+  caf::result<proto::Reply> hold(const proto::HoldRequest& x,
+                                 const std::string& by);
 
   caf::result<proto::Reply> read_log(proto::LogRequest& x);
 
@@ -271,6 +257,9 @@ struct task_tracker_state {
   /// Announces a task that waits for its next attempt, unless it pauses first.
   /// @param due_ms End of its pause; 0 if there is none.
   void waits(const task_id& id, int64_t due_ms);
+
+  /// Returns when a worker was last known to live, Unix time in milliseconds.
+  int64_t last_sign_of(const worker_key& x);
 
   /// Ends attempts, whatever their nodes say.
   void give_up(const std::vector<verdict>& xs);
@@ -375,7 +364,8 @@ struct task_tracker_state {
                       proto::Reason why);
 
   /// Proposes a retry, and answers for each of its tasks.
-  caf::result<proto::Reply> propose_retry(result<proto::RetryCommand> x);
+  caf::result<proto::Reply> propose_retry(result<proto::RetryCommand> x,
+                                          const std::string& by);
 
   /// Proposes *x* and answers with what *f* makes of the outcome, or with its
   /// error.
@@ -408,6 +398,13 @@ struct task_tracker_state {
   std::map<std::string, worker> workers;
 
   hello_order hellos;
+
+  move_book moves;
+
+  /// Date of the last entry before this leader, Unix time in milliseconds.
+  int64_t inherited_date_ms = 0;
+
+  caf::actor_clock::time_point proposed_at;
 
   std::map<attempt_key, awaited_command> awaited;
 

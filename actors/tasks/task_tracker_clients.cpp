@@ -11,8 +11,11 @@
 #include "runtime/lease/lease_rules.hpp"
 #include "runtime/lease/live_task.hpp"
 #include "runtime/os/log.hpp"
+#include "runtime/share/owner.hpp"
 #include "runtime/task/task_state.hpp"
+#include "storage/query/held_alerts.hpp"
 #include "storage/query/run_jobs.hpp"
+#include "storage/rows/share_rows.hpp"
 #include "storage/rows/spec_reader.hpp"
 #include "storage/rows/task_counts.hpp"
 #include "storage/rows/task_tables.hpp"
@@ -93,20 +96,17 @@ caf::result<proto::Reply> task_tracker_state::on_request(proto::Request& x) {
     case proto::Request::kNodes:
       return nodes();
     case proto::Request::kCounts:
-      return read_tables(*store, [&](const table_view& view, auto& reply) {
-        *reply.mutable_counts() = count_work(view, wall_clock_ms());
-        if (x.counts().by_product())
-          count_products(view, state_now(), *reply.mutable_counts());
-        return ok();
-      });
+      return count(x.counts());
+    case proto::Request::kUsage:
+      return usage(x.usage());
     case proto::Request::kCancel:
-      return cancel(x.cancel());
+      return cancel(x.cancel(), owner_named_by(x.by()));
     case proto::Request::kRetry:
-      return retry(x.retry());
+      return retry(x.retry(), owner_named_by(x.by()));
     case proto::Request::kRetryLatest:
-      return retry(x.retry_latest());
+      return retry(x.retry_latest(), owner_named_by(x.by()));
     case proto::Request::kHold:
-      return hold(x.hold());
+      return hold(x.hold(), owner_named_by(x.by()));
     case proto::Request::kExplain:
       return explain(x.explain());
     case proto::Request::kLog:
@@ -170,6 +170,25 @@ proto::Reply task_tracker_state::explain(const proto::ExplainRequest& x) {
     });
 }
 
+proto::Reply task_tracker_state::count(const proto::CountsRequest& x) const {
+  return read_tables(*store, [&](const table_view& view, proto::Reply& reply) {
+    auto& out = *reply.mutable_counts() = count_work(view, wall_clock_ms());
+    warn_of_held_alerts(view, {state_now(), wall_clock_ms()}, out);
+    if (x.by_product())
+      count_products(view, state_now(), out);
+    return ok();
+  });
+}
+
+proto::Reply task_tracker_state::usage(const proto::UsageRequest& x) const {
+  if (auto known = expect_format(*store, sharing_format); !known)
+    return refusal(known.error());
+  return read_tables(*store, [&](const table_view& view, proto::Reply& reply) {
+    *reply.mutable_usage() = sum_usage(view, x, wall_clock_ms());
+    return ok();
+  });
+}
+
 proto::Reply task_tracker_state::nodes() {
   return read_tables(*store, [&](const table_view& view, proto::Reply& reply) {
     for (auto& row : get_nodes(view)) {
@@ -228,11 +247,13 @@ void task_tracker_state::stop_cancelled(const task_id& id,
 }
 
 caf::result<proto::Reply>
-task_tracker_state::cancel(const proto::CancelRequest& x) {
+task_tracker_state::cancel(const proto::CancelRequest& x,
+                           const std::string& by) {
   auto ids = parse_ids(x.ids());
   if (!ids)
     return refusal(ids.error());
   proto::Command command;
+  command.set_by(by);
   command.mutable_cancel()->set_now(x.now());
   add_refs(*command.mutable_cancel()->mutable_ids(), ids.value());
   return change(
@@ -260,14 +281,15 @@ void task_tracker_state::on_overdue(const overdue_tasks& xs) {
   }
 }
 
-caf::result<proto::Reply>
-task_tracker_state::hold(const proto::HoldRequest& x) {
+caf::result<proto::Reply> task_tracker_state::hold(const proto::HoldRequest& x,
+                                                   const std::string& by) {
   auto ids = parse_ids(x.ids());
   if (!ids)
     return refusal(ids.error());
   if (auto known = expect_format(*store, pauses_format); !known)
     return refusal(known.error());
   proto::Command command;
+  command.set_by(by);
   command.mutable_hold()->set_resume(x.resume());
   add_refs(*command.mutable_hold()->mutable_ids(), ids.value());
   return change(
@@ -286,7 +308,7 @@ task_tracker_state::hold(const proto::HoldRequest& x) {
 }
 
 caf::result<proto::Reply>
-task_tracker_state::retry(const proto::RetryRequest& x) {
+task_tracker_state::retry(const proto::RetryRequest& x, const std::string& by) {
   if (auto known = x.fresh() ? expect_format(*store, resume_format) : ok();
       !known)
     return refusal(known.error());
@@ -294,11 +316,12 @@ task_tracker_state::retry(const proto::RetryRequest& x) {
     [&](const table_view& view, uint64_t) { return plan_retry(view, x); });
   if (!planned)
     return refusal(planned.error());
-  return propose_retry(std::move(planned.value()));
+  return propose_retry(std::move(planned.value()), by);
 }
 
 caf::result<proto::Reply>
-task_tracker_state::retry(const proto::RetryLatestRequest& x) {
+task_tracker_state::retry(const proto::RetryLatestRequest& x,
+                          const std::string& by) {
   if (auto known = expect_format(*store, scripts_format); !known)
     return refusal(known.error());
   auto planned = store->read([&](const table_view& view, uint64_t) {
@@ -306,11 +329,12 @@ task_tracker_state::retry(const proto::RetryLatestRequest& x) {
   });
   if (!planned)
     return refusal(planned.error());
-  return propose_retry(std::move(planned.value()));
+  return propose_retry(std::move(planned.value()), by);
 }
 
 caf::result<proto::Reply>
-task_tracker_state::propose_retry(result<proto::RetryCommand> x) {
+task_tracker_state::propose_retry(result<proto::RetryCommand> x,
+                                  const std::string& by) {
   if (!x)
     return refusal(x.error());
   std::vector<task_id> ids;
@@ -318,6 +342,7 @@ task_tracker_state::propose_retry(result<proto::RetryCommand> x) {
     ids.push_back(from_ref(id));
   auto keeps_specs = x.value().spec().empty();
   proto::Command command;
+  command.set_by(by);
   *command.mutable_retry() = std::move(x.value());
   return change(
     std::move(command),

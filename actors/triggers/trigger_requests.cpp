@@ -122,7 +122,7 @@ trigger_scheduler_state::on_request(const proto::Request& x) {
   if (x.has_mirror() && options.place)
     return on_mirror(x.mirror());
   if (x.has_fire())
-    return fire(x.fire());
+    return fire(x.fire(), x.by());
   if (x.has_firings())
     return firings(x.firings());
   return refusal(ec::protocol_violation,
@@ -250,7 +250,8 @@ trigger_scheduler_state::list(const proto::TriggersRequest& x) const {
 // -- runs ---------------------------------------------------------------------
 
 caf::result<proto::Reply>
-trigger_scheduler_state::fire(const proto::FireRequest& x) {
+trigger_scheduler_state::fire(const proto::FireRequest& x,
+                              const std::string& by) {
   if (planner.is_awaited_by_nodes(std::string{fired_prefix} + x.name()))
     return fire_at_nodes(x);
   result<proto::TaskSpec> spec = error{ec::not_found, ""};
@@ -272,6 +273,7 @@ trigger_scheduler_state::fire(const proto::FireRequest& x) {
   spec.value().set_idempotency_key(fired_by_hand(x.name())
                                    + x.idempotency_key());
   proto::Request request;
+  request.set_by(by);
   request.mutable_submit()->add_specs(spec.value().SerializeAsString());
   return self->delegate(front, std::move(request));
 }

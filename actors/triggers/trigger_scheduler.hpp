@@ -134,7 +134,8 @@ struct trigger_scheduler_state {
 
   proto::Reply list(const proto::TriggersRequest& x) const;
 
-  caf::result<proto::Reply> fire(const proto::FireRequest& x);
+  caf::result<proto::Reply> fire(const proto::FireRequest& x,
+                                 const std::string& by);
 
   /// Tells nodes to start a trigger by themselves.
   caf::result<proto::Reply> fire_at_nodes(const proto::FireRequest& x);

@@ -126,6 +126,7 @@ void executor_state::on_tick() {
   auto now = self->clock().now();
   abandon_stuck(now);
   stop_unsaved(now);
+  stop_preempted(now);
   repeat_chunks();
   if (stopping && now >= uploads_end)
     give_up_checkpoints();

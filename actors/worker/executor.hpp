@@ -8,6 +8,7 @@
 #include "actors/observed.hpp"
 #include "actors/worker/executor_files.hpp"
 #include "actors/worker/executor_options.hpp"
+#include "actors/worker/held_attempt.hpp"
 #include "actors/worker/last_words.hpp"
 #include "actors/worker/task_run.hpp"
 #include "runtime/dispatch/prefetch.hpp"
@@ -53,82 +54,6 @@ using executor_impl = worker_actor::extend<
 
 /// The EXECUTOR, as other actors of its process see it.
 using executor_actor = worker_actor::extend<caf::reacts_to<atom::slots>>;
-
-/// An attempt on this node, from its assignment until nothing of it runs any
-/// more and its end is known.
-struct held_attempt {
-  enum class phase : uint8_t {
-    wants_slot,
-    /// It has a slot, and its checkpoint is being loaded.
-    prepares,
-    /// Another attempt of the task must end before it starts.
-    waits,
-    runs,
-  };
-
-  phase at = phase::wants_slot;
-  std::shared_ptr<const proto::TaskSpec> spec;
-  /// Null until it starts, and for the kind "sleep".
-  run_control_ptr control;
-  bool exclusive = false;
-  /// The launcher keeps its command for the next incarnation.
-  bool adoptable = false;
-  /// What it takes; the devices are known once it has a slot.
-  booking booked;
-
-  /// When it is given back if it has no slot.
-  caf::actor_clock::time_point slot_deadline;
-  caf::actor_clock::time_point got_slot_at;
-  /// Checkpoint to load once it has a slot.
-  std::optional<proto::CheckpointHead> head;
-  /// Its code has reported that it runs.
-  bool has_started = false;
-  /// Only its outputs are left to store.
-  bool is_done = false;
-  /// See `Assignment`.
-  bool may_regenerate = false;
-  /// Why it is to be regenerated as soon as it can be saved.
-  std::optional<proto::RegenerationRow> regeneration;
-  /// Whether it was dropped: its end is not reported.
-  bool dropped = false;
-  /// Why it was told to stop.
-  proto::Reason stop = proto::REASON_UNSPECIFIED;
-  /// When its end is reported even if its thread has not ended.
-  std::optional<caf::actor_clock::time_point> give_up_at;
-  /// Whether its end was reported although its thread had not ended.
-  bool abandoned = false;
-  /// Size of the checkpoint it started from, or -1.
-  int64_t resumed_bytes = -1;
-
-  // -- checkpoints ------------------------------------------------------------
-
-  std::optional<std::string> checkpoint;
-  std::optional<checkpoint_download> download;
-  std::optional<checkpoint_upload> upload;
-  /// Whether a chunk is in transit, in either direction.
-  bool transfer_in_flight = false;
-  /// Latest checkpoint that arrived while another was being saved.
-  std::optional<run_checkpoint> next_checkpoint;
-  uint32_t checkpoint_version = 0;
-  /// Its failure, reported when its checkpoint is durable.
-  std::optional<proto::FinishCommand::Item> end;
-  /// Its process has ended, and its checkpoint is being put into the store.
-  bool stores_checkpoint = false;
-  /// While the node stops: until when it is waited for to name a checkpoint.
-  std::optional<caf::actor_clock::time_point> save_by;
-
-  /// Returns whether nothing of it runs, and only its checkpoint is left.
-  bool awaits_checkpoint() const {
-    return end || stores_checkpoint;
-  }
-};
-
-/// What is left of an attempt until its end is acknowledged.
-struct attempt_remains {
-  /// 0 unless the launcher keeps its command.
-  uint64_t launch_id = 0;
-  bool has_succeeded = false;
-};
 
 /// State of the EXECUTOR: runs what managers assign to this node, and reports
 /// what becomes of it. Each group of handlers has its own file.
@@ -254,7 +179,8 @@ struct executor_state {
   void send_pull();
 
   /// Returns the slots that the manager may use, given the assignments so far.
-  slot_offer free_slots() const;
+  /// @param held Gets what products hold, given the same.
+  slot_offer free_slots(holdings* held = nullptr) const;
 
   pull_state state_to_pull() const;
 
@@ -318,6 +244,12 @@ struct executor_state {
 
   /// Asks an attempt for a checkpoint, and stops it once it can be saved.
   void regenerate(held_attempt& x, proto::RegenerationRow why);
+
+  /// Does the same to make room. One that has never saved gets a moment for it.
+  void preempt(held_attempt& x);
+
+  /// Stops the preempted attempts that have let that moment pass.
+  void stop_preempted(time_point now);
 
   /// Returns why an attempt stops if it can be saved; unspecified: it goes on.
   proto::Reason reason_to_leave(const held_attempt& x) const;
@@ -452,6 +384,9 @@ struct executor_state {
   std::deque<attempt_key> slotless;
 
   prefetch short_commands;
+
+  /// For the next pull; see `Pull.ended`.
+  std::map<uint32_t, bool> recent_ends;
 
   /// Attempts to `release`.
   std::unordered_map<attempt_key, attempt_remains> with_folder;

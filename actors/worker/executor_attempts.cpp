@@ -71,6 +71,11 @@ void executor_state::on_run_event(run_event& x) {
     return;
   if (auto* started = std::get_if<run_started>(&x.what)) {
     i->second.has_started = true;
+    // An adopted command got its slot from an earlier incarnation.
+    if (i->second.got_slot_at == time_point{})
+      i->second.got_slot_at
+        = self->clock().now()
+          - ms{std::max<int64_t>(wall_clock_ms() - started->at_ms, 0)};
     if (started->lacks_checkpoint)
       i->second.resumed_bytes = -1;
     table.started(x.key, started->at_ms, i->second.resumed_bytes);
@@ -87,6 +92,7 @@ void executor_state::on_run_event(run_event& x) {
     table.used(x.key, used->peak_bytes);
   } else if (auto* unsaved = std::get_if<run_unsaved>(&x.what)) {
     table.checkpoint_refused(x.key, unsaved->why);
+    i->second.preempted_at.reset();
     if (i->second.stop == proto::REASON_UNSPECIFIED)
       i->second.regeneration.reset();
   } else if (std::holds_alternative<run_succeeded>(x.what)) {
@@ -148,6 +154,8 @@ void executor_state::assign(const proto::Assignment& x, bool can_adopt) {
     end.set_started(true);
     end.set_started_ms(wall_clock_ms());
     end.set_resumed_bytes(-1);
+    end.set_held_ms(0);
+    recent_ends.try_emplace(key.task.product, true);
     table.finish(key, std::move(end));
     return;
   }
@@ -174,7 +182,7 @@ void executor_state::begin_slotless() {
       continue;
     }
     auto& x = i->second;
-    auto booked = options.pool->take(x.booked.size);
+    auto booked = options.pool->take(x.booked.size, i->first.task.product);
     // It was asked for ahead, or another shard's leader used the same offer.
     if (!booked)
       return;
@@ -338,6 +346,12 @@ void executor_state::finish(const attempt_key& key, held_attempt& x, item end) {
   auto has_run
     = x.at == attempt_phase::runs && end.reason() != proto::REFUSED_BY_NODE;
   end.set_started(end.started() || has_run);
+  if (has_run && x.got_slot_at != time_point{}) {
+    auto held = std::chrono::round<ms>(self->clock().now() - x.got_slot_at);
+    end.set_held_ms(static_cast<uint64_t>(held.count()));
+    recent_ends.try_emplace(key.task.product, true).first->second
+      &= held <= prefetch::short_time;
+  }
   end.set_resumed_bytes(x.resumed_bytes);
   table.finish(key, std::move(end));
   schedule_flush();

@@ -21,9 +21,6 @@ result<> to_result(const proto::Error& x) {
   return error{static_cast<ec>(x.code()), x.message()};
 }
 
-/// How long a node that stops waits for a command that has never saved.
-constexpr std::chrono::milliseconds first_save_patience = 2s;
-
 } // namespace
 
 // -- loading ------------------------------------------------------------------
@@ -197,6 +194,8 @@ void executor_state::checkpoint_done(attempt_map::iterator i,
   if (!outcome)
     log::warn("{} cannot save a checkpoint of {}: {}", label(), to_string(key),
               outcome.error().message);
+  if (!outcome)
+    x.preempted_at.reset();
   // Do not wait for the next checkpoint: there may always be another one.
   auto leaves = outcome ? reason_to_leave(x) : proto::REASON_UNSPECIFIED;
   if (auto next = std::exchange(x.next_checkpoint, std::nullopt))
@@ -243,7 +242,7 @@ void executor_state::ask_before_stop(held_attempt& x, time_point now) {
     return;
   }
   x.save_by = uploads_end - std::min(grace_of(x, now), options.term_grace);
-  if (x.checkpoint_version == 0 && x.resumed_bytes < 0)
+  if (!x.has_saved())
     x.save_by = std::min(*x.save_by, now + first_save_patience);
   x.control->ask_for_checkpoint();
 }

@@ -322,8 +322,12 @@ void executor_state::send_pull() {
   x.set_incarnation(options.incarnation);
   // In this order: a saving ends only after its task has taken the room.
   auto news = options.pool->news_for(options.shard);
-  auto slots = free_slots();
+  holdings held;
+  auto slots = free_slots(&held);
   write_offer(slots, news, x);
+  write_holdings(held, x);
+  for (auto [product, were_short] : std::exchange(recent_ends, {}))
+    (*x.mutable_ended())[product] = were_short;
   x.set_seen(link.seen);
   x.set_connection(link.serial);
   for (auto& [kind, info] : kinds)
@@ -334,6 +338,7 @@ void executor_state::send_pull() {
   x.add_labels(std::string{books_resources_label});
   x.add_labels(std::string{moves_files_label});
   x.add_labels(std::string{resumes_label});
+  x.add_labels(std::string{preempts_label});
   link.pulled.emplace(slots, std::move(news.line), news.is_shared, x.seen());
   pulled_at = self->clock().now();
   self->send(link.scheduler, std::move(x), caf::actor_cast<worker_actor>(self));
@@ -349,15 +354,18 @@ void executor_state::save_room(const std::vector<saving>& xs) {
     options.on_slots();
 }
 
-slot_offer executor_state::free_slots() const {
+slot_offer executor_state::free_slots(holdings* held) const {
   auto full = table.finished() > max_unacknowledged * options.slots + 100;
-  auto out = options.pool->share();
+  auto out = options.pool->share(held);
   // Nothing is asked for ahead once the burst is over.
   if (!live.empty())
     out.free += short_commands.ahead(options.slots, self->clock().now());
   for (auto& key : slotless)
-    if (auto i = live.find(key); i != live.end())
+    if (auto i = live.find(key); i != live.end()) {
       out = out.less(i->second.booked.size);
+      if (held)
+        (*held)[key.task.product] += i->second.booked.size;
+    }
   if (stopping || full || drain != proto::NO_DRAIN
       || options.disk->is_failing(commands_writer))
     out.free = 0;

@@ -30,11 +30,15 @@ void executor_state::on_stop_attempts(const proto::StopAttempts& x) {
   proto::RegenerationRow asked;
   asked.set_cause(proto::ASKED);
   asked.set_reason(x.why());
-  for (auto& ref : x.refs())
-    if (x.reason() != proto::TASK_REGENERATED)
+  for (auto& ref : x.refs()) {
+    auto i = live.find(to_attempt_key(ref));
+    if (x.reason() != proto::TASK_REGENERATED && x.reason() != proto::PREEMPTED)
       stop_attempt(to_attempt_key(ref), x.reason());
-    else if (auto i = live.find(to_attempt_key(ref)); i != live.end())
+    else if (i != live.end() && x.reason() == proto::PREEMPTED)
+      preempt(i->second);
+    else if (i != live.end())
       regenerate(i->second, asked);
+  }
 }
 
 void executor_state::follow(const proto::ReportAck& ack) {
@@ -83,11 +87,32 @@ void executor_state::regenerate(held_attempt& x, proto::RegenerationRow why) {
   x.control->ask_for_checkpoint();
 }
 
+void executor_state::preempt(held_attempt& x) {
+  if (!x.control || !x.has_started || x.is_done
+      || x.stop != proto::REASON_UNSPECIFIED)
+    return;
+  x.preempted_at = self->clock().now();
+  x.control->ask_for_checkpoint();
+}
+
+void executor_state::stop_preempted(time_point now) {
+  std::vector<attempt_key> late;
+  for (auto& [key, x] : live)
+    if (x.preempted_at && now - *x.preempted_at >= first_save_patience
+        && reason_to_leave(x) == proto::PREEMPTED && !x.has_saved()
+        && !resumes(x.spec->exec()))
+      late.push_back(key);
+  for (auto& key : late)
+    stop_attempt(key, proto::PREEMPTED);
+}
+
 proto::Reason executor_state::reason_to_leave(const held_attempt& x) const {
   if (x.end || x.is_done || x.stop != proto::REASON_UNSPECIFIED)
     return proto::REASON_UNSPECIFIED;
   if (order_for(x) != proto::NO_DRAIN)
     return proto::NODE_DRAINED;
+  if (x.preempted_at)
+    return proto::PREEMPTED;
   return x.regeneration ? proto::TASK_REGENERATED : proto::REASON_UNSPECIFIED;
 }
 

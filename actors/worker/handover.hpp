@@ -19,8 +19,10 @@ namespace coppice {
 /// A command that an earlier incarnation has left with the launcher.
 struct kept_attempt {
   booking booked() const {
-    return {size_of(note.spec()),
-            {note.devices().begin(), note.devices().end()}};
+    booking out{size_of(note.spec()),
+                {note.devices().begin(), note.devices().end()}};
+    out.product = note.ref().task().product();
+    return out;
   }
 
   uint64_t launch_id = 0;

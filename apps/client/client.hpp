@@ -49,6 +49,9 @@ struct client_options {
   std::string by = user_at_host();
   /// File with a credential for TLS; empty for none.
   std::filesystem::path credential{};
+
+  /// What commands put into tasks that name no product.
+  std::string product{};
 };
 
 /// Sends requests to a manager, and turns to another one if that finds no

@@ -4,10 +4,12 @@
 #include "apps/commands/commands.hpp"
 
 #include "apps/cli/command_list.hpp"
+#include "apps/client/profile.hpp"
 #include "apps/render/text.hpp"
 #include "config/node/values.hpp"
 #include "runtime/text/spelling.hpp"
 
+#include <boost/algorithm/string/join.hpp>
 #include <sys/ioctl.h>
 #include <unistd.h>
 
@@ -38,10 +40,10 @@ po::options_description options_of(const command& x) {
   if (x.declare != nullptr)
     x.declare(result);
   if (x.remote)
-    result.add_options()(x.own_c ? "connect" : "connect,c",
-                         text_value("HOST:PORT[,...]"),
-                         "one or more managers of the cluster (default: "
-                         "$COPPICE_ADDRESS, or 127.0.0.1:7401)")(
+    result.add_options()(
+      x.own_c ? "connect" : "connect,c", text_value("HOST:PORT[,...]"),
+      "one or more managers of the cluster (default: "
+      "$COPPICE_ADDRESS, those that you have joined, or 127.0.0.1:7401)")(
       "patience", text_value("TIME"),
       "how long to try to connect at first (default 4s); a lost connection is "
       "retried for at least 60s");
@@ -69,17 +71,26 @@ error unknown_command(const std::string& name) {
   return usage_error(text);
 }
 
+/// Returns what names the managers, and their addresses.
+std::pair<std::string, std::string>
+named_managers(const arguments& args, const proto::ClientProfile& profile) {
+  if (args.has("connect"))
+    return {"--connect", args.text("connect")};
+  if (auto* value = std::getenv(address_variable); value && *value != '\0')
+    return {address_variable, value};
+  return {"the profile beside the credential",
+          profile.managers().empty()
+            ? to_string(client_options{}.address)
+            : boost::algorithm::join(profile.managers(), ",")};
+}
+
 result<> read_connection(const arguments& args, client_options& result) {
-  std::string source = "--connect";
-  auto text = args.text("connect");
-  if (!args.has("connect")) {
-    auto* value = std::getenv(address_variable);
-    if (value == nullptr || *value == '\0')
-      value = nullptr;
-    source = address_variable;
-    text = value != nullptr ? value : to_string(result.address);
-  }
   result.credential = find_client_credential();
+  auto profile = load_profile(result.credential);
+  if (!profile)
+    return profile.error();
+  result.product = profile.value().product();
+  auto [source, text] = named_managers(args, profile.value());
   // Tasks on a node with TLS get the name of its local socket.
   auto addresses = text.starts_with('@') ? std::vector{host_port{text, 0}}
                                          : parse_host_ports(text);
@@ -146,29 +157,22 @@ exit_code report_usage(const error& x, const std::vector<std::string>& args) {
 
 const std::vector<command>& all_commands() {
   static const std::vector<command> table{
-    status_command_info,        run_command_info,
-    submit_command_info,        tasks_command_info,
-    task_command_info,          watch_command_info,
-    logs_command_info,          files_command_info,
-    get_command_info,           cancel_command_info,
-    pause_command_info,         resume_command_info,
-    retry_command_info,         explain_command_info,
-    nodes_command_info,         drain_command_info,
-    release_command_info,       regenerate_command_info,
-    regenerations_command_info, forget_command_info,
-    stop_command_info,          events_command_info,
-    managers_command_info,      manager_command_info,
-    shards_command_info,        products_command_info,
-    product_command_info,       apply_command_info,
-    flow_command_info,          trigger_command_info,
-    emit_command_info,          service_command_info,
-    token_command_info,         tls_command_info,
-    backup_command_info,        shell_command_info,
-    tree_command_info,          top_command_info,
-    inspect_command_info,       trace_command_info,
-    restart_command_info,       kill_command_info,
-    send_command_info,          log_command_info,
-    progress_command_info,      stage_command_info,
+    status_command_info,        run_command_info,      submit_command_info,
+    tasks_command_info,         task_command_info,     watch_command_info,
+    logs_command_info,          files_command_info,    get_command_info,
+    cancel_command_info,        pause_command_info,    resume_command_info,
+    retry_command_info,         explain_command_info,  nodes_command_info,
+    drain_command_info,         release_command_info,  regenerate_command_info,
+    regenerations_command_info, forget_command_info,   stop_command_info,
+    events_command_info,        managers_command_info, manager_command_info,
+    shards_command_info,        products_command_info, product_command_info,
+    usage_command_info,         apply_command_info,    flow_command_info,
+    trigger_command_info,       emit_command_info,     service_command_info,
+    token_command_info,         tls_command_info,      login_command_info,
+    backup_command_info,        shell_command_info,    tree_command_info,
+    top_command_info,           inspect_command_info,  trace_command_info,
+    restart_command_info,       kill_command_info,     send_command_info,
+    log_command_info,           progress_command_info, stage_command_info,
     checkpoint_command_info,    result_command_info,
   };
   return table;

@@ -7,6 +7,8 @@
 #include "config/node/values.hpp"
 #include "runtime/access/token_rules.hpp"
 #include "runtime/os/wall_clock.hpp"
+#include "runtime/share/holdings.hpp"
+#include "runtime/share/product_limits.hpp"
 #include "runtime/task/reason_text.hpp"
 
 #include <algorithm>
@@ -169,6 +171,16 @@ std::string render_tasks(const std::vector<proto::Task>& xs, unix_ms now) {
 
 namespace {
 
+/// Renders what a product holds, and its cap: "3", "3 of 8".
+std::string held_text(const proto::Product& x, resource what) {
+  auto text = [what](uint64_t n) {
+    return what == resource::ram && n > 0 ? describe_amount(what, n)
+                                          : std::to_string(n);
+  };
+  auto most = cap_of(x.limits(), what);
+  return text(from_room(x.held())[what]) + (most ? " of " + text(*most) : "");
+}
+
 const char* role_name(const proto::Manager& x) {
   switch (x.role()) {
     case proto::Manager::LEADER:
@@ -218,9 +230,14 @@ std::string render_products(const proto::ProductsReply& x) {
       former += (i > 0 ? "," : "") + std::to_string(y.shards(i));
     rows.push_back({std::to_string(y.number()), y.name(),
                     n > 0 ? std::to_string(y.shards(n - 1)) : "-",
-                    former.empty() ? "-" : former});
+                    former.empty() ? "-" : former,
+                    std::to_string(share_of(y.limits()))});
+    for (auto what : all_resources)
+      rows.back().push_back(held_text(y, what));
   }
-  return render_table({"NUMBER", "PRODUCT", "SHARD", "BEFORE"}, rows);
+  return render_table(
+    {"NUMBER", "PRODUCT", "SHARD", "BEFORE", "SHARE", "SLOTS", "RAM", "GPUS"},
+    rows);
 }
 
 std::string render_shards(const proto::ShardsReply& x) {

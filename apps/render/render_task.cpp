@@ -8,6 +8,8 @@
 #include "runtime/task/lost_time.hpp"
 #include "runtime/task/reason_text.hpp"
 
+#include <boost/algorithm/string/case_conv.hpp>
+
 #include <algorithm>
 
 // The page of `coppice task`.
@@ -93,6 +95,17 @@ void add_usage(page& out, const proto::Pieces& x) {
                       + render_bytes(x.largest().peak_memory_bytes()));
   out.add("cpu", "median " + span_text(x.median().cpu_ms()) + ", largest "
                    + span_text(x.largest().cpu_ms()));
+}
+
+std::string person_text(const std::string& name) {
+  return printable(name) + (name.ends_with('?') ? " (not proven)" : "");
+}
+
+void add_actions(page& out, const proto::Task& x) {
+  for (auto& y : x.actions())
+    if (auto verb = proto::TaskAction::Kind_Name(y.kind()); !y.by().empty())
+      out.add(boost::algorithm::to_lower_copy(verb),
+              "by " + person_text(y.by()) + ", " + render_time(y.at_ms()));
 }
 
 void add_outcome(page& out, const proto::Task& x) {
@@ -185,6 +198,7 @@ std::string render_task(const proto::Task& x, unix_ms now) {
   else
     out.add("run", x.parent());
   out.add("product", printable(x.product()));
+  out.add("owner", person_text(x.owner()));
   out.add("kind", printable(x.kind()));
   out.add("state", render_standing(x, now));
   out.add("attempt", std::to_string(x.attempt()) + " ("
@@ -193,6 +207,7 @@ std::string render_task(const proto::Task& x, unix_ms now) {
                          + render_time(x.submitted_ms()));
   out.add(has_ended(x.state()) ? "ended" : "changed",
           render_age(x.changed_ms(), now) + " ago");
+  add_actions(out, x);
   add_progress(out, x);
   add_checkpoint(out, x, now);
   add_lost_time(out, x);

@@ -21,7 +21,8 @@ toml_reader::key_reader option_key(toml_reader& in, const task_option& option,
       if (auto okay = option.assign(to, text); !okay)
         in.refuse(key, x, okay.error().message);
     };
-    if (option.form == task_option::shape::single)
+    if (option.form == task_option::shape::single
+        || option.form == task_option::shape::flag)
       return in.text(assign)(key, x);
     if (option.form == task_option::shape::list)
       return in.texts(assign)(key, x);

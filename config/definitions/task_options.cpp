@@ -246,6 +246,14 @@ std::vector<task_option> command_options() {
          *to.mutable_timeouts()->mutable_stop() = to_proto(span);
        });
      }},
+    {"preemptible", "",
+     "let it move aside for a product below its share, or for a higher "
+     "priority",
+     [](spec& to, option_value x) {
+       return set_parsed(
+         parse_bool(x), [&](auto y) { to.mutable_exec()->set_preemptible(y); });
+     },
+     task_option::shape::flag},
     {"env", "KEY=VALUE", "set an environment variable", add_variable,
      task_option::shape::table},
     {"secret", "NAME",

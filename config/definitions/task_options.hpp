@@ -22,6 +22,8 @@ struct task_option {
     list,
     /// A table in a file; repeated as NAME=VALUE on the command line.
     table,
+    /// True or false in a file; without a value on the command line.
+    flag,
   };
 
   /// As in files. The command line has `-` for `_`.

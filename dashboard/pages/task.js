@@ -82,6 +82,12 @@ const Usage = ({ pieces }) => pieces?.median && html`<p class="soft">
   ${` of processor time; the most were ${bytes(pieces.largest.peakMemoryBytes)}`}
   ${` and ${took(Number(pieces.largest.cpuMs))}.`}</p>`;
 
+/** @param {{task: import('../words.js').Json}} props */
+const People = ({ task: { owner, actions = [] } }) => html`
+  ${owner && html`<p class="soft">Owner: <a href="#/tasks?owner=${encodeURIComponent(owner)}">${owner}</a></p>`}
+  ${actions.map((x) => x.by && html`<p class="soft">
+    ${`${x.by} ${x.kind.toLowerCase()} it `}<${Ago} ms=${x.atMs} /> ago.</p>`)}`;
+
 /// Describes the state of a task in sentences.
 function Story({ task, reasons }) {
   // The progress of a whole counts the parts that failed, too.
@@ -97,6 +103,7 @@ function Story({ task, reasons }) {
       ${task.result && html`<p>Result: ${task.result}</p>`}
       ${task.resultLost && html`<p>The result is lost: ${task.resultLost}</p>`}
       ${task.warning && html`<p>Warning: ${task.warning}</p>`}
+      <${People} task=${task} />
       <${Usage} pieces=${task.pieces} /><${Checkpoint} task=${task} /><${Relatives} task=${task} /></div>
     ${stages.length ? html`<${Stages} stages=${stages} />`
     : percent > 0 && html`<div class="inside"><${Bar} percent=${percent} state=${task.state} /></div>`}</section>`;

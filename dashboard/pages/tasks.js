@@ -76,36 +76,44 @@ function ForAll({ state, rows, again }) {
 }
 
 /// Keeps what is being typed, since the page is drawn again every second.
-function Filter({ text, onChange }) {
+function Filter({ text, onChange, label, hint }) {
   const [typed, setTyped] = useState(text);
   useEffect(() => setTyped(text), [text]);
-  return html`<input type="search" placeholder="Filter by id, command, message" aria-label="Filter" value=${typed}
+  return html`<input type="search" placeholder=${hint} aria-label=${label} value=${typed}
     onInput=${(e) => setTyped(e.target.value)} onChange=${(e) => onChange(e.target.value)} />`;
 }
 
 export function Tasks({ query }) {
   const live = useLive();
   const [round, again] = useState(0);
-  const [state, product, text] = ['state', 'product', 'text'].map((x) => query.get(x) ?? '');
+  const [state, product, text, owner] = ['state', 'product', 'text', 'owner'].map((x) => query.get(x) ?? '');
   const go = (changes) => {
-    const x = new URLSearchParams({ state, product, text, ...changes });
+    const x = new URLSearchParams({ state, product, text, owner, ...changes });
     [...x].forEach(([name, value]) => value || x.delete(name));
     return `#/tasks${x.size ? `?${x}` : ''}`;
   };
   const states = tabs.find(([x]) => x === state)?.[2] ?? [];
-  const chosen = [...states.map((x) => ['state', x]), ['product', product], ['text', text]].filter(([, x]) => x);
+  const chosen = [...states.map((x) => ['state', x]), ['product', product], ['text', text], ['owner', owner]]
+    .filter(([, x]) => x);
   const order = [state === 'failed' ? 'failed' : 'newest', 'true'];
   const [{ rows, next, why }, load, seen] = useTasks(new URLSearchParams([order, ...chosen]).toString(), round);
   const work = (live.counts.items ?? []).filter((x) => !product || x.product === product);
   const total = (names) => work.reduce((n, x) => n + names.reduce((m, name) => m + Number(x[name] ?? 0), 0), 0);
   const products = [...new Set([product, ...(live.counts.items ?? []).map((x) => x.product)])].filter(Boolean).sort();
+  const me = live.me.name?.match(/^(?:client|token) (.*)/)?.[1];
   return html`<main class="full"><div class="tabs" role="navigation" aria-label="States">
       ${tabs.map(([x, name, , counted]) => html`<a href=${go({ state: x })} aria-current=${x === state ? 'true' : null}>
-        ${name} ${counted.length > 0 && html`<span class="soft">${count(total(counted))}</span>`}</a>`)}
+        ${name} ${counted.length > 0 && !owner
+          && html`<span class="soft">${count(total(counted))}</span>`}</a>`)}
       <select aria-label="Product" value=${product}
           onChange=${(e) => { location.hash = go({ product: e.target.value }); }}>
         <option value="">all products</option>${products.map((x) => html`<option value=${x}>${x}</option>`)}</select>
-      <${Filter} text=${text} onChange=${(x) => { location.hash = go({ text: x }); }} />
+      <${Filter} label="Filter" hint="Filter by id, command, message" text=${text}
+        onChange=${(x) => { location.hash = go({ text: x }); }} />
+      <${Filter} label="Owner" hint="Owner" text=${owner}
+        onChange=${(x) => { location.hash = go({ owner: x.trim() }); }} />
+      ${me && html`<a href=${go({ owner: owner === me ? '' : me })} aria-current=${owner === me ? 'true' : null}>
+        mine</a>`}
       <${ForAll} state=${state} rows=${rows} again=${() => again((n) => n + 1)} /></div>
     <${Trouble} why=${why} />
     <section class="fill ${state === 'failed' ? 'failures' : ''}">

@@ -6,6 +6,7 @@
 #include "gateway/http/problem.hpp"
 #include "gateway/upstream/head_rules.hpp"
 #include "runtime/access/token_rules.hpp"
+#include "runtime/text/name_rule.hpp"
 
 #include <algorithm>
 #include <string>
@@ -50,6 +51,14 @@ std::string_view bearer_in(std::string_view value) {
 
 std::string_view bearer_of(const http::request& x) {
   return bearer_in(http::find_header(x.headers, "authorization"));
+}
+
+/// Returns whether a request is judged by its token.
+bool goes_by_token(const http::request& x, const token_book* known) {
+  auto token = bearer_of(x);
+  return known
+         && (!known->empty()
+             || (!token.empty() && !known->name_of(token).empty()));
 }
 
 /// Refuses a request as RFC 6750 wants it.
@@ -126,7 +135,7 @@ using page_rule = std::optional<http::response> (*)(const http::request&);
 std::optional<http::response>
 admit_with(page_rule pages, const http::request& x, const token_book* known,
            int64_t now_ms, proto::TokenRole least) {
-  auto wants_token = known && !known->empty();
+  auto wants_token = goes_by_token(x, known);
   // Health is no secret, and other machines may check it.
   if (least == proto::TOKEN_ROLE_UNKNOWN)
     return !wants_token && x.from_loopback ? refuse_strange_name(x)
@@ -159,6 +168,11 @@ token_book::token_book(const proto::TokensReply& x)
   // nop
 }
 
+bool token_book::empty() const noexcept {
+  return std::ranges::none_of(rows_,
+                              [](auto& x) { return x.holder().empty(); });
+}
+
 std::optional<proto::TokenRole> token_book::find(std::string_view token,
                                                  int64_t now_ms) const {
   auto hash = hash_token(token);
@@ -174,7 +188,7 @@ std::string token_book::name_of(std::string_view token) const {
   auto hash = hash_token(token);
   for (auto& x : rows_)
     if (is_same_hash(x.hash(), hash))
-      return x.name();
+      return x.holder().empty() ? "token " + x.name() : "client " + x.holder();
   return {};
 }
 
@@ -185,12 +199,17 @@ bool may_have_new_token(const http::request& x, const token_book& known) {
 
 std::string author_of(const http::request& x, const token_book* known) {
   auto name = known ? known->name_of(bearer_of(x)) : std::string{};
-  return name.empty() ? "HTTP from " + x.peer : "token " + name;
+  if (!name.empty())
+    return name;
+  auto login = http::find_header(x.headers, "coppice-user");
+  return is_name(login, max_token_name_bytes, "._-@$")
+           ? std::string{login} + '@' + x.peer
+           : "HTTP from " + x.peer;
 }
 
 proto::TokenRole role_of(const http::request& x, const token_book* known,
                          int64_t now_ms) {
-  if (!known || known->empty())
+  if (!goes_by_token(x, known))
     return proto::ADMIN;
   return known->find(bearer_of(x), now_ms).value_or(proto::TOKEN_ROLE_UNKNOWN);
 }
@@ -245,7 +264,7 @@ bool may_be_api_client(const http::request& x) {
 }
 
 void strip_tokens(http::request& x, const token_book* known, bool is_public) {
-  if (known && known->empty())
+  if (known && !goes_by_token(x, known))
     return;
   std::erase_if(x.headers, [&](auto& y) {
     if (y.first != "authorization")

@@ -26,18 +26,16 @@ public:
 
   explicit token_book(const proto::TokensReply& x);
 
-  /// Returns whether there are no tokens. Expired ones count: access must not
-  /// open up because time passes.
-  bool empty() const noexcept {
-    return rows_.empty();
-  }
+  /// Returns whether there are no tokens but sign-ins. Expired ones count:
+  /// access must not open up because time passes.
+  bool empty() const noexcept;
 
   /// Returns what the bearer of *token* may do; `nullopt` if it is unknown or
   /// has expired. Takes the same time for any token.
   std::optional<proto::TokenRole> find(std::string_view token,
                                        int64_t now_ms) const;
 
-  /// Returns the name of *token*; empty if it is not known.
+  /// Returns the bearer of *token* for `Request.by`; empty if it is not known.
   std::string name_of(std::string_view token) const;
 
 private:
@@ -48,7 +46,7 @@ private:
 ///
 /// Once the cluster has tokens, each request needs one, wherever it comes from.
 /// Without any, this machine may do everything, except for pages in a browser,
-/// and other machines may do nothing.
+/// and other machines may do nothing, unless they have signed in.
 /// @param known The tokens; null if they are not known yet, and then nobody is
 ///              served.
 /// @param now_ms Unix time in milliseconds.
@@ -79,7 +77,8 @@ void strip_tokens(http::request& x, const token_book* known, bool is_public);
 /// *known* was read.
 bool may_have_new_token(const http::request& x, const token_book& known);
 
-/// Returns who asks, for the list of events: name of the token, or address.
+/// Returns who asks, for the list of events: the bearer of the token, or the
+/// address, after the login in the header Coppice-User if there is one.
 std::string author_of(const http::request& x, const token_book* known);
 
 /// Returns the role of the sender.

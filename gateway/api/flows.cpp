@@ -77,7 +77,6 @@ result<proto::Request> ask_start(const call& x) {
   // Retries are safe only with a key.
   if (start.idempotency_key().empty())
     start.set_idempotency_key(make_idempotency_key());
-  request.set_by(x.by);
   return request;
 }
 

@@ -20,6 +20,7 @@ const std::vector<route>& routes() {
     add_file_routes(xs);
     add_lease_routes(xs);
     add_node_routes(xs);
+    add_product_routes(xs);
     add_flow_routes(xs);
     add_trigger_routes(xs);
     add_service_routes(xs);

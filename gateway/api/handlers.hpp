@@ -43,6 +43,8 @@ void add_input_routes(std::vector<route>& xs);
 void add_file_routes(std::vector<route>& xs);
 void add_lease_routes(std::vector<route>& xs);
 void add_node_routes(std::vector<route>& xs);
+
+void add_product_routes(std::vector<route>& xs);
 void add_flow_routes(std::vector<route>& xs);
 void add_trigger_routes(std::vector<route>& xs);
 void add_service_routes(std::vector<route>& xs);

@@ -154,31 +154,6 @@ http::response answer_events(const call&, const proto::Reply& x) {
   return json(x.events());
 }
 
-// -- products -----------------------------------------------------------------
-
-result<proto::Request> ask_products(const call&) {
-  proto::Request request;
-  request.mutable_products();
-  return request;
-}
-
-http::response answer_products(const call&, const proto::Reply& x) {
-  return json(x.products());
-}
-
-result<proto::Request> ask_product(const call& x) {
-  proto::Request request;
-  request.mutable_products()->add_names(x.path.at("product"));
-  return request;
-}
-
-http::response answer_product(const call& x, const proto::Reply& reply) {
-  if (reply.products().products_size() == 1)
-    return json(reply.products().products(0));
-  return http::problem(
-    {ec::not_found, "there is no product '" + x.path.at("product") + "'"});
-}
-
 } // namespace
 
 void add_node_routes(std::vector<route>& xs) {
@@ -201,9 +176,6 @@ void add_node_routes(std::vector<route>& xs) {
   add("GET", "/v1/events", "listEvents", {ask_events, answer_events});
   xs.back().parameters
     = {{"after"}, {"before"}, {"limit"}, {"kind", true}, {"node"}};
-  add("GET", "/v1/products", "listProducts", {ask_products, answer_products});
-  add("GET", "/v1/products/{product}", "getProduct",
-      {ask_product, answer_product});
 }
 
 } // namespace coppice::api

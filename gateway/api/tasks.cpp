@@ -75,6 +75,7 @@ result<proto::Request> ask_list(const call& x) {
     list.set_flow(std::string{*flow});
     list.set_product(product_of_flow(list.flow()));
   }
+  list.set_owner(std::string{x.parameter("owner").value_or("")});
   list.set_kind(std::string{x.parameter("kind").value_or("")});
   list.set_node(std::string{x.parameter("node").value_or("")});
   list.set_text(std::string{x.parameter("text").value_or("")});
@@ -335,9 +336,10 @@ void add_task_routes(std::vector<route>& xs) {
   };
   add("GET", "/v1/tasks", "listTasks", question{ask_tasks, answer_tasks})
     .parameters
-    = {{"product"}, {"state", true}, {"after"}, {"limit"},    {"stale"},
-       {"newest"},  {"since"},       {"of"},    {"afterMs"},  {"flow"},
-       {"kind"},    {"node"},        {"text"},  {"id", true}, {"failed"}};
+    = {{"product"}, {"state", true}, {"after"},  {"limit"},
+       {"stale"},   {"newest"},      {"since"},  {"of"},
+       {"afterMs"}, {"flow"},        {"kind"},   {"node"},
+       {"text"},    {"id", true},    {"failed"}, {"owner"}};
   add("GET", "/v1/tasks/counts", "countTasks",
       question{ask_counts, answer_counts});
   add("POST", "/v1/tasks/cancel", "cancelTasks",

@@ -41,6 +41,8 @@ result<> admit_request(const proto::Identity& client, proto::Request& x) {
                    + ", and " + describe(client) + " has the role "
                    + std::string{role_name(client.role())}};
   x.set_by(describe(client));
+  if (x.has_sign_in())
+    *x.mutable_sign_in()->mutable_holder() = client;
   return ok();
 }
 

@@ -26,6 +26,9 @@ inline constexpr size_t token_secret_bytes = 32;
 /// compares each with the one in a request.
 inline constexpr size_t max_tokens = 1'000;
 
+/// Sign-ins that a name keeps for browsers, and as many for programs.
+inline constexpr size_t max_sign_ins = 8;
+
 /// Checks a change before it is made: name, role, size of the hash, times.
 /// @returns `invalid_argument` with the reason.
 result<> check_token_change(const proto::TokenCommand& x);

@@ -6,28 +6,17 @@
 #include "runtime/invariant.hpp"
 
 #include <algorithm>
-#include <limits>
 #include <utility>
 
 namespace coppice {
 
 namespace {
 
-/// Returns the position right before *x*, with nothing in between.
-queue_position just_before(const queue_position& x) {
-  constexpr auto last = std::numeric_limits<uint64_t>::max();
-  if (x.sequence > 0)
-    return {x.priority, x.binding, x.sequence - 1};
-  if (x.binding > 0)
-    return {x.priority, x.binding - 1, last};
-  return {x.priority + 1, std::numeric_limits<uint32_t>::max(), last};
-}
-
-/// Returns whether classes of this size share a turn, and go by the order of
-/// their tasks.
-bool shares_turn(const resources& x) {
-  return x.scarcest() != resource::slots;
-}
+/// One turn of a product with short tasks takes at most this many slots, and
+/// this part of all. Its rows lie together, so several cost little more than
+/// one.
+constexpr uint32_t longest_turn = 64;
+constexpr uint32_t turns_per_cluster = 16;
 
 } // namespace
 
@@ -64,8 +53,7 @@ void dispatcher::define_class(uint32_t task_class, const std::string& kind,
     for (auto& [key, worker] : workers_)
       relist(worker);
   }
-  if (size.scarcest() == resource::ram)
-    by_ram_.emplace(size.ram_mib, &x);
+  x.labels = labels;
   x.pools = pools;
   for (auto& label : labels) {
     if (auto rule = parse_class_rule(label); rule)
@@ -81,87 +69,12 @@ void dispatcher::define_class(uint32_t task_class, const std::string& kind,
       single_out(label.substr(node_label_prefix.size()));
 }
 
-void dispatcher::mark_ready(uint32_t product, uint32_t task_class,
-                            const std::optional<queue_position>& arrived) {
-  auto i = classes_.find(task_class);
-  if (i == classes_.end())
-    return;
-  auto& x = i->second;
-  auto before = arrived ? std::optional{just_before(*arrived)} : std::nullopt;
-  // Only ever moves back: what the cursor has not passed is read anyway.
-  auto turn_back = [&](std::optional<queue_position>& after) {
-    if (!before || (after && *before < *after))
-      after = before;
-  };
-  if (auto full = full_.find({product, task_class}); full != full_.end()) {
-    turn_back(full->second);
-  } else if (auto known = x.ready.find(product); known != x.ready.end()) {
-    turn_back(known->second.after);
-    if (shares_turn(x.size))
-      take_turn(x);
-  } else {
-    add_product(x, product, before);
-  }
+void dispatcher::set_limits(limits_by_product xs) {
+  shares_.set_limits(std::move(xs));
 }
 
-void dispatcher::add_product(class_state& x, uint32_t product,
-                             const std::optional<queue_position>& after) {
-  auto& place = x.ready[product];
-  place = {after, served_[product]};
-  x.order.emplace(place.served, product);
-  if (x.ready.size() == 1)
-    for (auto* what : x.matching)
-      ++what->ready_classes;
-  take_turn(x);
-}
-
-uint32_t dispatcher::next_product(class_state& x) {
-  COPPICE_ASSERT(!x.order.empty() && x.order.size() == x.ready.size());
-  for (;;) {
-    auto [served, product] = *x.order.begin();
-    auto last = served_[product];
-    if (served == last)
-      return product;
-    // Another class has served it since.
-    x.order.erase(x.order.begin());
-    x.order.emplace(last, product);
-    x.ready.at(product).served = last;
-  }
-}
-
-void dispatcher::take_turn(class_state& x) {
-  turns_.erase(x.at);
-  auto product = next_product(x);
-  x.at.product_served = served_[product];
-  if (shares_turn(x.size)) {
-    x.at.class_served = sized_served_[x.size.scarcest()];
-    x.at.after = x.ready.at(product).after;
-  }
-  turns_.insert(x.at);
-}
-
-void dispatcher::drop_product(class_state& x, uint32_t product) {
-  auto place = x.ready.find(product);
-  COPPICE_ASSERT(place != x.ready.end());
-  x.order.erase({place->second.served, product});
-  x.ready.erase(place);
-  if (!x.ready.empty())
-    return;
-  turns_.erase(x.at);
-  end_saving(x);
-  x.stuck = 0;
-  for (auto* what : x.matching) {
-    COPPICE_ASSERT(what->ready_classes > 0);
-    --what->ready_classes;
-  }
-}
-
-void dispatcher::count_served(class_state& x, uint32_t product) {
-  served_[product] = ++picks_;
-  turns_.erase(x.at);
-  (shares_turn(x.size) ? sized_served_[x.size.scarcest()] : x.at.class_served)
-    = picks_;
-  take_turn(x);
+void dispatcher::hear_end(uint32_t product, bool was_short) {
+  shares_.count_end(product, was_short, now_);
 }
 
 // -- who gets what ------------------------------------------------------------
@@ -185,90 +98,142 @@ void dispatcher::claim_settled(uint32_t task_class, const worker_key& worker,
     release(worker, i->second.size, granted);
 }
 
-std::optional<queue_position>
-dispatcher::next_waiting(queue_reader& queue, uint32_t task_class,
-                         uint32_t product, ready_product& x) const {
-  for (;;) {
-    auto found = queue.first_after(product, task_class, x.after);
-    if (!found)
-      return std::nullopt;
-    x.after = found;
-    if (!in_flight({product, found->binding, found->sequence}))
-      return found;
-  }
-}
-
-std::optional<std::pair<uint32_t, queue_position>>
-dispatcher::peek(queue_reader& queue, class_state& x) {
-  while (auto product = next_with_place(queue, x.at.task_class, x)) {
-    auto place = x.ready.at(*product);
-    if (auto found = next_waiting(queue, x.at.task_class, *product, place))
-      return std::pair{*product, *found};
-    drop_product(x, *product);
-  }
-  return std::nullopt;
-}
-
-bool dispatcher::pick_one(queue_reader& queue, uint32_t task_class,
-                          class_state& x) {
+bool dispatcher::serve(queue_reader& queue, class_state& x, size_t limit) {
   auto* worker = best_worker(x, false);
   if (!worker)
     return false;
-  while (auto product = next_with_place(queue, task_class, x)) {
-    auto found
-      = next_waiting(queue, task_class, *product, x.ready.at(*product));
-    if (!found) {
-      drop_product(x, *product);
-      continue;
-    }
-    count_served(x, *product);
-    count_picked(x, *product, true);
-    task_id id{*product, found->binding, found->sequence};
-    if (auto avoided = queue.failed_on(id); !avoided.empty())
-      if (auto* other = best_worker(x, false, avoided))
-        worker = other;
-    reserve(*worker, x.size);
-    COPPICE_ASSERT(!in_flight(id));
-    flights_.emplace(id, flight{task_class, *found, worker->key});
-    if (!bid(x, *worker, id))
-      to_lease_.push_back({id, task_class, worker->key});
+  auto product = x.at.rank.product;
+  if (set_aside(queue, x, product))
+    return true;
+  if (x.is_foreign()) {
+    auto is_own = [](const turn& y) {
+      return y.task_class < dispatching::first_foreign_class;
+    };
+    if (std::none_of(turns_.upper_bound(x.at), turns_.end(), is_own))
+      return false; // Nothing here could take the room.
+    leave_room(x, product, *worker);
     return true;
   }
-  return false;
+  auto& place = x.ready.at(product);
+  auto found = next_waiting(queue, x.at.task_class, product, place);
+  if (!found) {
+    drop_product(x, product);
+    return true;
+  }
+  // Another class may have an earlier task.
+  if (place.after != x.at.after && has_several_classes(product))
+    return true;
+  if (!defer(queue, x, product, *worker)) {
+    pick_one(queue, x, product, *found, worker);
+    pick_more(queue, x, product, limit);
+  }
+  return true;
+}
+
+bool dispatcher::is_quick(uint32_t product) const {
+  auto& at = shares_.of(product).quick_at;
+  return at && now_ - *at < std::chrono::seconds{1};
+}
+
+bool dispatcher::defer(queue_reader& queue, class_state& x, uint32_t product,
+                       worker_state& worker) {
+  auto& own = shares_.of(product);
+  // The worker asks ahead for short tasks. They would hide its free slots from
+  // this product, while long ones would later take more than their share.
+  if (x.size.is_plain() && x.saved.on != &worker && worker.room.idle.slots == 0
+      && own.held.slots > 0 && !is_quick(product)) {
+    hold_back(worker, product, x.size);
+    return true;
+  }
+  if (shares_.is_capped(product)) {
+    // Leases count until their ends are durable, and on silent workers.
+    if (exceeded_cap(shares_.limits_of(product),
+                     queue.leased_by(product) + own.picked, x.size)) {
+      leave_room(x, product, worker);
+      return true;
+    }
+    renew_left_room(worker);
+  }
+  return x.saved.on != &worker && save_before(queue, worker, product);
+}
+
+void dispatcher::pick_one(queue_reader& queue, class_state& x, uint32_t product,
+                          const queue_position& at, worker_state* worker) {
+  x.ready.at(product).after = at;
+  shares_.pick(product, x.size);
+  shares_.count_served(product);
+  count_picked(x, product, true);
+  task_id id{product, at.binding, at.sequence};
+  if (auto avoided = queue.failed_on(id); !avoided.empty())
+    if (auto* other = best_worker(x, false, avoided))
+      worker = other;
+  reserve(*worker, x.size);
+  COPPICE_ASSERT(!in_flight(id));
+  flights_.emplace(id, flight{x.at.task_class, at, worker->key});
+  if (!bid(x, *worker, id))
+    to_lease_.push_back({id, x.at.task_class, worker->key});
+}
+
+void dispatcher::pick_more(queue_reader& queue, class_state& x,
+                           uint32_t product, size_t limit) {
+  if (!shares_.of(product).quick_at || !x.size.is_plain() || !x.pools.empty()
+      || shares_.is_capped(product) || has_several_classes(product))
+    return;
+  auto most = std::min(longest_turn, capacity_.slots / turns_per_cluster);
+  for (uint32_t n = 1; n < most && to_lease_.size() < limit; ++n) {
+    auto* worker = best_worker(x, false);
+    if (!worker || worker->room.idle.slots == 0)
+      return;
+    auto found
+      = next_waiting(queue, x.at.task_class, product, x.ready.at(product));
+    if (!found)
+      return drop_product(x, product);
+    pick_one(queue, x, product, *found, worker);
+  }
+}
+
+void dispatcher::end_round() {
+  left_to_.clear();
+  for (auto& [worker, product, size] : std::exchange(round_.left, {})) {
+    left_to_.insert(product);
+    shares_.settle(product, size, nullptr);
+    unlist(*worker);
+    worker->left.size = {};
+    relist(*worker);
+  }
+  for (auto& x : std::exchange(round_.skipped, {}))
+    add_product(*x.in, x.product, x.after);
+  round_.blocked.clear();
+  passer_ = 0;
 }
 
 std::vector<dispatcher::pick> dispatcher::pick_all(queue_reader& queue,
                                                    size_t limit) {
+  ++rounds_;
+  forget_old_demands();
+  advance_products();
   review_savings(queue);
-  // Classes without a free worker are set aside, so that each is tried once.
-  std::vector<class_state*> blocked;
-  std::map<uint32_t, size_t> wanted;
-  auto unblock = [&] {
-    wanted.clear();
-    for (auto* x : std::exchange(blocked, {}))
-      if (!x->ready.empty())
-        take_turn(*x);
-  };
-  while (to_lease_.size() < limit && !turns_.empty()) {
-    auto next = *turns_.begin();
-    auto& x = classes_.at(next.task_class);
+  // Turns only move back during a round, so the blocked ones stay in front.
+  while (to_lease_.size() < limit) {
+    auto next = round_.blocked.empty()
+                  ? turns_.begin()
+                  : turns_.upper_bound(round_.blocked.back()->at);
+    if (next == turns_.end())
+      break;
+    auto& x = classes_.at(next->task_class);
+    auto was = x.at;
     take_turn(x);
-    if (x.at != next)
-      continue; // Another class has served its product.
-    auto savings = savers_.size();
-    auto picked
-      = yield_to_larger(queue, x) || pick_one(queue, next.task_class, x);
-    while (!picked && overrule_saving(queue, x))
-      picked = pick_one(queue, next.task_class, x);
-    if (savers_.size() < savings)
-      unblock(); // There is more room.
-    if (picked || x.ready.empty())
+    if (x.at != was)
       continue;
-    want_saving(queue, x, wanted);
-    turns_.erase(x.at);
-    blocked.push_back(&x);
+    auto savings = savers_.size();
+    if (!serve(queue, x, limit) && !overrule_saving(queue, x)) {
+      try_saving(queue, x, passer_);
+      round_.blocked.push_back(&x);
+    }
+    if (savers_.size() < savings)
+      round_.blocked.clear(); // There is more room.
   }
-  unblock();
+  end_round();
   auto result = std::exchange(to_lease_, {});
   for (; result.size() > limit; result.pop_back())
     to_lease_.push_back(std::move(result.back()));
@@ -290,12 +255,11 @@ bool dispatcher::settled(const task_id& id, bool granted) {
   release(x.worker, task_class.size, granted);
   if (granted)
     task_class.stuck = 0;
-  if (granted && shares_turn(task_class.size))
-    started_at_[id.product] = starts_;
+  shares_.settle(id.product, task_class.size, granted ? &x.worker : nullptr);
   count_picked(task_class, id.product, false);
   if (!granted)
     mark_ready(id.product, x.task_class, x.position);
-  return !task_class.pools.empty();
+  return !task_class.pools.empty() || shares_.is_capped(id.product);
 }
 
 // -- properties ---------------------------------------------------------------
@@ -313,10 +277,7 @@ size_t dispatcher::in_flight() const {
 }
 
 size_t dispatcher::ready_pairs() const {
-  size_t sum = 0;
-  for (auto& x : turns_)
-    sum += classes_.at(x.task_class).ready.size();
-  return sum;
+  return ready_.size();
 }
 
 } // namespace coppice

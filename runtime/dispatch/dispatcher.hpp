@@ -5,6 +5,7 @@
 
 #include "runtime/dispatch/dispatcher_state.hpp"
 #include "runtime/dispatch/why_waiting.hpp"
+#include "runtime/share/move_plan.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -23,15 +24,15 @@ namespace coppice {
 /// Pure, and owned by the leader of a shard (JOB_SCHEDULER). It keeps no object
 /// per waiting task, only the pairs of product and class that may have some, a
 /// cursor into the queue for each, and the picks that are not committed yet.
-/// Products take turns, one task each, however many classes their tasks are in:
-/// the class whose product was served longest ago is next. Within a product the
-/// classes take turns, and within a class the order of the queue decides. All
-/// classes with GPUs share one turn, and go by that order, too; so do all other
-/// classes with memory.
+/// The `share_book` says which product is next. Within a product, priority and
+/// age decide among the tasks that find room.
+///
+/// Tasks that wait in other shards take part in each round of picks. The room
+/// that they would get is left free, and their own leader takes it.
 ///
 /// A task goes to a node on which it has failed only if no other has room.
 ///
-/// Large tasks cannot starve: classes that find no room queue up for a
+/// Large tasks cannot starve: a class that is overtaken gets a
 /// `saving`, like the reservation in EASY backfilling (D. Lifka, The ANL/IBM SP
 /// Scheduling System, 1995). Kept room is idle, so only a few have one at a
 /// time. Workers pass the savings on to the other shards.
@@ -82,8 +83,15 @@ public:
   void mark_ready(uint32_t product, uint32_t task_class,
                   const std::optional<queue_position>& arrived = {});
 
-  /// Records that a place in a pool of *product* was freed.
-  void pool_freed(uint32_t product);
+  /// Records that a lease of *product* has ended.
+  /// @returns Whether its pools or caps may let another task start.
+  bool lease_ended(uint32_t product);
+
+  void set_limits(limits_by_product xs);
+
+  /// Replaces what waits in another shard. It is forgotten unless it is
+  /// repeated.
+  void hear(const proto::Demand& x);
 
   // -- modifiers: who works ---------------------------------------------------
 
@@ -97,6 +105,13 @@ public:
 
   /// Records what a worker that has an offer says about savings.
   void hear(const worker_key& worker, const saving_news& news);
+
+  /// Replaces what products hold on a worker, including the assignments that
+  /// were sent. The worker need not have an offer.
+  void hear_holdings(const worker_key& worker, holdings held);
+
+  /// Records that a task of *product* has ended on its worker.
+  void hear_end(uint32_t product, bool was_short);
 
   /// Forgets the offer of *worker*. Picks for it stay in flight until they are
   /// settled.
@@ -129,8 +144,8 @@ public:
   /// the queue reader, or it was refused. In that case its slots are free
   /// again, and the task is considered again if it still waits. Unknown ids are
   /// ignored.
-  /// @returns Whether other tasks may start now, because this one took two
-  ///          places in a pool until then.
+  /// @returns Whether other tasks may start now, because this one counted
+  ///          twice for a pool or a cap until then.
   bool settled(const task_id& id, bool granted);
 
   /// Returns the workers whose savings have changed since the last call. Tell
@@ -138,7 +153,24 @@ public:
   /// take the room.
   saving_orders take_orders();
 
+  /// Returns the attempts that must move aside for waiting tasks of any shard.
+  std::vector<attempt_key> make_room(queue_reader& queue,
+                                     const std::vector<movable>& attempts);
+
   // -- properties -------------------------------------------------------------
+
+  const share_book& shares() const {
+    return shares_;
+  }
+
+  /// Returns what waits in this shard, for a bounded number of the first
+  /// products.
+  proto::Demand demand(queue_reader& queue) const;
+
+  /// Returns whether tasks may be waiting in any shard.
+  bool has_waiting() const {
+    return !turns_.empty();
+  }
 
   bool known_class(uint32_t task_class) const;
 
@@ -197,6 +229,8 @@ private:
   /// Gives the workers of a node a label with its name.
   void single_out(const std::string& node);
 
+  void set_offered(worker_state& x, const slot_offer& slots);
+
   void leave_profile(worker_state& x);
 
   /// Removes *x* from the orders of its profile, before its numbers change.
@@ -219,25 +253,25 @@ private:
 
   // -- savings (dispatcher_savings.cpp) ---------------------------------------
 
-  /// Queues a class that found no room for a saving.
-  /// @param wanted How many classes of each product came before it.
-  void want_saving(queue_reader& queue, class_state& x,
-                   std::map<uint32_t, size_t>& wanted);
+  /// Returns whether one more class may save.
+  bool has_spare_saving() const;
 
-  /// Returns how many classes may save at a time.
-  size_t most_savings() const;
+  /// Returns whether room is kept for a task of *x* and *product*.
+  /// @param passer The product of a task that overtakes it; 0 if none does.
+  bool is_owed(const class_state& x, uint32_t product, uint32_t passer) const;
 
-  /// Returns whether a class with memory or GPUs goes without a saving for now,
-  /// because other such tasks of its product start. Most find room by
-  /// themselves, and saving for each would keep a tenth of the GPUs idle.
-  bool may_wait(class_state& x, uint32_t product);
+  /// Gives a saving to a class without room if it `is_owed` one. Returns
+  /// whether it did.
+  bool try_saving(queue_reader& queue, class_state& x, uint32_t passer);
+
+  /// Does so for the first blocked class that a start on *worker* would
+  /// overtake.
+  bool save_before(queue_reader& queue, const worker_state& worker,
+                   uint32_t passer);
 
   /// Ends a saving that keeps out a task of *x*, if that has a higher priority
   /// in the same product. Returns whether it did.
   bool overrule_saving(queue_reader& queue, class_state& x);
-
-  /// Gives savings to the first classes that want one, within the limit.
-  void grant_savings(queue_reader& queue);
 
   /// Drops the savings that no task waits for, and moves those that are stuck.
   void review_savings(queue_reader& queue);
@@ -260,34 +294,48 @@ private:
 
   void begin_saving(class_state& x, worker_state& on);
 
-  /// Ends the saving of *x*, or its wait for one.
+  /// Ends the saving of *x*, if it has one.
   /// @param picked The worker that a task of it has got, if any.
   /// @returns The number of the saving if it was on that worker, else 0.
   uint64_t end_saving(class_state& x, const worker_state* picked = nullptr);
 
-  // -- large tasks (dispatcher_large.cpp) -------------------------------------
+  // -- other shards (dispatcher_rivals.cpp) -----------------------------------
 
-  /// Returns the median of the workers' memory, in MiB.
-  uint64_t median_ram();
+  void forget_demand(dispatching::rival_shard& x);
 
-  /// Returns whether the next task of *x* has the product of *other*'s, and at
-  /// least its priority.
-  bool may_overtake(queue_reader& queue, class_state& x, class_state& other);
+  void forget_old_demands();
 
-  /// Offers the gap that the next task of *x* would take to larger tasks that
-  /// fit at most half of the workers, the largest first.
-  /// @returns Whether one was picked, or keeps the gap until it is enough.
-  bool yield_to_larger(queue_reader& queue, class_state& x);
+  /// Takes room out of this round, and counts it for *product*.
+  void hold_back(worker_state& worker, uint32_t product, const resources& size);
 
-  // -- turns (dispatcher.cpp) -------------------------------------------------
+  /// Does so for a task that is expected to take it soon, or else skips the
+  /// product.
+  void leave_room(class_state& x, uint32_t product, worker_state& worker);
 
-  /// Returns the product of a ready class that was served longest ago.
+  /// Records that somebody has come for room that may have been left.
+  void renew_left_room(worker_state& x) const;
+
+  // -- preemption (dispatcher_moves.cpp) --------------------------------------
+
+  /// Returns whether attempts move aside on *worker* for another class than
+  /// *x*.
+  bool is_cleared_against(const class_state& x,
+                          const worker_state& worker) const;
+
+  /// Keeps other tasks of this shard from taking the planned room.
+  void protect(const planned_room& x);
+
+  // -- turns (dispatcher_turns.cpp) -------------------------------------------
+
+  /// Returns the first product of a ready class.
   uint32_t next_product(class_state& x);
 
-  /// Does the same, but sets aside products whose pools are full. Returns
-  /// `nullopt` if none is left.
-  std::optional<uint32_t> next_with_place(queue_reader& queue,
-                                          uint32_t task_class, class_state& x);
+  /// Sets a product aside if its pools are full or its caps are reached.
+  /// Returns whether it did.
+  bool set_aside(queue_reader& queue, class_state& x, uint32_t product);
+
+  /// Leaves a product of a class out of this round.
+  void skip(class_state& x, uint32_t product);
 
   /// Adds a product to those that may have waiting tasks in a class.
   void add_product(class_state& x, uint32_t product,
@@ -301,9 +349,13 @@ private:
 
   void drop_product(class_state& x, uint32_t product);
 
-  /// Records that a task of the product and the class was served.
-  void count_served(class_state& x, uint32_t product);
+  /// Moves the products forward that hold less than before.
+  void advance_products();
 
+  bool has_several_classes(uint32_t product) const;
+
+  /// Finds the next task that is not in flight, and moves the cursor just
+  /// before it.
   std::optional<queue_position>
   next_waiting(queue_reader& queue, uint32_t task_class, uint32_t product,
                ready_product& x) const;
@@ -313,9 +365,29 @@ private:
   std::optional<std::pair<uint32_t, queue_position>> peek(queue_reader& queue,
                                                           class_state& x);
 
+  // -- picks (dispatcher.cpp) -------------------------------------------------
+
+  /// Gives a class its turn.
+  /// @returns False if it found no room; otherwise the turns have changed.
+  bool serve(queue_reader& queue, class_state& x, size_t limit);
+
+  /// Returns whether short tasks of *product* have just ended.
+  bool is_quick(uint32_t product) const;
+
+  /// Keeps the next task of *product* from *worker* if it must not have that
+  /// room yet. Returns whether it did.
+  bool defer(queue_reader& queue, class_state& x, uint32_t product,
+             worker_state& worker);
+
   /// Picks a task for `to_lease_`, or makes a bid for it.
-  /// @returns False if it found no task or no room.
-  bool pick_one(queue_reader& queue, uint32_t task_class, class_state& x);
+  void pick_one(queue_reader& queue, class_state& x, uint32_t product,
+                const queue_position& at, worker_state* worker);
+
+  /// Picks further tasks in the same turn, if the product's last one was short.
+  void pick_more(queue_reader& queue, class_state& x, uint32_t product,
+                 size_t limit);
+
+  void end_round();
 
   // -- member variables -------------------------------------------------------
 
@@ -324,13 +396,29 @@ private:
   /// Classes with ready products.
   std::set<turn> turns_;
 
-  /// When each product was last served, counted in picks.
-  std::unordered_map<uint32_t, uint64_t> served_;
+  /// Products and the classes in which they are ready.
+  std::set<std::pair<uint32_t, uint32_t>> ready_;
 
-  uint64_t picks_ = 0;
+  share_book shares_;
 
-  /// When any class with memory, or any with GPUs, was last served.
-  std::map<resource, uint64_t> sized_served_;
+  /// What all nodes with an offer have.
+  resources capacity_;
+
+  dispatching::round_state round_;
+
+  /// Number of the current round of picks.
+  uint64_t rounds_ = 1;
+
+  /// By the names of their groups.
+  std::map<std::string, dispatching::rival_shard> rivals_;
+
+  uint32_t next_foreign_class_ = dispatching::first_foreign_class;
+
+  /// Products to which the last round has left room.
+  std::set<uint32_t> left_to_;
+
+  /// A product that another shard has served since the last round; or 0.
+  uint32_t passer_ = 0;
 
   std::map<profile_key, profile> profiles_;
 
@@ -359,26 +447,14 @@ private:
   /// Counts the changes of what workers have in all.
   uint64_t shapes_ = 0;
 
-  /// Value of `shapes_` at which `median_ram` was computed, and its result.
-  std::pair<uint64_t, uint64_t> median_ram_{};
-
-  /// Classes with memory but no GPUs, the largest first.
-  std::multimap<uint64_t, class_state*, std::greater<>> by_ram_;
-
   /// Classes that have a saving, by its number.
   std::map<uint64_t, class_state*> savers_;
 
-  /// Classes that wait for a saving, in the order in which they found no room.
-  std::map<uint64_t, class_state*> wanting_;
-
-  /// Last number of a saving or a ticket.
+  /// Last number of a saving or a bid.
   uint64_t last_number_ = 0;
 
   /// Worker of the newest saving; the next search begins after it.
   worker_key last_saved_;
-
-  /// Workers on which another shard saves for more than one slot.
-  std::set<worker_key> contested_;
 
   /// Workers that `take_orders` returns.
   std::set<worker_key> to_tell_;
@@ -390,12 +466,6 @@ private:
 
   /// When `starts_` last changed, and to what.
   std::pair<std::chrono::milliseconds, uint64_t> last_start_{};
-
-  /// Value of `starts_` when each product last got memory or GPUs.
-  std::unordered_map<uint32_t, uint64_t> started_at_;
-
-  /// Number of slots that are taken, on all workers.
-  uint64_t busy_ = 0;
 };
 
 } // namespace coppice

@@ -33,25 +33,14 @@ std::optional<pool_limit> dispatcher::full_pool(queue_reader& queue,
   return std::nullopt;
 }
 
-std::optional<uint32_t> dispatcher::next_with_place(queue_reader& queue,
-                                                    uint32_t task_class,
-                                                    class_state& x) {
-  while (!x.ready.empty()) {
-    auto product = next_product(x);
-    if (x.pools.empty() || !full_pool(queue, product, task_class))
-      return product;
-    full_[{product, task_class}] = x.ready.at(product).after;
-    drop_product(x, product);
-  }
-  return std::nullopt;
-}
-
-void dispatcher::pool_freed(uint32_t product) {
+bool dispatcher::lease_ended(uint32_t product) {
+  auto before = full_.size();
   auto i = full_.lower_bound({product, 0});
   while (i != full_.end() && i->first.first == product) {
     add_product(classes_.at(i->first.second), product, i->second);
     i = full_.erase(i);
   }
+  return full_.size() < before || shares_.is_capped(product);
 }
 
 void dispatcher::count_picked(const class_state& x, uint32_t product,
@@ -64,7 +53,7 @@ void dispatcher::count_picked(const class_state& x, uint32_t product,
       picked_.erase(key);
   }
   if (!picked && !x.pools.empty())
-    pool_freed(product);
+    lease_ended(product);
 }
 
 } // namespace coppice

@@ -33,13 +33,6 @@ constexpr auto saving_rest = std::chrono::seconds{3};
 
 constexpr uint32_t most_doublings = 20;
 
-/// Returns whether another shard saves for more than one slot.
-bool is_contested(const std::vector<saving>& line) {
-  return std::ranges::any_of(line, [](auto& x) {
-    return x.number == 0 && x.size.slots > 0 && !x.size.is_plain();
-  });
-}
-
 /// Returns how much of *size* is missing in *idle*, in thousandths of each
 /// resource.
 uint64_t shortfall(const resources& size, const resources& idle) {
@@ -58,6 +51,10 @@ slot_offer dispatching::worker_state::room_for(uint64_t number) const {
     if (number != 0 && x.number == number)
       break;
     out.idle = room_beside(out.idle, x.size);
+    out.free = std::min(out.free, out.idle.slots);
+  }
+  if (number == 0 && left.size.slots > 0) {
+    out.idle = out.idle.less(left.size);
     out.free = std::min(out.free, out.idle.slots);
   }
   return out;
@@ -88,10 +85,6 @@ void dispatcher::hear(const worker_key& worker, const saving_news& news) {
   for (auto& kept : x.news.line)
     if (kept.number != 0)
       line.push_back(kept);
-  if (is_contested(line))
-    contested_.insert(worker);
-  else
-    contested_.erase(worker);
   unlist(x);
   x.news.line = std::move(line);
   relist(x);
@@ -151,54 +144,50 @@ dispatcher::saving_orders dispatcher::take_orders() {
 
 // -- who saves ----------------------------------------------------------------
 
-size_t dispatcher::most_savings() const {
-  return 1 + workers_.size() / workers_per_saving;
-}
-
-void dispatcher::want_saving(queue_reader& queue, class_state& x,
-                             std::map<uint32_t, size_t>& wanted) {
-  // Any slot will do for such a task, unless another shard saves them all.
-  if (x.size.is_plain() && contested_.empty())
-    return;
-  auto product = next_product(x);
-  if (x.too_large_at == shapes_ || now_ < x.rests_until
-      || (x.saved.on && x.stuck > 0) || ++wanted[product] > most_savings()
-      || x.saved.on || x.ticket != 0 || may_wait(x, product))
-    return;
-  x.ticket = ++last_number_;
-  wanting_.emplace(x.ticket, &x);
-  grant_savings(queue);
-}
-
-bool dispatcher::may_wait(class_state& x, uint32_t product) {
-  if (!x.blocked_at)
-    x.blocked_at = starts_;
-  auto last = started_at_.find(product);
-  // A turnover of all workers but one.
-  auto turnover = busy_ - busy_ / std::max<size_t>(workers_.size(), 1);
-  return x.size.scarcest() != resource::slots && last != started_at_.end()
-         && starts_ < last->second + turnover / 2
-         && starts_ < *x.blocked_at + saving_patience * turnover;
-}
-
-void dispatcher::grant_savings(queue_reader& queue) {
+bool dispatcher::has_spare_saving() const {
   // Those that got stuck do not count: that may be for good.
-  auto young = static_cast<size_t>(std::ranges::count_if(savers_, [](auto& x) {
-    return x.second->stuck == 0 && !x.second->saved.is_extra;
-  }));
-  while (!wanting_.empty() && young < most_savings()) {
-    auto& x = *wanting_.begin()->second;
-    end_saving(x);
-    auto* worker = worker_to_save(x, last_saved_, saving_choices);
-    if (worker && peek(queue, x)) {
-      begin_saving(x, *worker);
-      last_saved_ = worker->key;
-      young += x.stuck == 0 ? 1 : 0;
-    }
-  }
+  auto young = std::ranges::count_if(savers_, [](auto& x) {
+    return x.second->stuck == 0 && !x.second->size.is_plain();
+  });
+  return static_cast<size_t>(young) <= workers_.size() / workers_per_saving;
+}
+
+bool dispatcher::is_owed(const class_state& x, uint32_t product,
+                         uint32_t passer) const {
+  auto& held = shares_.of(product).held;
+  // Otherwise large tasks would take all room from small ones of equal right.
+  return held.slots == 0 || passer == product
+         || shares_.level_with(product, held + x.size)
+              <= shares_.rank_of(passer).level;
+}
+
+bool dispatcher::try_saving(queue_reader& queue, class_state& x,
+                            uint32_t passer) {
+  if (x.is_foreign() || x.saved.on || x.ready.empty()
+      || x.too_large_at == shapes_ || now_ < x.rests_until
+      || !(x.size.is_plain() || has_spare_saving())
+      || !is_owed(x, next_product(x), passer))
+    return false;
+  auto* worker = worker_to_save(x, last_saved_, saving_choices);
+  auto first
+    = worker && !is_cleared_against(x, *worker) ? peek(queue, x) : std::nullopt;
+  if (!first || !is_owed(x, first->first, passer))
+    return false;
+  begin_saving(x, *worker);
+  last_saved_ = worker->key;
+  return true;
+}
+
+bool dispatcher::save_before(queue_reader& queue, const worker_state& worker,
+                             uint32_t passer) {
+  return std::ranges::any_of(round_.blocked, [&](auto* x) {
+    return may_save(*x, worker) && try_saving(queue, *x, passer);
+  });
 }
 
 bool dispatcher::overrule_saving(queue_reader& queue, class_state& x) {
+  if (x.is_foreign())
+    return false;
   for (auto [number, other] : savers_) {
     auto& on = *other->saved.on;
     if (other == &x || !x.matching.contains(on.what)
@@ -242,14 +231,13 @@ void dispatcher::review_savings(queue_reader& queue) {
     else
       x->rests_until = now_ + saving_rest;
   }
-  grant_savings(queue);
 }
 
 // -- where --------------------------------------------------------------------
 
 bool dispatcher::may_save(const class_state& x, const worker_state& worker) {
-  return x.matching.contains(worker.what) && worker.offered.total.covers(x.size)
-         && (!x.size.is_plain() || is_contested(worker.news.line));
+  return x.matching.contains(worker.what)
+         && worker.offered.total.covers(x.size);
 }
 
 dispatcher::worker_state*
@@ -259,6 +247,11 @@ dispatcher::worker_to_save(class_state& x, const worker_key& after, int n) {
     return std::tuple{wastes_gpus, shortfall(x.size, w.room.idle),
                       w.news.line.size()};
   };
+  // A single slot needs a place in line only where larger tasks take turns.
+  auto needs_saving = [&](const worker_state& w) {
+    auto is_large = [](const saving& y) { return !y.size.is_plain(); };
+    return !x.size.is_plain() || std::ranges::any_of(w.news.line, is_large);
+  };
   worker_state* best = nullptr;
   auto i = workers_.upper_bound(after);
   for (auto left = workers_.size(); left > 0 && n > 0; --left, ++i) {
@@ -267,7 +260,7 @@ dispatcher::worker_to_save(class_state& x, const worker_key& after, int n) {
     if (!may_save(x, i->second))
       continue;
     --n;
-    if (!best || rank(i->second) < rank(*best))
+    if (needs_saving(i->second) && (!best || rank(i->second) < rank(*best)))
       best = &i->second;
   }
   if (!best && !x.size.is_plain())
@@ -287,9 +280,6 @@ void dispatcher::begin_saving(class_state& x, worker_state& on) {
 }
 
 uint64_t dispatcher::end_saving(class_state& x, const worker_state* picked) {
-  x.blocked_at.reset();
-  if (x.ticket != 0)
-    wanting_.erase(std::exchange(x.ticket, 0));
   if (!x.saved.on)
     return 0;
   auto& on = *x.saved.on;

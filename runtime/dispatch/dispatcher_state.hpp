@@ -7,6 +7,7 @@
 #include "runtime/dispatch/queue_reader.hpp"
 #include "runtime/dispatch/saving.hpp"
 #include "runtime/dispatch/slot_offer.hpp"
+#include "runtime/share/share_book.hpp"
 #include "runtime/spec/label_rules.hpp"
 #include "runtime/task/task_id.hpp"
 #include "runtime/task/worker_key.hpp"
@@ -27,22 +28,22 @@
 
 namespace coppice::dispatching {
 
+/// Classes of other shards get numbers from this one on.
+inline constexpr uint32_t first_foreign_class = uint32_t{1} << 31;
+
 /// A product that may have waiting tasks in a class.
 struct ready_product {
   /// Position to search from: everything up to it is in flight or gone.
   std::optional<queue_position> after;
-  /// When it was last served, as far as `class_state::order` knows.
-  uint64_t served = 0;
+  /// Its entry in `class_state::order`.
+  share_book::rank rank;
 };
 
 /// Position of a class among those that are ready; less is next.
 struct turn {
-  /// When its next product was last served, as far as is known: another class
-  /// may have served it since. Never later than the truth.
-  uint64_t product_served = 0;
-  /// When the class itself was last served.
-  uint64_t class_served = 0;
-  /// For classes with memory or GPUs: about where its next task is.
+  /// That of its next product, or less: ranks are raised only when they matter.
+  share_book::rank rank;
+  /// Where that product's next task is, or less.
   std::optional<queue_position> after{};
   uint32_t task_class = 0;
 
@@ -61,24 +62,28 @@ struct class_saving {
   /// Value of `starts_` at which it counts as stuck.
   uint64_t until = 0;
   std::chrono::milliseconds since{0};
-  /// It keeps a large gap, and does not count against `most_savings`.
-  bool is_extra = false;
 };
 
 struct class_state {
   bool matches(const std::vector<std::string>& kinds,
-               const std::vector<std::string>& labels) const;
+               const std::vector<std::string>& offered) const;
+
+  /// Returns whether its tasks wait in another shard.
+  bool is_foreign() const {
+    return at.task_class >= first_foreign_class;
+  }
 
   std::string kind;
   resources size;
+  std::vector<std::string> labels;
   std::vector<label_rule> rules;
   /// Rule that could not be parsed, so no node meets it.
   std::string bad_rule;
   std::vector<pool_limit> pools;
   /// Products that may have waiting tasks.
   std::unordered_map<uint32_t, ready_product> ready;
-  /// The same products, by when they were last served.
-  std::set<std::pair<uint64_t, uint32_t>> order;
+  /// The same products, by their ranks; see `turn`.
+  std::set<share_book::rank> order;
   /// Profiles of the workers that can run it.
   std::set<profile*> matching;
   /// Entry in `turns_` while it is ready and not set aside.
@@ -88,10 +93,6 @@ struct class_state {
   uint32_t stuck = 0;
   /// Time before which it gets no saving.
   std::chrono::milliseconds rests_until{0};
-  /// Value of `starts_` since which it is among the first without room.
-  std::optional<uint64_t> blocked_at;
-  /// Key in `wanting_`; 0 if it is not there.
-  uint64_t ticket = 0;
   /// Value of `shapes_` when no worker was large enough.
   std::optional<uint64_t> too_large_at;
 };
@@ -123,6 +124,17 @@ struct profile {
 using profile_key
   = std::pair<std::vector<std::string>, std::vector<std::string>>;
 
+/// Room on a worker that is left to tasks which this shard cannot start.
+struct left_room {
+  /// In this round of picks.
+  resources size;
+  /// The last round that left any, and since when each has done so in vain.
+  uint64_t round = 0;
+  std::chrono::milliseconds since{0};
+  /// None is left before this time, because nobody came for it.
+  std::chrono::milliseconds lapsed_until{0};
+};
+
 struct worker_state {
   worker_key key;
   /// Entry in `profiles_`; null after the worker withdrew.
@@ -139,13 +151,44 @@ struct worker_state {
   std::vector<saving> served;
   /// The tasks of those that are only bids, by number.
   std::map<uint64_t, task_id> bids;
-  /// Its part of `busy_`.
-  uint32_t busy = 0;
+  left_room left;
+  /// The class for which attempts move aside here, and until when.
+  const class_state* cleared_for = nullptr;
+  std::chrono::milliseconds cleared_until{0};
   /// `room_for(0)`.
   slot_offer room;
 
   /// Returns the room for the task of a saving; 0: for any other.
   slot_offer room_for(uint64_t number) const;
+};
+
+/// What another shard has said.
+struct rival_shard {
+  /// With the numbers that its classes have here.
+  proto::Demand demand;
+  std::chrono::milliseconds heard_at{0};
+  /// These numbers, by its own.
+  std::map<uint32_t, uint32_t> classes;
+};
+
+/// What a round of picks changes only while it lasts.
+struct round_state {
+  struct skipped_product {
+    class_state* in;
+    uint32_t product;
+    std::optional<queue_position> after;
+  };
+
+  struct room_for_product {
+    worker_state* on;
+    uint32_t product;
+    resources size;
+  };
+
+  /// Classes that have found no room, in the order of their turns.
+  std::vector<class_state*> blocked;
+  std::vector<skipped_product> skipped;
+  std::vector<room_for_product> left;
 };
 
 struct flight {

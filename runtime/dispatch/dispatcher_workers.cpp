@@ -5,6 +5,7 @@
 
 #include "runtime/dispatch/dispatcher.hpp"
 #include "runtime/invariant.hpp"
+#include "runtime/lease/lease_rules.hpp"
 
 #include <algorithm>
 #include <tuple>
@@ -30,9 +31,9 @@ bool has_kind(const std::vector<std::string>& kinds, const std::string& kind) {
 
 bool dispatching::class_state::matches(
   const std::vector<std::string>& kinds,
-  const std::vector<std::string>& labels) const {
+  const std::vector<std::string>& offered) const {
   return bad_rule.empty() && has_kind(kinds, kind)
-         && labels_match(rules, labels);
+         && labels_match(rules, offered);
 }
 
 bool dispatching::most_free::operator()(const worker_state* x,
@@ -52,10 +53,15 @@ void dispatcher::unlist(worker_state& x) {
 
 void dispatcher::relist(worker_state& x) {
   x.room = x.room_for(0);
-  busy_ -= std::exchange(x.busy, x.offered.total.less(x.offered.idle).slots);
-  busy_ += x.busy;
   for (size_t i = 0; x.what && x.room.free > 0 && i < orders_; ++i)
     x.what->free[i].insert(&x);
+}
+
+void dispatcher::set_offered(worker_state& x, const slot_offer& slots) {
+  // A scheduling client has as many slots as it asks for at the moment.
+  if (!client_of(x.key.node))
+    capacity_ = capacity_.less(x.offered.total) + slots.total;
+  x.offered = slots;
 }
 
 void dispatcher::single_out(const std::string& node) {
@@ -120,7 +126,7 @@ void dispatcher::offer(const worker_key& worker,
   if (x.offered.total != slots.total)
     ++shapes_;
   unlist(x);
-  x.offered = slots;
+  set_offered(x, slots);
   relist(x);
 }
 
@@ -134,10 +140,9 @@ void dispatcher::withdraw(const worker_key& worker) {
   for (auto& kept : std::vector{x.news.line})
     if (kept.number != 0)
       end_saving(*savers_.at(kept.number));
-  contested_.erase(worker);
   leave_profile(x);
   ++shapes_;
-  x.offered = {};
+  set_offered(x, {});
   x.news = {};
   relist(x);
   // Kept while something is in flight, in case the worker returns before that.
@@ -151,7 +156,9 @@ dispatcher::worker_state*
 dispatcher::best_worker(const class_state& x, bool only_unwanted,
                         const std::vector<std::string>& avoided) const {
   auto is_open = [&](const worker_state* w) {
-    return std::ranges::count(avoided, w->key.node) == 0;
+    return std::ranges::count(avoided, w->key.node) == 0
+           && !is_cleared_against(x, *w)
+           && !(x.is_foreign() && now_ < w->left.lapsed_until);
   };
   if (auto* w = x.saved.on; w && !only_unwanted && is_open(w)
                             && w->room_for(x.saved.number).fits(x.size))

@@ -50,4 +50,19 @@ saving_news read_saving_news(const proto::Pull& x) {
   return {read_savings(x.savings()), x.starts(), x.is_shared()};
 }
 
+void write_holdings(const holdings& xs, proto::Pull& out) {
+  for (auto& [product, size] : xs) {
+    auto& to = *out.add_holdings();
+    to.set_product(product);
+    *to.mutable_room() = to_room(size);
+  }
+}
+
+holdings read_holdings(const proto::Pull& x) {
+  holdings out;
+  for (auto& y : x.holdings())
+    out[y.product()] = from_room(y.room());
+  return out;
+}
+
 } // namespace coppice

@@ -6,6 +6,7 @@
 #include "proto/cluster.pb.h"
 #include "runtime/dispatch/saving.hpp"
 #include "runtime/dispatch/slot_offer.hpp"
+#include "runtime/share/holdings.hpp"
 
 #include <vector>
 
@@ -25,5 +26,9 @@ void write_offer(const slot_offer& slots, const saving_news& news,
 slot_offer read_offer(const proto::Pull& x);
 
 saving_news read_saving_news(const proto::Pull& x);
+
+void write_holdings(const holdings& xs, proto::Pull& out);
+
+holdings read_holdings(const proto::Pull& x);
 
 } // namespace coppice

@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "runtime/task/resources.hpp"
 #include "runtime/task/task_id.hpp"
 
 #include <compare>
@@ -46,6 +47,9 @@ public:
 
   /// Returns the number of leased tasks in a pool of *product*.
   virtual uint32_t leased_in(uint32_t product, const std::string& pool) = 0;
+
+  /// Returns what the leases of *product* in this shard take together.
+  virtual resources leased_by(uint32_t product) = 0;
 
   /// Returns the nodes on which the last few attempts of a task have failed.
   /// @pre `first_after` has just returned the task.

@@ -56,11 +56,13 @@ void slot_pool::leave() {
   --machine_->users;
 }
 
-std::optional<booking> slot_pool::take(const resources& size) {
+std::optional<booking> slot_pool::take(const resources& size,
+                                       uint32_t product) {
   std::lock_guard guard{machine_->mutex};
   if (!idle().covers(size))
     return std::nullopt;
   booking out{size};
+  out.product = product;
   for (auto& x : machine_->devices)
     if (out.devices.size() < size.gpus && !machine_->taken_devices.contains(x))
       out.devices.push_back(x);
@@ -76,6 +78,7 @@ void slot_pool::occupy(const booking& x) {
 
 void slot_pool::book(const booking& x) {
   taken_ += x.size.slots;
+  held_[x.product] += x.size;
   machine_->taken_mib += x.size.ram_mib;
   machine_->taken_devices.insert(x.devices.begin(), x.devices.end());
 }
@@ -83,6 +86,10 @@ void slot_pool::book(const booking& x) {
 void slot_pool::give_back(const booking& x) {
   std::lock_guard guard{machine_->mutex};
   taken_ -= x.size.slots;
+  auto& held = held_[x.product];
+  held = held.less(x.size);
+  if (held.slots == 0)
+    held_.erase(x.product);
   machine_->taken_mib -= x.size.ram_mib;
   for (auto& name : x.devices)
     machine_->taken_devices.extract(name);
@@ -112,8 +119,10 @@ uint32_t slot_pool::taken(bool with_adoptable) const {
   return taken_ - static_cast<uint32_t>(with_adoptable ? 0 : adoptable_);
 }
 
-slot_offer slot_pool::share() const {
+slot_offer slot_pool::share(holdings* held) const {
   std::lock_guard guard{machine_->mutex};
+  if (held)
+    *held = held_;
   slot_offer out{resources{total_, machine_->ram_mib,
                            static_cast<uint32_t>(machine_->devices.size())}};
   out.idle = idle();

@@ -5,6 +5,7 @@
 
 #include "runtime/dispatch/saving.hpp"
 #include "runtime/dispatch/slot_offer.hpp"
+#include "runtime/share/holdings.hpp"
 
 #include <cstdint>
 #include <memory>
@@ -26,6 +27,7 @@ struct booking {
   resources size;
   /// Names of its GPUs.
   std::vector<std::string> devices;
+  uint32_t product = 0;
 };
 
 /// The slots, memory and GPUs of a worker, which several shards share. Each
@@ -54,7 +56,7 @@ public:
   void leave();
 
   /// Takes *size*, or nothing if less is free.
-  std::optional<booking> take(const resources& size);
+  std::optional<booking> take(const resources& size, uint32_t product = 0);
 
   /// Takes *x* for work that already runs, even if there is not so much.
   void occupy(const booking& x);
@@ -77,7 +79,8 @@ public:
 
   /// Returns what one user may offer: at least one slot while any is free,
   /// because the others may have no work.
-  slot_offer share() const;
+  /// @param held Gets what products hold at the same moment.
+  slot_offer share(holdings* held = nullptr) const;
 
   /// Returns the savings as the leader of *shard* sees them.
   saving_news news_for(uint32_t shard) const;
@@ -95,6 +98,7 @@ private:
   std::shared_ptr<machine> machine_;
   uint32_t total_;
   uint32_t taken_ = 0;
+  holdings held_;
   int64_t adoptable_ = 0;
   uint32_t users_ = 0;
 };

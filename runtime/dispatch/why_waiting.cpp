@@ -103,6 +103,8 @@ std::string to_string(const why_waiting& x) {
       if (x.rule == moves_files_label)
         return "no connected worker can fetch and store files; upgrade the "
                "workers";
+      if (x.rule == preempts_label)
+        return "no connected worker knows --preemptible; upgrade one";
       if (x.rule == resumes_label)
         return "no connected worker knows --resume, --stop-signal and "
                "--stop-timeout; upgrade the workers";

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "runtime/dispatch/slot_offer.hpp"
+#include "runtime/share/holdings.hpp"
 
 #include <cstdint>
 #include <deque>
@@ -20,25 +21,31 @@ class worker_credit {
 public:
   // -- modifiers --------------------------------------------------------------
 
-  /// Records a pull: *slots* are left after the assignments up to *seen*.
-  void pulled(const slot_offer& slots, uint64_t seen);
+  /// Records a pull: *slots* are left and *held* is taken after the assignments
+  /// up to *seen*.
+  void pulled(const slot_offer& slots, uint64_t seen, holdings held = {});
 
-  /// Records that tasks which take *size* together are sent to the worker.
+  /// Records that tasks which take *sizes* are sent to the worker.
   /// @returns The number of the assignment, from 1.
-  uint64_t send(const resources& size);
+  uint64_t send(holdings sizes);
 
   // -- properties -------------------------------------------------------------
 
   /// Returns the slots that are free, as far as is known.
   slot_offer available() const;
 
+  /// Returns what products hold on the worker, as far as is known.
+  holdings held() const;
+
 private:
   slot_offer pulled_;
+
+  holdings held_;
   resources unseen_;
   uint64_t last_number_ = 0;
 
   /// Number and size of each assignment that no pull has seen yet.
-  std::deque<std::pair<uint64_t, resources>> sent_;
+  std::deque<std::pair<uint64_t, holdings>> sent_;
 };
 
 } // namespace coppice

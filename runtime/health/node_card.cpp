@@ -31,6 +31,8 @@ void describe(const node_entry& x, std::optional<int64_t> shift_ms,
   out.set_memory_bytes(card.memory_bytes());
   out.set_version(card.version());
   out.set_tls(card.tls());
+  out.set_api_url(card.api_url());
+  out.set_dashboard_url(card.dashboard_url());
   out.add_notes(x.start.node + (x.state == node_state::left ? " has " : " is ")
                 + to_string(x.state)
                 + (x.state == node_state::down

@@ -39,6 +39,7 @@ int rank(proto::Reason why) {
     case proto::NODE_STOPPED:
     case proto::NODE_DRAINED:
     case proto::TASK_REGENERATED:
+    case proto::PREEMPTED:
       return 2;
     case proto::TOTAL_TIMEOUT:
       return 3;
@@ -82,6 +83,9 @@ finish_item stopped(proto::Reason why, const clocks& limits) {
       return with_reason(failed("node_drained", "the node is drained"), why);
     case proto::TASK_REGENERATED:
       return with_reason(failed("regenerated", "the task is regenerated"), why);
+    case proto::PREEMPTED:
+      return with_reason(failed("preempted", "another task needs its room"),
+                         why);
     default:
       return with_reason(failed("node_stopping", "the node was stopped"), why);
   }

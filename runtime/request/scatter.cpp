@@ -191,6 +191,7 @@ scatter(const proto::Request& x, const shard_finder& find, proto::Reply& out) {
     }
     auto& part = parts[*shard];
     part.shard = *shard;
+    part.request.set_by(x.by());
     part.places.push_back(place);
     add_id(part.request, x, text);
   }

@@ -3,8 +3,11 @@
 
 #include "runtime/request/wish.hpp"
 
+#include "runtime/share/product_limits.hpp"
 #include "runtime/text/duration.hpp"
 #include "runtime/text/utf8.hpp"
+
+#include <boost/algorithm/string/case_conv.hpp>
 
 #include <chrono>
 
@@ -33,6 +36,15 @@ std::string of_managers(const proto::ManagerRequest& x) {
 std::string of_token(const proto::TokenCommand& x) {
   return x.has_created() ? "create token " + x.created().name()
                          : "revoke token " + x.revoked();
+}
+
+std::string of_invitation(const proto::Identity& x) {
+  using boost::algorithm::to_lower_copy;
+  return "invite " + to_lower_copy(proto::Identity::Kind_Name(x.kind())) + ' '
+         + x.name()
+         + (x.kind() == proto::Identity::CLIENT
+              ? " as " + to_lower_copy(proto::TokenRole_Name(x.role()))
+              : "");
 }
 
 std::string of_trust(const proto::TrustRequest& x) {
@@ -134,6 +146,14 @@ std::string wish(const proto::Request& x) {
     case proto::Request::kBind:
       return "store new tasks of product " + x.bind().product() + " in shard "
              + std::to_string(x.bind().shard());
+    case proto::Request::kLimits:
+      return "give product " + x.limits().product() + ' '
+             + describe(x.limits().change());
+    case proto::Request::kInvited:
+      return of_invitation(x.invited().holder());
+    case proto::Request::kSignIn:
+      return x.sign_in().is_for_browser() ? "create a token for the dashboard"
+                                          : "create a token for Python";
     case proto::Request::kToken:
       return of_token(x.token().change());
     case proto::Request::kTrust:

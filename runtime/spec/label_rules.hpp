@@ -49,6 +49,9 @@ inline constexpr std::string_view moves_files_label = "@moves=files";
 /// Label of the workers that know `has_resume_options`, and all of the above.
 inline constexpr std::string_view resumes_label = "@resumes=files";
 
+/// Label of the workers that can preempt commands, and do all of the above.
+inline constexpr std::string_view preempts_label = "@preempts=commands";
+
 /// Begins the label by which the dispatcher finds a node; its name follows.
 inline constexpr std::string_view node_label_prefix = "@node=";
 

@@ -40,15 +40,6 @@ constexpr size_t max_node_name = 64;
 constexpr size_t max_task_name = 128;
 constexpr uint32_t max_attempts = 1'000;
 
-result<> check_product_name(std::string_view product) {
-  if (product.empty() || is_name(product, max_product))
-    return ok();
-  return bad_field("product", "is " + in_quotes(product)
-                                + ", which is not a name; use 1 to 128 "
-                                  "letters, digits and any of ._-, or leave it "
-                                  "out for 'default'");
-}
-
 result<> check_product(const proto::TaskSpec& spec) {
   return check_product_name(spec.product());
 }
@@ -280,6 +271,15 @@ std::optional<proto::TaskSpec> peek_rules(std::string_view encoded) {
   return out;
 }
 
+result<> check_product_name(std::string_view product) {
+  if (product.empty() || is_name(product, max_product))
+    return ok();
+  return bad_field("product", "is " + in_quotes(product)
+                                + ", which is not a name; use 1 to 128 "
+                                  "letters, digits and any of ._-, or leave it "
+                                  "out for 'default'");
+}
+
 bool starts_later(const proto::TaskSpec& spec) {
   return spec.has_not_before() || spec.has_delay();
 }
@@ -288,7 +288,9 @@ std::vector<std::string> label_rules_of(const proto::TaskSpec& spec) {
   std::vector<std::string> out{spec.labels().begin(), spec.labels().end()};
   if (!spec.node().empty())
     out.push_back(std::string{node_label_prefix} + spec.node());
-  if (has_resume_options(spec))
+  if (spec.exec().preemptible())
+    out.emplace_back(preempts_label);
+  else if (has_resume_options(spec))
     out.emplace_back(resumes_label);
   else if (spec.has_exec() && uses_files(spec))
     out.emplace_back(moves_files_label);

@@ -18,6 +18,9 @@ namespace coppice {
 /// Product of a spec that names none.
 inline constexpr std::string_view default_product = "default";
 
+/// An empty name passes.
+result<> check_product_name(std::string_view product);
+
 /// Returns the product of *spec*.
 std::string_view effective_product(const proto::TaskSpec& spec);
 

@@ -259,6 +259,8 @@ void look_at_regenerations(const cluster_look& x, concerns& out) {
 }
 
 void look_at_work(const cluster_look& x, concerns& out) {
+  for (auto& y : x.counts.concerns())
+    out.add(y);
   for (auto& item : x.counts.items()) {
     auto name = "of " + item.product() + " (" + item.kind() + ")";
     for (auto& id : item.first())

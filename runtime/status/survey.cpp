@@ -87,6 +87,11 @@ void survey::take(const proto::Request& asked, const proto::Reply& said) {
       has_failures_ = !said.list().tasks().empty();
       return;
     case proto::Reply::kExplain:
+      for (auto& x : said.explain().concerns())
+        if (std::ranges::count(look_.counts.concerns(), x.text(),
+                               &proto::Concern::text)
+            == 0)
+          *look_.counts.add_concerns() = x;
       if (said.explain().stuck() && said.explain().lines_size() > 0)
         look_.reasons[asked.explain().id()] = said.explain().lines(0);
       return;

@@ -20,6 +20,8 @@ std::string_view cause_of_loss(const proto::Attempt& x) {
       return "node_silent";
     case proto::NODE_STOPPED:
       return "node_stopped";
+    case proto::PREEMPTED:
+      return "preempted";
     case proto::TASK_REGENERATED:
       return "regenerated";
     case proto::RESTORED:

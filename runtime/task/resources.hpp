@@ -30,6 +30,10 @@ struct resources {
     return *this = {slots + x.slots, ram_mib + x.ram_mib, gpus + x.gpus};
   }
 
+  friend resources operator+(resources x, const resources& y) {
+    return x += y;
+  }
+
   /// Returns what is left after *x* is taken; never less than nothing.
   resources less(const resources& x) const {
     return {slots - std::min(slots, x.slots),

@@ -22,7 +22,7 @@ inline constexpr uint32_t max_spared_attempts = 100;
 /// never a try.
 inline bool is_move(proto::Reason why) {
   return why == proto::NODE_STOPPED || why == proto::NODE_DRAINED
-         || why == proto::TASK_REGENERATED;
+         || why == proto::TASK_REGENERATED || why == proto::PREEMPTED;
 }
 
 /// When a failed attempt is followed by another one: a `proto::RetryPolicy`

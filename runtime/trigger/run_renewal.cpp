@@ -203,8 +203,13 @@ void keep_only_work(proto::TaskSpec& x) {
   x.clear_not_before();
   x.clear_delay();
   if (x.has_exec()) {
-    x.mutable_exec()->clear_limits();
-    x.mutable_exec()->clear_resources();
+    auto& exec = *x.mutable_exec();
+    exec.clear_limits();
+    exec.clear_resources();
+    exec.clear_stop_signal();
+    exec.clear_preemptible();
+    exec.mutable_files()->clear_resume_every();
+    exec.mutable_files()->clear_outputs();
   }
   // The jobs of a nested run are compared when they have their turns.
   if (x.has_flow()) {

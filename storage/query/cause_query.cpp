@@ -10,6 +10,7 @@
 #include "storage/rows/spec_reader.hpp"
 #include "storage/rows/task_tables.hpp"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -66,6 +67,15 @@ std::optional<proto::Cause> cause_of_parts(const table_view& view,
                        find_any_cause(view, part, row));
 }
 
+std::string canceller_of(const table_view& view, const task_id& id,
+                         const proto::TaskRow& row) {
+  auto all = actions_on(view, id, row);
+  auto last = all.empty() ? proto::TaskAction{} : *all.rbegin();
+  return last.kind() == proto::TaskAction::CANCELLED && !last.by().empty()
+           ? last.by()
+           : "somebody";
+}
+
 /// Says what ended a task itself, whose last attempt is *last*.
 std::string describe_end(const table_view& view, const task_id& id,
                          const proto::TaskRow& row,
@@ -74,7 +84,7 @@ std::string describe_end(const table_view& view, const task_id& id,
   if (!has_failed(row.state()) || (is_late && row.job().flow())) {
     auto late = describe_late_run(view, id, row);
     if (late.empty())
-      return "somebody cancelled it";
+      return canceller_of(view, id, row) + " cancelled it";
     return row.attempt() == 0 ? late + ", before this job began" : late;
   }
   return is_late && last.outcome() != proto::TIMED_OUT
@@ -83,6 +93,21 @@ std::string describe_end(const table_view& view, const task_id& id,
 }
 
 } // namespace
+
+google::protobuf::RepeatedPtrField<proto::TaskAction>
+actions_on(const table_view& view, const task_id& id,
+           const proto::TaskRow& row) {
+  auto out = row.actions();
+  if (auto parent = get_parent(view, id, row))
+    for (auto& x : actions_on(view, job_of(id, row), *parent))
+      // A part that had ended was not affected.
+      if (!has_ended(row.state())
+          || x.at_ms() <= row.changed_ms() + row.changed_shift_ms())
+        *out.Add() = x;
+  std::stable_sort(out.begin(), out.end(),
+                   [](auto& x, auto& y) { return x.at_ms() < y.at_ms(); });
+  return out;
+}
 
 std::string describe_late_run(const table_view& view, task_id id,
                               proto::TaskRow row) {

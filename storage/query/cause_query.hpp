@@ -25,4 +25,10 @@ proto::Cause find_any_cause(const table_view& view, const task_id& id,
 std::string describe_late_run(const table_view& view, task_id id,
                               proto::TaskRow row);
 
+/// Returns what users did to a task and to all that it is part of, the earliest
+/// first.
+google::protobuf::RepeatedPtrField<proto::TaskAction>
+actions_on(const table_view& view, const task_id& id,
+           const proto::TaskRow& row);
+
 } // namespace coppice

@@ -103,6 +103,7 @@ result<uint32_t> run_jobs::find(const std::string& name) const {
 
 proto::Task run_jobs::unreached(const proto::TaskRow& run) {
   proto::Task out;
+  out.set_owner(run.owner());
   auto is_over = has_ended(run.state());
   out.set_state(is_over ? proto::SKIPPED : proto::WAITING);
   auto why = run.state() == proto::SKIPPED || run.state() == proto::TIMED_OUT

@@ -5,6 +5,7 @@
 
 #include "runtime/flow/flow_start.hpp"
 #include "runtime/request/request_rules.hpp"
+#include "runtime/share/owner.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/text/spelling.hpp"
 #include "runtime/trigger/firing.hpp"
@@ -35,7 +36,8 @@ constexpr size_t max_bytes = size_t{1} << 20;
 bool selected(const table_view& view, const proto::ListRequest& what,
               const task_id& id, const proto::Task& x) {
   if ((!what.kind().empty() && what.kind() != x.kind())
-      || (!what.node().empty() && what.node() != x.node()))
+      || (!what.node().empty() && what.node() != x.node())
+      || !is_owner_wanted(x.owner(), what.owner()))
     return false;
   if (!what.flow().empty()
       && (!x.has_jobs()

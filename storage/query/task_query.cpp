@@ -57,6 +57,8 @@ void copy_row(const table_view& view, const proto::TaskRow& row,
   if (row.due_ms() != 0 && !out.paused())
     out.set_due_ms(to_date(view, row.due_ms()));
   out.set_cancel_requested(row.cancel_requested());
+  out.set_owner(row.owner());
+  *out.mutable_actions() = row.actions();
 }
 
 std::string count_text(uint32_t n, const char* what) {
@@ -226,6 +228,7 @@ result<proto::Task> read_task(const table_view& view, const task_id& id,
     out.set_name(spec->name());
     *out.mutable_spec() = std::move(*spec);
   }
+  *out.mutable_actions() = actions_on(view, id, *row);
   if (out.has_pieces())
     add_usage(view, id, *row, *out.mutable_pieces());
   for (auto& attempt : get_attempts(view, id))

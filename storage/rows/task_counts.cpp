@@ -5,11 +5,13 @@
 
 #include "runtime/task/lost_time.hpp"
 #include "storage/rows/codec.hpp"
+#include "storage/rows/share_rows.hpp"
 #include "storage/rows/task_tables.hpp"
 #include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <limits>
+#include <set>
 #include <string>
 #include <tuple>
 #include <vector>
@@ -165,17 +167,28 @@ private:
     items_;
 };
 
-void count_waiting(const table_view& view, work_table& all) {
-  for (auto& name : get_queues(view)) {
-    auto& x = all.at(name.product, name.task_class);
-    auto first = first_queued(view, name);
-    if (x.first_size() < most_first && first)
-      x.add_first(to_string(first->id));
-    auto queue = to_bytes(name.product) + to_bytes(name.task_class);
-    auto n = count_rows(view, table::queue, queue, most_counted + 1);
-    x.set_waiting(x.waiting() + std::min(n, most_counted));
-    x.set_more_wait(x.more_wait() || n > most_counted);
+/// Adds the tasks of a queue, and the pieces that will follow them into it.
+void count_queue(const table_view& view, const queue_name& name,
+                 proto::CountsReply::Item& out) {
+  // A distributed job with such pieces has more than this many in the queue.
+  constexpr size_t stride = 100;
+  auto queued = get_queued(view, name, most_counted + 1);
+  auto n = std::min(queued.size(), most_counted);
+  std::set<task_id> jobs;
+  for (size_t i = 0; i < queued.size(); i += stride) {
+    auto& id = queued[i].id;
+    auto row = get_task(view, id);
+    if (!row || !is_piece(*row) || !jobs.insert(job_of(id, *row)).second)
+      continue;
+    auto whole = get_parent(view, id, *row);
+    if (whole && whole->task_class() == name.task_class
+        && !whole->job().closed())
+      n += whole->job().pieces() - whole->job().begun();
   }
+  if (out.first_size() < most_first && !queued.empty())
+    out.add_first(to_string(queued[0].id));
+  out.set_waiting(out.waiting() + n);
+  out.set_more_wait(out.more_wait() || queued.size() > most_counted);
 }
 
 /// Returns since when the oldest task of a queue waits, in state time.
@@ -204,6 +217,8 @@ void add_product(product_counts& all, const proto::CountsReply::Product& x) {
   to.set_succeeded(to.succeeded() + x.succeeded());
   to.set_failed(to.failed() + x.failed());
   to.set_cancelled(to.cancelled() + x.cancelled());
+  if (x.has_held())
+    *to.mutable_held() = to_room(from_room(to.held()) + from_room(x.held()));
 }
 
 void set_products(proto::CountsReply& out, product_counts all) {
@@ -253,7 +268,8 @@ void count_lost(table_view& view, std::string_view cause, uint64_t ms) {
 proto::CountsReply count_work(const table_view& view, int64_t now_ms) {
   proto::CountsReply out;
   work_table all{view};
-  count_waiting(view, all);
+  for (auto& name : get_queues(view))
+    count_queue(view, name, all.at(name.product, name.task_class));
   for (auto& x : get_all_live(view))
     if (auto row = get_task(view, x.id)) {
       auto& item = all.at(x.id.product, row->task_class());
@@ -301,6 +317,8 @@ void count_products(const table_view& view, int64_t state_ms,
     x.set_succeeded(total.succeeded);
     x.set_failed(total.failed);
     x.set_cancelled(total.cancelled);
+    if (auto leased = get_leased(view, row.number()); leased.room().slots() > 0)
+      *x.mutable_held() = leased.room();
   }
   set_products(out, std::move(all));
   out.set_has_totals(get_format(view) >= causes_format);
@@ -310,6 +328,7 @@ void count_products(const table_view& view, int64_t state_ms,
 
 void merge_counts(proto::CountsReply& to, const proto::CountsReply& more) {
   merge_products(to, more);
+  to.mutable_concerns()->MergeFrom(more.concerns());
   for (auto& x : more.lost().items())
     add_loss(*to.mutable_lost(), x.cause(), x.ms());
   to.set_sleeping(to.sleeping() + more.sleeping());

@@ -257,6 +257,8 @@ enum class task_list : uint8_t {
   /// Last task of each binding that may be missing from the two lists above,
   /// because they were begun after it.
   unlisted = 7,
+  /// Runs in their first round that started because another one failed.
+  alerts = 8,
 };
 
 void put_listed(table_view& view, task_list where, const task_id& id);

@@ -42,6 +42,16 @@ bool may_blame_checkpoint(const proto::Attempt& x) {
          && cause_of_loss(x) == "failed";
 }
 
+/// Returns the running time between a checkpoint and the one before it.
+int64_t work_in(context ctx, const task_id& id,
+                const proto::CheckpointHead& x) {
+  auto saver = get_attempt(ctx.view, id, x.attempt());
+  if (!saver || !keeps_accounts(ctx))
+    return 0;
+  return std::max<int64_t>(
+    x.saved_ms() - std::max(x.before().saved_ms(), saver->leased_ms()), 0);
+}
+
 } // namespace
 
 void drop_checkpoints(context ctx, const task_id& id) {
@@ -57,16 +67,20 @@ void settle_work(context ctx, const task_id& id, proto::TaskRow& row,
   auto has_saved = head && head->attempt() == row.attempt();
   auto has_progress = has_saved && head->is_progress();
   // By the date, because commands work on while there is no leader.
-  auto safe_ms = std::max(row.leased_ms() + row.changed_shift_ms(),
-                          has_saved ? head->saved_ms() : 0);
-  if (safe_ms < out.ended_ms()) {
-    out.set_lost_ms(static_cast<uint64_t>(out.ended_ms() - safe_ms));
-    count_lost(ctx.view, cause_of_loss(out), out.lost_ms());
-  }
+  auto safe_ms = std::max(lease_date_of(row), has_saved ? head->saved_ms() : 0);
   if (head && head->has_before() && !has_progress
       && may_blame_checkpoint(out)) {
     put_checkpoint(ctx.view, id, head->before());
     out.set_fell_back(true);
+    safe_ms -= work_in(ctx, id, *head);
+  }
+  if (safe_ms < out.ended_ms()) {
+    out.set_lost_ms(static_cast<uint64_t>(out.ended_ms() - safe_ms));
+    count_lost(ctx.view, cause_of_loss(out), out.lost_ms());
+  }
+  if (out.reason() == proto::PREEMPTED && keeps_accounts(ctx)) {
+    row.set_was_preempted(true);
+    row.set_stays(!item.checkpoint_refused().empty());
   }
   if (out.reason() != proto::TASK_REGENERATED)
     return;

@@ -206,6 +206,8 @@ void hold(context ctx, const task_id& id, bool resume,
   if (waits)
     enter_waiting(ctx, id, *row, due);
   store_task(ctx, id, *row);
+  sign_action(ctx, id,
+              resume ? proto::TaskAction::RESUMED : proto::TaskAction::PAUSED);
   if (row->has_job() && !waits)
     hold_parts(ctx, id);
   if (row->due_ms() == 0 && (waits || row->has_job()))
@@ -228,6 +230,14 @@ void wake(context ctx, const task_id& id, proto::WakeOutcome::Item& out) {
   out.set_task_class(row->task_class());
 }
 
+/// Signs the tasks of a command that were not refused.
+void sign_all(context ctx, const auto& command, const auto& outcome,
+              proto::TaskAction::Kind kind) {
+  for (auto i = 0; i < outcome.items_size(); ++i)
+    if (!outcome.items(i).has_error())
+      sign_action(ctx, to_id(command.ids(i)), kind);
+}
+
 } // namespace
 
 void apply_cancel(context ctx, const proto::CancelCommand& command,
@@ -244,19 +254,23 @@ void apply_cancel(context ctx, const proto::CancelCommand& command,
                : proto::CANCEL_REQUESTED;
   for (auto& id : command.ids())
     cancel(ctx, to_id(id), command.now(), why, *outcome.add_items());
+  sign_all(ctx, command, outcome, proto::TaskAction::CANCELLED);
 }
 
 void apply_retry(context ctx, const proto::RetryCommand& command,
                  proto::RetryOutcome& outcome) {
-  if (!command.spec().empty() && command.ids_size() == 1)
-    return renew(ctx, command, *outcome.add_items());
-  if (command.jobs_size() > 0 && command.ids_size() == 1)
-    return retry_jobs(ctx, command, *outcome.add_items());
-  for (auto& id : command.ids())
-    if (command.fresh() && get_format(ctx.view) >= resume_format)
-      retry_fresh(ctx, to_id(id), *outcome.add_items());
+  for (auto& id : command.ids()) {
+    auto& out = *outcome.add_items();
+    if (!command.spec().empty() && command.ids_size() == 1)
+      renew(ctx, command, out);
+    else if (command.jobs_size() > 0 && command.ids_size() == 1)
+      retry_jobs(ctx, command, out);
+    else if (command.fresh() && get_format(ctx.view) >= resume_format)
+      retry_fresh(ctx, to_id(id), out);
     else
-      retry(ctx, to_id(id), *outcome.add_items());
+      retry(ctx, to_id(id), out);
+  }
+  sign_all(ctx, command, outcome, proto::TaskAction::RETRIED);
 }
 
 void apply_hold(context ctx, const proto::HoldCommand& command,

@@ -80,7 +80,10 @@ void apply_product(context ctx, const proto::ProductCommand& command,
     = command.rebind() && row.shards(row.shards_size() - 1) != command.shard();
   if (moves)
     row.add_shards(command.shard());
-  if (moves || !number)
+  auto limits = command.has_limits() && keeps_accounts(ctx);
+  if (limits)
+    apply_change(command.limits(), *row.mutable_limits());
+  if (moves || limits || !number)
     put_product(ctx.view, row);
   *outcome.mutable_product() = std::move(row);
 }

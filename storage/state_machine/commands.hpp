@@ -8,6 +8,7 @@
 #include "runtime/health/node_entry.hpp"
 #include "runtime/task/task_id.hpp"
 #include "runtime/task/task_state.hpp"
+#include "storage/rows/share_rows.hpp"
 #include "storage/rows/task_counts.hpp"
 #include "storage/rows/task_tables.hpp"
 #include "storage/state_machine/state_machine.hpp"
@@ -43,6 +44,13 @@ struct side_effects {
 
   /// Format of the tables, once it has been read.
   std::optional<uint32_t> format{};
+
+  lease_changes leases{};
+
+  usage_rows usage{};
+
+  /// See `Command.by`.
+  std::optional<std::string> by{};
 };
 
 /// What a command is applied to.
@@ -400,5 +408,23 @@ void grow_ram(context ctx, const task_id& id, proto::TaskRow& row);
 /// Records in its distributed job what an attempt of a piece has used.
 void count_usage(context ctx, const task_id& id, const proto::TaskRow& row,
                  const proto::Attempt& x);
+
+// -- accounts (accounts.cpp) --------------------------------------------------
+
+/// Returns whether the tables have `sharing_format`.
+bool keeps_accounts(context ctx);
+
+void read_author(context ctx, const proto::Command& command);
+
+/// Records what the author of the command did to a task, if a user sent it.
+void sign_action(context ctx, const task_id& id, proto::TaskAction::Kind kind);
+
+/// Counts the end of an attempt.
+/// @param row Still as it was leased.
+void account_for_end(context ctx, const task_id& id, const proto::TaskRow& row,
+                     const proto::FinishCommand::Item& item);
+
+/// Writes what the command has counted.
+void store_accounts(context ctx);
 
 } // namespace coppice::state_machine

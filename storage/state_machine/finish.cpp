@@ -53,7 +53,8 @@ proto::Reason reason_of(const finish_item& x) {
 bool counts(context ctx, const finish_item& x) {
   auto why = reason_of(x);
   auto is_unknown
-    = why == proto::TASK_REGENERATED && get_format(ctx.view) < resume_format;
+    = (why == proto::TASK_REGENERATED && get_format(ctx.view) < resume_format)
+      || (why == proto::PREEMPTED && !keeps_accounts(ctx));
   return x.started() && (!is_move(why) || is_unknown);
 }
 
@@ -159,8 +160,10 @@ void wait_again(context ctx, const task_id& id, proto::TaskRow& row,
 }
 
 std::chrono::milliseconds uncounted_pause(const proto::TaskRow& row) {
-  // A drained node is given nothing more, and regenerations are bounded.
+  // A drained node is given nothing more, regenerations are bounded, and a
+  // preempted task waits for room.
   if (row.reason() == proto::NODE_DRAINED
+      || (row.reason() == proto::PREEMPTED && row.was_preempted())
       || row.reason() == proto::TASK_REGENERATED)
     return {};
   auto uncounted
@@ -278,6 +281,7 @@ void end_attempt(context ctx, const task_id& id, proto::TaskRow& row,
   }
   erase_live(ctx.view, {row.node(), id, row.attempt()});
   count_in_pools(ctx, id, row, false);
+  account_for_end(ctx, id, row, item);
   auto outcome = outcome_of(item);
   if (outcome != proto::SUCCEEDED && get_format(ctx.view) >= resume_format)
     settle_work(ctx, id, row, item, attempt);

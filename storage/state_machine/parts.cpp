@@ -118,6 +118,7 @@ proto::TaskRow new_part(context ctx, const task_id& whole_id,
   proto::TaskRow out;
   out.set_parent(whole_id.sequence);
   out.set_in_run(job.flow());
+  out.set_owner(whole.owner());
   out.set_submitted_ms(has_own_ids ? job.given_ms() : whole.submitted_ms());
   out.set_submitted_shift_ms(has_own_ids ? job.given_shift_ms()
                                          : whole.submitted_shift_ms());

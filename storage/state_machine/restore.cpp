@@ -39,7 +39,8 @@ constexpr auto max_journal_epoch
 
 /// Ends all leased attempts, with a reason of their own and without counting
 /// them as tries.
-void end_leases(context ctx, restore_counts& counts) {
+/// @param saved_ms The date of the backup.
+void end_leases(context ctx, int64_t saved_ms, restore_counts& counts) {
   proto::FinishCommand::Item item;
   item.set_outcome(proto::FAILED);
   item.set_reason(proto::RESTORED);
@@ -50,6 +51,7 @@ void end_leases(context ctx, restore_counts& counts) {
     if (!row || row->state() != proto::LEASED)
       continue;
     auto node = get_node(ctx.view, x.node);
+    item.set_held_ms(held_until(*row, saved_ms));
     proto::FinishOutcome::Item ignored;
     end_attempt(ctx, x.id, *row, item, node ? node->name() : "", ignored);
     ++counts.interrupted;
@@ -248,8 +250,9 @@ void restoration::begin(table_view& view) {
   side_effects effects;
   context ctx{view, now.state_ms, now.date_ms, effects};
   raise_epochs(ctx, terms_.now_ms);
-  end_leases(ctx, counts_);
+  end_leases(ctx, before.date_ms, counts_);
   continue_wholes(ctx);
+  store_accounts(ctx);
 }
 
 bool restoration::go_on(table_view& view, size_t limit) {

@@ -98,6 +98,7 @@ void start_attempt(context ctx, const task_id& id, proto::TaskRow& row,
   if (node != 0) {
     put_live(ctx.view, {node, id, row.attempt()});
     count_in_pools(ctx, id, row, true);
+    ++ctx.effects.leases[{id.product, row.task_class()}];
   }
   store_task(ctx, id, row);
 }
@@ -148,6 +149,8 @@ void forget_tries(proto::TaskRow& row) {
   row.clear_tries();
   row.clear_spared();
   row.clear_stopped_in_vain();
+  row.clear_was_preempted();
+  row.clear_stays();
 }
 
 void queue_again(context ctx, const task_id& id, proto::TaskRow& row) {
@@ -183,6 +186,7 @@ void end_task(context ctx, const task_id& id, proto::TaskRow& row,
     tell_run(ctx, job_of(id, row), id.sequence);
   if (row.job().flow()) {
     erase_listed(ctx.view, task_list::runs, id);
+    erase_listed(ctx.view, task_list::alerts, id);
     tell_run(ctx, id);
   }
   row.set_reason(reason);

@@ -109,6 +109,8 @@ void raise_format(table_view& view, uint32_t next) {
     index_events(view);
   if (before < causes_format && next >= causes_format)
     index_failed(view);
+  if (before < sharing_format && next >= sharing_format)
+    index_leased(view);
   if (next > before)
     put_format(view, next);
 }
@@ -127,8 +129,14 @@ std::vector<proto::Outcome> apply(table_view& view, uint64_t,
   for (size_t i = 0; i < outcomes.size(); ++i) {
     side_effects effects;
     context ctx{view, now, date, effects};
-    apply_command(ctx, entry.commands(static_cast<int>(i)), outcomes[i]);
+    auto& command = entry.commands(static_cast<int>(i));
+    read_author(ctx, command);
+    apply_command(ctx, command, outcomes[i]);
     continue_wholes(ctx);
+    store_accounts(ctx);
+    for (auto [name, change] : effects.leases)
+      if (change < 0)
+        outcomes[i].add_freed(name.first);
     if (!effects.ended.empty() && get_format(view) >= counts_format)
       count_ended(view, date, effects.ended);
     outcomes[i].mutable_ready()->Swap(&effects.ready);

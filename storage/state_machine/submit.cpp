@@ -153,6 +153,10 @@ private:
                              1 + item.pieces() + item.jobs())};
     proto::TaskRow row;
     row.set_reason(proto::NEW);
+    if (ctx_.effects.by)
+      row.set_owner(*ctx_.effects.by);
+    if (item.is_alert() && item.has_jobs() && keeps_accounts(ctx_))
+      insert_listed(view, task_list::alerts, id);
     describe(item, row);
     touch(ctx_, row);
     row.set_submitted_ms(row.changed_ms());

@@ -13,10 +13,22 @@ namespace coppice::state_machine {
 
 namespace {
 
+/// Erases the oldest sign-in like *x* if there are too many for one more.
+void make_way_for(context ctx, const proto::TokenRow& x,
+                  std::vector<proto::TokenRow> all) {
+  std::erase_if(all, [&](auto& y) {
+    return y.holder() != x.holder() || y.is_for_browser() != x.is_for_browser();
+  });
+  if (all.size() >= max_sign_ins)
+    erase_token(ctx.view,
+                std::ranges::min(all, {}, &proto::TokenRow::created_ms).name());
+}
+
 void create(context ctx, const proto::TokenRow& x, proto::Error& why) {
   if (auto known = get_token(ctx.view, x.name())) {
-    auto same = known->role() == x.role() && known->hash() == x.hash()
-                && known->expires_ms() == x.expires_ms();
+    auto same
+      = known->role() == x.role() && known->hash() == x.hash()
+        && (known->expires_ms() == x.expires_ms() || !x.holder().empty());
     if (!same)
       set_error(
         why, ec::conflict,
@@ -25,7 +37,9 @@ void create(context ctx, const proto::TokenRow& x, proto::Error& why) {
     return;
   }
   auto all = get_tokens(ctx.view);
-  if (all.size() >= max_tokens)
+  auto is_sign_in = !x.holder().empty() && keeps_accounts(ctx);
+  auto others = std::ranges::count(all, "", &proto::TokenRow::holder);
+  if (!is_sign_in && static_cast<size_t>(others) >= max_tokens)
     return set_error(why, ec::conflict,
                      "there are already " + std::to_string(max_tokens)
                        + " tokens, the maximum; revoke some first");
@@ -36,6 +50,8 @@ void create(context ctx, const proto::TokenRow& x, proto::Error& why) {
     return set_error(why, ec::conflict,
                      "the same token exists already, as '" + twin->name()
                        + "'");
+  if (is_sign_in)
+    make_way_for(ctx, x, std::move(all));
   auto row = x;
   row.set_created_ms(ctx.date_ms);
   put_token(ctx.view, row);

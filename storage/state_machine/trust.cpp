@@ -39,6 +39,10 @@ result<> revoke_name(context ctx, const std::string& name) {
   auto trust = get_trust(ctx.view);
   add_revocation(trust, x);
   put_next_trust(ctx, std::move(trust));
+  if (keeps_accounts(ctx))
+    for (auto& token : get_tokens(ctx.view))
+      if (token.holder() == name)
+        erase_token(ctx.view, token.name());
   known.mutable_holder()->set_name(name);
   put_credential(ctx.view, known);
   return ok();

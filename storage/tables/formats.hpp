@@ -69,8 +69,12 @@ inline constexpr uint32_t resume_format = 18;
 /// regenerations for damage, and marks in buckets.
 inline constexpr uint32_t checksums_format = 19;
 
+/// Adds owners of tasks, limits of products, what they hold and have used,
+/// preemption, and sign-ins.
+inline constexpr uint32_t sharing_format = 20;
+
 /// Newest format that this version knows. An entry of the log raises the tables
 /// of a group to it once all managers know it.
-inline constexpr uint32_t tables_format = checksums_format;
+inline constexpr uint32_t tables_format = sharing_format;
 
 } // namespace coppice

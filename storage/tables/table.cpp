@@ -103,6 +103,10 @@ const char* to_string(table x) noexcept {
       return "file_data";
     case table::file_loose:
       return "file_loose";
+    case table::leased:
+      return "leased";
+    case table::usage:
+      return "usage";
   }
   return "unknown";
 }

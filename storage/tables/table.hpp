@@ -61,11 +61,13 @@ enum class table : uint8_t {
   file_object,
   file_data,
   file_loose,
+  leased,
+  usage,
 };
 
 /// Number of tables.
 /// @relates table
-inline constexpr size_t table_count = 48;
+inline constexpr size_t table_count = 50;
 
 /// @relates table
 inline constexpr size_t to_index(table x) noexcept {

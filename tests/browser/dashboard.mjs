@@ -66,7 +66,8 @@ const traceback = (page) => page.locator('.output', { hasText: /Traceback[^]*Val
 
 const pages = ['#/', '#/tasks', `#/tasks/${await taskCalled('atlas')}`, '#/flows',
   `#/flows/${(await ask('v1/tasks?flow=bank/nightly&newest=true')).tasks[0].id}`, '#/triggers', '#/services',
-  '#/services/sessions', '#/nodes', '#/nodes/a', '#/events', '#/flows/bank/pricing', `#/tasks/${priceJob}`];
+  '#/services/sessions', '#/nodes', '#/nodes/a', '#/events', '#/usage',
+  '#/flows/bank/pricing', `#/tasks/${priceJob}`];
 
 /// Calls *look* on each page, until it finds something.
 async function visitAll(options, look) {
@@ -369,6 +370,22 @@ async function watchOutage(page, lose, mend) {
   return nodes ? undefined : 'the nodes are not shown any more';
 }
 
+await check('usage has a plot and owners, and tasks are filtered by owner', async () => {
+  const id = run('run', '--name', 'owned', '--in', '1h', '--', 'true').trim();
+  const { owner } = await ask(`v1/tasks/${id}`);
+  run('cancel', id);
+  const page = await open('#/usage?by=owner');
+  await page.getByRole('link', { name: owner }).waitFor();
+  await page.locator('.bars > i:last-child .ok').waitFor();
+  await page.goto(`${address}#/tasks?text=owned&owner=stranger`);
+  await page.getByText('No task matches.').waitFor();
+  await page.getByLabel('Owner').fill(owner);
+  await page.keyboard.press('Enter');
+  await page.getByText(id, { exact: true }).click();
+  await page.getByText(`${owner} cancelled it`).waitFor();
+  await page.close();
+});
+
 await check('a gateway that falls silent is said, and it goes on by itself', async () => {
   const way = await startWay();
   const page = await open('', {}, way.address);
@@ -402,13 +419,31 @@ await check('a token is asked for, allows what it may, and is revoked at once', 
   await page.getByText('viewer', { exact: true }).waitFor({ timeout: patience });
   await page.locator('h1', { hasText: 'b' }).waitFor();
   const buttons = await page.locator('main .actions button').count();
-  const stored = await page.evaluate(() => document.cookie + JSON.stringify(localStorage));
+  const stored = await page.evaluate(() => document.cookie);
   run('token', 'revoke', 'anna');
   // That was the last one: without tokens, this machine may do anything.
   await page.getByText(/This cluster requires a token|^admin$/).first().waitFor({ timeout: patience });
   await page.close();
   if (buttons) return `${buttons} buttons for who may only look`;
-  return stored.includes(token) ? 'it is stored for longer than the tab' : undefined;
+  return stored.includes(token) ? 'it is in a cookie, which other ports would get' : undefined;
+}, true);
+
+await check('a link signs in all tabs, until one signs out', async () => {
+  const [token] = run('token', 'create', 'linked', '--role', 'viewer').match(/coppice_\S+/);
+  const window = await browser.newContext();
+  try {
+    const [first, second] = [await window.newPage(), await window.newPage()];
+    await first.goto(`${address}#token=${token}`);
+    await first.getByText('viewer', { exact: true }).waitFor();
+    assert(!first.url().includes(token));
+    await second.goto(address);
+    await second.getByText('viewer', { exact: true }).waitFor();
+    await second.getByRole('button', { name: 'Sign out' }).click();
+    await first.getByRole('heading', { name: 'This cluster requires a token' }).waitFor();
+  } finally {
+    await window.close();
+    run('token', 'revoke', 'linked');
+  }
 }, true);
 
 await browser.close();

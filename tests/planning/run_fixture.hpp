@@ -8,6 +8,7 @@
 #include "runtime/flow/flow_start.hpp"
 #include "runtime/spec/submit_item.hpp"
 #include "storage/rows/spec_reader.hpp"
+#include "storage/state_machine/commands.hpp"
 #include "storage/tables/formats.hpp"
 #include "tests/storage/machine.hpp"
 
@@ -27,9 +28,9 @@ struct run_fixture {
   }
 
   void raise_format(uint32_t format) {
-    unwrap(
-      aut.store().apply([=](table_view& view) { put_format(view, format); },
-                        {{aut.store().applied() + 1, 1}, {}}));
+    unwrap(aut.store().apply(
+      [=](table_view& view) { state_machine::raise_format(view, format); },
+      {{aut.store().applied() + 1, 1}, {}}));
   }
 
   static proto::FlowJob& add(proto::Flow& to, const std::string& name,

@@ -183,10 +183,11 @@ CAF_TEST(a heavy task waits for all its slots and gets them) {
   add_worker("w1");
   auto light = shell("sleep 0.3");
   std::vector<proto::TaskSpec> flood(100, light);
-  submit(*c, flood);
+  submit(*c, {light, light, shell("sleep 0.5")});
   auto heavy = light;
   heavy.set_weight(4);
   auto id = submit(*c, {heavy}).at(0);
+  submit(*c, flood);
   auto task = await_end(*c, id);
   CAF_CHECK_EQUAL(task.state(), proto::SUCCEEDED);
   // It ended before the flood did.

@@ -219,7 +219,21 @@ struct fixture : stored_data {
     CAF_CHECK_EQUAL(checked.code, 0);
     CAF_CHECK(checked.out.find("no checksums") == std::string::npos);
   }
+
+  void check_format_20() {
+    start();
+    check_tasks(formats / "20/tasks.json", 2);
+    CAF_CHECK(says({"task", "1.1.1", "--json"}, "PREEMPTED"));
+    CAF_CHECK(says({"task", "1.1.1"}, "by root?"));
+    CAF_CHECK(says({"tasks", "--owner=root"}, "1.1.2"));
+    CAF_CHECK(says({"products", "--json"}, R"({"share":3,"maxSlots":2})"));
+    CAF_CHECK(says({"usage", "--by=owner", "--json"},
+                   R"("name":"root?","slotHours":0.0023119)"));
+    CAF_CHECK_EQUAL(node.stop(), 0);
+  }
 };
+
+constexpr int64_t format_20_at = 1'798'547'446;
 
 constexpr int64_t format_19_at = 1'798'519'164;
 
@@ -397,6 +411,18 @@ CAF_TEST(a backup of format 19 opens whole) {
   set_date(format_19_at);
   restore(formats / "19/backup.coppice.zst");
   check_format_19();
+}
+
+CAF_TEST(a data folder of format 20 opens whole) {
+  set_date(format_20_at);
+  unpack(formats / "20/data.tar.zst");
+  check_format_20();
+}
+
+CAF_TEST(a backup of format 20 opens whole) {
+  set_date(format_20_at);
+  restore(formats / "20/backup.coppice.zst");
+  check_format_20();
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

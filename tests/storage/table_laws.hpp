@@ -7,6 +7,7 @@
 #include "runtime/task/task_state.hpp"
 #include "storage/rows/failed_rows.hpp"
 #include "storage/rows/service_tables.hpp"
+#include "storage/rows/share_rows.hpp"
 #include "storage/tables/formats.hpp"
 #include "tests/storage/machine.hpp"
 #include "tests/storage/run_laws.hpp"
@@ -45,6 +46,7 @@ public:
       check_run_laws(view);
       check_lists(view, now);
       check_pools(view, now);
+      check_leased(view, now);
       check_changes(now, entry);
       check_orphans(view, now);
       if (is_about_services(entry)) {
@@ -299,6 +301,18 @@ private:
       demand(n <= most, "a pool has its limit");
     }
     demand(raw_rows(view, table::pool) == leased.size(), "no pool leaks");
+  }
+
+  static void check_leased(const table_view& view,
+                           const std::map<task_id, proto::TaskRow>& now) {
+    holdings held;
+    for (auto& [id, row] : now)
+      if (row.state() == proto::LEASED && !row.has_job()
+          && get_format(view) >= sharing_format)
+        held[id.product] += size_of_class(view, row.task_class());
+    for (auto& x : get_products(view))
+      demand(from_room(get_leased(view, x.number()).room()) == held[x.number()],
+             "a product holds what its leases take");
   }
 
   /// Returns whether *entry* may remove this task.

@@ -5,7 +5,13 @@
 #include "apps/render/json.hpp"
 #include "apps/render/render.hpp"
 #include "apps/render/text.hpp"
+#include "config/node/values.hpp"
+#include "runtime/share/product_limits.hpp"
+#include "runtime/spec/spec_check.hpp"
+#include "runtime/spec/task_resources.hpp"
+#include "storage/tables/formats.hpp"
 
+#include <array>
 #include <charconv>
 #include <string_view>
 
@@ -23,7 +29,7 @@ void declare_json(po::options_description& x) {
 
 exit_code show_products(context& ctx, bool json) {
   proto::Request request;
-  request.mutable_products();
+  request.mutable_products()->set_with_held(true);
   proto::Reply reply;
   auto code = exit_code::success;
   if (!ctx.ask(std::move(request), reply, code))
@@ -98,7 +104,7 @@ result<action> prepare_bind(const arguments& args) {
   if (auto okay = expect_words(args, 3, 3, "action, product and shard"); !okay)
     return okay.error();
   if (args.words[0] != "bind")
-    return usage_error(quote(args.words[0]) + " is not bind");
+    return usage_error(quote(args.words[0]) + " is not bind or set");
   auto shard = parse_shard(args.words[2]);
   if (!shard)
     return shard.error();
@@ -108,15 +114,93 @@ result<action> prepare_bind(const arguments& args) {
   return action{[x](context& ctx) { return bind(ctx, x); }};
 }
 
+// -- product set --------------------------------------------------------------
+
+struct limit_option {
+  const char* flag;
+  const char* brief;
+  /// Absent for a size.
+  std::optional<uint64_t> least;
+  void (*set)(proto::ProductLimits&, uint64_t);
+};
+
+constexpr std::array<limit_option, 4> limit_options{{
+  {"share", "its weight among products that wait (default 1)", 1,
+   [](auto& x, auto n) { x.set_share(static_cast<uint32_t>(n)); }},
+  {"max-slots", "the most slots that it may hold, or none", 0,
+   [](auto& x, auto n) { x.set_max_slots(static_cast<uint32_t>(n)); }},
+  {"max-ram", "the most memory that it may book, or none", std::nullopt,
+   [](auto& x, auto n) { x.set_max_ram_bytes(n); }},
+  {"max-gpus", "the most GPUs that it may hold, or none", 0,
+   [](auto& x, auto n) { x.set_max_gpus(static_cast<uint32_t>(n)); }},
+}};
+
+void declare_limits(po::options_description& x) {
+  for (auto& y : limit_options)
+    x.add_options()(y.flag, text_value(y.least ? "N" : "SIZE"), y.brief);
+}
+
+result<proto::LimitsChange> read_limits(const arguments& args) {
+  proto::LimitsChange out;
+  for (auto& x : limit_options) {
+    if (!args.has(x.flag))
+      continue;
+    auto text = args.text(x.flag);
+    if (text == "none") {
+      x.set(*out.mutable_reset(), 0);
+      continue;
+    }
+    auto n = x.least ? parse_count(text, {*x.least, max_share})
+                     : parse_size(text, {least_ram_bytes, most_ram_bytes});
+    if (!n)
+      return usage_error(std::string{"--"} + x.flag + ": " + n.error().message);
+    x.set(*out.mutable_set(), n.value());
+  }
+  return out;
+}
+
+exit_code set_limits(context& ctx, const proto::Request& request) {
+  proto::Reply reply;
+  auto code = exit_code::success;
+  if (!ctx.expect_format({sharing_format, "shares"}, code)
+      || !ctx.ask(request, reply, code))
+    return code;
+  proto::LimitsChange all;
+  *all.mutable_set() = reply.bind().product().limits();
+  all.mutable_set()->set_share(share_of(all.set()));
+  ctx.out << request.limits().product() << " has " << describe(all) << "\n";
+  return code;
+}
+
+result<action> prepare_product(const arguments& args) {
+  auto change = read_limits(args);
+  if (!change)
+    return change.error();
+  auto sets = !args.words.empty() && args.words[0] == "set";
+  if (sets != (change.value().ByteSizeLong() > 0))
+    return usage_error(
+      "'set PRODUCT' goes with --share, --max-slots, --max-ram or --max-gpus");
+  if (!sets)
+    return prepare_bind(args);
+  if (auto okay = expect_words(args, 2, 2, "the product"); !okay)
+    return okay.error();
+  if (auto okay = check_product_name(args.words[1]); !okay)
+    return okay.error();
+  proto::Request request;
+  request.mutable_limits()->set_product(args.words[1]);
+  *request.mutable_limits()->mutable_change() = change.value();
+  return action{[request](context& ctx) { return set_limits(ctx, request); }};
+}
+
 } // namespace
 
 const command products_command_info{
   .name = "products",
-  .brief = "list the products and the shards of their tasks",
+  .brief = "list the products, their shares, and what they hold",
   .synopsis = "[options]",
   .text
   = "A product exists from its first task on. NUMBER is the first number in\n"
-    "the ids of its tasks.\n"
+    "the ids of its tasks. '3 of 8' is what it holds, and its cap.\n"
     "\n"
     "Example: coppice products\n",
   .declare = declare_json,
@@ -125,14 +209,17 @@ const command products_command_info{
 
 const command product_command_info{
   .name = "product",
-  .brief = "send new tasks of a product to another shard",
-  .synopsis = "[options] bind PRODUCT SHARD",
+  .brief = "set the share and caps of a product, or its shard",
+  .synopsis = "[options] set PRODUCT | bind PRODUCT SHARD",
   .text
-  = "The product may be in use. Existing tasks stay and end where they are.\n"
+  = "'set' changes the limits that you name; tasks that run are not stopped.\n"
+    "'bind' sends new tasks to another shard; existing ones stay and end\n"
+    "where they are.\n"
     "\n"
-    "Example: coppice product bind bank 2\n",
-  .declare = nullptr,
-  .prepare = prepare_bind,
+    "Example: coppice product set bank --share 2 --max-gpus 4\n"
+    "         coppice product bind bank 2\n",
+  .declare = declare_limits,
+  .prepare = prepare_product,
 };
 
 const command shards_command_info{

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "apps/cli/command_list.hpp"
+#include "apps/commands/cluster/login.hpp"
 #include "apps/commands/cluster/tls_enrolment.hpp"
 #include "apps/render/json.hpp"
 #include "apps/render/render.hpp"
@@ -9,6 +10,7 @@
 #include "config/node/values.hpp"
 #include "runtime/access/identity.hpp"
 #include "runtime/access/token_rules.hpp"
+#include "runtime/spec/spec_check.hpp"
 #include "tls/invitation.hpp"
 
 #include <algorithm>
@@ -24,6 +26,7 @@ void declare_tls(po::options_description& x) {
   x.add_options()("config", text_value("FILE"),
                   "create, join: the config file of this node (default: "
                   "/etc/coppice/node.conf)")(
+    "product", text_value("NAME"), "invite: the default product of a client")(
     "force", "finish: also if some credentials are of the former CA")(
     "json", "list: print one JSON object per line");
 }
@@ -64,12 +67,22 @@ result<action> prepare_invite(const arguments& args) {
   auto whom = describe(x);
   if (!is_node(x))
     whom += ", role " + std::string{role_name(x.role())};
-  return asking(request, [whom](context& ctx, const proto::Reply& reply) {
-    ctx.out << printable(reply.invite().word()) << std::endl;
-    ctx.complain("for " + whom + "; good once, for an hour: coppice tls join "
-                 + reply.invite().address() + " WORD");
-    return exit_code::success;
-  });
+  auto product = args.text("product");
+  if (args.has("product") && is_node(x))
+    return usage_error("--product is for clients");
+  if (auto okay = check_product_name(product); !okay)
+    return okay.error();
+  return asking(
+    request, [whom, product](context& ctx, const proto::Reply& reply) {
+      auto made = tls::parse_word(reply.invite().word());
+      if (!made)
+        return ctx.complain_of_silence(made.error());
+      made.value().set_product(product);
+      ctx.out << tls::to_word(made.value()) << std::endl;
+      ctx.complain("for " + whom + "; good once, for an hour: coppice tls join "
+                   + reply.invite().address() + " WORD");
+      return exit_code::success;
+    });
 }
 
 result<action> prepare_join(const arguments& args) {
@@ -81,7 +94,12 @@ result<action> prepare_join(const arguments& args) {
     return invitation.error();
   return action{[at = manager.value(), x = invitation.value(),
                  config = args.text("config")](context& ctx) {
-    return join_cluster(ctx, at, x, config);
+    auto as_issued = x;
+    as_issued.clear_product();
+    auto code = join_cluster(ctx, at, as_issued, config);
+    return code != exit_code::success || is_node(x.holder())
+             ? code
+             : begin_profile(ctx, at, x.product());
   }};
 }
 
@@ -179,7 +197,7 @@ struct tls_verb {
 
 constexpr std::array<tls_verb, 8> tls_verbs{{
   {"create", "", 0, 0, "config", prepare_tls_create},
-  {"invite", "manager, worker or client, and its name", 2, 3, "",
+  {"invite", "manager, worker or client, and its name", 2, 3, "product",
    prepare_invite},
   {"join", "a manager's HOST:PORT and the invitation", 2, 2, "config",
    prepare_join},
@@ -199,7 +217,7 @@ result<action> prepare_tls(const arguments& args) {
     return usage_error(quote(name)
                        + " is not create, invite, join, list, ca, revoke, "
                          "replace or finish");
-  for (std::string option : {"config", "force", "json"})
+  for (std::string option : {"config", "force", "json", "product"})
     if (args.has(option) && option != verb->option)
       return usage_error("--" + option + " does not work with " + name);
   if (args.has("connect") && verb->option == "config")
@@ -233,7 +251,7 @@ const command tls_command_info{
     "~/.config/coppice/credential.pem. Credentials are renewed while in use.\n"
     "\n"
     "Example: coppice tls create --config node.conf\n"
-    "         coppice tls invite client ann operator\n"
+    "         coppice tls invite client ann operator --product ann\n"
     "         coppice tls revoke ann\n",
   .declare = declare_tls,
   .prepare = prepare_tls,

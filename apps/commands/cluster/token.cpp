@@ -6,10 +6,7 @@
 #include "apps/render/render.hpp"
 #include "apps/render/text.hpp"
 #include "runtime/access/token_rules.hpp"
-
-#include <sys/random.h>
-
-#include <cerrno>
+#include "tls/keys.hpp"
 
 namespace po = boost::program_options;
 
@@ -29,18 +26,6 @@ void declare_token(po::options_description& x) {
 
 // -- create -------------------------------------------------------------------
 
-result<std::string> draw_secret() {
-  std::string secret(token_secret_bytes, '\0');
-  // getrandom never returns so few bytes partially.
-  ssize_t n = 0;
-  do
-    n = getrandom(secret.data(), secret.size(), 0);
-  while (n < 0 && errno == EINTR);
-  if (n != static_cast<ssize_t>(secret.size()))
-    return error{ec::system_failure, "the system provides no random numbers"};
-  return secret;
-}
-
 exit_code change(context& ctx, const proto::TokenCommand& x) {
   proto::Request request;
   *request.mutable_token()->mutable_change() = x;
@@ -52,12 +37,7 @@ exit_code change(context& ctx, const proto::TokenCommand& x) {
 
 exit_code create(context& ctx, proto::TokenRow row,
                  std::chrono::milliseconds validity) {
-  auto secret = draw_secret();
-  if (!secret) {
-    ctx.complain(secret.error().message);
-    return exit_code::usage;
-  }
-  auto token = render_token(secret.value());
+  auto token = render_token(tls::random_bytes(token_secret_bytes));
   row.set_hash(hash_token(token));
   if (validity.count() > 0)
     row.set_expires_ms(now_ms() + validity.count());
@@ -99,7 +79,7 @@ result<action> prepare_create(const arguments& args) {
 
 exit_code list_tokens(context& ctx, bool json) {
   proto::Request request;
-  request.mutable_tokens();
+  request.mutable_tokens()->set_with_sign_ins(true);
   proto::Reply reply;
   auto code = exit_code::success;
   if (!ctx.ask(std::move(request), reply, code))

@@ -87,6 +87,8 @@ void bulk_submit::add(size_t line, const std::string& text) {
     ++refused_;
     return;
   }
+  if (spec.value().product().empty())
+    spec.value().set_product(ctx_.connection().product);
   if (spec.value().idempotency_key().empty())
     spec.value().set_idempotency_key(make_idempotency_key());
   auto bytes = spec.value().SerializeAsString();

@@ -83,14 +83,20 @@ result<std::string> as_in_file(const std::string& flag,
   return value;
 }
 
+std::vector<std::string> values_of(const arguments& args,
+                                   const task_option& x) {
+  if (x.form == task_option::shape::flag)
+    return {"true"};
+  return x.form == task_option::shape::single ? std::vector{args.text(x.flag())}
+                                              : args.texts(x.flag());
+}
+
 result<> set_options(const arguments& args, proto::TaskSpec& spec) {
   for (auto& option : task_option_table()) {
     auto flag = option.flag();
     if (!args.has(flag))
       continue;
-    auto is_single = option.form == task_option::shape::single;
-    for (auto& text :
-         is_single ? std::vector{args.text(flag)} : args.texts(flag)) {
+    for (auto& text : values_of(args, option)) {
       auto value = as_in_file(flag, text);
       if (!value)
         return value.error();
@@ -168,7 +174,8 @@ void declare_run_options(boost::program_options::options_description& x) {
   add("script", text_value("FILE"),
       "send this file and run it, by its #! line or else by sh -e; - is your "
       "standard input");
-  add("product", text_value("NAME"), "product of the task (default: default)");
+  add("product", text_value("NAME"),
+      "product of the task (default: that of your invitation, or default)");
   add("name", text_value("TEXT"), "name shown in lists");
   add("key", text_value("KEY"),
       "idempotency key: within a product, the same key names the same task");
@@ -176,7 +183,9 @@ void declare_run_options(boost::program_options::options_description& x) {
   add("at", text_value("DATE"),
       "start at this time, e.g. '2026-12-24 18:00' (your local time) or 18:00");
   for (auto& option : task_option_table())
-    if (option.form == task_option::shape::single)
+    if (option.form == task_option::shape::flag)
+      add(option.flag().c_str(), option.brief);
+    else if (option.form == task_option::shape::single)
       add(option.flag().c_str(), text_value(option.value_name), option.brief);
     else
       add(option.flag().c_str(), texts_value(option.value_name),

@@ -98,6 +98,8 @@ void warn_of_placeholders(context& ctx, const proto::TaskSpec& x) {
 /// @returns Whether it was accepted; if not, *code* is set.
 bool submit_run(context& ctx, run_order what, proto::SubmitReply::Item& item,
                 exit_code& code) {
+  if (what.spec.product().empty())
+    what.spec.set_product(ctx.connection().product);
   if (what.spec.idempotency_key().empty())
     what.spec.set_idempotency_key(make_idempotency_key());
   if (!what.quiet)

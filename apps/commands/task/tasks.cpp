@@ -7,7 +7,9 @@
 #include "apps/render/render.hpp"
 #include "apps/render/render_outcomes.hpp"
 #include "runtime/request/request_rules.hpp"
+#include "runtime/share/owner.hpp"
 #include "runtime/text/duration.hpp"
+#include "storage/tables/formats.hpp"
 
 namespace po = boost::program_options;
 
@@ -25,6 +27,8 @@ struct list_order {
 
 void declare_tasks(po::options_description& x) {
   x.add_options()("product", text_value("NAME"), "only tasks of this product")(
+    "owner", text_value("NAME"),
+    "only tasks that NAME has submitted")("mine", "only your own tasks")(
     "state", texts_value("STATE"),
     "only tasks in this state: waiting, leased, running, succeeded, failed, "
     "cancelled or timed-out; may be repeated")("after", text_value("ID"),
@@ -55,6 +59,10 @@ void print(context& ctx, const list_order& what, const proto::ListReply& page) {
 }
 
 exit_code list(context& ctx, list_order what) {
+  if (auto code = exit_code::success;
+      (what.request.mine() || !what.request.owner().empty()) && !what.stale
+      && !ctx.expect_format({sharing_format, "owners"}, code))
+    return code;
   for (auto first = true;; first = false) {
     proto::Request request;
     *request.mutable_list() = what.request;
@@ -104,6 +112,10 @@ result<action> prepare_tasks(const arguments& args) {
     return limit.error();
   what.request.set_limit(static_cast<uint32_t>(limit.value()));
   what.request.set_product(args.text("product"));
+  if (args.has("mine") && args.has("owner"))
+    return usage_error("--mine and --owner contradict each other");
+  what.request.set_mine(args.has("mine"));
+  what.request.set_owner(clean_utf8(args.text("owner"), max_owner_bytes));
   for (auto* option : {"after", "of"})
     if (args.has(option))
       if (auto okay = expect_task_id(args.text(option)); !okay)

@@ -11,8 +11,9 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING
 
 from ._errors import Unavailable
-from ._gateways import Gateways, target
+from ._gateways import Gateways, read_urls, target
 from ._options import CommandOptions, TaskOptions, command_spec, kind_spec, words
+from ._profile import Profile, read_profile
 from ._task import Job, Task, list_tasks
 from ._upload import store_inputs
 from ._values import JSON_MARK, AnyPath, Json, Time, Word, seconds, to_exact_json, to_text
@@ -24,16 +25,23 @@ if TYPE_CHECKING:
 class Client:
     """The way to a cluster. Threads and processes may share it.
 
-    *url* is one gateway or several; default: $COPPICE_URL, or this machine. *token* and *ca* default to $COPPICE_TOKEN
-    and $COPPICE_CA. A request is repeated for *patience*: by default a minute, or 4 s until a gateway has answered.
+    *url* is one gateway or several. It, *token* and *ca* default to $COPPICE_URL, $COPPICE_TOKEN and $COPPICE_CA, then
+    to what `coppice tls join` has saved, then to this machine. A request is repeated for *patience*: by default a
+    minute, or 4 s until a gateway has answered.
     """
 
     def __init__(self, url: str | Sequence[str] | None = None, *, token: str | None = None, ca: AnyPath | None = None,
                  patience: Time | None = None) -> None:
-        self._gateways = Gateways((os.environ.get("COPPICE_URL") or "http://127.0.0.1:7480") if url is None else url,
-                                  (os.environ.get("COPPICE_TOKEN", "") if token is None else token).strip(),
-                                  ca or os.environ.get("COPPICE_CA") or None,
-                                  None if patience is None else seconds(patience))
+        saved = read_profile()
+        if url is None:
+            url = os.environ.get("COPPICE_URL") or saved.urls or "http://127.0.0.1:7480"
+        if not set(read_urls(url)) <= set(saved.urls):
+            saved = Profile()  # No other server may see its token.
+        if token is None:
+            token = os.environ.get("COPPICE_TOKEN") or saved.token
+        self._product = saved.product
+        self._gateways = Gateways(url, token.strip(), ca or os.environ.get("COPPICE_CA") or None,
+                                  None if patience is None else seconds(patience), saved.credential)
 
     def run(self, argv: Iterable[Word], **options: Unpack[CommandOptions]) -> Task:
         """Sends the inputs of a command, and returns once the task is durable."""
@@ -58,6 +66,8 @@ class Client:
     def submit(self, spec: Json) -> Task:
         """Starts a task as the HTTP API describes it. Inputs without a tree are sent."""
         spec = copy.deepcopy(spec)
+        if self._product and not spec.get("product"):
+            spec["product"] = self._product
         store_inputs(self._gateways, spec.get("exec", {}).get("files", {}))
         return self.task(self._once(target("tasks"), spec, spec.pop("idempotencyKey", None))["id"])
 
@@ -78,11 +88,12 @@ class Client:
 
     def tasks(self, *, state: str | Iterable[str] = (), product: str | None = None, kind: str | None = None,
               flow: str | None = None, of: str | None = None, node: str | None = None, text: str | None = None,
-              since: Time | None = None, failed: bool = False, newest: bool = False) -> Iterator[Json]:
+              since: Time | None = None, failed: bool = False, newest: bool = False,
+              owner: str | None = None) -> Iterator[Json]:
         """Yields all tasks that match, as `coppice tasks --json` prints them."""
         age = None if since is None else f"{round(1000 * seconds(since))}ms"
         return list_tasks(self._gateways, state=words(state), product=product, kind=kind, flow=flow, of=of, node=node,
-                          text=text, since=age, failed=failed, newest=newest)
+                          text=text, since=age, failed=failed, newest=newest, owner=owner)
 
     def events(self, *, kind: str | Iterable[str] = (), node: str | None = None, after: int = 0) -> Iterator[Json]:
         """Yields the events of the cluster whose number is above *after*, the newest first."""

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import contextlib
 import functools
+import getpass
 import http.client
 import io
 import json
@@ -46,11 +47,22 @@ def read_urls(given: str | Sequence[str]) -> list[str]:
     return urls
 
 
-def read_trust(ca: AnyPath | None) -> ssl.SSLContext:
+def read_trust(ca: AnyPath | None, credential: str | None) -> ssl.SSLContext:
     try:
-        return ssl.create_default_context(cafile=ca)
+        trust = ssl.create_default_context(cafile=ca)
+        if credential and not ca:
+            trust.load_verify_locations(credential)
+        return trust
     except OSError as why:
-        raise Error(f"cannot read certificates from '{ca}': {why.strerror}") from None
+        raise Error(f"cannot read certificates from '{ca or credential}': {why.strerror}") from None
+
+
+def stated_login() -> str:
+    """Returns who owns tasks if there is no token to prove it."""
+    try:
+        return urllib.parse.quote(getpass.getuser(), safe="@$")
+    except (OSError, KeyError, ImportError, ValueError):  # A container may have no name for its user.
+        return ""
 
 
 def problem_of(answer: http.client.HTTPResponse) -> Error:
@@ -60,7 +72,7 @@ def problem_of(answer: http.client.HTTPResponse) -> Error:
     except (ValueError, KeyError, TypeError):  # From a proxy.
         detail, code = f"HTTP {answer.status} {answer.reason}", ""
     if answer.status == 401:
-        detail += "; Client takes it from token= or COPPICE_TOKEN"
+        detail += "; Client takes it from token= or COPPICE_TOKEN, or from 'coppice login'"
     return Unavailable(detail) if answer.status in PASSING_STATUSES else Refused(detail, code)
 
 
@@ -73,18 +85,20 @@ def close_all(idle: Idle) -> None:
 class Gateways:
     """Threads and forked processes may share it. Each request must be safe to repeat."""
 
-    def __init__(self, url: str | Sequence[str], token: str, ca: AnyPath | None, patience: float | None) -> None:
+    def __init__(self, url: str | Sequence[str], token: str, ca: AnyPath | None, patience: float | None,
+                 credential: str | None = None) -> None:
         if not re.fullmatch(r"[!-~]*", token):
             raise ValueError("the token has a blank or a character that no token has")
         self.urls, self.token, self.ca, self.patience = read_urls(url), token, ca, patience
-        self.tls = read_trust(ca) if any(x.startswith("https") for x in self.urls) else None
+        self.credential, self.login = credential, stated_login()
+        self.tls = read_trust(ca, credential) if any(x.startswith("https") for x in self.urls) else None
         self.current = 0
         self.was_answered = False
         self.idle: Idle = {}
         weakref.finalize(self, close_all, self.idle)
 
     def __reduce__(self) -> tuple[Any, ...]:
-        return Gateways, (self.urls, self.token, self.ca, self.patience)
+        return Gateways, (self.urls, self.token, self.ca, self.patience, self.credential)
 
     def ask(self, path: str, body: object = None, *, key: str = "", within: float | None = None) -> Json:
         """Sends a GET, or with a *body* a POST. *within* limits the whole time."""
@@ -99,7 +113,7 @@ class Gateways:
               within: float | None = None) -> None:
         """Leaves the whole body of one answer in *sink*."""
         headers = {"Content-Type": body and "application/json", "Idempotency-Key": key.encode(),
-                   "Authorization": self.token and f"Bearer {self.token}"}
+                   "Authorization": self.token and f"Bearer {self.token}", "Coppice-User": self.login}
         send = functools.partial(self.exchange, path, body, {name: x for name, x in headers.items() if x}, sink)
         began, pause = time.monotonic(), 0.01
         troubles: dict[str, Unavailable] = {}
@@ -132,7 +146,7 @@ class Gateways:
             connection.connect()
         except ssl.SSLCertVerificationError as why:
             if is_first:  # The CA may have been replaced since the file was read.
-                self.tls = read_trust(self.ca)
+                self.tls = read_trust(self.ca, self.credential)
                 return self.connect(url, timeout, False)
             raise Error(f"the certificate of {url.netloc} is not trusted: {why.verify_message}; set COPPICE_CA to a "
                         "file with the output of 'coppice tls ca'") from None

@@ -48,6 +48,7 @@ class CommandOptions(TaskOptions, total=False):
     resume_every: Time | None
     stop_signal: str | signal.Signals | None
     stop_timeout: Time | None
+    preemptible: bool | None
     cpus: int | None
     ram: Size | None
     ram_max: Size | None
@@ -95,6 +96,7 @@ FIELDS: dict[str, tuple[str, Callable[[Any], object]]] = {
     "resume_every": ("exec.files.resumeEvery", duration),
     "stop_signal": ("exec.stopSignal", lambda x: x.name if isinstance(x, signal.Signals) else word(x)),
     "stop_timeout": ("timeouts.stop", duration),
+    "preemptible": ("exec.preemptible", lambda x: x),
     "cpus": ("exec.resources.cpus", count),
     "ram": ("exec.resources.ramBytes", size),
     "ram_max": ("exec.resources.ramMaxBytes", size),

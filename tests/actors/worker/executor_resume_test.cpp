@@ -119,6 +119,30 @@ CAF_TEST(one that is left alone is regenerated only by hand) {
   CAF_CHECK(save_slowly().regeneration().reason() == "by hand");
 }
 
+CAF_TEST(it moves aside only if its files fit) {
+  begin();
+  order(proto::PREEMPTED);
+  pass(5s);
+  say(run_unsaved{"too large"});
+  say(run_may_stop{});
+  CAF_CHECK(run->stops.empty());
+  order(proto::PREEMPTED);
+  say(run_may_stop{});
+  CAF_CHECK(save_slowly().reason() == proto::PREEMPTED);
+}
+
+CAF_TEST(a script that has saved moves aside only at its next checkpoint) {
+  assign({make(key(1), "exec")});
+  run = runs.at(key(1));
+  say(run_started{1});
+  say(run_checkpoint{"first", {}});
+  order(proto::PREEMPTED);
+  pass(1min);
+  CAF_CHECK(run->stops.empty());
+  say(run_checkpoint{"second", {}});
+  CAF_CHECK(run->stops.size() == 1);
+}
+
 CAF_TEST(one whose files do not fit goes on) {
   begin();
   say(run_worn{});

@@ -51,6 +51,7 @@ const std::map<std::string, std::string> samples{{"priority", "-3"},
                                                  {"resume", "state"},
                                                  {"resume_every", "90s"},
                                                  {"stop_signal", "sigusr1"},
+                                                 {"preemptible", "true"},
                                                  {"stop_timeout", "2m"}};
 
 /// Returns the option that *x* only works with; empty if there is none.
@@ -69,7 +70,9 @@ proto::TaskSpec from_command_line(const task_option& x, std::string value) {
     std::ofstream{folder.path() / "in"} << value;
     value = folder.path() / "in";
   }
-  std::vector<std::string> words{"--" + x.flag() + "=" + value, "--", "true"};
+  std::vector<std::string> words{"--" + x.flag(), "--", "true"};
+  if (x.form != task_option::shape::flag)
+    words[0] += "=" + value;
   if (!limit_for(x).empty())
     words.insert(words.begin(), "--" + limit_for(x) + "=1GiB");
   boost::program_options::options_description known;
@@ -144,9 +147,11 @@ CAF_TEST(the docs have the table of the options) {
   std::string table
     = "| on the command line | in a file | meaning |\n| --- | --- | --- |\n";
   for (auto& x : task_option_table()) {
-    constexpr const char* shapes[] = {"", ", or a list", ", a table"};
-    table += "| `--" + x.flag() + " " + x.value_name + "` | `" + x.key + "`"
-             + shapes[static_cast<size_t>(x.form)] + " | " + x.brief + " |\n";
+    constexpr const char* shapes[]
+      = {"", ", or a list", ", a table", ", true or false"};
+    table += "| `--" + x.flag() + (*x.value_name != 0 ? " " : "") + x.value_name
+             + "` | `" + x.key + "`" + shapes[static_cast<size_t>(x.form)]
+             + " | " + x.brief + " |\n";
   }
   std::ostringstream page;
   page << std::ifstream{COPPICE_SOURCE_DIR "/docs/tasks.md"}.rdbuf();

@@ -38,6 +38,7 @@ class Cluster:
                       for name, port in places.items()]
         for node in self.nodes:
             node.fakes_time = False
+        self.workers = []
         self.tasks = {}
         self.numbers = itertools.count(1000)
         self.with_file = None
@@ -116,7 +117,7 @@ class Cluster:
         return [x.stop() for x in alive]
 
     def kill(self):
-        for node in self.nodes:
+        for node in self.nodes + self.workers:
             node.kill()
 
 

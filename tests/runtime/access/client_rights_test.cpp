@@ -41,13 +41,13 @@ names allowed_to(proto::TokenRole role) {
 CAF_TEST(each role may send these requests and no others) {
   names may;
   CAF_CHECK(allowed_to(proto::TOKEN_ROLE_UNKNOWN) == may);
-  may.insert(
-    {"list",     "get",         "explain",       "log",
-     "nodes",    "counts",      "managers",      "products",
-     "events",   "services",    "regenerations", "history",
-     "tree",     "service_log", "node_tasks",    "flows",
-     "triggers", "firings",     "shards",        "credentials",
-     "renew",    "read_files",  "outputs",       "task_regenerations"});
+  may.insert({"list",     "get",         "explain",       "log",
+              "nodes",    "counts",      "managers",      "products",
+              "events",   "services",    "regenerations", "history",
+              "tree",     "service_log", "node_tasks",    "flows",
+              "triggers", "firings",     "shards",        "credentials",
+              "renew",    "read_files",  "outputs",       "task_regenerations",
+              "usage",    "sign_in"});
   CAF_CHECK(allowed_to(proto::VIEWER) == may);
   may.insert({"submit", "cancel", "retry", "retry_latest", "hold",
               "lease_tasks", "client_lease", "release", "drain", "service",
@@ -55,8 +55,15 @@ CAF_TEST(each role may send these requests and no others) {
               "store_files", "folder", "regenerate_task"});
   CAF_CHECK(allowed_to(proto::OPERATOR) == may);
   may.insert({"forget_node", "manager", "backup", "bind", "tokens", "token",
-              "part", "stop_node", "stop", "invite", "trust"});
+              "part", "stop_node", "stop", "invite", "trust", "limits"});
   CAF_CHECK(allowed_to(proto::ADMIN) == may);
+}
+
+CAF_TEST(a client signs in only as itself) {
+  proto::Request x;
+  *x.mutable_sign_in()->mutable_holder() = client_with(proto::ADMIN);
+  CAF_REQUIRE(admit_request(client_with(proto::VIEWER), x));
+  CAF_CHECK(x.sign_in().holder().role() == proto::VIEWER);
 }
 
 CAF_TEST(a client cannot speak for a node or for somebody else) {

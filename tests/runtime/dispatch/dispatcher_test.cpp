@@ -175,16 +175,61 @@ CAF_TEST(products take turns) {
   }
 }
 
-CAF_TEST(classes take turns at a worker that both can use) {
+CAF_TEST(priority and age decide between the classes of a product) {
   aut.define_class(2, "sleep", {});
-  add(1, 1, 20);
-  add(1, 2, 20);
+  add(1, 1, 2);
+  add(1, 2, 1);
+  add(1, 1, 1);
+  add(1, 2, 1, 5);
   aut.offer(n1, {"exec", "sleep"}, {}, 10);
-  std::map<uint32_t, int> counts;
+  std::vector<uint64_t> order;
   for (auto& x : aut.pick_all(queue, 10))
-    ++counts[x.task_class];
-  CAF_CHECK_EQUAL(counts[1], 5);
-  CAF_CHECK_EQUAL(counts[2], 5);
+    order.push_back(x.id.sequence);
+  CAF_CHECK((order == std::vector<uint64_t>{5, 1, 2, 3, 4}));
+}
+
+CAF_TEST(a turn has several tasks only after short ones) {
+  add(1, 1, 20);
+  add(2, 1, 20);
+  aut.hear_end(1, true);
+  aut.hear_end(2, false);
+  aut.offer(n1, exec, {}, 48);
+  std::string order;
+  for (auto& x : aut.pick_all(queue, 9))
+    order += std::to_string(x.id.product);
+  CAF_CHECK_EQUAL(order, "111222111");
+}
+
+CAF_TEST(long tasks are not sent ahead and not kept out by those that are) {
+  add(1, 1, 20);
+  add(2, 1, 20);
+  aut.hear_end(1, true);
+  auto full = slot_offer{4}.less(4);
+  full.free = 12;
+  aut.offer(n1, exec, {}, full);
+  aut.hear_holdings(n1, {{1, 3}, {2, 1}});
+  CAF_CHECK(aut.pick_all(queue, 20).empty());
+  queue.waiting[{2, 1}].clear();
+  CAF_CHECK_EQUAL(aut.pick_all(queue, 20).size(), 12u);
+}
+
+CAF_TEST(room is left to another shard until it does not come for it) {
+  add(2, 1, 9);
+  dispatcher other;
+  other.define_class(1, "exec", {});
+  other.mark_ready(2, 1);
+  other.offer(n1, exec, {}, 8);
+  auto demand = other.demand(queue);
+  queue.waiting.clear();
+  add(1, 1, 9);
+  aut.offer(n1, exec, {}, 8);
+  std::string picks;
+  for (auto second = 0; second < 7; ++second) {
+    aut.set_time(std::chrono::seconds{second});
+    aut.hear(demand);
+    picks += std::to_string(aut.pick_all(queue, 20).size());
+  }
+  CAF_CHECK_EQUAL(picks, "4000040");
 }
 
 CAF_TEST(work is spread over the workers) {
@@ -406,7 +451,7 @@ CAF_TEST(only so many tasks of a pool run of each product) {
   // New tasks without pools are not held up.
   CAF_CHECK(aut.claim(1).has_value());
   --queue.leased[{1, "db"}];
-  aut.pool_freed(1);
+  aut.lease_ended(1);
   CAF_CHECK_EQUAL(aut.pick_all(queue, 100).size(), 1u);
 }
 

@@ -35,6 +35,10 @@ public:
     return leased[{product, pool}];
   }
 
+  resources leased_by(uint32_t product) override {
+    return leases[product];
+  }
+
   std::vector<std::string> failed_on(const task_id& id) override {
     return failures[id.sequence];
   }
@@ -44,6 +48,8 @@ public:
 
   /// Number of leased tasks by product and pool.
   std::map<std::pair<uint32_t, std::string>, uint32_t> leased;
+
+  holdings leases;
 
   /// Waiting tasks by product and class.
   std::map<pair, std::set<queue_position>> waiting;

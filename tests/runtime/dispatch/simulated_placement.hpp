@@ -57,11 +57,19 @@ public:
     return tasks.size() - 1;
   }
 
+  void set_limits(const limits_by_product& xs) {
+    limits_ = xs;
+    for (auto& x : shards_)
+      x.leader->set_limits(xs);
+  }
+
   /// Replaces the leader of a shard by one that knows only the queue.
   void fail_over(uint32_t number) {
     auto& x = shards_[number];
     x.leader = std::make_unique<dispatcher>();
     ++x.term;
+    x.leader->set_limits(limits_);
+    x.settled_ms = now_ms + 1'000;
     for (auto& [size, task_class] : x.classes)
       x.leader->define_class(task_class, "exec", {}, size);
     for (auto& [pair, unused] : x.queue.waiting)
@@ -116,6 +124,10 @@ public:
   size_t waiting = 0;
   /// What the running tasks take.
   resources in_use;
+  holdings held;
+
+  /// Time between the demands of a shard.
+  int64_t demand_interval_ms = 250;
   /// Number of assignments that found no room.
   size_t refusals = 0;
   std::function<void(const task&)> on_start = [](const task&) {};
@@ -141,6 +153,8 @@ private:
     std::unique_ptr<dispatcher> leader;
     uint64_t term = 0;
     bool is_due = false;
+    bool ticks = false;
+    int64_t settled_ms = 0;
     memory_queue queue;
     std::map<resources, uint32_t> classes;
   };
@@ -179,12 +193,15 @@ private:
     for (uint32_t s = 0; s < shards_.size(); ++s) {
       auto& x = nodes_[n].links[s];
       auto& pool = *nodes_[n].pool;
+      holdings taken;
+      auto slots = pool.share(&taken);
       send(x.up_ms, [=, this, &x, serial = x.serial, seen = x.seen,
-                     slots = pool.share(), news = pool.news_for(s)] {
+                     news = pool.news_for(s)] {
         if (serial != x.serial)
           return;
-        x.credit.pulled(slots, seen);
+        x.credit.pulled(slots, seen, taken);
         shards_[s].leader->offer(key_of(n), {"exec"}, {}, x.credit.available());
+        shards_[s].leader->hear_holdings(key_of(n), x.credit.held());
         shards_[s].leader->hear(key_of(n), news);
         dispatch_soon(s);
       });
@@ -196,10 +213,42 @@ private:
       after(2, [this, s] { dispatch(s); });
   }
 
+  void tell_demand(uint32_t s) {
+    auto& x = shards_[s];
+    x.ticks = false;
+    dispatch(s);
+    if (shards_.size() == 1)
+      return;
+    auto demand = x.leader->demand(x.queue);
+    demand.set_group(std::to_string(s));
+    for (uint32_t to = 0; to < shards_.size(); ++to)
+      if (to != s)
+        after(3, [=, this] {
+          shards_[to].leader->set_time(std::chrono::milliseconds{now_ms});
+          shards_[to].leader->hear(demand);
+          dispatch_soon(to);
+        });
+  }
+
+  /// Commits the end of a lease, some time after its room has come free.
+  void end_lease(size_t index) {
+    after(15, [=, this] {
+      auto& x = tasks[index];
+      auto& all = shards_[x.shard].queue.leases[x.product];
+      all = all.less(x.size);
+      if (shards_[x.shard].leader->lease_ended(x.product))
+        dispatch_soon(x.shard);
+    });
+  }
+
   void dispatch(uint32_t s) {
     auto& x = shards_[s];
     x.is_due = false;
     x.leader->set_time(std::chrono::milliseconds{now_ms});
+    if (x.leader->has_waiting() && !std::exchange(x.ticks, true))
+      after(demand_interval_ms, [this, s] { tell_demand(s); });
+    if (now_ms < x.settled_ms)
+      return;
     auto picks = x.leader->pick_all(x.queue, 1'000);
     tell_savings(s);
     if (picks.empty())
@@ -210,7 +259,9 @@ private:
       for (auto& pick : picks) {
         x.queue.waiting[{pick.id.product, pick.task_class}].erase(
           {0, 1, pick.id.sequence});
-        x.leader->settled(pick.id, true);
+        x.queue.leases[pick.id.product] += tasks[pick.id.sequence].size;
+        if (x.leader->settled(pick.id, true))
+          dispatch_soon(s);
         assign(std::stoul(pick.worker.node), pick.id.sequence);
       }
       tell_savings(s);
@@ -230,10 +281,12 @@ private:
 
   void assign(size_t n, size_t index) {
     auto& x = nodes_[n].links[tasks[index].shard];
-    auto number = x.credit.send(tasks[index].size);
+    auto number = x.credit.send({{tasks[index].product, tasks[index].size}});
     send(x.down_ms, [=, this, &x, serial = x.serial] {
-      if (serial != x.serial)
+      if (serial != x.serial) {
+        end_lease(index);
         return enqueue(index);
+      }
       x.seen = number;
       start(n, index);
       pull_all(n);
@@ -242,9 +295,10 @@ private:
 
   void start(size_t n, size_t index) {
     auto& x = tasks[index];
-    auto got = nodes_[n].pool->take(x.size);
+    auto got = nodes_[n].pool->take(x.size, x.product);
     if (!got) {
       ++refusals;
+      end_lease(index);
       return after(300, [=, this] { enqueue(index); });
     }
     x.has = std::move(*got);
@@ -253,16 +307,21 @@ private:
     x.is_running = true;
     --waiting;
     in_use += x.size;
+    held[x.product] += x.size;
     on_start(x);
     after(x.takes_ms, [=, this] {
       tasks[index].is_running = false;
       in_use = in_use.less(tasks[index].size);
+      auto& own = held[tasks[index].product];
+      own = own.less(tasks[index].size);
+      end_lease(index);
       nodes_[n].pool->give_back(tasks[index].has);
       pull_all(n);
     });
   }
 
   std::mt19937 rng_;
+  limits_by_product limits_;
   std::vector<node> nodes_;
   std::vector<shard> shards_;
   std::multimap<int64_t, std::function<void()>> events_;

@@ -20,8 +20,8 @@ CAF_TEST(who never pulled gets nothing) {
 CAF_TEST(what was sent is subtracted until a pull has seen it) {
   worker_credit credit;
   credit.pulled(5, 0);
-  CAF_CHECK_EQUAL(credit.send(2), 1u);
-  CAF_CHECK_EQUAL(credit.send(1), 2u);
+  CAF_CHECK_EQUAL(credit.send(holdings{std::pair{1u, resources{2}}}), 1u);
+  CAF_CHECK_EQUAL(credit.send(holdings{std::pair{1u, resources{1}}}), 2u);
   CAF_CHECK_EQUAL(credit.available().free, 2u);
   credit.pulled(3, 1); // The worker has seen the first assignment.
   CAF_CHECK_EQUAL(credit.available().free, 2u);
@@ -32,7 +32,7 @@ CAF_TEST(what was sent is subtracted until a pull has seen it) {
 CAF_TEST(a repeated pull makes no slots) {
   worker_credit credit;
   credit.pulled(3, 0);
-  credit.send(3);
+  credit.send(holdings{std::pair{1u, resources{3}}});
   credit.pulled(3, 0);
   CAF_CHECK_EQUAL(credit.available().free, 0u);
 }
@@ -40,7 +40,7 @@ CAF_TEST(a repeated pull makes no slots) {
 CAF_TEST(a pull that offers less than is under way leaves nothing) {
   worker_credit credit;
   credit.pulled(4, 0);
-  credit.send(4);
+  credit.send(holdings{std::pair{1u, resources{4}}});
   credit.pulled(1, 0);
   CAF_CHECK_EQUAL(credit.available().free, 0u);
   credit.pulled(1, 1);
@@ -50,7 +50,7 @@ CAF_TEST(a pull that offers less than is under way leaves nothing) {
 CAF_TEST(numbers go on behind those of an earlier leader) {
   worker_credit credit;
   credit.pulled(4, 41);
-  CAF_CHECK_EQUAL(credit.send(1), 42u);
+  CAF_CHECK_EQUAL(credit.send(holdings{std::pair{1u, resources{1}}}), 42u);
 }
 
 CAF_TEST(no order of messages gives a worker more than its slots) {
@@ -77,7 +77,8 @@ CAF_TEST(no order of messages gives a worker more than its slots) {
         case 2:
           if (auto n = credit.available().free; n > 0) {
             auto some = static_cast<uint32_t>(1 + rng() % n);
-            to_worker.emplace_back(credit.send(some), some);
+            to_worker.emplace_back(
+              credit.send(holdings{std::pair{1u, resources{some}}}), some);
           }
           break;
         case 3:

@@ -158,6 +158,9 @@ CAF_TEST(a job keeps its progress while it does the same work) {
   before.mutable_exec()->add_argv("old");
   auto now = before;
   now.mutable_timeouts()->mutable_total()->set_seconds(60);
+  now.mutable_exec()->set_stop_signal("INT");
+  now.mutable_exec()->mutable_files()->mutable_resume_every()->set_seconds(60);
+  now.mutable_exec()->mutable_files()->add_outputs("model");
   CAF_CHECK(may_keep_progress(before, now));
   now.mutable_exec()->set_argv(0, "new");
   CAF_CHECK(!may_keep_progress(before, now));

@@ -184,6 +184,17 @@ CAF_TEST(a failure before a new save falls back once) {
   }
 }
 
+CAF_TEST(the work between the two checkpoints counts as lost) {
+  use_format(sharing_format);
+  begin();
+  save_tree('a');
+  now_ms += 7'000;
+  save_tree('b');
+  end(proto::NODE_DRAINED);
+  end(proto::ATTEMPT_FAILED);
+  CAF_CHECK(attempts(id).back().lost_ms() == 7'000);
+}
+
 CAF_TEST(a failure after a new save keeps it and a fresh retry drops all) {
   begin();
   for (auto name : {'a', 'b', 'c'}) {

@@ -1,0 +1,80 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// The part of the JOB_SCHEDULER that says why a task waits.
+
+#include "actors/replies.hpp"
+#include "actors/tasks/job_scheduler.hpp"
+#include "runtime/dispatch/explain.hpp"
+#include "runtime/share/share_report.hpp"
+#include "storage/query/task_query.hpp"
+#include "storage/rows/share_rows.hpp"
+#include "storage/rows/task_tables.hpp"
+#include "storage/tables/formats.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace coppice {
+
+caf::result<proto::Reply> job_scheduler_state::explain(proto::Request& x) {
+  auto id = parse_task_id(x.explain().id());
+  if (!id)
+    return refusal(id.error());
+  proto::Reply reply;
+  auto read = store->read([&](const table_view& view, uint64_t) {
+    auto row = get_task(view, id.value());
+    auto queued = row && row->state() == proto::WAITING && row->due_ms() == 0;
+    auto task = read_task(view, id.value(), false);
+    if (!queued || !task)
+      return;
+    auto& out = *reply.mutable_explain();
+    out.add_lines(explain_queued(view, id.value(), row->task_class()));
+    out.set_stuck(queue.explain(row->task_class()).is_stuck());
+    for (auto& line : explain_withheld(row->task_class()))
+      out.add_lines(std::move(line));
+    for (auto& line : explain_state(task.value(), wall_clock_ms()))
+      out.add_lines(std::move(line));
+    *out.mutable_task() = std::move(task.value());
+    explain_product(view, id.value().product, *row, out);
+  });
+  if (!read)
+    return refusal(read.error());
+  // Only the TASK_TRACKER knows about tasks that are not queued.
+  if (!reply.has_explain())
+    return self->delegate(tracker, std::move(x));
+  return reply;
+}
+
+std::string job_scheduler_state::explain_queued(const table_view& view,
+                                                const task_id& id,
+                                                uint32_t task_class) {
+  table_queue_reader reader{view, queue, pools_clear_to};
+  if (auto full = queue.full_pool(reader, id.product, task_class))
+    return describe_full(*full);
+  auto known = pools_clear_to.find(id.product);
+  if (id.binding > 1 && queue.has_pools(task_class)
+      && (known == pools_clear_to.end() || known->second < id.binding))
+    return "its product moved to this shard, and tasks in the same pools may"
+           " still be running in the old one";
+  return to_string(queue.explain(task_class));
+}
+
+void job_scheduler_state::explain_product(const table_view& view,
+                                          uint32_t product,
+                                          const proto::TaskRow& row,
+                                          proto::ExplainReply& out) {
+  auto& shares = queue.shares();
+  auto leased = get_leased(view, product);
+  auto now_ms = store->clock().at(self->clock().now());
+  explain_share(
+    {out.task().product(), shares.limits_of(product),
+     std::max(shares.of(product).held, from_room(leased.room())),
+     shares.capacity(), size_of_class(view, row.task_class()),
+     now_ms - row.changed_ms(),
+     get_format(view) < sharing_format ? 0 : now_ms - leased.changed_ms(),
+     backlogs[product].is_growing(read_clock())},
+    wall_clock_ms(), out);
+}
+
+} // namespace coppice

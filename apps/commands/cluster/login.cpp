@@ -1,0 +1,184 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/commands/cluster/login.hpp"
+
+#include "apps/cli/command_list.hpp"
+#include "apps/client/profile.hpp"
+#include "apps/render/text.hpp"
+#include "config/node/values.hpp"
+#include "runtime/access/token_rules.hpp"
+#include "runtime/access/trust_concerns.hpp"
+#include "storage/tables/formats.hpp"
+#include "tls/keys.hpp"
+
+#include <functional>
+
+namespace coppice {
+
+namespace {
+
+/// Returns one address or URL of each node that this machine can use, those of
+/// healthy nodes first.
+template <class F>
+std::vector<std::string>
+usable_places(const proto::NodesReply& nodes, F place_of) {
+  std::vector<std::string> out;
+  for (auto is_healthy : {true, false})
+    for (auto& x : nodes.nodes()) {
+      std::string place = std::invoke(place_of, x);
+      auto at = parse_host_port(place.substr(place.rfind('/') + 1));
+      if (at && is_healthy == (x.state() == "healthy")
+          && (!is_loopback(at.value())
+              || user_at_host().ends_with('@' + x.host())))
+        out.push_back(place);
+    }
+  return out;
+}
+
+/// The steps of a login. Each complains if it fails.
+class login_steps {
+public:
+  explicit login_steps(context& ctx) : ctx_(ctx) {}
+
+  bool find_nodes() {
+    proto::Request request;
+    request.mutable_nodes();
+    return ctx_.ask(std::move(request), nodes_, code);
+  }
+
+  bool renew_profile() {
+    auto& file = ctx_.connection().credential;
+    auto loaded = load_profile(file);
+    if (!loaded)
+      return fail(loaded.error().message, exit_code::usage);
+    auto& x = loaded.value();
+    x.clear_managers();
+    // It may be the only one that works from here.
+    x.add_managers(to_string(ctx_.connection().address));
+    auto of_manager = [](auto& y) { return y.manager() ? y.address() : ""; };
+    for (auto& address : usable_places(nodes_.nodes(), of_manager))
+      if (address != x.managers(0))
+        x.add_managers(address);
+    auto urls = usable_places(nodes_.nodes(), &proto::Node::api_url);
+    x.mutable_urls()->Assign(urls.begin(), urls.end());
+    auto is_signed_in = urls.empty() || sign_in(false, *x.mutable_token());
+    auto saved = save_profile(file, x);
+    return saved ? is_signed_in : fail(saved.error().message, exit_code::usage);
+  }
+
+  bool has_api() const {
+    return !usable_places(nodes_.nodes(), &proto::Node::api_url).empty();
+  }
+
+  bool has_tls() const {
+    return uses_tls(nodes_.nodes());
+  }
+
+  bool print_link() {
+    auto urls = usable_places(nodes_.nodes(), &proto::Node::dashboard_url);
+    if (urls.empty())
+      return fail(
+        "no gateway serves the dashboard to this machine; an admin sets "
+        "http.dashboard for that",
+        exit_code::refused);
+    std::string token;
+    if (has_tls() && !sign_in(true, token))
+      return false;
+    // Browsers send nothing after the #, so the token is in no log.
+    ctx_.out << printable(urls[0]) << (token.empty() ? "/" : "/#token=" + token)
+             << "\n";
+    return true;
+  }
+
+  exit_code code = exit_code::success;
+
+private:
+  bool fail(const std::string& why, exit_code with) {
+    ctx_.complain(why);
+    code = with;
+    return false;
+  }
+
+  bool sign_in(bool is_for_browser, std::string& token) {
+    auto next = render_token(tls::random_bytes(token_secret_bytes));
+    proto::Request request;
+    request.mutable_sign_in()->set_hash(hash_token(next));
+    request.mutable_sign_in()->set_is_for_browser(is_for_browser);
+    proto::Reply reply;
+    if (!ctx_.expect_format({sharing_format, "sign-ins"}, code)
+        || !ctx_.ask(std::move(request), reply, code))
+      return false;
+    token = next;
+    return true;
+  }
+
+  context& ctx_;
+  proto::Reply nodes_;
+};
+
+exit_code log_in(context& ctx) {
+  login_steps steps{ctx};
+  auto& how = ctx.connection();
+  auto has_profile
+    = !how.credential.empty() && !how.address.host.starts_with('@');
+  if (steps.find_nodes()
+      && (!has_profile || !steps.has_tls() || steps.renew_profile()))
+    steps.print_link();
+  return steps.code;
+}
+
+result<action> prepare_login(const arguments& args) {
+  if (auto okay = expect_words(args, 0, 0, ""); !okay)
+    return okay.error();
+  return action{log_in};
+}
+
+} // namespace
+
+exit_code begin_profile(context& ctx, const host_port& manager,
+                        const std::string& product) {
+  auto how = ctx.connection();
+  how.credential = client_credential_file();
+  how.address = manager;
+  how.others.clear();
+  how.persistence = how.patience;
+  proto::ClientProfile first;
+  first.add_managers(to_string(manager));
+  first.set_product(product);
+  if (auto saved = save_profile(how.credential, first); !saved) {
+    ctx.complain(saved.error().message);
+    return exit_code::usage;
+  }
+  if (!product.empty())
+    ctx.out << "tasks go to the product " << printable(product)
+            << " unless you name another\n";
+  context joined{how, ctx.out, ctx.err};
+  login_steps steps{joined};
+  if (!steps.find_nodes() || !steps.renew_profile())
+    ctx.complain(
+      "warning: you have joined, but Python needs 'coppice login' later");
+  else if (steps.has_api())
+    ctx.out << "Python is signed in; 'coppice login' prints a link to the "
+               "dashboard\n";
+  else
+    ctx.out << "for Python, a gateway must listen beyond its own machine "
+               "(http.listen); run 'coppice login' once one does\n";
+  return exit_code::success;
+}
+
+const command login_command_info{
+  .name = "login",
+  .brief = "print a link that signs you in to the dashboard",
+  .synopsis = "[options]",
+  .text
+  = "The link has the name and role of your credential, for 30 days; keep it\n"
+    "to yourself. The command also updates what 'coppice tls join' has saved:\n"
+    "the addresses of managers and gateways, and the sign-in for Python.\n"
+    "\n"
+    "Example: coppice login\n",
+  .declare = nullptr,
+  .prepare = prepare_login,
+};
+
+} // namespace coppice

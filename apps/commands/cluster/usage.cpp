@@ -1,0 +1,114 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/cli/command_list.hpp"
+#include "apps/render/json.hpp"
+#include "apps/render/render.hpp"
+#include "apps/render/text.hpp"
+#include "runtime/text/duration.hpp"
+#include "runtime/text/utf8.hpp"
+#include "storage/tables/formats.hpp"
+
+#include <boost/algorithm/string/case_conv.hpp>
+#include <spdlog/fmt/fmt.h>
+
+namespace po = boost::program_options;
+
+namespace coppice {
+
+namespace {
+
+void declare_usage(po::options_description& x) {
+  auto add = x.add_options();
+  add("since", text_value("TIME"),
+      "from the day (UTC) that was this long ago (default 30d)");
+  add("by", text_value("WHAT"),
+      "a row for each product (default), owner or day");
+  add("product", text_value("NAME"), "only work of this product");
+  add("owner", text_value("NAME"), "only work of this owner");
+  add("json", "print one JSON object per line");
+}
+
+struct usage_order {
+  proto::UsageRequest request;
+  std::chrono::milliseconds since{0};
+  /// That of the first column.
+  std::string heading;
+  bool json = false;
+};
+
+std::vector<std::string> usage_cells(const proto::UsageHours& x) {
+  std::vector<std::string> out{x.name().empty() ? "-" : x.name()};
+  for (auto hours :
+       {x.slot_hours(), x.cpu_hours(), x.ram_gib_hours(),
+        x.peak_ram_gib_hours(), x.gpu_hours(), x.lost_slot_hours()})
+    out.push_back(fmt::format("{:.{}f}", hours,
+                              hours == 0  ? 0
+                              : hours < 1 ? 3
+                                          : 1));
+  return out;
+}
+
+exit_code show_usage(context& ctx, const usage_order& what) {
+  proto::Request request;
+  *request.mutable_usage() = what.request;
+  request.mutable_usage()->set_since_ms(now_ms() - what.since.count());
+  proto::Reply reply;
+  auto code = exit_code::success;
+  if (!ctx.expect_format({sharing_format, "usage"}, code)
+      || !ctx.ask(std::move(request), reply, code))
+    return code;
+  auto& all = reply.usage();
+  std::vector<std::vector<std::string>> rows;
+  for (auto& x : what.heading == "DAY" ? all.days() : all.items())
+    if (what.json)
+      ctx.out << to_json(x) << "\n";
+    else
+      rows.push_back(usage_cells(x));
+  if (!what.json)
+    ctx.out << render_table({what.heading, "SLOT-H", "CPU-H", "RAM-GIB-H",
+                             "PEAK-GIB-H", "GPU-H", "LOST-H"},
+                            rows);
+  return code;
+}
+
+result<action> prepare_usage(const arguments& args) {
+  if (auto okay = expect_words(args, 0, 0, ""); !okay)
+    return okay.error();
+  auto since = args.duration("since", {}, max_stated_duration);
+  if (!since)
+    return since.error();
+  auto by = args.has("by") ? args.text("by") : "product";
+  if (by != "product" && by != "owner" && by != "day")
+    return usage_error("--by: " + quote(by) + " is not product, owner or day");
+  if (!is_valid_utf8(args.text("product"))
+      || !is_valid_utf8(args.text("owner")))
+    return usage_error("--product and --owner must be UTF-8");
+  usage_order what{{},
+                   since.value().value_or(std::chrono::days{30}),
+                   boost::algorithm::to_upper_copy(by),
+                   args.has("json")};
+  what.request.set_by_owner(by == "owner");
+  what.request.set_product(args.text("product"));
+  what.request.set_owner(args.text("owner"));
+  return action{[what](context& ctx) { return show_usage(ctx, what); }};
+}
+
+} // namespace
+
+const command usage_command_info{
+  .name = "usage",
+  .brief = "show who has booked and used how much",
+  .synopsis = "[options]",
+  .text
+  = "All columns are hours: of booked slots, and of used processors; of "
+    "booked\n"
+    "memory, and of peak memory, in GiB; of booked GPUs; and of slots whose\n"
+    "work was lost.\n"
+    "\n"
+    "Example: coppice usage --since 7d --by owner\n",
+  .declare = declare_usage,
+  .prepare = prepare_usage,
+};
+
+} // namespace coppice

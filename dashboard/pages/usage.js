@@ -1,0 +1,75 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// Who has used how much?
+import { html } from '../base.js';
+import { usePolled } from '../api.js';
+import { Bars, Empty, Section, Trouble } from '../parts.js';
+
+/** @typedef {import('../words.js').Json} Json */
+/** @typedef {{days: string, by: string, name: string, plot: string}} View */
+
+/** @type {Record<string, string>} */
+const columns = {
+  slotHours: 'Slots', cpuHours: 'Processors used', ramGibHours: 'GiB booked', peakRamGibHours: 'GiB at peak',
+  gpuHours: 'GPUs', lostSlotHours: 'Slots lost',
+};
+const spans = ['7', '30', '180'];
+
+/** @param {number} [x] */
+const hours = (x = 0) => x.toLocaleString('en-GB', { maximumFractionDigits: x < 1 ? 3 : 1 });
+
+/** @param {View} view @param {Partial<View>} changes */
+const linkTo = (view, changes) => `#/usage?${new URLSearchParams({ ...view, ...changes })}`;
+
+/** @param {{view: View, days: Json[]}} props */
+function Days({ view, days }) {
+  const all = Array.from({ length: Number(view.days) + 1 }, (_, i) => {
+    const name = new Date(Date.now() - i * 86_400_000).toISOString().slice(0, 10);
+    return days.find((x) => x.name === name) ?? { name };
+  }).reverse();
+  const most = Math.max(...all.map((x) => x[view.plot] ?? 0));
+  const showsLoss = view.plot === 'slotHours';
+  const bars = all.map((x) => ({
+    all: (x[view.plot] ?? 0) / (most || 1),
+    bad: showsLoss ? (x.lostSlotHours ?? 0) / (most || 1) : 0,
+    title: `${x.name}: ${hours(x[view.plot])} h`,
+  }));
+  return html`<${Section} title="${columns[view.plot]}, by day"
+      more=${html`<span>up to ${hours(most)} h${showsLoss && '; red: lost'}</span>`}>
+    <div class="inside"><${Bars} bars=${bars} label="Hours by day" />
+      <p class="ends soft"><span>${all[0].name}</span><span>today (UTC)</span></p></div><//>`;
+}
+
+/** @param {{view: View, items: Json[]}} props */
+const Sums = ({ view, items }) => html`<${Section} title="Hours by ${view.by}"
+    more=${html`<span>choose a name or a column for the plot</span>`}>
+  ${!items.length ? html`<${Empty}>Nothing has run in this time.<//>` : html`<div class="wrap"><table>
+    <thead><tr><th>Name</th>${Object.entries(columns).map(([plot, title]) => html`
+      <th class="num"><a href=${linkTo(view, { plot })}>${title}</a></th>`)}</tr></thead>
+    <tbody>${items.map((x) => html`<tr key=${x.name}>
+      <td>${x.name ? html`<a href=${linkTo(view, { name: x.name })}>${x.name}</a>` : 'no owner'}</td>
+      ${Object.keys(columns).map((key) => html`<td class="num">${hours(x[key])}</td>`)}</tr>`)}</tbody></table>
+    </div>`}<//>`;
+
+/** @param {{query: URLSearchParams}} props */
+export function Usage({ query }) {
+  const view = {
+    days: spans.find((x) => x === query.get('days')) ?? '30',
+    by: query.get('by') === 'owner' ? 'owner' : 'product',
+    name: query.get('name') ?? '',
+    plot: Object.keys(columns).find((x) => x === query.get('plot')) ?? 'slotHours',
+  };
+  const asked = new URLSearchParams({ since: `${view.days}d`, by: view.by, [view.by]: view.name });
+  const [usage, why] = usePolled(`v1/usage?${asked}`, 30_000);
+  /** @param {string} text @param {boolean} isOn @param {Partial<View>} changes */
+  const tab = (text, isOn, changes) => html`<a href=${linkTo(view, changes)} aria-current=${isOn ? 'true' : null}>
+    ${text}</a>`;
+  return html`<main class="usage">
+    <div class="tabs">
+      ${['product', 'owner'].map((by) => tab(`all ${by}s`, by === view.by && !view.name, { by, name: '' }))}
+      ${spans.map((days) => tab(`${days} days`, days === view.days, { days }))}</div>
+    <${Trouble} why=${why} />
+    ${usage && html`<${Days} view=${view} days=${usage.days ?? []} />
+      <${Sums} view=${view} items=${usage.items ?? []} />`}</main>`;
+}

@@ -1,0 +1,87 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "planning/move_book.hpp"
+
+#include "runtime/spec/task_files.hpp"
+#include "runtime/text/duration.hpp"
+#include "storage/rows/task_tables.hpp"
+
+#include <algorithm>
+
+namespace coppice {
+
+namespace {
+
+/// Time between plans, and more with many leases, since all are read.
+constexpr int64_t plan_interval_ms = 1'000;
+constexpr size_t leases_per_ms = 10;
+
+/// A younger attempt stays: it may well end by itself, or not be able to save.
+constexpr int64_t least_run_ms = 5'000;
+
+/// If an attempt takes this much longer than its stop timeout, another is
+/// asked.
+constexpr int64_t move_patience_ms = 30'000;
+
+/// It is asked again after this long, since its node may have restarted.
+constexpr int64_t move_memory_ms = 120'000;
+
+} // namespace
+
+std::vector<movable>
+move_book::find(const table_view& view, const lease_book& leases,
+                const std::map<uint32_t, resources>& classes, int64_t now_ms) {
+  if (now_ms < next_plan_ms_)
+    return {};
+  next_plan_ms_
+    = now_ms
+      + std::max(plan_interval_ms,
+                 static_cast<int64_t>(leases.size() / leases_per_ms));
+  // Another shard may have used the room, and not yet said that it is content.
+  if (std::erase_if(told_, [&](auto& x) { return !leases.find(x.first); }) > 0)
+    return {};
+  std::vector<movable> out;
+  for (auto& live : get_all_live(view)) {
+    attempt_key key{live.id, live.attempt};
+    auto row = get_task(view, live.id).value_or(proto::TaskRow{});
+    auto size = classes.find(row.task_class());
+    auto* lease = leases.find(key);
+    if (size == classes.end() || !lease || leases.silence_of(key))
+      continue;
+    if (auto x = weigh(view, key, row, *lease, now_ms))
+      out.emplace_back(std::move(*x)).size = size->second;
+  }
+  return out;
+}
+
+std::optional<movable>
+move_book::weigh(const table_view& view, const attempt_key& key,
+                 const proto::TaskRow& row, const lease_book::held& lease,
+                 int64_t now_ms) {
+  movable out{key,
+              lease.worker,
+              {},
+              row.priority(),
+              now_ms - row.leased_ms(),
+              row.was_preempted(),
+              lease.stopping.has_value()};
+  if (!lease.started || out.stake_ms < least_run_ms || row.stays()
+      || !lease.checkpoint_refused.empty())
+    return std::nullopt;
+  auto spec = specs_.read(view, key.task).value_or(proto::TaskSpec{});
+  // Neither loses work, but a script's next checkpoint may be far off.
+  if (resumes(spec.exec()) || get_checkpoint(view, key.task))
+    out.stake_ms = resumes(spec.exec()) ? 0 : 1;
+  auto told = told_.find(key);
+  if (told == told_.end())
+    return out;
+  auto late
+    = now_ms - told->second - to_milliseconds(spec.timeouts().stop()).count();
+  out.is_leaving |= late < move_patience_ms || !lease.transfer.empty();
+  if (!out.is_leaving && late < move_memory_ms)
+    return std::nullopt;
+  return out;
+}
+
+} // namespace coppice

@@ -1,0 +1,84 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// The part of the dispatcher that has preemptible attempts move aside.
+
+#include "runtime/dispatch/dispatcher.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace coppice {
+
+namespace {
+
+/// How long planned room is protected, unless the next plan has it too.
+constexpr auto plan_life = std::chrono::seconds{3};
+
+} // namespace
+
+std::vector<attempt_key>
+dispatcher::make_room(queue_reader& queue,
+                      const std::vector<movable>& attempts) {
+  auto all = demand(queue);
+  for (auto& [group, shard] : rivals_)
+    all.MergeFrom(shard.demand);
+  std::vector<room_need> needs;
+  for (auto& item : all.items()) {
+    auto& x = classes_.at(item.task_class());
+    auto starts
+      = best_worker(x, false) && shares_.allows(item.product(), x.size);
+    if (!starts && !x.matching.empty())
+      needs.push_back({item.product(), item.task_class(), x.size,
+                       item.priority(), item.count(),
+                       std::ranges::count(x.labels, preempts_label) > 0});
+  }
+  auto free_room = [this](uint32_t number,
+                          const worker_key& key) -> std::optional<resources> {
+    auto& x = classes_.at(number);
+    auto i = workers_.find(key);
+    if (i == workers_.end() || !may_save(x, i->second))
+      return std::nullopt;
+    auto& w = i->second;
+    if (x.is_foreign() && now_ < w.left.lapsed_until)
+      return std::nullopt;
+    // Any saving of another shard may be that of this class.
+    if (x.is_foreign() && !x.size.is_plain())
+      return w.offered.less(w.reserved).idle;
+    return w.room_for(x.saved.number).idle;
+  };
+  std::vector<attempt_key> out;
+  for (auto& x : plan_moves(std::move(needs), attempts, shares_, free_room)) {
+    auto leaves = [&](auto& y) { return y.is_leaving && y.worker == x.worker; };
+    if (!x.moves.empty() || std::ranges::any_of(attempts, leaves))
+      protect(x);
+    out.insert(out.end(), x.moves.begin(), x.moves.end());
+  }
+  return out;
+}
+
+void dispatcher::protect(const planned_room& x) {
+  auto& wanted = classes_.at(x.task_class);
+  auto& worker = workers_.at(x.worker);
+  for (auto& key : x.moves)
+    if (key.task.product != x.product)
+      shares_.count_served(key.task.product);
+  for (auto [number, other] : std::map{savers_})
+    if (other != &wanted && other->saved.on == &worker) {
+      end_saving(*other);
+      other->rests_until = now_ + plan_life;
+    }
+  // It may need the room of several, which comes free bit by bit.
+  if (!wanted.size.is_plain() && !is_cleared_against(wanted, worker)) {
+    worker.cleared_for = &wanted;
+    worker.cleared_until = now_ + plan_life;
+  }
+}
+
+bool dispatcher::is_cleared_against(const class_state& x,
+                                    const worker_state& worker) const {
+  return now_ < worker.cleared_until && worker.cleared_for != &x
+         && !worker.cleared_for->ready.empty();
+}
+
+} // namespace coppice

@@ -1,0 +1,136 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// The part of the dispatcher that leaves room to the tasks of other shards.
+
+#include "runtime/dispatch/dispatcher.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace coppice {
+
+namespace {
+
+/// How long room is left to tasks that do not take it, and a demand lasts. That
+/// covers the election of their leader.
+constexpr auto rival_patience = std::chrono::seconds{5};
+
+/// How long a worker then serves whoever comes first.
+constexpr auto rival_lapse = std::chrono::minutes{1};
+
+constexpr auto most_demanded_queues = 100;
+
+constexpr uint32_t most_demanded_tasks = 16;
+
+} // namespace
+
+// -- demands ------------------------------------------------------------------
+
+proto::Demand dispatcher::demand(queue_reader& queue) const {
+  std::vector<turn> line;
+  for (auto [product, number] : ready_)
+    if (auto& x = classes_.at(number);
+        !x.is_foreign() && !x.matching.empty() && x.too_large_at != shapes_)
+      line.push_back(
+        {shares_.rank_of(product), x.ready.at(product).after, number});
+  std::sort(line.begin(), line.end());
+  proto::Demand out;
+  for (auto& [rank, after, number] : line) {
+    auto& x = classes_.at(number);
+    ready_product place{after, rank};
+    auto next = next_waiting(queue, number, rank.product, place);
+    if (!next || full_pool(queue, rank.product, number))
+      continue;
+    auto& item = *out.add_items();
+    item.set_product(rank.product);
+    item.set_task_class(number);
+    item.set_kind(x.kind);
+    item.mutable_labels()->Add(x.labels.begin(), x.labels.end());
+    *item.mutable_size() = to_room(x.size);
+    item.set_priority(next->priority);
+    item.set_is_quick(is_quick(rank.product));
+    auto most = x.pools.empty() ? most_demanded_tasks : 1;
+    while (next && next->priority == item.priority() && item.count() < most) {
+      item.set_count(item.count() + 1);
+      place.after = next;
+      next = next_waiting(queue, number, rank.product, place);
+    }
+    if (out.items_size() == most_demanded_queues)
+      break;
+  }
+  return out;
+}
+
+void dispatcher::hear(const proto::Demand& x) {
+  auto& shard = rivals_[x.group()];
+  forget_demand(shard);
+  shard.demand = x;
+  shard.heard_at = now_;
+  for (auto& item : *shard.demand.mutable_items()) {
+    auto& number = shard.classes[item.task_class()];
+    if (number == 0)
+      define_class(number = next_foreign_class_++, item.kind(),
+                   {item.labels().begin(), item.labels().end()},
+                   from_room(item.size()));
+    item.set_task_class(number);
+    hear_end(item.product(), item.is_quick());
+    // At equal levels, two leaders may each think that it is the other's turn.
+    if (left_to_.contains(item.product()))
+      shares_.count_served(item.product());
+    mark_ready(item.product(), number);
+  }
+}
+
+void dispatcher::forget_demand(dispatching::rival_shard& x) {
+  for (auto& item : x.demand.items())
+    if (ready_.contains({item.product(), item.task_class()}))
+      drop_product(classes_.at(item.task_class()), item.product());
+  x.demand.Clear();
+}
+
+void dispatcher::forget_old_demands() {
+  for (auto& [group, x] : rivals_)
+    if (now_ - x.heard_at >= rival_patience)
+      forget_demand(x);
+}
+
+// -- room that is left --------------------------------------------------------
+
+void dispatcher::hear_holdings(const worker_key& worker, holdings held) {
+  auto grown = shares_.report(worker, std::move(held));
+  if (auto i = workers_.find(worker); grown != 0 && i != workers_.end()) {
+    passer_ = grown;
+    renew_left_room(i->second);
+  }
+}
+
+void dispatcher::renew_left_room(worker_state& x) const {
+  x.left.since = x.left.lapsed_until = now_;
+}
+
+void dispatcher::hold_back(worker_state& worker, uint32_t product,
+                           const resources& size) {
+  unlist(worker);
+  worker.left.size += size;
+  relist(worker);
+  shares_.pick(product, size);
+  round_.left.push_back({&worker, product, size});
+}
+
+void dispatcher::leave_room(class_state& x, uint32_t product,
+                            worker_state& worker) {
+  auto& left = worker.left;
+  // Short tasks of several shards can all be asked for ahead.
+  if (now_ < left.lapsed_until
+      || (worker.room.idle.slots == 0 && is_quick(product)))
+    return skip(x, product);
+  if (std::exchange(left.round, rounds_) + 1 < rounds_)
+    left.since = now_;
+  if (now_ - left.since >= rival_patience)
+    left.since = left.lapsed_until = now_ + rival_lapse;
+  else
+    hold_back(worker, product, x.size);
+}
+
+} // namespace coppice

@@ -1,0 +1,167 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// The part of the dispatcher that keeps products and classes in order.
+
+#include "runtime/dispatch/dispatcher.hpp"
+#include "runtime/invariant.hpp"
+
+#include <limits>
+#include <utility>
+
+namespace coppice {
+
+namespace {
+
+/// Returns the position right before *x*, with nothing in between.
+queue_position just_before(const queue_position& x) {
+  constexpr auto last = std::numeric_limits<uint64_t>::max();
+  if (x.sequence > 0)
+    return {x.priority, x.binding, x.sequence - 1};
+  if (x.binding > 0)
+    return {x.priority, x.binding - 1, last};
+  return {x.priority + 1, std::numeric_limits<uint32_t>::max(), last};
+}
+
+void set_rank(dispatching::class_state& x, const share_book::rank& now) {
+  auto node = x.order.extract(std::exchange(x.ready.at(now.product).rank, now));
+  node.value() = now;
+  x.order.insert(std::move(node));
+}
+
+} // namespace
+
+void dispatcher::mark_ready(uint32_t product, uint32_t task_class,
+                            const std::optional<queue_position>& arrived) {
+  auto i = classes_.find(task_class);
+  if (i == classes_.end())
+    return;
+  auto& x = i->second;
+  auto before = arrived ? std::optional{just_before(*arrived)} : std::nullopt;
+  // Only ever moves back: what the cursor has not passed is read anyway.
+  auto turn_back = [&](std::optional<queue_position>& after) {
+    if (!before || (after && *before < *after))
+      after = before;
+  };
+  if (auto full = full_.find({product, task_class}); full != full_.end()) {
+    turn_back(full->second);
+  } else if (auto known = x.ready.find(product); known != x.ready.end()) {
+    turn_back(known->second.after);
+    if (x.at.rank.product == product && known->second.after < x.at.after)
+      take_turn(x);
+  } else {
+    add_product(x, product, before);
+  }
+}
+
+void dispatcher::add_product(class_state& x, uint32_t product,
+                             const std::optional<queue_position>& after) {
+  auto& place = x.ready[product];
+  place = {after, shares_.rank_of(product)};
+  x.order.insert(place.rank);
+  ready_.emplace(product, x.at.task_class);
+  if (x.ready.size() == 1)
+    for (auto* what : x.matching)
+      ++what->ready_classes;
+  take_turn(x);
+  turns_.insert(x.at);
+}
+
+uint32_t dispatcher::next_product(class_state& x) {
+  COPPICE_ASSERT(!x.order.empty() && x.order.size() == x.ready.size());
+  for (;;) {
+    auto now = shares_.rank_of(x.order.begin()->product);
+    if (now == *x.order.begin())
+      return now.product;
+    set_rank(x, now);
+  }
+}
+
+void dispatcher::take_turn(class_state& x) {
+  auto& first = x.ready.at(next_product(x));
+  if (turn now{first.rank, first.after, x.at.task_class}; now != x.at) {
+    turns_.erase(std::exchange(x.at, now));
+    turns_.insert(x.at);
+  }
+}
+
+void dispatcher::drop_product(class_state& x, uint32_t product) {
+  auto place = x.ready.find(product);
+  COPPICE_ASSERT(place != x.ready.end());
+  x.order.erase(place->second.rank);
+  ready_.erase({product, x.at.task_class});
+  x.ready.erase(place);
+  if (!x.ready.empty())
+    return;
+  turns_.erase(x.at);
+  end_saving(x);
+  x.stuck = 0;
+  for (auto* what : x.matching) {
+    COPPICE_ASSERT(what->ready_classes > 0);
+    --what->ready_classes;
+  }
+}
+
+void dispatcher::skip(class_state& x, uint32_t product) {
+  round_.skipped.push_back({&x, product, x.ready.at(product).after});
+  drop_product(x, product);
+}
+
+bool dispatcher::set_aside(queue_reader& queue, class_state& x,
+                           uint32_t product) {
+  if (!x.pools.empty() && full_pool(queue, product, x.at.task_class)) {
+    full_[{product, x.at.task_class}] = x.ready.at(product).after;
+    drop_product(x, product);
+    return true;
+  }
+  if (shares_.allows(product, x.size))
+    return false;
+  skip(x, product);
+  return true;
+}
+
+void dispatcher::advance_products() {
+  shares_.set_capacity(capacity_);
+  for (auto product : shares_.take_advanced()) {
+    auto i = ready_.lower_bound({product, 0});
+    for (; i != ready_.end() && i->first == product; ++i) {
+      auto& x = classes_.at(i->second);
+      set_rank(x, shares_.rank_of(product));
+      take_turn(x);
+    }
+  }
+}
+
+bool dispatcher::has_several_classes(uint32_t product) const {
+  auto i = ready_.lower_bound({product, 0});
+  return i != ready_.end() && ++i != ready_.end() && i->first == product;
+}
+
+std::optional<queue_position>
+dispatcher::next_waiting(queue_reader& queue, uint32_t task_class,
+                         uint32_t product, ready_product& x) const {
+  while (auto found = queue.first_after(product, task_class, x.after)) {
+    if (!in_flight({product, found->binding, found->sequence})) {
+      x.after = just_before(*found);
+      return found;
+    }
+    x.after = found;
+  }
+  return std::nullopt;
+}
+
+std::optional<std::pair<uint32_t, queue_position>>
+dispatcher::peek(queue_reader& queue, class_state& x) {
+  while (!x.ready.empty()) {
+    auto product = next_product(x);
+    if (set_aside(queue, x, product))
+      continue;
+    auto& place = x.ready.at(product);
+    if (auto found = next_waiting(queue, x.at.task_class, product, place))
+      return std::pair{product, *found};
+    drop_product(x, product);
+  }
+  return std::nullopt;
+}
+
+} // namespace coppice

@@ -1,0 +1,34 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/sharing.pb.h"
+#include "runtime/task/resources.hpp"
+
+#include <cstdint>
+#include <map>
+
+namespace coppice {
+
+/// What the tasks of each product hold, by its number.
+using holdings = std::map<uint32_t, resources>;
+
+inline void add_holdings(holdings& to, const holdings& more) {
+  for (auto& [product, size] : more)
+    to[product] += size;
+}
+
+inline resources from_room(const proto::Room& x) {
+  return {x.slots(), x.ram_mib(), x.gpus()};
+}
+
+inline proto::Room to_room(const resources& x) {
+  proto::Room out;
+  out.set_slots(x.slots);
+  out.set_ram_mib(x.ram_mib);
+  out.set_gpus(x.gpus);
+  return out;
+}
+
+} // namespace coppice

@@ -1,0 +1,149 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "runtime/share/move_plan.hpp"
+
+#include <algorithm>
+#include <map>
+#include <tuple>
+#include <utility>
+
+namespace coppice {
+
+namespace {
+
+/// Number of waiting tasks that one plan looks at.
+constexpr auto most_planned = 64;
+
+class move_planner {
+public:
+  move_planner(const std::vector<movable>& attempts, const share_book& shares,
+               const room_finder& free_room)
+    : shares_(shares),
+      free_room_(free_room) {
+    for (auto& x : attempts)
+      if (x.is_leaving)
+        remove(x);
+      else
+        sites_[x.worker].staying.push_back(&x);
+  }
+
+  double level_of(uint32_t product, const resources& more = {}) {
+    return shares_.level_with(product, held(product) + more);
+  }
+
+  /// Plans room for one task, on the worker where that costs least.
+  std::optional<planned_room> place(const room_need& x) {
+    const worker_key* where = nullptr;
+    victims best;
+    for (auto& [worker, here] : sites_) {
+      auto room = free_room_(x.task_class, worker);
+      auto found = room ? victims_for(x, here, *room) : std::nullopt;
+      if (found && (!where || is_cheaper(*found, best))) {
+        where = &worker;
+        best = std::move(*found);
+      }
+    }
+    if (!where)
+      return std::nullopt;
+    planned_room out{x.product, x.task_class, *where, {}};
+    for (auto* y : best) {
+      out.moves.push_back(y->key);
+      remove(*y);
+    }
+    sites_[*where].taken += x.size;
+    held(x.product) += x.size;
+    return out;
+  }
+
+private:
+  using victims = std::vector<const movable*>;
+
+  /// A worker, and what the plan changes there.
+  struct site {
+    victims staying;
+    resources freed;
+    resources taken;
+  };
+
+  resources& held(uint32_t product) {
+    return held_.try_emplace(product, shares_.of(product).held).first->second;
+  }
+
+  void remove(const movable& x) {
+    auto& here = sites_[x.worker];
+    std::erase(here.staying, &x);
+    here.freed += x.size;
+    held(x.key.task.product) = held(x.key.task.product).less(x.size);
+  }
+
+  std::tuple<double, int, int64_t> cost_of(const movable* x) {
+    return {-level_of(x->key.task.product), x->priority, x->stake_ms};
+  }
+
+  bool is_cheaper(const victims& x, const victims& y) {
+    return x.size() != y.size() || x.empty() ? x.size() < y.size()
+                                             : cost_of(x[0]) < cost_of(y[0]);
+  }
+
+  /// @param gone What the other victims for *x* hold.
+  bool yields(const movable& y, const room_need& x, holdings& gone) {
+    auto product = y.key.task.product;
+    if (product == x.product)
+      return y.priority < x.priority;
+    return shares_.level_with(product, held(product).less(gone[product]))
+             > level_of(x.product, x.size)
+           || (held(x.product).slots == 0 && !x.is_preemptible && !y.has_moved);
+  }
+
+  std::optional<victims> victims_for(const room_need& x, const site& here,
+                                     resources room) {
+    room = (room + here.freed).less(here.taken);
+    holdings gone;
+    for (victims out;;) {
+      auto cap = exceeded_cap(shares_.limits_of(x.product),
+                              held(x.product).less(gone[x.product]), x.size);
+      if (!cap && room.covers(x.size))
+        return out;
+      auto lacking = cap.value_or(x.size.less(room).scarcest());
+      const movable* next = nullptr;
+      for (auto* y : here.staying)
+        if (y->size[lacking] > 0 && (!cap || y->key.task.product == x.product)
+            && yields(*y, x, gone) && (!next || cost_of(y) < cost_of(next))
+            && std::ranges::count(out, y) == 0)
+          next = y;
+      if (!next)
+        return std::nullopt;
+      out.push_back(next);
+      room += next->size;
+      gone[next->key.task.product] += next->size;
+    }
+  }
+
+  const share_book& shares_;
+  const room_finder& free_room_;
+  std::map<worker_key, site> sites_;
+  holdings held_;
+};
+
+} // namespace
+
+std::vector<planned_room>
+plan_moves(std::vector<room_need> needs, const std::vector<movable>& attempts,
+           const share_book& shares, const room_finder& free_room) {
+  move_planner planner{attempts, shares, free_room};
+  std::vector<planned_room> out;
+  for (auto i = 0; i < most_planned && !needs.empty(); ++i) {
+    auto next = std::ranges::min_element(needs, {}, [&](auto& x) {
+      return std::pair{planner.level_of(x.product), -int64_t{x.priority}};
+    });
+    auto room = planner.place(*next);
+    if (!room || next->count-- <= 1)
+      needs.erase(next);
+    if (room)
+      out.push_back(std::move(*room));
+  }
+  return out;
+}
+
+} // namespace coppice

@@ -1,0 +1,34 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "runtime/text/utf8.hpp"
+
+#include <string>
+#include <string_view>
+
+// Owners of work; see `Task.owner`.
+
+namespace coppice {
+
+inline constexpr size_t max_owner_bytes = 65;
+
+/// Returns the owner for `Request.by`: "ann" for "client ann" and "token ann",
+/// "ann?" for "ann@laptop", and nobody for a mere address.
+inline std::string owner_named_by(std::string_view by) {
+  auto cut = [](auto x) { return clean_utf8(x, max_owner_bytes - 1); };
+  if (auto at = by.rfind('@'); at != std::string_view::npos)
+    return cut(by.substr(0, at)) + '?';
+  auto is_proven = by.starts_with("client ") || by.starts_with("token ");
+  return is_proven ? cut(by.substr(by.find(' ') + 1)) : "";
+}
+
+/// Returns whether *owner* passes a filter: an empty one, or the same name,
+/// proven or not.
+inline bool is_owner_wanted(std::string_view owner, std::string_view filter) {
+  auto bare = [](auto x) { return x.substr(0, x.size() - x.ends_with('?')); };
+  return filter.empty() || bare(owner) == bare(filter);
+}
+
+} // namespace coppice

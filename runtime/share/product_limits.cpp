@@ -1,0 +1,70 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "runtime/share/product_limits.hpp"
+
+#include <algorithm>
+#include <array>
+
+namespace coppice {
+
+uint32_t share_of(const proto::ProductLimits& x) {
+  return std::max(x.share(), 1u);
+}
+
+std::optional<uint64_t> cap_of(const proto::ProductLimits& x, resource what) {
+  if (what == resource::slots && x.has_max_slots())
+    return x.max_slots();
+  if (what == resource::ram && x.has_max_ram_bytes())
+    return x.max_ram_bytes() >> 20;
+  if (what == resource::gpus && x.has_max_gpus())
+    return x.max_gpus();
+  return std::nullopt;
+}
+
+std::optional<resource> exceeded_cap(const proto::ProductLimits& x,
+                                     const resources& held,
+                                     const resources& size) {
+  for (auto what : all_resources)
+    if (auto most = cap_of(x, what);
+        most && size[what] > 0 && held[what] + size[what] > *most)
+      return what;
+  return std::nullopt;
+}
+
+result<> check_limits(const proto::ProductLimits& x) {
+  if (x.has_share() && (x.share() == 0 || x.share() > max_share))
+    return error{ec::invalid_argument,
+                 "a share is 1 to " + std::to_string(max_share)};
+  return ok();
+}
+
+void apply_change(const proto::LimitsChange& change, proto::ProductLimits& to) {
+  auto& reset = change.reset();
+  if (reset.has_share())
+    to.clear_share();
+  if (reset.has_max_slots())
+    to.clear_max_slots();
+  if (reset.has_max_ram_bytes())
+    to.clear_max_ram_bytes();
+  if (reset.has_max_gpus())
+    to.clear_max_gpus();
+  to.MergeFrom(change.set());
+}
+
+std::string describe(const proto::LimitsChange& x) {
+  constexpr std::array names{"slots", "memory", "GPUs"};
+  std::string out;
+  auto add
+    = [&](const std::string& y) { out += (out.empty() ? "" : ", ") + y; };
+  if (x.set().has_share() || x.reset().has_share())
+    add("share " + std::to_string(share_of(x.set())));
+  for (auto what : all_resources)
+    if (auto most = cap_of(x.set(), what))
+      add("at most " + describe_amount(what, *most));
+    else if (cap_of(x.reset(), what))
+      add(std::string{"no cap on "} + names.at(static_cast<size_t>(what)));
+  return out;
+}
+
+} // namespace coppice

@@ -1,0 +1,39 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/sharing.pb.h"
+#include "runtime/error.hpp"
+#include "runtime/task/resources.hpp"
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+
+namespace coppice {
+
+inline constexpr uint32_t max_share = 1'000'000;
+
+/// By the numbers of the products that have any.
+using limits_by_product = std::map<uint32_t, proto::ProductLimits>;
+
+uint32_t share_of(const proto::ProductLimits& x);
+
+std::optional<uint64_t> cap_of(const proto::ProductLimits& x, resource what);
+
+/// Returns a resource of which a task of *size*, on top of *held*, would take
+/// more than the product may have.
+std::optional<resource> exceeded_cap(const proto::ProductLimits& x,
+                                     const resources& held,
+                                     const resources& size);
+
+result<> check_limits(const proto::ProductLimits& x);
+
+void apply_change(const proto::LimitsChange& change, proto::ProductLimits& to);
+
+/// Renders a change for users: "share 2, at most 8 slots, no cap on GPUs".
+std::string describe(const proto::LimitsChange& x);
+
+} // namespace coppice

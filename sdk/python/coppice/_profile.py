@@ -1,0 +1,34 @@
+# SPDX-FileCopyrightText: 2026 The Coppice contributors
+# SPDX-License-Identifier: BSD-3-Clause
+
+"""What `coppice tls join` has saved about the cluster."""
+
+from __future__ import annotations
+
+import dataclasses
+import json
+import os
+import pathlib
+
+from ._errors import Error
+
+
+@dataclasses.dataclass(frozen=True)
+class Profile:
+    urls: tuple[str, ...] = ()
+    token: str = ""
+    product: str = ""
+    credential: str | None = None  # It also has the certificates of the cluster's CA.
+
+
+def read_profile() -> Profile:
+    settings = os.environ.get("XDG_CONFIG_HOME") or os.path.expanduser("~/.config")
+    credential = os.environ.get("COPPICE_CREDENTIAL") or os.path.join(settings, "coppice", "credential.pem")
+    file = f"{credential}.json"
+    if not os.path.exists(credential) or not os.path.exists(file):
+        return Profile()
+    try:
+        saved = dict(json.loads(pathlib.Path(file).read_bytes()))
+        return Profile(tuple(saved.get("urls", ())), saved.get("token", ""), saved.get("product", ""), credential)
+    except (OSError, ValueError, TypeError) as why:
+        raise Error(f"cannot read '{file}': {why}") from None

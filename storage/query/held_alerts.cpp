@@ -1,0 +1,58 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "storage/query/held_alerts.hpp"
+
+#include "storage/rows/spec_reader.hpp"
+
+#include <set>
+#include <string>
+
+namespace coppice {
+
+namespace {
+
+constexpr int64_t alert_patience_ms = 10'000;
+
+/// Limit for the runs that are looked at, and for their parts.
+constexpr uint32_t most_alert_rows = 100;
+
+/// Returns a queued task of a run that has not changed since *before_ms*.
+std::optional<std::pair<task_id, int64_t>>
+find_held(const table_view& view, const task_id& id, int64_t before_ms) {
+  auto row = get_task(view, id).value_or(proto::TaskRow{});
+  if (row.state() == proto::WAITING && row.due_ms() == 0
+      && row.changed_ms() <= before_ms)
+    return {{id, row.changed_ms()}};
+  if (row.state() != proto::LEASED || !row.has_job())
+    return std::nullopt;
+  auto parts = parts_of(id, row);
+  for (uint32_t i = 0; i < std::min(parts.count, most_alert_rows); ++i)
+    if (auto found = find_held(view, parts.at(i), before_ms))
+      return found;
+  return std::nullopt;
+}
+
+} // namespace
+
+void warn_of_held_alerts(const table_view& view, const group_time& now,
+                         proto::CountsReply& out) {
+  std::set<std::string> told;
+  for (auto& id :
+       get_listed(view, task_list::alerts, {},
+                  {UINT32_MAX, UINT32_MAX, UINT64_MAX}, most_alert_rows)) {
+    auto held = find_held(view, id, now.state_ms - alert_patience_ms);
+    auto spec = held ? spec_reader{}.read(view, id) : std::nullopt;
+    if (!spec || !told.insert(spec->flow().trigger()).second)
+      continue;
+    auto& x = *out.add_concerns();
+    x.set_weight(proto::Concern::WARNING);
+    x.set_since_ms(held->second + now.date_ms - now.state_ms);
+    x.set_text("the alert " + spec->flow().trigger()
+               + " has not gone out: it waits for room");
+    x.set_hint("coppice explain " + to_string(held->first));
+    x.set_about("/v1/tasks/" + to_string(held->first));
+  }
+}
+
+} // namespace coppice

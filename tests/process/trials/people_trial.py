@@ -1,0 +1,102 @@
+#!/usr/bin/env python3
+# SPDX-FileCopyrightText: 2026 The Coppice contributors
+# SPDX-License-Identifier: BSD-3-Clause
+
+"""A person is added, joins, works with no variable set, and is removed: people_trial.py COPPICE"""
+
+import contextlib
+import http.client
+import json
+import os
+import pathlib
+import ssl
+import subprocess
+import sys
+import tempfile
+import urllib.error
+import urllib.request
+
+from clocked_cluster import SKIPPED, eventually
+from secure_cluster import HOST, SecureCluster, enter_namespace
+
+PACKAGE = pathlib.Path(__file__).resolve().parents[3] / "sdk/python"
+SUBMIT = [sys.executable, "-c", "import coppice; print(coppice.Client().run(['sleep', '600']).id)"]
+
+
+class Person:
+    def __init__(self, cluster, name, *rights):
+        self.binary = cluster.binary
+        self.variables = {"HOME": str(cluster.folder / name), "PATH": os.environ["PATH"], "PYTHONPATH": str(PACKAGE)}
+        self.ask("tls", "join", cluster.first.address, cluster.invite("client", name, *rights), "--patience=30s")
+
+    def run(self, words, **variables):
+        return subprocess.run(words, env=self.variables | variables, capture_output=True, text=True, timeout=90,
+                              check=False)
+
+    def ask(self, *words):
+        done = self.run([self.binary, *words])
+        assert done.returncode == 0, done
+        return done.stdout.strip()
+
+    def tasks(self, *words):
+        return [json.loads(x) for x in self.ask("tasks", "--json", *words).splitlines()]
+
+
+def get(cluster, url, token=""):
+    request = urllib.request.Request(url, headers={"Authorization": f"Bearer {token}"} if token else {})
+    trust = urllib.request.HTTPSHandler(context=ssl.create_default_context(cadata=cluster.ask("tls", "ca")))
+    try:
+        return urllib.request.build_opener(urllib.request.ProxyHandler({}), trust).open(request, timeout=60)
+    except urllib.error.HTTPError as refusal:
+        return refusal
+
+
+def check_work(cluster, first, second):
+    by_hand = first.ask("run", "--in=1h", "--", "true")
+    done = first.run(SUBMIT)
+    assert done.returncode == 0, done
+    second.ask("run", "--", "true")
+    assert [(x["owner"], x["product"]) for x in first.tasks("--mine")] == [("first", "lab")] * 2
+    assert [x["product"] for x in first.tasks("--owner=second")] == ["default"]
+    first.ask("pause", by_hand)
+    second.ask("cancel", by_hand)
+    first.ask("retry", by_hand)
+    actions = [(x["kind"], x["by"]) for x in json.loads(first.ask("task", "--json", by_hand))["actions"]]
+    assert actions == [("PAUSED", "first"), ("CANCELLED", "second"), ("RETRIED", "first")], actions
+    assert "needs the role admin" in first.run([first.binary, "product", "set", "lab", "--share=9"]).stderr
+    assert "invite client second as admin" in cluster.ask("events")
+    assert first.run(SUBMIT, COPPICE_TOKEN="coppice_wrong").returncode != 0
+    assert first.run([first.binary, "tasks", "--patience=100ms"], COPPICE_ADDRESS=f"{HOST}:1").returncode == 3
+    return done.stdout.strip()
+
+
+def check_removal(cluster, first, second, task):
+    url, token = first.ask("login").split("#token=")
+    assert json.load(get(cluster, f"{url}v1/me", token)) == {"name": "client first", "role": "OPERATOR"}
+    # A sign-in neither opens the gateway to others nor closes it to its own machine.
+    assert get(cluster, f"{url}v1/me").status == 403 and get(cluster, "http://127.0.0.1:7480/v1/me").status == 200
+    stream = get(cluster, f"{url}v1/tasks/{task}/progress", token)
+    assert stream.status == 200
+    second.ask("token", "create", "first", "--role=viewer")
+    assert "'coppice token revoke': first" in cluster.run("tls", "revoke", "first").stderr
+    eventually(lambda: get(cluster, f"{url}v1/me", token).status == 401, "the end of the link", pause=0.2)
+    with contextlib.suppress(http.client.IncompleteRead, ConnectionError, ssl.SSLError):
+        stream.read()
+    assert "revoked" in first.run(SUBMIT).stderr and second.run(SUBMIT).returncode == 0
+
+
+def main():
+    if not enter_namespace():
+        print("SKIPPED: no network namespaces")
+        return SKIPPED
+    with tempfile.TemporaryDirectory() as folder, SecureCluster(
+            sys.argv[1], pathlib.Path(folder) / "c", 7500, "a", node_roles="manager,worker,gateway",
+            http_listen="0.0.0.0:7480", http_dashboard=f"{HOST}:7481") as cluster:
+        cluster.found()
+        people = Person(cluster, "first", "operator", "--product=lab"), Person(cluster, "second", "admin")
+        check_removal(cluster, *people, check_work(cluster, *people))
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

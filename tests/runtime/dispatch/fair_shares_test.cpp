@@ -1,0 +1,130 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "tests/runtime/dispatch/simulated_placement.hpp"
+#include "tests/support/seeds.hpp"
+
+#include <caf/test/unit_test.hpp>
+
+#include <cmath>
+
+using namespace coppice;
+
+namespace {
+
+/// Products that always have tasks waiting.
+struct floods : test::simulated_placement {
+  floods(const std::vector<resources>& nodes, uint32_t shards,
+         uint32_t seed = 1)
+    : simulated_placement(nodes, shards, seed),
+      shard_count(shards) {
+    on_start = [this](const task& x) {
+      last_start[x.product] = now_ms;
+      after(1, [this, x] { submit({x.size, x.takes_ms, x.shard, x.product}); });
+    };
+  }
+
+  void add(const resources& size, int64_t takes_ms, uint32_t share = 1) {
+    auto product = ++products;
+    limits[product].set_share(share);
+    set_limits(limits);
+    for (auto i = 0; i < 40; ++i)
+      submit({size, takes_ms + takes_ms * (i % 5) / 20, product % shard_count,
+              product});
+  }
+
+  /// Runs for a while, and returns how many slots each product held on average.
+  std::map<uint32_t, double> run_for(int64_t ms) {
+    std::map<uint32_t, double> out;
+    auto end = now_ms + ms;
+    for (auto at = now_ms; at < end; at += 7) {
+      while (step(at))
+        ;
+      for (auto& [product, size] : held)
+        out[product] += size.slots * 7.0 / static_cast<double>(ms);
+    }
+    return out;
+  }
+
+  void expect_slots(int64_t ms, const std::vector<double>& wanted) {
+    auto found = run_for(ms);
+    for (uint32_t i = 0; i < wanted.size(); ++i) {
+      CAF_MESSAGE(shard_count << " shards, product " << i + 1 << ": "
+                              << found[i + 1]);
+      CAF_CHECK(std::abs(found[i + 1] / wanted[i] - 1) < 0.1);
+    }
+  }
+
+  uint32_t shard_count;
+  uint32_t products = 0;
+  limits_by_product limits;
+  std::map<uint32_t, int64_t> last_start;
+};
+
+} // namespace
+
+CAF_TEST(shares hold whatever tasks take and whoever leads) {
+  for (auto shards : {1u, 3u}) {
+    floods x{{8, 8}, shards};
+    x.add(1, 500, 2);
+    x.add(1, 5'000);
+    x.add(1, 20'000);
+    x.run_for(25'000);
+    for (uint32_t i = 0; i < shards; ++i)
+      x.after(int64_t{7'000} * i, [&x, i] { x.fail_over(i); });
+    x.expect_slots(40'000, {8, 4, 4});
+  }
+}
+
+CAF_TEST(each product is measured by what it holds most of) {
+  for (auto shards : {1u, 2u}) {
+    floods x{{{12, 12'000}}, shards};
+    x.add({1, 2'000}, 3'000);
+    x.add(1, 1'000);
+    x.run_for(10'000);
+    x.expect_slots(30'000, {4, 8});
+  }
+}
+
+CAF_TEST(kept room gives large tasks their share and no more) {
+  for (auto shards : {1u, 2u}) {
+    floods x{{8, 8}, shards};
+    x.add(1, 1'000);
+    x.run_for(3'000);
+    x.add(4, 10'000);
+    x.run_for(15'000);
+    x.expect_slots(40'000, {8, 8});
+  }
+}
+
+CAF_TEST(a cap is reached and the rest goes to others) {
+  for (auto shards : {1u, 2u}) {
+    floods x{{8}, shards};
+    x.limits[1].set_max_slots(2);
+    x.add(1, 1'000, 100);
+    x.add(1, 10'000);
+    x.run_for(15'000);
+    x.expect_slots(30'000, {2, 6});
+  }
+}
+
+CAF_TEST(no product starves among floods) {
+  for (auto seed : test::seeds(15)) {
+    CAF_MESSAGE("seed " << seed);
+    std::mt19937 rng{seed};
+    auto below = [&](uint32_t n) { return static_cast<uint32_t>(rng() % n); };
+    const resources node{1 + below(6), 4'000, below(3)};
+    floods x{std::vector(1 + below(2), node), 1 + below(3), seed};
+    for (auto n = 2 + below(4); n > 0; --n) {
+      resources size{1 + below(node.slots), uint64_t{1'000} * below(5),
+                     below(node.gpus + 1)};
+      auto takes_ms = 500 + below(2'000);
+      auto share = 1 + below(50);
+      x.add(below(2) == 0 ? size : 1, takes_ms, share);
+    }
+    while (x.step(90'000))
+      ;
+    for (uint32_t product = 1; product <= x.products; ++product)
+      CAF_REQUIRE(x.last_start[product] > 30'000);
+  }
+}

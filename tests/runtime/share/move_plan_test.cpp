@@ -1,0 +1,142 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "runtime/share/move_plan.hpp"
+
+#include "tests/support/seeds.hpp"
+
+#include <caf/test/unit_test.hpp>
+
+#include <random>
+
+using namespace coppice;
+
+namespace {
+
+/// One worker with preemptible attempts.
+struct fixture {
+  movable& run(uint32_t product, const resources& size = 1) {
+    return attempts.emplace_back(
+      movable{{{product, 1, ++sequence}, 1}, worker, size});
+  }
+
+  void fill(uint32_t product, int n) {
+    while (n-- > 0)
+      run(product);
+  }
+
+  resources idle() const {
+    auto out = total;
+    for (auto& x : attempts)
+      out = out.less(x.size);
+    return out;
+  }
+
+  std::vector<planned_room> plan(const room_need& need) {
+    holdings held;
+    for (auto& x : attempts)
+      held[x.key.task.product] += x.size;
+    shares.set_capacity(total);
+    shares.report(worker, held);
+    return plan_moves({need}, attempts, shares,
+                      [this](auto, auto&) { return std::optional{idle()}; });
+  }
+
+  /// Returns the sequence numbers of those that move, as digits.
+  std::string moves(const room_need& need) {
+    std::string out;
+    for (auto& x : plan(need))
+      for (auto& key : x.moves)
+        out += std::to_string(key.task.sequence);
+    return out;
+  }
+
+  resources total{4, 4'000, 1};
+  worker_key worker{"w", 1};
+  share_book shares;
+  std::vector<movable> attempts;
+  uint64_t sequence = 0;
+};
+
+} // namespace
+
+CAF_TEST_FIXTURE_SCOPE(move_plan_tests, fixture)
+
+CAF_TEST(as many move as the share and the need call for) {
+  fill(1, 4);
+  attempts[0].stake_ms = 9;
+  CAF_CHECK(moves({2, 1, 1}) == "2");
+  CAF_CHECK(moves({2, 1, 1, 0, 16}) == "23");
+  attempts[1].is_leaving = true;
+  CAF_CHECK(moves({2, 1, 1}).empty());
+}
+
+CAF_TEST(within a product only a higher priority moves a task) {
+  fill(1, 4);
+  attempts[2].priority = -1;
+  CAF_CHECK(moves({1, 1, 1, 0, 16}) == "3");
+}
+
+CAF_TEST(only those move that have what is lacking) {
+  fill(1, 3);
+  run(1, {1, 0, 1});
+  CAF_CHECK(moves({1, 1, {1, 0, 1}, 5}) == "4");
+  CAF_CHECK(moves({1, 1, {1, 0, 2}, 5}).empty());
+}
+
+CAF_TEST(a product at its cap can only move its own tasks) {
+  limits_by_product limits;
+  limits[2].set_max_slots(1);
+  shares.set_limits(limits);
+  fill(1, 3);
+  run(2);
+  CAF_CHECK(moves({2, 1, 1}).empty());
+  CAF_CHECK(moves({2, 1, 1, 5}) == "4");
+}
+
+CAF_TEST(the only GPU changes hands once and not back) {
+  const resources gpu{1, 0, 1};
+  run(1, gpu);
+  CAF_CHECK(moves({2, 1, gpu}) == "1");
+  CAF_CHECK(moves({2, 1, gpu, 0, 1, true}).empty());
+  attempts[0].has_moved = true;
+  CAF_CHECK(moves({2, 1, gpu}).empty());
+}
+
+CAF_TEST(tasks that never end stop moving each other) {
+  total = {12, 12'000};
+  for (auto seed : test::seeds(300)) {
+    CAF_MESSAGE("seed " << seed);
+    std::mt19937 rng{seed};
+    auto below = [&](uint32_t n) { return static_cast<uint32_t>(rng() % n); };
+    attempts.clear();
+    std::vector<room_need> waiting(14);
+    for (auto& x : waiting)
+      x = {1 + below(3),
+           1,
+           {1 + below(5), uint64_t{1'000} * below(6)},
+           static_cast<int>(below(2)),
+           1,
+           true};
+    auto starts = 0;
+    for (size_t i = 0; i < waiting.size() && starts < 200;) {
+      auto need = waiting[i++];
+      auto found = plan(need);
+      if (found.empty())
+        continue;
+      waiting.erase(waiting.begin()
+                    + static_cast<int>(std::exchange(i, 0) - 1));
+      for (auto& key : found[0].moves) {
+        auto x = std::ranges::find(attempts, key, &movable::key);
+        waiting.push_back({key.task.product, 1, x->size, x->priority, 1, true});
+        attempts.erase(x);
+      }
+      CAF_REQUIRE(idle().covers(need.size));
+      run(need.product, need.size).priority = need.priority;
+      ++starts;
+    }
+    CAF_REQUIRE(starts < 200);
+  }
+}
+
+CAF_TEST_FIXTURE_SCOPE_END()
