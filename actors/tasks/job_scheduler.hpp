@@ -238,7 +238,7 @@ struct job_scheduler_state {
   /// Explains why a task is queued; asks the TASK_TRACKER about all others.
   caf::result<proto::Reply> explain(proto::Request& x);
 
-  void explain_product(const table_view& view, uint32_t product,
+  void explain_product(const table_view& view, const task_id& id,
                        const proto::TaskRow& row, proto::ExplainReply& out);
 
   /// Explains why a queued task does not run.

@@ -36,7 +36,7 @@ caf::result<proto::Reply> job_scheduler_state::explain(proto::Request& x) {
     for (auto& line : explain_state(task.value(), wall_clock_ms()))
       out.add_lines(std::move(line));
     *out.mutable_task() = std::move(task.value());
-    explain_product(view, id.value().product, *row, out);
+    explain_product(view, id.value(), *row, out);
   });
   if (!read)
     return refusal(read.error());
@@ -61,19 +61,22 @@ std::string job_scheduler_state::explain_queued(const table_view& view,
 }
 
 void job_scheduler_state::explain_product(const table_view& view,
-                                          uint32_t product,
+                                          const task_id& id,
                                           const proto::TaskRow& row,
                                           proto::ExplainReply& out) {
+  auto product = id.product;
+  auto size = size_of_class(view, row.task_class());
   auto& shares = queue.shares();
   auto leased = get_leased(view, product);
   auto now_ms = store->clock().at(self->clock().now());
   explain_share(
     {out.task().product(), shares.limits_of(product),
      std::max(shares.of(product).held, from_room(leased.room())),
-     shares.capacity(), size_of_class(view, row.task_class()),
-     now_ms - row.changed_ms(),
+     shares.capacity(), size, now_ms - row.changed_ms(),
      get_format(view) < sharing_format ? 0 : now_ms - leased.changed_ms(),
-     backlogs[product].is_growing(read_clock())},
+     backlogs[product].is_growing(read_clock()),
+     queue.yields_cap(product, size,
+                      {row.priority(), id.binding, id.sequence})},
     wall_clock_ms(), out);
 }
 

@@ -90,7 +90,8 @@ void job_scheduler_state::tell_demand() {
   read_queue([&](auto& reader) { x = queue.demand(reader); });
   x.set_group(options.group);
   // No answer is needed: the next one follows, or the last one expires.
-  if (std::exchange(has_demanded, x.items_size() > 0) || has_demanded)
+  if (std::exchange(has_demanded, x.items_size() + x.clearings_size() > 0)
+      || has_demanded)
     caf::anon_send(options.cluster, std::move(request));
 }
 

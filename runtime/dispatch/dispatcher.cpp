@@ -123,7 +123,7 @@ bool dispatcher::serve(queue_reader& queue, class_state& x, size_t limit) {
   // Another class may have an earlier task.
   if (place.after != x.at.after && has_several_classes(product))
     return true;
-  if (!defer(queue, x, product, *worker)) {
+  if (!defer(queue, x, product, *found, *worker)) {
     pick_one(queue, x, product, *found, worker);
     pick_more(queue, x, product, limit);
   }
@@ -136,7 +136,7 @@ bool dispatcher::is_quick(uint32_t product) const {
 }
 
 bool dispatcher::defer(queue_reader& queue, class_state& x, uint32_t product,
-                       worker_state& worker) {
+                       const queue_position& at, worker_state& worker) {
   auto& own = shares_.of(product);
   // The worker asks ahead for short tasks. They would hide its free slots from
   // this product, while long ones would later take more than their share.
@@ -154,7 +154,12 @@ bool dispatcher::defer(queue_reader& queue, class_state& x, uint32_t product,
     }
     renew_left_room(worker);
   }
-  return x.saved.on != &worker && save_before(queue, worker, product);
+  if (x.saved.on != &worker && save_before(queue, worker, product))
+    return true;
+  if (!yields_cap(product, x.size, at))
+    return false;
+  skip(x, product);
+  return true;
 }
 
 void dispatcher::pick_one(queue_reader& queue, class_state& x, uint32_t product,

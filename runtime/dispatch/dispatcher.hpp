@@ -165,7 +165,7 @@ public:
 
   /// Returns what waits in this shard, for a bounded number of the first
   /// products.
-  proto::Demand demand(queue_reader& queue) const;
+  proto::Demand demand(queue_reader& queue);
 
   /// Returns whether tasks may be waiting in any shard.
   bool has_waiting() const {
@@ -203,6 +203,11 @@ public:
 
   /// Returns why tasks of *task_class* are not running.
   why_waiting explain(uint32_t task_class) const;
+
+  /// Returns whether a task must leave what is free below a cap to a larger one
+  /// ahead of it.
+  bool yields_cap(uint32_t product, const resources& size,
+                  const queue_position& at) const;
 
   /// Returns a full pool that keeps tasks of *product* in *task_class* from
   /// running, if there is one.
@@ -323,7 +328,10 @@ private:
                           const worker_state& worker) const;
 
   /// Keeps other tasks of this shard from taking the planned room.
-  void protect(const planned_room& x);
+  void protect(const class_state& wanted, worker_state& worker);
+
+  /// Does so for the plan of another shard.
+  void protect(const proto::Demand::Clearing& x);
 
   // -- turns (dispatcher_turns.cpp) -------------------------------------------
 
@@ -333,6 +341,9 @@ private:
   /// Sets a product aside if its pools are full or its caps are reached.
   /// Returns whether it did.
   bool set_aside(queue_reader& queue, class_state& x, uint32_t product);
+
+  /// Records that the next task of *product* in *x* is above a cap.
+  void wait_for_cap(queue_reader& queue, class_state& x, uint32_t product);
 
   /// Leaves a product of a class out of this round.
   void skip(class_state& x, uint32_t product);
@@ -377,7 +388,7 @@ private:
   /// Keeps the next task of *product* from *worker* if it must not have that
   /// room yet. Returns whether it did.
   bool defer(queue_reader& queue, class_state& x, uint32_t product,
-             worker_state& worker);
+             const queue_position& at, worker_state& worker);
 
   /// Picks a task for `to_lease_`, or makes a bid for it.
   void pick_one(queue_reader& queue, class_state& x, uint32_t product,
@@ -416,6 +427,12 @@ private:
 
   /// Products to which the last round has left room.
   std::set<uint32_t> left_to_;
+
+  /// By product.
+  std::map<uint32_t, dispatching::cap_wait> cap_waits_;
+
+  /// Those of the last plan, until a demand has told them.
+  std::vector<proto::Demand::Clearing> clearings_;
 
   /// A product that another shard has served since the last round; or 0.
   uint32_t passer_ = 0;

@@ -50,35 +50,49 @@ dispatcher::make_room(queue_reader& queue,
   std::vector<attempt_key> out;
   for (auto& x : plan_moves(std::move(needs), attempts, shares_, free_room)) {
     auto leaves = [&](auto& y) { return y.is_leaving && y.worker == x.worker; };
-    if (!x.moves.empty() || std::ranges::any_of(attempts, leaves))
-      protect(x);
+    if (x.moves.empty() && std::ranges::none_of(attempts, leaves))
+      continue;
+    auto& wanted = classes_.at(x.task_class);
+    protect(wanted, workers_.at(x.worker));
+    auto& told = clearings_.emplace_back();
+    told.set_node(x.worker.node);
+    told.set_incarnation(x.worker.incarnation);
+    told.set_product(x.product);
+    *told.mutable_size() = to_room(wanted.size);
+    for (auto& key : x.moves)
+      if (key.task.product != x.product)
+        shares_.count_served(key.task.product);
     out.insert(out.end(), x.moves.begin(), x.moves.end());
   }
   return out;
 }
 
-void dispatcher::protect(const planned_room& x) {
-  auto& wanted = classes_.at(x.task_class);
-  auto& worker = workers_.at(x.worker);
-  for (auto& key : x.moves)
-    if (key.task.product != x.product)
-      shares_.count_served(key.task.product);
+void dispatcher::protect(const class_state& wanted, worker_state& worker) {
+  if (is_cleared_against(wanted, worker))
+    return;
   for (auto [number, other] : std::map{savers_})
-    if (other != &wanted && other->saved.on == &worker) {
+    if (other != &wanted && other->saved.on == &worker)
       end_saving(*other);
-      other->rests_until = now_ + plan_life;
-    }
-  // It may need the room of several, which comes free bit by bit.
-  if (!wanted.size.is_plain() && !is_cleared_against(wanted, worker)) {
-    worker.cleared_for = &wanted;
-    worker.cleared_until = now_ + plan_life;
-  }
+  // A large one may need the room of several, which comes free bit by bit.
+  worker.cleared_for = wanted.size.is_plain() ? nullptr : &wanted;
+  worker.rests_until = now_ + plan_life;
+}
+
+void dispatcher::protect(const proto::Demand::Clearing& x) {
+  auto worker = workers_.find({x.node(), x.incarnation()});
+  auto i = ready_.lower_bound({x.product(), 0});
+  for (;
+       worker != workers_.end() && i != ready_.end() && i->first == x.product();
+       ++i)
+    if (auto& y = classes_.at(i->second);
+        y.size == from_room(x.size()) && may_save(y, worker->second))
+      return protect(y, worker->second);
 }
 
 bool dispatcher::is_cleared_against(const class_state& x,
                                     const worker_state& worker) const {
-  return now_ < worker.cleared_until && worker.cleared_for != &x
-         && !worker.cleared_for->ready.empty();
+  return now_ < worker.rests_until && worker.cleared_for
+         && worker.cleared_for != &x && !worker.cleared_for->ready.empty();
 }
 
 } // namespace coppice

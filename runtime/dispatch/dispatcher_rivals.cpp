@@ -27,7 +27,7 @@ constexpr uint32_t most_demanded_tasks = 16;
 
 // -- demands ------------------------------------------------------------------
 
-proto::Demand dispatcher::demand(queue_reader& queue) const {
+proto::Demand dispatcher::demand(queue_reader& queue) {
   std::vector<turn> line;
   for (auto [product, number] : ready_)
     if (auto& x = classes_.at(number);
@@ -36,11 +36,14 @@ proto::Demand dispatcher::demand(queue_reader& queue) const {
         {shares_.rank_of(product), x.ready.at(product).after, number});
   std::sort(line.begin(), line.end());
   proto::Demand out;
+  for (auto& x : std::exchange(clearings_, {}))
+    *out.add_clearings() = std::move(x);
   for (auto& [rank, after, number] : line) {
     auto& x = classes_.at(number);
     ready_product place{after, rank};
     auto next = next_waiting(queue, number, rank.product, place);
-    if (!next || full_pool(queue, rank.product, number))
+    if (!next || yields_cap(rank.product, x.size, *next)
+        || full_pool(queue, rank.product, number))
       continue;
     auto& item = *out.add_items();
     item.set_product(rank.product);
@@ -80,6 +83,8 @@ void dispatcher::hear(const proto::Demand& x) {
       shares_.count_served(item.product());
     mark_ready(item.product(), number);
   }
+  for (auto& clearing : x.clearings())
+    protect(clearing);
 }
 
 void dispatcher::forget_demand(dispatching::rival_shard& x) {

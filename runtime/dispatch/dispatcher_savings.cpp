@@ -6,6 +6,7 @@
 #include "runtime/dispatch/dispatcher.hpp"
 
 #include <algorithm>
+#include <bit>
 #include <tuple>
 #include <utility>
 
@@ -164,13 +165,14 @@ bool dispatcher::is_owed(const class_state& x, uint32_t product,
 bool dispatcher::try_saving(queue_reader& queue, class_state& x,
                             uint32_t passer) {
   if (x.is_foreign() || x.saved.on || x.ready.empty()
-      || x.too_large_at == shapes_ || now_ < x.rests_until
-      || !(x.size.is_plain() || has_spare_saving())
+      || x.too_large_at == shapes_ || !(x.size.is_plain() || has_spare_saving())
       || !is_owed(x, next_product(x), passer))
     return false;
   auto* worker = worker_to_save(x, last_saved_, saving_choices);
   auto first
-    = worker && !is_cleared_against(x, *worker) ? peek(queue, x) : std::nullopt;
+    = worker && (now_ >= worker->rests_until || worker->cleared_for == &x)
+        ? peek(queue, x)
+        : std::nullopt;
   if (!first || !is_owed(x, first->first, passer))
     return false;
   begin_saving(x, *worker);
@@ -226,11 +228,43 @@ void dispatcher::review_savings(queue_reader& queue) {
     auto* next = worker_to_save(*x, was->key, 1);
     end_saving(*x);
     x->stuck = std::min(x->stuck + 1, most_doublings);
-    if (next && next != was)
+    if (next && next != was) {
       begin_saving(*x, *next);
-    else
-      x->rests_until = now_ + saving_rest;
+    } else {
+      was->rests_until = now_ + saving_rest;
+      was->cleared_for = nullptr;
+    }
   }
+}
+
+// -- below a cap --------------------------------------------------------------
+
+void dispatcher::wait_for_cap(queue_reader& queue, class_state& x,
+                              uint32_t product) {
+  auto& limits = shares_.limits_of(product);
+  auto lacks = exceeded_cap(limits, shares_.of(product).held, x.size);
+  if (!lacks || x.is_foreign() || x.size.is_plain()
+      || exceeded_cap(limits, {}, x.size))
+    return;
+  auto at = next_waiting(queue, x.at.task_class, product, x.ready.at(product));
+  auto& known = cap_waits_[product];
+  if (at && (known.round != rounds_ || *at < known.at))
+    known = {*at, *lacks,
+             known.round != 0 && *at == known.at ? known.since : now_, rounds_};
+}
+
+bool dispatcher::yields_cap(uint32_t product, const resources& size,
+                            const queue_position& at) const {
+  auto i = cap_waits_.find(product);
+  if (i == cap_waits_.end())
+    return false;
+  auto& x = i->second;
+  // Like a stuck saving, it lets others in after times that double.
+  auto age = now_ - x.since;
+  auto rests
+    = std::has_single_bit(static_cast<uint64_t>(age / saving_standstill))
+      && age % saving_standstill < saving_rest;
+  return x.round == rounds_ && x.at < at && size[x.lacks] > 0 && !rests;
 }
 
 // -- where --------------------------------------------------------------------

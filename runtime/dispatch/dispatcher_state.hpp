@@ -91,8 +91,7 @@ struct class_state {
   class_saving saved;
   /// Number of its savings that got stuck since it was last served.
   uint32_t stuck = 0;
-  /// Time before which it gets no saving.
-  std::chrono::milliseconds rests_until{0};
+
   /// Value of `shapes_` when no worker was large enough.
   std::optional<uint64_t> too_large_at;
 };
@@ -152,9 +151,10 @@ struct worker_state {
   /// The tasks of those that are only bids, by number.
   std::map<uint64_t, task_id> bids;
   left_room left;
-  /// The class for which attempts move aside here, and until when.
+  /// Until this time, no class but *cleared_for* gets a saving here.
+  std::chrono::milliseconds rests_until{0};
+  /// The class for which attempts move aside meanwhile, if any.
   const class_state* cleared_for = nullptr;
-  std::chrono::milliseconds cleared_until{0};
   /// `room_for(0)`.
   slot_offer room;
 
@@ -169,6 +169,15 @@ struct rival_shard {
   std::chrono::milliseconds heard_at{0};
   /// These numbers, by its own.
   std::map<uint32_t, uint32_t> classes;
+};
+
+/// The first task of a product for which its caps have no room yet.
+struct cap_wait {
+  queue_position at;
+  resource lacks = resource::slots;
+  std::chrono::milliseconds since{0};
+  /// The last round of picks that has found it.
+  uint64_t round = 0;
 };
 
 /// What a round of picks changes only while it lasts.

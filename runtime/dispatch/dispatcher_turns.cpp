@@ -116,6 +116,7 @@ bool dispatcher::set_aside(queue_reader& queue, class_state& x,
   }
   if (shares_.allows(product, x.size))
     return false;
+  wait_for_cap(queue, x, product);
   skip(x, product);
   return true;
 }

@@ -29,6 +29,9 @@ std::string describe_standing(const share_facts& x) {
 void explain_cap(const share_facts& x, proto::ExplainReply& out) {
   auto for_good = exceeded_cap(x.limits, {}, x.size);
   auto what = for_good ? for_good : exceeded_cap(x.limits, x.held, x.size);
+  if (x.yields_cap && !out.stuck())
+    out.set_lines(0, "the room below the caps of product " + x.product
+                       + " is kept for a larger task");
   if (!what || out.stuck())
     return;
   out.set_stuck(for_good.has_value());

@@ -24,6 +24,8 @@ struct share_facts {
   /// Time since an attempt of the product began or ended.
   int64_t unchanged_ms = 0;
   bool is_growing = false;
+  /// What is free below a cap is kept for another task.
+  bool yields_cap = false;
 };
 
 /// Adds to an explanation what shares and caps have to do with the wait.

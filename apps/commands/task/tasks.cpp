@@ -114,6 +114,8 @@ result<action> prepare_tasks(const arguments& args) {
   what.request.set_product(args.text("product"));
   if (args.has("mine") && args.has("owner"))
     return usage_error("--mine and --owner contradict each other");
+  if (args.has("owner") && args.text("owner").empty())
+    return usage_error("--owner needs a name");
   what.request.set_mine(args.has("mine"));
   what.request.set_owner(clean_utf8(args.text("owner"), max_owner_bytes));
   for (auto* option : {"after", "of"})

@@ -232,6 +232,41 @@ CAF_TEST(room is left to another shard until it does not come for it) {
   CAF_CHECK_EQUAL(picks, "4000040");
 }
 
+CAF_TEST(room that another shard makes is not kept for a larger task) {
+  dispatcher other;
+  for (auto* x : {&aut, &other}) {
+    x->offer(n1, exec, {}, slot_offer{8}.less(8));
+    x->hear_holdings(n1, {{1, 8}});
+  }
+  for (auto slots : {6u, 5u, 4u}) {
+    aut.define_class(slots, "exec", {}, slots);
+    add(2, slots, 1);
+  }
+  CAF_CHECK(aut.pick_all(queue, 9).empty());
+  other.hear(aut.demand(queue));
+  movable half{.key = {{1, 1, 1}, 1}, .worker = n1, .size = 4};
+  CAF_CHECK_EQUAL(other.make_room(queue, {half}).size(), 1u);
+  aut.hear(other.demand(queue));
+  aut.offer(n1, exec, {}, slot_offer{8}.less(4));
+  CAF_CHECK_EQUAL(aut.pick_all(queue, 9).size(), 1u);
+}
+
+CAF_TEST(room below a cap is kept for a large task but not for good) {
+  limits_by_product limits;
+  limits[1].set_max_slots(3);
+  aut.set_limits(limits);
+  aut.define_class(2, "exec", {}, 3);
+  add(1, 1, 9);
+  add(1, 2, 1, 9);
+  aut.hear_holdings(n1, {{1, 2}});
+  for (auto slots : {4u, 9u}) {
+    aut.offer(n1, exec, {}, slot_offer{slots}.less(2));
+    CAF_CHECK(aut.pick_all(queue, 9).empty());
+  }
+  aut.set_time(std::chrono::seconds{61});
+  CAF_CHECK_EQUAL(aut.pick_all(queue, 9).size(), 1u);
+}
+
 CAF_TEST(work is spread over the workers) {
   add(1, 1, 7);
   aut.offer(n1, exec, {}, 4);
