@@ -121,7 +121,7 @@ CAF_TEST(an incarnation that cannot be read follows the clock) {
   CAF_REQUIRE(create_data_folder(dir));
   for (auto text : {"", "12", "x\n", "18446744073709551615\n"}) {
     write("incarnation", text);
-    CAF_CHECK_EQUAL(next_incarnation(dir, at(5ms)).value(), 5u);
+    CAF_CHECK(next_incarnation(dir, at(5ms)).value() == 5u);
   }
 }
 

@@ -116,7 +116,7 @@ CAF_TEST(what changes something is known) {
     "fire",        "emit",         "ended",        "follow",
     "mirror",      "part",         "retry_latest", "invite",
     "trust",       "store_files",  "sweep_files",  "attach_files",
-    "found_files"};
+    "found_files", "invited",      "limits",       "sign_in"};
   CAF_CHECK_EQUAL(changing, expected);
   CAF_CHECK(!changes_nothing({}));
 }
