@@ -69,7 +69,8 @@ result<std::string> grant(const credential& by, const terms& x) {
 
 bool is_due(const credential& x, const host_list& hosts, int64_t now) {
   auto issued = issued_at(x.own);
-  return now - issued >= (expires_at(x.own) - issued) / 3
+  return !check_dates(x.own.get(), now)
+         || now - issued >= (expires_at(x.own) - issued) / 3
          || !std::ranges::all_of(hosts,
                                  [&](auto& y) { return has_host(x.own, y); });
 }

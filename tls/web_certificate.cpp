@@ -9,6 +9,20 @@
 
 namespace coppice::tls {
 
+namespace {
+
+/// Counts the lines that begin or end a certificate.
+size_t count_borders(std::string_view text) {
+  constexpr std::string_view border = "CERTIFICATE-----";
+  size_t n = 0;
+  for (auto at = text.find(border); at != text.npos;
+       at = text.find(border, at + 1))
+    ++n;
+  return n;
+}
+
+} // namespace
+
 result<std::shared_ptr<web_certificate>> web_certificate::open(files x) {
   std::shared_ptr<web_certificate> out{new web_certificate{std::move(x)}};
   if (auto done = out->read(); !done)
@@ -29,6 +43,8 @@ std::optional<std::string> web_certificate::trouble(int64_t now) {
   if (!outcome_)
     return "HTTPS goes on with the last certificate: "
            + outcome_.error().message;
+  if (!is_whole_)
+    return files_.chain.string() + " has a damaged certificate";
   // Tools renew when a third of the time is left.
   auto ends = expires_at(own_);
   if (ends - now > std::min(two_weeks_ms, (ends - issued_at(own_)) / 4))
@@ -60,6 +76,10 @@ result<> web_certificate::read() {
   };
   if (chain.empty())
     return refuse(files_.chain, "has no certificate in PEM format");
+  // A gateway that has nothing better serves what can be read.
+  auto is_whole = count_borders(chain_text.value()) == 2 * chain.size();
+  if (!is_whole && is_whole_)
+    return refuse(files_.chain, "has a damaged certificate");
   if (secrets.empty())
     return refuse(files_.key,
                   "has no private key in PEM format without a password");
@@ -71,6 +91,7 @@ result<> web_certificate::read() {
     return refuse(files_.chain, "cannot be used: " + made.error().message);
   context_ = std::move(made.value());
   own_ = chain.front();
+  is_whole_ = is_whole;
   text_ = std::move(text);
   return ok();
 }

@@ -48,6 +48,8 @@ private:
   std::string text_;
   context context_;
   certificate own_;
+  /// Whether every certificate in the chain could be read.
+  bool is_whole_ = false;
   result<> outcome_ = ok();
 };
 

@@ -1,11 +1,15 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
+#include "tests/support/temp_folder.hpp"
 #include "tests/tls/tls_fixture.hpp"
 #include "tls/invitation.hpp"
 #include "tls/trust_policy.hpp"
+#include "tls/web_certificate.hpp"
 
 #include <caf/test/unit_test.hpp>
+
+#include <fstream>
 
 using namespace coppice;
 using namespace coppice::tls;
@@ -31,6 +35,23 @@ CAF_TEST(a file that is not whole says what it lacks) {
   for (auto c : to_pem(manager))
     from_windows += c == '\n' ? "\r\n" : std::string(1, c);
   CAF_CHECK(parse_credential(from_windows));
+}
+
+CAF_TEST(a certificate from the future is due) {
+  CAF_CHECK(!is_due(manager, {}, now - 60'000));
+  CAF_CHECK(is_due(manager, {}, now - 86'400'000));
+}
+
+CAF_TEST(a damaged chain does not replace a whole one) {
+  test::temp_folder place;
+  auto file = place.path() / "web.pem";
+  auto text
+    = private_pem(worker.secret) + to_pem(worker.own) + to_pem(worker.issuer);
+  std::ofstream{file} << text;
+  auto web = web_certificate::open({file, file}).value();
+  std::ofstream{file} << text.substr(0, text.size() - 100);
+  CAF_CHECK(web->trouble(now).value_or("").starts_with("HTTPS goes on with"));
+  CAF_CHECK(web_certificate::open({file, file}));
 }
 
 CAF_TEST(a renewal keeps the identity and changes key and hosts) {
