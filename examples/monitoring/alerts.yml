@@ -105,7 +105,14 @@ groups:
           summary: "{{ $labels.trigger }} has not succeeded for 26 hours"
 
       - alert: CoppiceTasksFail
-        expr: max by (job, product) (increase(coppice_tasks_ended_total{outcome="failed"}[15m])) > 0
+        # The counter of a new product may begin above 0. Then it lacks the earlier scrapes.
+        expr: >
+          max by (job, product) (
+            increase(coppice_tasks_ended_total{outcome="failed"}[15m]) > 0
+            or coppice_tasks_ended_total{outcome="failed"} > 0
+            and count_over_time(coppice_tasks_ended_total{outcome="failed"}[15m])
+              < on (job, instance) group_left sum_over_time(coppice_cluster_up[15m])
+          )
         labels: {severity: info}
         annotations:
           summary: "Tasks of {{ $labels.product }} have failed in the last 15 minutes"

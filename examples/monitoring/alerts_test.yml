@@ -120,6 +120,16 @@ tests:
       - {expr: *firing, eval_time: 10m, exp_samples: [{labels: '{alertname="CoppiceTasksFail"}', value: 1}]}
       - {expr: *firing, eval_time: 65m, exp_samples: [{labels: '{alertname="CoppiceTasksWaitLong"}', value: 1}]}
 
+  - name: the first task of a product fails
+    interval: 1m
+    input_series:
+      - {series: 'coppice_cluster_up{job="coppice"}', values: 1x30}
+      - {series: 'coppice_tasks_ended_total{job="coppice", product="old", outcome="failed"}', values: 7x30}
+      - {series: 'coppice_tasks_ended_total{job="coppice", product="new", outcome="failed"}', values: _x5 1x25}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 6m, exp_samples: [{labels: '{alertname="CoppiceTasksFail"}', value: 1}]}
+      - {expr: *firing, eval_time: 25m, exp_samples: []}
+
   - name: services
     interval: 1m
     input_series:

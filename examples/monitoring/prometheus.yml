@@ -13,6 +13,10 @@ rule_files:
 
 scrape_configs:
   - job_name: coppice
+    # coppice tls ca > /etc/prometheus/coppice-ca.pem
+    # For a cluster without TLS, remove the next two lines.
+    scheme: https
+    tls_config: {ca_file: /etc/prometheus/coppice-ca.pem}
     # coppice token create prometheus --role viewer > /etc/prometheus/coppice.token
     authorization:
       credentials_file: /etc/prometheus/coppice.token

@@ -69,6 +69,7 @@ class Prometheus:
         (folder / "coppice.token").write_text(token)
         shutil.copy(EXAMPLES / "alerts.yml", folder)
         config = (EXAMPLES / "prometheus.yml").read_text().replace("/etc/prometheus", str(folder)).replace("15s", "3s")
+        config = re.sub(r" *(scheme|tls_config): .*\n", "", config)
         config, found = re.subn(r"targets: .*", f'targets: ["127.0.0.1:{gateway}"]', config)
         require(found == 1, "the example has one list of targets")
         (folder / "prometheus.yml").write_text(config)
