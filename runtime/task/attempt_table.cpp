@@ -159,7 +159,8 @@ void attempt_table::connection_lost() {
     x.has_written = x.output.has_value();
     x.fresh = x.started_ms != 0;
     urgent_starts_ += x.fresh ? 1 : 0;
-    if (x.fresh || x.progress.changed_ms() != 0)
+    // A leader gives up an attempt of which it hears nothing.
+    if (x.fresh || x.progress.changed_ms() != 0 || !x.transfer.empty())
       mark_changed(key, x);
   }
 }

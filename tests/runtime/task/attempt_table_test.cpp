@@ -150,6 +150,14 @@ CAF_TEST(all that is not acknowledged is news again on a new connection) {
   CAF_CHECK(aut.acknowledged(2) == std::vector{key(2)});
 }
 
+CAF_TEST(a new leader hears of a transfer before the start) {
+  aut.admit(key(1));
+  aut.transfers(key(1), "fetching");
+  report();
+  aut.connection_lost();
+  CAF_CHECK_EQUAL(report().attempts_size(), 1);
+}
+
 CAF_TEST(what is not acknowledged is known in order) {
   for (auto sequence : {3, 1, 2}) {
     aut.admit(key(static_cast<uint64_t>(sequence)));
