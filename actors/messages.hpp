@@ -8,6 +8,7 @@
 #include "proto/command.pb.h"
 #include "proto/health.pb.h"
 #include "proto/peer.pb.h"
+#include "runtime/link/bulk_messages.hpp"
 #include "runtime/text/message_text.hpp"
 
 #include <caf/error.hpp>
@@ -39,6 +40,7 @@ inspect(Inspector& f, T& x) {
   std::string bytes;
   if constexpr (Inspector::reads_state) {
     x.SerializeToString(&bytes);
+    net::has_written_bulk = net::is_bulk(x);
     return f(caf::meta::type_name(T::descriptor()->name().c_str()), bytes);
   } else {
     auto parse = [&]() -> caf::error {

@@ -48,9 +48,20 @@ void raise_file_limit() {
   ::setrlimit(RLIMIT_NOFILE, &x);
 }
 
+/// Checks that a restart could listen: as the file says, or else as before.
+result<> check_next_addresses(const node_config& running,
+                              const program_call& call) {
+  auto usable = check_addresses(running);
+  auto parsed = parse_node_arguments(call.args);
+  if (usable || !parsed)
+    return usable;
+  auto next = load(parsed.value().config_file, parsed.value().overrides);
+  return next ? check_addresses(next.value()) : usable;
+}
+
 /// The node process: serves until its keeper stops it.
 int serve(const node_config& config, const node_environment& environment,
-          const node_code& code, std::function<bool()> next_adopts) {
+          const node_code& code, const program_call& call) {
   raise_file_limit();
   node_start start;
   // Read again by each process: the last one may have renewed the credential.
@@ -61,7 +72,8 @@ int serve(const node_config& config, const node_environment& environment,
   if (auto valid = validate(config); !valid)
     return complain(valid.error());
   start.security = std::move(security.value());
-  start.next_adopts = std::move(next_adopts);
+  start.next_adopts = [&call] { return next_program_adopts(call); };
+  start.next_can_listen = [&] { return check_next_addresses(config, call); };
   start.incarnation = environment.incarnation;
   start.launcher_fd = environment.launcher;
   start.ready = [fd = environment.ready](uint16_t) {
@@ -98,8 +110,9 @@ keeper_estate estate_of(const node_config& x) {
 }
 
 /// Takes over from the program that had this process before.
-void take_over(const keeper_estate& former, const keeper_estate& now,
-               keeper_start& out) {
+/// @returns Its sockets that are not needed any more.
+std::vector<unique_fd> take_over(const keeper_estate& former,
+                                 const keeper_estate& now, keeper_start& out) {
   out.lock = unique_fd{former.lock};
   out.launcher = former.launcher;
   out.launcher_line = unique_fd{former.launcher_line};
@@ -112,20 +125,26 @@ void take_over(const keeper_estate& former, const keeper_estate& now,
     return was != former.settings.end() && was->second == now.settings.at(key);
   };
   if (is_same("http.listen"))
-    out.http = std::move(http);
+    std::swap(out.http, http);
   if (is_same("http.public"))
-    out.http_public = std::move(http_public);
+    std::swap(out.http_public, http_public);
+  std::vector<unique_fd> replaced;
+  for (auto* x : {&http, &http_public})
+    if (*x)
+      replaced.push_back(std::move(*x));
+  return replaced;
 }
 
 /// Opens a port of the gateway unless *socket* has it already, or closes it if
 /// the node does not serve it.
 result<> take_gateway_port(const node_config& x, const char* option,
                            const std::optional<host_port>& where,
+                           const std::vector<unique_fd>& replaced,
                            unique_fd& socket) {
   if (!x.node.roles.gateway || !where) {
     socket.reset();
   } else if (!socket) {
-    auto opened = listen_on(x, option, *where);
+    auto opened = listen_on(x, option, *where, replaced);
     if (!opened)
       return opened.error();
     socket = std::move(opened.value());
@@ -134,7 +153,8 @@ result<> take_gateway_port(const node_config& x, const char* option,
 }
 
 /// Checks that the ports of *x* are free, and opens the gateway's.
-result<> take_ports(const node_config& x, keeper_start& out) {
+result<> take_ports(const node_config& x,
+                    const std::vector<unique_fd>& replaced, keeper_start& out) {
   if (auto usable = listen_on(x, "node.listen", x.node.listen); !usable)
     return usable.error();
   if (x.node.roles.worker)
@@ -142,10 +162,11 @@ result<> take_ports(const node_config& x, keeper_start& out) {
         = listen_on(x, "worker.service_listen", x.service_address());
         !usable)
       return usable.error();
-  if (auto done = take_gateway_port(x, "http.listen", x.http.listen, out.http);
+  if (auto done
+      = take_gateway_port(x, "http.listen", x.http.listen, replaced, out.http);
       !done)
     return done;
-  return take_gateway_port(x, "http.public", x.http.public_listen,
+  return take_gateway_port(x, "http.public", x.http.public_listen, replaced,
                            out.http_public);
 }
 
@@ -159,6 +180,18 @@ result<> check_kinds(const node_code& code,
       warnings.push_back(warning.value());
   }
   return ok();
+}
+
+/// Only a warning, because a port may be forwarded.
+void check_own_port(node_config& x) {
+
+  for (auto& manager : x.cluster.managers)
+    if (manager.node == x.node.id
+        && manager.address.port != x.node.advertise.port
+        && manager.address.port != x.node.listen.port)
+      x.doubts.push_back(x.where("node.listen") + ": the other managers dial "
+                         + to_string(manager.address)
+                         + ", which has another port");
 }
 
 void print_help() {
@@ -212,6 +245,7 @@ int run_node_command(const program_call& call, node_code code) {
     return complain(checked.error());
   if (auto security = load_security(config.value()); !security)
     return complain(security.error());
+  check_own_port(config.value());
   for (auto& doubt : config.value().doubts)
     log::print(log::level::warn, "coppice node: " + doubt);
   auto only_looks = parsed.value().check;
@@ -223,19 +257,25 @@ int run_node_command(const program_call& call, node_code code) {
   if (auto absolute = std::filesystem::absolute(dir, err); !err)
     dir = std::move(absolute);
   auto& x = config.value();
-  if (parsed.value().reload)
-    return reload_node(x);
+  if (parsed.value().reload) {
+    auto usable = check_addresses(x);
+    return usable ? reload_node(x) : complain(usable.error());
+  }
   auto now = estate_of(x);
   keeper_start start;
+  std::vector<unique_fd> replaced;
   if (former) {
     if (auto key = obstacle(*former, now))
       return complain(
         {ec::invalid_argument,
          x.where(*key)
            + ": cannot change while the node runs; stop the node first"});
-    take_over(*former, now, start);
+    replaced = take_over(*former, now, start);
+    // During a check, the running keeper has them, too.
+    if (!only_looks)
+      replaced.clear();
   }
-  if (auto done = take_ports(x, start); !done)
+  if (auto done = take_ports(x, replaced, start); !done)
     return complain(done.error());
   if (only_looks)
     return 0;
@@ -247,11 +287,10 @@ int run_node_command(const program_call& call, node_code code) {
     estate.settings = now.settings;
     return hand_over(call, estate);
   };
-  auto next_adopts = [&call] { return next_program_adopts(call); };
-  start.next_adopts = next_adopts;
+  start.next_adopts = [&call] { return next_program_adopts(call); };
   return run_keeper(x, std::move(start),
                     [&](const node_environment& environment) {
-                      return serve(x, environment, code, next_adopts);
+                      return serve(x, environment, code, call);
                     });
 }
 

@@ -36,8 +36,8 @@ public:
   /// Returns the next batch; none at the end.
   result<std::vector<proto::FileObject>> next() {
     // Enough to keep a window of requests busy; two are in memory at a time.
-    const batch_limit limit{
-      max_message_objects, std::max<size_t>(8 << 20, size_t{4} * chunk_bytes_)};
+    const batch_limit limit{max_message_objects,
+                            size_t{4} * bucket_chunk_bytes};
     std::vector<proto::FileObject> batch;
     for (batch_size size; at_ < xs_.size() && !size.has_reached(limit);) {
       auto& entry = out_[at_];

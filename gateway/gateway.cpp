@@ -236,6 +236,9 @@ private:
     here.hang("metrics_desk", caf::actor_cast<caf::actor>(scrapes_));
     request_forwarder_options follow;
     follow.cluster = here.cluster;
+    follow.gateway = config.node.id;
+    follow.probe
+      = net::thread_prober(here.system, std::chrono::milliseconds{3'900});
     follow.file = config.data.dir / "routes";
     follow.publish
       = [to = forwarder_, routed = routed_](forward::route_table_ptr x) {

@@ -7,6 +7,8 @@
 #include "runtime/os/log.hpp"
 #include "runtime/os/unique_fd.hpp"
 
+#include <caf/send.hpp>
+
 #include <fcntl.h>
 
 #include <cerrno>
@@ -51,23 +53,51 @@ void request_forwarder_state::on_news(const node_news& x) {
       down.erase(row.start.node);
     else
       down[row.start.node] = row.start.incarnation;
+  for (auto& row : *x.rows)
+    probes.forget(row.start.node,
+                  row.start.incarnation + down.count(row.start.node));
   if (down != before)
     publish();
 }
 
+void request_forwarder_state::on_probe() {
+  self->delayed_send(self, std::chrono::seconds{1}, atom::dial::value);
+  auto here = caf::actor_cast<request_forwarder_impl>(self);
+  for (auto& [node, address] : probes.due(self->clock().now()))
+    options.probe(address, [here, key = node](net::probe_result x) {
+      caf::anon_send(here, atom::dial::value, key.node, key.incarnation,
+                     x == net::probe_result::reached
+                       || x == net::probe_result::untried);
+    });
+}
+
+void request_forwarder_state::on_probed(const worker_key& node,
+                                        bool is_reached) {
+  // If this is lost, the next poll says the same.
+  if (probes.settle(node, is_reached, self->clock().now()))
+    caf::anon_send(options.cluster, question({}));
+}
+
 void request_forwarder_state::ask() {
-  proto::Request request;
-  auto& question = *request.mutable_services();
-  question.set_known(known);
-  question.set_wait_ms(options.wait.count());
   auto asked = self->clock().now();
   // CLUSTER_LINK always answers.
-  self->request(options.cluster, caf::infinite, std::move(request))
+  self->request(options.cluster, caf::infinite, question(options.wait))
     .then([this, asked](proto::Reply& x) { on_reply(x, asked); },
           [this](const caf::error&) { again(); });
 }
 
 // -- parts of the handlers ----------------------------------------------------
+
+proto::Request
+request_forwarder_state::question(std::chrono::milliseconds wait) const {
+  proto::Request out;
+  auto& x = *out.mutable_services();
+  x.set_known(known);
+  x.set_wait_ms(wait.count());
+  x.set_gateway(options.gateway);
+  probes.report(x);
+  return out;
+}
 
 void request_forwarder_state::load() {
   std::error_code ignored;
@@ -104,6 +134,7 @@ void request_forwarder_state::on_reply(proto::Reply& x,
   if (is_new) {
     known = news.version();
     services = std::move(news);
+    probes.update(services);
     publish();
     self->delayed_send(self, options.save_after, caf::put_atom::value, known);
   }
@@ -134,9 +165,16 @@ request_forwarder_impl::behavior_type request_forwarder(
   auto& state = self->state;
   state.options = std::move(options);
   state.load();
+  if (state.options.probe)
+    state.on_probe();
   state.ask();
   return {
     [self](const node_news& x) { self->state.on_news(x); },
+    [self](atom::dial) { self->state.on_probe(); },
+    [self](atom::dial, const std::string& node, uint64_t incarnation,
+           bool is_reached) {
+      self->state.on_probed({node, incarnation}, is_reached);
+    },
     [self](atom::tick) { self->state.ask(); },
     [self](caf::put_atom, uint64_t version) {
       if (version == self->state.known)

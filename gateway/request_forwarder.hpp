@@ -4,9 +4,11 @@
 #pragma once
 
 #include "actors/atoms.hpp"
+#include "actors/links/node_prober.hpp"
 #include "actors/messages.hpp"
 #include "actors/node_news.hpp"
 #include "actors/observed.hpp"
+#include "gateway/forward/reach_probes.hpp"
 #include "gateway/upstream/route_table.hpp"
 
 #include <caf/atom.hpp>
@@ -26,13 +28,17 @@ namespace coppice {
 using request_forwarder_actor = caf::typed_actor<caf::reacts_to<node_news>>;
 
 /// REQUEST_FORWARDER with its messages to itself.
-using request_forwarder_impl
-  = request_forwarder_actor::extend<caf::reacts_to<atom::tick>,
-                                    caf::reacts_to<caf::put_atom, uint64_t>>;
+using request_forwarder_impl = request_forwarder_actor::extend<
+  caf::reacts_to<atom::tick>, caf::reacts_to<atom::dial>,
+  caf::reacts_to<atom::dial, std::string, uint64_t, bool>,
+  caf::reacts_to<caf::put_atom, uint64_t>>;
 
 /// Start options of REQUEST_FORWARDER.
 struct request_forwarder_options {
   api_actor cluster;
+  /// Name of this node if it is a gateway, which reports whom it cannot reach.
+  std::string gateway;
+  net::node_prober probe;
   /// Called with the routes, at first and whenever they change.
   std::function<void(forward::route_table_ptr)> publish;
   /// File that keeps the services for the next start.
@@ -61,7 +67,14 @@ struct request_forwarder_state {
   /// Polls where the services are.
   void ask();
 
+  /// Dials the nodes that are due.
+  void on_probe();
+
+  void on_probed(const worker_key& node, bool is_reached);
+
   // -- parts of the handlers --------------------------------------------------
+
+  proto::Request question(std::chrono::milliseconds wait) const;
 
   /// Loads what the last start knew.
   void load();
@@ -87,6 +100,8 @@ struct request_forwarder_state {
   uint64_t known = 0;
 
   proto::ServicesReply services;
+
+  forward::reach_probes probes;
 
   /// Nodes that are down, with the incarnation of their last start.
   std::map<std::string, uint64_t> down;

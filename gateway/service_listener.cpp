@@ -3,13 +3,12 @@
 
 #include "gateway/service_listener.hpp"
 
+#include "config/node/announced_host.hpp"
 #include "gateway/host/service_desk.hpp"
 #include "gateway/http/server.hpp"
 #include "runtime/os/log.hpp"
 
 #include <caf/send.hpp>
-
-#include <unistd.h>
 
 #include <chrono>
 #include <string>
@@ -34,16 +33,6 @@ http::server_limits limits_for_gateways() {
   // If a connection closes while a gateway sends a request, the gateway cannot
   // know whether it arrived, and asks elsewhere only if that is safe.
   x.last_request = std::chrono::milliseconds{50};
-  return x;
-}
-
-/// Returns the address at which others reach this node if it listens on *x*.
-host_port reachable(host_port x) {
-  if (x.host != "0.0.0.0" && x.host != "::")
-    return x;
-  char host[256] = {};
-  ::gethostname(host, sizeof(host) - 1);
-  x.host = host;
   return x;
 }
 
@@ -82,7 +71,8 @@ public:
                 "machine; set an address that the other machines reach",
                 config.where("worker.service_listen"), config.node.id);
     caf::anon_send(here.service_host,
-                   listener_address{reachable(where), own_machine_only});
+                   listener_address{{announced_host(config, where), where.port},
+                                    own_machine_only});
     return ok();
   }
 

@@ -3,6 +3,7 @@
 
 #include "actors/directory/directory.hpp"
 
+#include "actors/links/home_manager.hpp"
 #include "actors/replies.hpp"
 #include "actors/tasks/task_reads.hpp"
 #include "runtime/group_name.hpp"
@@ -12,6 +13,7 @@
 #include "runtime/request/wish.hpp"
 #include "storage/tables/formats.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -50,9 +52,12 @@ caf::result<proto::Reply> directory_state::on_request(proto::Request& x) {
   if (auto checked = check_request(x); !checked)
     return refusal(checked.error());
   auto promise = self->make_response_promise<proto::Reply>();
-  auto answer = [promise](proto::Reply& reply) mutable {
-    promise.deliver(std::move(reply));
-  };
+  auto answer
+    = [this, promise, is_stale = x.stale()](proto::Reply& reply) mutable {
+        reply.set_is_cut_off((reply.has_shards() || reply.has_nodes())
+                             && !is_stale && is_cut_off());
+        promise.deliver(std::move(reply));
+      };
   if (x.group().empty()) {
     route(x, answer);
     return promise;
@@ -105,8 +110,10 @@ directory_state::on_hello(proto::Hello& x, worker_actor& from) {
                   other_cluster(options.cluster, x.node(), x.cluster()));
   auto group = shard_group(x.shard());
   auto lead = leads.find(group);
-  if (lead == leads.end() || !lead->second.tracker)
+  if (lead == leads.end() || !lead->second.tracker) {
+    note_stray(x.node(), group);
     return refuse(ec::not_leader, not_leader(group).error().message());
+  }
   self->request(lead->second.tracker, hello_timeout, std::move(x), from)
     .then(
       [answers = lead->second, promise](proto::Welcome& welcome) mutable {
@@ -130,6 +137,8 @@ directory_state::on_register(proto::Registration& x,
                                              information_centre_actor>();
   auto lead = leads.find(cluster_group);
   if (lead == leads.end() || !lead->second.centre) {
+    if (x.cluster() == options.cluster && x.protocol() == protocol_version)
+      note_stray(x.node(), cluster_group);
     proto::RegistrationReply reply;
     *reply.mutable_error() = not_leader(cluster_group).error();
     promise.deliver(std::move(reply), information_centre_actor{});
@@ -152,7 +161,7 @@ directory_state::on_register(proto::Registration& x,
 }
 
 caf::result<directory_actor> directory_state::on_find(std::string& group) {
-  if (links && !group.empty())
+  if (links && !group.empty() && group != home_manager)
     return self->delegate(links, caf::connect_atom::value, std::move(group));
   return caf::actor_cast<directory_actor>(self);
 }
@@ -201,6 +210,22 @@ void directory_state::give_up(uint64_t number) {
 }
 
 // -- the groups ---------------------------------------------------------------
+
+bool directory_state::is_cut_off() const {
+  return std::ranges::any_of(leaders, [this](auto& x) {
+    auto own = leads.find(x.first);
+    return !x.second.directory && (own == leads.end() || !own->second.leads);
+  });
+}
+
+void directory_state::note_stray(const std::string& node,
+                                 const std::string& group) {
+  auto x = leaders.find(group);
+  if (x != leaders.end() && x->second.directory)
+    options.strays->note(
+      {x->second.node + " at " + x->second.address, node, group},
+      self->clock().now());
+}
 
 std::string directory_state::lost_data() const {
   auto cluster = leaders.find(cluster_group);

@@ -9,6 +9,7 @@
 #include "actors/replies.hpp"
 #include "runtime/health/disk_watch.hpp"
 #include "runtime/health/node_troubles.hpp"
+#include "runtime/health/stray_watch.hpp"
 #include "runtime/request/scatter.hpp"
 #include "runtime/task/product_route.hpp"
 #include "tls/keyring.hpp"
@@ -57,6 +58,7 @@ struct directory_options {
   /// Known problems of this node.
   std::shared_ptr<const node_troubles> troubles
     = std::make_shared<const node_troubles>();
+  std::shared_ptr<stray_watch> strays = std::make_shared<stray_watch>();
   /// Null without TLS.
   std::shared_ptr<const tls::keyring> keys{};
   /// TRUST_KEEPER; invalid without TLS.
@@ -137,6 +139,12 @@ struct directory_state {
 
   /// See `explain_lost_data`.
   std::string lost_data() const;
+
+  /// Returns whether this is one of several managers, and misses a leader.
+  bool is_cut_off() const;
+
+  /// Records that a node has come here in search of a group's leader.
+  void note_stray(const std::string& node, const std::string& group);
 
   /// Returns a refusal that says why nobody answers for a group.
   proto::Reply not_leader(const std::string& group) const;
@@ -239,6 +247,9 @@ struct directory_state {
 
   /// Asks the group "files", which the first change creates.
   void ask_files(proto::Request& x, const reply_handler& f);
+
+  /// Reads objects from this manager's replica, or else asks the leader.
+  void read_files(const proto::Request& x, const reply_handler& f);
 
   /// Calls *then* once the store has promised to keep *trees* for long enough
   /// that a row can name them; otherwise *f* gets a refusal.

@@ -4,14 +4,62 @@
 // The part of the DIRECTORY that forwards requests about files.
 
 #include "actors/directory/directory.hpp"
+#include "planning/file_requests.hpp"
 #include "runtime/files/file_object.hpp"
 #include "runtime/group_name.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "storage/rows/file_rows.hpp"
 
+#include <caf/event_based_actor.hpp>
+
+#include <algorithm>
 #include <utility>
 
 namespace coppice {
+
+namespace {
+
+/// After this, the own disk is slower than asking the leader.
+constexpr auto own_read_patience = std::chrono::seconds{2};
+
+/// Answers one request from a replica; with an empty reply if that lacks data.
+/// Hashes prove objects, so the replica may be behind.
+caf::behavior replica_reader(caf::event_based_actor* self,
+                             const std::weak_ptr<const tables>& from) {
+  return {[self, from](const proto::Request& x) {
+    self->quit();
+    proto::Reply out;
+    auto query = [&](const table_view& view, uint64_t) {
+      if (auto found = query_files(view, x))
+        out = std::move(found.value());
+    };
+    auto store = from.lock();
+    if (!store || !store->read(query))
+      return proto::Reply{};
+    auto& xs = out.read_files().objects();
+    auto is_here = [](auto& y) { return y.bucket() == 0 && !y.damaged(); };
+    if (xs.empty() || xs[0].data().empty() || !std::ranges::all_of(xs, is_here))
+      out.Clear();
+    return out;
+  }};
+}
+
+} // namespace
+
+void directory_state::read_files(const proto::Request& x,
+                                 const reply_handler& f) {
+  auto own = leads.find(files_group);
+  if (!links || own == leads.end() || !own->second.store
+      || !options.disk->is_fit(self->clock().now()))
+    return ask(files_group, x, f);
+  auto reader = self->spawn(replica_reader, std::weak_ptr{own->second.store});
+  self->request(caf::actor_cast<api_actor>(reader), own_read_patience, x)
+    .then(
+      [this, x, f](proto::Reply& reply) {
+        reply.has_read_files() ? f(reply) : ask(files_group, x, f);
+      },
+      [this, x, f](const caf::error&) { ask(files_group, x, f); });
+}
 
 bool directory_state::has_files_group() const {
   auto out = false;
@@ -33,6 +81,8 @@ void directory_state::ask_files(proto::Request& x, const reply_handler& f) {
     reply.mutable_read_files();
     return f(reply);
   }
+  if (x.read_files().ranges_size() > 0)
+    return read_files(x, f);
   if (leads.contains(files_group) || !x.has_store_files()
       || !options.is_manager)
     return ask(files_group, std::move(x), f);

@@ -24,8 +24,7 @@ struct lead_info {
   /// Set only for the cluster group.
   local_information_centre_actor centre;
   state_replicator_actor replicator;
-  /// Tables of the cluster group, if this manager has them; null for other
-  /// groups.
+  /// Tables of the group, if this manager has them; null for a shard.
   std::shared_ptr<const tables> store;
   /// Newest term that this manager knows.
   uint64_t term = 0;

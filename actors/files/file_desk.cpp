@@ -18,7 +18,7 @@ namespace coppice {
 namespace {
 
 /// Each has a thread, and a message's worth of data.
-constexpr size_t max_relays = 32;
+constexpr size_t max_relays = 64;
 
 proto::Reply reply_or_refusal(result<proto::Reply> x) {
   return x ? std::move(x.value()) : refusal(x.error());

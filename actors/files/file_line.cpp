@@ -4,6 +4,7 @@
 #include "actors/files/file_line.hpp"
 
 #include "actors/replies.hpp"
+#include "runtime/link/request_window.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/allowed_unsafe_message_type.hpp>
@@ -31,20 +32,17 @@ namespace coppice {
 
 namespace {
 
-/// Requests that are on their way at a time: of a line, and of one thread.
-constexpr size_t line_window = 8;
-constexpr size_t thread_window = 4;
-
 /// Longer than CLUSTER_LINK and the DIRECTORY take to give up.
 constexpr auto line_timeout = std::chrono::seconds{40};
 
 struct line_state {
   void go_on(caf::event_based_actor* self) {
-    for (; open < line_window && !waiting.empty(); waiting.pop_front()) {
+    for (; open < window.size() && !waiting.empty(); waiting.pop_front()) {
       ++open;
-      auto settle = [this, self, to = waiting.front().answer](proto::Reply& x) {
+      auto settle = [this, self, asked = self->clock().now(),
+                     to = waiting.front().answer](proto::Reply& x) {
         to->set_value(std::move(x));
-        --open;
+        window.answered(self->clock().now() - asked, open--);
         go_on(self);
       };
       self->request(cluster, line_timeout, std::move(waiting.front().request))
@@ -63,6 +61,7 @@ struct line_state {
   std::deque<thread_question> waiting;
 
   size_t open = 0;
+  request_window window;
 };
 
 caf::behavior line_relay(caf::stateful_actor<line_state>* self,
@@ -93,7 +92,7 @@ ask_by_line(const caf::actor_addr& relay, std::vector<proto::Request> xs,
   std::vector<proto::Reply> out;
   std::deque<std::future<proto::Reply>> open;
   for (auto next = xs.begin(); out.size() < xs.size(); open.pop_front()) {
-    for (; next != xs.end() && open.size() < thread_window; ++next) {
+    for (; next != xs.end() && open.size() < request_window::most; ++next) {
       auto answer = std::make_shared<std::promise<proto::Reply>>();
       open.push_back(answer->get_future());
       send_if_alive(relay,

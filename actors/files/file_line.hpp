@@ -21,9 +21,8 @@ namespace coppice {
 /// Set to end a transfer.
 using cancel_flag = std::shared_ptr<std::atomic<bool>>;
 
-/// Lets an actor's threads ask the cluster about files. Few requests are on
-/// their way at a time, so keep-alives never wait long behind them. All
-/// transfers are cancelled when this is destroyed.
+/// Lets an actor's threads ask the cluster about files. They share one
+/// `request_window`. All transfers are cancelled when this is destroyed.
 class file_line {
 public:
   /// @param base Everything except the way to the cluster.

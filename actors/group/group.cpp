@@ -50,7 +50,7 @@ void group_state::init(group_options xs, group_contacts ys,
 void group_state::tell_directory() {
   auto x = lead;
   x.leads = term != 0;
-  if (is_cluster() && replicator)
+  if ((is_cluster() || lead.group == files_group) && replicator)
     x.store = store;
   self->send(contacts.directory, std::move(x));
 }

@@ -279,9 +279,9 @@ void manager_state::balance(const std::vector<uint64_t>& reachable) {
   auto move = next_lead_move(known);
   if (!move)
     return;
-  log::info("{} hands the leadership of {} to another manager, so that all "
-            "lead about equally many groups",
-            name, move->group);
+  log::debug("{} hands the leadership of {} to another manager, so that all "
+             "lead about equally many groups",
+             name, move->group);
   auto& part = parts[move->group];
   part.since = now; // If this fails, do not retry at once.
   self->send(part.handle, atom::transfer::value, move->to);

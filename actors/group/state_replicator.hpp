@@ -259,7 +259,11 @@ struct state_replicator_state {
   /// Copies what is on disk, in a thread of its own; `on_copied` gets the copy.
   void start_copy();
 
+  /// Asks for the next part, whether or not it has been asked for before.
   void ask_for_tables();
+
+  /// Asks for the parts from `asked_to` up to the offset *end*.
+  void ask_for_parts(uint64_t end);
 
   /// Logs why the leader's tables cannot be fetched, and drops what has
   /// arrived. A later offer starts over.
@@ -440,6 +444,9 @@ struct state_replicator_state {
   uint64_t intake_at = 0;
 
   caf::actor_clock::time_point ask_at;
+
+  /// Offset of the first part that has not been asked for.
+  uint64_t asked_to = 0;
 
   /// Earliest time for the next intake.
   caf::actor_clock::time_point intake_after;

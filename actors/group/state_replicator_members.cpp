@@ -268,11 +268,16 @@ void state_replicator_state::on_transfer(uint64_t to) {
   auto members = member->members();
   if (!members || !member->ready_to_lead())
     return;
+  // The group would stand still for an election timeout, in vain.
+  auto now = self->clock().now();
+  if (care.lags.lacks(to, member->match_index(to),
+                      now - options.raft.election_timeout))
+    return;
   for (auto& x : members.value()) {
-    if (x.id != to || !x.votes)
+    if (x.id != to || !x.votes || !member->transfer(to, now))
       continue;
-    if (member->transfer(to, self->clock().now()))
-      schedule_flush();
+    log::info("{} is being handed over to another manager", options.group);
+    schedule_flush();
   }
 }
 

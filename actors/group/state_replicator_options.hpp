@@ -72,8 +72,10 @@ struct state_replicator_options {
   /// How long a copy of the tables is kept when nobody asks for it. The log
   /// keeps the entries that follow a copy for members just as long.
   std::chrono::milliseconds copy_kept{30'000};
-  /// Pause before the next part of the leader's tables is requested again.
+  /// Pause before the first part of the leader's tables is requested again.
   std::chrono::milliseconds part_patience{200};
+  /// The same for later parts, which are large.
+  std::chrono::milliseconds later_part_patience{5'000};
   /// Whether each copy is made in a thread of its own. Tests use the shared
   /// threads.
   bool threads = true;

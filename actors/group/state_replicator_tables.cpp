@@ -11,6 +11,16 @@
 
 namespace coppice {
 
+namespace {
+
+/// The first part is asked for again and again, until the copy is made.
+constexpr size_t first_part_bytes = 2 << 10;
+
+/// Number of later parts that are asked for at a time.
+constexpr uint64_t parts_ahead = 8;
+
+} // namespace
+
 // -- tables for a member that is too far behind -------------------------------
 
 void state_replicator_state::on_tables_wanted(const proto::PeerMessage& x) {
@@ -23,7 +33,8 @@ void state_replicator_state::on_tables_wanted(const proto::PeerMessage& x) {
     return make_copy(); // The member asks again.
   auto& wanted = x.tables_wanted();
   auto offset = wanted.copy() == copy->number() ? wanted.offset() : 0;
-  auto part = copy->read(offset, options.max_part_bytes);
+  auto part = copy->read(offset, offset == 0 ? first_part_bytes
+                                             : options.max_part_bytes);
   if (!part) {
     log::error("{} cannot send its tables to another manager: {}",
                options.group, part.error().message);
@@ -34,7 +45,8 @@ void state_replicator_state::on_tables_wanted(const proto::PeerMessage& x) {
   answer.set_from(options.raft.id);
   answer.set_to(x.from());
   *answer.mutable_tables_part() = std::move(part.value());
-  self->send(to->second.replica, std::move(answer));
+  // Without a sender, it does not share a lane with the heartbeats.
+  self->anon_send(to->second.replica, std::move(answer));
 }
 
 void state_replicator_state::make_copy() {
@@ -100,7 +112,8 @@ result<> state_replicator_state::trim_log() {
 
 void state_replicator_state::on_behind(const snapshot_offer& x) {
   // A new leader has a copy of its own, which is fetched from the start.
-  intake_from = x.leader;
+  if (std::exchange(intake_from, x.leader) != x.leader)
+    ask_at = {};
   if (intake || self->clock().now() < intake_after)
     return;
   log::warn("{} is too far behind: its log ends with entry {}, and the "
@@ -115,15 +128,24 @@ void state_replicator_state::on_behind(const snapshot_offer& x) {
 }
 
 void state_replicator_state::ask_for_tables() {
-  ask_at = self->clock().now() + options.part_patience;
+  asked_to = intake->wanted().offset();
+  ask_for_parts(asked_to + 1);
+}
+
+void state_replicator_state::ask_for_parts(uint64_t end) {
   auto from = peers.find(intake_from);
-  if (from == peers.end())
-    return;
-  proto::PeerMessage x;
-  x.set_from(options.raft.id);
-  x.set_to(intake_from);
-  *x.mutable_tables_wanted() = intake->wanted();
-  self->send(from->second.replica, std::move(x));
+  auto is_slow = asked_to > 0 && from != peers.end();
+  ask_at = self->clock().now()
+           + (is_slow ? options.later_part_patience : options.part_patience);
+  for (; from != peers.end() && asked_to < end;
+       asked_to += options.max_part_bytes) {
+    proto::PeerMessage x;
+    x.set_from(options.raft.id);
+    x.set_to(intake_from);
+    *x.mutable_tables_wanted() = intake->wanted();
+    x.mutable_tables_wanted()->set_offset(asked_to);
+    self->send(from->second.replica, std::move(x));
+  }
 }
 
 void state_replicator_state::give_up_intake(const error& why) {
@@ -150,9 +172,14 @@ void state_replicator_state::on_tables_part(const proto::PeerMessage& x) {
     return give_up_intake(complete.error());
   if (!complete.value()) {
     // Only after progress: a repeated part must not lead to two requests.
-    if (intake->wanted().offset() != before.offset())
-      ask_for_tables();
-    return;
+    auto next = intake->wanted();
+    if (next == before)
+      return;
+    if (next.copy() != before.copy() || asked_to < next.offset())
+      asked_to = next.offset();
+    return ask_for_parts(
+      std::min(x.tables_part().total(),
+               next.offset() + parts_ahead * options.max_part_bytes));
   }
   log::info(
     "{} has fetched the leader's tables ({} bytes) and restarts with them",

@@ -8,8 +8,7 @@
 #include "actors/replies.hpp"
 #include "proto/client.pb.h"
 #include "runtime/access/client_rights.hpp"
-#include "runtime/os/frame.hpp"
-#include "runtime/text/message_text.hpp"
+#include "runtime/link/paced_frames.hpp"
 
 #include <caf/io/broker.hpp>
 #include <caf/io/middleman.hpp>
@@ -38,15 +37,14 @@ struct client_port_state {
   explicit client_port_state(caf::io::broker* selfptr) : self(selfptr) {}
 
   void on_input(const std::vector<char>& bytes) {
-    input.append({bytes.data(), bytes.size()});
+    frames.input.append({bytes.data(), bytes.size()});
     for (;;) {
-      auto next = input.next();
+      auto next = frames.next(link_time());
       if (next && !next.value())
-        return;
-      proto::ClientFrame frame;
-      if (!next || !parse_message(frame, *next.value()) || frame.number() == 0)
+        return flush();
+      if (!next || next.value()->number() == 0)
         return self->quit();
-      on_request(frame.number(), *frame.mutable_request());
+      on_request(next.value()->number(), *next.value()->mutable_request());
     }
   }
 
@@ -73,14 +71,19 @@ struct client_port_state {
     proto::NodeFrame frame;
     frame.set_number(number);
     *frame.mutable_reply() = std::move(reply);
-    send(frame);
+    send(std::move(frame));
   }
 
-  void send(const proto::NodeFrame& x) {
-    std::string bytes;
-    if (auto fits = append_frame(bytes, x); !fits)
-      return answer(x.number(), refusal(fits.error()));
-    if (self->wr_buf(connection).size() > most_unread_bytes)
+  void send(proto::NodeFrame x) {
+    auto number = x.number();
+    if (auto fits = frames.send(std::move(x), link_time()); !fits)
+      return answer(number, refusal(fits.error()));
+    flush();
+  }
+
+  void flush() {
+    auto bytes = std::exchange(frames.output, {});
+    if (self->wr_buf(connection).size() + frames.held() > most_unread_bytes)
       return self->quit();
     self->write(connection, bytes.size(), bytes.data());
     self->flush(connection);
@@ -92,7 +95,7 @@ struct client_port_state {
   caf::io::connection_handle connection;
   proto::Identity client;
   client_port_contacts contacts;
-  frame_reader input;
+  paced_frames<proto::NodeFrame, proto::ClientFrame> frames{false};
   size_t open = 0;
 };
 

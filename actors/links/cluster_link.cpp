@@ -3,6 +3,7 @@
 
 #include "actors/links/cluster_link.hpp"
 
+#include "actors/links/home_manager.hpp"
 #include "actors/replies.hpp"
 #include "runtime/lease/lease_rules.hpp"
 #include "runtime/os/log.hpp"
@@ -25,6 +26,10 @@ namespace {
 
 /// Pause after no manager could be reached.
 constexpr auto dial_pause = std::chrono::milliseconds{200};
+
+/// Elections drive nodes to the same manager. So often, one that reads files
+/// asks for its own again.
+constexpr auto homing_time = std::chrono::seconds{10};
 
 /// How long a submit waits for others to share a request with, unless all
 /// earlier ones are answered first.
@@ -61,6 +66,11 @@ constexpr auto no_manager = "no manager of the cluster can be reached";
 caf::result<proto::Reply> cluster_link_state::on_request(proto::Request& x) {
   if (x.has_lease_tasks() && is_recall(x.lease_tasks()))
     forget(x);
+  if (x.has_read_files() && self->clock().now() >= homing_at) {
+    homing_at = self->clock().now() + homing_time;
+    wants_home = true;
+    directory = nullptr;
+  }
   auto number = ++last_question;
   question q;
   q.request = std::move(x);
@@ -123,13 +133,16 @@ void cluster_link_state::on_connect() {
   };
   self
     ->request(options.finder, caf::duration{find_timeout},
-              caf::connect_atom::value, std::string{})
+              caf::connect_atom::value,
+              std::string{std::exchange(wants_home, false) ? home_manager : ""})
     .then([this](directory_actor& x) { on_manager(std::move(x)); }, failed);
 }
 
 void cluster_link_state::on_manager(directory_actor x) {
   connecting = false;
   directory = caf::actor_cast<api_actor>(x);
+
+  self->demonitor(directory.address()); // It may be the same as before.
   self->monitor(directory);
   // Not those that pause: they were refused, and have a timer of their own.
   for (auto& [number, y] : open)
@@ -213,8 +226,11 @@ bool cluster_link_state::is_current(uint64_t number, uint32_t attempt) const {
 void cluster_link_state::on_reply(uint64_t number, proto::Reply& reply) {
   auto& x = open.at(number);
   auto problem = passing_refusal(reply, x.request);
-  if (problem && problem->code == ec::not_leader)
+  if (reply.is_cut_off() || (problem && problem->code == ec::not_leader))
     look_elsewhere(x);
+  // The next manager may know more; in an outage none does.
+  if (reply.is_cut_off() && x.attempt < 3 && again(number, x))
+    return;
   auto is_safe
     = problem
       && (is_repeatable(x.request) || was_untouched(x.request, *problem));

@@ -145,6 +145,11 @@ struct cluster_link_state {
   /// Manager that is asked and monitored; invalid while one is looked for.
   api_actor directory;
 
+  /// From this time on, a read of files asks for the node's own manager.
+  caf::actor_clock::time_point homing_at;
+
+  bool wants_home = false;
+
   bool connecting = false;
 
   std::map<uint64_t, question> open;

@@ -3,6 +3,8 @@
 
 #include "actors/links/guarded_scribe.hpp"
 
+#include "runtime/link/bulk_messages.hpp"
+
 #include <algorithm>
 #include <atomic>
 #include <utility>
@@ -10,9 +12,6 @@
 namespace coppice::net {
 
 namespace {
-
-/// Not a BASP operation: the broker closes a connection that sends it.
-constexpr char no_operation = '\x7f';
 
 /// Returns a name that no connection has had before.
 caf::io::connection_handle next_handle() {
@@ -56,13 +55,14 @@ guarded_scribe::guarded_scribe(caf::io::network::default_multiplexer& mx,
                                std::function<void()> on_tls_wanted)
   : caf::io::scribe(next_handle()),
     stream_(mx, line.socket.release(), std::move(line.io)),
-    guard_(side),
+    link_(side),
     on_tls_wanted_(std::move(on_tls_wanted)) {
   // nop
 }
 
 void guarded_scribe::configure_read(caf::io::receive_policy::config x) {
-  stream_.configure_read(x);
+  stream_.configure_read(
+    link_ ? caf::io::receive_policy::exactly(link_->wanted()) : x);
   if (!std::exchange(launched_, true))
     stream_.start(this);
 }
@@ -72,11 +72,13 @@ void guarded_scribe::ack_writes(bool enable) {
 }
 
 std::vector<char>& guarded_scribe::wr_buf() {
+  has_written_bulk = false;
+  frame_at_ = stream_.wr_buf().size();
   return stream_.wr_buf();
 }
 
 std::vector<char>& guarded_scribe::rd_buf() {
-  return stream_.rd_buf();
+  return link_ ? input_ : stream_.rd_buf();
 }
 
 void guarded_scribe::graceful_shutdown() {
@@ -85,6 +87,10 @@ void guarded_scribe::graceful_shutdown() {
 }
 
 void guarded_scribe::flush() {
+  auto at = std::exchange(frame_at_, std::nullopt);
+  if (link_ && at)
+    link_->send(stream_.wr_buf(), has_written_bulk ? at : std::nullopt,
+                link_time());
   stream_.flush(this);
 }
 
@@ -112,9 +118,19 @@ bool guarded_scribe::consume(caf::execution_unit* ctx, const void* data,
   if (auto tell = std::exchange(on_tls_wanted_, nullptr);
       tell && *bytes == tls::alert_byte)
     tell();
-  if (guard_ && !guard_->admit(bytes, size))
-    rd_buf().front() = no_operation;
-  return scribe::consume(ctx, data, size);
+  if (!link_ || detached())
+    return scribe::consume(ctx, data, size);
+  auto frame = link_->receive({bytes, size}, stream_.wr_buf(), link_time());
+  configure_read({});
+  flush();
+  std::string_view all = frame;
+  auto header = all.substr(0, frame_header::size);
+  return pass_on(ctx, header) && pass_on(ctx, all.substr(header.size()));
+}
+
+bool guarded_scribe::pass_on(caf::execution_unit* ctx, std::string_view bytes) {
+  input_.assign(bytes.begin(), bytes.end());
+  return bytes.empty() || scribe::consume(ctx, input_.data(), input_.size());
 }
 
 } // namespace coppice::net

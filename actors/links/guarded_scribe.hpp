@@ -3,8 +3,8 @@
 
 #pragma once
 
-#include "actors/links/frame_guard.hpp"
 #include "actors/links/read_ahead.hpp"
+#include "runtime/link/sliced_link.hpp"
 #include "tls/session.hpp"
 
 #include <caf/io/network/default_multiplexer.hpp>
@@ -20,6 +20,12 @@
 #include <vector>
 
 namespace coppice::net {
+
+/// Returns the time for a `bulk_window`.
+inline bulk_window::time link_time() {
+  return std::chrono::floor<bulk_window::time>(
+    std::chrono::steady_clock::now().time_since_epoch());
+}
 
 /// Reads and writes for CAF, with TLS or without.
 class link_policy {
@@ -43,7 +49,7 @@ private:
   tls::session tls_;
 };
 
-/// A connection whose input is checked before CAF acts on it.
+/// A connection that has a `sliced_link` between the socket and CAF.
 ///
 /// CAF names a connection by its descriptor, and removes the name from its
 /// tables some time after the descriptor was closed. A new connection that has
@@ -82,8 +88,15 @@ public:
                size_t size) override;
 
 private:
+  /// Gives CAF a header or a payload. Returns whether it wants more.
+  bool pass_on(caf::execution_unit* ctx, std::string_view bytes);
+
   caf::io::network::stream_impl<link_policy> stream_;
-  std::optional<frame_guard> guard_;
+  std::optional<sliced_link> link_;
+  /// What CAF is reading, if there is a *link_*.
+  std::vector<char> input_;
+  /// Where the frame begins that CAF is writing.
+  std::optional<size_t> frame_at_;
   /// Null after the first input.
   std::function<void()> on_tls_wanted_;
   bool launched_ = false;

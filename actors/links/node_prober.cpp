@@ -15,9 +15,8 @@ namespace coppice::net {
 
 namespace {
 
-constexpr auto patience = std::chrono::milliseconds{500};
-
 void dial(caf::event_based_actor*, const std::string& address,
+          std::chrono::milliseconds patience,
           const std::function<void(probe_result)>& f) {
   auto where = parse_host_port(address);
   f(where ? tcp_probe(where.value().host, where.value().port, patience)
@@ -26,16 +25,17 @@ void dial(caf::event_based_actor*, const std::string& address,
 
 } // namespace
 
-node_prober thread_prober(caf::actor_system& sys) {
-  return
-    [&sys](const std::string& address, std::function<void(probe_result)> f) {
-      try {
-        sys.spawn<caf::detached>(dial, address, f);
-      } catch (const std::system_error&) {
-        // At the limit of processes; this answer proves nothing.
-        f(probe_result::unreachable);
-      }
-    };
+node_prober thread_prober(caf::actor_system& sys,
+                          std::chrono::milliseconds patience) {
+  return [&sys, patience](const std::string& address,
+                          std::function<void(probe_result)> f) {
+    try {
+      sys.spawn<caf::detached>(dial, address, patience, f);
+    } catch (const std::system_error&) {
+      // At the limit of processes.
+      f(probe_result::untried);
+    }
+  };
 }
 
 } // namespace coppice::net

@@ -7,6 +7,7 @@
 
 #include <caf/fwd.hpp>
 
+#include <chrono>
 #include <functional>
 #include <string>
 
@@ -17,8 +18,10 @@ namespace coppice::net {
 using node_prober = std::function<void(const std::string& address,
                                        std::function<void(probe_result)> f)>;
 
-/// Returns a prober that dials in a new thread each time, for at most half a
-/// second.
-node_prober thread_prober(caf::actor_system& sys);
+/// Returns a prober that dials in a new thread each time, for at most
+/// *patience*.
+node_prober thread_prober(caf::actor_system& sys,
+                          std::chrono::milliseconds patience
+                          = std::chrono::milliseconds{500});
 
 } // namespace coppice::net

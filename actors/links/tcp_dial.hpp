@@ -25,6 +25,8 @@ enum class probe_result : uint8_t {
   refused,
   /// Nothing answers, or the address is invalid.
   unreachable,
+  /// This node could not dial.
+  untried,
 };
 
 /// Connects to *host* like `tcp_dial`, and hangs up.

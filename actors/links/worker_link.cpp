@@ -3,6 +3,7 @@
 
 #include "actors/links/worker_link.hpp"
 
+#include "actors/links/home_manager.hpp"
 #include "config/node/values.hpp"
 #include "runtime/health/node_card.hpp"
 #include "runtime/os/log.hpp"
@@ -29,48 +30,91 @@ constexpr auto others_timeout = std::chrono::seconds{10};
 
 caf::result<directory_actor> worker_link_state::dial(const std::string& group) {
   auto promise = self->make_response_promise<directory_actor>();
-  dial_next(promise, group, managers.size() - 1);
+  auto is_home = group == home_manager;
+  auto& x = searches[++last_number] = {promise, is_home ? "" : group};
+  auto turn = is_home ? options.home % options.managers.size() : turns[group];
+  for (size_t i = 0; i < managers.size(); ++i)
+    x.untried.push_back(managers[(turn + i) % managers.size()]);
+  go_on(last_number);
   return promise;
 }
 
-void worker_link_state::dial_next(
-  caf::typed_response_promise<directory_actor> promise,
-  const std::string& group, size_t left) {
-  auto& turn = turns[group];
-  turn %= managers.size(); // The list may have shrunk.
-  auto address = managers[turn];
-  // Even if it answers: callers that ask again know that it does not lead.
-  turn = (turn + 1) % managers.size();
-  auto failed = [this, promise, group, left](const caf::error& err) mutable {
-    if (left > 0)
-      dial_next(promise, group, left - 1);
-    else
-      promise.deliver(err);
-  };
+void worker_link_state::go_on(uint64_t number) {
+  auto& x = searches.at(number);
+  for (; !x.has_hope && !x.untried.empty(); x.untried.pop_front()) {
+    auto& next = dialling(x.untried.front());
+    x.has_hope = next.searches.insert(number).second && !next.is_overdue;
+  }
+  // A manager that has refused may be back long before a silent one is.
+  if (!x.has_hope && x.failure)
+    searches.extract(number).mapped().answer.deliver(x.failure);
+}
+
+worker_link_state::line& worker_link_state::dialling(const host_port& address) {
+  auto& x = lines[to_string(address)];
+  if (x.dial != 0)
+    return x;
+  x.dial = ++last_number;
+  self->delayed_send(self, options.head_start, atom::dial::value,
+                     to_string(address), x.dial);
   self
-    ->request(middleman, caf::duration{options.patience + dial_slack},
+    ->request(x.middleman, caf::duration{options.patience + dial_slack},
               caf::connect_atom::value, address.host, address.port)
     .then(
-      [this, promise, failed,
-       address](const caf::node_id&, caf::strong_actor_ptr& peer,
-                const std::set<std::string>& interface) mutable {
+      [this, address](const caf::node_id&, caf::strong_actor_ptr& peer,
+                      const std::set<std::string>& interface) {
         auto wanted = self->system().message_types<directory_actor>();
-        if (!peer || !self->system().assignable(interface, wanted)) {
-          log::warn(
-            "worker_link found no manager of a compatible version at {}",
-            to_string(address));
-          failed(
-            caf::make_error(caf::sec::unexpected_actor_messaging_interface));
-          return;
-        }
-        auto found = caf::actor_cast<directory_actor>(peer);
-        ask_for_others(found);
-        promise.deliver(std::move(found));
+        if (peer && self->system().assignable(interface, wanted))
+          return settle(address, caf::actor_cast<directory_actor>(peer));
+        log::warn("worker_link found no manager of a compatible version at {}",
+                  to_string(address));
+        settle(address,
+               caf::make_error(caf::sec::unexpected_actor_messaging_interface));
       },
-      [failed, address](caf::error& err) mutable {
+      [this, address](caf::error& err) {
         log::debug("worker_link cannot reach {}", to_string(address));
-        failed(err);
+        settle(address, std::move(err));
       });
+  return x;
+}
+
+void worker_link_state::on_overdue(const std::string& address,
+                                   uint64_t number) {
+  auto& x = lines.at(address);
+  if (x.dial != number)
+    return;
+  x.is_overdue = true;
+  for (auto waiting : x.searches)
+    if (auto i = searches.find(waiting); i != searches.end()) {
+      i->second.has_hope = false;
+      go_on(waiting);
+    }
+}
+
+void worker_link_state::settle(const host_port& address,
+                               const caf::expected<directory_actor>& found) {
+  auto& x = lines.at(to_string(address));
+  x.dial = 0;
+  auto was_overdue = std::exchange(x.is_overdue, false);
+  if (found)
+    ask_for_others(*found);
+  for (auto number : std::exchange(x.searches, {})) {
+    auto i = searches.find(number);
+    if (i == searches.end())
+      continue;
+    auto& y = i->second;
+    if (found) {
+      // Callers that ask again know that this one does not lead.
+      turns[y.group] = static_cast<size_t>(std::ranges::find(managers, address)
+                                           - managers.begin() + 1);
+      y.answer.deliver(*found);
+      searches.erase(i);
+    } else {
+      y.failure = found.error();
+      y.has_hope = y.has_hope && was_overdue;
+      go_on(number);
+    }
+  }
 }
 
 void worker_link_state::on_nodes(const node_news& x) {
@@ -116,22 +160,33 @@ void worker_link_state::update_managers() {
   for (auto& [node, where] : learned)
     if (std::find(managers.begin(), managers.end(), where) == managers.end())
       managers.push_back(where);
+  // Not at the first dial: by then, commands may have used up the limit of
+  // threads.
+  for (auto& address : managers)
+    if (auto& x = lines[to_string(address)].middleman; !x) {
+      x = options.make_dialler();
+      // A middleman ignores all exit reasons but this one.
+      self->attach_functor(
+        [x] { caf::anon_send_exit(x, caf::exit_reason::kill); });
+    }
 }
 
 worker_link_actor::behavior_type
 worker_link(observed_pointer<worker_link_actor, worker_link_state> self,
-            worker_link_options options, caf::io::middleman_actor middleman) {
+            worker_link_options options) {
   self->state.options = std::move(options);
-  self->state.managers = self->state.options.managers;
-  self->state.middleman = middleman;
-  // A middleman ignores all exit reasons but this one.
-  self->attach_functor(
-    [middleman] { caf::anon_send_exit(middleman, caf::exit_reason::kill); });
+  self->state.update_managers();
+  // Or a manager that is connected already would win the first search for it.
+  auto& known = self->state.options;
+  self->state.dialling(known.managers[known.home % known.managers.size()]);
   return {
     [self](caf::connect_atom, const std::string& group) {
       return self->state.dial(group);
     },
     [self](const node_news& x) { self->state.on_nodes(x); },
+    [self](atom::dial, const std::string& address, uint64_t number) {
+      self->state.on_overdue(address, number);
+    },
   };
 }
 

@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "actors/atoms.hpp"
 #include "actors/group_messages.hpp"
 #include "actors/node_news.hpp"
 #include "actors/observed.hpp"
@@ -18,14 +19,19 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
+#include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
 namespace coppice {
 
 /// WORKER_LINK: finds managers for a node that has none.
-using worker_link_actor = manager_finder::extend<caf::reacts_to<node_news>>;
+using worker_link_actor
+  = manager_finder::extend<caf::reacts_to<node_news>,
+                           caf::reacts_to<atom::dial, std::string, uint64_t>>;
 
 /// Start options of WORKER_LINK.
 struct worker_link_options {
@@ -33,10 +39,39 @@ struct worker_link_options {
   std::vector<host_port> managers;
   /// Deadline for dialling one manager, handshake included.
   std::chrono::milliseconds patience{3'000};
+  /// How long a manager that does not answer delays the next one.
+  std::chrono::milliseconds head_start{250};
+  /// Any number; chooses the `home_manager` among *managers*.
+  size_t home = 0;
+  /// Creates a middleman that dials one address; see `net::spawn_middleman`.
+  std::function<caf::io::middleman_actor()> make_dialler;
 };
 
 /// The state of WORKER_LINK.
 struct worker_link_state {
+  // -- member types -----------------------------------------------------------
+
+  /// A caller that waits for a manager.
+  struct search {
+    caf::typed_response_promise<directory_actor> answer;
+    std::string group;
+    std::deque<host_port> untried{};
+    /// Whether it waits for a dial that is not overdue.
+    bool has_hope = false;
+    /// Set once a dial has failed.
+    caf::error failure{};
+  };
+
+  /// The way to one address. Its middleman blocks while it dials.
+  struct line {
+    caf::io::middleman_actor middleman;
+    /// Number of the dial under way; 0 if there is none.
+    uint64_t dial = 0;
+    /// Whether that has used up its head start.
+    bool is_overdue = false;
+    std::set<uint64_t> searches;
+  };
+
   // -- constructors, destructors, and assignment operators --------------------
 
   explicit worker_link_state(worker_link_actor::pointer selfptr)
@@ -48,6 +83,9 @@ struct worker_link_state {
   /// same group. Returns the first that answers, or else the last error. CAF
   /// keeps one connection to each, whoever asks for it.
   caf::result<directory_actor> dial(const std::string& group);
+
+  /// Ends the head start of a dial.
+  void on_overdue(const std::string& address, uint64_t number);
 
   /// Learns of managers that the config file does not name.
   void on_nodes(const node_news& x);
@@ -65,9 +103,15 @@ struct worker_link_state {
   /// Merges the managers in the config file with those learned since.
   void update_managers();
 
-  /// Dials the next manager, and up to *left* others after it.
-  void dial_next(caf::typed_response_promise<directory_actor> promise,
-                 const std::string& group, size_t left);
+  /// Dials the next managers of a search, or gives it up.
+  void go_on(uint64_t number);
+
+  /// Returns the line to *address*, with a dial under way.
+  line& dialling(const host_port& address);
+
+  /// Tells the searches that wait for a dial how it has ended.
+  void settle(const host_port& address,
+              const caf::expected<directory_actor>& found);
 
   // -- member variables -------------------------------------------------------
 
@@ -83,18 +127,23 @@ struct worker_link_state {
   /// All known managers.
   std::vector<host_port> managers;
 
-  caf::io::middleman_actor middleman;
+  /// By address.
+  std::map<std::string, line> lines;
+
+  std::map<uint64_t, search> searches;
+
+  /// Last number of a search or a dial.
+  uint64_t last_number = 0;
 
   /// Index of the next manager to dial, by group.
   std::map<std::string, size_t> turns;
 };
 
-/// Dials the managers of a worker. Never blocks, because *middleman* does.
+/// Dials the managers of a worker. Never blocks, because its middlemen do.
 /// @param self The actor itself.
 /// @param options Must name at least one manager.
-/// @param middleman Dials; see `net::spawn_middleman`. WORKER_LINK owns it.
 worker_link_actor::behavior_type
 worker_link(observed_pointer<worker_link_actor, worker_link_state> self,
-            worker_link_options options, caf::io::middleman_actor middleman);
+            worker_link_options options);
 
 } // namespace coppice

@@ -80,6 +80,8 @@ struct node_start {
   int launcher_fd = -1;
   /// Tells whether the program on disk can adopt commands; may block.
   std::function<bool()> next_adopts{};
+  /// Checks that the next start could listen; may be null.
+  std::function<result<>()> next_can_listen{};
   /// Called once the node serves, with the port that it listens on.
   std::function<void(uint16_t)> ready;
   /// Stops the node for good, by telling whoever would restart it.

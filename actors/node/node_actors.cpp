@@ -28,6 +28,7 @@
 #include "runtime/group_name.hpp"
 #include "runtime/guarded.hpp"
 #include "runtime/os/log.hpp"
+#include "runtime/stable_hash.hpp"
 #include "runtime/supervise/restart_backoff.hpp"
 #include "storage/consensus/replica_boot.hpp"
 
@@ -82,6 +83,7 @@ public:
     options.parts = tree_.root();
     options.troubles = troubles_;
     options.disk = disk_;
+    options.strays = strays_;
     options.keys = start_.security.keys;
     options.validity = config_.tls.validity;
     options.trust_keeper = port_.start_keeper();
@@ -231,6 +233,8 @@ private:
               "it cannot start triggers by itself; its log says why");
           add_troubles(config_, start_.security, all);
           commands_.add_troubles(all);
+          for (auto& x : strays_->troubles(sys_.clock().now()))
+            all.push_back(std::move(x));
           return all;
         };
     options.stop = start_.stop;
@@ -260,8 +264,11 @@ private:
       return;
     worker_link_options dial;
     dial.managers = config_.worker.managers;
-    auto link
-      = sys_.spawn(worker_link, dial, port_.make_dialler(dial.patience));
+    dial.home = stable_hash(config_.node.id);
+    dial.make_dialler = [this, patience = dial.patience] {
+      return port_.make_dialler(patience);
+    };
+    auto link = sys_.spawn(worker_link, dial);
     tree_.hang("worker_link", link);
     self_->send(monitor_, node_listener{link});
     finder_ = caf::actor_cast<manager_finder>(link);
@@ -415,6 +422,7 @@ private:
     auto vitals = std::make_shared<node_vitals>(vital_limits_of(config_.ageing),
                                                 services_);
     options.trouble = start_.trouble;
+    options.next_can_listen = start_.next_can_listen;
     options.tree = tree_.root();
     options.measure = [vitals](auto& x) { vitals->measure(x); };
     options.calm = std::min(options.calm, config_.ageing.resolution / 4);
@@ -461,6 +469,8 @@ private:
   std::atomic<bool> lacks_own_cluster_ = false;
   std::shared_ptr<node_troubles> troubles_ = std::make_shared<node_troubles>();
   std::shared_ptr<disk_watch> disk_ = std::make_shared<disk_watch>();
+
+  std::shared_ptr<stray_watch> strays_ = std::make_shared<stray_watch>();
   /// Until REGENERATION_AGENT takes it.
   std::optional<damage_desk> damage_;
 

@@ -3,6 +3,7 @@
 
 #include "actors/node/node_settings.hpp"
 
+#include "config/node/announced_host.hpp"
 #include "config/node/values.hpp"
 #include "files/chunk_cache.hpp"
 #include "runtime/os/boot_time.hpp"
@@ -102,7 +103,7 @@ file_options file_options_of(const node_config::files_section& x) {
 /// Returns the URL of a port; empty if the system chooses it.
 /// @param name Replaces an address that stands for all.
 std::string url_of(host_port at, const std::string& name, bool is_secure) {
-  if (at.host == "0.0.0.0" || at.host == "::")
+  if (is_wildcard(at))
     at.host = name;
   return at.port == 0 ? ""
                       : (is_secure ? "https://" : "http://") + to_string(at);
@@ -245,8 +246,9 @@ proto::NodeCard card_of(const node_config& x, host_port listening,
                         const node_security& security) {
   char host[256] = {};
   ::gethostname(host, sizeof(host) - 1);
-  if (listening.host == "0.0.0.0" || listening.host == "::")
-    listening.host = host;
+  auto& told = x.node.advertise;
+  listening = {told.host.empty() ? announced_host(x, listening) : told.host,
+               told.port == 0 ? listening.port : told.port};
   proto::NodeCard card;
   card.set_address(to_string(listening));
   card.set_manager(x.node.roles.manager);

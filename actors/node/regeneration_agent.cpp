@@ -40,6 +40,10 @@ void regeneration_agent_state::on_nodes(const node_news& x) {
       log::info(
         "{}: the regeneration of this node is over, and it accepts work again",
         name);
+    auto listens = here.is_closing() && options.next_can_listen
+                     ? options.next_can_listen()
+                     : ok();
+    here.why_no_address = listens ? "" : listens.error().message;
     on_tick();
   }
 }

@@ -47,6 +47,8 @@ struct regeneration_agent_options {
   /// Tells whether the program on disk can adopt commands, and may block; null:
   /// nobody is asked, and the regeneration waits for them.
   std::function<bool()> next_adopts{};
+  /// Checks that the next start could listen; may be null.
+  std::function<result<>()> next_can_listen{};
   /// Measures this node and its service instances; may fill in nothing.
   std::function<void(proto::VitalsRequest&)> measure
     = [](proto::VitalsRequest&) {};

@@ -142,6 +142,7 @@ void service_placer_state::on_nodes(const node_news& x) {
 void service_placer_state::on_tick() {
   schedule_tick(self, options.tick);
   planner->hosts.sweep(now());
+  planner->reach.sweep(now());
   std::erase_if(failed_drops, [this](auto& x) {
     return x.first <= now() && dropping.erase(x.second) > 0;
   });
@@ -187,6 +188,8 @@ service_placer_state::poll(const proto::ServicesRequest& x) {
     if (planner->hosts.heard(x, now()))
       loop.schedule();
   }
+  if (!x.gateway().empty())
+    planner->reach.heard(x, now());
   if (x.known() == 0)
     wait = {};
   polls.push_back(

@@ -38,6 +38,8 @@ void executor_state::load_checkpoint(attempt_map::iterator i,
   }
   i->second.resumed_bytes = static_cast<int64_t>(head.size());
   i->second.download.emplace(std::move(download.value()));
+  // On a slow link, this may take longer than a leader waits for a word.
+  table.transfers(i->first, "fetching its checkpoint");
   ask_for_chunk(i);
 }
 
@@ -52,7 +54,7 @@ void executor_state::ask_for_chunk(attempt_map::iterator i) {
   ask.set_chunk(x.download->next());
   auto serial = link.serial;
   self
-    ->request(link.tracker, caf::duration{options.answer_timeout},
+    ->request(link.tracker, caf::duration{options.chunk_timeout},
               std::move(ask))
     .then(
       [this, serial, k = key](const proto::CheckpointChunk& chunk) {
@@ -83,6 +85,7 @@ void executor_state::on_chunk(const attempt_key& key,
     return;
   }
   x.checkpoint = x.download->take();
+  table.transfers(key, "");
   x.download.reset();
   ready(i);
 }
@@ -92,6 +95,7 @@ void executor_state::load_failed(attempt_map::iterator i, const error& why) {
   log::warn("{} cannot load the checkpoint of {}: {}", label(), to_string(key),
             why.message);
   x.download.reset();
+  table.transfers(key, "");
   switch (why.code) {
     case ec::fenced:
       drop(attempt_key{key});
@@ -144,7 +148,7 @@ void executor_state::send_chunk(attempt_map::iterator i) {
   save.mutable_chunk()->set_keeps_last(resumes(x.spec->exec()));
   auto serial = link.serial;
   self
-    ->request(link.tracker, caf::duration{options.answer_timeout},
+    ->request(link.tracker, caf::duration{options.chunk_timeout},
               std::move(save))
     .then(
       [this, serial, k = key](const proto::CheckpointOutcome& outcome) {

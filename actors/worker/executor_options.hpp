@@ -83,6 +83,8 @@ struct executor_options {
   ms stop_budget{15'000};
   /// How long a manager may take to answer.
   ms answer_timeout{10'000};
+  /// The same for a chunk of a checkpoint, which queues behind those of others.
+  ms chunk_timeout{120'000};
   /// Pauses between failed attempts to connect; they double.
   ms backoff_min{50};
   ms backoff_max{2'000};

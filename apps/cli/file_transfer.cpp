@@ -5,6 +5,7 @@
 
 #include "actors/replies.hpp"
 #include "apps/render/text.hpp"
+#include "runtime/link/request_window.hpp"
 #include "runtime/text/size_text.hpp"
 
 #include <deque>
@@ -15,18 +16,18 @@ namespace coppice {
 
 namespace {
 
-constexpr size_t transfer_window = 4;
-
 /// @param is_unanswered Set if a refusal stands for silence.
-std::vector<proto::Reply> ask_in_window(client& cluster,
+std::vector<proto::Reply> ask_in_window(client& cluster, request_window& window,
                                         std::vector<proto::Request> xs,
                                         bool& is_unanswered) {
   std::vector<proto::Reply> out;
-  std::deque<client::call_ptr> open;
+  using std::chrono::steady_clock;
+  std::deque<std::pair<client::call_ptr, steady_clock::time_point>> open;
   for (auto next = xs.begin(); out.size() < xs.size(); open.pop_front()) {
-    for (; next != xs.end() && open.size() < transfer_window; ++next)
-      open.push_back(cluster.begin(std::move(*next)));
-    auto reply = cluster.finish(open.front());
+    for (; next != xs.end() && open.size() < window.size(); ++next)
+      open.emplace_back(cluster.begin(std::move(*next)), steady_clock::now());
+    auto reply = cluster.finish(open.front().first);
+    window.answered(steady_clock::now() - open.front().second, open.size());
     is_unanswered = !reply;
     out.push_back(reply ? std::move(reply.value()) : refusal(reply.error()));
     if (out.back().has_error())
@@ -41,8 +42,8 @@ file_transfer::file_transfer(context& ctx, std::string what)
   : ctx_(ctx),
     what_(std::move(what)),
     show_at_(std::chrono::steady_clock::now() + std::chrono::seconds{1}) {
-  access_.ask = [this](auto xs) {
-    return ask_in_window(ctx_.cluster(), std::move(xs), is_unanswered_);
+  access_.ask = [this, window = request_window{}](auto xs) mutable {
+    return ask_in_window(ctx_.cluster(), window, std::move(xs), is_unanswered_);
   };
   access_.on_progress = std::bind_front(&file_transfer::show, this);
 }

@@ -28,6 +28,9 @@ namespace {
 /// How long `probe` looks for a listener before CAF dials.
 constexpr auto probe_timeout = milliseconds{2'000};
 
+/// The same while there are managers that have not been tried.
+constexpr auto first_probe_timeout = milliseconds{300};
+
 /// Pauses between attempts, doubling from the first to the last.
 constexpr auto first_pause = milliseconds{50};
 constexpr auto last_pause = milliseconds{500};
@@ -110,7 +113,10 @@ struct client::impl {
   /// kernel gives up on a peer that is gone.
   result<> dial(time_point deadline) {
     auto left = std::chrono::ceil<milliseconds>(deadline - clock::now());
-    auto host = probe(target, std::min(left, probe_timeout));
+    auto is_first = !options.others.empty() && misses <= options.others.size();
+    auto host = probe(
+      target, std::min(left, is_first ? first_probe_timeout : probe_timeout));
+    misses = host ? 0 : misses + 1;
     if (!host)
       return host.error();
     auto found = dial_securely(options, target, host.value());
@@ -207,6 +213,22 @@ struct client::impl {
     return reply;
   }
 
+  /// Asks each other manager once, until one is in touch with all leaders.
+  std::optional<proto::Reply> ask_others(call& x) {
+    // The last turn leads back to the manager that has answered.
+    for (auto left = options.others.size(); !options.others.empty(); --left) {
+      try_another();
+      connected = false;
+      if (left == 0)
+        break;
+      connected = dial(clock::now() + probe_timeout).has_value();
+      auto reply = connected ? attempt(x, std::nullopt) : error{};
+      if (reply && !reply.value().has_error() && !reply.value().is_cut_off())
+        return std::move(reply.value());
+    }
+    return std::nullopt;
+  }
+
   // -- member variables -------------------------------------------------------
 
   client_options options;
@@ -216,6 +238,8 @@ struct client::impl {
   size_t turn = 0;
   /// Number of dials that were refused since the last connection.
   size_t refusals = 0;
+  /// Number of probes that have failed in a row.
+  size_t misses = 0;
   trouble_listener on_trouble;
   std::optional<time_point> first_try;
   /// Somebody has answered at least once.
@@ -286,6 +310,9 @@ result<proto::Reply> client::ask(proto::Request request) {
   auto x = begin(std::move(request));
   auto asked = clock::now();
   auto reply = finish(x);
+  if (reply && reply.value().is_cut_off())
+    if (auto better = impl_->ask_others(*x))
+      reply = std::move(*better);
   if (reply)
     std::this_thread::sleep_for(
       pause_after(*x->request, reply.value(), clock::now() - asked));

@@ -3,9 +3,9 @@
 
 #include "apps/client/secure_link.hpp"
 
+#include "actors/links/guarded_scribe.hpp"
 #include "actors/links/middleman.hpp"
 #include "proto/client.pb.h"
-#include "runtime/text/message_text.hpp"
 
 #include <poll.h>
 #include <sys/eventfd.h>
@@ -37,17 +37,18 @@ void secure_link::send(const link_sending_ptr& x) {
   *frame.mutable_request() = *x->request;
   std::lock_guard guard{mutex_};
   frame.set_number(++last_number_);
-  if (auto queued = is_over_ ? result<>{lost()} : append_frame(queued_, frame);
+  if (auto queued = is_over_ ? result<>{lost()}
+                             : frames_.send(std::move(frame), net::link_time());
       !queued)
     return x->answer.set_value(queued.error());
-  open_.emplace(frame.number(), x);
+  open_.emplace(last_number_, x);
   ::eventfd_write(wake_.get(), 1);
 }
 
 void secure_link::run() {
   line_.io.read_ahead();
   // Input comes first: this process may have been suspended.
-  while (write() && read()
+  while (read() && write()
          && tls::deadline::clock::now() - heard_ < net::liveness{}.timeout) {
     short events = written_ < output_.size() ? POLLIN | POLLOUT : POLLIN;
     std::array<pollfd, 2> fds{
@@ -68,7 +69,7 @@ bool secure_link::write() {
     if (is_over_)
       return false;
     if (written_ == output_.size()) {
-      output_ = std::exchange(queued_, {});
+      output_ = std::exchange(frames_.output, {});
       written_ = 0;
     }
     guard.unlock();
@@ -88,13 +89,13 @@ bool secure_link::read() {
   while ((state = line_.io.read(bytes.data(), bytes.size(), n))
          == tls::progress::done) {
     heard_ = tls::deadline::clock::now();
-    input_.append({bytes.data(), n});
-    for (auto next = input_.next(); !next || next.value();
-         next = input_.next()) {
-      proto::NodeFrame frame;
-      if (!next || !parse_message(frame, *next.value()))
+    std::lock_guard guard{mutex_};
+    frames_.input.append({bytes.data(), n});
+    for (auto next = frames_.next(net::link_time()); !next || next.value();
+         next = frames_.next(net::link_time())) {
+      if (!next)
         return false;
-      std::lock_guard guard{mutex_};
+      auto& frame = *next.value();
       if (auto x = open_.extract(frame.number()))
         x.mapped()->answer.set_value(std::move(*frame.mutable_reply()));
     }

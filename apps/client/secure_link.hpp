@@ -5,7 +5,7 @@
 
 #include "apps/client/client.hpp"
 #include "apps/client/client_link.hpp"
-#include "runtime/os/frame.hpp"
+#include "runtime/link/paced_frames.hpp"
 #include "tls/dial.hpp"
 
 #include <map>
@@ -46,7 +46,6 @@ private:
   std::string address_;
   /// Readable when there is something to write, or the thread must end.
   unique_fd wake_;
-  frame_reader input_;
   tls::deadline heard_ = tls::deadline::clock::now();
   /// What is being written, and how much of it is.
   std::string output_;
@@ -54,7 +53,8 @@ private:
 
   /// Guards the members below.
   std::mutex mutex_;
-  std::string queued_;
+  net::paced_frames<proto::ClientFrame, proto::NodeFrame> frames_{
+    line_.io.is_secure()};
   std::map<uint64_t, link_sending_ptr> open_;
   uint64_t last_number_ = 0;
   bool is_over_ = false;

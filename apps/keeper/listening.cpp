@@ -3,13 +3,13 @@
 
 #include "apps/keeper/listening.hpp"
 
-#include <netdb.h>
+#include "runtime/os/endpoints.hpp"
+
 #include <sys/socket.h>
 
 #include <cerrno>
 #include <chrono>
 #include <cstring>
-#include <memory>
 #include <string>
 #include <thread>
 
@@ -20,13 +20,25 @@ namespace {
 /// How long a node that was just killed may still hold its port.
 constexpr auto port_patience = std::chrono::seconds{2};
 
+void set_socket_flag(const unique_fd& x, int flag, bool is_set) {
+  auto value = is_set ? 1 : 0;
+  ::setsockopt(x.get(), SOL_SOCKET, flag, &value, sizeof(value));
+}
+
 /// @returns An invalid descriptor on failure, with `errno` set.
-unique_fd try_listen(const addrinfo& where) {
-  unique_fd fd{::socket(where.ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0)};
-  auto on = 1;
-  ::setsockopt(fd.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
-  if (::bind(fd.get(), where.ai_addr, where.ai_addrlen) != 0
-      || ::listen(fd.get(), SOMAXCONN) != 0)
+unique_fd try_listen(const endpoint& where,
+                     const std::vector<unique_fd>& replaced) {
+  unique_fd fd{
+    ::socket(where.address.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0)};
+  set_socket_flag(fd, SO_REUSEADDR, true);
+  // Sockets that all have this flag do not conflict.
+  set_socket_flag(fd, SO_REUSEPORT, !replaced.empty());
+  for (auto& x : replaced)
+    set_socket_flag(x, SO_REUSEPORT, true);
+  auto is_bound = ::bind(fd.get(), where.get(), where.size) == 0;
+  for (auto& x : replaced)
+    set_socket_flag(x, SO_REUSEPORT, false);
+  if (!is_bound || (replaced.empty() && ::listen(fd.get(), SOMAXCONN) != 0))
     return unique_fd{};
   return fd;
 }
@@ -34,25 +46,20 @@ unique_fd try_listen(const addrinfo& where) {
 } // namespace
 
 result<unique_fd> listen_on(const node_config& config, const char* option,
-                            const host_port& where) {
+                            const host_port& where,
+                            const std::vector<unique_fd>& replaced) {
   auto cannot = [&](const std::string& why) {
-    return error{ec::system_failure, config.where(option)
-                                       + ": cannot listen on "
-                                       + to_string(where) + ": " + why};
+    return error{ec::system_failure,
+                 config.where(option) + ": cannot listen on "
+                   + (where.port == 0 ? where.host : to_string(where)) + ": "
+                   + why};
   };
-  addrinfo hints{};
-  hints.ai_socktype = SOCK_STREAM;
-  hints.ai_flags = AI_PASSIVE;
-  addrinfo* found = nullptr;
-  auto rc = ::getaddrinfo(where.host.c_str(),
-                          std::to_string(where.port).c_str(), &hints, &found);
-  if (rc != 0)
-    return cannot(::gai_strerror(rc));
-  std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> list{found,
-                                                            &::freeaddrinfo};
+  auto found = resolve_host(where.host, where.port);
+  if (!found)
+    return cannot(found.error().message);
   auto deadline = std::chrono::steady_clock::now() + port_patience;
   for (;;) {
-    auto fd = try_listen(*list);
+    auto fd = try_listen(found.value().front(), replaced);
     if (fd)
       return fd;
     if (errno != EADDRINUSE)
@@ -62,6 +69,14 @@ result<unique_fd> listen_on(const node_config& config, const char* option,
                     "the program that uses it");
     std::this_thread::sleep_for(std::chrono::milliseconds{20});
   }
+}
+
+result<> check_addresses(const node_config& x) {
+  auto usable = listen_on(x, "node.listen", {x.node.listen.host, 0});
+  if (usable && x.node.roles.worker)
+    usable
+      = listen_on(x, "worker.service_listen", {x.service_address().host, 0});
+  return usable ? result<>{ok()} : usable.error();
 }
 
 } // namespace coppice

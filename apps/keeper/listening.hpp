@@ -7,13 +7,23 @@
 #include "runtime/error.hpp"
 #include "runtime/os/unique_fd.hpp"
 
+#include <vector>
+
 namespace coppice {
 
 /// Opens a listening socket. Waits up to 2 s for a port that a node killed just
 /// before still holds.
 /// @param option The option that contains *where*, for error messages.
+/// @param replaced Sockets that are about to be closed. With any, it only
+/// checks
+///                 that nobody else is in the way.
 /// @returns `system_failure` if listening there is impossible.
 result<unique_fd> listen_on(const node_config& config, const char* option,
-                            const host_port& where);
+                            const host_port& where,
+                            const std::vector<unique_fd>& replaced = {});
+
+/// Checks that this machine has the addresses on which a node would listen,
+/// except for those of the sockets that its keeper holds.
+result<> check_addresses(const node_config& x);
 
 } // namespace coppice

@@ -28,6 +28,10 @@ std::string to_string(const host_port& x) {
   return host + ":" + std::to_string(x.port);
 }
 
+bool is_wildcard(const host_port& x) {
+  return x.host == "0.0.0.0" || x.host == "::";
+}
+
 bool is_loopback(const host_port& x) {
   // By name only: a name that resolves to loopback today may not tomorrow.
   // Names that merely begin with "127." ("127.example.com") do not count.

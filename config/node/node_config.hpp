@@ -35,6 +35,10 @@ std::string to_string(const host_port& x);
 /// @relates host_port
 bool is_loopback(const host_port& x);
 
+/// Returns whether *x* stands for all addresses of the machine.
+/// @relates host_port
+bool is_wildcard(const host_port& x);
+
 /// Lowest level that is logged.
 enum class log_level : uint8_t { debug, info, warn, error };
 
@@ -72,6 +76,8 @@ struct node_config {
     node_roles roles;
     /// Node port, where nodes and clients connect. Port 0 takes any free one.
     host_port listen{"127.0.0.1", 7401};
+    /// How others reach it. No host: it is derived. Port 0: that of *listen*.
+    host_port advertise{"", 0};
     /// Whether it accepts connections without TLS although it has a credential,
     /// or although other machines can reach *listen*.
     bool insecure = false;

@@ -6,10 +6,9 @@
 #include "config/node/file_options.hpp"
 #include "config/node/worker_rights.hpp"
 #include "runtime/access/identity.hpp"
+#include "runtime/os/endpoints.hpp"
 #include "runtime/os/wall_clock.hpp"
 
-#include <ifaddrs.h>
-#include <netdb.h>
 #include <unistd.h>
 
 #include <set>
@@ -19,19 +18,12 @@ namespace coppice {
 
 namespace {
 
-/// Adds the addresses of this machine, but not those of IPv6, which change.
-void add_own_addresses(std::set<std::string>& to) {
-  ifaddrs* all = nullptr;
-  if (::getifaddrs(&all) != 0)
-    return;
-  char host[NI_MAXHOST] = {};
-  for (auto* x = all; x && to.size() < tls::max_hosts / 2; x = x->ifa_next)
-    if (x->ifa_addr && x->ifa_addr->sa_family == AF_INET
-        && ::getnameinfo(x->ifa_addr, sizeof(sockaddr_in), host, sizeof(host),
-                         nullptr, 0, NI_NUMERICHOST)
-             == 0)
-      to.insert(host);
-  ::freeifaddrs(all);
+/// Adds the addresses of this machine for which a wildcard stands.
+void add_own_addresses(const host_port& wildcard, std::set<std::string>& to) {
+  for (auto& x : own_endpoints())
+    if (to.size() < tls::max_hosts / 2
+        && (wildcard.host == "::" || x.address.ss_family == AF_INET))
+      to.insert(x.host());
 }
 
 result<tls::keyring_ptr> load_keyring(const node_config& x) {
@@ -70,11 +62,15 @@ tls::host_list hosts_of(const node_config& x) {
   std::set<std::string> all{name, x.node.id, "localhost", "127.0.0.1", "::1"};
   for (auto& place :
        {std::optional{x.http.listen}, x.http.dashboard, x.http.public_listen}) {
-    if (place && (place->host == "0.0.0.0" || place->host == "::"))
-      add_own_addresses(all);
+    if (place && is_wildcard(*place))
+      add_own_addresses(*place, all);
     else if (place)
       all.insert(place->host);
   }
+  all.insert(x.node.advertise.host);
+  for (auto& manager : x.cluster.managers)
+    if (manager.node == x.node.id)
+      all.insert(manager.address.host);
   all.insert(x.tls.hosts.begin(), x.tls.hosts.end());
   std::erase_if(all, [](auto& host) { return !tls::is_host(host); });
   return {all.begin(), all.end()};

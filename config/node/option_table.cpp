@@ -39,6 +39,13 @@ void add_node(std::vector<option>& xs) {
      "Address for other nodes and clients. Port 0 picks a free one."},
     "HOST:PORT", "", [](auto& x) -> auto& { return x.node.listen; },
     parse_host_port, [](const host_port& x) { return to_string(x); }));
+  xs.push_back(make(
+    {"node.advertise",
+     "Address at which others reach this node, if that is not the one it "
+     "listens on, as behind NAT. The port may be left out."},
+    "HOST:PORT", "", [](auto& x) -> auto& { return x.node.advertise; },
+    parse_advertised,
+    [](const host_port& x) { return x.host.empty() ? "" : to_string(x); }));
   xs.push_back(yes_or_no(
     {"node.insecure",
      "Trusts everyone who connects without TLS. A node without a credential "

@@ -282,6 +282,17 @@ result<std::vector<host_port>> parse_host_ports(std::string_view text) {
   return result;
 }
 
+result<host_port> parse_advertised(std::string_view text) {
+  if (text.empty())
+    return host_port{"", 0};
+  auto has_port = text.find(':') != text.npos && text.back() != ']';
+  auto out = parse_host_port(std::string{text} + (has_port ? "" : ":0"));
+  if (!out || is_wildcard(out.value()))
+    return refuse_value(text, "is not the HOST or HOST:PORT of one machine; an "
+                              "IPv6 address needs brackets");
+  return out;
+}
+
 result<std::vector<std::string>> parse_hosts(std::string_view text) {
   constexpr size_t most = tls::max_hosts / 4;
   std::vector<std::string> result;

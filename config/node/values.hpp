@@ -60,6 +60,9 @@ result<host_port> parse_host_port(std::string_view text);
 /// Parses addresses separated by commas; refuses port 0.
 result<std::vector<host_port>> parse_host_ports(std::string_view text);
 
+/// Parses `HOST` or `HOST:PORT` of one machine, or nothing; no port is 0.
+result<host_port> parse_advertised(std::string_view text);
+
 /// Parses names and addresses for a certificate, separated by commas.
 result<std::vector<std::string>> parse_hosts(std::string_view text);
 

@@ -169,12 +169,23 @@ void service_planner::merge_report(look& x, proto::ServicePlace& place) {
     std::string{utf8_prefix(said->address(), max_service_address_bytes)});
   place.set_why(look::shortened(said->why()));
   place.set_warning(look::shortened(said->warning()));
-  if (place.status() == proto::SERVICE_READY
-      && hosts.is_for_own_machine(place.node()))
-    place.set_why(look::shortened(
-      "node " + place.node() + " takes requests at " + place.address()
-      + ", which only its own machine can reach: set worker.service_listen "
-        "there"));
+  if (place.status() == proto::SERVICE_READY)
+    merge_reach(x, place);
+}
+
+void service_planner::merge_reach(const look& x,
+                                  proto::ServicePlace& place) const {
+  auto said = reach.judge({place.node(), place.incarnation()}, x.now);
+  if (said.is_unanimous)
+    place.set_status(proto::SERVICE_UNHEALTHY);
+  auto where = "node " + place.node() + " takes requests at " + place.address();
+  if (hosts.is_for_own_machine(place.node()))
+    place.set_why(look::shortened(where
+                                  + ", which only its own machine can reach: "
+                                    "set worker.service_listen there"));
+  else if (!said.gateway.empty())
+    place.set_why(look::shortened(where + ", which gateway " + said.gateway
+                                  + " cannot reach"));
 }
 
 void service_planner::remember(const look& x,

@@ -5,6 +5,7 @@
 
 #include "proto/service.pb.h"
 #include "runtime/error.hpp"
+#include "runtime/service/reach_book.hpp"
 #include "runtime/service/service_hosts.hpp"
 #include "runtime/service/service_look.hpp"
 
@@ -109,6 +110,8 @@ public:
   /// What is known about the nodes.
   service_hosts hosts;
 
+  reach_book reach;
+
 private:
   // -- member types -----------------------------------------------------------
 
@@ -148,6 +151,9 @@ private:
 
   /// Merges the report of its node into a place.
   void merge_report(look& x, proto::ServicePlace& place);
+
+  /// Adds what gateways say about a place that is ready.
+  void merge_reach(const look& x, proto::ServicePlace& place) const;
 
   void remember(const look& x, const proto::ServicePlace& place);
 

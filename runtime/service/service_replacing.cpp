@@ -84,9 +84,19 @@ bool service_planner::is_due(look& x, proto::ServicePlace& place) const {
     return std::ranges::any_of(hosts.candidates(x.row.spec(), x.now),
                                [&](auto& y) { return y.node != place.node(); });
   };
+  auto has_reached_node = [&] {
+    return std::ranges::any_of(
+      hosts.candidates(x.row.spec(), x.now), [&](auto& y) {
+        return !y.own_machine_only
+               && reach.judge({y.node, y.incarnation}, x.now).gateway.empty();
+      });
+  };
   // If no other node can have it, it stays until its node stops.
-  auto must_go = place.revision() == 0 || place.renewal() != proto::NO_RENEWAL
-                 || (hosts.is_drained(place.node()) && has_other_node());
+  auto must_go
+    = place.revision() == 0 || place.renewal() != proto::NO_RENEWAL
+      || (hosts.is_drained(place.node()) && has_other_node())
+      || (reach.judge({place.node(), place.incarnation()}, x.now).is_shunned
+          && has_reached_node());
   if (!must_go) {
     if (place.revision() == x.row.revision() || is_trial_taken(x))
       return false;
@@ -153,13 +163,15 @@ service_planner::choose(const look& x, uint32_t instance,
     });
     auto is_last = y.node == from.node;
     auto load = load_.find(y.node);
-    return std::tuple{y.own_machine_only,
-                      pause && pause->where == y.node,
-                      !(is_last && from.next == bond::returns),
-                      is_last && from.next == bond::leaves,
-                      own,
-                      is_last,
-                      load == load_.end() ? 0 : load->second};
+    return std::tuple{
+      y.own_machine_only
+        || !reach.judge({y.node, y.incarnation}, x.now).gateway.empty(),
+      pause && pause->where == y.node,
+      !(is_last && from.next == bond::returns),
+      is_last && from.next == bond::leaves,
+      own,
+      is_last,
+      load == load_.end() ? 0 : load->second};
   };
   auto best = std::ranges::min_element(found, {}, cost);
   return best == found.end() ? std::nullopt : std::optional{*best};

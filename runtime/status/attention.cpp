@@ -217,6 +217,12 @@ void look_at_service(const proto::ServiceRow& x, concerns& out) {
     all.insert(place.instance());
     if (is_well(place))
       well.insert(place.instance());
+    // Not all can reach it. That may be meant, unless a gateway has tried.
+    if (place.status() == proto::SERVICE_READY && !place.why().empty())
+      out.add(place.why().ends_with("cannot reach") ? proto::Concern::WARNING
+                                                    : proto::Concern::NOTICE,
+              0, "service " + name + ": " + place.why(),
+              "coppice service show " + name, "/v1/services/" + name);
   }
   auto ready = well.size();
   const proto::ServicePlace* bad = nullptr;

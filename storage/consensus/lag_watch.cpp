@@ -20,4 +20,10 @@ lag_watch::look(const std::map<uint64_t, uint64_t>& matches,
   return out;
 }
 
+bool lag_watch::lacks(uint64_t member, uint64_t match, time_point then) const {
+  auto i = goals_.find(member);
+  return i != goals_.end() && match < i->second.index
+         && i->second.since <= then;
+}
+
 } // namespace coppice

@@ -23,6 +23,10 @@ public:
   std::vector<uint64_t> look(const std::map<uint64_t, uint64_t>& matches,
                              uint64_t last_index, time_point now);
 
+  /// Returns whether a voter with the log up to *match* lacks an entry that the
+  /// leader is known to have had at *then*.
+  bool lacks(uint64_t member, uint64_t match, time_point then) const;
+
 private:
   struct goal {
     uint64_t index = 0;

@@ -155,6 +155,7 @@ result<> replica::receive(const peer_message& x, time_point now) {
   }
   if (entries)
     return step_append(x);
+  note_rejection(x);
   if (!std::holds_alternative<install_snapshot>(x.body))
     return step(x, {});
   note_offer(x);
@@ -276,52 +277,10 @@ void replica::cut(uint64_t index) {
   }
 }
 
-void replica::enqueue_messages(std::vector<engine_message>&& xs) {
-  for (auto& x : xs) {
-    auto* entries = std::get_if<append_entries>(&x.message.body);
-    // libraft mistakes a snapshot up to entry 1 for that entry, and so offers
-    // nothing to a member that has none.
-    if (entries && entries->previous.index < base_.position.index)
-      x.message.body = install_snapshot{entries->term, base_.position,
-                                        base_.configuration.index, 0};
-    else if (entries && engine_.current_role() == role::leader)
-      entries->confirmed = engine_.match_index(x.message.to);
-    if (auto* offer = std::get_if<install_snapshot>(&x.message.body))
-      offer->first = first_index();
-    if (x.entries == 0) {
-      waiting_.push_back(std::move(x.message));
-      continue;
-    }
-    // A message that cannot be built counts as lost, but not silently.
-    if (auto filled = fill(std::move(x)); !filled)
-      fault_ = filled.error();
-  }
-}
-
-/// Fills entries into a message, or into several if they are too large for one.
-result<> replica::fill(engine_message&& x) {
-  auto& body = std::get<append_entries>(x.message.body);
-  auto from = body.previous.index + 1;
-  auto end = from + x.entries;
-  while (from < end) {
-    auto xs = read(from, end, options_.max_message_bytes);
-    if (!xs)
-      return xs.as_failure();
-    auto part = peer_message{
-      x.message.from, x.message.to,
-      append_entries{
-        body.term, body.previous, body.commit, {}, body.confirmed}};
-    from += xs.value().size();
-    body.previous = {from - 1, xs.value().back().term};
-    std::get<append_entries>(part.body).entries = std::move(xs.value());
-    waiting_.push_back(std::move(part));
-  }
-  return ok();
-}
-
 result<> replica::note_role(const engine_update& x) {
   if (!x.role_changed)
     return ok();
+  shipments_.clear();
   if (leading_) {
     leading_ = false;
     lost_ = true;

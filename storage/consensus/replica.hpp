@@ -17,6 +17,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -60,6 +61,10 @@ struct replica_options {
 
   /// Maximum size of a message with more than one entry.
   size_t max_message_bytes = size_t{256} << 10;
+
+  /// So many bytes of entries may take long to reach a follower. They are sent
+  /// again only if it says that it lacks them.
+  size_t slow_bytes = size_t{2} << 10;
 
   // What `trim` leaves for followers that are behind, whichever is less.
 
@@ -285,6 +290,18 @@ public:
   log_base position_at(uint64_t index) const;
 
 private:
+  // -- member types -----------------------------------------------------------
+
+  /// Entries that this leader has sent to a follower, without a gap.
+  struct shipment {
+    /// The entry before the first one.
+    uint64_t after = 0;
+    uint64_t last = 0;
+    time_point began{};
+    /// When the last heartbeat was sent past them.
+    time_point passed{};
+  };
+
   // -- constructors, destructors, and assignment operators --------------------
 
   replica(const replica_options& options, log_store& store, log_image image,
@@ -303,6 +320,13 @@ private:
   void append(uint64_t first, std::span<const log_entry> xs);
   void cut(uint64_t index);
   void enqueue_messages(std::vector<engine_message>&& xs);
+  /// Leaves entries out of an append that are still on their way, and adds a
+  /// heartbeat that may overtake them.
+  void ship(engine_message& x);
+
+  /// Forgets the shipment that a reply shows to be lost.
+  void note_rejection(const peer_message& x);
+
   result<> fill(engine_message&& x);
   result<> note_role(const engine_update& x);
   result<> note_commit();
@@ -319,6 +343,9 @@ private:
   error not_leader() const;
   result<std::vector<log_entry>> read(uint64_t from, uint64_t to,
                                       size_t max_bytes) const;
+  /// Returns whether the entries after *index* in *x* have `slow_bytes`.
+  bool is_slow(const shipment& x, uint64_t index) const;
+
   uint64_t term_of(uint64_t index) const;
   const configuration_record& configuration_at(uint64_t index) const;
   bool dirty() const;
@@ -369,6 +396,9 @@ private:
 
   /// Last snapshot that the engine knows of.
   uint64_t snapshot_;
+
+  /// By follower.
+  std::map<uint64_t, shipment> shipments_;
 
   // Work and results of the current turn.
 

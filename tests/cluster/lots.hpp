@@ -24,6 +24,8 @@ inline replica_options draw_options(dice& chance) {
   x.seed = chance.permille(300) ? 1 : 0;
   x.pre_vote = chance.permille(x.seed == 1 ? 300 : 850);
   x.max_inflight_entries = 1U << chance.below(5);
+  if (x.max_inflight_entries >= 8)
+    x.slow_bytes = 1;
   x.max_entry_bytes = 64;
   x.max_message_bytes = 50;
   x.trailing_entries = chance.below(20);

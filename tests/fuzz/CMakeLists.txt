@@ -66,6 +66,8 @@ coppice_add_fuzzer(definition RUNS 2000
 coppice_add_fuzzer(gauge RUNS 10000 SOURCES runtime/service/gauge_text.cpp)
 coppice_add_fuzzer(json RUNS 5000
   SOURCES runtime/json/json_cutter.cpp runtime/json/json_shape.cpp)
+coppice_add_fuzzer(link RUNS 5000
+  SOURCES runtime/link/frame_*.cpp runtime/link/bulk_[lw]*.cpp runtime/link/sliced_link.cpp)
 coppice_add_fuzzer(output RUNS 10000 SOURCES runtime/task/output_end.cpp)
 coppice_add_fuzzer(pages RUNS 5000
   SOURCES storage/lmdb/file_check.cpp storage/lmdb/lmdb_damage.cpp storage/lmdb/lmdb_pages.cpp

@@ -103,6 +103,8 @@ coppice_add_test(process.damage_trial
 foreach(name visitor secrets resources sharing people)
   coppice_add_test(process.${name}_trial COMMAND trials/${name}_trial.py ${coppice})
 endforeach()
+coppice_add_test(process.networks_pairs_trial COMMAND trials/networks_trial.py ${coppice} pairs)
+coppice_add_test(process.networks_bulk_trial ALONE COMMAND trials/networks_trial.py ${coppice} bulk)
 foreach(part secure renewals switch)
   coppice_add_test(process.tls_${part}_trial COMMAND trials/tls_trial.py ${coppice} ${part})
 endforeach()

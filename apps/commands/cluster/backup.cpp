@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <deque>
 #include <optional>
 #include <thread>
 #include <utility>
@@ -28,6 +29,9 @@ constexpr int max_tries = 5;
 /// Pauses while a copy is being made, doubling from the first to the last.
 constexpr auto first_part_pause = std::chrono::milliseconds{5};
 constexpr auto last_part_pause = std::chrono::milliseconds{500};
+
+/// Number of parts that are asked for at a time.
+constexpr size_t backup_window = 8;
 
 struct backup_plan {
   std::string file;
@@ -76,11 +80,29 @@ public:
   }
 
 private:
-  /// Sends a request, and reports any error except that the copy is gone.
-  bool ask(const proto::BackupRequest& x, proto::Reply& reply) {
+  client::call_ptr begin(const proto::BackupRequest& x) {
     proto::Request request;
     *request.mutable_backup() = x;
-    auto answer = ctx_.cluster().ask(std::move(request));
+    return ctx_.cluster().begin(std::move(request));
+  }
+
+  /// Asks for the parts after *last*, which all have its size.
+  void ask_ahead(proto::BackupRequest next, const proto::TablesPart& last) {
+    while (ahead_.size() < backup_window) {
+      next.set_offset(last.offset() + (ahead_.size() + 1) * last.data().size());
+      if (next.offset() >= last.total())
+        return;
+      ahead_.push_back(begin(next));
+    }
+  }
+
+  /// Sends a request unless it was sent ahead, and reports any error except
+  /// that the copy is gone.
+  bool ask(const proto::BackupRequest& x, proto::Reply& reply) {
+    if (ahead_.empty())
+      ahead_.push_back(begin(x));
+    auto answer = ctx_.cluster().finish(ahead_.front());
+    ahead_.pop_front();
     if (!answer) {
       code_ = ctx_.complain_of_silence(answer.error());
       return false;
@@ -136,6 +158,7 @@ private:
         return false;
       if (reply.has_error()) {
         lost_ = reply.error().message();
+        ahead_.clear();
         return false;
       }
       auto& part = reply.backup().part();
@@ -158,6 +181,7 @@ private:
         return false;
       wanted.set_offset(wanted.offset() + part.data().size());
       left -= part.data().size();
+      ask_ahead(wanted, part);
     } while (!facts || left > 0);
     tasks_ += facts->tasks();
     return keep(out_.end_group());
@@ -176,6 +200,7 @@ private:
   context& ctx_;
 
   backup_writer& out_;
+  std::deque<client::call_ptr> ahead_;
 
   exit_code code_ = exit_code::success;
 

@@ -29,6 +29,8 @@ bool closing_node::takes_services_along() const {
 std::string closing_node::waits_for() const {
   if (!is_closing())
     return {};
+  if (!why_no_address.empty())
+    return "an address (" + why_no_address + ')';
   if (lacks_processes)
     return "room below its limit of processes";
   if (has_failing_disk)

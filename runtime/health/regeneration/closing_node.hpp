@@ -51,6 +51,9 @@ struct closing_node {
   /// fail and take them along.
   bool lacks_processes = false;
 
+  /// Why a new start could not listen; empty if it could.
+  std::string why_no_address;
+
   /// No new start would succeed on its disk.
   bool has_failing_disk = false;
 

@@ -104,13 +104,16 @@ struct fixture {
     caf::anon_send_exit(directory, caf::exit_reason::user_shutdown);
   }
 
-  void start(std::vector<uint16_t> ports) {
+  void start(std::vector<uint16_t> ports,
+             std::chrono::milliseconds patience = 500ms) {
     worker_link_options options;
-    options.patience = 500ms;
+    options.patience = patience;
+    options.head_start = 900ms;
     for (auto port : ports)
       options.managers.push_back({"127.0.0.1", port});
-    link = worker.spawn(worker_link, options,
-                        net::spawn_middleman(worker, options.patience));
+    options.make_dialler
+      = [this, patience] { return net::spawn_middleman(worker, patience); };
+    link = worker.spawn(worker_link, options);
   }
 
   directory_actor dial() {
@@ -160,6 +163,12 @@ CAF_TEST(a peer that accepts and never speaks costs its patience only) {
   auto begin = std::chrono::steady_clock::now();
   CAF_CHECK(dial());
   CAF_CHECK(std::chrono::steady_clock::now() - begin < 10s);
+}
+
+CAF_TEST(a silent manager does not hold up the next) {
+  mute_port mute{true};
+  start({mute.number, manager_port}, 1h);
+  CAF_CHECK(dial() && dial());
 }
 
 CAF_TEST(managers that only the list of nodes names are dialled as well) {

@@ -643,4 +643,31 @@ CAF_TEST(whatever happens to nodes all services run in the end) {
   }
 }
 
+CAF_TEST(a service that gateways cannot reach is not ready and moves) {
+  auto say = [this](const std::string& gateway, bool misses) {
+    proto::ServicesRequest x;
+    x.set_gateway(gateway);
+    if (misses)
+      (*x.mutable_unreached())["a"] = 1;
+    planner->reach.heard(x, now);
+  };
+  enter("a");
+  add("web");
+  pass(6s);
+  say("g", true);
+  say("h", false);
+  pass(6s);
+  CAF_CHECK_EQUAL(
+    place().why(),
+    "node a takes requests at a:80, which gateway g cannot reach");
+  say("h", true);
+  pass(3s);
+  CAF_CHECK(place().status() == proto::SERVICE_READY);
+  pass(3s);
+  CAF_CHECK(place().status() == proto::SERVICE_UNHEALTHY);
+  enter("b");
+  settle();
+  CAF_CHECK(node() == "b" && place().status() == proto::SERVICE_READY);
+}
+
 CAF_TEST_FIXTURE_SCOPE_END()

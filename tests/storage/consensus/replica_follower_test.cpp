@@ -328,4 +328,36 @@ CAF_TEST(a member without tables keeps its log and its vote) {
   CAF_CHECK(asked_for_votes() == (std::set<uint64_t>{2, 3}));
 }
 
+CAF_TEST(a leader repeats a large entry only after a rejection) {
+  asked_for_votes();
+  auto term = aut->term() + 1;
+  for (auto is_pre_vote : {true, false})
+    CAF_REQUIRE(aut->receive({2, 1, vote_reply{term, true, is_pre_vote}}, now));
+  auto at = aut->propose(std::string(100'000, 'x'));
+  CAF_REQUIRE(at);
+  auto copies = 0;
+  auto overtakers = 0;
+  auto pass_a_second = [&] {
+    for (auto i = 0; i < 20; ++i, now += options.heartbeat) {
+      CAF_REQUIRE(aut->receive({3, 1, append_reply{term, 0, 1}}, now)
+                  && aut->tick(now));
+      finish();
+      for (auto& x : sent)
+        if (auto* y = std::get_if<append_entries>(&x.body); y && x.to == 2) {
+          copies += !y->entries.empty() && !y->entries.back().bytes().empty()
+                      ? 1
+                      : 0;
+          overtakers += y->previous.index == y->confirmed ? 1 : 0;
+        }
+    }
+  };
+  pass_a_second();
+  CAF_CHECK_EQUAL(copies, 1);
+  CAF_CHECK_GREATER(overtakers, 15);
+  CAF_REQUIRE(
+    aut->receive({2, 1, append_reply{term, at.value().index, 1}}, now));
+  pass_a_second();
+  CAF_CHECK_EQUAL(copies, 2);
+}
+
 CAF_TEST_FIXTURE_SCOPE_END()

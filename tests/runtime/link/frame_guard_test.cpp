@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-#include "actors/links/frame_guard.hpp"
+#include "runtime/link/frame_guard.hpp"
 
 #include <caf/test/unit_test.hpp>
 

@@ -3,6 +3,8 @@
 
 #pragma once
 
+#include "runtime/link/frame_header.hpp"
+
 #include <cstddef>
 #include <cstdint>
 
@@ -25,7 +27,7 @@ public:
   };
 
   /// Size of a header in bytes.
-  static constexpr size_t header_size = 32;
+  static constexpr size_t header_size = frame_header::size;
 
   /// Maximum payload of a handshake in bytes. Handshakes contain little but
   /// names, and come from strangers.

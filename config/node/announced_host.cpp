@@ -1,0 +1,58 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "config/node/announced_host.hpp"
+
+#include "runtime/os/endpoints.hpp"
+
+#include <unistd.h>
+
+#include <algorithm>
+
+namespace coppice {
+
+namespace {
+
+endpoints endpoints_of(const host_port& x) {
+  auto found = resolve_host(x.host, x.port, std::chrono::milliseconds{500});
+  return found ? found.value() : endpoints{};
+}
+
+/// Chooses among the addresses of this machine.
+std::string host_of_machine(const node_config& x, bool has_ipv6) {
+  auto is_usable = [&](const endpoint& y) {
+    return y.is_shareable() && (has_ipv6 || y.address.ss_family == AF_INET);
+  };
+  auto managers = x.worker.managers;
+  managers.resize(std::min<size_t>(managers.size(), 3));
+  for (auto& manager : managers)
+    for (auto& there : endpoints_of(manager))
+      if (auto here = source_for(there); here && is_usable(*here))
+        return here->host();
+  char name[256] = {};
+  ::gethostname(name, sizeof(name) - 1);
+  if (std::ranges::any_of(endpoints_of({name, 0}), is_usable))
+    return name;
+  auto own = own_endpoints();
+  return !own.empty() && is_usable(own.front()) ? own.front().host() : name;
+}
+
+} // namespace
+
+std::string announced_host(const node_config& x, const host_port& listening) {
+  auto& own = x.node.listen;
+  if (!x.node.advertise.host.empty()
+      && (is_wildcard(listening)
+          || (listening.host == own.host && !is_loopback(own))))
+    return x.node.advertise.host;
+  if (!is_wildcard(listening))
+    return listening.host;
+  if (!is_wildcard(own) && !is_loopback(own))
+    return own.host;
+  for (auto& manager : x.cluster.managers)
+    if (manager.node == x.node.id && !is_loopback(manager.address))
+      return manager.address.host;
+  return host_of_machine(x, listening.host == "::");
+}
+
+} // namespace coppice

@@ -1,0 +1,16 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "config/node/node_config.hpp"
+
+#include <string>
+
+namespace coppice {
+
+/// Returns the host at which others reach a listener of this node. May wait
+/// two seconds for a name server.
+std::string announced_host(const node_config& x, const host_port& listening);
+
+} // namespace coppice

@@ -1,0 +1,51 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/api.pb.h"
+#include "runtime/task/worker_key.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace coppice::forward {
+
+/// Decides when a gateway dials the nodes with services, and which of them it
+/// cannot reach. Pure.
+class reach_probes {
+public:
+  using time_point = std::chrono::steady_clock::time_point;
+
+  /// Follows the places. A node that cannot be reached stays without any, so
+  /// that services keep away from it.
+  void update(const proto::ServicesReply& x);
+
+  /// Forgets the starts of a node before *incarnation*.
+  void forget(const std::string& node, uint64_t incarnation);
+
+  /// Returns the nodes to dial, with their addresses. Each needs a `settle`.
+  std::vector<std::pair<worker_key, std::string>> due(time_point now);
+
+  /// @returns Whether `report` has something else to say.
+  bool settle(const worker_key& node, bool is_reached, time_point now);
+
+  void report(proto::ServicesRequest& out) const;
+
+private:
+  struct target {
+    std::string address;
+    /// In a row.
+    uint32_t failures = 0;
+    time_point due{};
+  };
+
+  std::map<worker_key, target> targets_;
+  size_t open_ = 0;
+};
+
+} // namespace coppice::forward

@@ -1,0 +1,28 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "runtime/link/bulk_messages.hpp"
+
+namespace coppice::net {
+
+bool is_bulk(const proto::Request& x) {
+  return x.store_files().objects_size() > 0
+         || x.journal().change().has_snapshot();
+}
+
+bool is_bulk(const proto::Reply& x) {
+  // The answer to an append is short, and a service's client waits for it.
+  constexpr size_t longest_head = 4 << 10;
+  return x.has_read_files() || x.has_backup() || x.has_log()
+         || x.has_service_log() || x.has_folder() || x.has_file_marks()
+         || (x.has_journal() && x.ByteSizeLong() > longest_head);
+}
+
+bool is_bulk(const proto::PeerMessage& x) {
+  // A follower would reject what overtakes the entries that it refers to.
+  auto& y = x.append();
+  return y.entries_size() > 0 || y.previous().index() != y.confirmed()
+         || x.has_timeout_now() || x.has_chunk() || x.has_tables_part();
+}
+
+} // namespace coppice::net

@@ -1,0 +1,82 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "runtime/link/bulk_window.hpp"
+
+#include <algorithm>
+
+namespace coppice::net {
+
+namespace {
+
+constexpr double least_window = 4 << 10;
+constexpr double most_window = 16 << 20;
+
+constexpr double least_slice = 2 << 10;
+constexpr double most_slice = 64 << 10;
+
+/// Added in each round trip, so that connections even out their shares.
+constexpr double fair_bytes = 1 << 10;
+
+/// After such a pause, others may be using the link.
+constexpr auto window_life = std::chrono::seconds{1};
+
+/// A queue that outlasts a small window for so long is somebody else's, or the
+/// path has become longer.
+constexpr auto longest_starving = std::chrono::seconds{2};
+
+} // namespace
+
+size_t bulk_window::room(time now) {
+  if (flight_ == 0 && now - last_receipt_ > window_life) {
+    size_ = first_size;
+    starved_since_.reset();
+  }
+  if (static_cast<double>(flight_) >= size_)
+    return 0;
+  return static_cast<size_t>(std::clamp(size_ / 8, least_slice, most_slice));
+}
+
+void bulk_window::sent(size_t bytes, time now) {
+  flight_ += bytes;
+  slices_.push_back({bytes, flight_, now});
+}
+
+bulk_window::time bulk_window::queued(time one_way, time round_trip, time now) {
+  if (round_trip < least_round_trip_
+      || now - starved_since_.value_or(now) > longest_starving)
+    least_round_trip_ = round_trip;
+  // Clocks drift, but the way out has no more of a queue than both ways have.
+  auto both_ways = round_trip - least_round_trip_;
+  least_one_way_ = std::clamp(least_one_way_, one_way - both_ways, one_way);
+  auto out = one_way - least_one_way_;
+  if (out > target && size_ < first_size)
+    starved_since_ = starved_since_.value_or(now);
+  else
+    starved_since_.reset();
+  return out;
+}
+
+bool bulk_window::received(time arrived, time now) {
+  if (slices_.empty())
+    return false;
+  auto x = slices_.front();
+  slices_.pop_front();
+  flight_ -= x.bytes;
+  last_receipt_ = now;
+  auto round_trip = std::max(now - x.sent, time{1});
+  auto queue = queued(arrived - x.sent, round_trip, now);
+  auto gain = queue < target / 4
+                ? 2.0
+                : 1.0 * (round_trip - queue + target) / round_trip;
+  auto goal = static_cast<double>(x.flight) * gain + fair_bytes;
+  auto bytes = static_cast<double>(x.bytes);
+  if (goal > size_)
+    size_ = std::min(goal, size_ + bytes);
+  else if (queue > target)
+    size_ = std::max(goal, size_ - bytes / 2);
+  size_ = std::clamp(size_, least_window, most_window);
+  return true;
+}
+
+} // namespace coppice::net

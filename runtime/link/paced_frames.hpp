@@ -1,0 +1,102 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/client.pb.h"
+#include "runtime/link/bulk_lanes.hpp"
+#include "runtime/os/frame.hpp"
+#include "runtime/text/message_text.hpp"
+
+#include <optional>
+#include <string>
+#include <utility>
+
+namespace coppice::net {
+
+/// One end of a client's connection. Its frames keep their order, and large
+/// ones follow a `bulk_window`, so they fill no queue that nodes share. Pure.
+template <class Out, class In>
+class paced_frames {
+public:
+  using time = bulk_window::time;
+
+  /// @param offers Whether this end is the first to welcome slices.
+  explicit paced_frames(bool offers) : offers_(offers) {}
+
+  /// @returns The errors of `append_frame`.
+  result<> send(Out x, time now) {
+    if (offers_ || is_welcome_)
+      x.mutable_pacing()->set_is_welcome(true);
+    auto waits
+      = is_welcome_ && x.number() != 0
+        && (!held_.empty() || x.ByteSizeLong() >= bulk_lanes::least_bulk);
+    auto done = append_frame(waits ? held_ : output, x);
+    release(now);
+    return done;
+  }
+
+  /// Returns the next request or reply that is complete.
+  result<std::optional<In>> next(time now) {
+    for (In x;;) {
+      auto bytes = joined_.next();
+      auto is_outer = bytes && !bytes.value();
+      if (is_outer)
+        bytes = input.next();
+      if (bytes && !bytes.value())
+        return std::optional<In>{};
+      if (!bytes || !parse_message(x, *bytes.value())
+          || (is_outer && !follow(x.pacing(), now)))
+        return error{ec::protocol_violation, "a frame makes no sense"};
+      if (x.number() != 0 || !x.has_pacing())
+        return std::optional{std::move(x)};
+    }
+  }
+
+  /// Returns how many bytes wait for the window.
+  size_t held() const {
+    return held_.size() - released_;
+  }
+
+  /// The owner appends what it reads, and takes what it must write.
+  frame_reader input;
+  std::string output;
+
+private:
+  bool follow(const proto::Pacing& x, time now) {
+    is_welcome_ = is_welcome_ || x.is_welcome();
+    if (!x.slice().empty()) {
+      joined_.append(x.slice());
+      Out answer;
+      answer.mutable_pacing()->set_receipt(static_cast<uint64_t>(now.count()));
+      static_cast<void>(append_frame(output, answer));
+    }
+    if (x.has_receipt()
+        && (x.receipt() >> 62 != 0
+            || !window_.received(time{x.receipt()}, now)))
+      return false;
+    release(now);
+    return true;
+  }
+
+  void release(time now) {
+    while (auto room = held() == 0 ? 0 : window_.room(now)) {
+      Out x;
+      x.mutable_pacing()->set_slice(held_.substr(released_, room));
+      released_ += x.pacing().slice().size();
+      window_.sent(x.pacing().slice().size(), now);
+      static_cast<void>(append_frame(output, x));
+    }
+    if (released_ > held())
+      held_.erase(0, std::exchange(released_, 0));
+  }
+
+  bool offers_;
+  bool is_welcome_ = false;
+  bulk_window window_;
+  std::string held_;
+  size_t released_ = 0;
+  frame_reader joined_;
+};
+
+} // namespace coppice::net

@@ -1,0 +1,35 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+
+namespace coppice {
+
+/// Decides how many requests for bulk are open at a time: many fill a long
+/// link, but on a slow one they would time out.
+class request_window {
+public:
+  static constexpr size_t least = 2;
+  static constexpr size_t most = 16;
+
+  size_t size() const {
+    return size_;
+  }
+
+  /// @param open Number of open requests, this one included.
+  void answered(std::chrono::nanoseconds took, size_t open) {
+    if (took > std::chrono::milliseconds{1'500})
+      size_ = std::max(size_ - 1, least);
+    else if (took < std::chrono::milliseconds{750} && open >= size_)
+      size_ = std::min(size_ + 1, most);
+  }
+
+private:
+  size_t size_ = 4;
+};
+
+} // namespace coppice

@@ -1,0 +1,56 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "runtime/link/bulk_lanes.hpp"
+#include "runtime/link/frame_guard.hpp"
+
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace coppice::net {
+
+/// One end of a connection between nodes, below CAF: bulk travels in slices,
+/// and all other frames pass between them. Pure. An end that has not asked for
+/// slices in its handshake gets plain BASP.
+class sliced_link {
+public:
+  using time = bulk_window::time;
+
+  explicit sliced_link(frame_guard::side x) : guard_(x) {}
+
+  /// Call it whenever frames have been appended to the output.
+  /// @param bulk_at Where the last one begins, if others may overtake it.
+  void send(std::vector<char>& out, std::optional<size_t> bulk_at, time now);
+
+  /// Returns how many bytes `receive` needs next.
+  size_t wanted() const;
+
+  /// Takes the `wanted` bytes, and may append to the output.
+  /// @returns A whole frame for CAF, or nothing. A heartbeat stands for a part
+  ///          of a frame, and an invalid frame for input that makes no sense.
+  std::string receive(std::string_view bytes, std::vector<char>& out, time now);
+
+private:
+  /// Adds a slice to its frame; returns like `receive`.
+  std::string join(std::string_view slice);
+
+  frame_guard guard_;
+  bool has_greeted_ = false;
+  /// Absent until the other end's handshake is here.
+  std::optional<bool> takes_slices_;
+  bulk_lanes lanes_;
+
+  /// The frame that is being read, and its header.
+  std::string frame_;
+  frame_header header_;
+  /// Frames of which some slices are here.
+  std::map<actor_pair, std::string> open_;
+  size_t open_bytes_ = 0;
+};
+
+} // namespace coppice::net

@@ -1,0 +1,66 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "runtime/error.hpp"
+#include "runtime/os/unique_fd.hpp"
+
+#include <sys/socket.h>
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace coppice {
+
+/// An IP address and a port.
+struct endpoint {
+  const sockaddr* get() const {
+    return reinterpret_cast<const sockaddr*>(&address);
+  }
+
+  /// Returns the address in digits.
+  std::string host() const;
+
+  /// Returns whether other machines can use it: it is neither loopback nor
+  /// tied to an interface.
+  bool is_shareable() const;
+
+  sockaddr_storage address{};
+  socklen_t size = 0;
+};
+
+using endpoints = std::vector<endpoint>;
+
+/// Looks a host up.
+/// @param patience Without it, a silent name server takes as long as the
+///                 system allows.
+/// @returns `ec::unreachable` with the resolver's reason.
+result<endpoints> resolve_host(const std::string& host, uint16_t port,
+                               std::optional<std::chrono::milliseconds> patience
+                               = {});
+
+/// The outcome of `connect_to_any`.
+struct tcp_connection {
+  /// Does not block; invalid after a failure.
+  unique_fd socket;
+  endpoint peer;
+  /// An error number; `ECONNREFUSED` only if all have refused.
+  int failure = 0;
+};
+
+/// Connects to the first of *xs* that answers. One that is silent delays the
+/// next only briefly, as in RFC 8305.
+tcp_connection connect_to_any(const endpoints& xs,
+                              std::chrono::steady_clock::time_point deadline);
+
+/// Returns the address from which this machine would reach *x*. Sends nothing.
+std::optional<endpoint> source_for(const endpoint& x);
+
+/// Returns the shareable addresses of this machine, those of IPv4 first.
+endpoints own_endpoints();
+
+} // namespace coppice
