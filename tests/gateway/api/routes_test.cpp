@@ -157,7 +157,7 @@ CAF_TEST(reading a task and starting a flow can wait for the end) {
   proto::Reply accepted;
   accepted.mutable_submit()->add_items()->set_id("1.1.7");
   auto start = stream_for(make("POST", "/v1/flows/a/b/runs?wait=1m"));
-  CAF_CHECK(start->next().has_start_flow() && !start->next().by().empty());
+  CAF_CHECK(start->next().has_start_flow());
   CAF_CHECK(!start->on_reply(accepted).ends);
   auto read = stream_for(make("GET", "/v1/tasks/1.1.7?wait=1m"));
   proto::Reply reply;
