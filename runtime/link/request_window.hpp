@@ -22,9 +22,9 @@ public:
 
   /// @param open Number of open requests, this one included.
   void answered(std::chrono::nanoseconds took, size_t open) {
-    if (took > std::chrono::milliseconds{1'500})
+    if (took > std::chrono::seconds{4})
       size_ = std::max(size_ - 1, least);
-    else if (took < std::chrono::milliseconds{750} && open >= size_)
+    else if (took < std::chrono::seconds{2} && open >= size_)
       size_ = std::min(size_ + 1, most);
   }
 
