@@ -94,10 +94,11 @@ void replica::note_rejection(const peer_message& x) {
   auto* reply = std::get_if<append_reply>(&x.body);
   if (!reply || reply->rejected == 0)
     return;
-  // An earlier one may answer a heartbeat from before the shipment.
+  // Until some of the shipment has arrived, it may answer an older heartbeat.
   auto i = shipments_.find(x.from);
   if (i != shipments_.end()
-      && now_ >= i->second.began + options_.election_timeout)
+      && (engine_.match_index(x.from) > i->second.after
+          || now_ >= i->second.began + options_.election_timeout))
     shipments_.erase(i);
 }
 
