@@ -37,7 +37,9 @@ static int sync_badly(long call, int fd) {
   char link[40];
   char path[PATH_MAX] = {0};
   snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
-  char mode = readlink(link, path, sizeof path - 1) > 0 ? mode_of(path) : 0;
+  char mode = 0;
+  if (readlink(link, path, sizeof path - 1) > 0)
+    mode = mode_of(path);
   for (; mode == 'h'; mode = mode_of(path))
     usleep(100000);
   if (mode == 's')

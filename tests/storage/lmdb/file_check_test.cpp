@@ -62,8 +62,8 @@ struct fixture {
     rows xs;
     for (auto i = 0; i < count; ++i) {
       auto size = chance() % 3 == 0 ? 0 : chance() % 40 == 0 ? 9'000 : 60;
-      xs["key-" + std::to_string(chance() % 2'000)]
-        = std::string(size == 0 ? 0 : 1 + chance() % size, 'a' + i % 26);
+      xs["key-" + std::to_string(chance() % 2'000)] = std::string(
+        size == 0 ? 0 : 1 + chance() % size, static_cast<char>('a' + i % 26));
     }
     write(xs);
   }

@@ -89,7 +89,7 @@ CAF_TEST(a disk that keeps losing data gets three permits a day) {
   }
   CAF_CHECK_EQUAL(review_checked(), "");
   CAF_CHECK(aut.refusal("a").ends_with("replace its disk"));
-  now_ms += 24 * 3'600'000;
+  now_ms += int64_t{24} * 3'600'000;
   CAF_CHECK_EQUAL(review_checked(), "a");
 }
 
