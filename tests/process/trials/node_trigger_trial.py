@@ -96,6 +96,8 @@ class Trial:
         service.write_text("[service.home]\nclass = counter\n\n[service.counter]\nclass = counter\n")
         self.cluster.ask("service", "apply", str(service))
         eventually(lambda: self.cluster.ask("service", "list").count("ready") == 2, "the services")
+        # An event between the next two commands would start a trigger, and not be counted.
+        eventually(lambda: sum(x["kind"] == "REGISTERED" for x in self.events()) >= 6, "all nodes")
         self.cluster.ask("apply", str(write_triggers(self.folder)))
         self.first_event = int(self.events()[-1]["number"])
 
