@@ -131,14 +131,14 @@ CAF_TEST(the records of replicas restore the member number and the version) {
   CAF_REQUIRE(record_replica(dir, member, "cluster"));
   for (auto& text : {std::to_string(member ^ 1) + '\n', std::string{"3"}}) {
     write("member", text);
-    CAF_CHECK_EQUAL(member_number(dir, 7).value(), member);
+    CAF_CHECK(member_number(dir, 7).value() == member);
   }
   fs::remove(dir / "VERSION");
   CAF_CHECK(create_data_folder(dir));
   CAF_CHECK(names().contains("VERSION"));
   // An older version has drawn another number.
   write("member", std::to_string(member ^ 0xFFFFFF) + '\n');
-  CAF_CHECK_EQUAL(member_number(dir, 7).value(), member ^ 0xFFFFFF);
+  CAF_CHECK(member_number(dir, 7).value() == (member ^ 0xFFFFFF));
   CAF_CHECK(read_replica_records(dir).groups.empty());
 }
 
@@ -147,10 +147,10 @@ CAF_TEST(a member whose groups are gone is new unless it knows of their loss) {
   auto member = member_number(dir, 7).value();
   CAF_REQUIRE(record_replica(dir, member, "cluster"));
   forget_lost_member(dir);
-  CAF_CHECK_EQUAL(member_number(dir, 7).value(), member);
+  CAF_CHECK(member_number(dir, 7).value() == member);
   fs::remove_all(dir / "replicas");
   forget_lost_member(dir);
-  CAF_CHECK_NOT_EQUAL(member_number(dir, 7).value(), member);
+  CAF_CHECK(member_number(dir, 7).value() != member);
 }
 
 CAF_TEST(groups are set aside only on order and also after a crash) {
