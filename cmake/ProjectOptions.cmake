@@ -30,6 +30,8 @@ if(CMAKE_BUILD_TYPE MATCHES "Rel")
   add_compile_options(-fstack-protector-strong -fstack-clash-protection
     -Wformat -Werror=format-security -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2)
   add_link_options(LINKER:-z,relro,-z,now)
+  # So calls into libraries need no stub. Protobuf makes one for each field.
+  add_compile_options(-fno-plt)
 endif()
 
 if(COPPICE_SANITIZE)

@@ -326,6 +326,7 @@ void job_scheduler_state::leased(lease_round& round, proto::Outcome& outcome) {
     return lease_failed(round, outcome.error().message());
   deliveries out;
   auto again = false;
+  proto::TaskSpec spec;
   auto read = store->read([&](const table_view& view, uint64_t) {
     for (auto i = 0; i < n; ++i) {
       auto& pick = round.picks[static_cast<size_t>(i)];
@@ -334,20 +335,19 @@ void job_scheduler_state::leased(lease_round& round, proto::Outcome& outcome) {
       again |= queue.settled(pick.id, said.granted());
       if (!said.granted())
         continue;
-      auto spec = specs.read(view, pick.id);
-      if (!spec)
+      if (!specs.read(view, pick.id, spec))
         continue; // The view failed; the lease will expire.
-      limit_memory(*spec, said);
+      limit_memory(spec, said);
       auto& to = out[pick.worker];
-      add_lease(to, pick.id, attempt, pick.worker, *spec,
+      add_lease(to, pick.id, attempt, pick.worker, spec,
                 said.first_leased_ms());
       auto* assignment = to.message.add_items();
       *assignment->mutable_ref()->mutable_task() = to_ref(pick.id);
       assignment->mutable_ref()->set_attempt(attempt);
-      spec->SerializeToString(assignment->mutable_spec());
-      if (spec->exec().resources().ram_bytes() > 0)
+      spec.SerializeToString(assignment->mutable_spec());
+      if (spec.exec().resources().ram_bytes() > 0)
         assignment->set_may_regenerate(!said.is_left_alone()
-                                       && spec->retry().attempts() != 1
+                                       && spec.retry().attempts() != 1
                                        && get_format(view) >= resume_format);
       if (said.has_checkpoint())
         *assignment->mutable_checkpoint() = said.checkpoint();

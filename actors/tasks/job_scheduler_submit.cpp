@@ -65,6 +65,7 @@ caf::result<proto::Reply> job_scheduler_state::submit(proto::Request& asked) {
   for (auto& x : request.products())
     products[x.name()] = &x;
   std::vector<result<accepted>> items;
+  items.reserve(static_cast<size_t>(request.specs_size()));
   for (auto& spec : *request.mutable_specs())
     items.push_back(accept(std::move(spec), products));
   auto batch = std::make_shared<submission>();
@@ -145,6 +146,7 @@ void job_scheduler_state::submit(const std::shared_ptr<submission>& batch,
                                  std::vector<result<accepted>> items) {
   batch->reply.mutable_submit(); // Also answers an empty submit.
   std::vector<part> parts;
+  batch->items.reserve(items.size());
   batch_room room{options.command};
   for (size_t i = 0; i < items.size(); ++i) {
     auto& reply = *batch->reply.mutable_submit()->add_items();
@@ -292,7 +294,8 @@ void job_scheduler_state::item_submitted(accepted& item,
     assignment->mutable_ref()->set_attempt(1);
     assignment->set_spec(std::move(item.bytes));
   } else if (said.task_class() != 0) {
-    add_class(said.task_class(), needs_of(item.spec));
+    if (said.task_class() != item.task_class)
+      add_class(said.task_class(), needs_of(item.spec));
     queue.mark_ready(said.id().product(), said.task_class(),
                      queue_position{item.spec.priority(), said.id().binding(),
                                     said.id().sequence()});

@@ -35,6 +35,17 @@ std::optional<proto::TaskSpec> spec_reader::read(const table_view& view,
                    : std::nullopt;
 }
 
+bool spec_reader::read(const table_view& view, const task_id& id,
+                       proto::TaskSpec& out) {
+  if (auto encoded = get_spec(view, id);
+      encoded && parse_message(out, *encoded))
+    return true;
+  auto spec = read(view, id);
+  if (spec)
+    out = std::move(*spec);
+  return spec.has_value();
+}
+
 void spec_reader::describe_piece(const table_view& view, const task_id& id,
                                  proto::TaskLease& out) {
   auto piece = find_piece(view, id);

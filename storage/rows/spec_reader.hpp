@@ -24,6 +24,9 @@ public:
   std::optional<proto::TaskSpec> read(const table_view& view,
                                       const task_id& id);
 
+  /// Does the same, and uses the memory of *out* again.
+  bool read(const table_view& view, const task_id& id, proto::TaskSpec& out);
+
   /// Adds to a lease which piece of a distributed job it is for, if any.
   void describe_piece(const table_view& view, const task_id& id,
                       proto::TaskLease& out);

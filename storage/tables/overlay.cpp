@@ -25,18 +25,20 @@ auto& make_maps(std::pmr::memory_resource* arena, std::index_sequence<Is...>) {
 }
 
 /// Returns the first row whose key is not less than *key*. That is cheap if it
-/// is *near* or next to it.
+/// is *near*, next to it, or at either end.
 template <class Map, class Iterator>
 Iterator lower_bound(Map& rows, Iterator near, std::string_view key) {
   overlay::key_order less;
   if (near != rows.end() && less(near->first, key)) {
     // A step beyond the last row would climb the whole tree.
-    if (near == std::prev(rows.end()))
+    if (less(std::prev(rows.end())->first, key))
       return rows.end();
     if (!less((++near)->first, key))
       return near;
   } else if (near == rows.begin() || less(std::prev(near)->first, key)) {
     return near;
+  } else if (!less(rows.begin()->first, key)) {
+    return rows.begin();
   }
   return rows.lower_bound(key);
 }
