@@ -4,9 +4,11 @@
 #include "apps/node_command.hpp"
 
 #include "actors/node/node.hpp"
+#include "apps/fleet_member.hpp"
 #include "apps/keeper/keeper.hpp"
 #include "apps/keeper/listening.hpp"
 #include "apps/launcher/launcher.hpp"
+#include "apps/launcher/process_tree.hpp"
 #include "apps/node_reload.hpp"
 #include "config/node/data_folder.hpp"
 #include "config/node/node_credential.hpp"
@@ -25,6 +27,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
+#include <random>
 #include <utility>
 
 namespace coppice {
@@ -61,9 +64,13 @@ result<> check_next_addresses(const node_config& running,
 
 /// The node process: serves until its keeper stops it.
 int serve(const node_config& config, const node_environment& environment,
-          const node_code& code, const program_call& call) {
+          const node_code& code, const program_call& call, uint64_t mark) {
   raise_file_limit();
   node_start start;
+  start.keeper_mark = mark;
+  start.keeper_began = std::chrono::milliseconds{
+    static_cast<int64_t>(start_time(environment.keeper)) * 1'000
+    / ::sysconf(_SC_CLK_TCK)};
   // Read again by each process: the last one may have renewed the credential.
   auto security = load_security(config);
   if (!security)
@@ -71,6 +78,9 @@ int serve(const node_config& config, const node_environment& environment,
   // Without its credential, the node must not open its port to everyone.
   if (auto valid = validate(config); !valid)
     return complain(valid.error());
+  if (!config.fleet().empty() && !security.value().keys)
+    return complain(
+      {ec::not_found, credential_file_of(config).string() + " was deleted"});
   start.security = std::move(security.value());
   start.next_adopts = [&call] { return next_program_adopts(call); };
   start.next_can_listen = [&] { return check_next_addresses(config, call); };
@@ -107,6 +117,22 @@ keeper_estate estate_of(const node_config& x) {
   out.version = COPPICE_VERSION;
   out.settings = settings_of(x);
   return out;
+}
+
+int keep_node(const node_config& x, keeper_start start, const node_code& code,
+              const program_call& call) {
+  start.hand_over = [&](keeper_estate estate) {
+    auto now = estate_of(x);
+    estate.version = now.version;
+    estate.settings = now.settings;
+    return hand_over(call, estate);
+  };
+  start.next_adopts = [&call] { return next_program_adopts(call); };
+  auto mark = std::random_device{}();
+  return run_keeper(x, std::move(start),
+                    [&](const node_environment& environment) {
+                      return serve(x, environment, code, call, mark);
+                    });
 }
 
 /// Takes over from the program that had this process before.
@@ -196,7 +222,8 @@ void check_own_port(node_config& x) {
 
 void print_help() {
   std::printf("Starts a node and keeps it running.\n\n"
-              "Usage: coppice node --config FILE [--SECTION.KEY=VALUE ...]\n\n"
+              "Usage: coppice node --config FILE [--SECTION.KEY=VALUE ...]\n"
+              "       coppice node --join FILE [--SECTION.KEY=VALUE ...]\n\n"
               "Options can be in the file, as \"key = value\" below "
               "\"[section]\", or on the\n"
               "command line, which takes precedence.\n\n"
@@ -282,16 +309,14 @@ int run_node_command(const program_call& call, node_code code) {
   if (former)
     for (auto& line : news_since(*former, now))
       log::print(log::level::info, "coppice node: took " + line);
-  start.hand_over = [&](keeper_estate estate) {
-    estate.version = now.version;
-    estate.settings = now.settings;
-    return hand_over(call, estate);
-  };
-  start.next_adopts = [&call] { return next_program_adopts(call); };
-  return run_keeper(x, std::move(start),
-                    [&](const node_environment& environment) {
-                      return serve(x, environment, code, call);
-                    });
+  if (x.fleet().empty())
+    return keep_node(x, std::move(start), code, call);
+  if (auto entered = enter_fleet(x); !entered)
+    return complain(entered.error());
+  auto end = keep_node(x, std::move(start), code,
+                       {call.path, lasting_arguments(parsed.value(), x)});
+  leave_fleet(x);
+  return end;
 }
 
 } // namespace coppice

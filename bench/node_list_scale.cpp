@@ -3,13 +3,13 @@
 
 // Measures what many nodes cost the INFORMATION_CENTRE: a real manager with its
 // disk, and a process that imitates thousands of nodes. All nodes are told
-// about all changes. The results are the time until all have registered at
-// once, the cost of their keep-alives, the time until they are told that a node
-// has joined, has left or is down, and the cost of a node that asks for the
-// whole list.
+// about all changes in their fleet. The results are the time until all have
+// registered at once, the cost of their keep-alives, the time until they are
+// told that a node has joined, has left or is down, and the cost of a node that
+// asks for the whole list.
 //
 //   node_list_scale [NODES] [--window N] [--events N] [--rest SECONDS]
-//                   [--folder DIR]
+//                   [--folder DIR] [--fleets N]
 //
 // The window is the number of nodes that register at the same time.
 //
@@ -75,8 +75,9 @@ struct told {
 
 class bench_run {
 public:
-  bench_run(size_t nodes, size_t window, size_t events)
-    : window_(window),
+  bench_run(size_t nodes, size_t window, size_t events, size_t fleets)
+    : crowd_(fleets),
+      window_(window),
       events_(events) {
     for (size_t i = 0; i < nodes; ++i)
       crowd_.add();
@@ -139,7 +140,6 @@ public:
       doors[next].reset();
       crowd_.await(mortal[next], node_state::down);
       crowd_.tell(mortal[next++], order::die);
-      ++dead_;
     });
   }
 
@@ -164,6 +164,14 @@ public:
                 "ms each\n",
                 double(done.part_bytes - bytes) / 1e6 / lists, median(times),
                 lists, 1e3 * used.centre_s / lists, 1e3 * used.all_s / lists);
+  }
+
+  /// @returns Whether each fleet has heard only of itself.
+  bool sum_up() const {
+    auto& done = crowd_.done();
+    std::printf("lists and events in all: %.1f MB; rows of other fleets: %zu\n",
+                double(done.part_bytes) / 1e6, done.foreign_rows.load());
+    return done.foreign_rows == 0;
   }
 
 private:
@@ -237,8 +245,7 @@ private:
       bytes -= done.part_bytes;
       auto before = use();
       begin();
-      // A new node may learn it from its query instead.
-      x.add(crowd_.wait_told(crowd_.size() - dead_ - 1));
+      x.add(crowd_.wait_told());
       used += since(before);
       parts += done.parts;
       bytes += done.part_bytes;
@@ -265,17 +272,17 @@ private:
   crowd crowd_;
   size_t window_;
   size_t events_;
-  size_t dead_ = 0;
 };
 
-int run(size_t nodes, size_t window, size_t events, std::chrono::seconds time) {
-  bench_run x{nodes, window, events};
+int run(size_t nodes, size_t window, size_t events, std::chrono::seconds time,
+        size_t fleets) {
+  bench_run x{nodes, window, events, fleets};
   x.register_new();
   x.register_known();
   x.rest(time);
   x.tell_all();
   x.ask_for_all();
-  return 0;
+  return x.sum_up() ? 0 : 1;
 }
 
 } // namespace
@@ -288,6 +295,7 @@ int main(int argc, char** argv) {
                             {"window", "500"},
                             {"events", "20"},
                             {"rest", "30"},
+                            {"fleets", "0"},
                             {"folder", "."}});
     use_disk(std::filesystem::absolute(xs["folder"]));
     auto events = std::max(1, std::stoi(xs["events"]));
@@ -295,7 +303,8 @@ int main(int argc, char** argv) {
     auto window = std::max(1, std::stoi(xs["window"]));
     return run(static_cast<size_t>(nodes), static_cast<size_t>(window),
                static_cast<size_t>(events),
-               std::chrono::seconds{std::max(1, std::stoi(xs["rest"]))});
+               std::chrono::seconds{std::max(1, std::stoi(xs["rest"]))},
+               std::stoul(xs["fleets"]));
   } catch (const std::exception& x) {
     std::fprintf(stderr, "node_list_scale: %s\n", x.what());
     return 1;

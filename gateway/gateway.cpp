@@ -8,6 +8,7 @@
 #include "gateway/api/access.hpp"
 #include "gateway/api/handlers.hpp"
 #include "gateway/forward/forwarder.hpp"
+#include "gateway/forward/https_redirect.hpp"
 #include "gateway/forward/visitor_rules.hpp"
 #include "gateway/http/problem.hpp"
 #include "gateway/http/server.hpp"
@@ -44,10 +45,6 @@
 namespace coppice {
 
 namespace {
-
-/// How long received requests may take while the node stops. Less than the
-/// default of `keeper.stop_timeout`, which is for the whole node.
-constexpr auto stop_grace = std::chrono::milliseconds{5'000};
 
 /// How long a gateway that starts waits for the tokens and the services of the
 /// cluster.
@@ -101,6 +98,7 @@ public:
     known_->try_acquire_until(deadline);
     routed_->try_acquire_until(deadline);
     node_ = config.node.id;
+    stop_grace_ = config.keeper.stop_timeout * 3 / 5;
     http::server_options where;
     where.observe = [this](auto& x) { metrics_.add(x); };
     if (!config.http.access_log.empty()) {
@@ -133,19 +131,27 @@ public:
     server_ = std::move(server.value());
     serving_ = server_.get();
     say_ports(config);
-    return ok();
+    return start_redirect(config);
   }
 
   void stop(bool comes_back) override {
     // The server goes first: requests that have arrived need the bridge.
     if (server_)
-      server_->stop(stop_grace, !comes_back);
+      server_->stop(stop_grace_, !comes_back);
     server_.reset();
+    redirect_.reset();
     access_log_.reset();
     end(scrapes_);
     end(news_);
     end(bridge_);
     end(routes_);
+  }
+
+  std::function<bool()> slow_requests() override {
+    return [x = std::weak_ptr{forwarder_}] {
+      auto alive = x.lock();
+      return alive && alive->has_slow_requests();
+    };
   }
 
   part_gate gate() override {
@@ -162,6 +168,24 @@ public:
   }
 
 private:
+  result<> start_redirect(const node_config& config) {
+    auto& at = config.http.redirect;
+    if (!at)
+      return ok();
+    auto port
+      = config.http.public_listen ? server_->public_port() : server_->port();
+    auto server
+      = http::server::start({at->host, at->port}, [port](auto x, auto to) {
+          to->respond(forward::redirect_to_https(x, port));
+        });
+    if (!server)
+      return error{ec::system_failure,
+                   config.where("http.redirect") + ": cannot listen on "
+                     + to_string(*at) + ": " + server.error().message};
+    redirect_ = std::move(server.value());
+    return ok();
+  }
+
   void say_ports(const node_config& config) const {
     if (!is_loopback(config.http.listen) && !has_https_)
       log::warn("node {} serves HTTP to other machines without encryption: set "
@@ -240,13 +264,15 @@ private:
     follow.probe
       = net::thread_prober(here.system, std::chrono::milliseconds{3'900});
     follow.file = config.data.dir / "routes";
-    follow.publish
-      = [to = forwarder_, routed = routed_](forward::route_table_ptr x) {
-          auto is_complete = x->is_complete();
-          to->set_routes(std::move(x));
-          if (is_complete)
-            routed->release();
-        };
+    follow.publish = [to = forwarder_, routed = routed_,
+                      web = here.security.web](forward::route_table_ptr x) {
+      if (web)
+        web->expect_hosts(x->hosts());
+      auto is_complete = x->is_complete();
+      to->set_routes(std::move(x));
+      if (is_complete)
+        routed->release();
+    };
     routes_
       = here.system.spawn<caf::detached>(request_forwarder, std::move(follow));
     here.hang("request_forwarder", caf::actor_cast<caf::actor>(routes_));
@@ -433,6 +459,9 @@ private:
   caf::scoped_actor self_;
   std::string node_;
   bool has_https_ = false;
+  /// How long received requests may take while the node stops.
+  std::chrono::milliseconds stop_grace_{0};
+  std::unique_ptr<http::server> redirect_;
   /// Used on the thread of the server only.
   api::metrics_book metrics_;
   std::shared_ptr<forward::forwarder> forwarder_;

@@ -18,9 +18,6 @@ namespace coppice {
 
 namespace {
 
-/// How long received requests may take while the node stops.
-constexpr auto listener_grace = std::chrono::milliseconds{5'000};
-
 /// A last resort: only gateways connect, and they have limits of their own.
 http::server_limits limits_for_gateways() {
   http::server_limits x;
@@ -44,6 +41,9 @@ public:
 
   result<> start(const node_config& config, const node_surroundings& here) {
     auto desk = std::make_shared<forward::service_desk>(here.services);
+    // A gateway on this node has had its time before.
+    grace_
+      = config.keeper.stop_timeout * (config.node.roles.gateway ? 1 : 4) / 6;
     auto where = config.service_address();
     http::server_options how;
     how.host = where.host;
@@ -78,12 +78,14 @@ public:
 
   void stop(bool) override {
     if (server_)
-      server_->stop(listener_grace);
+      server_->stop(grace_);
     server_.reset();
   }
 
 private:
   std::unique_ptr<http::server> server_;
+  /// How long received requests may take while the node stops.
+  std::chrono::milliseconds grace_{0};
 };
 
 } // namespace

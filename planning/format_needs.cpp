@@ -61,6 +61,8 @@ struct format_row {
 
 // clang-format off
 constexpr format_row format_rows[] = {
+  {.need = {fleets_format, "these settings of a service"},
+   .in_service = has_daemon_keys},
   {.need = {sharing_format, "--preemptible"},
    .in_task = [](auto& x) { return x.exec().preemptible(); }},
   {.need = {resume_format, "--resume, --stop-signal or --stop-timeout"},

@@ -3,8 +3,12 @@
 
 #include "tls/context.hpp"
 
+#include "tls/certificates.hpp"
+
 #include <openssl/err.h>
 #include <openssl/ssl.h>
+
+#include <algorithm>
 
 namespace coppice::tls {
 
@@ -48,6 +52,20 @@ int choose_protocol(SSL*, const unsigned char** out, unsigned char* size,
   return SSL_TLSEXT_ERR_ALERT_FATAL;
 }
 
+int choose_site(SSL* link, int*, void* sites) {
+  auto& all = *static_cast<const std::vector<site>*>(sites);
+  auto* host = SSL_get_servername(link, TLSEXT_NAMETYPE_host_name);
+  auto found = std::ranges::find_if(
+    all, [&](auto& x) { return host && has_host(x.own, host); });
+  if (found != all.end() && found->settings)
+    SSL_set_SSL_CTX(link, found->settings.get());
+  return SSL_TLSEXT_ERR_OK;
+}
+
+void free_sites(void*, void* sites, CRYPTO_EX_DATA*, int, long, void*) {
+  delete static_cast<std::vector<site>*>(sites);
+}
+
 } // namespace
 
 context cluster_context(const credential& x) {
@@ -82,6 +100,19 @@ result<context> web_context(const key& secret,
 std::vector<certificate> chain_of(const credential& x) {
   // Either has the key of the issuer, which a join looks for.
   return {x.own, x.bridge ? x.bridge : x.issuer};
+}
+
+void choose_by_host(const std::vector<site>& xs) {
+  // The context owns the list, because handshakes may outlive all other owners.
+  static const auto slot
+    = SSL_CTX_get_ex_new_index(0, nullptr, nullptr, nullptr, free_sites);
+  auto* first = xs.front().settings.get();
+  auto* all = new std::vector<site>{xs};
+  all->front().settings = nullptr;
+  SSL_CTX_set_ex_data(first, slot, all);
+  SSL_CTX_callback_ctrl(first, SSL_CTRL_SET_TLSEXT_SERVERNAME_CB,
+                        reinterpret_cast<void (*)()>(choose_site));
+  SSL_CTX_set_tlsext_servername_arg(first, all);
 }
 
 } // namespace coppice::tls

@@ -35,6 +35,16 @@ context stranger_context();
 result<context> web_context(const key& secret,
                             const std::vector<certificate>& chain);
 
+/// A certificate for HTTPS, and its `web_context`.
+struct site {
+  certificate own;
+  context settings;
+};
+
+/// Makes the first of *xs* hand a client over to the first that has the host
+/// that it asks for.
+void choose_by_host(const std::vector<site>& xs);
+
 /// Returns the certificates that the holder of *x* shows.
 std::vector<certificate> chain_of(const credential& x);
 

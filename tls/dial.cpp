@@ -52,7 +52,8 @@ result<> check_issuer(const session& x, const proto::Invitation& invitation) {
                  "replaced"};
   auto holder = holder_of(shown[0].get());
   if (holder.kind() != proto::Identity::MANAGER
-      || holder.name() != invitation.issuer())
+      || (holder.name() != invitation.issuer()
+          && invitation.holder().kind() != proto::Identity::FLEET))
     return error{ec::protocol_violation,
                  "that is " + describe(holder) + "; only manager "
                    + invitation.issuer() + " accepts this invitation"};

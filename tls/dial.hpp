@@ -31,7 +31,8 @@ result<> receive_frame(session& from, google::protobuf::MessageLite& x,
 result<proto::Greeting> greet(session& x, deadline end);
 
 /// Exchanges an invitation for a grant. The node learns the secret only after
-/// it has proven to be the manager that made the invitation.
+/// it has proven to be the manager that made the invitation, or for a fleet,
+/// any manager of its cluster.
 /// @param fd A socket that is connected to it.
 result<std::string> join(int fd, const proto::Invitation& invitation,
                          proto::JoinRequest request, deadline end);

@@ -16,7 +16,7 @@ namespace coppice::tls {
 namespace {
 
 constexpr std::string_view word_prefix = "invite_";
-constexpr size_t longest_word = 1'000;
+constexpr size_t longest_word = 4'000;
 constexpr size_t word_check_bytes = 4;
 constexpr size_t pin_bytes = 20;
 constexpr size_t invitation_secret_bytes = 16;

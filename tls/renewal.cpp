@@ -57,7 +57,10 @@ result<credential> found_cluster(const std::string& manager,
 }
 
 result<std::string> grant(const credential& by, const terms& x) {
-  auto own = issue({by.issuer, by.issuer_secret}, x);
+  auto granted = x;
+  if (!x.holder.fleet().empty())
+    granted.validity = std::min(x.validity, fleet_validity);
+  auto own = issue({by.issuer, by.issuer_secret}, granted);
   if (!own)
     return own.error();
   auto out = by;
@@ -111,8 +114,7 @@ result<std::string> answer_renewal(const credential& by,
   if (holder.kind() == proto::Identity::MANAGER)
     return error{ec::invalid_argument, "a manager renews its own credential"};
   if (is_revoked(trust, holder))
-    return error{ec::conflict,
-                 "the credential of " + describe(holder) + " is revoked"};
+    return error{ec::conflict, revocation_of(holder)};
   return grant(by, {holder,
                     read_public_key(x.public_key()),
                     {x.hosts().begin(), x.hosts().end()},

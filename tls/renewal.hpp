@@ -15,6 +15,10 @@ namespace coppice::tls {
 
 using host_list = std::vector<std::string>;
 
+/// The longest that the credential of a fleet's node lasts.
+inline constexpr std::chrono::milliseconds fleet_validity
+  = std::chrono::days{1};
+
 /// The time, and how long new certificates last.
 struct dates {
   int64_t now = 0;

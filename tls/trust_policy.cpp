@@ -41,7 +41,14 @@ result<trust_change> plan_revocation(const trust_view& view,
   trust_change out;
   out.command.set_revoke(name);
   auto* row = row_named(view, name);
-  if (!row)
+  auto is_of_fleet = std::ranges::any_of(view.rows, [&](auto& x) {
+    return x.holder().kind() == proto::Identity::FLEET
+           && name.starts_with(x.holder().name() + '-');
+  });
+  if (!row && is_of_fleet)
+    out.warning = "its machine can join again under another name, until its "
+                  "fleet is revoked";
+  else if (!row)
     out.warning = "no credential of that name was used so far; 'coppice tls "
                   "list' has those that were";
   else if (row->holder().kind() == proto::Identity::MANAGER)
@@ -115,6 +122,10 @@ proto::CredentialsReply list_credentials(const trust_view& view,
   }
   for (auto& concern : credential_concerns(view.rows, ca, view.now))
     *out.add_concerns() = std::move(concern);
+  for (auto& row : view.rows)
+    if (row.holder().kind() == proto::Identity::FLEET && !row.is_revoked()
+        && row.expires_ms() > view.now)
+      out.add_fleets(row.holder().name());
   if (!x.only_concerns())
     out.mutable_credentials()->Add(view.rows.begin(), view.rows.end());
   return out;

@@ -3,13 +3,22 @@
 
 #include "tls/web_certificate.hpp"
 
+#include "runtime/access/trust_concerns.hpp"
 #include "runtime/os/files.hpp"
+#include "tls/site_files.hpp"
 
 #include <algorithm>
 
 namespace coppice::tls {
 
 namespace {
+
+std::string join_texts(const std::vector<std::string>& xs) {
+  std::string out;
+  for (auto& x : xs)
+    out += x + '\n';
+  return out;
+}
 
 /// Counts the lines that begin or end a certificate.
 size_t count_borders(std::string_view text) {
@@ -33,7 +42,12 @@ result<std::shared_ptr<web_certificate>> web_certificate::open(files x) {
 context web_certificate::get() {
   std::lock_guard guard{mutex_};
   look();
-  return context_;
+  return sites_.front().settings;
+}
+
+void web_certificate::expect_hosts(std::vector<std::string> xs) {
+  std::lock_guard guard{mutex_};
+  hosts_ = std::move(xs);
 }
 
 std::optional<std::string> web_certificate::trouble(int64_t now) {
@@ -45,12 +59,23 @@ std::optional<std::string> web_certificate::trouble(int64_t now) {
            + outcome_.error().message;
   if (!is_whole_)
     return files_.chain.string() + " has a damaged certificate";
-  // Tools renew when a third of the time is left.
-  auto ends = expires_at(own_);
-  if (ends - now > std::min(two_weeks_ms, (ends - issued_at(own_)) / 4))
+  for (auto& [own, settings] : sites_) {
+    // Tools renew when a third of the time is left.
+    auto ends = expires_at(own);
+    if (ends - now <= std::min(two_weeks_ms, (ends - issued_at(own)) / 4))
+      return (sites_.size() > 1 ? "a certificate in " : "the certificate in ")
+             + files_.chain.string()
+             + (ends > now ? " expires at " : " expired at ") + minute_of(ends);
+  }
+  auto lacking = hosts_;
+  std::erase_if(lacking, [this](auto& host) {
+    return std::ranges::any_of(sites_,
+                               [&](auto& x) { return has_host(x.own, host); });
+  });
+  if (lacking.empty())
     return std::nullopt;
-  return "the certificate in " + files_.chain.string()
-         + (ends > now ? " expires at " : " expired at ") + minute_of(ends);
+  return files_.chain.string() + " has no certificate for "
+         + some_names(lacking);
 }
 
 void web_certificate::look() {
@@ -62,35 +87,39 @@ void web_certificate::look() {
 }
 
 result<> web_certificate::read() {
-  auto chain_text = read_file(files_.chain);
-  auto key_text = read_file(files_.key);
-  if (!chain_text || !key_text)
-    return (chain_text ? key_text : chain_text).error();
-  auto text = chain_text.value() + key_text.value();
-  if (context_ && text == text_)
+  auto chain_texts = read_pem_files(files_.chain);
+  auto key_texts = read_pem_files(files_.key);
+  if (!chain_texts || !key_texts)
+    return (chain_texts ? key_texts : chain_texts).error();
+  auto chain_text = join_texts(chain_texts.value());
+  auto key_text = join_texts(key_texts.value());
+  auto text = chain_text + key_text;
+  if (!sites_.empty() && text == text_)
     return ok();
-  auto chain = read_certificates(chain_text.value());
-  auto secrets = read_private_keys(key_text.value());
+  auto chain = read_certificates(chain_text);
+  auto secrets = read_private_keys(key_text);
   auto refuse = [](const std::filesystem::path& file, const std::string& why) {
     return error{ec::invalid_argument, file.string() + ' ' + why};
   };
   if (chain.empty())
     return refuse(files_.chain, "has no certificate in PEM format");
   // A gateway that has nothing better serves what can be read.
-  auto is_whole = count_borders(chain_text.value()) == 2 * chain.size();
+  auto is_whole = count_borders(chain_text) == 2 * chain.size();
   if (!is_whole && is_whole_)
     return refuse(files_.chain, "has a damaged certificate");
   if (secrets.empty())
     return refuse(files_.key,
                   "has no private key in PEM format without a password");
-  if (!is_same_key(secrets.front(), key_of(chain.front())))
-    return refuse(files_.key, "is not the key of the first certificate in "
-                                + files_.chain.string());
-  auto made = web_context(secrets.front(), chain);
+  auto made = make_sites(chain_texts.value(), secrets);
   if (!made)
     return refuse(files_.chain, "cannot be used: " + made.error().message);
-  context_ = std::move(made.value());
-  own_ = chain.front();
+  // One of several may be half renewed.
+  if (made.value().empty()
+      || made.value().size() < std::min(secrets.size(), sites_.size()))
+    return refuse(files_.key, "is not the key of the first certificate in "
+                                + files_.chain.string());
+  sites_ = std::move(made.value());
+  choose_by_host(sites_);
   is_whole_ = is_whole;
   text_ = std::move(text);
   return ok();

@@ -15,11 +15,12 @@
 
 namespace coppice::tls {
 
-/// A certificate for HTTPS in files that others write. For any thread.
+/// Certificates for HTTPS in files that others write. For any thread.
 class web_certificate {
 public:
   struct files {
-    /// The certificate, followed by those of its issuers.
+    /// Each certificate is followed by those of its issuers. Both may be
+    /// folders.
     std::filesystem::path chain;
     std::filesystem::path key;
   };
@@ -31,7 +32,11 @@ public:
   /// second.
   context get();
 
-  /// Says if the files are unusable, or the certificate expires soon.
+  /// Sets the hosts that visitors may ask for.
+  void expect_hosts(std::vector<std::string> xs);
+
+  /// Says if the files are unusable, a certificate expires soon, or a host has
+  /// none.
   std::optional<std::string> trouble(int64_t now);
 
 private:
@@ -46,8 +51,9 @@ private:
   std::chrono::steady_clock::time_point next_look_{};
   /// What was read last.
   std::string text_;
-  context context_;
-  certificate own_;
+  /// Not empty once it is open.
+  std::vector<site> sites_;
+  std::vector<std::string> hosts_;
   /// Whether every certificate in the chain could be read.
   bool is_whole_ = false;
   result<> outcome_ = ok();

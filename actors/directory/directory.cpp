@@ -6,6 +6,7 @@
 #include "actors/links/home_manager.hpp"
 #include "actors/replies.hpp"
 #include "actors/tasks/task_reads.hpp"
+#include "runtime/access/client_rights.hpp"
 #include "runtime/group_name.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/request/request_rules.hpp"
@@ -49,6 +50,8 @@ caf::result<proto::Reply> directory_state::on_request(proto::Request& x) {
     self->delayed_send(self, stop_delay, atom::retire::value);
     return reply;
   }
+  if (auto allowed = check_fleet_rights(x); !allowed)
+    return refusal(allowed.error());
   if (auto checked = check_request(x); !checked)
     return refusal(checked.error());
   auto promise = self->make_response_promise<proto::Reply>();

@@ -258,7 +258,7 @@ struct directory_state {
 
   void attach_files(const proto::Request& x, const reply_handler& f);
 
-  void change_flows(const proto::Request& x, const reply_handler& f);
+  void change_definitions(const proto::Request& x, const reply_handler& f);
 
   /// Tells the store that a backup is in progress.
   void hold_files();
@@ -311,7 +311,10 @@ struct directory_state {
 
   /// Lists the nodes that the INFORMATION_CENTRE knows, or else this node's
   /// STATE_MONITOR, with what the shards know of those that run tasks.
-  void list_nodes(const reply_handler& f);
+  void list_nodes(const proto::NodesRequest& x, const reply_handler& f);
+
+  /// Checks that a fleet can be invited, and adds what its workers must know.
+  result<> complete_fleet(proto::InviteRequest& x) const;
 
   /// Reads the tables of the cluster group.
   /// @returns False if this manager has none, or they cannot be read.

@@ -120,10 +120,15 @@ void directory_state::answer_own(const lead_info& to, const proto::Request& x,
   f(reply);
 }
 
-void directory_state::list_nodes(const reply_handler& f) {
+void directory_state::list_nodes(const proto::NodesRequest& x,
+                                 const reply_handler& f) {
   proto::Request wanted;
-  wanted.mutable_nodes();
+  *wanted.mutable_nodes() = x;
+  if (x.part() == proto::NodesRequest::WORK)
+    return ask_all(all_shards(), wanted, merge_nodes, f);
   auto finish = [this, wanted, f](proto::Reply list) {
+    if (wanted.nodes().part() == proto::NodesRequest::MANAGERS)
+      return f(list);
     ask_all(all_shards(), wanted, merge_nodes,
             [f, list = std::move(list)](proto::Reply& work) mutable {
               auto reply = node_overview(std::move(list), std::move(work));

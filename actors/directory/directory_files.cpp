@@ -7,6 +7,7 @@
 #include "planning/file_requests.hpp"
 #include "runtime/files/file_object.hpp"
 #include "runtime/group_name.hpp"
+#include "runtime/service/service_settings.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "storage/rows/file_rows.hpp"
 
@@ -118,14 +119,19 @@ void directory_state::attach_files(const proto::Request& x,
   });
 }
 
-void directory_state::change_flows(const proto::Request& x,
-                                   const reply_handler& f) {
-  auto& change = x.change_flows().change();
-  if (auto okay = check_stored(change); !okay) {
-    auto reply = refusal(okay.error());
-    return f(reply);
-  }
-  keep_trees(trees_of(change), f, [this, x, f] { ask(cluster_group, x, f); });
+void directory_state::change_definitions(const proto::Request& x,
+                                         const reply_handler& f) {
+  auto with_files_of = [&](const auto& what) {
+    if (auto okay = check_stored(what); !okay) {
+      auto reply = refusal(okay.error());
+      return f(reply);
+    }
+    keep_trees(trees_of(what), f, [this, x, f] { ask(cluster_group, x, f); });
+  };
+  if (x.has_service())
+    with_files_of(task_options_of(x.service().apply()));
+  else
+    with_files_of(x.change_flows().change());
 }
 
 void directory_state::hold_files() {

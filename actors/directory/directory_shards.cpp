@@ -64,8 +64,8 @@ void directory_state::route(proto::Request& x, const reply_handler& f) {
     case request_scope::node:
       return ask_node(x, f);
     case request_scope::cluster:
-      return x.has_change_flows()       ? change_flows(x, f)
-             : x.products().with_held() ? list_holdings(x, f)
+      return x.has_change_flows() || x.has_service() ? change_definitions(x, f)
+             : x.products().with_held()              ? list_holdings(x, f)
                                         : ask(cluster_group, std::move(x), f);
     case request_scope::files:
       return ask_files(x, f);
@@ -110,7 +110,7 @@ void directory_state::route_to_all(proto::Request& x, const reply_handler& f) {
       return ask_all(
         all_shards(), x, [](const auto&) { return proto::Reply{}; }, f);
     default:
-      return list_nodes(f);
+      return list_nodes(x.nodes(), f);
   }
 }
 

@@ -32,11 +32,38 @@ proto::Reply lacks_credential(const std::string& node) {
 
 } // namespace
 
+result<> directory_state::complete_fleet(proto::InviteRequest& x) const {
+  auto& fleet = x.holder().name();
+  auto is_taken = false;
+  x.set_cluster(options.cluster);
+  x.clear_managers();
+  auto read = read_cluster([&](const table_view& view) {
+    auto known = get_credential(view, fleet);
+    is_taken = known && known->holder().kind() != proto::Identity::FLEET
+               && !is_revoked(get_trust(view), known->holder());
+    for (auto& row : get_managers(view))
+      if (!row.address().empty() && !row.removed())
+        x.add_managers(row.address());
+  });
+  if (!read)
+    return to_error(not_leader(cluster_group).error());
+  if (is_taken)
+    return error{ec::conflict,
+                 "a node or client has the name " + fleet
+                   + ", and would be revoked with the fleet; choose another"};
+  return expect_format(*leads.at(cluster_group).store, fleets_format);
+}
+
 void directory_state::invite(proto::Request& x, const reply_handler& f) {
   if (!options.trust_keeper) {
     auto reply = lacks_credential(options.node);
     return f(reply);
   }
+  if (x.invite().holder().kind() == proto::Identity::FLEET)
+    if (auto okay = complete_fleet(*x.mutable_invite()); !okay) {
+      auto reply = refusal(okay.error());
+      return f(reply);
+    }
   proto::Request note;
   *note.mutable_invited() = x.invite();
   note.set_by(x.by());
@@ -123,7 +150,8 @@ void directory_state::check_in(const lead_info& to,
   auto read = read_cluster([&](const table_view& view) {
     trust = get_trust(view);
     std::erase_if(news, [&](auto& used) {
-      if (!check_identity(used.holder()))
+      // The nodes of a fleet leave no trace.
+      if (!check_identity(used.holder()) || !used.holder().fleet().empty())
         return true;
       auto known = get_credential(view, used.holder().name());
       return known && !supersedes(used, *known);

@@ -40,6 +40,7 @@ void group_state::init(group_options xs, group_contacts ys,
   lead.group = options.replicate.group;
   options.follow.group = options.accept.group = lead.group;
   options.replicate.front = api_actor{contacts.directory};
+  options.observe.directory = api_actor{contacts.directory};
   options.files.troubles = options.replicate.troubles;
   if (log_disk)
     start_replicator();

@@ -42,7 +42,7 @@ result<> information_centre_state::init(information_centre_options xs,
     return read.as_failure();
   list.emplace(node_table{options.cluster, rows, head.version, head.forgotten},
                options.limits, options.brake, now());
-  told = head.version;
+
   schedule_tick(self, options.limits.tick());
   return ok();
 }
@@ -59,6 +59,8 @@ information_centre_state::on_register(const proto::Registration& x,
   reply.set_limit_ms(options.limits.limit.count());
   auto promise = self->make_response_promise<proto::RegistrationReply>();
   if (auto why = refuse(x)) {
+    if (lives_elsewhere(x))
+      twins[x.node()] = now();
     if (refusals.size() > max_refusals)
       refusals.clear();
     if (std::exchange(refusals[x.node()], why->message) != why->message)
@@ -120,28 +122,35 @@ information_centre_state::refuse(const proto::Registration& x) const {
         + (row->start == start
              ? "it has left the cluster"
              : "a later start with the same node.id has registered")};
-  auto card = decode_card(x.card());
-  if (lives_elsewhere(start, card))
+  if (lives_elsewhere(x))
     return error{ec::overloaded, "a node " + x.node() + " is alive at "
                                    + decode_card(row->card).address()
-                                   + ", and this one is at " + card.address()
+                                   + ", and this one is at "
+                                   + decode_card(x.card()).address()
                                    + ": each node needs a node.id of its own"};
   return std::nullopt;
 }
 
 bool information_centre_state::lives_elsewhere(
-  const worker_key& start, const proto::NodeCard& card) const {
-  auto* row = list->table().find(start.node);
+  const proto::Registration& x) const {
+  auto* row = list->table().find(x.node());
   if (!row || row->state != node_state::healthy
-      || row->start.incarnation >= start.incarnation
-      || decode_card(row->card).address() == card.address())
+      || row->start.incarnation >= x.incarnation())
     return false;
-  auto known = list->book().find(start.node, now());
-  return subscribers.count(start.node) != 0 && known && !known->suspected;
+  auto own = decode_card(x.card());
+  auto other = decode_card(row->card);
+  if (own.keeper() == other.keeper()
+      && (own.keeper() != 0 || own.address() == other.address()))
+    return false;
+  // A twin must not slip in while the other looks for a new leader.
+  auto known = list->book(x.node()).find(x.node(), now());
+  return x.is_twin()
+         || (subscribers.contains(x.node()) && known && !known->suspected);
 }
 
 void information_centre_state::subscribe(const worker_key& start,
                                          const state_monitor_actor& who) {
+  twins.erase(start.node);
   auto& x = subscribers[start.node];
   if (x.handle && x.handle != who) {
     self->demonitor(x.handle.address());
@@ -175,7 +184,7 @@ information_centre_state::on_keep_alive(const proto::KeepAlive& x) {
     said = admission::fresh;
   proto::KeepAliveAck ack;
   ack.set_admission(static_cast<uint32_t>(said));
-  *ack.mutable_version() = to_message(list->table().version());
+  *ack.mutable_version() = to_message(list->table(x.node()).version());
   ack.set_state_ms(state_now());
   return ack;
 }
@@ -198,7 +207,7 @@ void information_centre_state::on_dispatch() {
   if (known == subscribers.end()
       || known->second.incarnation != x.incarnation())
     return; // Its next keep-alive tells it to register.
-  auto changes = list->table().since(from_message(x.version()));
+  auto changes = list->table(x.node()).since(from_message(x.version()));
   for_each_part(changes, x.asked(), [&](proto::NodeChangesPart&& part) {
     self->send(known->second.handle, std::move(part));
   });
@@ -225,10 +234,11 @@ void information_centre_state::on_down(const caf::down_msg& x) {
   auto node = nodes.extract(x.source);
   if (node.empty())
     return;
-  auto known = subscribers.extract(node.mapped());
-  if (known.empty())
+  auto known = subscribers.find(node.mapped());
+  if (known == subscribers.end() || known->second.handle != x.source)
     return;
-  worker_key start{node.mapped(), known.mapped().incarnation};
+  worker_key start{node.mapped(), known->second.incarnation};
+  subscribers.erase(known);
   if (!list->link_lost(start))
     return; // It is not healthy anyway.
   log::warn("{} lost the connection to node {}", name, start.node);
@@ -258,8 +268,16 @@ void information_centre_state::propose(
 }
 
 void information_centre_state::take(const proto::NodeListRow& x) {
-  if (list->put(from_message(x), now()))
-    schedule_flush();
+  auto row = from_message(x);
+  if (!list->put(row, now()))
+    return;
+  schedule_flush();
+  if (row.state != node_state::forgotten)
+    return;
+  reached.erase(row.start);
+  twins.erase(row.start.node);
+  // If it lives, it registers again. Until then it has no list to hear of.
+  subscribers.erase(row.start.node);
 }
 
 caf::result<proto::Outcome>
@@ -313,18 +331,19 @@ void information_centre_state::declare_down(const worker_key& x,
 
 void information_centre_state::on_flush() {
   flush_scheduled = false;
-  auto changes = list->table().since(told);
-  told = changes.version;
+  // One message for a whole fleet, so that it is not copied for each node.
+  std::map<std::string, std::vector<caf::message>> events;
+  for (auto& news : list->take_news())
+    for_each_part(news.second, 0, [&](proto::NodeChangesPart&& part) {
+      events[news.first].push_back(caf::make_message(std::move(part)));
+    });
   // Without the pause, thousands of nodes that register would each be told of
   // each other one by one, and no keep-alive would be handled in time.
   flush_from = now() + subscribers.size() * options.event_pause;
-  for_each_part(changes, 0, [&](proto::NodeChangesPart&& part) {
-    // One message for all, so that it is not copied for each.
-    auto event = caf::make_message(std::move(part));
-    for (auto& [node, x] : subscribers)
+  for (auto& [node, x] : subscribers)
+    for (auto& event : events[list->fleet_of(node)])
       caf::actor_cast<caf::strong_actor_ptr>(x.handle)->enqueue(
         self->ctrl(), caf::make_message_id(), event, self->context());
-  });
 }
 
 template <class F>
@@ -343,6 +362,7 @@ void information_centre_state::on_tick() {
   // Comes first, so that a late tick shows how late this actor is.
   schedule_tick(self, options.limits.tick());
   check_lead();
+  forget_gone();
   for (auto& x : list->tick(now())) {
     declare_down(x, down_cause::silent);
     begin_dialling(x);

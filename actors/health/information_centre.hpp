@@ -68,6 +68,10 @@ struct information_centre_options {
   std::chrono::microseconds event_pause{20};
   /// Approximate size limit of a message with changes of the list.
   size_t max_part_bytes = size_t{200} << 10;
+  /// How long a fleet's node stays in the list once it is gone, at least.
+  std::chrono::milliseconds forget_after{10'000};
+  /// Knows who has leases. Without it, no node is forgotten unasked.
+  api_actor directory{};
 };
 
 /// The state of the INFORMATION_CENTRE: which nodes are healthy, by what is
@@ -151,7 +155,10 @@ struct information_centre_state {
 
   // -- parts of the handlers --------------------------------------------------
 
-  proto::Reply list_nodes() const;
+  proto::Reply list_nodes(const proto::NodesRequest& what) const;
+
+  /// Forgets the nodes of fleets that are gone and have no lease left.
+  void forget_gone();
 
   /// Forwards a request to the node that it is for.
   caf::result<proto::Reply> ask_node(const std::string& node,
@@ -168,8 +175,7 @@ struct information_centre_state {
   std::optional<error> refuse(const proto::Registration& x) const;
 
   /// Returns whether an earlier start of the node seems to be alive elsewhere.
-  bool lives_elsewhere(const worker_key& start,
-                       const proto::NodeCard& card) const;
+  bool lives_elsewhere(const proto::Registration& x) const;
 
   void subscribe(const worker_key& start, const state_monitor_actor& who);
 
@@ -230,8 +236,10 @@ struct information_centre_state {
 
   std::optional<node_list> list;
 
-  /// Version up to which subscribers were told.
-  list_version told;
+  time_point next_forgetting;
+
+  /// When a second node with that id was last refused.
+  std::map<std::string, time_point> twins;
 
   bool flush_scheduled = false;
 

@@ -29,7 +29,7 @@ information_centre_state::on_request(const proto::Request& x) {
   proto::Reply done;
   switch (x.kind_case()) {
     case proto::Request::kNodes:
-      return list_nodes();
+      return list_nodes(x.nodes());
     case proto::Request::kTree:
       return ask_node(x.tree().node(), x);
     case proto::Request::kPart:
@@ -94,7 +94,8 @@ caf::result<proto::Reply> information_centre_state::change(proto::NodeCommand x,
   return promise;
 }
 
-proto::Reply information_centre_state::list_nodes() const {
+proto::Reply
+information_centre_state::list_nodes(const proto::NodesRequest& what) const {
   proto::Reply reply;
   auto& out = *reply.mutable_nodes();
   auto shift_ms = wall_clock_ms() - state_now();
@@ -102,10 +103,14 @@ proto::Reply information_centre_state::list_nodes() const {
   for (auto& [node, x] : subscribers)
     lagging.insert(x.lagging.begin(), x.lagging.end());
   for (auto& row : list->table().rows()) {
+    if (what.part() == proto::NodesRequest::MANAGERS
+        && (!list->fleet_of(row.start.node).empty()
+            || !decode_card(row.card).manager()))
+      continue;
     auto& node = *out.add_nodes();
     describe(row, shift_ms, node);
     node.set_lags(lagging.contains(row.start.node));
-    if (auto known = list->book().find(row.start.node, now())) {
+    if (auto known = list->book(row.start.node).find(row.start.node, now())) {
       node.set_suspicion(known->level);
       node.set_suspected(known->suspected);
       node.set_heard_ms(
@@ -126,6 +131,11 @@ proto::Reply information_centre_state::list_nodes() const {
     if (row.state == node_state::healthy && i->second.resources)
       *node.mutable_resources() = *i->second.resources;
   }
+  for (auto& [node, at] : twins)
+    if (now() - at < std::chrono::seconds{10})
+      out.add_notes(
+        "A second node with the id " + node
+        + " is refused; give it its own, or let clones join a fleet.");
   if (auto why = list->book().brake().explain(); !why.empty())
     out.add_notes(std::move(why));
   return reply;

@@ -93,7 +93,7 @@ void information_centre_state::on_probe(const node_probe& x) {
     return declare_down(x.start, down_cause::refused);
   }
   // A process that ends closes its connections one by one: keeps trying.
-  auto known = list->book().find(x.start.node, now());
+  auto known = list->book(x.start.node).find(x.start.node, now());
   if (!known || !known->cut) {
     dials.erase(wanted);
     return;

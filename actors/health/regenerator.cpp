@@ -125,6 +125,7 @@ void regenerator_state::on_tick() {
 }
 
 void regenerator_state::on_exit() {
+  options.troubles->set_of(name, "");
   auto gone
     = refusal(ec::not_leader,
               "this manager no longer leads the cluster group; try again");
@@ -183,7 +184,10 @@ void regenerator_state::begin_unasked(const scene& known) {
     return begin(std::move(*row), [](const proto::Outcome&) {});
   if (!options.by_itself)
     return;
-  auto worn = what_wears(all, options.policy, {state_now(), wall_clock_ms()});
+  std::string held_back;
+  auto worn = what_wears(all, options.policy, {state_now(), wall_clock_ms()},
+                         &held_back);
+  options.troubles->set_of(name, std::move(held_back));
   if (!worn.empty())
     begin(std::move(worn.front()), [](const proto::Outcome&) {});
 }

@@ -6,6 +6,7 @@
 #include "actors/health/health_messages.hpp"
 #include "actors/leader_loop.hpp"
 #include "actors/observed.hpp"
+#include "runtime/health/node_troubles.hpp"
 #include "runtime/health/regeneration/damage_permit.hpp"
 #include "runtime/health/regeneration/regeneration_planner.hpp"
 #include "runtime/health/regeneration/regeneration_steps.hpp"
@@ -45,6 +46,7 @@ struct regenerator_options {
   std::chrono::milliseconds calm{2'000};
   /// Pause after a proposal that failed.
   std::chrono::milliseconds retry_pause{1'000};
+  std::shared_ptr<node_troubles> troubles = std::make_shared<node_troubles>();
 };
 
 /// The state of the REGENERATOR: carries regenerations out, one step after the

@@ -91,6 +91,7 @@ void state_monitor_state::register_with(const directory_actor& x) {
   registration.set_node(options.start.node);
   registration.set_incarnation(options.start.incarnation);
   registration.set_protocol(protocol_version);
+  registration.set_is_twin(is_twin);
   registration.set_card(place.card.SerializeAsString());
   // If a slow disk delays the registration further, the next try finds it.
   auto patience
@@ -122,6 +123,7 @@ void state_monitor_state::on_registered(const proto::RegistrationReply& x,
       forget_centre();
       return options.over();
     }
+    is_twin |= why.code == ec::overloaded;
     if (why.code == ec::not_leader)
       return look_further(why.message);
     // The centre has ended or could not write: no reason to wait long.
@@ -214,6 +216,7 @@ void state_monitor_state::on_tick(uint64_t which) {
     auto all = options.find_troubles();
     std::ranges::move(options.disk->troubles(now()), std::back_inserter(all));
     options.troubles->set(std::move(all));
+    options.check_leaving();
     disk = options.measure_disk();
     if (disk)
       disk->set_health(options.disk->health(now()));

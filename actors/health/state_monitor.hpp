@@ -94,6 +94,8 @@ struct state_monitor_options {
   std::function<void()> over = [] {};
   /// Stops this node for good.
   std::function<void()> stop = [] {};
+  /// Called about once a second.
+  std::function<void()> check_leaving = [] {};
   /// Supervisor of the parts of this node; invalid in tests.
   api_actor parts{};
   /// Reads the output of services; invalid unless this node is a worker.
@@ -225,6 +227,9 @@ struct state_monitor_state {
 
   /// Latest reason for a refusal: it comes again and again, but is logged once.
   std::string last_refusal;
+
+  /// See `Registration`.
+  bool is_twin = false;
 
   std::minstd_rand rng;
 

@@ -55,11 +55,19 @@ struct client_port_state {
       return answer(number,
                     refusal(ec::overloaded, "too many requests are open"));
     ++open;
+    forward(number, x.has_stop() ? contacts.directory : contacts.cluster, x);
+  }
+
+  void forward(uint64_t number, const api_actor& to, proto::Request& x) {
+    // A node knows its peers while no manager answers.
+    auto again = x.has_nodes() && to != contacts.directory ? std::optional{x}
+                                                           : std::nullopt;
     // Both answer everything in time, and the client has a deadline.
-    auto& to = x.has_stop() ? contacts.directory : contacts.cluster;
     self->request(to, caf::infinite, std::move(x))
       .then(
-        [this, number](proto::Reply& reply) {
+        [this, number, again](proto::Reply& reply) mutable {
+          if (again && reply.has_error())
+            return forward(number, contacts.directory, *again);
           --open;
           censor_reply(client, reply);
           answer(number, std::move(reply));

@@ -7,6 +7,7 @@
 #include "runtime/access/identity.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/os/wall_clock.hpp"
+#include "tls/fleet_invitation.hpp"
 
 #include <memory>
 #include <utility>
@@ -45,9 +46,11 @@ result<> renew_own(const trust_keeper_options& x) {
 
 proto::Reply trust_keeper_state::on_request(const proto::Request& x) {
   auto keys = options.keys->get();
-  auto made
-    = invitations_of(*options.keys)
-        .invite(keys->own, x.invite().holder(), keys->trust, wall_clock_ms());
+  auto made = x.invite().holder().kind() == proto::Identity::FLEET
+                ? invite_fleet(x.invite())
+                : invitations_of(*options.keys)
+                    .invite(keys->own, x.invite().holder(), keys->trust,
+                            wall_clock_ms());
   if (!made)
     return refusal(made.error());
   log::info("{} invites {}", x.by(), describe(made.value().holder()));
@@ -55,6 +58,23 @@ proto::Reply trust_keeper_state::on_request(const proto::Request& x) {
   reply.mutable_invite()->set_word(tls::to_word(made.value()));
   reply.mutable_invite()->set_address(place.address);
   return reply;
+}
+
+result<proto::Invitation>
+trust_keeper_state::invite_fleet(proto::InviteRequest x) {
+  auto keys = options.keys->get();
+  if (x.managers().empty())
+    x.add_managers(place.address);
+  auto made = tls::invite_fleet(keys->own, x, keys->trust, wall_clock_ms());
+  if (!made)
+    return made;
+  auto& row = unreported[x.holder().name()];
+  *row.mutable_holder() = made.value().holder();
+  row.set_issued_ms(wall_clock_ms());
+  row.set_expires_ms(made.value().expires_ms());
+  row.set_generation(keys->own.generation());
+  check_in();
+  return made;
 }
 
 void trust_keeper_state::on_tick() {
@@ -77,6 +97,8 @@ void trust_keeper_state::keep_up() {
   auto& keys = *options.keys;
   auto own = keys.get()->own;
   auto now = wall_clock_ms();
+  if (options.join_again && tls::expires_at(own.own) <= now)
+    return report(use_next(keys, options.join_again()));
   switch (tls::next_upkeep(own, succession, options.hosts, now)) {
     case tls::upkeep::drop_former:
       return report(

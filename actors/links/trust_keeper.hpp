@@ -13,6 +13,7 @@
 #include <caf/typed_event_based_actor.hpp>
 
 #include <chrono>
+#include <functional>
 #include <map>
 #include <string>
 
@@ -43,6 +44,8 @@ struct trust_keeper_options {
   std::chrono::milliseconds validity{0};
   /// Interval between questions to the cluster.
   std::chrono::milliseconds interval{2'000};
+  /// Gets a fleet's node another credential once its own has expired.
+  std::function<result<tls::credential>()> join_again{};
 };
 
 /// Returns the invitations of the node that has *keys*.
@@ -56,6 +59,8 @@ struct trust_keeper_state {
     : self(selfptr) {}
 
   proto::Reply on_request(const proto::Request& x);
+
+  result<proto::Invitation> invite_fleet(proto::InviteRequest x);
 
   void on_tick();
 

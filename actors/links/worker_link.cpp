@@ -133,7 +133,7 @@ void worker_link_state::ask_for_others(const directory_actor& x) {
   if (!learned.empty())
     return;
   proto::Request wanted;
-  wanted.mutable_nodes();
+  wanted.mutable_nodes()->set_part(proto::NodesRequest::MANAGERS);
   self->request(x, caf::duration{others_timeout}, std::move(wanted))
     .then(
       [this](const proto::Reply& reply) {

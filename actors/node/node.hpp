@@ -15,6 +15,7 @@
 #include <caf/actor.hpp>
 #include <caf/fwd.hpp>
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -34,6 +35,12 @@ public:
 
   /// Returns the gate of this part; null if it has none.
   virtual part_gate gate() {
+    return nullptr;
+  }
+
+  /// Returns a check, for any thread, whether closing this part would take
+  /// long; null if it never does.
+  virtual std::function<bool()> slow_requests() {
     return nullptr;
   }
 
@@ -91,6 +98,10 @@ struct node_start {
   std::string last_end{};
   /// Human-readable problem that exists from the start; empty if none.
   std::string trouble{};
+  /// See `NodeCard.keeper`.
+  uint64_t keeper_mark = 0;
+  /// When the keeper started, as time since boot.
+  std::chrono::milliseconds keeper_began{0};
   /// Parts that start after all others but the worker, and stop first.
   std::vector<node_part_maker> parts{};
 };

@@ -11,6 +11,7 @@
 #include "actors/links/peer_links.hpp"
 #include "actors/links/worker_link.hpp"
 #include "actors/node/node_commands.hpp"
+#include "actors/node/node_leaving.hpp"
 #include "actors/node/node_manager.hpp"
 #include "actors/node/node_port.hpp"
 #include "actors/node/node_settings.hpp"
@@ -27,6 +28,7 @@
 #include "config/node/values.hpp"
 #include "runtime/group_name.hpp"
 #include "runtime/guarded.hpp"
+#include "runtime/os/gpu_devices.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/stable_hash.hpp"
 #include "runtime/supervise/restart_backoff.hpp"
@@ -68,7 +70,7 @@ public:
       config_(config),
       start_(std::move(start)),
       code_(std::move(code)),
-      port_(sys, config, start_.security),
+      port_(sys, config, start_.security, start_.stop),
       tree_(sys, whole_node(start_), config.keeper.stop_timeout,
             [this](const caf::error&) { give_up(); }) {}
 
@@ -101,6 +103,7 @@ public:
     host_port listening{config_.node.listen.host, port.value()};
     start_link();
     auto card = card_of(config_, listening, start_.security);
+    card.set_keeper(start_.keeper_mark);
     self_->send(monitor_, node_place{card, finder_});
     start_cluster_link();
     if (!start_commands())
@@ -129,6 +132,8 @@ public:
     // Its commands need all the time that there is for their checkpoints.
     if (worker_ && failure_ != node_exit::regenerate)
       self_->send_exit(worker_, caf::exit_reason::user_shutdown);
+    if (host_)
+      self_->send(host_, node_stops{});
     // First the parts that take client requests, then those that serve them.
     for (; !parts_.empty(); parts_.pop_back())
       parts_.back()->stop(failure_ == node_exit::regenerate);
@@ -172,6 +177,7 @@ private:
     auto& [options, opened] = prepared.value();
     options.groups.observe.probe = net::thread_prober(sys_);
     options.groups.replicate.troubles = troubles_;
+    options.groups.regenerate.troubles = troubles_;
     options.groups.replicate.disk = disk_;
     if (!config_.cluster.managers.empty()) {
       start_peers(options.member, opened.at(cluster_group));
@@ -245,6 +251,8 @@ private:
         = [pool = commands_.pool, used = commands_.used_bytes] {
             return resources_of(*pool, *used);
           };
+      options.check_leaving
+        = make_leave_check(config_, start_, commands_, *services_);
       options.service_logs = sys_.spawn<caf::detached>(
         service_logs, config_.data.dir / "services", rights().secrets);
       tree_.hang("service_logs", options.service_logs);
@@ -289,10 +297,10 @@ private:
       return true;
     exec_host_options options;
     options.commands = {port_.address_for_commands(), config_.task.term_grace,
-                        rights(), stop_budget_of(config_)};
+                        rights(), stop_budget_of(config_), find_gpus().is_amd};
     options.cluster = caf::actor_cast<api_actor>(cluster_);
     options.disk = disk_;
-    options.files = file_access_of(config_);
+    options.files = files_;
     auto started = commands_.start(sys_, start_.launcher_fd,
                                    config_.cluster.name, std::move(options));
     if (!started) {
@@ -309,7 +317,7 @@ private:
   void start_services() {
     if (!config_.node.roles.worker)
       return;
-    services_ = std::make_shared<local_services>();
+
     auto options = service_options_of(config_, start_.incarnation);
     options.is_registered = registration();
     options.cluster = caf::actor_cast<api_actor>(cluster_);
@@ -318,6 +326,10 @@ private:
     options.classes.try_emplace("counter",
                                 [] { return std::make_unique<counter>(); });
     options.launcher = commands_.launcher;
+    options.kept = std::move(commands_.instances);
+    options.successor = commands_.successor;
+    options.pool = commands_.pool;
+    options.files = files_;
     options.rights = rights();
     host_ = sys_.spawn(service_host, std::move(options));
     tree_.hang("service_host", host_);
@@ -429,6 +441,9 @@ private:
     for (auto& part : parts_)
       if (auto gate = part->gate())
         options.gate = std::move(gate);
+    for (auto& part : parts_)
+      if (auto check = part->slow_requests())
+        options.has_slow_requests = std::move(check);
     options.restart = [this] {
       failure_ = node_exit::regenerate;
       ::kill(::getpid(), SIGTERM);
@@ -463,6 +478,8 @@ private:
   node_commands commands_{config_.node.roles.worker ? make_slot_pool(config_)
                                                     : nullptr};
   node_tree tree_;
+  /// Tasks and services share its cache.
+  file_access files_ = file_access_of(config_);
   std::atomic<int> failure_ = 0;
   /// The cluster has accepted this start of the node.
   std::atomic<bool> is_registered_ = false;
@@ -484,7 +501,8 @@ private:
   caf::actor own_worker_;
   guarded<api_actor> own_;
   cluster_link_impl cluster_;
-  std::shared_ptr<local_services> services_;
+  std::shared_ptr<local_services> services_
+    = config_.node.roles.worker ? std::make_shared<local_services>() : nullptr;
   service_host_impl host_;
   regeneration_agent_actor agent_;
   std::vector<std::unique_ptr<node_part>> parts_;

@@ -3,6 +3,8 @@
 
 #include "actors/node/node_commands.hpp"
 
+#include "runtime/service/service_settings.hpp"
+
 #include <caf/actor_system.hpp>
 #include <caf/send.hpp>
 
@@ -23,8 +25,17 @@ result<> node_commands::start(caf::actor_system& sys, int socket,
   host = sys.spawn<caf::detached>(exec_host, std::move(options));
   for (auto& item : listed.value().items()) {
     kept_attempt x{item.id(), {}, item.stop()};
-    if (!x.note.ParseFromString(item.note())
-        || x.note.spec().kind() != "exec") {
+    if (!x.note.ParseFromString(item.note()))
+      x.note.Clear();
+    if (auto& y = x.note.instance(); x.note.has_instance()) {
+      booking booked{size_of(y.spec()),
+                     {y.devices().begin(), y.devices().end()}};
+      instances.push_back({item.id(), y,
+                           item.stop() != proto::REASON_UNSPECIFIED,
+                           std::make_shared<service_room>(pool, booked)});
+      continue;
+    }
+    if (x.note.spec().kind() != "exec") {
       caf::anon_send(launcher, forget_commands{{item.id()}});
       continue;
     }

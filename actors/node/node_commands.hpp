@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "actors/services/instance.hpp"
 #include "actors/worker/executor_options.hpp"
 #include "actors/worker/handover.hpp"
 #include "actors/worker/kinds/exec_host.hpp"
@@ -40,6 +41,11 @@ public:
   /// @param are_adopted False kills them.
   void settle_own(bool are_adopted);
 
+  /// Returns whether the node's own cluster runs anything. Thread-safe.
+  bool runs_own_tasks() const {
+    return own_pool_->taken(true) > 0;
+  }
+
   /// Adds why a transfer of files waits, if one does. Thread-safe.
   void add_troubles(std::vector<std::string>& out) const;
 
@@ -55,6 +61,8 @@ public:
   launcher_actor launcher;
 
   exec_host_actor host;
+  /// Until SERVICE_HOST takes them.
+  std::vector<kept_instance> instances;
 
   std::shared_ptr<handover> successor = std::make_shared<handover>();
 

@@ -4,9 +4,11 @@
 #include "actors/node/node_port.hpp"
 
 #include "actors/links/client_port.hpp"
+#include "actors/links/enrolment.hpp"
 #include "runtime/access/identity.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/os/wall_clock.hpp"
+#include "tls/fleet_invitation.hpp"
 #include "tls/local_socket.hpp"
 
 #include <caf/io/network/default_multiplexer.hpp>
@@ -21,10 +23,11 @@
 namespace coppice {
 
 node_port::node_port(caf::actor_system& sys, const node_config& config,
-                     const node_security& security)
+                     const node_security& security, std::function<void()> stop)
   : sys_(sys),
     config_(config),
-    keys_(security.keys) {
+    keys_(security.keys),
+    stop_(std::move(stop)) {
   if (auto& user = security.commands.user)
     options_.task_user = user->ids.uid();
 }
@@ -36,6 +39,13 @@ api_actor node_port::start_keeper() {
   // Managers are few, and the others reach the cluster through them.
   if (config_.node.roles.manager)
     options.interval = std::chrono::milliseconds{500};
+  if (!config_.fleet().empty())
+    options.join_again = [this] {
+      auto own = enrol_in_fleet(config_, {});
+      if (!own && own.error().code == ec::invalid_argument)
+        give_up(own.error().message);
+      return own;
+    };
   trust_keeper_state::report(renew_own(options));
   keeper_ = sys_.spawn<caf::detached>(trust_keeper, std::move(options));
   return caf::actor_cast<api_actor>(keeper_);
@@ -78,12 +88,14 @@ result<> node_port::serve(const trust_place& place) {
                caf::actor_cast<caf::strong_actor_ptr>(directory_),
                sys_.message_types(directory_));
   };
-  options_.on_client = [this, place](tls::link x, const proto::Identity& who) {
+  options_.on_client = [this, place](tls::link x, proto::Identity who) {
     auto own = caf::actor_cast<api_actor>(directory_);
     // Tasks have no credential to reach a manager with.
     auto forwards = !x.io.is_secure() && !config_.node.roles.manager;
     if (x.io.is_secure())
       caf::anon_send(keeper_, client_seen{x.io.peer()});
+    else
+      who.set_fleet(config_.fleet());
     net::serve_client(sys_, std::move(x), who,
                       {own, forwards ? place.cluster : own});
   };
@@ -99,6 +111,9 @@ result<std::string> node_port::answer_join(const proto::JoinRequest& x) const {
   auto keys = keys_->get();
   if (!keys->own.issuer_secret)
     return error{ec::invalid_argument, "this node is not a manager"};
+  if (!x.name().empty())
+    return tls::admit_to_fleet(keys->own, x, keys->trust,
+                               {wall_clock_ms(), config_.tls.validity});
   auto granted = invitations_of(*keys_).redeem(
     keys->own, x, keys->trust, {wall_clock_ms(), config_.tls.validity});
   if (!granted)
@@ -114,6 +129,9 @@ node_port::make_dialler(std::chrono::milliseconds patience) const {
   auto complain = [this](const std::string& address, std::string why) {
     if (!keys_ && has_credential(config_))
       why = "it accepts only TLS; restart this node, to use its credential";
+    if (!config_.fleet().empty()
+        && why == revocation_of(keys_->get()->own.holder()))
+      return give_up(why);
     tls::complain("cannot connect to " + address + ": " + why);
   };
   return net::spawn_middleman(sys_, patience, {keys_, complain});
@@ -126,6 +144,11 @@ std::string node_port::address_for_commands() const {
   return to_string(managers.empty()
                      ? host_port{config_.node.listen.host, number_}
                      : managers.front());
+}
+
+void node_port::give_up(const std::string& why) const {
+  tls::complain("this node leaves its fleet: " + why);
+  stop_();
 }
 
 } // namespace coppice

@@ -12,6 +12,7 @@
 #include <caf/fwd.hpp>
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -21,8 +22,9 @@ namespace coppice {
 /// local sockets, and starts TRUST_KEEPER.
 class node_port {
 public:
+  /// @param stop Stops the node for good.
   node_port(caf::actor_system& sys, const node_config& config,
-            const node_security& security);
+            const node_security& security, std::function<void()> stop);
 
   /// Renews a credential that needs it before its first use, and starts
   /// TRUST_KEEPER.
@@ -48,9 +50,13 @@ public:
 private:
   result<std::string> answer_join(const proto::JoinRequest& x) const;
 
+  /// Stops a fleet's node that the cluster will never take back.
+  void give_up(const std::string& why) const;
+
   caf::actor_system& sys_;
   const node_config& config_;
   tls::keyring_ptr keys_;
+  std::function<void()> stop_;
   trust_keeper_actor keeper_;
   directory_impl directory_;
   uint16_t number_ = 0;

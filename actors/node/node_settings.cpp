@@ -153,6 +153,7 @@ group_options group_options_of(const node_config& x, uint64_t member,
   bad.backoff_max = std::max(bad.backoff_max, bad.backoff_min);
   auto& observe = options.observe;
   observe.cluster = x.cluster.name;
+  observe.forget_after = x.lease.duration;
   observe.limits.limit = x.keepalive.limit;
   observe.limits.settling = observe.limits.longest_search();
   // After this time without a leader, the other managers elect a new one.
@@ -174,6 +175,7 @@ executor_options executor_options_of(const node_config& x,
   options.slots = x.worker.slots;
   options.data_dir = x.data.dir;
   options.keepalive = x.keepalive.interval;
+  options.tells_all_output = !x.fleet().empty();
   options.term_grace = x.task.term_grace;
   options.stop_budget = stop_budget_of(x);
   options.logs = {x.worker.logs_keep, x.worker.logs_max_bytes};
@@ -191,7 +193,10 @@ service_host_options service_options_of(const node_config& x,
   options.folder = x.data.dir / "services";
   options.output = output_limits_of(x);
   options.term_grace = x.task.term_grace;
-  options.stop_grace = std::min(options.stop_grace, x.keeper.stop_timeout / 2);
+  options.stop_grace = x.keeper.stop_timeout * 9 / 10;
+  options.homes = x.worker.user.empty() ? x.data.dir / "service-files"
+                                        : x.work_folder() / "service-files";
+  options.has_amd_gpus = find_gpus().is_amd;
   options.boot_time = read_boot_time;
   return options;
 }
@@ -206,7 +211,13 @@ std::shared_ptr<slot_pool> make_slot_pool(const node_config& x) {
       "{}: this node has only {} MiB, so the kernel may kill tasks that "
       "stay within their ram",
       x.where("worker.ram"), all >> 20);
-  auto gpus = x.worker.gpus ? *x.worker.gpus : find_gpus();
+  auto given = find_gpus();
+  auto gpus = x.worker.gpus.value_or(given.names);
+  for (auto& name : gpus)
+    if (!given.variable.empty() && std::ranges::count(given.names, name) == 0)
+      log::warn("{}: GPU {} is not in this node's {}, so it may be somebody "
+                "else's; 'auto' offers those that are",
+                x.where("worker.gpus"), name, given.variable);
   if (!x.worker.gpus && gpus.empty())
     log::warn("{}: no GPU was found", x.where("worker.gpus"));
   return std::make_shared<slot_pool>(x.worker.slots, ram >> 20,
@@ -214,13 +225,13 @@ std::shared_ptr<slot_pool> make_slot_pool(const node_config& x) {
 }
 
 proto::NodeResources resources_of(const slot_pool& pool, uint64_t used_bytes) {
-  auto offer = pool.share();
-  auto promised = offer.total.less(offer.idle);
+  auto all = pool.capacity();
+  auto promised = all.less(pool.share().idle);
   proto::NodeResources out;
-  out.set_ram_bytes(offer.total.ram_mib << 20);
+  out.set_ram_bytes(all.ram_mib << 20);
   out.set_promised_ram_bytes(promised.ram_mib << 20);
   out.set_used_ram_bytes(used_bytes);
-  out.set_gpus(offer.total.gpus);
+  out.set_gpus(all.gpus);
   out.set_promised_gpus(promised.gpus);
   out.set_promised_slots(promised.slots);
   return out;
@@ -260,6 +271,7 @@ proto::NodeCard card_of(const node_config& x, host_port listening,
       card.add_labels(label);
     card.set_slots(x.worker.slots);
     card.set_adopts(true);
+    card.set_fleet(x.fleet());
   }
   if (security.keys)
     card.set_tls(x.node.insecure ? proto::TLS_OR_PLAIN : proto::ONLY_TLS);

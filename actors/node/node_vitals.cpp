@@ -4,6 +4,7 @@
 #include "actors/node/node_vitals.hpp"
 
 #include "runtime/health/regeneration/process_rules.hpp"
+#include "runtime/health/regeneration/regeneration_rules.hpp"
 #include "runtime/service/service_rules.hpp"
 
 #include <malloc.h>
@@ -164,6 +165,10 @@ void node_vitals::measure_services(proto::VitalsRequest& out, time_point now) {
     said.set_epoch(service.epoch);
     x.sizes.describe(*said.mutable_vitals());
     x.latency.describe(*said.mutable_vitals());
+    for (auto& vital : *said.mutable_vitals())
+      if (service.may_grow
+          && (vital.limit() <= 0 || vital.value() < full_share * vital.limit()))
+        vital.clear_worn();
     add_silence(*said.mutable_vitals(), service, found);
   }
   instances_ = std::move(kept);

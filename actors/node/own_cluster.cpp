@@ -40,6 +40,16 @@ node_config alone(node_config x) {
   return x;
 }
 
+/// Empties a folder that was copied from a node with another name.
+bool set_aside(const std::filesystem::path& dir, uint64_t incarnation) {
+  auto to = dir.string() + '.' + std::to_string(incarnation);
+  log::warn("{} has the runs of a node with another name; it is moved to {}",
+            dir.string(), to);
+  std::error_code err;
+  std::filesystem::rename(dir, to, err);
+  return !err && std::filesystem::create_directory(dir, err);
+}
+
 result<api_actor> start(caf::actor_system& sys, own_cluster_options options) {
   auto config = alone(std::move(options.config));
   std::error_code err;
@@ -48,6 +58,9 @@ result<api_actor> start(caf::actor_system& sys, own_cluster_options options) {
     return error{ec::system_failure,
                  config.data.dir.string() + ": " + err.message()};
   auto prepared = prepare_manager(config, options.incarnation, true);
+  if (!prepared && prepared.error().code == ec::conflict
+      && set_aside(config.data.dir, options.incarnation))
+    prepared = prepare_manager(config, options.incarnation, true);
   if (!prepared)
     return prepared.error();
   if (auto why = prepared.value().damage())

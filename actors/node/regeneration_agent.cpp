@@ -33,6 +33,7 @@ void regeneration_agent_state::on_nodes(const node_news& x) {
   for (auto& row : *x.rows) {
     if (row.start != options.start || !here.follow(row.regeneration))
       continue;
+    phase_began = self->clock().now();
     if (auto& order = here.order)
       log::info("{}: this node is in phase {} of regeneration {}", name,
                 describe(order->phase), order->number);
@@ -129,6 +130,10 @@ void regeneration_agent_state::count_slots() {
 
 void regeneration_agent_state::move_gate() {
   here.has_clients = false;
+  here.has_slow_requests
+    = !here.is_closed
+      && self->clock().now() < phase_began + options.slow_patience
+      && options.has_slow_requests();
   auto closes = here.takes_services_along();
   if (!closes) {
     if (std::exchange(here.is_closed, false))

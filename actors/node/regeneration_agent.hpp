@@ -71,6 +71,10 @@ struct regeneration_agent_options {
   std::chrono::milliseconds gate_patience{5'000};
   /// Maximum time for which the gateway is closed, whatever delays the node.
   std::chrono::milliseconds gate_closed{30'000};
+  /// See `node_part::slow_requests`, and how long the gateway stays open for
+  /// them.
+  std::function<bool()> has_slow_requests = [] { return false; };
+  std::chrono::milliseconds slow_patience{30'000};
   /// How long to wait for an answer of the cluster or of MANAGER.
   std::chrono::milliseconds patience{5'000};
 };
@@ -133,6 +137,9 @@ struct regeneration_agent_state {
 
   /// When the gateway was closed, if it is.
   caf::actor_clock::time_point closed_at{};
+
+  /// When the current phase began.
+  caf::actor_clock::time_point phase_began;
 
   bool asks_parts = false;
 

@@ -4,9 +4,11 @@
 #pragma once
 
 #include "actors/messages.hpp"
+#include "proto/launcher.pb.h"
 #include "proto/service.pb.h"
 #include "runtime/service/local_services.hpp"
 #include "runtime/service/native_service.hpp"
+#include "runtime/service/service_room.hpp"
 
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/typed_actor.hpp>
@@ -28,6 +30,19 @@ struct instance_start {
   proto::ServiceSpec spec;
   /// Set if it is exclusive: nothing of it may run after the lease ends.
   lease_end_ptr lease{};
+  /// See ServicePlace.
+  bool is_adoptable = false;
+  /// Null if it books nothing.
+  std::shared_ptr<service_room> room{};
+};
+
+/// An instance that an earlier incarnation has left with the launcher.
+struct kept_instance {
+  uint64_t launch_id = 0;
+  proto::InstanceNote note;
+  /// It was told to stop.
+  bool is_stopped = false;
+  std::shared_ptr<service_room> room{};
 };
 
 /// To SERVICE_HOST: the status of an instance.
@@ -39,13 +54,17 @@ struct instance_news {
   std::string why;
   /// See ServicePlace.
   std::string warning{};
+  bool is_stopping = false;
 };
 
 /// Receives the news of an instance.
 using instance_observer = caf::typed_actor<caf::reacts_to<instance_news>>;
 
 /// To an instance: accept no more requests, finish, and report SERVICE_STOPPED.
-struct leave_service {};
+struct leave_service {
+  /// It has lost its place, and with that its requests and its saved state.
+  bool is_dismissed = false;
+};
 
 /// To an instance: end at once, and report SERVICE_STOPPED with this reason
 /// once nothing of it runs.

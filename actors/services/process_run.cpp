@@ -15,7 +15,6 @@
 #include <caf/send.hpp>
 
 #include <algorithm>
-#include <cstring>
 #include <utility>
 
 namespace coppice {
@@ -27,24 +26,21 @@ using ms = std::chrono::milliseconds;
 /// See ServiceSpec.
 constexpr int64_t default_capture_ms = 60'000;
 
-std::string describe(const proto::CommandExited& x) {
-  if (x.how_case() == proto::CommandExited::kSignal)
-    return "it was ended by signal " + std::to_string(x.signal()) + " ("
-           + ::strsignal(x.signal()) + ")";
-  return "it ended with exit code " + std::to_string(x.code());
-}
-
 } // namespace
 
 process_run_state::~process_run_state() {
+  *options.cancel = true;
   if (options.keeper)
     caf::anon_send_exit(options.keeper, caf::exit_reason::kill);
   if (!options.here.services)
     return;
   options.here.services->erase(options.start.who, options.start.epoch);
   // This actor was killed: the command must not outlive it.
-  if (running)
+  if (running
+      && !(options.start.is_adoptable && options.successor->has_begun)) {
     stop(ms{0});
+    forget();
+  }
 }
 
 // -- initialization -----------------------------------------------------------
@@ -53,38 +49,21 @@ void process_run_state::init(process_run_options xs) {
   options = std::move(xs);
   log_file = service_log_file(options.folder, options.start.who);
   guard.emplace(log_file, options.output);
-  auto ready = prepare_service_log(log_file);
-  if (!ready)
-    return finish(proto::SERVICE_FAILED, ready.error().message);
-  log_begins = ready.value();
-  if (!options.start.spec.without_port()) {
-    port = find_free_port();
-    if (port == 0)
-      return finish(proto::SERVICE_FAILED, "no port of 127.0.0.1 is free");
-  }
-  auto command = start_command_of(options.start, port);
-  auto& wanted = options.start.spec.secrets();
-  if (auto added = add_rights(options.rights, wanted, command); !added)
-    return finish(proto::SERVICE_FAILED, added.error().message);
-  restored = !options.keeper;
-  await_health();
-  id = next_launch_id();
-  command.set_id(id);
-  command.set_log_file(log_file.string());
-  // They do not linger: the next instance waits for them.
-  command.mutable_leftovers()->set_grace_ms(
-    static_cast<uint64_t>(options.term_grace.count()));
+  folders.emplace(options.homes, key(), options.rights);
   self->monitor(options.launcher);
-  self->send(
-    options.launcher,
-    launch_command{std::move(command), caf::actor_cast<launch_observer>(self)});
-  running = true;
-  say(proto::SERVICE_STARTING);
+  self->delayed_send(self, options.tick, caf::tick_atom::value);
+  if (auto kept = std::exchange(options.kept, std::nullopt))
+    return adopt(*kept);
+  if (auto made = folders->create(); !made)
+    return finish(proto::SERVICE_FAILED, made.error().message);
+  prepare();
 }
 
 // -- handlers -----------------------------------------------------------------
 
 void process_run_state::on_event(const proto::LaunchEvent& x) {
+  if (launch_id_of(x) != id)
+    return on_health_event(x);
   switch (x.event_case()) {
     case proto::LaunchEvent::kStarted: {
       if (leaving)
@@ -92,12 +71,13 @@ void process_run_state::on_event(const proto::LaunchEvent& x) {
       served = local_service_of(options.start, port);
       served.pid = x.started().pid();
       served.launch = id;
+      errors = {};
       options.here.services->put(options.start.who, served);
-      self->delayed_send(self, options.tick, caf::tick_atom::value);
       break;
     }
     case proto::LaunchEvent::kNotStarted:
       running = false;
+      forget();
       finish(proto::SERVICE_FAILED, x.not_started().reason());
       break;
     case proto::LaunchEvent::kExited:
@@ -110,7 +90,12 @@ void process_run_state::on_event(const proto::LaunchEvent& x) {
 
 void process_run_state::on_exited(const proto::CommandExited& x) {
   running = false;
+  forget();
   guard->look();
+  if (stopped && x.was_killed() && ended_for.empty())
+    log::warn("service {} was killed, because it took longer than its "
+              "stop_timeout of {}",
+              options.start.who.service, format_duration(options.term_grace));
   if (stopped && trouble.empty())
     return finish(proto::SERVICE_STOPPED, ended_for);
   if ((leaving || x.stopped()) && trouble.empty() && options.keeper && restored
@@ -124,7 +109,10 @@ void process_run_state::on_exited(const proto::CommandExited& x) {
     return finish(proto::SERVICE_STOPPED, "its lease expired");
   if (x.stopped())
     return finish(proto::SERVICE_STOPPED, "its node is being stopped");
-  auto why = trouble.empty() ? describe(x) : trouble;
+  if (options.start.spec.has_restart_delay_ms() && trouble.empty()
+      && !x.has_signal() && x.code() == 0)
+    return leaving ? finish(proto::SERVICE_STOPPED, "") : pause();
+  auto why = trouble.empty() ? "it " + describe_exit(x) : trouble;
   auto output = last_words.empty() ? end_of_service_log(log_file, log_begins,
                                                         options.rights.secrets)
                                    : last_words;
@@ -133,16 +121,18 @@ void process_run_state::on_exited(const proto::CommandExited& x) {
            + (output.empty() ? "" : ", and ends with: " + output));
 }
 
-void process_run_state::on_leave() {
+void process_run_state::on_leave(leave_service how) {
   if (std::exchange(leaving, true) || over)
     return;
+  if (!running)
+    return finish(proto::SERVICE_STOPPED, "");
   auto hangs = is_hung(served, findings());
   options.here.services->erase(options.start.who, options.start.epoch);
   say(proto::SERVICE_LEAVING);
   auto now = self->clock().now();
   next_capture = streams_end = leave_ends = save_ends = now;
   // One that hangs answers no request, and none for its state either.
-  if (!hangs) {
+  if (!hangs && !how.is_dismissed) {
     auto times = leave_times_of(options.start.spec);
     streams_end += times.streams;
     leave_ends += times.requests;
@@ -156,6 +146,8 @@ void process_run_state::on_end(const std::string& why) {
   leaving = true;
   stopped = true;
   ended_for = why;
+  if (!running)
+    return finish(proto::SERVICE_STOPPED, why);
   // The launcher reports when it is gone.
   stop(ms{0});
 }
@@ -189,6 +181,15 @@ void process_run_state::await_requests() {
                options.start.who.service);
   stopped = true;
   stop(options.term_grace);
+  self->delayed_send(self, options.slow_stop, caf::close_atom::value);
+}
+
+void process_run_state::on_slow_stop() {
+  is_slow = true;
+  say(proto::SERVICE_LEAVING, "it has up to "
+                                + format_duration(options.term_grace)
+                                + " to stop; 'coppice service kill "
+                                + options.start.who.service + "' ends it");
 }
 
 void process_run_state::on_tick() {
@@ -196,20 +197,22 @@ void process_run_state::on_tick() {
     return;
   if (self->clock().now() >= next_look)
     next_look = self->clock().now() + guard->look();
-  if (leaving)
-    return;
   self->delayed_send(self, options.tick, caf::tick_atom::value);
+  if (leaving || served.pid == 0)
+    return;
+  begin_checks();
   auto found = findings();
+  auto unwell = find_trouble(found);
   if (said == proto::SERVICE_STARTING)
-    return await_start(port == 0 ? "" : found.trouble);
+    return await_start(unwell);
   if (is_hung(served, found))
     say(proto::SERVICE_UNHEALTHY,
         "it has not answered for more than "
           + format_duration(hang_timeout_of(options.start.spec)));
-  else if (port != 0 && !found.trouble.empty())
-    say(proto::SERVICE_UNHEALTHY, "it is not healthy: " + found.trouble);
+  else if (!unwell.empty())
+    say(proto::SERVICE_UNHEALTHY, "it is not healthy: " + unwell);
   else
-    say(proto::SERVICE_READY, {}, warning_of(served, found, save_trouble));
+    say(proto::SERVICE_READY, {}, find_warning(found));
   if (options.keeper && self->clock().now() >= next_capture)
     capture();
 }
@@ -217,14 +220,13 @@ void process_run_state::on_tick() {
 void process_run_state::await_start(const std::string& unwell) {
   if (unwell.empty() && restored) {
     // Tells a process that starts above its limit from one that has grown.
-    if (served.memory_limit > 0) {
+    if (served.memory_limit > 0 && id != adopted_id) {
       auto sizes = group_meter{}.measure({{served.pid, id}});
       options.here.services->record(key(), [&](auto& x) {
         x.initial_memory = sizes[served.pid].memory_bytes;
       });
     }
-    return say(proto::SERVICE_READY, {},
-               warning_of(served, findings(), save_trouble));
+    return say(proto::SERVICE_READY, {}, find_warning(findings()));
   }
   if (unwell.empty())
     restore();
@@ -266,6 +268,7 @@ void process_run_state::on_restored(const std::string& problem) {
   if (over || leaving)
     return;
   restored = problem.empty();
+  folders->set_restored(restored);
   schedule_capture();
   // It may have been too busy for health checks meanwhile.
   await_health();
@@ -321,27 +324,38 @@ void process_run_state::on_captured(bool is_last, const std::string& problem) {
 
 void process_run_state::stop(ms grace) {
   stop_command x;
+  served.answers->cut();
   x.stop.set_id(id);
+  x.stop.set_reason(proto::NODE_STOPPED);
   x.stop.set_grace_ms(static_cast<uint64_t>(grace.count()));
   caf::anon_send(options.launcher, std::move(x));
+}
+
+void process_run_state::forget() const {
+  if (options.start.is_adoptable)
+    caf::anon_send(options.launcher, forget_commands{{id}});
 }
 
 void process_run_state::say(proto::ServiceStatus status, std::string why,
                             std::string warning) {
   // The reason why it is unhealthy may differ with each check.
-  if (status == said && warning == warned)
+  if (status == said && warning == warned
+      && (why == reason || status == proto::SERVICE_UNHEALTHY))
     return;
+  reason = why;
   said = status;
   warned = warning;
   self->send(options.here.observer,
              instance_news{options.start.who, options.start.epoch, status,
-                           std::move(why), std::move(warning)});
+                           std::move(why), std::move(warning), is_slow});
 }
 
 void process_run_state::finish(proto::ServiceStatus status, std::string why) {
   if (std::exchange(over, true))
     return;
   options.here.services->erase(options.start.who, options.start.epoch);
+  folders->remove();
+  options.start.room = nullptr;
   say(status, std::move(why));
   self->quit();
 }
@@ -358,7 +372,11 @@ process_run(observed_pointer<process_run_actor, process_run_state> self,
   });
   return {
     [self](const launch_event& x) { self->state.on_event(x.event); },
-    [self](leave_service) { self->state.on_leave(); },
+    [self](leave_service x) { self->state.on_leave(x); },
+    [self](const inputs_fetched& x) { self->state.on_fetched(x); },
+    [self](const inputs_checked& x) { self->state.written = x.written; },
+    [self](caf::open_atom) { self->state.prepare(); },
+    [self](caf::close_atom) { self->state.on_slow_stop(); },
     [self](const end_service& x) { self->state.on_end(x.why); },
     [self](still_owner) { self->state.on_owner(); },
     [self](caf::tick_atom) { self->state.on_tick(); },

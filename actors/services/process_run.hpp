@@ -3,12 +3,16 @@
 
 #pragma once
 
+#include "actors/files/file_line.hpp"
 #include "actors/observed.hpp"
 #include "actors/services/instance.hpp"
+#include "actors/services/instance_folders.hpp"
 #include "actors/services/state_keeper.hpp"
+#include "actors/worker/handover.hpp"
 #include "actors/worker/launcher_link.hpp"
 #include "runtime/os/command_rights.hpp"
 #include "runtime/os/output_guard.hpp"
+#include "runtime/service/command_health.hpp"
 
 #include <caf/atom.hpp>
 #include <caf/stateful_actor.hpp>
@@ -21,15 +25,29 @@
 
 namespace coppice {
 
+/// From the thread that has fetched the inputs of an instance.
+struct inputs_fetched {
+  std::optional<error> failure;
+};
+
+/// From the thread that has looked for writes among them.
+struct inputs_checked {
+  std::string written;
+};
+
 /// The PROCESS_RUN of one instance.
-using process_run_actor
-  = launch_observer::extend<caf::reacts_to<leave_service>,
-                            caf::reacts_to<end_service>,
-                            caf::reacts_to<still_owner>,
-                            // Checks its health.
-                            caf::reacts_to<caf::tick_atom>,
-                            // Checks whether it still has requests.
-                            caf::reacts_to<caf::flush_atom>>;
+using process_run_actor = launch_observer::extend<
+  caf::reacts_to<leave_service>, caf::reacts_to<end_service>,
+  caf::reacts_to<still_owner>, caf::reacts_to<inputs_fetched>,
+  caf::reacts_to<inputs_checked>,
+  // Starts its command, if it has all that it needs.
+  caf::reacts_to<caf::open_atom>,
+  // Checks its health.
+  caf::reacts_to<caf::tick_atom>,
+  // It is slow to stop.
+  caf::reacts_to<caf::close_atom>,
+  // Checks whether it still has requests.
+  caf::reacts_to<caf::flush_atom>>;
 
 /// Start options of PROCESS_RUN.
 struct process_run_options {
@@ -43,6 +61,15 @@ struct process_run_options {
   /// How much output is kept.
   output_limits output;
   command_rights rights;
+  /// See `instance_folders`.
+  std::filesystem::path homes;
+  /// The way to its inputs, and the flag that ends their transfer.
+  file_access files;
+  cancel_flag cancel = std::make_shared<std::atomic<bool>>(false);
+  bool has_amd_gpus = false;
+  /// Set if its command already runs.
+  std::optional<kept_instance> kept;
+  std::shared_ptr<const handover> successor = std::make_shared<handover>();
   /// Time between SIGTERM and SIGKILL.
   std::chrono::milliseconds term_grace{10'000};
   /// Interval between checks of its health, and of its requests once it leaves.
@@ -51,6 +78,8 @@ struct process_run_options {
   std::chrono::milliseconds save_patience{600'000};
   /// Pause between tries to save the state of a leaving process.
   std::chrono::milliseconds save_pause{1'000};
+  /// Time from its signal until it counts as slow to stop.
+  std::chrono::milliseconds slow_stop{2'000};
 };
 
 /// The state of PROCESS_RUN: a command that serves HTTP on a loopback port, or
@@ -68,11 +97,42 @@ struct process_run_state {
 
   void init(process_run_options xs);
 
+  // -- its start (process_run_start.cpp) --------------------------------------
+
+  /// Gets its inputs, then its room, and then launches it.
+  void prepare();
+
+  void on_fetched(const inputs_fetched& x);
+
+  void launch();
+
+  void adopt(const kept_instance& x);
+
+  /// Returns the request to run *words* as this instance.
+  result<proto::StartCommand> command_with(
+    const google::protobuf::RepeatedPtrField<std::string>& words) const;
+
+  /// Starts it again after its `restart_delay`.
+  void pause();
+
+  // -- its checks (process_run_checks.cpp) ------------------------------------
+
+  /// Begins those that are due.
+  void begin_checks();
+
+  void on_health_event(const proto::LaunchEvent& x);
+
+  /// Returns why it is not healthy; empty if it is.
+  std::string find_trouble(const process_findings& found) const;
+
+  /// Returns what is wrong with it although it is ready.
+  std::string find_warning(const process_findings& found);
+
   // -- handlers ---------------------------------------------------------------
 
   void on_event(const proto::LaunchEvent& x);
 
-  void on_leave();
+  void on_leave(leave_service how);
 
   void on_end(const std::string& why);
 
@@ -83,6 +143,8 @@ struct process_run_state {
 
   /// Stops the command once its requests are answered and its state is saved.
   void await_requests();
+
+  void on_slow_stop();
 
   // -- parts of the handlers --------------------------------------------------
 
@@ -120,6 +182,9 @@ struct process_run_state {
   /// Tells the launcher to stop the command.
   void stop(std::chrono::milliseconds grace);
 
+  /// Tells the launcher that no node needs the command any more.
+  void forget() const;
+
   /// Reports a status, unless it has not changed.
   void say(proto::ServiceStatus status, std::string why = {},
            std::string warning = {});
@@ -135,6 +200,14 @@ struct process_run_state {
   process_run_options options;
 
   std::optional<output_guard> guard;
+  std::optional<instance_folders> folders;
+  bool has_inputs = false;
+  /// A file among them that it has written, and when to look for one.
+  std::string written;
+  caf::actor_clock::time_point next_input_check{};
+
+  command_health health;
+  error_watch errors;
 
   /// When to check the amount of output next.
   caf::actor_clock::time_point next_look{};
@@ -147,11 +220,15 @@ struct process_run_state {
   uint16_t port = 0;
 
   uint64_t id = 0;
+  /// The id of a command that an earlier incarnation has started.
+  uint64_t adopted_id = 0;
 
   proto::ServiceStatus said = proto::SERVICE_PLACED;
 
   /// The warning that was reported with it.
   std::string warned;
+  /// The reason that was reported with it.
+  std::string reason;
 
   /// Deadline for becoming healthy.
   caf::actor_clock::time_point start_ends;
@@ -193,6 +270,8 @@ struct process_run_state {
   caf::actor_clock::time_point save_ends;
 
   bool stopped = false;
+  /// Set once it has had its signal for a while.
+  bool is_slow = false;
 
   bool over = false;
 };
@@ -204,3 +283,6 @@ process_run(observed_pointer<process_run_actor, process_run_state> self,
             process_run_options options);
 
 } // namespace coppice
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::inputs_fetched)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::inputs_checked)

@@ -12,6 +12,7 @@
 #include <netinet/in.h>
 #include <sys/socket.h>
 
+#include <cstring>
 #include <map>
 #include <string>
 #include <utility>
@@ -42,10 +43,14 @@ uint16_t find_free_port() {
   return ntohs(x.sin_port);
 }
 
-proto::StartCommand start_command_of(const instance_start& x, uint16_t port) {
+proto::StartCommand
+start_command_of(const instance_start& x,
+                 const google::protobuf::RepeatedPtrField<std::string>& words,
+                 uint16_t port) {
   proto::StartCommand out;
-  for (auto& word : x.spec.command())
+  for (auto& word : words)
     out.add_argv(with_port(word, port));
+  add_resources(x.spec.resources(), out);
   // A protobuf map has no order; this one is always the same.
   std::map<std::string, std::string> environment(x.spec.environment().begin(),
                                                  x.spec.environment().end());
@@ -67,7 +72,9 @@ local_service local_service_of(const instance_start& x, uint16_t port) {
   out.epoch = x.epoch;
   out.port = port;
   out.lease = x.lease;
-  out.memory_limit = x.spec.memory_limit();
+  out.memory_limit = x.spec.memory_limit() > 0 ? x.spec.memory_limit()
+                                               : x.spec.resources().ram_bytes();
+  out.may_grow = x.spec.may_grow();
   out.health_path = x.spec.health_path();
   if (x.spec.hosts_size() > 0)
     out.health_host = x.spec.hosts(0);
@@ -77,6 +84,30 @@ local_service local_service_of(const instance_start& x, uint16_t port) {
   out.hang_timeout_ms = hang_timeout_of(x.spec).count();
   out.gauges.assign(x.spec.gauges().begin(), x.spec.gauges().end());
   return out;
+}
+
+proto::AttemptNote note_of(const instance_start& x, uint16_t port) {
+  proto::AttemptNote note;
+  auto& out = *note.mutable_instance();
+  *out.mutable_spec() = x.spec;
+  out.set_number(x.number);
+  out.set_shard(x.shard);
+  out.set_instance(x.who.instance);
+  out.set_epoch(x.epoch);
+  out.set_port(port);
+  if (x.room)
+    for (auto& name : x.room->devices())
+      out.add_devices(name);
+  return note;
+}
+
+std::string describe_exit(const proto::CommandExited& x) {
+  if (x.exceeded_ram())
+    return "was killed, because it needs more than its ram";
+  if (x.how_case() == proto::CommandExited::kSignal)
+    return "was ended by signal " + std::to_string(x.signal()) + " ("
+           + ::strsignal(x.signal()) + ")";
+  return "ended with exit code " + std::to_string(x.code());
 }
 
 } // namespace coppice

@@ -16,7 +16,17 @@ namespace coppice {
 /// Returns a loopback port that nobody uses right now; 0 if there is none.
 uint16_t find_free_port();
 
-proto::StartCommand start_command_of(const instance_start& x, uint16_t port);
+/// @param words Its command, or its `health_command`.
+proto::StartCommand
+start_command_of(const instance_start& x,
+                 const google::protobuf::RepeatedPtrField<std::string>& words,
+                 uint16_t port);
+
+/// Returns what the next incarnation needs to adopt it.
+proto::AttemptNote note_of(const instance_start& x, uint16_t port);
+
+/// Returns "ended with exit code 1", or the like.
+std::string describe_exit(const proto::CommandExited& x);
 
 local_service local_service_of(const instance_start& x, uint16_t port);
 

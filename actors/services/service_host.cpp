@@ -10,6 +10,7 @@
 #include "runtime/os/log.hpp"
 #include "runtime/service/service_rules.hpp"
 #include "runtime/service/service_settings.hpp"
+#include "runtime/share/holdings.hpp"
 
 #include <caf/actor_cast.hpp>
 
@@ -37,6 +38,7 @@ void service_host_state::on_listener(const listener_address& x) {
   address = to_string(x.address);
   own_machine_only = x.own_machine_only;
   confirmed = now();
+  adopt_all();
   poll();
   schedule_tick(self, options.tick);
 }
@@ -55,6 +57,8 @@ void service_host_state::poll() {
   x.set_incarnation(options.incarnation);
   x.set_own_machine_only(own_machine_only);
   x.set_knows_deploys(true);
+  *x.mutable_room() = to_room(options.pool->capacity());
+  x.set_is_stopping(stopping);
   for (auto& [key, y] : all)
     *x.add_reports() = y.report;
   question_mark mark{++last_question, now(), std::chrono::steady_clock::now()};
@@ -81,7 +85,7 @@ void service_host_state::on_rows(const question_mark& question,
   auto is_new = answered && x.services().version() != rows.version();
   if (is_new)
     rows = x.services();
-  if (is_new && !stopping)
+  if (is_new)
     carry_out();
   if (question.number != last_question)
     return; // News of an instance has already asked.
@@ -122,16 +126,41 @@ void service_host_state::carry_out() {
   for (auto& key : plan.forget)
     all.erase(key);
   for (auto& key : plan.end)
-    end(key, "it was moved or replaced");
-  for (auto& key : plan.leave) {
-    auto& x = all.at(key);
-    x.state.leaving = true;
-    log::info("service {} leaves this node", key.who.service);
-    self->send(x.run, leave_service{});
-    self->delayed_send(self, options.leave_grace + x.work, leave_over{key});
+    end(key, all.at(key).state.leaving ? "it was killed"
+                                       : "it was moved or replaced");
+  for (auto& key : plan.leave)
+    send_away(key, {});
+  for (auto& key : plan.dismiss)
+    send_away(key, {true});
+  if (!stopping)
+    for (auto& x : plan.start)
+      start(*x.row, *x.place);
+}
+
+void service_host_state::send_away(const instance_key& key, leave_service how) {
+  auto& x = all.at(key);
+  x.state.leaving = true;
+  log::info("service {} leaves this node", key.who.service);
+  self->send(x.run, how);
+  self->delayed_send(self, options.leave_grace + x.work, leave_over{key});
+}
+
+void service_host_state::adopt_all() {
+  std::vector<instance_key> keys;
+  for (auto& x : std::exchange(options.kept, {})) {
+    auto& y = x.note;
+    keys.push_back({{y.spec().name(), y.instance()}, y.epoch()});
+    run({keys.back().who,
+         y.epoch(),
+         y.number(),
+         y.shard(),
+         y.spec(),
+         {},
+         true,
+         x.room},
+        &x);
   }
-  for (auto& x : plan.start)
-    start(*x.row, *x.place);
+  remove_instance_folders(options.homes, keys);
 }
 
 void service_host_state::start(const proto::ServiceRow& row,
@@ -142,7 +171,18 @@ void service_host_state::start(const proto::ServiceRow& row,
   x.number = row.number();
   x.shard = row.shard();
   x.spec = spec_at(row, place.revision());
+  x.is_adoptable = place.is_adoptable() && !x.spec.exclusive();
+  if (x.spec.has_resources())
+    x.room = std::make_shared<service_room>(options.pool, size_of(x.spec));
+  run(std::move(x), nullptr);
+}
+
+void service_host_state::run(instance_start x, const kept_instance* kept) {
   auto& y = all[{x.who, x.epoch}];
+  y.room = x.room;
+  y.is_adoptable = x.is_adoptable;
+  y.is_daemon = x.spec.without_port();
+  y.state.is_spared = !x.spec.exclusive() && (y.is_daemon || kept != nullptr);
   if (x.spec.exclusive()) {
     y.lease = std::make_shared<lease_end>(options.boot_time);
     y.lease->set(lease_ends());
@@ -150,6 +190,8 @@ void service_host_state::start(const proto::ServiceRow& row,
   }
   y.is_sole = x.spec.exclusive() || x.spec.form() == proto::PROCESS_SERVICE;
   y.work = std::max(request_timeout_of(x.spec), drain_of(x.spec));
+  if (x.spec.form() == proto::PROCESS_SERVICE)
+    y.work += stop_timeout_of(x.spec, options.term_grace);
   if (x.spec.form() == proto::PROCESS_SERVICE && !x.spec.state_path().empty())
     y.work += options.save_patience;
   y.report.set_service(x.who.service);
@@ -162,9 +204,9 @@ void service_host_state::start(const proto::ServiceRow& row,
     return;
   }
   y.report.set_status(proto::SERVICE_STARTING);
-  log::info("service {} starts on this node in epoch {}", x.who.service,
-            x.epoch);
-  y.run = spawn(std::move(x));
+  log::info("service {} {} on this node in epoch {}", x.who.service,
+            kept ? "is adopted" : "starts", x.epoch);
+  y.run = spawn(std::move(x), kept);
   self->monitor(y.run);
 }
 
@@ -189,7 +231,8 @@ state_keeper_actor service_host_state::spawn_keeper(const instance_start& x) {
            : self->spawn(state_keeper, std::move(how));
 }
 
-instance_actor service_host_state::spawn(instance_start x) {
+instance_actor service_host_state::spawn(instance_start x,
+                                         const kept_instance* kept) {
   instance_surroundings here{options.cluster, options.services,
                              caf::actor_cast<instance_observer>(self)};
   if (x.spec.form() == proto::PROCESS_SERVICE) {
@@ -202,7 +245,17 @@ instance_actor service_host_state::spawn(instance_start x) {
     how.folder = options.folder;
     how.output = options.output;
     how.rights = options.rights;
-    how.term_grace = options.term_grace;
+    how.term_grace = stop_timeout_of(how.start.spec, options.term_grace);
+    how.homes = options.homes;
+    how.has_amd_gpus = options.has_amd_gpus;
+    how.successor = options.successor;
+    if (kept)
+      how.kept = *kept;
+    if (how.start.spec.has_files()) {
+      if (!line)
+        line.emplace(self->system(), options.cluster, options.files);
+      how.files = line->access(how.cancel);
+    }
     how.save_patience = options.save_patience;
     return caf::actor_cast<instance_actor>(
       self->spawn(process_run, std::move(how)));
@@ -232,9 +285,12 @@ void service_host_state::on_news(const instance_news& x) {
   y.report.set_status(x.status);
   y.report.set_why(x.why);
   y.report.set_warning(x.warning);
+  y.report.set_is_stopping(x.is_stopping);
   // Also while this node stops: others may take over what has ended.
   if (changed)
     poll();
+  if (x.is_stopping)
+    look_whether_stopped();
 }
 
 void service_host_state::on_leave_over(const leave_over& x) {
@@ -287,23 +343,39 @@ void service_host_state::end(const instance_key& key, const std::string& why) {
            why});
 }
 
-void service_host_state::on_exit(const caf::exit_msg& x) {
+bool service_host_state::stays(const hosted& x) const {
+  return options.successor->has_begun && options.successor->is_possible
+         && x.is_adoptable && (x.is_daemon || x.report.is_stopping());
+}
+
+void service_host_state::on_node_stops() {
   if (std::exchange(stopping, true))
     return;
+  for (auto& [key, x] : all)
+    if (x.run && x.is_daemon && !stays(x))
+      self->send(x.run, leave_service{});
+  self->delayed_send(self, options.stop_grace, caf::put_atom::value);
+}
+
+void service_host_state::on_exit(const caf::exit_msg& x) {
+  if (stop_reason)
+    return;
+  on_node_stops();
   stop_reason = x.reason;
   for (auto& [key, y] : all)
-    if (y.run)
+    if (y.run && !y.is_daemon)
       self->send(y.run, leave_service{});
-  self->delayed_send(self, options.stop_grace, caf::put_atom::value);
   look_whether_stopped();
 }
 
 void service_host_state::look_whether_stopped() {
+  if (!stop_reason)
+    return;
   for (auto& [key, x] : all)
-    if (x.run)
+    if (x.run && !stays(x))
       return;
   // The cluster has been told of each end, or has not answered.
-  self->quit(stop_reason);
+  self->quit(*stop_reason);
 }
 
 // -- service_host -------------------------------------------------------------
@@ -323,6 +395,7 @@ service_host(observed_pointer<service_host_impl, service_host_state> self,
     [self](const listener_address& x) { self->state.on_listener(x); },
     [self](const instance_news& x) { self->state.on_news(x); },
     [self](const leave_over& x) { self->state.on_leave_over(x); },
+    [self](node_stops) { self->state.on_node_stops(); },
     [self](caf::get_atom, uint64_t after) {
       if (after == self->state.last_question)
         self->state.poll();
@@ -330,7 +403,7 @@ service_host(observed_pointer<service_host_impl, service_host_state> self,
     [self](caf::tick_atom) { self->state.on_tick(); },
     [self](caf::put_atom) {
       for (auto& [key, x] : self->state.all)
-        if (x.run)
+        if (x.run && !self->state.stays(x))
           self->state.end(key, "it did not stop before its node had to");
     },
   };

@@ -3,10 +3,12 @@
 
 #pragma once
 
+#include "actors/files/file_line.hpp"
 #include "actors/node_news.hpp"
 #include "actors/observed.hpp"
 #include "actors/services/instance.hpp"
 #include "actors/services/state_keeper.hpp"
+#include "actors/worker/handover.hpp"
 #include "actors/worker/launcher_link.hpp"
 #include "config/node/node_config.hpp"
 #include "runtime/os/command_rights.hpp"
@@ -40,6 +42,10 @@ struct leave_over {
   instance_key key;
 };
 
+/// To SERVICE_HOST: the node begins to stop. Daemons need not wait for the last
+/// requests.
+struct node_stops {};
+
 /// SERVICE_HOST: runs what the cluster places on this node.
 using service_host_actor = caf::typed_actor<caf::reacts_to<listener_address>>;
 
@@ -47,6 +53,7 @@ using service_host_actor = caf::typed_actor<caf::reacts_to<listener_address>>;
 using service_host_impl
   = service_host_actor::extend<caf::reacts_to<instance_news>,
                                caf::reacts_to<leave_over>,
+                               caf::reacts_to<node_stops>,
                                // Polls the cluster, unless it was asked again
                                // since the question with this number.
                                caf::reacts_to<caf::get_atom, uint64_t>,
@@ -71,6 +78,14 @@ struct service_host_options {
   /// How much output is kept per instance.
   output_limits output;
   command_rights rights;
+  /// See `instance_folders`.
+  std::filesystem::path homes;
+  file_access files;
+  std::shared_ptr<slot_pool> pool = std::make_shared<slot_pool>(1);
+  bool has_amd_gpus = false;
+  /// Instances to adopt.
+  std::vector<kept_instance> kept;
+  std::shared_ptr<const handover> successor = std::make_shared<handover>();
   std::chrono::milliseconds term_grace{10'000};
   /// How long the cluster may hold a poll while nothing changes; this is also
   /// how often it hears from this node.
@@ -115,6 +130,10 @@ struct service_host_state {
     /// How long it may take to finish its requests and save its state.
     std::chrono::milliseconds work{0};
     instance_actor run;
+    bool is_adoptable = false;
+    bool is_daemon = false;
+    /// Kept until its successor is known, so that no task gets in between.
+    std::shared_ptr<service_room> room;
     proto::ServiceReport report;
   };
 
@@ -137,6 +156,8 @@ struct service_host_state {
 
   void on_down(const caf::down_msg& x);
 
+  void on_node_stops();
+
   void on_exit(const caf::exit_msg& x);
 
   // -- parts of the handlers --------------------------------------------------
@@ -158,12 +179,22 @@ struct service_host_state {
 
   void start(const proto::ServiceRow& row, const proto::ServicePlace& place);
 
+  /// Continues with the instances that earlier incarnations have left.
+  void adopt_all();
+
+  void run(instance_start x, const kept_instance* kept);
+
+  void send_away(const instance_key& key, leave_service how);
+
+  /// Returns whether an instance is left to the next incarnation.
+  bool stays(const hosted& x) const;
+
   /// Ends an instance at once, and reports it as stopped once nothing of it
   /// runs. A native one that is not exclusive is reported immediately: its code
   /// may block, and its successor takes the journal from it.
   void end(const instance_key& key, const std::string& why);
 
-  instance_actor spawn(instance_start x);
+  instance_actor spawn(instance_start x, const kept_instance* kept);
 
   /// Starts the actor that saves the state of a process.
   state_keeper_actor spawn_keeper(const instance_start& x);
@@ -200,9 +231,12 @@ struct service_host_state {
   /// Number of the latest question. Answers to earlier ones only renew leases.
   uint64_t last_question = 0;
 
-  bool stopping = false;
+  /// Made for the first instance with inputs.
+  std::optional<file_line> line;
 
-  caf::error stop_reason;
+  bool stopping = false;
+  /// Set once it was told to exit.
+  std::optional<caf::error> stop_reason;
 };
 
 /// Runs the services of a node. When told to exit, it lets all of them leave
@@ -216,3 +250,4 @@ service_host(observed_pointer<service_host_impl, service_host_state> self,
 
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::leave_over)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::listener_address)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::node_stops)

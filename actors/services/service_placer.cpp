@@ -38,6 +38,8 @@ std::string service_in(const proto::ServiceRequest& x) {
       return x.apply().name();
     case proto::ServiceRequest::kMove:
       return x.move().substr(0, x.move().find('/'));
+    case proto::ServiceRequest::kKill:
+      return x.kill().substr(0, x.kill().find('/'));
     case proto::ServiceRequest::kStop:
       return x.stop();
     case proto::ServiceRequest::kStart:
@@ -106,11 +108,11 @@ bool service_placer_state::has_changed() const {
 }
 
 void service_placer_state::add_configured() {
-  auto has_format = expect_format(*store, deploys_format).has_value();
+
   for (auto& spec : std::exchange(options.configured, {})) {
     if (find(spec.name()))
       continue;
-    if (!has_format && has_deploy_keys(spec)) {
+    if (!expect_format(*store, format_needed_by(spec).format)) {
       options.configured.push_back(spec);
       continue;
     }
@@ -260,7 +262,8 @@ result<proto::ServiceCommand>
 service_placer_state::command_of(const proto::ServiceRequest& x) {
   proto::ServiceCommand out;
   auto service = service_in(x);
-  auto format = x.has_stop() || x.has_start() || x.has_restart()
+  auto format = x.has_kill() ? fleets_format
+                : x.has_stop() || x.has_start() || x.has_restart()
                   ? deploys_format
                   : format_needed_by(x.apply()).format;
   if (auto known = expect_format(*store, format); !known)
@@ -290,13 +293,15 @@ service_placer_state::command_of(const proto::ServiceRequest& x) {
     out.set_restarted(x.revision() == 0 ? row->revision() : x.revision());
   if (out.change_case() != proto::ServiceCommand::CHANGE_NOT_SET)
     return out;
-  if (!x.has_move())
+  if (!x.has_move() && !x.has_kill())
     return error{ec::protocol_violation,
                  "this version does not support this action"};
-  auto moved = parse_instance_name(x.move());
+  auto moved = parse_instance_name(x.has_kill() ? x.kill() : x.move());
   if (!moved)
     return moved.error();
-  auto places = planner->move(*row, now(), moved.value().instance);
+  auto places = x.has_kill()
+                  ? kill_leaving(*row, moved.value().instance)
+                  : planner->move(*row, now(), moved.value().instance);
   if (!places)
     return places.error();
   out.set_based_on(row->changed());
@@ -355,6 +360,8 @@ void service_placer_state::on_review() {
     return;
   if (!changes.empty() && !must_wait(changes.front().what))
     return begin_change();
+  planner->can_adopt
+    = planner->can_adopt || expect_format(*store, fleets_format);
   if (auto step = planner->next(rows, dropped, dropping, now()))
     carry_out(*step);
 }

@@ -65,6 +65,7 @@ void state_keeper_state::on_taken(const proto::Reply& x) {
   if (x.has_error())
     return finish(x.error().message());
   head = x.journal().head();
+  has_journal = true;
   if (head.snapshot() == 0)
     return finish({}); // It begins without a state.
   auto loader = std::make_shared<journal_loader>(
@@ -90,17 +91,33 @@ caf::result<std::string> state_keeper_state::capture(uint16_t from) {
     return std::string{"its state is being saved or restored already"};
   waiting = self->make_response_promise<std::string>();
   auto answer = *waiting;
-  auto got = ask_local({from, "GET", options.path, {}, options.patience});
-  if (!got) {
-    finish(got.error().message);
+  if (has_journal) {
+    save(from);
     return answer;
   }
+  // The process was adopted, with its state.
+  proto::JournalCommand take;
+  take.set_take(true);
+  ask(journal_request(options.place, take),
+      [this, from](const proto::Reply& x) {
+        if (x.has_error())
+          return finish(x.error().message());
+        head = x.journal().head();
+        has_journal = true;
+        save(from);
+      });
+  return answer;
+}
+
+void state_keeper_state::save(uint16_t from) {
+  auto got = ask_local({from, "GET", options.path, {}, options.patience});
+  if (!got)
+    return finish(got.error().message);
   bytes = std::move(got.value());
   coming = fingerprint_of(bytes);
   if (head.snapshot() != 0 && coming == saved) {
     bytes = {};
-    finish({});
-    return answer;
+    return finish({});
   }
   proto::JournalCommand command;
   auto& item = *command.mutable_append()->add_items();
@@ -109,7 +126,6 @@ caf::result<std::string> state_keeper_state::capture(uint16_t from) {
               + std::to_string(item.sequence()));
   ask(journal_request(options.place, command),
       [this](const proto::Reply& x) { on_appended(x); });
-  return answer;
 }
 
 void state_keeper_state::on_appended(const proto::Reply& x) {

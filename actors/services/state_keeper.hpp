@@ -66,6 +66,8 @@ struct state_keeper_state {
 
   void on_loaded(result<journal_loader::loaded> x);
 
+  void save(uint16_t from);
+
   void on_appended(const proto::Reply& x);
 
   void ask(proto::Request x, std::function<void(const proto::Reply&)> f);
@@ -87,6 +89,8 @@ struct state_keeper_state {
   uint16_t port = 0;
 
   proto::JournalHead head;
+  /// Whether *head* is known.
+  bool has_journal = false;
 
   /// State that is being saved.
   std::string bytes;

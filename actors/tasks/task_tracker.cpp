@@ -189,9 +189,11 @@ void task_tracker_state::give_up(const std::vector<verdict>& xs) {
   auto read = store->read([&](const table_view& view, uint64_t) {
     for (auto& [key, why] : xs)
       if (auto* held = book.find(key)) {
-        auto& item = *ended.add_items() = judgement(
-          key, *held, why,
-          attempts_before(view, key.task, key.attempt, max_free_losses));
+        auto earlier
+          = attempts_before(view, key.task, key.attempt, max_fleet_losses);
+        auto& item = *ended.add_items() = judgement(key, *held, why, earlier);
+        item.set_is_spared(fleet_nodes.contains(held->worker.node)
+                           && is_spared_on_fleet(why, earlier));
         if (auto head = get_checkpoint(view, key.task))
           add_checkpoint(*head, item);
         if (auto row = get_task(view, key.task))
@@ -261,6 +263,9 @@ void task_tracker_state::on_nodes(const node_news& x) {
   std::vector<verdict> lost;
   auto read = store->read([&](const table_view& view, uint64_t) {
     for (auto& row : *x.rows) {
+      auto card = decode_card(row.card);
+      if (!card.fleet().empty())
+        fleet_nodes.insert(row.start.node);
       if (row.state == node_state::forgotten)
         node_rows.erase(row.start.node);
       else
@@ -268,10 +273,10 @@ void task_tracker_state::on_nodes(const node_news& x) {
       book.restarting(row.start.node, is_restarting(row), self->clock().now());
       if (!proves_end(row))
         continue;
-      auto adopts = decode_card(row.card).adopts();
+
       for (auto& key : book.held_by(row.start))
         if (!is_exclusive(view, key.task)
-            && !(adopts && may_be_adopted(view, key.task)))
+            && !(card.adopts() && may_be_adopted(view, key.task)))
           lost.push_back({key, proto::NODE_GONE});
     }
   });

@@ -348,6 +348,13 @@ struct task_tracker_state {
   /// @returns Whether there may be more.
   bool sweep_firings(proto::ForgetCommand& out);
 
+  /// Returns whether a node is out of the list, not connected, and has no
+  /// lease.
+  bool is_forgotten(const proto::NodeRow& x);
+
+  /// Removes such nodes from the tables and from memory.
+  void forget_nodes();
+
   /// Schedules the next walk over the history after a pause.
   void pause_sweep();
 
@@ -435,6 +442,9 @@ struct task_tracker_state {
 
   /// The list of nodes, without their cards.
   std::map<std::string, node_entry> node_rows;
+
+  /// Those of them that are in a fleet, until this shard forgets them, too.
+  std::set<std::string> fleet_nodes;
 
   /// Clock for the deadlines in `node_rows`.
   std::shared_ptr<const state_clock> cluster_time;

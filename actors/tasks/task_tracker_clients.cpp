@@ -195,7 +195,8 @@ proto::Reply task_tracker_state::nodes() {
       auto leased = book.count({row.name(), row.incarnation()});
       auto* w = find_worker(row.name(), row.incarnation());
       // Nobody misses a scheduling client that is gone.
-      if (client_of(row.name()) && leased == 0 && !(w && w->connected))
+      if ((client_of(row.name()) && leased == 0 && !(w && w->connected))
+          || is_forgotten(row))
         continue;
       auto& out = *reply.mutable_nodes()->add_nodes();
       describe_node(row, out);

@@ -1,11 +1,12 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// The part of the TASK_TRACKER that removes ended tasks.
+// The part of the TASK_TRACKER that removes ended tasks and forgotten nodes.
 
 #include "actors/replies.hpp"
 #include "actors/tasks/task_reads.hpp"
 #include "actors/tasks/task_tracker.hpp"
+#include "runtime/lease/client_leases.hpp"
 #include "runtime/os/log.hpp"
 #include "storage/rows/task_tables.hpp"
 
@@ -67,8 +68,10 @@ void task_tracker_state::forget(const history_step& found) {
   for (auto& id : found.due)
     *out.add_ids() = to_ref(id);
   auto more = sweep_firings(out) || !found.finished;
-  if (!more)
+  if (!more) {
     pause_sweep();
+    forget_nodes();
+  }
   if (out.ids_size() + out.keys_size() == 0)
     return;
   forgetting = true;
@@ -90,6 +93,38 @@ void task_tracker_state::forget(const history_step& found) {
 
 void task_tracker_state::pause_sweep() {
   next_sweep = self->clock().now() + history_pause(options.history.keep);
+}
+
+bool task_tracker_state::is_forgotten(const proto::NodeRow& x) {
+  auto* w = find_worker(x.name(), x.incarnation());
+  return !node_rows.empty() && !node_rows.contains(x.name())
+         && !client_of(x.name()) && !(w && w->connected)
+         && book.count({x.name(), x.incarnation()}) == 0;
+}
+
+void task_tracker_state::forget_nodes() {
+  proto::Command command;
+  auto& names = *command.mutable_forget()->mutable_nodes();
+  auto read = store->read([&](const table_view& view, uint64_t) {
+    batch_room room{options.batch};
+    for (auto& row : get_nodes(view))
+      if (is_forgotten(row) && room.take(row.name().size()))
+        *names.Add() = row.name();
+  });
+  if (!read || names.empty() || !expect_format(*store, fleets_format))
+    return;
+  // One that has come back meanwhile is told to register again.
+  propose(command, [this, names](proto::Outcome&) {
+    for (auto& node : names) {
+      workers.erase(node);
+      if (node_rows.contains(node))
+        continue;
+      bury_older({node, std::numeric_limits<uint64_t>::max()});
+      hellos.forget(node);
+      failing.erase(node);
+      fleet_nodes.erase(node);
+    }
+  });
 }
 
 } // namespace coppice

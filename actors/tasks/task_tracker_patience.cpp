@@ -73,7 +73,8 @@ task_tracker_state::weigh(const attempt_key& key, const stake& work) const {
   auto left = [&](bool gains) {
     return patience_for(at_stake, counted.node, gains, limits) - counted.length;
   };
-  return {work, silent, left(work.has_try), left(false)};
+  return {work, silent, left(work.has_try || fleet_nodes.contains(who.node)),
+          left(false)};
 }
 
 void task_tracker_state::ask_for_room(std::vector<attempt_key> ripe) {

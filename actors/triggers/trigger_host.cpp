@@ -5,6 +5,7 @@
 
 #include "actors/ticks.hpp"
 #include "runtime/os/log.hpp"
+#include "runtime/os/wall_clock.hpp"
 
 #include <utility>
 #include <vector>
@@ -28,10 +29,15 @@ void trigger_host_state::on_nodes(const node_news& x) {
       nodes.erase(row.start.node);
     else
       nodes[row.start.node] = row;
+  count_workers();
+}
+
+void trigger_host_state::count_workers() {
+  next_count = self->clock().now() + std::chrono::minutes{1};
   std::vector<node_entry> all;
   for (auto& [node, row] : nodes)
     all.push_back(row);
-  options.board->set_workers(workers_in(all));
+  options.board->set_workers(workers_in(all, wall_clock_ms()));
 }
 
 void trigger_host_state::follow() {
@@ -105,6 +111,8 @@ void trigger_host_state::mirror(const proto::FollowReply& x) {
 
 void trigger_host_state::on_tick() {
   schedule_tick(self, options.tick);
+  if (self->clock().now() >= next_count)
+    count_workers();
   if (self->clock().now() >= alone_from)
     options.board->set_ready();
   if (!own || std::exchange(reports, true))

@@ -69,6 +69,9 @@ struct trigger_host_state {
 
   void on_nodes(const node_news& x);
 
+  /// Tells the board which workers count. That changes with time, too.
+  void count_workers();
+
   /// Reports what has ended.
   void on_tick();
 
@@ -121,6 +124,8 @@ struct trigger_host_state {
   bool reports = false;
 
   caf::actor_clock::time_point alone_from;
+
+  caf::actor_clock::time_point next_count = caf::actor_clock::time_point::max();
 };
 
 /// Lets a node start triggers by itself. It opens files, so spawn it with

@@ -16,6 +16,7 @@
 #include "runtime/trigger/trigger_answers.hpp"
 #include "storage/rows/last_run_rows.hpp"
 #include "storage/rows/node_list_rows.hpp"
+#include "storage/rows/task_tables.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -202,7 +203,7 @@ trigger_scheduler_state::list(const proto::TriggersRequest& x) const {
     *store, [&](const table_view& view, proto::Reply& reply) -> result<> {
       auto& out = *reply.mutable_triggers();
       auto& all = planner.triggers();
-      auto workers = workers_in(get_list_rows(view));
+      auto workers = workers_in(get_list_rows(view), get_time(view).date_ms);
       auto add_calendar = [&](const std::string& calendar) {
         if (auto row
             = get_definition(view, definition_kind::calendar, calendar))

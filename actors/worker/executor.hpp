@@ -380,6 +380,10 @@ struct executor_state {
 
   attempt_map live;
 
+  /// The spec of the last assignment. Unless that is held, the next one reuses
+  /// it.
+  std::shared_ptr<proto::TaskSpec> spare_spec;
+
   /// Attempts that want a slot, oldest first; some may have ended since.
   std::deque<attempt_key> slotless;
 

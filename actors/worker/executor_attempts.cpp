@@ -132,7 +132,9 @@ void executor_state::on_pause_over(const pause_over& x) {
 
 void executor_state::assign(const proto::Assignment& x, bool can_adopt) {
   auto key = to_attempt_key(x.ref());
-  auto spec = std::make_shared<proto::TaskSpec>();
+  auto& spec = spare_spec;
+  if (!spec)
+    spec = std::make_shared<proto::TaskSpec>();
   if (!spec->ParseFromString(x.spec())) {
     reject(key, "its spec cannot be read");
     return;
@@ -286,6 +288,7 @@ void executor_state::run(attempt_map::iterator i, run_start what) {
   what.folder = paths.folder(key);
   what.log_file = paths.log_file(key);
   what.output = options.output;
+  what.tells_all_output = options.tells_all_output;
   what.has_store = options.has_store;
   if (options.starters.contains(x.spec->kind()))
     with_folder.emplace(key, attempt_remains{what.launch_id});

@@ -366,7 +366,7 @@ slot_offer executor_state::free_slots(holdings* held) const {
       if (held)
         (*held)[key.task.product] += i->second.booked.size;
     }
-  if (stopping || full || drain != proto::NO_DRAIN
+  if (stopping || full || options.pool->is_closed() || drain != proto::NO_DRAIN
       || options.disk->is_failing(commands_writer))
     out.free = 0;
   return out;

@@ -111,6 +111,8 @@ struct executor_options {
   folder_bounds folders;
   /// How much output is kept of one attempt.
   output_limits output;
+  /// Whether the managers get the end of the output of successes, too.
+  bool tells_all_output = false;
   /// See `attempt_paths`. WORKER appends the name of the shard to the folder.
   std::filesystem::path work_dir;
   secret_store_ptr secrets;

@@ -18,4 +18,15 @@ inline void add_variable(proto::StartCommand& to, std::string name,
   x.set_value(std::move(value));
 }
 
+/// Tells a command its processors and its memory, and limits that.
+inline void add_resources(const proto::TaskResources& x,
+                          proto::StartCommand& to) {
+  if (x.cpus() > 0)
+    add_variable(to, "OMP_NUM_THREADS", std::to_string(x.cpus()));
+  if (x.ram_bytes() == 0)
+    return;
+  add_variable(to, "COPPICE_RAM_MIB", std::to_string(x.ram_bytes() >> 20));
+  to.mutable_limits()->set_ram_bytes(x.ram_bytes());
+}
+
 } // namespace coppice

@@ -175,8 +175,8 @@ public:
     tell_output();
   }
 
-  void tell_last_output() {
-    say(run_wrote{output_.read()});
+  proto::OutputEnd last_output() const {
+    return output_.read();
   }
 
 private:
@@ -254,7 +254,9 @@ run_starter function_starter(caf::actor_system& sys, std::string kind,
       auto end = call(function, context);
       context.flush();
       if (end.outcome() != proto::SUCCEEDED || context.cancelled())
-        context.tell_last_output();
+        context.say(run_wrote{context.last_output()});
+      else if (start.tells_all_output)
+        *end.mutable_output() = context.last_output();
       context.say(run_ended{std::move(end)});
     };
     try {

@@ -143,6 +143,8 @@ struct run_start {
   std::filesystem::path log_file;
   /// How much output is kept.
   output_limits output;
+  /// Whether a success has the end of its output.
+  bool tells_all_output = false;
   /// Its GPUs; absent on a node that offers none.
   std::optional<std::vector<std::string>> devices;
   /// Only for an exclusive attempt: when it must stop by itself.

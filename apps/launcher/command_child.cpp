@@ -156,14 +156,16 @@ void exec_words::assign(std::vector<std::string> xs) {
 
 pid_t create_child(child_setup& x) {
 #ifdef COPPICE_CHILD_SHARES_MEMORY
-  return clone(run_child, x.stack.data() + x.stack.size(), CLONE_VM | SIGCHLD,
-               &x);
-#else
+  auto shared
+    = clone(run_child, x.stack.data() + x.stack.size(), CLONE_VM | SIGCHLD, &x);
+  // Emulators and sandboxes know only the usual flags.
+  if (shared >= 0 || errno == EAGAIN || errno == ENOMEM)
+    return shared;
+#endif
   auto pid = fork();
   if (pid == 0)
     _exit(run_child(&x));
   return pid;
-#endif
 }
 
 } // namespace coppice

@@ -105,17 +105,27 @@ void pass_deadlines(command_record& x, const std::vector<pid_t>& orphans,
     name_leftovers(orphans, *x.mutable_exited());
 }
 
+/// @param whom As for `kill`.
+void send_stop_signal(const command_record& x, pid_t whom) {
+  auto is_asked = x.stop() != proto::REASON_UNSPECIFIED && x.stop_signal() != 0;
+  kill(whom, is_asked ? x.stop_signal() : SIGTERM);
+  // A stopped process would sleep through the grace period.
+  kill(whom, SIGCONT);
+}
+
 void terminate_once(command_record& x, pid_t group) {
   if (group <= 0 || std::ranges::count(x.terminated(), group) > 0)
     return;
   x.add_terminated(group);
-  auto is_asked = x.stop() != proto::REASON_UNSPECIFIED && x.stop_signal() != 0;
-  kill(-group, is_asked ? x.stop_signal() : SIGTERM);
-  // A stopped process would sleep through the grace period.
-  kill(-group, SIGCONT);
+  send_stop_signal(x, -group);
 }
 
 void terminate_all(command_record& x, const std::vector<pid_t>& orphans) {
+  if (x.stops_main() && !x.has_exited()) {
+    if (!x.is_main_told())
+      send_stop_signal(x, x.pid());
+    return x.set_is_main_told(true);
+  }
   if (!x.is_group_gone())
     terminate_once(x, x.pid());
   for (auto pid : orphans)

@@ -142,6 +142,8 @@ variable_map inherited_variables() {
 variable_map variables_for(const proto::StartCommand& x, int pipe) {
   static const auto inherited = inherited_variables();
   auto out = inherited;
+  for (auto& name : x.unset())
+    out.erase(name);
   if (x.working_folder().starts_with('/'))
     out["PWD"] = x.working_folder();
   else if (!x.working_folder().empty())
@@ -312,6 +314,7 @@ launcher_command start_command(const proto::StartCommand& x, rlim_t open_files,
                                command_groups& groups, log_pump& logs) {
   launcher_command out;
   out.record.set_stop_signal(x.stop_signal());
+  out.record.set_stops_main(x.stops_main());
   out.record.set_ram_bytes(x.limits().ram_bytes());
   out.record.set_id(x.id());
   out.record.set_note(x.note());

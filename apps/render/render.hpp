@@ -65,7 +65,16 @@ std::string render_managers(const proto::ManagersReply& x);
 std::string render_tokens(const proto::TokensReply& x, unix_ms now);
 
 /// Renders the table of `coppice nodes`.
-std::string render_nodes(const proto::NodesReply& xs, unix_ms now);
+/// @param fleet Shows the nodes of this fleet, instead of the others and one
+/// line
+///              for each fleet.
+std::string render_nodes(const proto::NodesReply& xs, unix_ms now,
+                         const std::string& fleet = {});
+
+/// Renders one line for each fleet, after an empty one; nothing if there is
+/// none.
+std::string
+render_fleets(const google::protobuf::RepeatedPtrField<proto::Fleet>& xs);
 
 /// Renders a regeneration: its target and outcome, its evidence, and its phases
 /// with their durations.

@@ -22,7 +22,7 @@ std::string joined(const google::protobuf::RepeatedPtrField<std::string>& xs) {
 }
 
 /// Renders used, promised and total memory in GiB.
-std::string ram_cell(const proto::Node& node) {
+std::string ram_cell(const auto& node) {
   auto gib = [](uint64_t bytes) {
     auto tenths = (bytes * 10 + (uint64_t{1} << 29)) >> 30;
     return std::to_string(tenths / 10) + "." + std::to_string(tenths % 10);
@@ -117,7 +117,23 @@ std::string render_event(const proto::Event& x) {
   return render_time(x.at_ms()) + "  " + what + by;
 }
 
-std::string render_nodes(const proto::NodesReply& xs, unix_ms now) {
+std::string
+render_fleets(const google::protobuf::RepeatedPtrField<proto::Fleet>& xs) {
+  std::vector<std::vector<std::string>> rows;
+  for (auto& x : xs)
+    rows.push_back(
+      {x.name(), std::to_string(x.healthy()), std::to_string(x.gone()),
+       std::to_string(x.leased()) + "/" + std::to_string(x.slots()),
+       ram_cell(x), gpus_cell(x.resources())});
+  return rows.empty()
+           ? ""
+           : "\n"
+               + render_table(
+                 {"FLEET", "HEALTHY", "GONE", "BUSY", "RAM", "GPUS"}, rows);
+}
+
+std::string render_nodes(const proto::NodesReply& xs, unix_ms now,
+                         const std::string& fleet) {
   constexpr auto tls_column = 5;
   auto has_gpus = std::ranges::any_of(
     xs.nodes(), [](auto& x) { return x.resources().gpus() > 0; });
@@ -130,6 +146,8 @@ std::string render_nodes(const proto::NodesReply& xs, unix_ms now) {
   std::vector<std::vector<std::string>> rows;
   std::string notes;
   for (auto& x : xs.nodes()) {
+    if (x.fleet() != fleet)
+      continue;
     auto state = node_state_name(x);
     rows.push_back(
       {x.name(), state, render_age(x.changed_ms(), now),
@@ -162,7 +180,7 @@ std::string render_nodes(const proto::NodesReply& xs, unix_ms now) {
   return render_table(heading, rows,
                       {"KINDS", "FENCED", "INCARNATION", "HOST", "VERSION",
                        "HEARD", "LABELS", "SINCE", "PID"})
-         + notes;
+         + notes + (fleet.empty() ? render_fleets(xs.fleets()) : "");
 }
 
 std::string render_news(const proto::Node& before, const proto::Node& now) {

@@ -82,6 +82,7 @@ std::string render_status(const proto::Status& x, unix_ms now, size_t columns) {
   if (x.sleeping() > 0)
     out += std::to_string(x.sleeping())
            + " more are paused or wait for their time.\n";
+  out += render_fleets(x.fleets());
   if (x.next().empty())
     return out;
   std::vector<std::vector<std::string>> rows;

@@ -72,7 +72,7 @@ struct member_state {
     centre = found;
     limits.limit = std::chrono::milliseconds{x.limit_ms()};
     ++all->done_.registered;
-    query(all->version());
+    query(all->version(fleet));
     schedule_tick();
   }
 
@@ -112,7 +112,7 @@ struct member_state {
                 fail();
             });
     if (crowd::clock_type::now() - asked >= 10s)
-      query(all->version());
+      query(all->version(fleet));
   }
 
   void on_alive(const proto::KeepAliveAck& x) {
@@ -138,6 +138,7 @@ struct member_state {
 
   member_actor::pointer self;
   crowd* all = nullptr;
+  size_t fleet = 0;
   worker_key start;
   std::string card;
   std::minstd_rand random;
@@ -152,14 +153,17 @@ struct member_state {
 
 member_actor::behavior_type
 member(member_actor::stateful_pointer<member_state> self, crowd* all,
-       worker_key start, std::string card) {
+       size_t fleet, worker_key start, std::string card) {
   auto& x = self->state;
   x.all = all;
+  x.fleet = fleet;
   x.random.seed(static_cast<uint32_t>(std::hash<std::string>{}(start.node)));
   x.start = std::move(start);
   x.card = std::move(card);
   return {
-    [self](const proto::NodeChangesPart& y) { self->state.all->on_part(y); },
+    [self](const proto::NodeChangesPart& y) {
+      self->state.all->on_part(self->state.fleet, y);
+    },
     [self](order y) { self->state.on_order(y); },
     [self](atom::tick, uint64_t which) { self->state.on_tick(which); },
   };
@@ -211,7 +215,11 @@ std::string doorman::address() const {
 
 // -- crowd --------------------------------------------------------------------
 
-crowd::crowd() : sys_(configured(config_)) {
+crowd::crowd(size_t fleets)
+  : sys_(configured(config_)),
+    fleets_(fleets),
+    versions_(std::max<size_t>(fleets, 1)),
+    living_(versions_.size()) {
   // nop
 }
 
@@ -255,24 +263,34 @@ size_t crowd::add(const std::string& address) {
   proto::NodeCard card;
   card.set_address(address.empty() ? door.address() : address);
   card.set_worker(true);
-  members_.push_back(sys_.spawn(member, this, worker_key{name_of(number), 1},
+  auto fleet = number % living_.size();
+  ++living_[fleet];
+  if (fleets_ > 0)
+    card.set_fleet("fleet" + std::to_string(fleet));
+  members_.push_back(sys_.spawn(member, this, fleet,
+                                worker_key{name_of(number), 1},
                                 card.SerializeAsString()));
   return number;
 }
 
 void crowd::tell(size_t number, order what) {
+  if (what == order::die || what == order::leave)
+    --living_[number % living_.size()];
   caf::anon_send(members_[number], what);
 }
 
 void crowd::await(size_t number, node_state state) {
   std::lock_guard guard{mutex_};
   awaited_ = name_of(number);
+  awaited_fleet_ = number % living_.size();
   awaited_state_ = state;
   awaited_since_ = clock_type::now();
   told_ms_.clear();
 }
 
-std::vector<double> crowd::wait_told(size_t n) {
+std::vector<double> crowd::wait_told() {
+  // A new node may learn it from its query instead.
+  auto n = living_[awaited_fleet_] - 1;
   for (auto give_up = clock_type::now() + 60s; clock_type::now() < give_up;) {
     {
       std::lock_guard guard{mutex_};
@@ -288,14 +306,18 @@ std::vector<double> crowd::wait_told(size_t n) {
                            + " has changed"};
 }
 
-void crowd::on_part(const proto::NodeChangesPart& x) {
+void crowd::on_part(size_t fleet, const proto::NodeChangesPart& x) {
   auto now = clock_type::now();
   ++done_.parts;
   done_.part_bytes += x.ByteSizeLong();
   if (x.whole() && x.index() + 1 == x.count())
     ++done_.lists;
   std::lock_guard guard{mutex_};
-  version_ = std::max(version_, from_message(x.version()));
+  versions_[fleet] = std::max(versions_[fleet], from_message(x.version()));
+  for (auto& row : x.rows())
+    if (fleets_ > 0 && row.node().starts_with("node-")
+        && std::stoul(row.node().substr(5)) % fleets_ != fleet)
+      ++done_.foreign_rows;
   if (x.asked() != 0 || awaited_.empty())
     return;
   for (auto& row : x.rows())
@@ -306,9 +328,9 @@ void crowd::on_part(const proto::NodeChangesPart& x) {
           .count());
 }
 
-list_version crowd::version() {
+list_version crowd::version(size_t fleet) {
   std::lock_guard guard{mutex_};
-  return version_;
+  return versions_[fleet];
 }
 
 std::string crowd::name_of(size_t number) {

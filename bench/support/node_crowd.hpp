@@ -75,11 +75,14 @@ public:
     std::atomic<uint64_t> part_bytes = 0;
     /// Whole lists that arrived on request.
     std::atomic<size_t> lists = 0;
+    /// Rows that reached a node of another fleet.
+    std::atomic<size_t> foreign_rows = 0;
   };
 
   // -- constructors, destructors, and assignment operators --------------------
 
-  crowd();
+  /// @param fleets The nodes are dealt to this many; 0 for none.
+  explicit crowd(size_t fleets);
 
   ~crowd();
 
@@ -107,9 +110,10 @@ public:
   /// Starts counting the nodes that are told that a node is in that state.
   void await(size_t number, node_state state);
 
-  /// Waits until *n* nodes have been told what `await` named.
+  /// Waits until the living nodes of its fleet have been told what `await`
+  /// named.
   /// @returns Milliseconds since `await` for each of them, in order.
-  std::vector<double> wait_told(size_t n);
+  std::vector<double> wait_told();
 
   // -- properties -------------------------------------------------------------
 
@@ -123,9 +127,9 @@ public:
 
   // -- for its members --------------------------------------------------------
 
-  void on_part(const proto::NodeChangesPart& x);
+  void on_part(size_t fleet, const proto::NodeChangesPart& x);
 
-  list_version version();
+  list_version version(size_t fleet);
 
   directory_actor manager;
 
@@ -143,8 +147,12 @@ private:
   std::vector<member_actor> members_;
 
   std::mutex mutex_;
-  list_version version_;
+  size_t fleets_;
+  std::vector<list_version> versions_;
   std::string awaited_;
+  size_t awaited_fleet_ = 0;
+  /// By fleet: nodes that have neither died nor left.
+  std::vector<size_t> living_;
   node_state awaited_state_ = node_state::healthy;
   clock_type::time_point awaited_since_;
   std::vector<double> told_ms_;

@@ -4,7 +4,7 @@
 #include "config/definitions/flow_keys.hpp"
 
 #include "config/definitions/task_keys.hpp"
-#include "config/definitions/task_options.hpp"
+#include "config/node/task_options.hpp"
 #include "runtime/flow/flow_plan.hpp"
 #include "runtime/flow/job_inputs.hpp"
 #include "runtime/json/proto_json.hpp"

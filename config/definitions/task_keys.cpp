@@ -3,8 +3,8 @@
 
 #include "config/definitions/task_keys.hpp"
 
-#include "config/definitions/task_options.hpp"
 #include "config/node/command_words.hpp"
+#include "config/node/task_options.hpp"
 #include "runtime/flow/task_warnings.hpp"
 #include "runtime/text/spelling.hpp"
 

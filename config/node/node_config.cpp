@@ -3,8 +3,9 @@
 
 #include "config/node/node_config.hpp"
 
+#include "runtime/os/shared_room.hpp"
+
 #include <algorithm>
-#include <thread>
 
 namespace coppice {
 
@@ -70,7 +71,8 @@ std::string to_string(const node_roles& x) {
 }
 
 uint32_t core_count() noexcept {
-  return std::max(1u, std::thread::hardware_concurrency());
+  static const auto count = usable_processors(control_groups());
+  return count;
 }
 
 std::filesystem::path node_config::tls_folder() const {

@@ -5,6 +5,7 @@
 
 #include "proto/files.pb.h"
 #include "proto/service.pb.h"
+#include "proto/tls.pb.h"
 #include "runtime/health/quarantine.hpp"
 #include "runtime/health/regeneration/regeneration_planner.hpp"
 
@@ -58,7 +59,7 @@ struct node_roles {
 /// @relates node_roles
 std::string to_string(const node_roles& x);
 
-/// Returns the number of processor cores, at least 1.
+/// Returns the number of processors that this process may use, at least 1.
 uint32_t core_count() noexcept;
 
 /// Start options of a node from file and command line, as checked by `load`.
@@ -81,6 +82,8 @@ struct node_config {
     /// Whether it accepts connections without TLS although it has a credential,
     /// or although other machines can reach *listen*.
     bool insecure = false;
+    /// File with the invitation of a fleet; empty for none.
+    std::filesystem::path join{};
   };
 
   struct http_section {
@@ -99,6 +102,8 @@ struct node_config {
     std::filesystem::path key{};
     /// Whether other machines may use plain HTTP although there is HTTPS.
     bool plain = false;
+    /// Address at which it redirects plain HTTP to HTTPS; `nullopt` for none.
+    std::optional<host_port> redirect{};
   };
 
   struct tls_section {
@@ -271,6 +276,9 @@ struct node_config {
     std::filesystem::path secrets;
     /// Account that runs the commands; empty for that of the node.
     std::string user;
+    /// See `leave_limits`.
+    ms idle_exit{0};
+    ms lifetime{0};
   };
 
   struct net_section {
@@ -313,6 +321,11 @@ struct node_config {
   /// may not enter the data folder: `data.dir` with ".work" appended.
   std::filesystem::path work_folder() const;
 
+  /// Returns the name of its fleet; empty if it has none.
+  const std::string& fleet() const {
+    return invitation.holder().name();
+  }
+
   /// Returns `worker.service_listen` with a host.
   host_port service_address() const;
 
@@ -342,6 +355,9 @@ struct node_config {
   worker_section worker;
   net_section net;
   keeper_section keeper;
+
+  /// The contents of `node.join`.
+  proto::Invitation invitation;
   /// Services from the sections `[service.NAME]`. A manager creates missing
   /// ones when it begins to lead, and changes none.
   std::vector<proto::ServiceSpec> services;

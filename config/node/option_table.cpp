@@ -53,6 +53,12 @@ void add_node(std::vector<option>& xs) {
      "credential, while its cluster switches to TLS."},
     [](auto& x) -> auto& { return x.node.insecure; }));
   xs.back().is_switch = true;
+  xs.push_back(file_or_none(
+    {"node.join",
+     "File from 'coppice tls invite fleet'. The node is then a worker of that "
+     "fleet, and needs no other option. It has a folder of its own in "
+     "data.dir, or else in $TMPDIR or /var/tmp, until it stops."},
+    [](auto& x) -> auto& { return x.node.join; }));
   xs.push_back(make(
     {"http.listen",
      "Address of a gateway's HTTP API. Other machines are served once there "
@@ -91,8 +97,9 @@ void add_tls(std::vector<option>& xs) {
   xs.push_back(file_or_none(
     {"http.certificate",
      "PEM file with a gateway's certificate for HTTPS and those of its "
-     "issuers, instead of the node's credential. It is read again when it "
-     "changes."},
+     "issuers, instead of the node's credential. For several sites, it may "
+     "have several with their keys, or be a folder of such files. It is read "
+     "again when it changes."},
     [](auto& x) -> auto& { return x.http.certificate; }));
   xs.push_back(file_or_none(
     {"http.key", "PEM file with the private key of http.certificate, unless "
@@ -103,6 +110,12 @@ void add_tls(std::vector<option>& xs) {
      "Whether a gateway with HTTPS also serves plain HTTP to other machines, "
      "such as a proxy. It always does to its own, and with node.insecure."},
     [](auto& x) -> auto& { return x.http.plain; }));
+  xs.push_back(make(
+    {"http.redirect",
+     "Address at which a gateway redirects plain HTTP to HTTPS at the port of "
+     "http.public, or else of http.listen; or none."},
+    "HOST:PORT|none", "", [](auto& x) -> auto& { return x.http.redirect; },
+    parse_port_or_none, show_port_or_none));
   xs.push_back(folder_option(
     {"tls.dir", "Folder for the node's credential; with one, it uses TLS. By "
                 "default, data.dir with '.tls' appended."},
@@ -323,7 +336,7 @@ void add_worker(std::vector<option>& xs) {
     parse_host_ports, show_host_ports));
   xs.push_back(count(
     {"worker.slots", "Maximum number of attempts at a time. By default, the "
-                     "number of processor cores."},
+                     "number of processors that the node may use."},
     {1, 4096}, [](auto& x) -> auto& { return x.worker.slots; }));
   xs.push_back(make(
     {"worker.ram",
@@ -352,6 +365,15 @@ void add_worker(std::vector<option>& xs) {
      "Labels that tasks can require, as key=value, separated by commas."},
     "LIST", "", [](auto& x) -> auto& { return x.worker.labels; }, parse_labels,
     show_labels));
+  xs.push_back(duration(
+    {"worker.idle_exit",
+     "The node stops after this long without tasks, services, or outputs that "
+     "only it has. 0s means never."},
+    {0s, 24h * 365}, [](auto& x) -> auto& { return x.worker.idle_exit; }));
+  xs.push_back(duration(
+    {"worker.lifetime", "The node has moved its tasks and stopped by this time "
+                        "after its start. 0s means never."},
+    {0s, 24h * 365}, [](auto& x) -> auto& { return x.worker.lifetime; }));
   xs.push_back(duration(
     {"worker.logs_keep",
      "How long the output of an attempt is kept after its end."},

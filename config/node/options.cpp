@@ -4,6 +4,7 @@
 #include "config/node/options.hpp"
 
 #include "config/node/data_folder.hpp"
+#include "config/node/fleet_config.hpp"
 #include "config/node/node_credential.hpp"
 #include "config/node/option_table.hpp"
 #include "config/node/service_sections.hpp"
@@ -45,6 +46,8 @@ po::options_description describe_general() {
   po::options_description result{"General"};
   result.add_options()("config", po::value<std::string>()->value_name("FILE"),
                        "Reads options from this file.");
+  result.add_options()("join", po::value<std::string>()->value_name("FILE"),
+                       "Short for --node.join.");
   result.add_options()("check", "Checks the configuration, and exits.");
   result.add_options()("reload",
                        "Checks it, and regenerates the running node.");
@@ -225,6 +228,8 @@ result<node_arguments> sort_arguments(const po::parsed_options& parsed) {
       result.reload = true;
     else if (key == "config")
       result.config_file = x.value.front();
+    else if (key == "join")
+      result.overrides.push_back({"node.join", x.value.front(), "--join"});
     else // A switch without a value is on.
       result.overrides.push_back(
         {key, x.value.empty() ? "yes" : x.value.front(), "--" + key});
@@ -299,7 +304,8 @@ result<> validate(const node_config& x) {
   if (x.data.dir.empty())
     return refuse_at(x.where("data.dir"),
                      "is missing; every node needs its own");
-  auto may_be_reached = x.node.insecure || has_credential(x);
+  auto may_be_reached
+    = x.node.insecure || has_credential(x) || !x.fleet().empty();
   if (!may_be_reached && !is_loopback(x.node.listen))
     return refuse_at(
       x.where("node.listen"),
@@ -328,6 +334,16 @@ result<> validate(const node_config& x) {
     return refuse_at(x.where("service"),
                      "only managers can define services; write it into their "
                      "config file, or use 'coppice service apply'");
+  if (std::ranges::any_of(x.services, &proto::ServiceSpec::has_files))
+    return refuse_at(x.where("service"),
+                     "a service with input needs a file of its own, and "
+                     "'coppice service apply'");
+  if (x.http.redirect && x.http.certificate.empty() && !has_credential(x))
+    return refuse_at(x.where("http.redirect"), "needs http.certificate");
+  if (x.worker.idle_exit + x.worker.lifetime > node_config::ms{0}
+      && x.node.roles != node_roles{.manager = false})
+    return refuse_at(blame(x, "worker.idle_exit", "worker.lifetime"),
+                     "is for nodes that are only workers");
   return check_durations(x);
 }
 
@@ -350,6 +366,12 @@ result<node_config> load(const std::filesystem::path& file,
   }
   if (auto done = apply_all(config, overrides); !done)
     return done.error();
+  if (!config.node.join.empty()) {
+    auto text = read_config(config.node.join);
+    if (auto done = text ? apply_fleet(config, text.value()) : text.error();
+        !done)
+      return done.error();
+  }
   if (auto done = validate(config); !done)
     return done.error();
   return config;

@@ -5,8 +5,10 @@
 
 #include "config/node/command_words.hpp"
 #include "config/node/quoting.hpp"
+#include "config/node/task_options.hpp"
 #include "config/node/values.hpp"
 #include "runtime/service/service_rules.hpp"
+#include "runtime/service/service_settings.hpp"
 #include "runtime/spec/label_rules.hpp"
 #include "runtime/text/spelling.hpp"
 
@@ -87,12 +89,12 @@ assignment choice(std::pair<const char*, T> a, std::pair<const char*, T> b,
   };
 }
 
-result<> set_command(ServiceSpec& x, std::string_view value) {
+result<> set_words(google::protobuf::RepeatedPtrField<std::string>* to,
+                   std::string_view value) {
   auto words = parse_words(value);
   if (!words)
     return words.error();
-  for (auto& word : words.value())
-    x.add_command(word);
+  to->Add(words.value().begin(), words.value().end());
   return ok();
 }
 
@@ -105,6 +107,22 @@ std::vector<std::string> items_of(std::string_view value) {
     out.emplace_back(trim(part));
   }
   return out;
+}
+
+/// Returns the key of a service that is an option of tasks.
+std::pair<const std::string, assignment> as_for_tasks(std::string_view key) {
+  auto option = *std::ranges::find(task_option_table(), key, &task_option::key);
+  return {option.key,
+          [option](ServiceSpec& x, std::string_view value) -> result<> {
+            auto task = task_options_of(x);
+            for (auto& item : option.form == task_option::shape::list
+                                ? items_of(value)
+                                : std::vector{std::string{value}})
+              if (auto done = option.assign(task, plain_value(item)); !done)
+                return done;
+            set_task_options(task, x);
+            return ok();
+          }};
 }
 
 result<> set_labels(ServiceSpec& x, std::string_view value) {
@@ -186,7 +204,22 @@ const std::map<std::string, assignment, std::less<>>& assignments() {
                                 {"process", proto::PROCESS_SERVICE},
                                 [](auto& x, auto y) { x.set_form(y); })},
     {"class", text([](auto& x, auto y) { x.set_native_class(y); })},
-    {"command", set_command},
+    {"command",
+     [](auto& x, auto y) { return set_words(x.mutable_command(), y); }},
+    {"health_command",
+     [](auto& x, auto y) { return set_words(x.mutable_health_command(), y); }},
+    as_for_tasks("input"),
+    as_for_tasks("exclude"),
+    as_for_tasks("cpus"),
+    as_for_tasks("ram"),
+    as_for_tasks("gpus"),
+    as_for_tasks("stop_signal"),
+    as_for_tasks("stop_timeout"),
+    {"stop_target", choice<bool>({"group", false}, {"main", true},
+                                 [](auto& x, auto y) { x.set_stops_main(y); })},
+    {"restart_delay",
+     duration([](auto& x, auto y) { x.set_restart_delay_ms(y); }, 0ms)},
+    {"regenerate", yes_or_no([](auto& x, auto y) { x.set_may_grow(!y); })},
     {"working_folder", text([](auto& x, auto y) { x.set_working_folder(y); })},
     {"instances", count({1, max_service_instances},
                         [](auto& x, auto y) { x.set_instances(y); })},
@@ -282,7 +315,8 @@ result<> assign(ServiceSpec& to, const std::string& key, const setting& x) {
       set_gauge(to, key.substr(gauge_infix.size() - 1), x.value));
   // The words of a command have quotes of their own.
   if (auto known = assignments().find(key); known != assignments().end())
-    return at_origin(known->second(to, key == "command" ? x.written : x.value));
+    return at_origin(
+      known->second(to, key.ends_with("command") ? x.written : x.value));
   std::vector<std::string> names;
   for (auto& [name, ignored] : assignments())
     names.push_back(name);

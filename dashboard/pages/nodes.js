@@ -43,16 +43,27 @@ function Row({ x, leads, withGpus }) {
     <td class="wide mono soft">${x.address}</td></tr>`;
 }
 
-export function Nodes() {
+/** @param {{ x: import('../words.js').Json }} props A fleet. */
+export const FleetRow = ({ x }) => html`<tr><td><a class="state" href="#/nodes?fleet=${x.name}">
+    <${Mark} state=${x.healthy ? 'healthy' : 'left'} />fleet ${x.name}</a></td>
+  <td class="soft" colspan="3">${plural(x.healthy ?? 0, 'node')}${x.gone ? `, ${count(x.gone)} gone` : ''},
+    ${' '}${count(x.resources?.promisedSlots ?? 0)} of ${plural(x.slots ?? 0, 'slot')} taken</td></tr>`;
+
+export function Nodes({ query }) {
   const live = useLive();
-  const nodes = live.nodes.nodes ?? [];
+  const fleet = query.get('fleet') ?? '';
+  const fleets = (live.nodes.fleets ?? []).filter((x) => !fleet || x.name === fleet);
+  const nodes = (live.nodes.nodes ?? []).filter((x) => (x.fleet ?? '') === fleet);
   const shards = live.shards.shards ?? [];
   const leads = (name) => shards.filter((x) => x.leader === name).map((x) => x.group).join(', ');
   const withGpus = nodes.some((x) => x.resources?.gpus);
   return html`<main>
-    ${nodes.length > 0 && html`<section class="why"><p>${summaryOf(nodes)}</p>
+    ${!fleet && nodes.length > 0 && html`<section class="why"><p>${summaryOf(nodes)}</p>
       ${live.nodes.notes?.map((x) => html`<p class="soft">${x}</p>`)}</section>`}
-    <${Section} title="Nodes"><div class="wrap"><table><thead><tr><th>Node</th><th>State</th><th>For</th><th>Slots</th>
+    ${fleets.length > 0 && html`<${Section} title="Fleets"><table><tbody>
+      ${fleets.map((x) => html`<${FleetRow} key=${x.name} x=${x} />`)}</tbody></table><//>`}
+    <${Section} title=${fleet ? `Nodes of ${fleet}` : 'Nodes'}><div class="wrap">
+      <table><thead><tr><th>Node</th><th>State</th><th>For</th><th>Slots</th>
       <th class="num">RAM used</th><th class="num">Promised</th><th class="num">Total</th>
       ${withGpus && html`<th>GPUs</th>`}<th class="wide">Own memory</th>
       <th class="wide">Leads</th><th class="wide">Labels</th>

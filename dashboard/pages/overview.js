@@ -7,7 +7,7 @@ import { askTasks, memoryOf, useLive, usePolled, useTraffic } from '../api.js';
 import { Ago, Bars, Done, Empty, Mark, Section, Spark, Taken, Trouble } from '../parts.js';
 import { bytes, causeOf, clock, count, plural, titleOf, until } from '../words.js';
 import { eventText } from './events.js';
-import { nodeState } from './nodes.js';
+import { FleetRow, nodeState } from './nodes.js';
 import { readyOf, serviceState } from './services.js';
 
 const most = 10;
@@ -123,7 +123,8 @@ export function Overview() {
   return html`<main><${Concerns} live=${live} /><${Failures} /><${Facts} live=${live} />
     <div class="two"><div><${Running} /><${LatestEvents} live=${live} /></div><div>
       <${Section} title="Nodes" more=${html`<a href="#/nodes">all nodes</a>`}><table><tbody>
-        ${nodes.slice(0, most).map((x) => html`<${NodeRow} key=${x.name} x=${x} />`)}</tbody></table><//>
+        ${nodes.filter((x) => !x.fleet).slice(0, most).map((x) => html`<${NodeRow} key=${x.name} x=${x} />`)}
+        ${live.nodes.fleets?.slice(0, most).map((x) => html`<${FleetRow} key=${x.name} x=${x} />`)}</tbody></table><//>
       <${Section} title="Services" more=${html`<a href="#/services">all services</a>`}>
         ${!services.length && html`<${Empty}>There are none.<//>`}
         <table><tbody>${services.slice(0, most).map((x) => html`<${ServiceRow} key=${x.spec.name} x=${x} />`)}

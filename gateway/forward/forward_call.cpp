@@ -102,6 +102,7 @@ void forward_call::send() {
   x.to_listener = !visit_;
   x.is_upgrade = wants_websocket(request_);
   x.may_be_endless = !to.is_finite;
+  x.reconnects = request_.method == "GET";
   link_ = owner_.links->deliver(std::move(x), shared_from_this());
 }
 
@@ -133,7 +134,7 @@ void forward_call::on_answer(delivered x) {
     return;
   }
   if (visit_)
-    visit_->answered();
+    visit_->answered(x.head.status);
   status_ = x.head.status;
   x.head.operation = forward_operation;
   add_cookie(x.head);
@@ -153,7 +154,7 @@ void forward_call::on_answer(delivered x) {
     streams_since_ = heard_;
     owner_.streams.insert(shared_from_this());
   }
-  use_relay()->on_answer(std::move(x.head));
+  use_relay()->on_answer(std::move(x));
 }
 
 void forward_call::add_cookie(http::response& x) const {

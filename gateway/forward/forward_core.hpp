@@ -174,6 +174,8 @@ struct forwarder::core : std::enable_shared_from_this<forwarder::core> {
   /// Those of them that are WebSockets or event streams.
   std::unordered_set<forward_call_ptr> streams;
   time next_stream_tick{};
+  /// Any thread may read it.
+  std::atomic<bool> has_slow_requests = false;
   uint64_t last_number = 0;
   /// The clients of all calls up to this number are watched.
   uint64_t last_watched = 0;

@@ -157,6 +157,10 @@ const route_table* forwarder::routes() const {
   return core_->routes.get();
 }
 
+bool forwarder::has_slow_requests() const {
+  return core_->has_slow_requests;
+}
+
 forward_counts forwarder::counts() const {
   auto x = core_->counts;
   for (auto& [name, service] : core_->services) {
@@ -318,6 +322,12 @@ void forwarder::core::tick_streams(time now) {
   if (now < next_stream_tick)
     return;
   next_stream_tick = now + relay::tick_pause - options.tick / 2;
+  auto oldest = std::ranges::find_if(calls, [this](auto& x) {
+    return !streams.contains(x.second) && !holds(*x.second);
+  });
+  has_slow_requests
+    = oldest != calls.end()
+      && now - oldest->second->came >= std::chrono::milliseconds{500};
   // A copy, since streams that end leave the set.
   for (auto& call : std::vector(streams.begin(), streams.end()))
     call->tick_stream(now);

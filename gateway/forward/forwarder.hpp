@@ -135,6 +135,10 @@ public:
 
   forward_counts counts() const;
 
+  /// Returns whether a request that is no stream has been open for half a
+  /// second. Any thread.
+  bool has_slow_requests() const;
+
   /// Returns the traffic of each service, ordered by name.
   std::vector<service_traffic> traffic() const;
 

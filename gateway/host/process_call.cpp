@@ -91,7 +91,7 @@ void process_call::on_room() {
 
 void process_call::on_answer(delivered x) {
   if (visit_)
-    visit_->answered();
+    visit_->answered(x.head.status);
   x.head.operation = desk_operation;
   if (x.is_whole) {
     auto reply = reply_;
@@ -102,7 +102,7 @@ void process_call::on_answer(delivered x) {
   auto parts = use_relay();
   if (x.head.endless)
     owner_.streams.insert(parts);
-  parts->on_answer(std::move(x.head));
+  parts->on_answer(std::move(x));
 }
 
 void process_call::on_part(std::string part, bool last) {

@@ -183,6 +183,7 @@ void service_desk::core::serve_process(http::request x, http::exchange_ptr to,
   y.streamed = x.streamed;
   y.is_upgrade = wants_websocket(x);
   y.may_be_endless = http::find_header(x.headers, finite_header).empty();
+  y.reconnects = x.method == "GET";
   std::make_shared<process_call>(calls, *links, std::move(y), may_repeat,
                                  std::move(to), std::move(visit))
     ->start();

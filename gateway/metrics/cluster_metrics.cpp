@@ -90,7 +90,7 @@ struct node_series {
 size_t add_nodes(metrics_page& out, const proto::NodesReply& all, size_t most) {
   std::vector<node_series> xs;
   for (auto& x : all.nodes())
-    if (x.state() == "healthy" || x.state() == "down")
+    if (x.fleet().empty() && (x.state() == "healthy" || x.state() == "down"))
       xs.push_back({metric_label("node", x.name()), &x});
   auto left_out = keep_first(xs, most, [](auto& x) {
     auto has_room
@@ -123,6 +123,52 @@ size_t add_nodes(metrics_page& out, const proto::NodesReply& all, size_t most) {
              "1 if a manager votes in a group, but lacks entries that are 10 s"
              " old.",
              [](auto& x) { return sample_of(x.node->lags()); });
+  return left_out;
+}
+
+// -- scaling ------------------------------------------------------------------
+
+template <class T>
+struct labelled {
+  std::string labels;
+  const T* of;
+};
+
+size_t add_fleets(metrics_page& out, const proto::NodesReply& all,
+                  size_t most) {
+  std::vector<labelled<proto::Fleet>> xs;
+  for (auto& x : all.fleets())
+    xs.push_back({metric_label("fleet", x.name()), &x});
+  auto left_out
+    = keep_first(xs, most, [](auto& x) { return x.of->healthy() == 0; });
+  add_gauges(out, xs, "coppice_fleet_nodes", "Healthy nodes of a fleet.",
+             [](auto& x) { return std::to_string(x.of->healthy()); });
+  add_gauges(out, xs, "coppice_fleet_slots", "Slots of these nodes.",
+             [](auto& x) { return std::to_string(x.of->slots()); });
+  add_gauges(out, xs, "coppice_fleet_taken_slots",
+             "Slots of these nodes that are taken.", [](auto& x) {
+               return std::to_string(x.of->resources().promised_slots());
+             });
+  return left_out;
+}
+
+size_t add_needs(metrics_page& out, const proto::CountsReply& all,
+                 size_t most) {
+  std::vector<labelled<proto::Need>> xs;
+  for (auto& x : all.needs())
+    xs.push_back({metric_label("kind", x.kind()) + ','
+                    + metric_label("labels", x.labels()),
+                  &x});
+  auto left_out = keep_first(xs, most, [](auto& x) { return ~x.of->slots(); });
+  add_gauges(out, xs, "coppice_waiting_slots",
+             "Slots that waiting tasks ask for.",
+             [](auto& x) { return sample_of(x.of->slots()); });
+  add_gauges(out, xs, "coppice_waiting_ram_bytes",
+             "Memory that waiting tasks ask for.",
+             [](auto& x) { return sample_of(x.of->ram_bytes()); });
+  add_gauges(out, xs, "coppice_waiting_gpus",
+             "GPUs that waiting tasks ask for.",
+             [](auto& x) { return sample_of(x.of->gpus()); });
   return left_out;
 }
 
@@ -351,10 +397,14 @@ std::string render_cluster(const cluster_numbers& x, size_t most) {
   std::map<std::string, size_t> left_out;
   if (x.groups)
     add_groups(out, *x.groups);
-  if (x.nodes)
+  if (x.nodes) {
     left_out["nodes"] = add_nodes(out, *x.nodes, most);
-  if (x.counts)
+    left_out["fleets"] = add_fleets(out, *x.nodes, most);
+  }
+  if (x.counts) {
     left_out["products"] = add_tasks(out, *x.counts, most);
+    left_out["labels"] = add_needs(out, *x.counts, most);
+  }
   if (x.triggers)
     left_out["triggers"] = add_triggers(out, *x.triggers, most);
   if (x.services)

@@ -40,11 +40,12 @@ process_visit::~process_visit() {
   --*state_.in_flight;
 }
 
-void process_visit::answered() {
+void process_visit::answered(unsigned status) {
   if (std::exchange(state_.is_answered, true))
     return;
   state_.answers->heard();
   state_.answers->judge(true);
+  state_.answers->count_status(status);
   if (state_.is_alone && *state_.in_flight == 1)
     state_.answers->add(clock::now() - state_.since);
 }

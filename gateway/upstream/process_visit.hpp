@@ -34,7 +34,7 @@ public:
 
   /// Records that the answer begins. The time until then counts only if the
   /// process seems to have had no other request: with several, each is slower.
-  void answered();
+  void answered(unsigned status);
 
   /// Records that the process has read a part of an upload, or sent a part of a
   /// download, and so does not hang. Not for WebSockets and event streams: a
@@ -51,6 +51,11 @@ public:
   /// process is leaving.
   bool must_end_stream() const noexcept {
     return *state_.ends_streams;
+  }
+
+  /// Returns whether the process was stopped in the middle of this request.
+  bool is_cut() const noexcept {
+    return state_.answers->is_cut();
   }
 
   /// Returns the port of the process on 127.0.0.1.

@@ -44,8 +44,10 @@ void relay::on_input(http::input x) {
 
 // -- to the client ------------------------------------------------------------
 
-void relay::on_answer(http::response head) {
+void relay::on_answer(delivered x) {
   auto self = shared_from_this();
+  auto& head = x.head;
+  ends_with_link_ = x.ends_with_link;
   // The server would cut an endless answer off; this ends it properly.
   is_stream_ = std::exchange(head.endless, false);
   if (head.status == 101)
@@ -68,7 +70,9 @@ void relay::on_part(std::string part, bool last) {
     visit_->made_progress();
   if (frames_)
     trim_frames(part);
-  if (last)
+  if (last && ends_with_link_ && !is_stream_ && visit_ && visit_->is_cut())
+    end(relay_end::gone);
+  else if (last)
     end(relay_end::complete, std::move(part));
   else if (stage_ == stage::closing && frames_ && frames_->has_closed())
     end(relay_end::wound_down, std::move(part));

@@ -21,7 +21,7 @@ namespace coppice::forward {
 enum class relay_end : uint8_t {
   /// The service has completed its answer.
   complete,
-  /// The client is gone, or its upload was refused.
+  /// The client is gone, or its upload was refused, or its answer was cut.
   gone,
   /// `wind_down` has ended a stream.
   wound_down,
@@ -52,7 +52,7 @@ public:
   void on_room();
 
   /// Begins an answer that is not whole.
-  void on_answer(http::response head);
+  void on_answer(delivered x);
 
   void on_part(std::string part, bool last);
 
@@ -98,6 +98,8 @@ private:
   process_visit* visit_;
   std::function<void(relay_end)> done_;
   bool is_stream_ = false;
+  /// See `delivered`.
+  bool ends_with_link_ = false;
   /// Whether a part has come from the client.
   bool has_input_ = false;
   /// Set for a WebSocket: follows what the service sends.

@@ -90,6 +90,13 @@ public:
   /// @returns nullptr if no service has it; the oldest if several do.
   service_route_ptr find_host(std::string_view host) const;
 
+  std::vector<std::string> hosts() const {
+    std::vector<std::string> out;
+    for (auto& [host, route] : hosts_)
+      out.push_back(host);
+    return out;
+  }
+
   bool has_hosts() const noexcept {
     return !hosts_.empty();
   }

@@ -45,6 +45,8 @@ struct delivery {
   bool is_upgrade = false;
   /// Whether an event stream counts as endless, and may be silent for any time.
   bool may_be_endless = false;
+  /// Whether its client asks again if such a stream is ended early.
+  bool reconnects = true;
 };
 
 /// The beginning of an answer, without internal and hop-by-hop headers.
@@ -56,6 +58,8 @@ struct delivered {
   std::string refused;
   /// Whether nothing more will come.
   bool is_whole = false;
+  /// Whether only the end of the connection says that it is complete.
+  bool ends_with_link = false;
 };
 
 /// Why there is no answer.

@@ -308,7 +308,9 @@ void upstream_link::begin_body() {
   if (answer_.head.endless) {
     kind_ = answer_kind::events;
     probe_while_silent(socket_.native_handle());
+    answer_.head.endless = what_.reconnects;
   }
+  answer_.ends_with_link = !length && !parser_->chunked();
   auto to = listener_;
   to->on_answer(std::move(answer_));
 }

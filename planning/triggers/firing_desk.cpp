@@ -7,6 +7,7 @@
 #include "runtime/text/utf8.hpp"
 #include "runtime/trigger/schedule.hpp"
 #include "storage/rows/node_list_rows.hpp"
+#include "storage/rows/task_tables.hpp"
 
 #include <algorithm>
 
@@ -25,7 +26,8 @@ bool are_all_away(const table_view& view, const proto::Trigger& x) {
   for (auto& row : rows)
     if (row.state == node_state::left)
       row.state = node_state::down;
-  auto own = workers_for(x, workers_in(rows));
+  // However long ago that was.
+  auto own = workers_for(x, workers_in(rows, 0));
   return !own.empty() && std::ranges::none_of(own, &known_worker::healthy);
 }
 
@@ -43,8 +45,9 @@ std::string firing_desk::find_obstacle(const table_view& view,
     return !is_here && service_of(x).empty() && are_all_away(view, x)
              ? "none of its nodes is healthy"
              : "";
-  auto workers
-    = here.node.empty() ? workers_in(get_list_rows(view)) : here.workers;
+  auto workers = here.node.empty()
+                   ? workers_in(get_list_rows(view), get_time(view).date_ms)
+                   : here.workers;
   return has_needed(x, workers)
            ? ""
            : "too few of its nodes are healthy for 'needs'";

@@ -10,6 +10,7 @@
 #include "storage/rows/definition_tables.hpp"
 #include "storage/rows/node_list_rows.hpp"
 #include "storage/rows/service_tables.hpp"
+#include "storage/rows/task_tables.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -82,7 +83,9 @@ std::optional<proto::RunEnd> find_end(const table_view& view,
     succeeded += y.state() == proto::SUCCEEDED ? 1 : 0;
     failed += is_unsuccessful_firing(y) ? 1 : 0;
   }
-  auto all = workers_for(trigger, workers_in(get_list_rows(view))).size();
+  auto all = workers_for(
+               trigger, workers_in(get_list_rows(view), get_time(view).date_ms))
+               .size();
   auto end
     = judge(trigger, succeeded, failed, std::max(all, succeeded + failed));
   if (end == joint_end::open)
@@ -132,9 +135,9 @@ void add_node_firings(const table_view& view, const proto::Trigger& x,
       show_time(zone ? zone.value() : time_zone{}, row.due_ms() / 1'000));
     *item.add_nodes() = row;
   }
-  auto workers = service_of(x).empty()
-                   ? workers_for(x, workers_in(get_list_rows(view)))
-                   : std::vector<known_worker>{};
+  auto workers = service_of(x).empty() ? workers_for(
+                   x, workers_in(get_list_rows(view), get_time(view).date_ms))
+                                       : std::vector<known_worker>{};
   for (auto& [key, item] : all) {
     if (static_cast<uint32_t>(out.firings_size()) == limit)
       return;

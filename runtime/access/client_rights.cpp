@@ -41,9 +41,19 @@ result<> admit_request(const proto::Identity& client, proto::Request& x) {
                    + ", and " + describe(client) + " has the role "
                    + std::string{role_name(client.role())}};
   x.set_by(describe(client));
+  x.set_from_fleet(client.fleet());
   if (x.has_sign_in())
     *x.mutable_sign_in()->mutable_holder() = client;
   return ok();
+}
+
+result<> check_fleet_rights(const proto::Request& x) {
+  if (x.from_fleet().empty()
+      || (role_for(x) != request_role::admin && !x.has_sign_in()))
+    return ok();
+  return error{ec::invalid_argument,
+               "this cannot be done from a node of fleet " + x.from_fleet()
+                 + "; use a manager, or the credential of an admin"};
 }
 
 void censor_reply(const proto::Identity& client, proto::Reply& x) {

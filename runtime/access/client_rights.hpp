@@ -19,6 +19,9 @@ request_role role_for(const proto::Request& x);
 /// @returns `invalid_argument` that names both roles.
 result<> admit_request(const proto::Identity& client, proto::Request& x);
 
+/// Refuses a fleet's node all that needs an admin or creates a token.
+result<> check_fleet_rights(const proto::Request& x);
+
 /// Removes from *x* what *client* may not see.
 void censor_reply(const proto::Identity& client, proto::Reply& x);
 

@@ -34,6 +34,8 @@ std::string_view kind_name(proto::Identity::Kind x) noexcept {
       return "worker";
     case proto::Identity::MANAGER:
       return "manager";
+    case proto::Identity::FLEET:
+      return "fleet";
     default:
       return "stranger";
   }
@@ -41,7 +43,7 @@ std::string_view kind_name(proto::Identity::Kind x) noexcept {
 
 proto::Identity::Kind parse_holder_kind(std::string_view x) noexcept {
   using id = proto::Identity;
-  for (auto kind : {id::CLIENT, id::WORKER, id::MANAGER})
+  for (auto kind : {id::CLIENT, id::WORKER, id::MANAGER, id::FLEET})
     if (x == kind_name(kind))
       return kind;
   return id::STRANGER;
@@ -66,21 +68,32 @@ result<> check_holder_name(std::string_view x) {
 
 result<> check_identity(const proto::Identity& x) {
   auto is_client = x.kind() == proto::Identity::CLIENT;
-  if (!is_client && !is_node(x))
-    return error{ec::invalid_argument,
-                 "a credential is for a manager, a worker or a client"};
+  auto is_fleet = x.kind() == proto::Identity::FLEET;
+  if (!is_client && !is_fleet && !is_node(x))
+    return error{
+      ec::invalid_argument,
+      "a credential is for a manager, a worker, a fleet or a client"};
   if (is_client ? x.role() < proto::VIEWER || x.role() > proto::ADMIN
                 : x.role() != proto::TOKEN_ROLE_UNKNOWN)
     return error{ec::invalid_argument,
                  is_client
                    ? "a client needs a role: viewer, operator or admin"
                    : "only a client has a role; a node may do anything"};
+  if (is_fleet && x.name().size() > max_fleet_name)
+    return error{ec::invalid_argument,
+                 "the name of a fleet has at most 40 characters"};
+  if (!x.fleet().empty()
+      && (x.kind() != proto::Identity::WORKER
+          || !x.name().starts_with(x.fleet() + '-')))
+    return error{ec::invalid_argument,
+                 "the name of a worker in this fleet must begin with "
+                   + in_quotes(x.fleet() + '-')};
   return check_holder_name(x.name());
 }
 
 std::string to_uri(const proto::Identity& x) {
   return "coppice:" + std::string{kind_name(x.kind())} + ':' + x.name() + ':'
-         + std::string{is_node(x) ? "" : role_name(x.role())} + ':'
+         + (is_node(x) ? x.fleet() : std::string{role_name(x.role())}) + ':'
          + std::to_string(x.since_ms());
 }
 
@@ -94,12 +107,17 @@ proto::Identity identity_in(std::string_view uri) {
   proto::Identity x;
   x.set_kind(parse_holder_kind(parts[1]));
   x.set_name(std::string{parts[2]});
-  if (auto role = parse_role(parts[3]))
+  if (is_node(x))
+    x.set_fleet(std::string{parts[3]});
+  else if (auto role = parse_role(parts[3]))
     x.set_role(role.value());
   int64_t since = 0;
   std::from_chars(parts[4].data(), parts[4].data() + parts[4].size(), since);
   x.set_since_ms(since);
-  return check_identity(x) && to_uri(x) == uri ? x : proto::Identity{};
+  return check_identity(x) && x.kind() != proto::Identity::FLEET
+             && to_uri(x) == uri
+           ? x
+           : proto::Identity{};
 }
 
 int64_t revoked_until(const proto::TrustRow& trust, std::string_view name) {
@@ -110,8 +128,13 @@ int64_t revoked_until(const proto::TrustRow& trust, std::string_view name) {
 }
 
 bool is_revoked(const proto::TrustRow& trust, const proto::Identity& x) {
-  auto until = revoked_until(trust, x.name());
+  auto until
+    = std::max(revoked_until(trust, x.name()), revoked_until(trust, x.fleet()));
   return until > 0 && x.since_ms() <= until;
+}
+
+std::string revocation_of(const proto::Identity& x) {
+  return "the credential of " + describe(x) + " is revoked";
 }
 
 bool add_revocation(proto::TrustRow& to, const proto::Revocation& x) {

@@ -15,7 +15,10 @@ namespace coppice {
 
 inline constexpr size_t max_holder_name = 64;
 
-/// Returns "client", "worker", "manager" or "stranger".
+/// Leaves room for the rest of the names of its nodes.
+inline constexpr size_t max_fleet_name = 40;
+
+/// Returns "client", "worker", "manager", "fleet" or "stranger".
 std::string_view kind_name(proto::Identity::Kind x) noexcept;
 
 /// The opposite of `kind_name`.
@@ -32,7 +35,8 @@ result<> check_holder_name(std::string_view x);
 /// @returns `invalid_argument` unless a credential can be made for *x*.
 result<> check_identity(const proto::Identity& x);
 
-/// Returns "coppice:KIND:NAME:ROLE:SINCE", which is in the certificate.
+/// Returns "coppice:KIND:NAME:ROLE:SINCE", which is in the certificate. A
+/// worker has its fleet in place of a role.
 std::string to_uri(const proto::Identity& x);
 
 /// The opposite of `to_uri`; a stranger for any other text.
@@ -41,7 +45,11 @@ proto::Identity identity_in(std::string_view uri);
 /// Returns until when the invitations for *name* are revoked; 0 if none is.
 int64_t revoked_until(const proto::TrustRow& trust, std::string_view name);
 
+/// Returns whether *x* or its fleet is revoked.
 bool is_revoked(const proto::TrustRow& trust, const proto::Identity& x);
+
+/// Returns the refusal that *x* gets then.
+std::string revocation_of(const proto::Identity& x);
 
 /// Adds a revocation. It never shortens one.
 /// @returns Whether that is a change.

@@ -42,7 +42,8 @@ std::string expiry_in(int64_t ms) {
 bool is_running_out(const proto::CredentialRow& x, int64_t now_ms) {
   auto left = x.expires_ms() - now_ms;
   auto life = x.expires_ms() - x.issued_ms();
-  return !x.is_revoked() && left < std::min(life / 3, 30 * one_day_ms)
+  return !x.is_revoked() && x.holder().kind() != proto::Identity::FLEET
+         && left < std::min(life / 3, 30 * one_day_ms)
          && (left > 0 || is_node(x.holder()));
 }
 
@@ -53,7 +54,8 @@ std::vector<std::string> behind_authority(const credential_rows& xs,
   std::vector<std::string> out;
   for (auto& x : xs)
     if (!x.is_revoked() && x.expires_ms() > now_ms
-        && x.generation() + 1 == generation)
+        && x.generation() + 1 == generation
+        && x.holder().kind() != proto::Identity::FLEET)
       out.push_back(describe(x.holder()));
   return out;
 }

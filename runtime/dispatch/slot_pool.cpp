@@ -23,6 +23,9 @@ struct slot_pool::machine {
   std::vector<std::string> devices;
   /// An adopted attempt may have one that is not in *devices* any more.
   std::multiset<std::string> taken_devices;
+  /// Memory and GPUs of services. Their devices are among the taken ones.
+  uint64_t aside_mib = 0;
+  std::set<std::string> aside_devices;
   std::vector<entry> line;
   uint64_t starts = 0;
   uint32_t users = 0;
@@ -68,6 +71,7 @@ std::optional<booking> slot_pool::take(const resources& size,
       out.devices.push_back(x);
   book(out);
   ++machine_->starts;
+  ++starts_;
   return out;
 }
 
@@ -93,6 +97,42 @@ void slot_pool::give_back(const booking& x) {
   machine_->taken_mib -= x.size.ram_mib;
   for (auto& name : x.devices)
     machine_->taken_devices.extract(name);
+}
+
+std::optional<booking> slot_pool::set_aside(const resources& size) {
+  std::lock_guard guard{machine_->mutex};
+  if (!for_tasks().covers(size))
+    return std::nullopt;
+  booking out{size};
+  for (auto is_taken : {false, true})
+    for (auto& x : machine_->devices)
+      if (out.devices.size() < size.gpus && !machine_->aside_devices.contains(x)
+          && machine_->taken_devices.contains(x) == is_taken)
+        out.devices.push_back(x);
+  add_aside(out);
+  return out;
+}
+
+void slot_pool::keep_aside(const booking& x) {
+  std::lock_guard guard{machine_->mutex};
+  add_aside(x);
+}
+
+void slot_pool::add_aside(const booking& x) {
+  aside_ += x.size.slots;
+  machine_->aside_mib += x.size.ram_mib;
+  machine_->aside_devices.insert(x.devices.begin(), x.devices.end());
+  machine_->taken_devices.insert(x.devices.begin(), x.devices.end());
+}
+
+void slot_pool::put_back(const booking& x) {
+  std::lock_guard guard{machine_->mutex};
+  aside_ -= x.size.slots;
+  machine_->aside_mib -= x.size.ram_mib;
+  for (auto& name : x.devices) {
+    machine_->aside_devices.erase(name);
+    machine_->taken_devices.extract(name);
+  }
 }
 
 void slot_pool::count_adoptable(int64_t n) {
@@ -123,8 +163,7 @@ slot_offer slot_pool::share(holdings* held) const {
   std::lock_guard guard{machine_->mutex};
   if (held)
     *held = held_;
-  slot_offer out{resources{total_, machine_->ram_mib,
-                           static_cast<uint32_t>(machine_->devices.size())}};
+  slot_offer out{for_tasks()};
   out.idle = idle();
   out.free = (out.idle.slots + std::max(users_, 1u) - 1) / std::max(users_, 1u);
   return out;
@@ -153,7 +192,27 @@ resources slot_pool::idle() const {
     return !machine_->taken_devices.contains(x);
   });
   return resources{total_, machine_->ram_mib, static_cast<uint32_t>(gpus)}.less(
-    {taken_, machine_->taken_mib});
+    {taken_ + aside_, machine_->taken_mib + machine_->aside_mib});
+}
+
+bool slot_pool::is_vacated(const booking& x) const {
+  std::lock_guard guard{machine_->mutex};
+  return for_tasks().covers({x.size.slots > 0 ? taken_ : 0,
+                             x.size.ram_mib > 0 ? machine_->taken_mib : 0})
+         && std::ranges::all_of(x.devices, [this](auto& name) {
+              return machine_->taken_devices.count(name) == 1;
+            });
+}
+
+resources slot_pool::capacity() const {
+  return {total_, machine_->ram_mib,
+          static_cast<uint32_t>(machine_->devices.size())};
+}
+
+resources slot_pool::for_tasks() const {
+  return capacity().less(
+    {aside_, machine_->aside_mib,
+     static_cast<uint32_t>(machine_->aside_devices.size())});
 }
 
 } // namespace coppice

@@ -7,6 +7,7 @@
 #include "runtime/dispatch/slot_offer.hpp"
 #include "runtime/share/holdings.hpp"
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -63,9 +64,25 @@ public:
 
   void give_back(const booking& x);
 
+  /// Takes room out of the pool, for a service. Tasks that have it keep it
+  /// until they end: see `is_vacated`.
+  /// @returns `nullopt` if other services have too much.
+  std::optional<booking> set_aside(const resources& size);
+
+  /// Does the same for a service that already runs.
+  void keep_aside(const booking& x);
+
+  /// Undoes either.
+  void put_back(const booking& x);
+
   /// Records that work in *n* taken slots can outlive this process, or, with a
   /// negative number, has ended.
   void count_adoptable(int64_t n);
+
+  /// Tells its users to ask for no more tasks.
+  void close() {
+    is_closed_ = true;
+  }
 
   /// Replaces the savings of a shard. New ones go to the end of the line.
   /// @returns Whether anything has changed.
@@ -87,20 +104,43 @@ public:
 
   bool has_gpus() const;
 
+  /// Returns whether no task has any of the room that was set aside as *x*.
+  bool is_vacated(const booking& x) const;
+
+  /// Returns all that it has, including what is set aside.
+  resources capacity() const;
+
+  bool is_closed() const {
+    return is_closed_;
+  }
+
+  /// Returns how often `take` has succeeded.
+  uint64_t starts() const {
+    return starts_;
+  }
+
 private:
   /// What pools with their own slots have in common, and the lock for all.
   struct machine;
 
   resources idle() const;
 
+  /// Returns what is not set aside.
+  resources for_tasks() const;
+
+  void add_aside(const booking& x);
+
   void book(const booking& x);
 
   std::shared_ptr<machine> machine_;
   uint32_t total_;
   uint32_t taken_ = 0;
+  uint32_t aside_ = 0;
   holdings held_;
   int64_t adoptable_ = 0;
   uint32_t users_ = 0;
+  std::atomic<uint64_t> starts_ = 0;
+  std::atomic<bool> is_closed_ = false;
 };
 
 } // namespace coppice

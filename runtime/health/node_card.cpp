@@ -31,6 +31,7 @@ void describe(const node_entry& x, std::optional<int64_t> shift_ms,
   out.set_memory_bytes(card.memory_bytes());
   out.set_version(card.version());
   out.set_tls(card.tls());
+  out.set_fleet(card.fleet());
   out.set_api_url(card.api_url());
   out.set_dashboard_url(card.dashboard_url());
   out.add_notes(x.start.node + (x.state == node_state::left ? " has " : " is ")
@@ -45,6 +46,13 @@ void describe(const node_entry& x, std::optional<int64_t> shift_ms,
   out.set_drained_ms(x.hold->since_ms);
   if (x.hold->deadline_ms != 0 && shift_ms)
     out.set_drain_deadline_ms(x.hold->deadline_ms + *shift_ms);
+}
+
+bool is_written_off(const node_entry& x, const proto::NodeCard& card,
+                    int64_t now_ms) {
+  constexpr int64_t hour_ms = 3'600'000;
+  return x.state != node_state::healthy && !x.regeneration
+         && (!card.fleet().empty() || now_ms - x.changed_ms >= hour_ms);
 }
 
 } // namespace coppice

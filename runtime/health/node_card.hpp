@@ -23,4 +23,10 @@ proto::NodeCard decode_card(std::string_view x);
 void describe(const node_entry& x, std::optional<int64_t> shift_ms,
               proto::Node& out);
 
+/// Returns whether nobody counts on a node that is gone: it was in a fleet, or
+/// has been away for an hour.
+/// @param now_ms Unix time.
+bool is_written_off(const node_entry& x, const proto::NodeCard& card,
+                    int64_t now_ms);
+
 } // namespace coppice

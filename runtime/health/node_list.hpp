@@ -3,11 +3,15 @@
 
 #pragma once
 
+#include "proto/node_list.pb.h"
 #include "runtime/health/keep_alive_book.hpp"
 #include "runtime/health/node_rules.hpp"
 #include "runtime/health/node_table.hpp"
 
+#include <map>
+#include <set>
 #include <string>
+#include <unordered_map>
 #include <vector>
 
 namespace coppice {
@@ -19,6 +23,9 @@ namespace coppice {
 /// announced. So a deposed leader cannot declare anybody down. Keep-alives are
 /// only in memory: a new leader builds a new list from the rows, and all
 /// silence counts from then on.
+///
+/// Each fleet has a list of its own, with the managers in it, and its own
+/// brake. The nodes outside of fleets, whose fleet is "", have the whole list.
 class node_list {
 public:
   // -- member types -----------------------------------------------------------
@@ -34,8 +41,7 @@ public:
   // -- modifiers --------------------------------------------------------------
 
   /// Adds a row that was made durable.
-  /// @returns False if it was known already. Otherwise subscribers must be told
-  ///          what changed since the last version that they were sent.
+  /// @returns False if it was known already. Otherwise there is news.
   bool put(const node_entry& row, time_point now);
 
   /// Records a keep-alive.
@@ -60,24 +66,65 @@ public:
   ///          after a further limit, until its row is put or it is heard.
   std::vector<worker_key> tick(time_point now);
 
+  /// Returns what each fleet has not been told yet, if that is anything.
+  std::map<std::string, node_changes> take_news();
+
   // -- properties -------------------------------------------------------------
 
-  const node_table& table() const {
-    return table_;
+  /// Returns the list as *node* sees it; by default, all of it.
+  const node_table& table(const std::string& node = {}) const {
+    return section_of(node).table;
   }
 
-  const keep_alive_book& book() const {
-    return book_;
+  /// Returns the book of *node*; by default, of those outside of fleets.
+  const keep_alive_book& book(const std::string& node = {}) const {
+    return section_of(node).book;
   }
+
+  const std::string& fleet_of(const std::string& node) const {
+    return section_of(node).fleet;
+  }
+
+  /// Returns the nodes of fleets that have been down or stopped since *time*,
+  /// and are not being regenerated.
+  std::vector<std::string> gone_since(time_point time) const;
 
   /// Explains to users what is unclear about *node*, one sentence each.
   std::vector<std::string> explain(const std::string& node,
                                    time_point now) const;
 
 private:
-  node_table table_;
+  struct section {
+    section(std::string name, node_table rows, const health_limits& limits,
+            const brake_limits& brake, time_point now);
 
-  keep_alive_book book_;
+    std::string fleet;
+    node_table table;
+    keep_alive_book book;
+    /// Version up to which its nodes were told.
+    list_version told;
+    size_t members = 0;
+  };
+
+  /// Returns the section of a fleet, which it creates if need be.
+  section& open(const std::string& fleet, time_point now);
+
+  section& section_of(const std::string& node) const;
+
+  /// Records the fleet and the state of a node.
+  void enter(const node_entry& row, const proto::NodeCard& card,
+             time_point now);
+
+  health_limits limits_;
+  brake_limits brake_;
+  /// By fleet.
+  std::map<std::string, section> sections_;
+  section* whole_;
+  /// The nodes of fleets.
+  std::unordered_map<std::string, section*> members_;
+  /// See `gone_since`.
+  std::map<std::string, time_point> gone_;
+  std::set<std::string> managers_;
 };
 
 } // namespace coppice

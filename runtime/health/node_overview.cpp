@@ -24,6 +24,24 @@ void add_work(proto::Node& out, proto::Node& work) {
   out.set_heard_ms(std::max(out.heard_ms(), work.heard_ms()));
 }
 
+void add_to_fleet(proto::Fleet& out, const proto::Node& x) {
+  out.set_name(x.fleet());
+  if (x.state() != "healthy")
+    return out.set_gone(out.gone() + 1);
+  out.set_healthy(out.healthy() + 1);
+  out.set_slots(out.slots() + x.slots());
+  out.set_leased(out.leased() + x.leased());
+  auto& sum = *out.mutable_resources();
+  auto& own = x.resources();
+  sum.set_ram_bytes(sum.ram_bytes() + own.ram_bytes());
+  sum.set_promised_ram_bytes(sum.promised_ram_bytes()
+                             + own.promised_ram_bytes());
+  sum.set_used_ram_bytes(sum.used_ram_bytes() + own.used_ram_bytes());
+  sum.set_gpus(sum.gpus() + own.gpus());
+  sum.set_promised_gpus(sum.promised_gpus() + own.promised_gpus());
+  sum.set_promised_slots(sum.promised_slots() + own.promised_slots());
+}
+
 } // namespace
 
 proto::Reply node_overview(proto::Reply list, proto::Reply work) {
@@ -41,8 +59,14 @@ proto::Reply node_overview(proto::Reply list, proto::Reply work) {
       add_work(known->second, x);
   }
   out.clear_nodes();
-  for (auto& [name, x] : nodes)
+  std::map<std::string, proto::Fleet> fleets;
+  for (auto& [name, x] : nodes) {
+    if (!x.fleet().empty())
+      add_to_fleet(fleets[x.fleet()], x);
     *out.add_nodes() = std::move(x);
+  }
+  for (auto& [name, x] : fleets)
+    *out.add_fleets() = std::move(x);
   if (work.has_error())
     out.add_notes("Cannot tell what the nodes run: " + work.error().message());
   return list;

@@ -88,4 +88,14 @@ std::vector<node_entry> node_table::rows() const {
   return result;
 }
 
+node_table node_table::only(
+  const std::function<bool(const node_entry&)>& is_wanted) const {
+  std::vector<node_entry> xs;
+  for (auto& [version, row] : rows_)
+    if (row.state != node_state::forgotten && is_wanted(row))
+      xs.push_back(row);
+  return {cluster_, xs, version_,
+          tombstones_.empty() ? forgotten_ : tombstones_.back()};
+}
+
 } // namespace coppice

@@ -7,6 +7,7 @@
 
 #include <cstddef>
 #include <deque>
+#include <functional>
 #include <map>
 #include <string>
 #include <unordered_map>
@@ -59,6 +60,10 @@ public:
 
   /// Returns all rows, ordered by their last change.
   std::vector<node_entry> rows() const;
+
+  /// Returns a list at the same version that has only some of the rows.
+  node_table
+  only(const std::function<bool(const node_entry&)>& is_wanted) const;
 
 private:
   // -- member functions -------------------------------------------------------

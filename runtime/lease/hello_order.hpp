@@ -32,6 +32,10 @@ public:
     return true;
   }
 
+  void forget(const std::string& node) {
+    last_.erase(node);
+  }
+
 private:
   using mark = std::tuple<uint64_t, uint64_t, uint64_t>;
 

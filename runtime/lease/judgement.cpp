@@ -87,6 +87,13 @@ item_type judgement(const attempt_key& key, const lease_book::held& x,
   return item;
 }
 
+bool is_spared_on_fleet(proto::Reason why,
+                        const std::vector<proto::Attempt>& earlier) {
+  auto other
+    = std::ranges::find_if_not(earlier, is_loss, &proto::Attempt::reason);
+  return is_loss(why) && other - earlier.begin() < max_fleet_losses;
+}
+
 void add_checkpoint(const proto::CheckpointHead& head, item_type& x) {
   if (!x.has_progress())
     *x.mutable_progress() = head.progress();

@@ -21,6 +21,14 @@ namespace coppice {
 /// node before the node can report.
 inline constexpr uint32_t max_free_losses = 3;
 
+/// The same for attempts that are lost with nodes of fleets, started or not.
+inline constexpr uint32_t max_fleet_losses = 10;
+
+/// Returns whether an attempt that is given up on a fleet's node is no try.
+/// @param earlier See `judgement`.
+bool is_spared_on_fleet(proto::Reason why,
+                        const std::vector<proto::Attempt>& earlier);
+
 /// Returns the end of an attempt that its leader gives up.
 /// @param x What the lease book knows about it.
 /// @param why A clock that ran out, CANCEL_REQUESTED, or NODE_GONE.

@@ -4,7 +4,6 @@
 #include "runtime/os/gpu_devices.hpp"
 
 #include "runtime/os/shared_room.hpp"
-#include "runtime/spec/task_resources.hpp"
 
 #include <algorithm>
 #include <cstdlib>
@@ -13,6 +12,11 @@
 namespace coppice {
 
 namespace {
+
+constexpr auto cuda_variable = "CUDA_VISIBLE_DEVICES";
+constexpr auto rocr_variable = "ROCR_VISIBLE_DEVICES";
+/// Has places in the list of ROCR.
+constexpr auto hip_variable = "HIP_VISIBLE_DEVICES";
 
 template <class Predicate>
 size_t count_entries(const std::filesystem::path& dir, Predicate counts) {
@@ -51,17 +55,42 @@ std::vector<std::string> read_device_list(const char* text) {
 
 } // namespace
 
-std::vector<std::string> find_gpus(const std::filesystem::path& root) {
-  for (auto* variable : device_variables)
-    if (auto* list = std::getenv(variable))
-      return read_device_list(list);
-  auto n = count_entries(root / "dev", is_nvidia_gpu);
-  if (n == 0)
-    n = count_entries(root / "sys/class/kfd/kfd/topology/nodes", is_amd_gpu);
-  std::vector<std::string> out;
-  while (out.size() < n)
-    out.push_back(std::to_string(out.size()));
+gpu_devices find_gpus(const std::filesystem::path& root) {
+  auto nvidia = count_entries(root / "dev", is_nvidia_gpu);
+  auto amd
+    = count_entries(root / "sys/class/kfd/kfd/topology/nodes", is_amd_gpu);
+  gpu_devices out;
+  // The devices come first, because Slurm sets the variables of all vendors.
+  out.is_amd = (amd > 0) != (nvidia > 0)
+                 ? amd > 0
+                 : std::getenv(rocr_variable) || std::getenv(hip_variable);
+  for (auto* variable : {rocr_variable, hip_variable, cuda_variable})
+    if (auto* list = std::getenv(variable);
+        list && (out.is_amd || std::string_view{variable} == cuda_variable))
+      return {read_device_list(list), variable, out.is_amd};
+  while (out.names.size() < (out.is_amd ? amd : nvidia))
+    out.names.push_back(std::to_string(out.names.size()));
   return out;
+}
+
+void show_gpus(const std::vector<std::string>& devices, bool is_amd,
+               proto::StartCommand& to) {
+  std::string names;
+  std::string places;
+  for (size_t i = 0; i < devices.size(); ++i) {
+    names += (i == 0 ? "" : ",") + devices[i];
+    places += (i == 0 ? "" : ",") + std::to_string(i);
+  }
+  auto set = [&](const char* variable, const std::string& value, bool applies) {
+    if (!applies && !devices.empty())
+      return to.add_unset(variable);
+    auto& x = *to.add_environment();
+    x.set_name(variable);
+    x.set_value(value);
+  };
+  set(cuda_variable, names, !is_amd);
+  set(rocr_variable, names, is_amd);
+  set(hip_variable, places, is_amd);
 }
 
 } // namespace coppice

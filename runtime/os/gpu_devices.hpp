@@ -3,16 +3,30 @@
 
 #pragma once
 
+#include "proto/launcher.pb.h"
+
 #include <filesystem>
 #include <string>
 #include <vector>
 
 namespace coppice {
 
-/// Returns the GPUs that this process may use, as CUDA or ROCm name them: those
-/// in its own CUDA_VISIBLE_DEVICES or ROCR_VISIBLE_DEVICES, else all NVIDIA
-/// devices, else all AMD ones.
+/// The GPUs that this process may use.
+struct gpu_devices {
+  /// As CUDA or ROCm name them.
+  std::vector<std::string> names;
+  /// The variable that lists them; empty if they are all that the machine has.
+  std::string variable;
+  bool is_amd = false;
+};
+
+/// Finds them. They are AMD's if the machine has no others. If it has both
+/// kinds or none, they are AMD's if this process has one of AMD's variables.
 /// @param root The folder that has `dev` and `sys`.
-std::vector<std::string> find_gpus(const std::filesystem::path& root = "/");
+gpu_devices find_gpus(const std::filesystem::path& root = "/");
+
+/// Lets a command see only *devices*.
+void show_gpus(const std::vector<std::string>& devices, bool is_amd,
+               proto::StartCommand& to);
 
 } // namespace coppice

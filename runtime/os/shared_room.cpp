@@ -3,9 +3,11 @@
 
 #include "runtime/os/shared_room.hpp"
 
+#include <sched.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <fstream>
 #include <optional>
 #include <string>
@@ -51,8 +53,8 @@ std::vector<fs::path> control_groups(std::istream& membership) {
     if (second == line.npos)
       continue;
     auto controllers = line.substr(first + 1, second - first - 1);
-    if (!controllers.empty() && controllers != "memory"
-        && controllers != "pids")
+    if (!controllers.empty() && controllers != "memory" && controllers != "pids"
+        && controllers != "cpu" && controllers != "cpu,cpuacct")
       continue;
     auto root = fs::path{"/sys/fs/cgroup"};
     if (!controllers.empty())
@@ -106,6 +108,23 @@ shared_room threads_room(const std::vector<fs::path>& groups) {
     if (auto limit = only_number_in(group / "pids.max"))
       confine(out, *limit, only_number_in(group / "pids.current").value_or(0));
   return out;
+}
+
+uint32_t usable_processors(const std::vector<fs::path>& groups) {
+  std::array<cpu_set_t, 8> allowed{};
+  int64_t count = ::sched_getaffinity(0, sizeof(allowed), allowed.data()) == 0
+                    ? CPU_COUNT_S(sizeof(allowed), allowed.data())
+                    : ::sysconf(_SC_NPROCESSORS_ONLN);
+  for (auto& group : groups) {
+    int64_t quota = 0;
+    int64_t period = 0;
+    std::ifstream{group / "cpu.max"} >> quota >> period;
+    std::ifstream{group / "cpu.cfs_quota_us"} >> quota;
+    std::ifstream{group / "cpu.cfs_period_us"} >> period;
+    if (quota > 0 && period > 0)
+      count = std::min(count, (quota + period - 1) / period);
+  }
+  return static_cast<uint32_t>(std::max<int64_t>(count, 1));
 }
 
 } // namespace coppice

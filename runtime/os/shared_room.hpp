@@ -27,8 +27,8 @@ std::optional<uint64_t> number_in(const std::filesystem::path& file,
                                   std::string_view label);
 
 /// Returns the folders of the control groups that this process is in, from its
-/// own up to the root: the limits of all of them apply. In version 1, memory
-/// and threads have different groups.
+/// own up to the root: the limits of all of them apply. In version 1, memory,
+/// threads and processors have different groups.
 /// @param membership Contents of /proc/self/cgroup.
 std::vector<std::filesystem::path> control_groups(std::istream& membership);
 
@@ -41,5 +41,9 @@ shared_room memory_room(const std::vector<std::filesystem::path>& groups);
 
 /// Returns how many threads the processes of *groups* may have together.
 shared_room threads_room(const std::vector<std::filesystem::path>& groups);
+
+/// Returns how many processors this process can keep busy: those that it may
+/// run on, or fewer if one of *groups* limits its time. At least 1.
+uint32_t usable_processors(const std::vector<std::filesystem::path>& groups);
 
 } // namespace coppice

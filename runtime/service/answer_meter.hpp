@@ -3,6 +3,8 @@
 
 #pragma once
 
+#include "runtime/service/error_watch.hpp"
+
 #include <algorithm>
 #include <array>
 #include <atomic>
@@ -49,6 +51,25 @@ public:
       timeouts_ = 0;
     else
       ++timeouts_;
+  }
+
+  void count_status(unsigned status) noexcept {
+    ++answers_;
+    if (status >= 500)
+      ++failures_;
+  }
+
+  error_watch::counts statuses() const noexcept {
+    return {answers_, failures_};
+  }
+
+  /// Records that the process is stopped, whatever it still answers.
+  void cut() noexcept {
+    is_cut_ = true;
+  }
+
+  bool is_cut() const noexcept {
+    return is_cut_;
   }
 
   /// Returns the number of all signs of life so far.
@@ -126,6 +147,9 @@ private:
   std::atomic<uint64_t> timeouts_ = 0;
 
   std::atomic<bool> is_awaited_ = false;
+  std::atomic<uint64_t> answers_ = 0;
+  std::atomic<uint64_t> failures_ = 0;
+  std::atomic<bool> is_cut_ = false;
 };
 
 } // namespace coppice

@@ -37,17 +37,25 @@ std::string wait_at(const proto::ServiceRow& x,
   if (place.node().empty())
     return who + " waits" + (place.why().empty() ? "" : ": " + place.why());
   auto where = " on node " + place.node();
+  auto why = place.why().empty() ? "" : ": " + place.why();
   if (!place.warning().empty()
       && (place.revision() != x.revision() || !is_staying(place)))
     return who + where + ": " + place.warning();
   if (place.status() == proto::SERVICE_FAILED)
     return who + " has failed" + where;
   if (!is_staying(place))
-    return who + " is stopping" + where;
+    return who + " is stopping" + where
+           + (x.spec().overlap() && x.spec().has_resources()
+                  && std::ranges::count(x.places(), place.instance(),
+                                        &proto::ServicePlace::instance)
+                       == 1
+                  && place.instance() < instances_of(x.spec())
+                ? " first, because there is no room for both"
+                : why);
   if (place.status() == proto::SERVICE_UNHEALTHY)
     return who + where + ": " + place.why();
   if (place.status() != proto::SERVICE_READY)
-    return who + " is starting" + where;
+    return who + " is starting" + where + why;
   if (x.has_deploy() && place.revision() == x.revision() && !place.is_proven())
     return who + " is ready" + where + ", and must stay so for min_healthy";
   return {};

@@ -16,6 +16,7 @@ services_left find_left(const std::string& node, const proto::NodesReply& nodes,
     auto rules = label_rules_of(row.spec());
     auto can_move = std::ranges::any_of(nodes.nodes(), [&](auto& x) {
       return x.worker() && x.state() == "healthy" && x.drained_ms() == 0
+             && accepts_fleet(row.spec(), x.fleet())
              && labels_match(rules, {x.labels().begin(), x.labels().end()});
     });
     auto& list = can_move ? out.moving : out.staying;

@@ -25,9 +25,12 @@ host_plan plan_host(const proto::ServicesReply& rows, const std::string& node,
   std::map<instance_key, host_plan::placed> wanted;
   for (auto& row : rows.services())
     for (auto& place : row.places())
-      if (place.node() == node && place.incarnation() == incarnation)
-        wanted[{{row.spec().name(), place.instance()}, place.epoch()}]
-          = {&row, &place};
+      if (instance_key key{{row.spec().name(), place.instance()},
+                           place.epoch()};
+          place.node() == node
+          && (place.incarnation() == incarnation
+              || (place.is_adoptable() && has.contains(key))))
+        wanted[key] = {&row, &place};
   // An epoch that has lost its place must end here before the next one begins.
   std::set<service_instance> blocked;
   for (auto& [key, x] : has) {
@@ -36,8 +39,10 @@ host_plan plan_host(const proto::ServicesReply& rows, const std::string& node,
       result.forget.push_back(key);
     } else if (found == wanted.end()) {
       blocked.insert(key.who);
-      if (!x.ending)
-        result.end.push_back(key);
+      if (!x.ending && !(x.is_spared && x.leaving))
+        (x.is_spared ? result.dismiss : result.end).push_back(key);
+    } else if (!x.ending && !x.over && found->second.place->is_killed()) {
+      result.end.push_back(key);
     } else if (!x.leaving && !x.ending && !x.over
                && is_to_leave(*found->second.place)) {
       result.leave.push_back(key);

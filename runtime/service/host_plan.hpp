@@ -21,6 +21,9 @@ struct hosted_instance {
   bool ending = false;
   /// It has stopped or failed, so its next epoch may begin.
   bool over = false;
+  /// It is a daemon or was adopted: it has its time to stop, even without a
+  /// place.
+  bool is_spared = false;
 };
 
 /// What a node must do to match what the cluster placed on it.
@@ -33,10 +36,13 @@ struct host_plan {
   std::vector<placed> start;
   /// Instances that must be told to leave.
   std::vector<instance_key> leave;
-  /// Instances to end at once: another epoch of them is elsewhere by now.
+  /// Instances to end at once: another epoch of them is elsewhere by now, or a
+  /// user wants that.
   std::vector<instance_key> end;
   /// Instances that have ended, as the cluster already knows.
   std::vector<instance_key> forget;
+  /// Instances to stop without saving their state: they have lost their place.
+  std::vector<instance_key> dismiss;
 };
 
 /// Compares what a node has with the rows that the cluster sent it.

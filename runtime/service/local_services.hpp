@@ -96,6 +96,8 @@ struct local_service {
     = std::make_shared<std::atomic<bool>>(false);
   /// Set if it is exclusive.
   lease_end_ptr lease{};
+  /// See ServiceSpec.
+  bool may_grow = false;
 
   /// Returns whether it may get requests: an exclusive instance may be
   /// elsewhere once its lease has ended.

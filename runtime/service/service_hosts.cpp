@@ -7,6 +7,7 @@
 #include "runtime/health/node_rules.hpp"
 #include "runtime/service/service_rules.hpp"
 #include "runtime/service/service_settings.hpp"
+#include "runtime/share/holdings.hpp"
 #include "runtime/spec/label_rules.hpp"
 
 #include <algorithm>
@@ -22,7 +23,7 @@ bool is_same(const proto::ServiceReport& x, const proto::ServiceReport& y) {
   return x.service() == y.service() && x.instance() == y.instance()
          && x.epoch() == y.epoch() && x.status() == y.status()
          && x.address() == y.address() && x.why() == y.why()
-         && x.warning() == y.warning();
+         && x.warning() == y.warning() && x.is_stopping() == y.is_stopping();
 }
 
 } // namespace
@@ -46,7 +47,7 @@ void service_hosts::learn(const node_entry& x) {
   if (known.row.changed > x.changed)
     return;
   auto card = decode_card(x.card);
-  known = {x, {card.labels().begin(), card.labels().end()}};
+  known = {x, {card.labels().begin(), card.labels().end()}, card.fleet()};
 }
 
 bool service_hosts::heard(const proto::ServicesRequest& x, time_point now) {
@@ -64,6 +65,8 @@ bool service_hosts::heard(const proto::ServicesRequest& x, time_point now) {
   known.known = x.known();
   known.own_machine_only = x.own_machine_only();
   known.knows_deploys = x.knows_deploys();
+  known.room = x.has_room() ? std::optional{from_room(x.room())} : std::nullopt;
+  known.is_stopping = x.is_stopping();
   known.reports.assign(x.reports().begin(), x.reports().end());
   return !same;
 }
@@ -108,6 +111,36 @@ service_hosts::standing service_hosts::look(const std::string& node,
     return standing::lost;
   auto heard = host ? host->asked : began_;
   return now < heard + limits_.patience ? standing::here : standing::lost;
+}
+
+service_hosts::prospect service_hosts::prospect_of(const std::string& node,
+                                                   uint64_t incarnation) const {
+  auto listed = list_.find(node);
+  if (listed == list_.end() || latest_start(node) > incarnation)
+    return prospect::settled;
+  auto& row = listed->second.row;
+  if (row.regeneration)
+    return prospect::regenerated;
+  if (row.state == node_state::left || row.state == node_state::forgotten)
+    return prospect::settled;
+  return row.start.incarnation > incarnation || proves_end(row)
+           ? prospect::crashed
+           : prospect::silent;
+}
+
+uint64_t service_hosts::latest_start(const std::string& node) const {
+  auto found = hosts_.find(node);
+  return found == hosts_.end() ? 0 : found->second.incarnation;
+}
+
+bool service_hosts::is_held(const std::string& node) const {
+  auto found = list_.find(node);
+  return found != list_.end() && found->second.row.hold;
+}
+
+bool service_hosts::is_stopping(const std::string& node) const {
+  auto found = hosts_.find(node);
+  return found != hosts_.end() && found->second.is_stopping;
 }
 
 bool service_hosts::lease_is_over(const std::string& node,
@@ -156,7 +189,7 @@ bool service_hosts::lacks(const proto::ServicePlace& place,
 bool service_hosts::is_reachable(const listed_node& x, time_point now) const {
   auto& row = x.row;
   auto* host = find(row.start.node, row.start.incarnation);
-  return row.state == node_state::healthy && host
+  return row.state == node_state::healthy && host && !host->is_stopping
          && now < host->asked + limits_.fresh;
 }
 
@@ -169,10 +202,11 @@ service_hosts::candidate_for(const listed_node& x,
                              const proto::ServiceSpec& spec) const {
   auto& start = x.row.start;
   auto& host = *find(start.node, start.incarnation);
-  if (!host.knows_deploys && has_deploy_keys(spec))
+  if ((!host.knows_deploys && has_deploy_keys(spec))
+      || (!host.room && has_daemon_keys(spec)) || !accepts_fleet(spec, x.fleet))
     return std::nullopt;
   return candidate{start.node, start.incarnation, host.own_machine_only,
-                   host.knows_deploys};
+                   host.knows_deploys, host.room};
 }
 
 std::vector<service_hosts::candidate>
@@ -208,6 +242,9 @@ bool service_hosts::is_expected(const std::string& node, time_point now) const {
 std::string service_hosts::why_none(const proto::ServiceSpec& spec,
                                     time_point now) const {
   auto rules = label_rules_of(spec);
+  if (!candidates(spec, now).empty())
+    return "it waits for a node with room for " + describe_size(size_of(spec))
+           + " beside other services";
   std::string mismatch;
   auto any = false;
   for (auto& [node, x] : list_) {
@@ -215,6 +252,9 @@ std::string service_hosts::why_none(const proto::ServiceSpec& spec,
       continue;
     any = true;
     auto why = explain_mismatch(rules, x.labels);
+    if (!why && !accepts_fleet(spec, x.fleet))
+      return "it runs on a fleet only if it asks for it, with the label fleet="
+             + x.fleet;
     if (!why && !candidate_for(x, spec))
       return "node " + node + " runs a version that does not know all its keys";
     if (why && mismatch.empty())

@@ -5,6 +5,7 @@
 
 #include "proto/api.pb.h"
 #include "runtime/health/node_entry.hpp"
+#include "runtime/task/resources.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -83,6 +84,27 @@ public:
   standing look(const std::string& node, uint64_t incarnation,
                 time_point now) const;
 
+  /// What may become of the processes that a start of a node has left.
+  enum class prospect : uint8_t {
+    /// It was stopped, or its next start has said what it has.
+    settled,
+    silent,
+    crashed,
+    regenerated,
+  };
+
+  /// @pre That start is not `here`.
+  prospect prospect_of(const std::string& node, uint64_t incarnation) const;
+
+  /// Returns the start of *node* that has asked last; 0 if none has.
+  uint64_t latest_start(const std::string& node) const;
+
+  /// Returns whether a user drains *node*.
+  bool is_held(const std::string& node) const;
+
+  /// Returns whether *node* starts no more instances.
+  bool is_stopping(const std::string& node) const;
+
   /// Returns whether the lease of everything on *node* has ended.
   bool lease_is_over(const std::string& node, time_point now) const;
 
@@ -110,6 +132,7 @@ public:
     /// See ServicesRequest.
     bool own_machine_only = false;
     bool knows_deploys = false;
+    std::optional<resources> room{};
   };
 
   /// Returns the available nodes that match the labels of *spec*, and know its
@@ -144,12 +167,15 @@ private:
     uint64_t known = 0;
     bool own_machine_only = false;
     bool knows_deploys = false;
+    std::optional<resources> room{};
+    bool is_stopping = false;
     std::vector<proto::ServiceReport> reports;
   };
 
   struct listed_node {
     node_entry row;
     std::vector<std::string> labels;
+    std::string fleet;
   };
 
   // -- properties -------------------------------------------------------------

@@ -4,6 +4,7 @@
 #include "runtime/service/service_planner.hpp"
 
 #include "runtime/service/service_rules.hpp"
+#include "runtime/service/service_settings.hpp"
 #include "runtime/text/utf8.hpp"
 
 #include <algorithm>
@@ -20,18 +21,6 @@ bool is_equal(const std::vector<proto::ServicePlace>& xs,
                     row.places().end(), [](auto& x, auto& y) {
                       return x.SerializeAsString() == y.SerializeAsString();
                     });
-}
-
-service_origin::bond bond_after(const service_look& x,
-                                const proto::ServicePlace& ended) {
-  using bond = service_origin::bond;
-  if (ended.revision() == 0)
-    return bond::leaves;
-  // After a deploy that failed, the revision was at fault and not the node.
-  return x.was(ended, proto::SERVICE_LEAVING) || x.row.stopped()
-             || ended.revision() != x.revision_to_give()
-           ? bond::returns
-           : bond::avoids;
 }
 
 } // namespace
@@ -52,6 +41,22 @@ proto::ServiceCommand command_for(const service_step& x) {
   return out;
 }
 
+result<std::vector<proto::ServicePlace>>
+kill_leaving(const proto::ServiceRow& row, std::optional<uint32_t> instance) {
+  std::vector<proto::ServicePlace> out{row.places().begin(),
+                                       row.places().end()};
+  for (auto& x : out)
+    if ((x.status() == proto::SERVICE_LEAVING || x.is_stopping()
+         || (row.stopped() && is_staying(x)))
+        && instance.value_or(x.instance()) == x.instance())
+      x.set_is_killed(true);
+  if (std::ranges::none_of(out, &proto::ServicePlace::is_killed))
+    return error{ec::conflict, "service " + row.spec().name()
+                                 + ": no such instance is stopping; stop, "
+                                   "restart or regenerate it first"};
+  return out;
+}
+
 // -- steps --------------------------------------------------------------------
 
 std::optional<service_step>
@@ -59,12 +64,16 @@ service_planner::next(const row_list& rows,
                       const std::set<std::string>& dropped,
                       const std::set<std::string>& busy, time_point now) {
   load_.clear();
+  booked_.clear();
   std::map<uint64_t, life> lives;
   for (auto& row : rows)
     for (auto& place : row.places()) {
       lives.insert(lives_.extract(place.epoch()));
       if (!place.node().empty())
         ++load_[place.node()];
+      if (!is_over(place))
+        booked_[place.node()][row.number()]
+          += size_of(spec_at(row, place.revision()));
     }
   lives_ = std::move(lives);
   for (auto& row : rows) {
@@ -84,7 +93,13 @@ service_planner::next_of(const proto::ServiceRow& row, bool is_dropped,
   look x{row, now};
   service_step step{kind::place, x.name(), row.changed()};
   for (auto& place : x.places) {
+    follow_adoption(x, place);
     merge_report(x, place);
+    if (is_staying(place) && awaits_adoption(x, place)) {
+      place.set_status(proto::SERVICE_STARTING);
+      place.set_why("node " + place.node()
+                    + " is away, and may return with it");
+    }
     remember(x, place);
   }
   prove(x);
@@ -124,11 +139,12 @@ service_planner::move(const proto::ServiceRow& row, time_point now,
     return error{ec::not_found, "service " + row.spec().name()
                                   + " has no instance "
                                   + std::to_string(*instance)};
-  auto candidates = hosts.candidates(row.spec(), now);
+  const look x{row, now};
   auto moved = false;
   for (auto& place : out) {
-    auto other = std::any_of(candidates.begin(), candidates.end(),
-                             [&](auto& y) { return y.node != place.node(); });
+    auto other
+      = std::ranges::any_of(candidates(x, place.instance(), row.spec()),
+                            [&](auto& y) { return y.node != place.node(); });
     if (place.node().empty() || !other
         || instance.value_or(place.instance()) != place.instance())
       continue;
@@ -156,6 +172,8 @@ void service_planner::merge_report(look& x, proto::ServicePlace& place) {
         return;
       break;
     case proto::SERVICE_LEAVING:
+      place.set_is_stopping(said->is_stopping());
+      place.set_why(look::shortened(said->why()));
       place.set_warning(look::shortened(said->warning()));
       return;
     case proto::SERVICE_STOPPED:
@@ -244,6 +262,8 @@ bool service_planner::has_ended(const look& x,
   if (place.status() == proto::SERVICE_FAILED
       && !x.was(place, proto::SERVICE_FAILED))
     return false;
+  if (awaits_adoption(x, place))
+    return false;
   auto stands = hosts.look(place.node(), place.incarnation(), x.now);
   if (stands != standing::here)
     return is_over(place) || stands == standing::gone
@@ -254,8 +274,28 @@ bool service_planner::has_ended(const look& x,
     return !x.must_run(place.instance()) || x.twin_of(place)
            || !pause_of(x, place.instance(), x.revision_to_give());
   return place.status() == proto::SERVICE_STOPPED
-         || (place.status() == proto::SERVICE_LEAVING
+         || ((place.status() == proto::SERVICE_LEAVING
+              || hosts.is_stopping(place.node()))
              && hosts.lacks(place, x.name(), x.row.changed()));
+}
+
+service_origin::bond
+service_planner::bond_after(const look& x,
+                            const proto::ServicePlace& ended) const {
+  using bond = service_origin::bond;
+  if (ended.revision() == 0)
+    return bond::leaves;
+  // A process may have files there, so it gets a second chance.
+  auto known = records_.find({x.row.number(), ended.instance()});
+  if (x.row.spec().form() == proto::PROCESS_SERVICE
+      && (!is_over(ended) || known == records_.end()
+          || known->second.failures < 2))
+    return bond::returns;
+  // After a deploy that failed, the revision was at fault and not the node.
+  return x.was(ended, proto::SERVICE_LEAVING) || x.row.stopped()
+             || ended.revision() != x.revision_to_give()
+           ? bond::returns
+           : bond::avoids;
 }
 
 void service_planner::clear_ended(look& x) {

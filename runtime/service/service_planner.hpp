@@ -53,6 +53,12 @@ struct service_step {
 /// @relates service_step
 proto::ServiceCommand command_for(const service_step& x);
 
+/// Returns the places of a service, with those that leave marked to be killed.
+/// @param instance Absent: all.
+/// @returns `conflict` if none leaves.
+result<std::vector<proto::ServicePlace>>
+kill_leaving(const proto::ServiceRow& row, std::optional<uint32_t> instance);
+
 /// How soon a failed service is tried again.
 struct service_retry_limits {
   std::chrono::milliseconds backoff_min{1'000};
@@ -62,6 +68,11 @@ struct service_retry_limits {
   /// Time that an instance serves beside its ready successor, so that all
   /// gateways know the successor.
   std::chrono::milliseconds handover{1'000};
+  /// Time for a node's next start to adopt a daemon, or an instance that has
+  /// nowhere else to go, ...
+  std::chrono::milliseconds adoption{35'000};
+  /// ... and any other instance, whose requests wait meanwhile.
+  std::chrono::milliseconds quick_adoption{2'000};
 };
 
 /// Decides where services run.
@@ -112,6 +123,9 @@ public:
 
   reach_book reach;
 
+  /// Whether the tables let a place move to a later start of its node.
+  bool can_adopt = false;
+
 private:
   // -- member types -----------------------------------------------------------
 
@@ -142,6 +156,8 @@ private:
     std::optional<time_point> unwell_at{};
     /// Whether its failure is in its record.
     bool failed = false;
+    /// Set while the start of its node is not there.
+    std::optional<time_point> away_since{};
   };
 
   // -- steps and reports: service_planner.cpp ---------------------------------
@@ -170,6 +186,17 @@ private:
 
   void clear_ended(look& x);
 
+  service_origin::bond bond_after(const look& x,
+                                  const proto::ServicePlace& ended) const;
+
+  // -- adoption: service_adoption.cpp -----------------------------------------
+
+  /// Gives a place to the start of its node that has adopted it.
+  void follow_adoption(const look& x, proto::ServicePlace& place);
+
+  /// Returns whether the next start of its node may still adopt an instance.
+  bool awaits_adoption(const look& x, const proto::ServicePlace& place) const;
+
   // -- deploys: service_trials.cpp --------------------------------------------
 
   /// Marks the places that have proven the revision of a deploy. None does
@@ -188,8 +215,21 @@ private:
   /// them a successor.
   void replace(look& x);
 
-  /// Adds a successor for *old*, if it may start somewhere now.
-  void add_successor(look& x, const proto::ServicePlace& old);
+  /// Adds a successor for *old*, if it may start somewhere now. If there is no
+  /// room
+  /// for both, *old* leaves first.
+  void add_successor(look& x, proto::ServicePlace& old);
+
+  /// Returns whether a node has room for *spec* beside its other instances.
+  /// @param without An instance of *x* that does not count.
+  bool has_room(const look& x, const service_hosts::candidate& on,
+                const proto::ServiceSpec& spec,
+                std::optional<uint32_t> without) const;
+
+  /// Returns the nodes that may have an instance with *spec*.
+  std::vector<service_hosts::candidate>
+  candidates(const look& x, uint32_t instance,
+             const proto::ServiceSpec& spec) const;
 
   /// Returns whether it is the turn of *place* to be replaced.
   bool is_due(look& x, proto::ServicePlace& place) const;
@@ -219,6 +259,9 @@ private:
 
   /// Number of places on each node.
   std::map<std::string, size_t> load_;
+
+  /// What instances have booked, by node and number of their service.
+  std::map<std::string, std::map<uint32_t, resources>> booked_;
 };
 
 } // namespace coppice

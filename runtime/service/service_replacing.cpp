@@ -81,20 +81,23 @@ bool service_planner::is_due(look& x, proto::ServicePlace& place) const {
   if (place.renewal() == proto::RENEW_AT_ONCE)
     return true;
   auto has_other_node = [&] {
-    return std::ranges::any_of(hosts.candidates(x.row.spec(), x.now),
+    return std::ranges::any_of(candidates(x, place.instance(), x.row.spec()),
                                [&](auto& y) { return y.node != place.node(); });
   };
   auto has_reached_node = [&] {
     return std::ranges::any_of(
-      hosts.candidates(x.row.spec(), x.now), [&](auto& y) {
+      candidates(x, place.instance(), x.row.spec()), [&](auto& y) {
         return !y.own_machine_only
                && reach.judge({y.node, y.incarnation}, x.now).gateway.empty();
       });
   };
+  auto is_drained = outlives_restart(x.row, place)
+                      ? hosts.is_held(place.node())
+                      : hosts.is_drained(place.node());
   // If no other node can have it, it stays until its node stops.
   auto must_go
     = place.revision() == 0 || place.renewal() != proto::NO_RENEWAL
-      || (hosts.is_drained(place.node()) && has_other_node())
+      || (is_drained && has_other_node())
       || (reach.judge({place.node(), place.incarnation()}, x.now).is_shunned
           && has_reached_node());
   if (!must_go) {
@@ -119,11 +122,15 @@ void service_planner::replace(look& x) {
   for (size_t i = 0, n = x.places.size(); i < n; ++i) {
     auto& place = x.places[i];
     auto must_run = x.must_run(place.instance());
-    if (is_staying(place) && (!must_run || hosts.is_closing(place.node())))
+    if (is_staying(place)
+        && (!must_run
+            || (hosts.is_closing(place.node())
+                && !outlives_restart(x.row, place))))
       ask_to_leave(place);
     if (!must_run || x.twin_of(place))
       continue;
-    auto must_go = is_staying(place) && is_due(x, place);
+    auto must_go
+      = is_staying(place) && !awaits_adoption(x, place) && is_due(x, place);
     if (must_go && (!overlaps || !has_started(place)))
       ask_to_leave(place);
     // One that has lost its successor may take long to finish its requests.
@@ -132,26 +139,65 @@ void service_planner::replace(look& x) {
   }
 }
 
-void service_planner::add_successor(look& x, const proto::ServicePlace& old) {
+void service_planner::add_successor(look& x, proto::ServicePlace& old) {
   auto instance = old.instance();
   auto next = choose(x, instance, origin_of(old));
   if (!next || x.awaits_trial(instance)
       || pause_of(x, instance, next->revision()))
     return;
+  auto& spec = spec_at(x.row, next->revision());
+  if (auto on = hosts.former(next->node(), spec, x.now);
+      on && !has_room(x, *on, spec, std::nullopt)) {
+    if (!is_staying(old)
+        || (old.status() == proto::SERVICE_READY && x.unavailable() > 0))
+      return;
+    x.notes.push_back("service " + x.name() + ": instance "
+                      + std::to_string(instance)
+                      + " stops before its successor starts, because node "
+                      + old.node() + " has no room for both");
+    return ask_to_leave(old);
+  }
   ++load_[next->node()];
   x.places.push_back(std::move(*next));
 }
 
 // -- what comes ---------------------------------------------------------------
 
+bool service_planner::has_room(const look& x,
+                               const service_hosts::candidate& on,
+                               const proto::ServiceSpec& spec,
+                               std::optional<uint32_t> without) const {
+  auto left = on.room.value_or(resources{});
+  if (auto others = booked_.find(on.node); others != booked_.end())
+    for (auto& [service, size] : others->second)
+      if (service != x.row.number())
+        left = left.less(size);
+  for (auto& place : x.places)
+    if (place.node() == on.node && !is_over(place)
+        && place.instance() != without)
+      left = left.less(size_of(spec_at(x.row, place.revision())));
+  return left.covers(size_of(spec));
+}
+
+std::vector<service_hosts::candidate>
+service_planner::candidates(const look& x, uint32_t instance,
+                            const proto::ServiceSpec& spec) const {
+  auto out = hosts.candidates(spec, x.now);
+  if (spec.has_resources())
+    std::erase_if(out,
+                  [&](auto& y) { return !has_room(x, y, spec, instance); });
+  return out;
+}
+
 std::optional<service_hosts::candidate>
 service_planner::choose(const look& x, uint32_t instance,
                         const service_origin& from, uint64_t revision) const {
   auto& spec = spec_at(x.row, revision);
-  auto found = hosts.candidates(spec, x.now);
+  auto found = candidates(x, instance, spec);
   // Nodes that could have it may not have found this leader yet.
   if (found.empty() && hosts.settled(x.now))
-    if (auto former = hosts.former(from.node, spec, x.now))
+    if (auto former = hosts.former(from.node, spec, x.now);
+        former && has_room(x, *former, spec, instance))
       found.push_back(std::move(*former));
   // Older workers start every instance with the current spec.
   if (revision != x.row.revision())
@@ -196,6 +242,9 @@ service_planner::choose(const look& x, uint32_t instance,
   place.set_node(to->node);
   place.set_incarnation(to->incarnation);
   place.set_revision(revision);
+  auto& spec = spec_at(x.row, revision);
+  place.set_is_adoptable(can_adopt && to->room && !spec.exclusive()
+                         && spec.form() == proto::PROCESS_SERVICE);
   return place;
 }
 

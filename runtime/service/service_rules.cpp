@@ -4,8 +4,12 @@
 #include "runtime/service/service_rules.hpp"
 
 #include "runtime/service/gauge_text.hpp"
+#include "runtime/service/service_settings.hpp"
 #include "runtime/spec/label_rules.hpp"
 #include "runtime/spec/secret_names.hpp"
+#include "runtime/spec/stop_signal.hpp"
+#include "runtime/spec/task_files.hpp"
+#include "runtime/spec/task_resources.hpp"
 #include "runtime/task/product_route.hpp"
 #include "runtime/text/spelling.hpp"
 
@@ -94,6 +98,8 @@ result<> check_spans(const proto::ServiceSpec& x) {
     {"hang_timeout", x.hang_timeout_ms()},
     {"min_healthy", x.min_healthy_ms()},
     {"drain", x.drain_ms()},
+    {"restart_delay", x.restart_delay_ms()},
+    {"stop_timeout", x.stop_timeout_ms()},
   };
   for (auto& [field, span] : spans)
     if (span < 0 || span > max_span_ms)
@@ -133,7 +139,15 @@ result<> check_combination(const proto::ServiceSpec& x) {
   };
   key keys[] = {
     {"gauge", x.gauges_size() > 0, true, true},
-    {"hang_timeout", x.hang_timeout_ms() > 0, true, true},
+    {"hang_timeout", x.hang_timeout_ms() > 0, true, x.health_command().empty()},
+    {"input", x.has_files(), true, false},
+    {"cpus, ram or gpus", x.has_resources(), true, false},
+    {"stop_signal", !x.stop_signal().empty(), true, false},
+    {"stop_timeout", x.stop_timeout_ms() > 0, true, false},
+    {"stop_target", x.stops_main(), true, false},
+    {"restart_delay", x.has_restart_delay_ms(), true, false},
+    {"regenerate", x.may_grow(), true, false},
+    {"health_command", x.health_command_size() > 0, true, false},
     {"sticky", x.sticky(), true, true},
     {"drain", x.has_drain_ms(), true, true},
     {"overlap", x.overlap(), true, false},
@@ -155,6 +169,7 @@ result<> check_combination(const proto::ServiceSpec& x) {
   auto names_port = [](auto& y) { return y.find(port_word) != y.npos; };
   if (x.without_port()
       && (std::ranges::any_of(x.command(), names_port)
+          || std::ranges::any_of(x.health_command(), names_port)
           || std::any_of(x.environment().begin(), x.environment().end(),
                          [&](auto& y) { return names_port(y.second); })))
     return wrong("port", "it is none, so nothing can replace {port}");
@@ -163,6 +178,28 @@ result<> check_combination(const proto::ServiceSpec& x) {
   if (x.overlap() && !x.state_path().empty())
     return wrong("overlap", "with state_path, an instance must save its state "
                             "before its successor starts");
+  return ok();
+}
+
+result<> check_task_options(const proto::ServiceSpec& x) {
+  auto& files = x.files();
+  if (x.has_files() && files.inputs().empty())
+    return wrong("exclude", "needs an input");
+  if (x.has_files() && !x.working_folder().empty())
+    return wrong(
+      "working_folder",
+      "cannot be used with input: the command starts among its inputs");
+  if (files.outputs_size() + files.resume_size() > 0
+      || x.resources().ram_max_bytes() > 0)
+    return wrong("output, resume and ram_max", "are for tasks");
+  if (x.resources().ram_bytes() > 0
+      && x.memory_limit() > x.resources().ram_bytes())
+    return wrong("memory_limit", "is more than its ram");
+  auto task = task_options_of(x);
+  for (auto& okay : {check_files(task.exec()), check_resources(task.exec()),
+                     check_stop(task)})
+    if (!okay)
+      return okay;
   return ok();
 }
 
@@ -240,8 +277,9 @@ result<> check_service(const proto::ServiceSpec& x) {
     return wrong("secret", checked.error().message);
   if (!is_plain_path(x.health_path()))
     return wrong("health_path", "must begin with '/' and have no spaces");
-  for (auto check : {check_form, check_spans, check_service_environment,
-                     check_combination, check_service_hosts, check_gauges})
+  for (auto check :
+       {check_form, check_spans, check_service_environment, check_combination,
+        check_service_hosts, check_gauges, check_task_options})
     if (auto checked = check(x); !checked)
       return checked;
   return ok();
@@ -256,6 +294,11 @@ std::vector<label_rule> label_rules_of(const proto::ServiceSpec& spec) {
     if (auto rule = parse_class_rule(std::string{secret_label_prefix} + name))
       rules.push_back(std::move(rule.value()));
   return rules;
+}
+
+bool accepts_fleet(const proto::ServiceSpec& spec, const std::string& fleet) {
+  return fleet.empty()
+         || std::ranges::count(spec.labels(), "fleet=" + fleet) > 0;
 }
 
 bool has_journal(const proto::ServiceSpec& x) {
@@ -287,6 +330,12 @@ const proto::ServiceSpec& spec_at(const proto::ServiceRow& row,
   auto& good = row.deploy().good();
   return revision != 0 && revision == good.revision() ? good.spec()
                                                       : row.spec();
+}
+
+bool outlives_restart(const proto::ServiceRow& row,
+                      const proto::ServicePlace& x) {
+  return x.is_adoptable()
+         && (x.is_stopping() || spec_at(row, x.revision()).without_port());
 }
 
 uint32_t ready_instances(const proto::ServiceRow& row) {

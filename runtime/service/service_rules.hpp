@@ -30,6 +30,9 @@ inline constexpr auto silence_vital = "silence";
 inline constexpr auto oversized_warning
   = "it needs its whole memory_limit just to start";
 
+/// The same for one that fails its visitors.
+inline constexpr auto failing_warning = "it answers most requests with 5xx";
+
 /// Checks the name of a service: 1 to 64 characters of [A-Za-z0-9._-].
 /// @returns `ec::invalid_argument` with the reason.
 result<> check_service_name(std::string_view x);
@@ -42,6 +45,10 @@ result<> check_service(const proto::ServiceSpec& x);
 
 /// Returns the label rules of a spec that was checked when it was applied.
 std::vector<label_rule> label_rules_of(const proto::ServiceSpec& spec);
+
+/// Returns whether a service may run on a node of *fleet*: it is empty, or the
+/// labels of the service ask for it.
+bool accepts_fleet(const proto::ServiceSpec& spec, const std::string& fleet);
 
 /// Returns whether the state of a service is kept in a journal.
 bool has_journal(const proto::ServiceSpec& x);
@@ -63,6 +70,11 @@ bool is_staying(const proto::ServicePlace& x);
 /// Returns the spec that an instance with this revision starts with.
 const proto::ServiceSpec& spec_at(const proto::ServiceRow& row,
                                   uint64_t revision);
+
+/// Returns whether an instance is left alone while its node is regenerated: a
+/// daemon, or one that takes long to stop.
+bool outlives_restart(const proto::ServiceRow& row,
+                      const proto::ServicePlace& x);
 
 /// Returns the number of instances that are ready, with one place or two.
 uint32_t ready_instances(const proto::ServiceRow& row);

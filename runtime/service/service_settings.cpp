@@ -3,6 +3,9 @@
 
 #include "runtime/service/service_settings.hpp"
 
+#include "runtime/task/clocks.hpp"
+#include "runtime/text/duration.hpp"
+
 #include <google/protobuf/util/message_differencer.h>
 
 #include <algorithm>
@@ -63,11 +66,62 @@ milliseconds drain_of(const proto::ServiceSpec& x) {
   return milliseconds{x.has_drain_ms() ? x.drain_ms() : 3'000};
 }
 
+milliseconds stop_timeout_of(const proto::ServiceSpec& x,
+                             milliseconds term_grace) {
+  return span_or(x.stop_timeout_ms(), term_grace.count());
+}
+
 bool has_deploy_keys(const proto::ServiceSpec& x) {
   return x.gauges_size() > 0 || x.has_hang_timeout_ms()
          || x.has_min_healthy_ms() || x.overlap() || x.without_port()
          || x.is_public() || x.hosts_size() > 0 || x.sticky()
          || x.max_pending() > 0 || x.has_drain_ms() || x.max_body() > 0;
+}
+
+bool has_daemon_keys(const proto::ServiceSpec& x) {
+  return x.has_files() || x.has_resources() || !x.stop_signal().empty()
+         || x.stop_timeout_ms() != 0 || x.stops_main()
+         || x.has_restart_delay_ms() || x.may_grow()
+         || x.health_command_size() > 0;
+}
+
+proto::TaskSpec task_options_of(const proto::ServiceSpec& x) {
+  proto::TaskSpec out;
+  out.set_kind("exec");
+  auto& exec = *out.mutable_exec();
+  if (x.has_files())
+    *exec.mutable_files() = x.files();
+  if (x.has_resources())
+    *exec.mutable_resources() = x.resources();
+  *exec.mutable_env() = x.environment();
+  exec.set_stop_signal(x.stop_signal());
+  if (x.stop_timeout_ms() != 0)
+    *out.mutable_timeouts()->mutable_stop()
+      = to_proto(milliseconds{x.stop_timeout_ms()});
+  return out;
+}
+
+void set_task_options(const proto::TaskSpec& from, proto::ServiceSpec& to) {
+  auto& exec = from.exec();
+  if (exec.has_files())
+    *to.mutable_files() = exec.files();
+  if (exec.has_resources())
+    *to.mutable_resources() = exec.resources();
+  to.set_stop_signal(exec.stop_signal());
+  to.set_stop_timeout_ms(to_milliseconds(from.timeouts().stop()).count());
+}
+
+resources size_of(const proto::ServiceSpec& x) {
+  auto& own = x.resources();
+  return {own.cpus(), ram_to_book(own.ram_bytes()), own.gpus()};
+}
+
+std::string describe_size(const resources& x) {
+  std::string out;
+  for (auto what : all_resources)
+    if (x[what] > 0)
+      out += (out.empty() ? "" : " and ") + describe_amount(what, x[what]);
+  return out;
 }
 
 bool runs_alike(proto::ServiceSpec x, proto::ServiceSpec y) {

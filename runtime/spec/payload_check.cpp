@@ -189,7 +189,7 @@ result<> check_request(const proto::RequestPayload& x) {
   if (std::ranges::find(methods, x.method()) == std::end(methods))
     return bad_field("request.method",
                      "must be GET, HEAD, POST, PUT, PATCH or DELETE");
-  auto is_blank = [](char c) { return c <= ' ' || c == '\x7f'; };
+  auto is_blank = [](unsigned char c) { return c <= ' ' || c >= 0x7F; };
   if (!x.path().starts_with("/s/") || std::ranges::any_of(x.path(), is_blank))
     return bad_field("request.path",
                      "must be that of a service, /s/NAME/..., without spaces; "

@@ -120,7 +120,8 @@ void look_at_managers(const proto::ManagersReply& x, concerns& out) {
 
 void look_at_node(const proto::Node& x, concerns& out) {
   auto& state = x.state();
-  if (state == "left")
+  if (state == "left"
+      || (!x.fleet().empty() && (state == "down" || x.suspected())))
     return;
   auto name = "node " + x.name();
   auto about = "/v1/nodes/" + x.name();
@@ -152,6 +153,8 @@ void look_at_crashes(const cluster_look& x, concerns& out) {
     auto& node = lives[event.node()];
     if (event.kind() == proto::Event::LEFT)
       node.incarnation = 0;
+    if (event.kind() == proto::Event::FORGOTTEN)
+      node = {};
     if (event.kind() != proto::Event::REGISTERED)
       continue;
     auto before = std::exchange(node.incarnation, event.incarnation());
@@ -183,10 +186,18 @@ void look_at_revisions(const proto::ServiceRow& x, concerns& out) {
   };
   std::set<std::string> told;
   for (auto& place : x.places())
-    if (!place.warning().empty() && told.insert(place.warning()).second)
+    if (!place.warning().empty() && told.insert(place.warning()).second) {
+      auto fails = place.warning() == failing_warning;
+      auto can_return = place.revision() == x.revision()
+                        && (x.has_previous() || x.deploy().has_good());
       add(proto::Concern::WARNING, 0,
-          '/' + std::to_string(place.instance()) + ": " + place.warning(),
-          "show");
+          '/' + std::to_string(place.instance())
+            + (fails ? ", revision " + std::to_string(place.revision()) : "")
+            + ": " + place.warning(),
+          !fails       ? "show"
+          : can_return ? "rollback"
+                       : "logs");
+    }
   if (x.removed())
     return;
   if (x.stopped())
@@ -254,7 +265,11 @@ void look_at_regenerations(const cluster_look& x, concerns& out) {
       return y.outcome() == proto::REGENERATED && y.ended_ms() > row.ended_ms()
              && describe_target(y) == describe_target(row);
     });
-    if (is_past)
+    auto is_forgotten
+      = row.outcome() == proto::LOST && !x.nodes.nodes().empty()
+        && std::ranges::count(x.nodes.nodes(), row.node(), &proto::Node::name)
+             == 0;
+    if (is_past || is_forgotten)
       continue;
     out.add(proto::Concern::WARNING, row.ended_ms(),
             "the regeneration of " + describe_target(row) + " failed: "
@@ -291,6 +306,10 @@ void look_at_workers(const cluster_look& x, concerns& out) {
       return;
     there = true;
   }
+  // Tasks that wait for one have their own warning.
+  if (!there && x.has_fleets)
+    return out.add(proto::Concern::NOTICE, 0,
+                   "there is no worker until one joins a fleet");
   out.add(proto::Concern::TROUBLE, 0,
           std::string{there ? "all workers are drained or quarantined"
                             : "there is no worker"}

@@ -29,6 +29,8 @@ struct cluster_look {
   std::vector<proto::Concern> triggers{};
   /// What is wrong with credentials.
   std::vector<proto::Concern> credentials{};
+  /// Whether workers can join a fleet.
+  bool has_fleets = false;
   /// Reasons why no node can run a waiting task, by task id.
   std::map<std::string, std::string> reasons{};
 };

@@ -62,6 +62,7 @@ void survey::take(const proto::Request& asked, const proto::Reply& said) {
         open_.emplace_back().mutable_credentials()->set_only_concerns(true);
       return;
     case proto::Reply::kCredentials:
+      look_.has_fleets = !said.credentials().fleets().empty();
       look_.credentials.assign(said.credentials().concerns().begin(),
                                said.credentials().concerns().end());
       return;
@@ -156,6 +157,8 @@ proto::Status survey::status() const {
     concern.set_text(x);
   }
   *out.mutable_work() = look_.counts.items();
+  *out.mutable_needs() = look_.counts.needs();
+  *out.mutable_fleets() = look_.nodes.fleets();
   out.set_has_failures(has_failures_);
   out.set_sleeping(look_.counts.sleeping());
   for (auto& x : next_)

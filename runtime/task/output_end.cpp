@@ -33,7 +33,7 @@ size_t escape_size(std::string_view x) {
   size_t n = is_csi ? 2 : 1;
   while (n < x.size() && x[n] >= ' ' && x[n] < (is_csi ? '@' : '0'))
     ++n;
-  return n < x.size() && x[n] > ' ' ? n + 1 : n;
+  return n < x.size() && x[n] > ' ' && x[n] <= '~' ? n + 1 : n;
 }
 
 /// Returns the lines that are more than blanks or a rule. A carriage return

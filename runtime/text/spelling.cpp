@@ -13,7 +13,7 @@ namespace coppice {
 std::string in_quotes(std::string_view text) {
   constexpr size_t limit = 80;
   auto shown = clean_utf8(text, limit);
-  auto is_control = [](char c) { return (c >= 0 && c < 0x20) || c == 0x7F; };
+  auto is_control = [](unsigned char c) { return c < 0x20 || c == 0x7F; };
   std::replace_if(shown.begin(), shown.end(), is_control, '?');
   return "'" + shown + (text.size() > limit ? "...'" : "'");
 }

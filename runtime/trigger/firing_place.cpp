@@ -47,11 +47,13 @@ size_t share_of(proto::NodeShare x, size_t all) {
 
 } // namespace
 
-std::vector<known_worker> workers_in(const std::vector<node_entry>& xs) {
+std::vector<known_worker> workers_in(const std::vector<node_entry>& xs,
+                                     int64_t now_ms) {
   std::vector<known_worker> out;
   for (auto& row : xs) {
     auto card = decode_card(row.card);
-    if (card.worker() && row.state != node_state::left)
+    if (card.worker() && row.state != node_state::left
+        && !is_written_off(row, card, now_ms))
       out.push_back({row.start.node,
                      {card.labels().begin(), card.labels().end()},
                      row.state == node_state::healthy});

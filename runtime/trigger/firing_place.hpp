@@ -24,8 +24,10 @@ struct known_worker {
   bool operator==(const known_worker&) const = default;
 };
 
-/// Returns the workers in a list, except those that were stopped in good order.
-std::vector<known_worker> workers_in(const std::vector<node_entry>& xs);
+/// Returns the workers in a list, except those that were stopped in good order,
+/// or that are written off at the Unix time *now_ms*.
+std::vector<known_worker> workers_in(const std::vector<node_entry>& xs,
+                                     int64_t now_ms);
 
 /// A place that may start triggers: the cluster, or a node.
 struct firing_place {

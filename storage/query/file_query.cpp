@@ -10,6 +10,7 @@
 #include "runtime/task/task_state.hpp"
 #include "storage/rows/definition_tables.hpp"
 #include "storage/rows/file_rows.hpp"
+#include "storage/rows/service_tables.hpp"
 #include "storage/rows/spec_reader.hpp"
 #include "storage/rows/task_tables.hpp"
 #include "storage/tables/formats.hpp"
@@ -33,6 +34,15 @@ std::optional<proto::StoredTree> outputs_of(const table_view& view,
       || files.outputs_attempt() != row.attempt())
     return std::nullopt;
   return files.outputs();
+}
+
+void add_inputs_of_services(const table_view& view,
+                            proto::FileMarksReply& out) {
+  for (auto& row : get_services(view))
+    for (auto* spec :
+         {&row.spec(), &row.previous().spec(), &row.deploy().good().spec()})
+      for (auto& input : spec->files().inputs())
+        out.add_trees(input.tree());
 }
 
 void add_part_with_outputs(const table_view& view, const task_id& id,
@@ -104,6 +114,8 @@ proto::FileMarksReply list_marks(const table_view& view,
   };
   if (x.group() == cluster_group) {
     out.set_shards(static_cast<uint32_t>(get_shards(view).size()));
+    if (x.after().empty())
+      add_inputs_of_services(view, out);
     for_each_definition_behind(view, x.after(), [&](auto& row) {
       auto trees = trees_of(row);
       return add(definition_key(row), row.ByteSizeLong(), trees);

@@ -255,6 +255,11 @@ std::vector<proto::NodeRow> get_nodes(const table_view& view) {
   return get_rows<proto::NodeRow>(view, table::node);
 }
 
+void erase_node(table_view& view, std::string_view name, uint32_t number) {
+  view.erase(table::node, to_bytes(number));
+  view.erase(table::node_name, name);
+}
+
 uint32_t put_node(table_view& view, proto::NodeRow x) {
   if (x.number() == 0)
     x.set_number(next_number(view, "nodes"));

@@ -5,6 +5,7 @@
 
 #include "runtime/task/lost_time.hpp"
 #include "storage/rows/codec.hpp"
+#include "storage/rows/needs.hpp"
 #include "storage/rows/share_rows.hpp"
 #include "storage/rows/task_tables.hpp"
 #include "storage/tables/formats.hpp"
@@ -169,7 +170,7 @@ private:
 
 /// Adds the tasks of a queue, and the pieces that will follow them into it.
 void count_queue(const table_view& view, const queue_name& name,
-                 proto::CountsReply::Item& out) {
+                 proto::CountsReply::Item& out, need_table& needs) {
   // A distributed job with such pieces has more than this many in the queue.
   constexpr size_t stride = 100;
   auto queued = get_queued(view, name, most_counted + 1);
@@ -188,6 +189,8 @@ void count_queue(const table_view& view, const queue_name& name,
   if (out.first_size() < most_first && !queued.empty())
     out.add_first(to_string(queued[0].id));
   out.set_waiting(out.waiting() + n);
+  if (auto row = get_class(view, name.task_class))
+    needs.add(*row, n);
   out.set_more_wait(out.more_wait() || queued.size() > most_counted);
 }
 
@@ -268,8 +271,10 @@ void count_lost(table_view& view, std::string_view cause, uint64_t ms) {
 proto::CountsReply count_work(const table_view& view, int64_t now_ms) {
   proto::CountsReply out;
   work_table all{view};
+  need_table needs;
   for (auto& name : get_queues(view))
-    count_queue(view, name, all.at(name.product, name.task_class));
+    count_queue(view, name, all.at(name.product, name.task_class), needs);
+  needs.write(out);
   for (auto& x : get_all_live(view))
     if (auto row = get_task(view, x.id)) {
       auto& item = all.at(x.id.product, row->task_class());
@@ -328,6 +333,11 @@ void count_products(const table_view& view, int64_t state_ms,
 
 void merge_counts(proto::CountsReply& to, const proto::CountsReply& more) {
   merge_products(to, more);
+  need_table needs;
+  for (auto* xs : {&to.needs(), &more.needs()})
+    for (auto& x : *xs)
+      needs.add(x);
+  needs.write(to);
   to.mutable_concerns()->MergeFrom(more.concerns());
   for (auto& x : more.lost().items())
     add_loss(*to.mutable_lost(), x.cause(), x.ms());

@@ -380,6 +380,8 @@ std::optional<proto::NodeRow> get_node(const table_view& view, uint32_t number);
 /// Returns all nodes that ever registered, ordered by number.
 std::vector<proto::NodeRow> get_nodes(const table_view& view);
 
+void erase_node(table_view& view, std::string_view name, uint32_t number);
+
 /// Writes a node, which gets a number if *x* has none.
 /// @returns The number.
 uint32_t put_node(table_view& view, proto::NodeRow x);

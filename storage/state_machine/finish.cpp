@@ -193,7 +193,8 @@ void follow_failure(context ctx, const task_id& id, proto::TaskRow& row,
     spec, get_kind(ctx.view, spec.kind()).value_or(proto::KindInfo{}));
   auto& code = item.error().code();
   if (is_mishap(item) && std::ranges::count(rule.final_errors, code) == 0
-      && has_earned_try(ctx.view, id, row, spec)) {
+      && (has_earned_try(ctx.view, id, row, spec)
+          || (item.is_spared() && get_format(ctx.view) >= fleets_format))) {
     row.set_spared(row.spared() + 1);
     return wait_again(ctx, id, row, min_uncounted_pause);
   }
@@ -301,6 +302,12 @@ void end_attempt(context ctx, const task_id& id, proto::TaskRow& row,
   if ((outcome != proto::SUCCEEDED || !item.checkpoint_refused().empty())
       && get_format(ctx.view) >= causes_format)
     add_evidence(ctx, id, row, item, attempt);
+  if (outcome == proto::SUCCEEDED && item.has_output()
+      && item.output().data().size() <= max_message_bytes
+      && get_format(ctx.view) >= fleets_format) {
+    attempt.mutable_output()->set_size(item.output().size());
+    attempt.mutable_output()->set_data(item.output().data());
+  }
   put_attempt(ctx.view, id, attempt);
   sweep_checkpoints(ctx, id, row.state() == proto::SUCCEEDED);
   store_task(ctx, id, row);

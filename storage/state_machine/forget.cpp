@@ -59,6 +59,11 @@ void apply_forget(context ctx, const proto::ForgetCommand& command,
       put_key(ctx.view, id.product, mark->key, id);
     outcome.set_forgotten(outcome.forgotten() + 1);
   }
+  for (auto& name : command.nodes())
+    if (auto node = find_node(ctx.view, name);
+        node && get_format(ctx.view) >= fleets_format
+        && get_live(ctx.view, node->number).empty())
+      erase_node(ctx.view, name, node->number);
   for (auto& x : command.keys()) {
     auto named = find_key(ctx.view, x.product(), x.key());
     if (named && !get_task(ctx.view, *named))

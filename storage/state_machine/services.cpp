@@ -214,10 +214,13 @@ const proto::ServicePlace* find_place(const proto::ServiceRow& row,
   return found;
 }
 
-/// Returns whether *x* has the same epoch and start of a node as *before*.
+/// Returns whether *x* has the same epoch and start of a node as *before*, or a
+/// later start that has adopted it.
 bool is_kept(const proto::ServicePlace& x, const proto::ServicePlace* before) {
   return before && x.epoch() == before->epoch() && x.node() == before->node()
-         && x.incarnation() == before->incarnation();
+         && (x.incarnation() == before->incarnation()
+             || (before->is_adoptable()
+                 && x.incarnation() > before->incarnation()));
 }
 
 /// @param most Maximum number of places of one instance.

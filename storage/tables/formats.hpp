@@ -73,8 +73,11 @@ inline constexpr uint32_t checksums_format = 19;
 /// preemption, and sign-ins.
 inline constexpr uint32_t sharing_format = 20;
 
+/// Adds fleets, and the keys of services for their stops, inputs and resources.
+inline constexpr uint32_t fleets_format = 21;
+
 /// Newest format that this version knows. An entry of the log raises the tables
 /// of a group to it once all managers know it.
-inline constexpr uint32_t tables_format = sharing_format;
+inline constexpr uint32_t tables_format = fleets_format;
 
 } // namespace coppice

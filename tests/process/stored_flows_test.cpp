@@ -231,7 +231,25 @@ struct fixture : stored_data {
                    R"("name":"root?","slotHours":0.0023119)"));
     CAF_CHECK_EQUAL(node.stop(), 0);
   }
+
+  /// Both attempts of 1.1.1 ran on a fleet, and the service has had two inputs.
+  void check_format_21() {
+    start();
+    check_tasks(formats / "21/tasks.json", 1);
+    CAF_CHECK(says({"logs", "1.1.1"}, "attempt 2"));
+    CAF_CHECK(says({"service", "show", "cat"}, R"("stopsMain":true)"));
+    CAF_CHECK(eventually([&] {
+      return says({"service", "logs", "cat"}, "second");
+    }));
+    CAF_CHECK_EQUAL(coppice({"service", "rollback", "cat"}).code, 0);
+    CAF_CHECK(eventually([&] {
+      return says({"service", "logs", "cat"}, "first");
+    }));
+    CAF_CHECK_EQUAL(node.stop(), 0);
+  }
 };
+
+constexpr int64_t format_21_at = 1'798'574'231;
 
 constexpr int64_t format_20_at = 1'798'547'446;
 
@@ -423,6 +441,18 @@ CAF_TEST(a backup of format 20 opens whole) {
   set_date(format_20_at);
   restore(formats / "20/backup.coppice.zst");
   check_format_20();
+}
+
+CAF_TEST(a data folder of format 21 opens whole) {
+  set_date(format_21_at);
+  unpack(formats / "21/data.tar.zst");
+  check_format_21();
+}
+
+CAF_TEST(a backup of format 21 opens whole) {
+  set_date(format_21_at);
+  restore(formats / "21/backup.coppice.zst");
+  check_format_21();
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

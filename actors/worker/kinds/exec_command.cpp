@@ -10,6 +10,7 @@
 #include "files/attempt_files.hpp"
 #include "runtime/lease/attempt_end.hpp"
 #include "runtime/os/files.hpp"
+#include "runtime/os/gpu_devices.hpp"
 #include "runtime/spec/script.hpp"
 #include "runtime/spec/stop_signal.hpp"
 #include "runtime/spec/task_files.hpp"
@@ -73,22 +74,6 @@ result<> give_folder(const std::filesystem::path& dir,
   return ok();
 }
 
-/// Tells a command its GPUs.
-void add_devices(const std::vector<std::string>& devices,
-                 proto::StartCommand& to) {
-  std::string names;
-  std::string places;
-  for (size_t i = 0; i < devices.size(); ++i) {
-    names += (i == 0 ? "" : ",") + devices[i];
-    places += (i == 0 ? "" : ",") + std::to_string(i);
-  }
-  for (auto* variable : device_variables)
-    add_variable(to, variable, names);
-  // Without it, HIP applies CUDA's list to what ROCR's has left, and finds
-  // none.
-  add_variable(to, "HIP_VISIBLE_DEVICES", places);
-}
-
 proto::FinishCommand::Item ran_out_of_ram(const proto::CommandExited& x,
                                           uint64_t ram) {
   auto text = [](uint64_t bytes) {
@@ -125,9 +110,7 @@ proto::StartCommand command_for(const run_start& start,
   }
   for (auto& argument : exec.argv())
     x.add_argv(argument);
-  auto& asked = exec.resources();
-  if (asked.cpus() > 0)
-    add_variable(x, "OMP_NUM_THREADS", std::to_string(asked.cpus()));
+  add_resources(exec.resources(), x);
   for (auto& [key, value] : exec.env())
     add_variable(x, key, value);
   // After those of the spec: a later entry wins.
@@ -142,16 +125,14 @@ proto::StartCommand command_for(const run_start& start,
     add_variable(x, resumes_variable, "1");
   add_variable(x, attempt_folder_variable, start.folder.string());
   add_variable(x, "COPPICE_ADDRESS", settings.client_address);
-  if (asked.ram_bytes() > 0)
-    add_variable(x, "COPPICE_RAM_MIB", std::to_string(asked.ram_bytes() >> 20));
   if (start.devices)
-    add_devices(*start.devices, x);
+    show_gpus(*start.devices, settings.has_amd_gpus, x);
   x.set_working_folder(working_folder_of(start).string());
   x.set_standard_input(exec.stdin());
   x.set_log_file(start.log_file.string());
   auto& limits = *x.mutable_limits();
   limits.set_address_space_bytes(exec.limits().memory_bytes());
-  limits.set_ram_bytes(asked.ram_bytes());
+
   limits.set_open_files(exec.limits().open_files());
   limits.set_cpu_seconds(exec.limits().cpu_seconds());
   x.set_stop_signal(stop_signal_number(exec.stop_signal()));

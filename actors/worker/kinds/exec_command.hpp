@@ -25,6 +25,7 @@ struct command_settings {
   command_rights rights{};
   /// How long a node that stops can wait for a command.
   std::chrono::milliseconds stop_budget = std::chrono::milliseconds::max();
+  bool has_amd_gpus = false;
 };
 
 /// Returns where relative paths of the command begin.

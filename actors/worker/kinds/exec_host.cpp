@@ -328,6 +328,8 @@ void exec_host_state::go_on(exec_attempt& x) {
   } else if (x.end) {
     if (x.is_stopped() || x.end->outcome() != proto::SUCCEEDED)
       say(x, run_wrote{x.output.read()});
+    else if (x.start.tells_all_output)
+      *x.end->mutable_output() = x.output.read();
     say(x, run_ended{std::move(*x.end)});
     *options.used_bytes -= x.used_bytes;
     if (x.resume)

@@ -19,9 +19,38 @@ exit_code forget(context& ctx, const std::string& node) {
   return code;
 }
 
+exit_code forget_down(context& ctx) {
+  proto::Request request;
+  request.mutable_nodes();
+  proto::Reply reply;
+  auto code = exit_code::success;
+  if (!ctx.ask(std::move(request), reply, code))
+    return code;
+  for (auto& x : reply.nodes().nodes()) {
+    if ((x.state() != "down" && x.state() != "left") || x.manager()
+        || x.regeneration() != proto::NO_PHASE)
+      continue;
+    if (x.leased() > 0)
+      ctx.complain(x.name()
+                   + " stays, because its tasks may still run; forget it by "
+                     "name to give them up");
+    else if (auto end = forget(ctx, x.name()); end != exit_code::success)
+      code = end;
+  }
+  return code;
+}
+
+void declare_forget(boost::program_options::options_description& x) {
+  x.add_options()(
+    "down", "forget all nodes that are down or have left, except managers");
+}
+
 result<action> prepare_forget(const arguments& args) {
-  if (auto okay = expect_words(args, 1, 1, "node"); !okay)
+  size_t words = args.has("down") ? 0 : 1;
+  if (auto okay = expect_words(args, words, words, "node"); !okay)
     return okay.error();
+  if (words == 0)
+    return action{forget_down};
   return action{
     [node = args.words[0]](context& ctx) { return forget(ctx, node); }};
 }
@@ -31,13 +60,13 @@ result<action> prepare_forget(const arguments& args) {
 const command forget_command_info{
   .name = "forget",
   .brief = "remove a node that is gone for good from the list",
-  .synopsis = "[options] NODE",
+  .synopsis = "[options] NODE|--down",
   .text
   = "The node must be down or have left. If it returns, it is listed again.\n"
     "Tasks and events still name it.\n"
     "\n"
     "Example: coppice forget worker-3\n",
-  .declare = nullptr,
+  .declare = declare_forget,
   .prepare = prepare_forget,
 };
 

@@ -5,6 +5,8 @@
 #include "apps/render/json.hpp"
 #include "apps/render/render.hpp"
 
+#include <algorithm>
+
 namespace po = boost::program_options;
 
 namespace coppice {
@@ -12,23 +14,29 @@ namespace coppice {
 namespace {
 
 void declare_nodes(po::options_description& x) {
-  x.add_options()("json", "print one JSON object per line");
+  x.add_options()("json", "print one JSON object per line")(
+    "fleet", text_value("NAME"), "list the nodes of this fleet");
 }
 
-exit_code show(context& ctx, bool json) {
+exit_code show_nodes(context& ctx, bool json, const std::string& fleet) {
   proto::Request request;
   request.mutable_nodes();
   proto::Reply reply;
   auto code = exit_code::success;
   if (!ctx.ask(std::move(request), reply, code))
     return code;
+  if (!fleet.empty()
+      && std::ranges::count(reply.nodes().fleets(), fleet, &proto::Fleet::name)
+           == 0)
+    ctx.complain("fleet " + fleet + " has no nodes");
   if (json) {
     for (auto& x : reply.nodes().nodes())
-      ctx.out << to_json(x) << "\n";
+      if (fleet.empty() || x.fleet() == fleet)
+        ctx.out << to_json(x) << "\n";
     for (auto& note : reply.nodes().notes())
       ctx.complain(note);
   } else {
-    ctx.out << render_nodes(reply.nodes(), now_ms());
+    ctx.out << render_nodes(reply.nodes(), now_ms(), fleet);
   }
   return code;
 }
@@ -36,8 +44,8 @@ exit_code show(context& ctx, bool json) {
 result<action> prepare_nodes(const arguments& args) {
   if (auto okay = expect_words(args, 0, 0, ""); !okay)
     return okay.error();
-  return action{
-    [json = args.has("json")](context& ctx) { return show(ctx, json); }};
+  return action{[json = args.has("json"), fleet = args.text("fleet")](
+                  context& ctx) { return show_nodes(ctx, json, fleet); }};
 }
 
 } // namespace

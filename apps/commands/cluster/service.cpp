@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "apps/cli/command_list.hpp"
+#include "apps/cli/local_inputs.hpp"
 #include "apps/commands/cluster/service_verbs.hpp"
 #include "apps/commands/task/output_printer.hpp"
 #include "apps/render/json.hpp"
@@ -11,6 +12,7 @@
 #include "config/node/service_sections.hpp"
 #include "runtime/service/instance_name.hpp"
 #include "runtime/service/service_rules.hpp"
+#include "runtime/service/service_settings.hpp"
 
 #include <algorithm>
 #include <array>
@@ -21,9 +23,9 @@ namespace coppice {
 
 namespace {
 
-constexpr std::array<std::string_view, 10> service_verbs{
-  "apply", "list",    "show",     "logs", "stop",
-  "start", "restart", "rollback", "move", "remove"};
+constexpr std::array<std::string_view, 11> service_verbs{
+  "apply",   "list",     "show", "logs",   "stop", "start",
+  "restart", "rollback", "move", "remove", "kill"};
 
 void declare_service(po::options_description& x) {
   auto add = x.add_options();
@@ -86,12 +88,27 @@ result<action> prepare_apply(const std::string& file, bool waits) {
   auto services = parse_service_file(text.value(), file, doubts);
   if (!services)
     return services.error();
-  return action{
-    [xs = std::move(services.value()), doubts, waits](context& ctx) {
-      for (auto& x : doubts)
-        ctx.complain(x);
-      return apply_services(ctx, xs, waits);
-    }};
+  auto base = std::filesystem::path{file}.parent_path();
+  if (base.empty() || !std::filesystem::is_regular_file(file))
+    base = ".";
+  auto inputs = std::make_shared<local_inputs>();
+  for (auto& x : services.value())
+    if (auto found = inputs->scan(task_options_of(x), base, doubts); !found)
+      return usage_error(file + ": service." + x.name() + ": "
+                         + found.error().message);
+  return action{[xs = std::move(services.value()), doubts, waits, base,
+                 inputs](context& ctx) mutable {
+    for (auto& x : doubts)
+      ctx.complain(x);
+    for (auto& x : xs) {
+      auto task = task_options_of(x);
+      if (auto code = inputs->store(ctx, task, base);
+          code != exit_code::success)
+        return code;
+      set_task_options(task, x);
+    }
+    return apply_services(ctx, xs, waits);
+  }};
 }
 
 result<action> prepare_service_logs(const arguments& args) {
@@ -131,7 +148,7 @@ result<action> prepare_service(const arguments& args) {
   if (std::ranges::count(service_verbs, verb) == 0)
     return usage_error(quote(verb)
                        + " is not apply, list, show, logs, stop, start, "
-                         "restart, rollback, move or remove");
+                         "restart, rollback, move, kill or remove");
   if (auto okay = check_service_options(args, verb); !okay)
     return okay.error();
   auto json = args.has("json");
@@ -190,6 +207,7 @@ const command service_command_info{
     "  stop      stops all instances, and keeps their state\n"
     "  start     starts them again\n"
     "  move      moves it, or NAME/N, to other nodes, and loses nothing\n"
+    "  kill      kills the instances that are stopping, or only NAME/N\n"
     "  remove    stops it, and erases its state\n"
     "\n"
     "Example: coppice service apply --wait web.conf\n",

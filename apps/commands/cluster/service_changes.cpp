@@ -147,8 +147,9 @@ exit_code change_service(context& ctx, const std::string& verb,
                          const std::string& name, bool waits) {
   auto code = exit_code::success;
   if (verb != "remove" && verb != "move"
-      && !ctx.expect_format(
-        {deploys_format, ("'service " + verb + "'").c_str()}, code))
+      && !ctx.expect_format({verb == "kill" ? fleets_format : deploys_format,
+                             ("'service " + verb + "'").c_str()},
+                            code))
     return code;
   proto::ServiceRequest x;
   std::optional<std::string> done = "is to " + verb;
@@ -157,6 +158,9 @@ exit_code change_service(context& ctx, const std::string& verb,
     done = "is to be stopped";
   } else if (verb == "move") {
     x.set_move(name);
+  } else if (verb == "kill") {
+    x.set_kill(name);
+    done = "is to be killed";
   } else if (verb == "stop") {
     x.set_stop(name);
   } else if (verb == "start") {

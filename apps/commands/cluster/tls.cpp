@@ -27,6 +27,8 @@ void declare_tls(po::options_description& x) {
                   "create, join: the config file of this node (default: "
                   "/etc/coppice/node.conf)")(
     "product", text_value("NAME"), "invite: the default product of a client")(
+    "for", text_value("DURATION"),
+    "invite: how long workers can join a fleet (default: 30d)")(
     "force", "finish: also if some credentials are of the former CA")(
     "json", "list: print one JSON object per line");
 }
@@ -49,6 +51,25 @@ result<action> prepare_tls_create(const arguments& args) {
   }};
 }
 
+result<action> prepare_fleet(const arguments& args, proto::Request request) {
+  using std::chrono::days;
+  auto life = args.duration("for", std::chrono::seconds{1}, days{3'650});
+  if (!life)
+    return life.error();
+  request.mutable_invite()->set_for_ms(life.value().value_or(days{30}).count());
+  return asking(request, [](context& ctx, const proto::Reply& reply) {
+    auto made = tls::parse_word(reply.invite().word());
+    if (!made)
+      return ctx.complain_of_silence(made.error());
+    ctx.out << reply.invite().word() << std::endl;
+    ctx.complain("for any number of workers, until "
+                 + tls::minute_of(made.value().expires_ms())
+                 + "; save it in a file, guard that like the credential of an "
+                   "admin, and run: coppice node --join FILE");
+    return exit_code::success;
+  });
+}
+
 result<action> prepare_invite(const arguments& args) {
   proto::Request request;
   auto& x = *request.mutable_invite()->mutable_holder();
@@ -68,8 +89,12 @@ result<action> prepare_invite(const arguments& args) {
   if (!is_node(x))
     whom += ", role " + std::string{role_name(x.role())};
   auto product = args.text("product");
-  if (args.has("product") && is_node(x))
+  if (args.has("product") && x.kind() != proto::Identity::CLIENT)
     return usage_error("--product is for clients");
+  if (x.kind() == proto::Identity::FLEET)
+    return prepare_fleet(args, request);
+  if (args.has("for"))
+    return usage_error("--for is for fleets");
   if (auto okay = check_product_name(product); !okay)
     return okay.error();
   return asking(
@@ -92,6 +117,9 @@ result<action> prepare_join(const arguments& args) {
   auto invitation = tls::parse_word(args.words[2]);
   if (!invitation)
     return invitation.error();
+  if (invitation.value().holder().kind() == proto::Identity::FLEET)
+    return usage_error("that is the invitation of a fleet; save it in a file, "
+                       "and run 'coppice node --join FILE'");
   return action{[at = manager.value(), x = invitation.value(),
                  config = args.text("config")](context& ctx) {
     auto as_issued = x;
@@ -115,10 +143,12 @@ std::string render_credentials(const proto::CredentialsReply& xs) {
     if (x.generation() == 0)
       rows.push_back({holder.name(), "", "", state, "", ""});
     else
-      rows.push_back(
-        {holder.name(), std::string{kind_name(holder.kind())},
-         std::string{is_node(holder) ? "" : role_name(holder.role())}, state,
-         render_time(x.expires_ms()), std::to_string(x.generation())});
+      rows.push_back({holder.name(), std::string{kind_name(holder.kind())},
+                      std::string{holder.kind() == proto::Identity::CLIENT
+                                    ? role_name(holder.role())
+                                    : ""},
+                      state, render_time(x.expires_ms()),
+                      std::to_string(x.generation())});
   }
   auto out
     = render_table({"NAME", "KIND", "ROLE", "STATE", "EXPIRES", "CA"}, rows);
@@ -197,7 +227,7 @@ struct tls_verb {
 
 constexpr std::array<tls_verb, 8> tls_verbs{{
   {"create", "", 0, 0, "config", prepare_tls_create},
-  {"invite", "manager, worker or client, and its name", 2, 3, "product",
+  {"invite", "manager, worker, fleet or client, and its name", 2, 3, "product",
    prepare_invite},
   {"join", "a manager's HOST:PORT and the invitation", 2, 2, "config",
    prepare_join},
@@ -220,6 +250,8 @@ result<action> prepare_tls(const arguments& args) {
   for (std::string option : {"config", "force", "json", "product"})
     if (args.has(option) && option != verb->option)
       return usage_error("--" + option + " does not work with " + name);
+  if (args.has("for") && name != "invite")
+    return usage_error("--for does not work with " + name);
   if (args.has("connect") && verb->option == "config")
     return usage_error("--connect does not work with " + name);
   auto counted
@@ -240,10 +272,11 @@ const command tls_command_info{
     "  create                      on the first manager: make the cluster's "
     "CA\n"
     "  invite manager|worker NAME  print an invitation for a node\n"
+    "  invite fleet NAME           print a file for 'coppice node --join'\n"
     "  invite client NAME [ROLE]   ROLE: viewer (default), operator or admin\n"
     "  join HOST:PORT WORD         on the invited machine: get the credential\n"
     "  list                        the credentials that are in use\n"
-    "  revoke NAME                 shut a node or client out\n"
+    "  revoke NAME                 shut a node, fleet or client out\n"
     "  ca                          print the CA's certificate, for HTTPS\n"
     "  replace, finish             begin and end the change to a new CA\n"
     "\n"

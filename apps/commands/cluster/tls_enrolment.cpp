@@ -3,7 +3,7 @@
 
 #include "apps/commands/cluster/tls_enrolment.hpp"
 
-#include "actors/links/tcp_dial.hpp"
+#include "actors/links/enrolment.hpp"
 #include "apps/render/text.hpp"
 #include "config/node/node_credential.hpp"
 #include "config/node/options.hpp"
@@ -12,8 +12,6 @@
 #include "tls/dial.hpp"
 #include "tls/invitation.hpp"
 
-#include <thread>
-
 namespace coppice {
 
 namespace {
@@ -21,8 +19,6 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr auto packaged_config = "/etc/coppice/node.conf";
-
-constexpr std::chrono::seconds join_patience{5};
 
 exit_code stop_enrolment(context& ctx, const error& why) {
   ctx.complain(why.message);
@@ -85,25 +81,6 @@ result<> check_replaceable(const fs::path& file, const proto::Invitation& x) {
                              : ", or set COPPICE_CREDENTIAL to another file")};
 }
 
-/// Asks until the manager answers: it gives the same key a second answer.
-result<std::string> fetch_grant(const host_port& manager,
-                                const proto::Invitation& invitation,
-                                const proto::JoinRequest& request,
-                                std::chrono::milliseconds patience) {
-  using join_clock = tls::deadline::clock;
-  for (auto end = join_clock::now() + patience;;) {
-    auto dialled = net::tcp_dial(manager.host, manager.port, join_patience);
-    unique_fd fd{dialled ? dialled.value() : -1};
-    auto granted = dialled ? tls::join(fd.get(), invitation, request,
-                                       join_clock::now() + join_patience)
-                           : dialled.error();
-    if (granted || granted.error().code != ec::unreachable
-        || join_clock::now() >= end)
-      return granted;
-    std::this_thread::sleep_for(std::chrono::milliseconds{200});
-  }
-}
-
 exit_code save_credential(context& ctx, const fs::path& file,
                           const tls::credential& x) {
   std::error_code ignored;
@@ -160,20 +137,13 @@ exit_code join_cluster(context& ctx, const host_port& manager,
     ready = tls::prepare_private_file(file);
   if (!ready)
     return stop_enrolment(ctx, ready.error());
-  auto secret = tls::make_key();
   proto::JoinRequest request;
-  request.set_public_key(tls::public_pem(secret));
   request.mutable_hosts()->Add(hosts.begin(), hosts.end());
-  auto granted
-    = fetch_grant(manager, invitation, request, ctx.connection().patience);
-  auto own
-    = granted
-        ? tls::parse_credential(tls::private_pem(secret) + granted.value())
-        : granted.error();
+  auto own = enrol({manager}, invitation, std::move(request),
+                   ctx.connection().patience);
   if (own)
     return save_credential(ctx, file, own.value());
-  ctx.complain("cannot join at " + to_string(manager) + ": "
-               + own.error().message);
+  ctx.complain(own.error().message);
   return own.error().code == ec::invalid_argument ? exit_code::refused
                                                   : exit_code::no_cluster;
 }

@@ -6,7 +6,7 @@
 #include "apps/cli/point_in_time.hpp"
 #include "apps/commands/task/split_option.hpp"
 #include "apps/render/text.hpp"
-#include "config/definitions/task_options.hpp"
+#include "config/node/task_options.hpp"
 #include "config/node/values.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/text/duration.hpp"

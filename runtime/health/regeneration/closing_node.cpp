@@ -23,7 +23,8 @@ bool closing_node::takes_services_along() const {
   if (order->phase > proto::DRAIN && is_closed)
     return true;
   return services == proto::VitalsReply::STOP
-         && (order->phase > proto::DRAIN || taken_slots == 0);
+         && (order->phase > proto::DRAIN
+             || (taken_slots == 0 && !has_slow_requests));
 }
 
 std::string closing_node::waits_for() const {
@@ -44,6 +45,8 @@ std::string closing_node::waits_for() const {
     return {};
   if (taken_slots > 0)
     return "tasks in " + std::to_string(taken_slots) + " slots";
+  if (has_slow_requests)
+    return "slow requests at its gateway";
   // The gateway stays open until it is known which services stop here.
   if (is_gateway && (!services || services == proto::VitalsReply::MOVE))
     return "its gateway's turn to close";

@@ -64,6 +64,8 @@ struct closing_node {
 
   /// Whether the gateway has clients that must finish first.
   bool has_clients = false;
+  /// Whether new clients would wait long for those, if it closed now.
+  bool has_slow_requests = false;
 };
 
 } // namespace coppice

@@ -44,6 +44,7 @@ bool has_successor(const proto::ServiceRow& service,
 bool could_have(const proto::NodeCard& card, const proto::ServiceRow& row) {
   auto rules = label_rules_of(row.spec());
   return card.worker() && !row.removed() && !row.stopped()
+         && accepts_fleet(row.spec(), card.fleet())
          && labels_match(rules, {card.labels().begin(), card.labels().end()});
 }
 
@@ -68,6 +69,8 @@ void look_at_service(regeneration_facts& out, const proto::RegenerationRow& row,
   out.place = find_place(*service, row);
   out.overlaps = out.place && has_successor(*service, *out.place);
   out.last_failure = service->last_failure();
+  out.stop_timeout
+    = std::chrono::milliseconds{service->spec().stop_timeout_ms()};
 }
 
 void look_at_node(regeneration_facts& out, const proto::RegenerationRow& row,
@@ -85,12 +88,15 @@ void look_at_node(regeneration_facts& out, const proto::RegenerationRow& row,
       placed += place.node().empty() ? 0 : 1;
       if (place.node() != row.node() || is_over(place))
         continue;
+      out.services_begin
+        = out.services_begin
+          || (place.status() != proto::SERVICE_READY && !place.is_stopping());
+      if (outlives_restart(service, place))
+        continue;
       is_here = true;
       serves_here = serves_here || place.status() == proto::SERVICE_READY;
       ++out.services_here;
       out.overlaps = out.overlaps || has_successor(service, place);
-      out.services_begin
-        = out.services_begin || place.status() != proto::SERVICE_READY;
     }
     out.services_begin
       = out.services_begin

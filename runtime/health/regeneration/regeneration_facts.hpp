@@ -67,6 +67,8 @@ struct regeneration_facts {
   bool services_begin = false;
   /// Node: whether the other managers can decide without it.
   bool quorum_without_it = true;
+  /// Service: see `ServiceSpec`.
+  std::chrono::milliseconds stop_timeout{0};
 };
 
 /// Data from which the facts of all regenerations follow.

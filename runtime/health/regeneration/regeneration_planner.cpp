@@ -48,10 +48,11 @@ struct worker_sets {
   std::unordered_set<std::string_view> well;
 };
 
-worker_sets find_workers(const regeneration_scene& scene) {
+worker_sets find_workers(const regeneration_scene& scene, int64_t date_ms) {
   worker_sets out;
   for (auto& x : scene.nodes) {
-    if (!decode_card(x.card).worker()
+    auto card = decode_card(x.card);
+    if (!card.worker() || is_written_off(x, card, date_ms)
         || (x.state == node_state::left && !is_missing(x, scene)))
       continue;
     out.all.insert(x.start.node);
@@ -340,15 +341,23 @@ std::chrono::milliseconds oldest(std::string_view node,
 
 std::vector<proto::RegenerationRow>
 what_wears(const regeneration_scene& scene, const regeneration_policy& policy,
-           const planner_time& now) {
+           const planner_time& now, std::string* held_back) {
   auto is_quiet = policy.quiet && policy.quiet->contain(now.date_ms);
   std::vector<proto::RegenerationRow> out;
   // Found only on demand: there may be thousands of nodes.
   std::optional<worker_sets> workers;
   auto keeps_enough = [&](const std::string& node) {
     if (!workers)
-      workers = find_workers(scene);
-    return keeps_capacity(node, *workers, policy);
+      workers = find_workers(scene, now.date_ms);
+    auto keeps = keeps_capacity(node, *workers, policy);
+    if (!keeps && held_back && std::ranges::none_of(scene.all, is_under_way))
+      *held_back
+        = "the regeneration of node " + node
+          + " is due, but regeneration.capacity_floor holds it back: "
+          + std::to_string(workers->well.size()) + " of "
+          + std::to_string(workers->all.size())
+          + " workers take tasks ('coppice forget --down' removes dead ones)";
+    return keeps;
   };
   auto add = [&](proto::RegenerationRow x) {
     if (is_quiet && !is_at_limit(x))

@@ -84,8 +84,10 @@ std::chrono::milliseconds oldest(std::string_view node,
 /// first, and their node only if none of its services can be tried. A service
 /// that was regenerated in vain is not tried again before its node. Nodes that
 /// have reached their maximum age come last.
+/// @param held_back Gets a clause for users if a node must wait for other
+/// workers.
 std::vector<proto::RegenerationRow>
 what_wears(const regeneration_scene& scene, const regeneration_policy& policy,
-           const planner_time& now);
+           const planner_time& now, std::string* held_back = nullptr);
 
 } // namespace coppice

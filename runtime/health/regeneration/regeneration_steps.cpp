@@ -285,7 +285,7 @@ step leave(const look& x) {
     return x.go(proto::RESTART);
   if (x.row.phase() == proto::QUIESCE)
     return await_turn(x);
-  if (x.lasts(x.limits.leave))
+  if (x.lasts(x.limits.leave + x.facts.stop_timeout))
     return x.end(proto::ROLLED_BACK, "it did not stop in time");
   return std::nullopt;
 }

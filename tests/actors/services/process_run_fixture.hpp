@@ -99,6 +99,7 @@ struct fixture : test_coordinator_fixture<> {
     options.launcher = launcher;
     options.folder = folder.path() / "services";
     options.term_grace = 3s;
+    options.homes = folder.path() / "homes";
   }
 
   ~fixture() override {

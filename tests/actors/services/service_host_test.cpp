@@ -75,6 +75,7 @@ struct fixture : test_coordinator_fixture<> {
     options.boot_time = boot_time;
     options.launcher = launcher;
     options.folder = folder.path();
+    options.homes = folder.path() / "homes";
     host = sys.spawn(service_host, options);
     self->send(host, listener_address{{"n1", 80}});
     consume_messages();

@@ -103,7 +103,7 @@ def check_variables(trial):
     assert printed("echo $OMP_NUM_THREADS", "--cpus=3") == "3"
     assert printed("echo $OMP_NUM_THREADS", "--cpus=3", "--env=OMP_NUM_THREADS=1") == "1"
     assert printed("echo ${OMP_NUM_THREADS-none} ${CUDA_VISIBLE_DEVICES-unset}", "--weight=3") == "none"
-    assert printed("echo $CUDA_VISIBLE_DEVICES $ROCR_VISIBLE_DEVICES", "--gpus=2") == "4,7 4,7"
+    assert printed("echo $CUDA_VISIBLE_DEVICES ${ROCR_VISIBLE_DEVICES-unset}", "--gpus=2") == "4,7 unset"
     own = int(pathlib.Path("/proc/self/oom_score_adj").read_text())
     assert int(printed("cat /proc/self/oom_score_adj")) == min(max(own, 0) + 500, 1000)
     # The launcher takes its own rank back once the command has started.

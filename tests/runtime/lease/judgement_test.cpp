@@ -169,3 +169,13 @@ CAF_TEST(the cause of a failure is a clause on one line) {
   x.mutable_error()->set_message(std::string(10'000, 'x'));
   CAF_CHECK_EQUAL(cause_of(x).size(), 200u);
 }
+
+CAF_TEST(ten losses in a row on fleets are no tries) {
+  std::vector<proto::Attempt> earlier;
+  CAF_CHECK(!is_spared_on_fleet(proto::STALLED, earlier));
+  while (is_spared_on_fleet(proto::NODE_GONE, earlier) && earlier.size() < 99)
+    earlier.emplace_back().set_reason(proto::LEASE_EXPIRED);
+  CAF_CHECK(earlier.size() == 10);
+  earlier[3].set_reason(proto::NODE_STOPPED);
+  CAF_CHECK(is_spared_on_fleet(proto::NODE_GONE, earlier));
+}

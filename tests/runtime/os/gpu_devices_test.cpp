@@ -21,15 +21,36 @@ CAF_TEST(GPUs are those of the environment or else of a driver) {
   };
   unsetenv("CUDA_VISIBLE_DEVICES");
   unsetenv("ROCR_VISIBLE_DEVICES");
-  CAF_CHECK(find_gpus(root.path()).empty());
+  CAF_CHECK(find_gpus(root.path()).names.empty());
   put("sys/class/kfd/kfd/topology/nodes/0/properties", "simd_count 0\n");
   put("sys/class/kfd/kfd/topology/nodes/1/properties", "a 1\nsimd_count 8\n");
-  CAF_CHECK(find_gpus(root.path()) == names{"0"});
+  CAF_CHECK(find_gpus(root.path()).names == names{"0"});
+  CAF_CHECK(find_gpus(root.path()).is_amd);
   // A container has only some, and CUDA counts those from 0.
   for (auto* name : {"nvidia2", "nvidia5", "nvidiactl", "nvidia-uvm"})
     put(std::string{"dev/"} + name, "");
-  CAF_CHECK((find_gpus(root.path()) == names{"0", "1"}));
+  CAF_CHECK((find_gpus(root.path()).names == names{"0", "1"}));
   setenv("CUDA_VISIBLE_DEVICES", "3, GPU-a,-1,4", 1);
-  CAF_CHECK((find_gpus(root.path()) == names{"3", "GPU-a"}));
+  CAF_CHECK((find_gpus(root.path()).names == names{"3", "GPU-a"}));
+  setenv("ROCR_VISIBLE_DEVICES", "5", 1);
+  CAF_CHECK(find_gpus(root.path()).names == names{"5"});
+  // Slurm sets both variables on a machine that has only NVIDIA's devices.
+  put("sys/class/kfd/kfd/topology/nodes/1/properties", "simd_count 0\n");
+  CAF_CHECK(find_gpus(root.path()).variable == "CUDA_VISIBLE_DEVICES");
+  unsetenv("ROCR_VISIBLE_DEVICES");
   unsetenv("CUDA_VISIBLE_DEVICES");
+}
+
+CAF_TEST(a command gets the variables of one vendor) {
+  auto shown = [](const std::vector<std::string>& devices, bool is_amd) {
+    proto::StartCommand x;
+    show_gpus(devices, is_amd, x);
+    std::string out;
+    for (auto& y : x.environment())
+      out += y.name().substr(0, 1) + '=' + y.value() + ' ';
+    return out + std::to_string(x.unset_size());
+  };
+  CAF_CHECK(shown({"4", "6"}, false) == "C=4,6 2");
+  CAF_CHECK(shown({"4", "6"}, true) == "R=4,6 H=0,1 1");
+  CAF_CHECK(shown({}, false) == "C= R= H= 0");
 }

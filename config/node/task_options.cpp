@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-#include "config/definitions/task_options.hpp"
+#include "config/node/task_options.hpp"
 
 #include "config/node/quoting.hpp"
 #include "config/node/values.hpp"

@@ -1,0 +1,122 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "actors/services/instance_folders.hpp"
+
+#include "actors/worker/kept_folders.hpp"
+#include "actors/worker/kinds/small_file.hpp"
+#include "files/attempt_files.hpp"
+#include "runtime/os/files.hpp"
+#include "runtime/os/own_thread.hpp"
+#include "runtime/service/service_settings.hpp"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <tuple>
+
+namespace coppice {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr auto fetched_mark = "fetched";
+constexpr auto restored_mark = "restored";
+
+fs::path own_folder_of(const fs::path& homes, const instance_key& x) {
+  return homes / (x.who.service + '.' + std::to_string(x.epoch) + ".run");
+}
+
+void remove_in_background(const fs::path& folder) {
+  // Otherwise the next start of the node removes it.
+  std::ignore = run_in_own_thread([folder] { remove_folder(folder); });
+}
+
+/// Returns when a file last changed in any way; zeros if it is a folder.
+std::pair<int64_t, int64_t> last_change_of(const fs::path& file) {
+  struct stat x {};
+  if (::lstat(file.c_str(), &x) != 0 || S_ISDIR(x.st_mode))
+    return {};
+  return {x.st_ctim.tv_sec, x.st_ctim.tv_nsec};
+}
+
+} // namespace
+
+instance_folders::instance_folders(const fs::path& homes,
+                                   const instance_key& key,
+                                   const command_rights& rights)
+  : data_(homes / (key.who.service + ".data")),
+    own_(own_folder_of(homes, key)),
+    user_(rights.user) {
+  // nop
+}
+
+result<> instance_folders::create() const {
+  for (auto& dir : {data_, inputs()}) {
+    if (auto made = make_folders(dir); !made)
+      return made;
+    if (::chmod(dir.c_str(), 0700) != 0
+        || (user_
+            && ::chown(dir.c_str(), user_->ids.uid(), user_->ids.gid()) != 0))
+      return file_refusal(dir, "cannot be given to the service", errno);
+  }
+  for (auto& way : {own_, own_.parent_path(), own_.parent_path().parent_path()})
+    if (user_ && ::chmod(way.c_str(), 0711) != 0)
+      return file_refusal(way, "cannot be opened to worker.user", errno);
+  return ok();
+}
+
+result<> instance_folders::fetch(const file_access& how,
+                                 const proto::ServiceSpec& spec) const {
+  attempt_place at{{}, own_, inputs(), {}};
+  if (user_)
+    at.owner = {user_->ids.uid(), user_->ids.gid()};
+  auto task = task_options_of(spec);
+  auto done = fetch_inputs(how, at, task);
+  return done ? write_small_file(own_ / fetched_mark, "") : done;
+}
+
+std::string instance_folders::find_written() const {
+  auto fetched = last_change_of(own_ / fetched_mark);
+  std::error_code err;
+  for (fs::recursive_directory_iterator i{inputs(), err}, end; !err && i != end;
+       i.increment(err))
+    if (i->path().filename() == "__pycache__")
+      i.disable_recursion_pending();
+    else if (last_change_of(i->path()) > fetched)
+      return i->path().lexically_relative(inputs());
+  return {};
+}
+
+void instance_folders::set_restored(bool x) const {
+  // Without the mark it gets its last saved state, as if it had crashed.
+  if (x)
+    std::ignore = write_small_file(own_ / restored_mark, "");
+  else
+    ::unlink((own_ / restored_mark).c_str());
+}
+
+bool instance_folders::is_restored() const {
+  return ::access((own_ / restored_mark).c_str(), F_OK) == 0;
+}
+
+void instance_folders::remove() const {
+  remove_in_background(own_);
+}
+
+void remove_instance_folders(const fs::path& homes,
+                             const std::vector<instance_key>& running) {
+  std::error_code err;
+  for (fs::directory_iterator i{homes, err}, end; !err && i != end;
+       i.increment(err))
+    if (i->path().extension() == ".run"
+        && std::ranges::none_of(running, [&](auto& x) {
+             return own_folder_of(homes, x) == i->path();
+           }))
+      remove_in_background(i->path());
+}
+
+} // namespace coppice

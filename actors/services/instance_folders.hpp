@@ -1,0 +1,64 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "files/file_access.hpp"
+#include "runtime/os/command_rights.hpp"
+#include "runtime/service/local_services.hpp"
+
+#include <filesystem>
+#include <string>
+#include <vector>
+
+namespace coppice {
+
+/// The folders of one instance of a process service. Blocks on the disk.
+class instance_folders {
+public:
+  /// @param homes Has those of all instances.
+  instance_folders(const std::filesystem::path& homes, const instance_key& key,
+                   const command_rights& rights);
+
+  result<> create() const;
+
+  /// Fetches the inputs of *spec* into `inputs`.
+  result<> fetch(const file_access& how, const proto::ServiceSpec& spec) const;
+
+  /// Returns a file among the inputs that was written since; empty if none was.
+  std::string find_written() const;
+
+  /// Records whether the process has its saved state, for a node that adopts
+  /// it.
+  void set_restored(bool x) const;
+
+  bool is_restored() const;
+
+  /// Removes all but `data`.
+  void remove() const;
+
+  /// Returns COPPICE_DATA, which all instances of the service on this node
+  /// share.
+  const std::filesystem::path& data() const {
+    return data_;
+  }
+
+  std::filesystem::path inputs() const {
+    return own_ / "work";
+  }
+
+  std::filesystem::path health_log() const {
+    return own_ / "health.log";
+  }
+
+private:
+  std::filesystem::path data_;
+  std::filesystem::path own_;
+  std::optional<system_user> user_;
+};
+
+/// Removes what other instances than *running* have left, but not their data.
+void remove_instance_folders(const std::filesystem::path& homes,
+                             const std::vector<instance_key>& running);
+
+} // namespace coppice

@@ -1,0 +1,27 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "runtime/health/leave_watch.hpp"
+
+#include <algorithm>
+
+namespace coppice {
+
+leave_watch::verdict leave_watch::look(std::chrono::milliseconds age,
+                                       bool is_busy) {
+  constexpr std::chrono::milliseconds longest_closing
+    = std::chrono::minutes{10};
+  auto [idle, lifetime, stop] = limits_;
+  if (is_busy || !busy_at_)
+    busy_at_ = age;
+  auto stop_at = lifetime - std::min(stop, lifetime / 2);
+  if (lifetime.count() > 0 && age >= stop_at)
+    return verdict::old;
+  if (lifetime.count() > 0
+      && age >= stop_at - std::min(lifetime / 10, longest_closing))
+    return verdict::close;
+  return idle.count() > 0 && age - *busy_at_ >= idle ? verdict::idle
+                                                     : verdict::stay;
+}
+
+} // namespace coppice

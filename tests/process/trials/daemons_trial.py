@@ -1,0 +1,170 @@
+#!/usr/bin/env python3
+# SPDX-FileCopyrightText: 2026 The Coppice contributors
+# SPDX-License-Identifier: BSD-3-Clause
+
+"""Services outlive the process of their node, stop in their own way, bring their code, and book what they need."""
+
+import concurrent.futures
+import contextlib
+import http.client
+import shutil
+import socket
+import ssl
+import subprocess
+import threading
+import urllib.error
+
+import side_by_side
+from clocked_cluster import eventually
+from service_cluster import ServiceCluster
+
+APP = """
+import http.server, os, time
+class Pages(http.server.BaseHTTPRequestHandler):
+    count = 0
+    def answer(self, text="", status=200):
+        self.send_response(status); self.send_header("Content-Type", "text/event-stream" if text == "" else "a/b")
+        self.end_headers(); self.wfile.write(str(text).encode())
+    def do_GET(self):
+        if self.path == "/write": open("app.db", "w").close()
+        self.answer(Pages.count if self.path == "/state" else open("page").read(), 500 if self.path == "/bug" else 200)
+    def do_PUT(self):
+        Pages.count = int(self.rfile.read(int(self.headers["Content-Length"]))); self.answer("ok")
+    def do_POST(self):
+        Pages.count += 1; self.answer()
+        for _ in range(int(self.path[1:])): self.wfile.write(b"x"); time.sleep(1)
+    def log_message(self, *_): pass
+http.server.ThreadingHTTPServer(("127.0.0.1", int(os.environ["PORT"])), Pages).serve_forever()
+"""
+
+
+def deploy(x, page, *lines):
+    """Workers can have the files only from the cluster."""
+    (code := x.folder / "code").mkdir()
+    (code / "app.py").write_text(APP)
+    (code / "page").write_text(page)
+    x.apply("web", 'command = sh -c "cd code; exec python3 app.py"', "input = code", *lines)
+    shutil.rmtree(code)
+
+
+def adoption(*place):
+    with ServiceCluster(*place, worker_gpus="5") as x:
+        starts = x.folder / "v/service-files/db.data/starts"
+        command = "command = sh -c 'echo $CUDA_VISIBLE_DEVICES >>$COPPICE_DATA/starts; exec sleep 999'"
+        task = x.ask("run", "--gpus=1", "--", "sleep", "999").strip()
+        eventually(lambda: "RUNNING" in x.ask("task", "--json", task), "it runs")
+        x.apply("db", command, "port = none", "gpus = 1", "overlap = yes", waits=False)
+        x.says("it waits for room: tasks have its 1 GPU")
+        x.ask("run", "--gpus=1", "--", "touch", x.folder / "stolen")
+        x.ask("cancel", task)
+        epoch = x.ready("db")["epoch"]
+        deploy(x, "1", "state_path = /state")
+        for count in "1", "2":
+            x.get("/s/web/0", b"")
+            x.crash("v")
+            assert x.get("/s/web/state") == count
+            x.ask("regenerate", "--wait", "v")
+            assert x.get("/s/web/state") == count and x.ready("db")["epoch"] == epoch
+        assert starts.read_text() == "5\n"
+        x.ask("service", "restart", "--wait", "db")
+        assert "no room for both" in x.ask("events") and starts.read_text() == "5\n5\n"
+        assert not (x.folder / "stolen").exists()
+        x.ask("service", "remove", "db")
+        eventually((x.folder / "stolen").exists, "the GPU is free")
+
+
+def stops(*place):
+    with ServiceCluster(*place, "vw") as x:
+        (x.folder / "slow.sh").write_text("trap 'echo told' USR1; echo began; sleep 999 & while :; do wait; done")
+        x.apply("slow", "command = sh slow.sh", "input = slow.sh", "port = none", "stop_signal = USR1",
+                "stop_target = main", "stop_timeout = 1h")
+        node = x.ready("slow")["node"]
+        eventually(lambda: "began" in x.ask("service", "logs", "slow"), "it has its trap")
+        x.refuses("no such instance is stopping", "service", "kill", "slow")
+        x.ask("service", "stop", "slow")
+        eventually(lambda: "it has up to 1h to stop" in x.ask("service", "list"), "it is slow", pause=0.2)
+        x.ask("regenerate", "--wait", node)
+        assert x.ask("service", "logs", "slow").count("told") == 1 and "stopping" in x.ask("service", "list")
+        x.ask("service", "kill", "--wait", "slow")
+        x.apply("batch", "command = echo batch", "port = none", "restart_delay = 100ms")
+        eventually(lambda: x.ask("service", "logs", "batch").count("batch\n") > 5, "it repeats", pause=0.2)
+        assert "failures" not in x.service("batch")
+
+
+def health(*place):
+    with ServiceCluster(*place, "vw") as x:
+        (fine := x.folder / "fine").touch()
+        x.apply("db", "command = sh -c 'rm $COPPICE_DATA/tried && sleep 999 || touch $COPPICE_DATA/tried'",
+                "port = none", f"health_command = sh -c 'sleep 0.5; cat {fine}'", "health_interval = 100ms", waits=False)
+        x.ready("db")
+        assert x.service("db")["failures"] == "1"
+        fine.unlink()
+        x.says("its health_command ended with exit code 1: cat:")
+        fine.touch()
+        x.ready("db")
+
+
+def revisions(*place):
+    with ServiceCluster(*place, "vw", files_grace="2s") as x, concurrent.futures.ThreadPoolExecutor() as pool:
+        over = threading.Event()
+        deploy(x, "old", "instances = 2", "overlap = yes")
+        visits = pool.submit(lambda: [x.get("/s/web/") for _ in iter(lambda: over.wait(0.02), True)])
+        try:
+            deploy(x, "new", "instances = 2", "overlap = yes")
+            assert x.get("/s/web/write") == "new"
+            x.says("it has written 'code/app.db' among its inputs")
+            for node in "vw":
+                shutil.rmtree(x.folder / node / "cache")
+            x.ask("service", "rollback", "--wait", "web")
+            assert x.get("/s/web/") == "old"
+        finally:
+            over.set()
+        print(f"{len(visits.result())} requests through a deploy and a rollback; none failed")
+
+
+def failures(*place):
+    with ServiceCluster(*place) as x:
+        for page in "12":
+            deploy(x, page, "request_timeout = 2s")
+        for _ in range(9):
+            with contextlib.suppress(urllib.error.HTTPError):
+                x.get("/s/web/bug")
+        x.says("revision 2: it answers most requests with 5xx > coppice service rollback web")
+        with x.open("/s/web/99", b"") as answer, contextlib.suppress(http.client.IncompleteRead):
+            x.ask("regenerate", "web")
+            assert not answer.read(), "an answer that was cut looks complete"
+
+
+def streams(*place):
+    with ServiceCluster(*place) as x:
+        deploy(x, "1", "overlap = yes", "drain = 0s")
+        for target, seconds in ("web", 4), ("a", 7):
+            with x.open(f"/s/web/{seconds}", b"") as answer:
+                x.ask("regenerate", "--wait", target)
+                assert answer.read() == b"x" * seconds
+
+
+def sites(binary, folder, port):
+    def certify(host):
+        (new := folder.parent / host).mkdir()
+        subprocess.run(f"openssl req -x509 -newkey ed25519 -nodes -days 90 -subj /CN={host} -keyout privkey.pem "
+                       f"-addext subjectAltName=DNS:{host} -out fullchain.pem".split(),
+                       cwd=new, check=True, capture_output=True)
+        new.rename(live / host)
+
+    (live := folder.parent / "live").mkdir()
+    certify("a.test")
+    with ServiceCluster(binary, folder, port, http_certificate=live, http_redirect=f"127.0.0.1:{port + 81}") as x:
+        deploy(x, "1", "host = a.test, b.test")
+        x.says("has no certificate for b.test")
+        certify("b.test")
+        x.says("All is well")
+        for host in "a.test", "b.test":
+            trust = ssl.create_default_context(cafile=live / host / "fullchain.pem")
+            trust.wrap_socket(socket.create_connection(("127.0.0.1", port + 80)), server_hostname=host).close()
+        plain = http.client.HTTPConnection("127.0.0.1", port + 81)
+        plain.request("GET", "/a?b", headers={"Host": "b.test"})
+        assert plain.getresponse().getheader("Location") == f"https://b.test:{port + 80}/a?b"
+
+
+side_by_side.main([adoption, stops, health, revisions, failures, streams, sites])

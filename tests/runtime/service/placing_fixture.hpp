@@ -1,0 +1,181 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/node_list.pb.h"
+#include "runtime/service/service_planner.hpp"
+
+#include <caf/test/unit_test.hpp>
+
+namespace coppice::test {
+
+using namespace std::chrono_literals;
+
+using step_kind = service_step::kind_type;
+
+/// Carries out the planner's decisions, as the tables would.
+struct placing_fixture {
+  placing_fixture() {
+    make_planner();
+  }
+
+  void make_planner() {
+    planner.emplace(limits, service_retry_limits{}, now);
+  }
+
+  // -- nodes ------------------------------------------------------------------
+
+  node_entry entry(const std::string& node, uint64_t incarnation) {
+    node_entry x;
+    x.start = {node, incarnation};
+    x.changed = {1, ++list_version_counter};
+    proto::NodeCard card;
+    card.set_worker(true);
+    for (auto& label : labels[node])
+      card.add_labels(label);
+    x.card = card.SerializeAsString();
+    return x;
+  }
+
+  void learn(const node_entry& x) {
+    planner->hosts.learn(x);
+  }
+
+  /// Adds a healthy node that polls.
+  void enter(const std::string& node, uint64_t incarnation = 1) {
+    learn(entry(node, incarnation));
+    alive[node] = incarnation;
+    poll(node);
+  }
+
+  void end(const std::string& node, node_state state,
+           down_cause cause = down_cause::none) {
+    auto x = entry(node, alive[node]);
+    x.state = state;
+    x.cause = cause;
+    alive.erase(node);
+    learn(x);
+  }
+
+  void drain(const std::string& node) {
+    auto x = entry(node, alive[node]);
+    x.hold = node_hold{1, 0};
+    learn(x);
+  }
+
+  /// Polls for *node*, with instances as in *reports*, or ready by default.
+  void poll(const std::string& node) {
+    proto::ServicesRequest x;
+    x.set_node(node);
+    x.set_incarnation(alive.at(node));
+    x.set_known(version);
+    x.set_knows_deploys(room.has_value());
+    if (room)
+      *x.mutable_room() = *room;
+    for (auto& row : rows)
+      for (auto& place : row.places()) {
+        if (place.node() != node
+            || (place.incarnation() != alive.at(node) && !adopts))
+          continue;
+        auto& out = *x.add_reports();
+        out.set_service(row.spec().name());
+        out.set_instance(place.instance());
+        out.set_epoch(place.epoch());
+        out.set_address(node + ":80");
+        auto said = reports.find(node);
+        out.set_status(said != reports.end() ? said->second
+                       : place.status() == proto::SERVICE_LEAVING
+                         ? proto::SERVICE_STOPPED
+                         : proto::SERVICE_READY);
+      }
+    planner->hosts.heard(x, now);
+  }
+
+  void poll_all() {
+    for (auto& [node, incarnation] : alive)
+      poll(node);
+  }
+
+  // -- services ---------------------------------------------------------------
+
+  proto::ServiceRow& add(const std::string& name, uint32_t instances = 1) {
+    auto& row = rows.emplace_back();
+    row.mutable_spec()->set_name(name);
+    row.mutable_spec()->set_form(proto::PROCESS_SERVICE);
+    row.mutable_spec()->add_command("run");
+    row.mutable_spec()->set_instances(instances);
+    row.set_number(static_cast<uint32_t>(rows.size()));
+    row.set_revision(1);
+    row.set_changed(++version);
+    return row;
+  }
+
+  std::optional<service_step> step() {
+    auto x = planner->next(rows, dropped, {}, now);
+    if (!x || x->kind == step_kind::drop)
+      return x;
+    auto row = std::find_if(rows.begin(), rows.end(), [&](auto& y) {
+      return y.spec().name() == x->service;
+    });
+    if (x->kind == step_kind::erase) {
+      rows.erase(row);
+      return x;
+    }
+    row->clear_places();
+    for (auto place : x->places) {
+      if (place.epoch() == 0)
+        place.set_epoch(++version);
+      *row->add_places() = place;
+    }
+    row->set_changed(++version);
+    ++commands;
+    return x;
+  }
+
+  /// Carries out all steps that are possible at once, while all nodes poll.
+  void settle() {
+    for (auto i = 0; i < 100; ++i) {
+      auto idle = !step();
+      poll_all();
+      if (idle && !planner->next(rows, dropped, {}, now))
+        return;
+    }
+    CAF_FAIL("it never comes to rest");
+  }
+
+  void pass(std::chrono::milliseconds time) {
+    for (; time > 0ms; time -= 500ms) {
+      now += 500ms;
+      poll_all();
+      step();
+    }
+  }
+
+  const proto::ServicePlace& place(size_t row = 0, int i = 0) {
+    static const proto::ServicePlace nothing;
+    return rows.at(row).places_size() > i ? rows.at(row).places(i) : nothing;
+  }
+
+  const std::string& node(size_t row = 0, int i = 0) {
+    return place(row, i).node();
+  }
+
+  service_host_limits limits;
+  service_planner::time_point now{1h};
+  std::optional<service_planner> planner;
+  std::vector<proto::ServiceRow> rows;
+  std::set<std::string> dropped;
+  std::map<std::string, uint64_t> alive;
+  std::map<std::string, proto::ServiceStatus> reports;
+  std::map<std::string, std::vector<std::string>> labels;
+  uint64_t version = 1;
+  uint64_t list_version_counter = 0;
+  int commands = 0;
+  /// What each node has; absent for an older version.
+  std::optional<proto::Room> room;
+  /// Whether a new start of a node has the instances of the last.
+  bool adopts = false;
+};
+
+} // namespace coppice::test
