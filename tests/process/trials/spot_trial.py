@@ -20,7 +20,7 @@ from fleet_cluster import FleetCluster
 from secure_cluster import HOST
 from switched_cluster import enter_own_network, ip
 
-WORKERS, AT_ONCE, PIECES, STEPS = 200, 20, 120, 40
+WORKERS, AT_ONCE, PIECES, STEPS = 200, 20, 240, 40
 PIECE = """#!/bin/sh
 trap 'stops=1' TERM
 step=0; [ ! -s step ] || read -r step <step
@@ -79,7 +79,7 @@ def run(binary, folder):
     with FleetCluster(binary, folder / "cluster", 7401, "abc") as x:
         x.found()
         file = x.invite_fleet("spot")
-        job = x.ask("run", f"--split=1..{PIECES}", "--resume=step", "--resume-every=5s", f"--env=STEPS={STEPS}",
+        job = x.ask("run", f"--split={PIECES}", "--resume=step", "--resume-every=5s", f"--env=STEPS={STEPS}",
                     f"--env=LEDGERS={ledgers}", "--script=-", text=PIECE).strip()
         for number in range(1, WORKERS + 1):
             alive.append(boot(x, file, number))
