@@ -1,0 +1,74 @@
+# SPDX-FileCopyrightText: 2026 The Coppice contributors
+# SPDX-License-Identifier: BSD-3-Clause
+
+"""A hash of code and values that is the same in each process, which a pickle is not."""
+
+from __future__ import annotations
+
+import hashlib
+import io
+import types
+from typing import Any
+
+import cloudpickle  # type: ignore[import]
+
+ATOMS = type(None), bool, float, complex, str, type(...)
+CODE_PARTS = ("co_code", "co_consts", "co_names", "co_varnames", "co_freevars", "co_cellvars", "co_argcount",
+              "co_posonlyargcount", "co_kwonlyargcount", "co_flags", "co_exceptiontable")
+#: Of a class: what Python derives, or what only says where it was written.
+INCIDENTAL = {"__dict__", "__weakref__", "_abc_impl", "__slotnames__", "__firstlineno__", "__static_attributes__",
+              "__doc__"}
+
+
+class Fingerprints:
+    """Hashes each object once. None of them may change while it lives."""
+
+    def __init__(self) -> None:
+        self.pickler = cloudpickle.CloudPickler(io.BytesIO())
+        self.known: dict[int, tuple[object, bytes]] = {}
+        self.open: dict[int, int] = {}
+        self.cycles = 0
+
+    def of(self, x: Any) -> bytes:
+        if id(x) in self.known:
+            return self.known[id(x)][1]
+        if type(x) is int or type(x) in ATOMS:
+            return hashlib.sha256((hex(x) if type(x) is int else ascii(x)).encode()).digest()
+        if id(x) in self.open:
+            self.cycles += 1
+            return self.of(f"{len(self.open) - self.open[id(x)]} levels up")
+        self.open[id(x)], cycles = len(self.open), self.cycles
+        out = hashlib.sha256(type(x).__qualname__.encode() + b"\0" + self.contents(x)).digest()
+        del self.open[id(x)]
+        if cycles == self.cycles or not self.open:
+            self.known[id(x)] = x, out
+        return out
+
+    def contents(self, x: Any) -> bytes:
+        if type(x) in (bytes, bytearray):
+            return hashlib.sha256(x).digest()
+        if isinstance(x, (set, frozenset)):
+            return b"".join(sorted(map(self.of, x))) + self.of(getattr(x, "__dict__", None))
+        return b"".join(map(self.of, self.parts(x)))
+
+    def parts(self, x: Any) -> Any:
+        if type(x) in (list, tuple, dict):
+            return x.items() if type(x) is dict else x
+        if isinstance(x, types.CodeType):
+            return [getattr(x, name, None) for name in CODE_PARTS]
+        if isinstance(x, (type, types.FunctionType)):
+            return self.parts_of_code(x)
+        reducer = self.pickler.dispatch_table.get(type(x))
+        reduced = reducer(x) if reducer else x.__reduce_ex__(4)
+        if isinstance(reduced, str):
+            return getattr(x, "__module__", None), reduced
+        return [*reduced[:3], *(list(items or ()) for items in reduced[3:5])]
+
+    def parts_of_code(self, x: Any) -> Any:
+        reduced = self.pickler.reducer_override(x)
+        if reduced is NotImplemented or len(reduced) < 3:  # Workers import it.
+            return x.__module__, x.__qualname__
+        if isinstance(x, type):
+            return x.__name__, x.__bases__, sorted(y for y in vars(x).items() if y[0] not in INCIDENTAL)
+        used = sorted(reduced[2][1]["__globals__"].items())
+        return x.__code__, x.__defaults__, x.__kwdefaults__, x.__closure__, vars(x), used
