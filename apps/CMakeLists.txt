@@ -2,8 +2,20 @@
 # SPDX-License-Identifier: BSD-3-Clause
 
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS "*.cpp")
-list(REMOVE_ITEM sources "${CMAKE_CURRENT_SOURCE_DIR}/main.cpp")
-coppice_add_layer(apps ${sources})
+list(FILTER sources EXCLUDE REGEX "/main.cpp$")
+
+# A node carries the reporter within itself. Sanitizers cannot be static.
+add_executable(coppice_reporter reporter/main.cpp)
+target_link_libraries(coppice_reporter PRIVATE coppice::options)
+set_target_properties(coppice_reporter PROPERTIES
+  COMPILE_OPTIONS "-O2;-fno-exceptions" LINK_OPTIONS "-static;-s;LINKER:--gc-sections")
+set(reporter "${CMAKE_CURRENT_BINARY_DIR}/reporter_bytes.cpp")
+add_custom_command(OUTPUT "${reporter}" DEPENDS coppice_reporter reporter/embed.cmake VERBATIM
+  COMMAND "${CMAKE_COMMAND}" "-DIN=$<TARGET_FILE:coppice_reporter>" "-DOUT=${reporter}"
+    -P "${CMAKE_CURRENT_SOURCE_DIR}/reporter/embed.cmake")
+set_source_files_properties("${reporter}" PROPERTIES COMPILE_OPTIONS -w SKIP_PRECOMPILE_HEADERS ON)
+
+coppice_add_layer(apps ${sources} "${reporter}")
 target_link_libraries(coppice_apps PUBLIC coppice::gateway
   PRIVATE Boost::program_options libedit::libedit)
 # A manager mostly allocates small blocks from many threads. Only new and delete

@@ -4,12 +4,12 @@
 #include "apps/fleet_member.hpp"
 
 #include "actors/links/enrolment.hpp"
-#include "actors/worker/kept_folders.hpp"
 #include "actors/worker/unsaved_work.hpp"
 #include "apps/keeper/keeper_lock.hpp"
 #include "config/node/fleet_config.hpp"
 #include "config/node/node_credential.hpp"
 #include "runtime/os/files.hpp"
+#include "runtime/os/folder_walk.hpp"
 #include "runtime/os/journal.hpp"
 #include "tls/invitation.hpp"
 
@@ -48,8 +48,11 @@ result<> enter_fleet(const node_config& x) {
   auto own = enrol_in_fleet(x, {});
   if (!own && own.error().code == ec::unreachable) {
     log::print(log::level::warn, "coppice node: " + own.error().message
-                                   + "; it keeps trying for two minutes");
-    own = enrol_in_fleet(x, std::chrono::minutes{2});
+                                   + "; it keeps trying for up to two minutes");
+    constexpr node_config::ms patience = std::chrono::minutes{2};
+    own = enrol_in_fleet(x, x.worker.lifetime.count() > 0
+                              ? std::min(patience, x.worker.lifetime / 2)
+                              : patience);
   }
   if (!own)
     return error{own.error().code,

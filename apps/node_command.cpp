@@ -10,6 +10,7 @@
 #include "apps/launcher/launcher.hpp"
 #include "apps/launcher/process_tree.hpp"
 #include "apps/node_reload.hpp"
+#include "apps/reporter/reporter_bytes.hpp"
 #include "config/node/data_folder.hpp"
 #include "config/node/node_credential.hpp"
 #include "config/node/options.hpp"
@@ -68,6 +69,8 @@ int serve(const node_config& config, const node_environment& environment,
   raise_file_limit();
   node_start start;
   start.keeper_mark = mark;
+  start.reporter = reporter_bytes();
+  start.program = call.path;
   start.keeper_began = std::chrono::milliseconds{
     static_cast<int64_t>(start_time(environment.keeper)) * 1'000
     / ::sysconf(_SC_CLK_TCK)};

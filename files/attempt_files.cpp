@@ -4,6 +4,7 @@
 #include "files/attempt_files.hpp"
 
 #include "files/chunk_cache.hpp"
+#include "files/copies/work_disk.hpp"
 #include "files/object_reader.hpp"
 #include "files/object_writer.hpp"
 #include "files/tree_placer.hpp"
@@ -28,20 +29,8 @@ constexpr std::string_view missing_output_text = "the command did not write ";
 
 constexpr auto others_text = "; and others cannot be stored: ";
 
-result<std::shared_ptr<const manifest>>
-cached_manifest(const file_access& how, const std::string& tree) {
-  if (auto known = how.cache->find_manifest(tree))
-    return known;
-  auto read = read_manifests(how, {tree});
-  if (!read)
-    return read.error();
-  auto out = std::make_shared<const manifest>(std::move(read.value().front()));
-  how.cache->put_manifest(tree, out);
-  return out;
-}
-
-result<manifest> inputs_of(const file_access& how,
-                           const proto::ExecPayload& exec) {
+result<manifest> merge_inputs(const file_access& how,
+                              const proto::ExecPayload& exec) {
   manifest out;
   for (auto& input : exec.files().inputs()) {
     auto all = cached_manifest(how, input.tree());
@@ -59,6 +48,80 @@ result<manifest> inputs_of(const file_access& how,
   }
   sort_manifest(out);
   return out;
+}
+
+/// Returns the same object for the same inputs, where that is cheap.
+result<manifest_ptr> inputs_of(const file_access& how,
+                               const proto::ExecPayload& exec,
+                               bool is_resumed) {
+  auto& inputs = exec.files().inputs();
+  auto is_common
+    = !is_resumed && std::ranges::none_of(inputs, &proto::FileInput::is_split);
+  if (is_common && inputs.size() == 1)
+    return cached_manifest(how, inputs[0].tree());
+  std::string trees;
+  for (auto& x : inputs)
+    trees += x.tree();
+  if (auto known = is_common ? how.cache->find_manifest(trees) : nullptr)
+    return known;
+  auto files = merge_inputs(how, exec);
+  if (!files)
+    return files.error();
+  for (auto& pattern : exec.files().resume())
+    std::erase_if(files.value(), [&](auto& x) {
+      return is_resumed && is_selected(pattern, x.path());
+    });
+  auto out = std::make_shared<const manifest>(std::move(files.value()));
+  if (is_common)
+    how.cache->put_manifest(trees, out);
+  return out;
+}
+
+/// Writes files into *folder*, once the disk has room for them.
+result<target_folder>
+place_claimed(const file_access& how, const attempt_place& at,
+              const manifest& files, const std::filesystem::path& folder) {
+  auto to = target_folder::open(folder, at.owner);
+  if (!to)
+    return to;
+  auto done = at.disk ? at.disk->claim(at.folder, files) : ok();
+  if (done)
+    done = place_files(how, files, to.value());
+  if (!done)
+    return done.error();
+  if (at.disk)
+    at.disk->settle(at.folder);
+  return to;
+}
+
+/// Does the same in a folder that an earlier attempt has left, or a later one
+/// can use.
+result<> place_in_spare(const file_access& how, const attempt_place& at,
+                        const manifest_ptr& files) {
+  auto spare
+    = at.disk->spares.take(at.key.task.product, files, at.working_folder);
+  auto began = spare_inputs::clock::now();
+  auto to = place_claimed(how, at, spare.copy.missing(), at.working_folder);
+  if (!to)
+    return to.error();
+  if (!to.value().give(to.value().top(), "."))
+    return to.value().cannot_write("");
+  auto took = spare_inputs::clock::now() - began;
+  spare.cost = std::max(spare.cost, took);
+  spare.copy.record(to.value(), std::min<std::chrono::nanoseconds>(
+                                  took, std::chrono::milliseconds{20}));
+  at.disk->spares.lend(std::move(spare));
+  return ok();
+}
+
+result<> attach_tree(const file_access& how, const attempt_place& at,
+                     proto::AttachFilesRequest x) {
+  proto::Request request;
+  x.set_id(to_string(at.key.task));
+  x.set_attempt(at.key.attempt);
+  *request.mutable_attach_files() = std::move(x);
+  auto reply = ask_one(how, std::move(request));
+  return reply ? result<>{ok()} : reply.error();
 }
 
 std::string describe_excluded(std::vector<std::string> paths) {
@@ -87,6 +150,11 @@ std::vector<scanned_file> without_largest(std::vector<scanned_file> xs,
 
 result<> store_what_fits(const file_access& how, const attempt_place& at,
                          const std::vector<scanned_file>& xs) {
+  // A store in a bucket refuses this, and so do older managers.
+  if (auto packed = pack_small_files(xs))
+    if (auto done = attach_tree(how, at, std::move(*packed));
+        done || may_pass(done.error()))
+      return done;
   auto whole = store_and_attach(how, at, xs, false);
   if (whole || !is_beyond_limits(whole.error()))
     return whole ? result<>{ok()} : whole.error();
@@ -114,6 +182,18 @@ void warn_of_old_outputs(const attempt_place& at, const proto::TaskFiles& files,
 
 } // namespace
 
+result<std::shared_ptr<const manifest>>
+cached_manifest(const file_access& how, const std::string& tree) {
+  if (auto known = how.cache->find_manifest(tree))
+    return known;
+  auto read = read_manifests(how, {tree});
+  if (!read)
+    return read.error();
+  auto out = std::make_shared<const manifest>(std::move(read.value().front()));
+  how.cache->put_manifest(tree, out);
+  return out;
+}
+
 scan_rules rules_for(const attempt_place& at) {
   return {.owner = at.owner ? std::optional{at.owner->user} : std::nullopt};
 }
@@ -124,14 +204,11 @@ store_and_attach(const file_access& how, const attempt_place& at,
   auto stored = store_files(how, files);
   if (!stored)
     return stored.error();
-  proto::Request request;
-  auto& x = *request.mutable_attach_files();
-  x.set_id(to_string(at.key.task));
-  x.set_attempt(at.key.attempt);
+  proto::AttachFilesRequest x;
   x.set_is_checkpoint(is_checkpoint);
   *x.mutable_tree() = stored.value().tree;
-  if (auto reply = ask_one(how, std::move(request)); !reply)
-    return reply.error();
+  if (auto done = attach_tree(how, at, std::move(x)); !done)
+    return done.error();
   return stored.value().tree;
 }
 
@@ -146,21 +223,21 @@ result<> fetch_inputs(const file_access& how, const attempt_place& at,
   // An item may have led a path out of the folder.
   if (auto okay = check_files(spec.exec()); !okay || !has_files(spec.exec()))
     return okay;
-  auto files = inputs_of(how, spec.exec());
-  if (files && is_resumed)
-    for (auto& pattern : spec.exec().files().resume())
-      std::erase_if(files.value(),
-                    [&](auto& x) { return is_selected(pattern, x.path()); });
-  auto to
-    = files ? target_folder::open(at.working_folder, at.owner) : files.error();
-  return to ? place_files(how, files.value(), to.value()) : to.error();
+  auto files = inputs_of(how, spec.exec(), is_resumed);
+  if (!files)
+    return files.error();
+  if (at.disk && !files.value()->empty() && !resumes(spec.exec()))
+    return place_in_spare(how, at, files.value());
+  auto to = place_claimed(how, at, *files.value(), at.working_folder);
+  return to ? result<>{ok()} : to.error();
 }
 
 result<> fetch_checkpoint(const file_access& how, const attempt_place& at,
                           const std::string& tree) {
   auto files = read_manifests(how, {tree});
-  auto to = files ? target_folder::open(at.folder, at.owner) : files.error();
-  return to ? place_files(how, files.value().front(), to.value()) : to.error();
+  auto to = files ? place_claimed(how, at, files.value().front(), at.folder)
+                  : files.error();
+  return to ? result<>{ok()} : to.error();
 }
 
 result<> store_outputs(const file_access& how, const attempt_place& at,

@@ -6,6 +6,7 @@
 #include "files/file_access.hpp"
 #include "files/file_scan.hpp"
 #include "files/target_folder.hpp"
+#include "runtime/files/manifest.hpp"
 #include "runtime/task/attempt_key.hpp"
 
 #include <filesystem>
@@ -16,6 +17,8 @@
 // Moves the files of an attempt between its folders and the store.
 
 namespace coppice {
+
+class work_disk;
 
 /// Name of the checkpoint in the folder of an attempt, and in its tree.
 inline constexpr auto checkpoint_entry = "checkpoint";
@@ -35,7 +38,13 @@ struct attempt_place {
   std::optional<file_owner> owner;
   /// When its command started, Unix time in milliseconds.
   int64_t started_ms = 0;
+  /// Null if its files need no claim, and its folder is always new.
+  std::shared_ptr<work_disk> disk{};
 };
+
+/// @pre *how* has a cache.
+result<std::shared_ptr<const manifest>>
+cached_manifest(const file_access& how, const std::string& tree);
 
 /// Completes the spec of a piece, and fetches its inputs.
 /// @param is_resumed Leaves out the inputs that are among its files to resume

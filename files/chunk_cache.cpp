@@ -5,6 +5,7 @@
 
 #include "runtime/files/file_object.hpp"
 #include "runtime/os/files.hpp"
+#include "runtime/os/folder_walk.hpp"
 #include "runtime/os/unique_fd.hpp"
 
 #include <fcntl.h>
@@ -14,13 +15,6 @@
 #include <utility>
 
 namespace coppice {
-
-namespace {
-
-/// What even the smallest file takes on most disks.
-constexpr uint64_t disk_block_bytes = 4'096;
-
-} // namespace
 
 chunk_cache::chunk_cache(std::filesystem::path dir, uint64_t max_bytes)
   : dir_(std::move(dir)),
@@ -44,7 +38,7 @@ std::optional<std::string> chunk_cache::get(const std::string& id) {
 }
 
 void chunk_cache::put(const std::string& id, std::string_view data) {
-  if (!is_object_id(id))
+  if (!is_object_id(id) || !give_way(floor_ + data.size()))
     return;
   auto path = dir_ / id;
   unique_fd file{
@@ -54,6 +48,19 @@ void chunk_cache::put(const std::string& id, std::string_view data) {
   add(id, data.size());
   if (!is_written)
     erase(id);
+}
+
+bool chunk_cache::give_way(uint64_t bytes) {
+  auto free = free_bytes_in(dir_);
+  if (free >= bytes)
+    return true;
+  std::lock_guard guard{lock_};
+  load();
+  while (free < bytes && !order_.empty()) {
+    free += order_.front().bytes;
+    erase(std::string{order_.front().id});
+  }
+  return free >= bytes;
 }
 
 chunk_cache::turn

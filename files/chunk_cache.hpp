@@ -5,6 +5,7 @@
 
 #include "runtime/files/manifest.hpp"
 
+#include <atomic>
 #include <cstdint>
 #include <filesystem>
 #include <functional>
@@ -17,6 +18,9 @@
 #include <string_view>
 
 namespace coppice {
+
+/// What even the smallest file takes on most disks.
+inline constexpr uint64_t disk_block_bytes = 4'096;
 
 /// The objects that a worker has fetched last. Losing any of it costs only
 /// time, so it has no errors. Thread-safe.
@@ -31,6 +35,15 @@ public:
   std::optional<std::string> get(const std::string& id);
 
   void put(const std::string& id, std::string_view data);
+
+  /// Sets how much of its disk new objects must leave free.
+  void keep_free(uint64_t bytes) {
+    floor_ = bytes;
+  }
+
+  /// Drops objects until that much of its disk is free.
+  /// @returns Whether it is.
+  bool give_way(uint64_t bytes);
 
   /// Waits until no other thread fetches, so that the pieces of a job share one
   /// transfer. Returns no turn if the caller is cancelled first.
@@ -57,6 +70,7 @@ private:
   const std::filesystem::path dir_;
 
   const uint64_t max_bytes_;
+  std::atomic<uint64_t> floor_ = 0;
 
   std::timed_mutex fetching_;
 

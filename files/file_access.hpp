@@ -35,6 +35,8 @@ struct file_access {
   /// Called with the bytes that are done, and all bytes.
   std::function<void(uint64_t, uint64_t)> on_progress
     = [](uint64_t, uint64_t) {};
+  /// Called with a clause for users when something slow begins.
+  std::function<void(const std::string&)> on_stage = [](auto&) {};
 };
 
 /// @returns The first refusal, if there is one.

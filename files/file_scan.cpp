@@ -135,6 +135,15 @@ private:
   result<> add(const file_source& x, bool follows) {
     if (x.is_match && is_left_out(rules_, x.name)) {
       out_.excluded.push_back(x.name);
+      auto means_folder
+        = [&](auto& y) { return y.ends_with('/') || !is_excluded(y, x.name); };
+      if (std::error_code ignored;
+          std::ranges::all_of(rules_.excludes, means_folder)
+          && !is_directory(x.from, ignored))
+        out_.warnings.push_back(
+          in_quotes(x.name)
+          + " is excluded although it is no folder; a slash at the end counts "
+            "only in .coppiceignore");
       return ok();
     }
     struct stat facts {};
@@ -142,6 +151,9 @@ private:
       return follows && (errno == ENOENT || errno == ELOOP)
                ? leave_out(x, std::strerror(errno))
                : unreadable(x, std::strerror(errno));
+    if (x.is_match && rules_.ignores
+        && rules_.ignores(x, S_ISDIR(facts.st_mode)))
+      return ok();
     if (rules_.owner && facts.st_uid != *rules_.owner)
       return unreadable(x, "it does not belong to worker.user");
     if (out_.files.size() >= max_manifest_entries)
@@ -201,6 +213,14 @@ private:
 };
 
 } // namespace
+
+file_source source_above(const file_source& x) {
+  auto from = x.from;
+  while (from.has_relative_path()
+         && (!from.has_filename() || from.filename() == "."))
+    from = from.parent_path();
+  return {from.parent_path(), fs::path{x.name}.parent_path()};
+}
 
 file_stamp stamp_of(const struct stat& x) {
   return {x.st_dev, x.st_ino, x.st_size,

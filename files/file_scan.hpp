@@ -11,6 +11,7 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -28,6 +29,9 @@ struct file_source {
   /// Nobody has named it: a pattern matches it.
   bool is_match = false;
 };
+
+/// Returns the folder that has *x*.
+file_source source_above(const file_source& x);
 
 /// Tells whether a file has changed.
 struct file_stamp {
@@ -50,6 +54,8 @@ struct scanned_file {
   proto::FileEntry entry;
   std::filesystem::path from;
   file_stamp stamp;
+  /// If it only grows while it is read, it counts with its first length.
+  bool may_grow = false;
 };
 
 struct scan_rules {
@@ -62,6 +68,8 @@ struct scan_rules {
   std::optional<file_source> top{};
   /// Whether links among the sources are followed.
   bool follows = true;
+  /// Leaves more out of what nobody has named; gets whether that is a folder.
+  std::function<bool(const file_source&, bool)> ignores{};
 };
 
 struct file_scan {

@@ -31,7 +31,13 @@ result<s3::call> call_to_get(const proto::ReadFilesReply& from,
   if (x.bucket() > static_cast<uint32_t>(from.head().buckets_size()))
     return senseless_reply();
   auto& bucket = from.head().buckets(static_cast<int>(x.bucket() - 1));
-  return s3::call{.bucket = bucket, .target = s3::key_of(bucket, x)};
+  s3::call out{.bucket = bucket, .target = s3::key_of(bucket, x)};
+  auto& now = from.current();
+  if (now.name() == bucket.name()
+      && (now.endpoint() != bucket.endpoint()
+          || now.region() != bucket.region()))
+    out.former = std::exchange(out.bucket, now);
+  return out;
 }
 
 /// Fetches objects, each once.

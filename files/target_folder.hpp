@@ -34,6 +34,11 @@ public:
   /// @pre *path* is empty, or `is_inner_path`.
   result<int> enter(std::string_view path);
 
+  /// Returns a descriptor of the folder itself.
+  int top() const {
+    return top_.get();
+  }
+
   /// Gives *name* in the folder *dir* to the owner.
   /// @returns False, with `errno`, if that fails.
   bool give(int dir, const char* name) const;

@@ -28,8 +28,9 @@ enum class pattern_start { in_each_part, above_parts };
 class output_walk {
 public:
   output_walk(const file_access& how, std::string_view pattern,
-              pattern_start start)
+              pattern_start start, const output_sink& overflow)
     : how_(how),
+      overflow_(overflow),
       pattern_(pattern),
       start_(start),
       is_matched_(tidy_path(pattern).empty()) {
@@ -97,8 +98,15 @@ private:
     }
     folders_.clear();
     unread_files_ = 0;
-    return out_.files.size() > max_manifest_entries ? result<>{too_many_files()}
-                                                    : ok();
+    if (out_.files.size() <= max_manifest_entries)
+      return ok();
+    if (!overflow_)
+      return too_many_files();
+    // One stays, to show that there were any.
+    sort_manifest(out_.files);
+    auto most = std::exchange(out_.files, {out_.files.back()});
+    most.pop_back();
+    return overflow_(std::move(most));
   }
 
   void take(const std::string& folder, proto::FileEntry& x) {
@@ -112,6 +120,7 @@ private:
   }
 
   const file_access& how_;
+  const output_sink& overflow_;
   std::string_view pattern_;
   pattern_start start_;
   /// Folders and ids of the tasks to ask for their parts.
@@ -162,11 +171,14 @@ result<> gather_input(const file_access& how, proto::FileInput& x,
 } // namespace
 
 result<task_outputs> read_outputs(const file_access& how, const std::string& id,
-                                  std::string_view pattern) {
-  auto out = output_walk{how, pattern, pattern_start::in_each_part}.run(id);
+                                  std::string_view pattern,
+                                  const output_sink& overflow) {
+  auto out
+    = output_walk{how, pattern, pattern_start::in_each_part, overflow}.run(id);
   if (!out || !out.value().has_outputs || !out.value().files.empty())
     return out;
-  return output_walk{how, pattern, pattern_start::above_parts}.run(id);
+  return output_walk{how, pattern, pattern_start::above_parts, overflow}.run(
+    id);
 }
 
 result<> gather_inputs(const file_access& how, proto::TaskSpec& job) {

@@ -25,10 +25,14 @@ struct task_outputs {
   std::string partial_tree;
 };
 
+/// Takes outputs away while more are found than a manifest can have.
+using output_sink = std::function<result<>(manifest)>;
+
 /// Returns the outputs that *pattern* selects; see `is_selected`. It is for the
 /// folder of each attempt or, if it finds nothing there, for the whole paths.
 result<task_outputs> read_outputs(const file_access& how, const std::string& id,
-                                  std::string_view pattern);
+                                  std::string_view pattern,
+                                  const output_sink& overflow = nullptr);
 
 /// Gives a job of a run the outputs of earlier jobs: stores a tree for each
 /// such input, and makes the items for `split_files`.

@@ -76,10 +76,26 @@ private:
       return error{ec::invalid_argument, data.error().message};
     struct stat facts {};
     if (data.value().size() != n || ::fstat(file_.get(), &facts) != 0
-        || stamp_of(facts) != x.stamp)
+        || (stamp_of(facts) != x.stamp
+            && !has_only_grown(x, stamp_of(facts),
+                               offset_ + n == x.entry.size())))
       return error{ec::conflict,
                    in_quotes(x.entry.path()) + " changed while it was read"};
     return data;
+  }
+
+  /// With the last chunk, reads the earlier ones again.
+  bool has_only_grown(const scanned_file& x, const file_stamp& now,
+                      bool is_last) const {
+    if (!x.may_grow || now.inode != x.stamp.inode || now.size <= x.stamp.size)
+      return false;
+    uint64_t offset = 0;
+    return !is_last || std::ranges::all_of(out_[at_].chunks(), [&](auto& id) {
+      auto data
+        = read_part(file_.get(), std::exchange(offset, offset + chunk_bytes_),
+                    chunk_bytes_, x.from);
+      return data && is_intact(id, data.value());
+    });
   }
 
   const std::vector<scanned_file>& xs_;
@@ -137,6 +153,27 @@ result<stored_files> store_files(const file_access& how,
     return id.error();
   out.tree.set_id(id.value());
   out.sent_bytes = to.value().sent_bytes();
+  return out;
+}
+
+std::optional<proto::AttachFilesRequest>
+pack_small_files(const std::vector<scanned_file>& xs) {
+  if (xs.size() > 32)
+    return std::nullopt;
+  manifest entries(xs.size());
+  std::ranges::transform(xs, entries.begin(), &scanned_file::entry);
+  proto::AttachFilesRequest out;
+  *out.mutable_tree() = measure(entries);
+  if (out.tree().bytes() > max_message_data / 4)
+    return std::nullopt;
+  auto chunks = chunk_cutter{xs, entries, max_message_data}.next();
+  auto pages = chunks ? encode_tree(entries) : chunks.error();
+  if (!pages)
+    return std::nullopt;
+  out.mutable_tree()->set_id(pages.value().back().id());
+  for (auto* some : {&chunks.value(), &pages.value()})
+    for (auto& x : *some)
+      *out.add_objects() = std::move(x);
   return out;
 }
 

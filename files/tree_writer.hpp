@@ -28,6 +28,10 @@ struct stored_files {
 result<stored_files> store_files(const file_access& how,
                                  const std::vector<scanned_file>& xs);
 
+/// Returns the tree of a few small files with all its objects, for one request.
+std::optional<proto::AttachFilesRequest>
+pack_small_files(const std::vector<scanned_file>& xs);
+
 /// Stores a manifest whose chunks are there already, and returns its id.
 result<std::string> store_manifest(const file_access& how, const manifest& xs);
 

@@ -8,6 +8,7 @@
 #include "runtime/flow/flow_plan.hpp"
 #include "runtime/flow/flow_start.hpp"
 #include "runtime/flow/flow_values.hpp"
+#include "runtime/flow/nested_flows.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/text/spelling.hpp"
@@ -43,9 +44,11 @@ bool contains(const google::protobuf::RepeatedPtrField<std::string>& xs,
 /// Checks one change.
 class change_check {
 public:
-  change_check(const table_view& view, const proto::DefinitionCommand& x)
+  change_check(const table_view& view, const proto::DefinitionCommand& x,
+               size_t max_payload)
     : view_(view),
       change_(x),
+      max_payload_(max_payload),
       flows_(view) {
     for (auto& trigger : x.put_triggers())
       triggers_.emplace(trigger.name(), &trigger);
@@ -86,11 +89,32 @@ private:
     take(error{code, what}, "");
   }
 
+  void check_run_size(const std::string& name, size_t bytes) {
+    if (bytes > max_payload_)
+      refuse(
+        ec::invalid_argument,
+        name + ": a run of it would have more than " + std::to_string(bytes)
+          + " bytes; at most " + std::to_string(max_payload_)
+          + " are allowed (task.max_payload in the config of the managers)");
+  }
+
+  /// A run has a copy of its flow, and of all that are nested in it.
+  void check_run_size(const proto::Flow& x) {
+    auto all = nested_flows(x, finder());
+    if (!all)
+      return take(all.error(), "");
+    all.value().push_back(&x);
+    size_t bytes = 0;
+    for (auto* y : all.value())
+      bytes += y->ByteSizeLong() - y->trigger().ByteSizeLong();
+    check_run_size(x.name(), bytes);
+  }
+
   void check(const proto::Flow& x) {
     auto where = x.name() + ": ";
     auto plan = plan_flow(x);
     take(plan ? ok() : result<>{plan.error()}, where);
-    take(check_flows_below(x, finder()), "");
+    check_run_size(x);
     if (okay_)
       take(check_new_definition(x, finder()), where);
     if (!x.has_trigger() || !okay_)
@@ -123,6 +147,7 @@ private:
     take(check_names(x), where);
     take(check_trigger(x, finder()), where);
     take(check_new_definition(x), where);
+    check_run_size(x.name(), x.task().ByteSizeLong());
   }
 
   result<> check_schedule(const proto::Trigger& x) const {
@@ -250,6 +275,7 @@ private:
   const table_view& view_;
 
   const proto::DefinitionCommand& change_;
+  size_t max_payload_;
 
   flow_collector flows_;
 
@@ -292,9 +318,9 @@ const proto::Flow* flow_collector::find(const std::string& name) const {
   return found == flows_.end() ? nullptr : &found->second;
 }
 
-result<> check_change(const table_view& view,
-                      const proto::DefinitionCommand& x) {
-  return change_check{view, x}.run();
+result<> check_change(const table_view& view, const proto::DefinitionCommand& x,
+                      size_t max_payload) {
+  return change_check{view, x, max_payload}.run();
 }
 
 trigger_circles circles_after(const table_view& view,

@@ -49,8 +49,9 @@ private:
 /// Checks a change that a user asks for.
 /// @returns `invalid_argument`, `not_found` or `conflict`, with a message that
 ///          begins with the name of what is wrong.
-result<> check_change(const table_view& view,
-                      const proto::DefinitionCommand& x);
+/// @param max_payload The option `task.max_payload`.
+result<> check_change(const table_view& view, const proto::DefinitionCommand& x,
+                      size_t max_payload = SIZE_MAX);
 
 /// Returns the circles of triggers as they will be after a change.
 trigger_circles circles_after(const table_view& view,

@@ -4,6 +4,7 @@
 #include "planning/format_needs.hpp"
 
 #include "runtime/event/failed_events.hpp"
+#include "runtime/fill/placeholders.hpp"
 #include "runtime/flow/flow_values.hpp"
 #include "runtime/service/service_settings.hpp"
 #include "runtime/spec/spec_check.hpp"
@@ -50,6 +51,12 @@ bool concerns_triggers(const proto::DefinitionCommand& x) {
          || x.handled_ms() != 0 || any_of(x.put(), &proto::Flow::has_trigger);
 }
 
+bool has_path_form(const proto::TaskSpec& x) {
+  return x.has_request()
+         && any_of(cut_at_placeholders(x.request().path(), true),
+                   &text_part::keeps_slashes);
+}
+
 /// A feature, and how to find it. *in_task* gets each task by itself, also the
 /// jobs of flows and the tasks of triggers.
 struct format_row {
@@ -63,6 +70,10 @@ struct format_row {
 constexpr format_row format_rows[] = {
   {.need = {fleets_format, "these settings of a service"},
    .in_service = has_daemon_keys},
+  {.need = {fleets_format, "--setup or --image"},
+   .in_task = [](auto& x) { return x.exec().has_runs_in(); }},
+  {.need = {fleets_format, "{{NAME:path}}"},
+   .in_task = has_path_form},
   {.need = {sharing_format, "--preemptible"},
    .in_task = [](auto& x) { return x.exec().preemptible(); }},
   {.need = {resume_format, "--resume, --stop-signal or --stop-timeout"},

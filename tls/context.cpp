@@ -55,9 +55,12 @@ int choose_protocol(SSL*, const unsigned char** out, unsigned char* size,
 int choose_site(SSL* link, int*, void* sites) {
   auto& all = *static_cast<const std::vector<site>*>(sites);
   auto* host = SSL_get_servername(link, TLSEXT_NAMETYPE_host_name);
-  auto found = std::ranges::find_if(
-    all, [&](auto& x) { return host && has_host(x.own, host); });
-  if (found != all.end() && found->settings)
+  const site* found = nullptr;
+  for (auto& x : all)
+    if (host && has_host(x.own, host)
+        && (!found || expires_at(x.own) > expires_at(found->own)))
+      found = &x;
+  if (found && found->settings)
     SSL_set_SSL_CTX(link, found->settings.get());
   return SSL_TLSEXT_ERR_OK;
 }

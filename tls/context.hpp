@@ -41,8 +41,8 @@ struct site {
   context settings;
 };
 
-/// Makes the first of *xs* hand a client over to the first that has the host
-/// that it asks for.
+/// Makes the first of *xs* hand a client over to the one that has the host
+/// that it asks for, and lasts longest.
 void choose_by_host(const std::vector<site>& xs);
 
 /// Returns the certificates that the holder of *x* shows.

@@ -79,6 +79,11 @@ result<trust_change> plan_succession(const trust_view& view,
       return refuse("the CA is being replaced already; 'coppice tls finish' "
                     "ends that");
     next = make_succession(own, view.now);
+    if (auto listed = list_credentials(view, {}); !listed.fleets().empty())
+      out.warning
+        = "the files of these fleets admit no more workers, so invite them "
+          "again: "
+          + some_names({listed.fleets().begin(), listed.fleets().end()});
     return out;
   }
   if (!own.former)
@@ -124,7 +129,8 @@ proto::CredentialsReply list_credentials(const trust_view& view,
     *out.add_concerns() = std::move(concern);
   for (auto& row : view.rows)
     if (row.holder().kind() == proto::Identity::FLEET && !row.is_revoked()
-        && row.expires_ms() > view.now)
+        && row.expires_ms() > view.now
+        && (!view.own || row.generation() == view.own->generation()))
       out.add_fleets(row.holder().name());
   if (!x.only_concerns())
     out.mutable_credentials()->Add(view.rows.begin(), view.rows.end());

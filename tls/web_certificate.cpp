@@ -118,6 +118,12 @@ result<> web_certificate::read() {
       || made.value().size() < std::min(secrets.size(), sites_.size()))
     return refuse(files_.key, "is not the key of the first certificate in "
                                 + files_.chain.string());
+  for (auto& former : sites_) {
+    auto is_it = [&](auto& x) { return to_pem(x) == to_pem(former.own); };
+    if (std::ranges::any_of(chain, is_it)
+        && std::ranges::none_of(made.value(), is_it, &site::own))
+      return refuse(files_.key, "has lost the key of one of its certificates");
+  }
   sites_ = std::move(made.value());
   choose_by_host(sites_);
   is_whole_ = is_whole;

@@ -113,9 +113,21 @@ void directory_state::keep_trees(const std::vector<std::string>& trees,
 
 void directory_state::attach_files(const proto::Request& x,
                                    const reply_handler& f) {
-  keep_trees({x.attach_files().tree().id()}, f, [this, x, f] {
-    auto copy = x;
+  auto bare = x;
+  proto::Request store;
+  auto& objects = *store.mutable_store_files()->mutable_objects();
+  objects.Swap(bare.mutable_attach_files()->mutable_objects());
+  auto attach = [this, bare, f] {
+    auto copy = bare;
     route_ids(copy, f);
+  };
+  auto& tree = x.attach_files().tree().id();
+  if (!x.attach_files().image().empty())
+    return attach();
+  if (objects.empty() || objects.rbegin()->id() != tree)
+    return keep_trees({tree}, f, attach);
+  ask_files(store, [f, attach](proto::Reply& reply) {
+    reply.has_error() ? f(reply) : attach();
   });
 }
 

@@ -33,6 +33,8 @@ result<> mark_all_buckets(const file_access& how, const file_options& x) {
            && y.prefix() == z->prefix();
   };
   auto done = mark_buckets(how, x.policy.grace, is_current);
+  if (!how.is_cancelled())
+    note_upload(*x.troubles, done);
   // If it was not this manager's turn yet, the next round is soon enough.
   if (done || done.error().code != ec::not_leader)
     *x.awaits_mark = false;
@@ -45,6 +47,7 @@ result<> mark_all_buckets(const file_access& how, const file_options& x) {
 
 file_collector_state::~file_collector_state() {
   options.troubles->set_of(name, {});
+  note_upload(*options.troubles, ok());
 }
 
 void file_collector_state::on_tick() {

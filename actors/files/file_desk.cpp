@@ -6,6 +6,7 @@
 #include "actors/replies.hpp"
 #include "files/object_reader.hpp"
 #include "files/object_writer.hpp"
+#include "files/s3/calls.hpp"
 #include "runtime/files/file_object.hpp"
 #include "runtime/os/own_thread.hpp"
 #include "storage/rows/task_tables.hpp"
@@ -30,8 +31,6 @@ bool has_chunk_data(const proto::FileObject& x) {
 
 result<proto::Reply> relay_chunks(const file_access& how,
                                   const proto::StoreFilesCommand& x) {
-  if (x.touch_size() > 0 || !std::ranges::all_of(x.objects(), has_chunk_data))
-    return error{ec::invalid_argument, "chunks must be sent by themselves"};
   auto to = object_writer::open(how);
   auto done = to ? to.value().put({x.objects().begin(), x.objects().end()})
                  : to.error();
@@ -43,6 +42,13 @@ result<proto::Reply> relay_chunks(const file_access& how,
 }
 
 } // namespace
+
+void note_upload(node_troubles& to, const result<>& outcome) {
+  if (outcome || s3::is_of_bucket(outcome.error()))
+    to.set_of("bucket", outcome ? ""
+                                : "its bucket takes no uploads: "
+                                    + outcome.error().message);
+}
 
 caf::result<proto::Reply> file_desk_state::on_request(proto::Request& x) {
   return changes_files(x) ? change(x) : query(x);
@@ -67,8 +73,15 @@ caf::result<proto::Reply> file_desk_state::change(proto::Request& x) {
   if (!command)
     return refusal(command.error());
   if (auto& y = command.value().store_files();
-      y.has_bucket() && std::ranges::any_of(y.objects(), has_chunk_data))
-    return relay([y](auto& how) { return relay_chunks(how, y); });
+      y.has_bucket() && std::ranges::any_of(y.objects(), has_chunk_data)) {
+    if (y.touch_size() > 0 || !std::ranges::all_of(y.objects(), has_chunk_data))
+      return refusal(ec::invalid_argument, "chunks must be sent by themselves");
+    return relay([y, to = options.troubles](auto& how) {
+      auto out = relay_chunks(how, y);
+      note_upload(*to, out ? result<>{ok()} : out.error());
+      return out;
+    });
+  }
   auto promise = self->make_response_promise<proto::Reply>();
   // No deadline: the replicator is in this process, and the caller has one.
   self->request(replicator, caf::infinite, std::move(command.value()))
@@ -89,6 +102,10 @@ caf::result<proto::Reply> file_desk_state::query(const proto::Request& x) {
   });
   if (!read)
     return refusal(read.error());
+  if (x.has_read_files() && read.value().has_read_files()
+      && options.policy.bucket)
+    *read.value().mutable_read_files()->mutable_current()
+      = *options.policy.bucket;
   auto is_outside = [](auto& y) { return y.bucket() != 0; };
   if (x.read_files().is_direct()
       || std::ranges::none_of(read.value().read_files().objects(), is_outside))

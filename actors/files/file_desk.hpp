@@ -44,6 +44,9 @@ struct file_options {
     = std::make_shared<std::atomic<bool>>(false);
 };
 
+/// Lets `status` say whether the bucket takes uploads.
+void note_upload(node_troubles& to, const result<>& outcome);
+
 /// The state of FILE_DESK.
 struct file_desk_state {
   using relay_work = std::function<result<proto::Reply>(const file_access&)>;

@@ -98,6 +98,9 @@ struct node_start {
   std::string last_end{};
   /// Human-readable problem that exists from the start; empty if none.
   std::string trouble{};
+  /// See `offer_reporter`, and the path of this program; both may be empty.
+  std::string_view reporter{};
+  std::string program{};
   /// See `NodeCard.keeper`.
   uint64_t keeper_mark = 0;
   /// When the keeper started, as time since boot.

@@ -23,6 +23,7 @@
 #include "actors/services/service_logs.hpp"
 #include "actors/triggers/trigger_host.hpp"
 #include "actors/worker/kinds/checksum.hpp"
+#include "actors/worker/kinds/reporter_file.hpp"
 #include "actors/worker/worker.hpp"
 #include "config/node/data_folder.hpp"
 #include "config/node/values.hpp"
@@ -301,6 +302,12 @@ private:
     options.cluster = caf::actor_cast<api_actor>(cluster_);
     options.disk = disk_;
     options.files = files_;
+    options.room = work_disk_of(config_, files_);
+    options.environments = environments_of(config_);
+    options.doubts_exits = !config_.fleet().empty();
+    options.commands.reporter
+      = offer_reporter(config_.shared_folder() / "bin", start_.reporter);
+    options.commands.program = start_.program;
     auto started = commands_.start(sys_, start_.launcher_fd,
                                    config_.cluster.name, std::move(options));
     if (!started) {
@@ -329,6 +336,7 @@ private:
     options.kept = std::move(commands_.instances);
     options.successor = commands_.successor;
     options.pool = commands_.pool;
+    options.environments = commands_.environments;
     options.files = files_;
     options.rights = rights();
     host_ = sys_.spawn(service_host, std::move(options));

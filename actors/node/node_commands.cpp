@@ -3,6 +3,7 @@
 
 #include "actors/node/node_commands.hpp"
 
+#include "actors/worker/environments/build_recipes.hpp"
 #include "runtime/service/service_settings.hpp"
 
 #include <caf/actor_system.hpp>
@@ -19,6 +20,8 @@ result<> node_commands::start(caf::actor_system& sys, int socket,
   if (!listed)
     return listed.error();
   launcher = sys.spawn<caf::detached>(launcher_link, socket);
+  room = options.room;
+  environments = options.environments;
   options.launcher = launcher;
   options.used_bytes = used_bytes;
   options.troubles = troubles;
@@ -49,6 +52,9 @@ result<> node_commands::start(caf::actor_system& sys, int socket,
 void node_commands::equip(executor_options& x, bool is_own) const {
   x.pool = is_own ? own_pool_ : pool;
   x.has_store = !is_own;
+  x.room = room;
+  x.environments = environments;
+  x.tools = tool_labels();
   if (!launcher)
     return;
   x.starters.emplace("exec", exec_starter(host));

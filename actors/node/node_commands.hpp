@@ -61,6 +61,10 @@ public:
   launcher_actor launcher;
 
   exec_host_actor host;
+
+  std::shared_ptr<work_disk> room;
+
+  std::shared_ptr<environment_shelf> environments;
   /// Until SERVICE_HOST takes them.
   std::vector<kept_instance> instances;
 

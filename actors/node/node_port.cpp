@@ -42,7 +42,7 @@ api_actor node_port::start_keeper() {
   if (!config_.fleet().empty())
     options.join_again = [this] {
       auto own = enrol_in_fleet(config_, {});
-      if (!own && own.error().code == ec::invalid_argument)
+      if (!own && own.error().code != ec::unreachable)
         give_up(own.error().message);
       return own;
     };

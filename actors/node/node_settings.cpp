@@ -3,9 +3,13 @@
 
 #include "actors/node/node_settings.hpp"
 
+#include "actors/worker/environments/build_recipes.hpp"
 #include "config/node/announced_host.hpp"
 #include "config/node/values.hpp"
 #include "files/chunk_cache.hpp"
+#include "files/copies/work_disk.hpp"
+#include "files/environments/environment_shelf.hpp"
+#include "files/s3/curl_library.hpp"
 #include "runtime/os/boot_time.hpp"
 #include "runtime/os/gpu_devices.hpp"
 #include "runtime/os/log.hpp"
@@ -119,10 +123,29 @@ std::string address_list(const std::vector<host_port>& xs) {
 }
 
 file_access file_access_of(const node_config& x) {
+  if (auto doubt = x.files.keys.empty() ? "" : s3::doubt_curl(); !doubt.empty())
+    log::warn("{}: {}", x.where("files.keys"), doubt);
   return {
     {},
     x.files.keys,
     std::make_shared<chunk_cache>(x.data.dir / "cache", x.files.cache_bytes)};
+}
+
+std::shared_ptr<work_disk> work_disk_of(const node_config& x,
+                                        const file_access& files) {
+  return std::make_shared<work_disk>(
+    x.attempts_folder(),
+    work_disk::limits{x.storage.reserve_bytes, !x.node.roles.manager,
+                      size_t{3} * x.worker.slots},
+    files.cache);
+}
+
+std::shared_ptr<environment_shelf> environments_of(const node_config& x) {
+  return std::make_shared<environment_shelf>(
+    x.shared_folder() / "environments",
+    environment_shelf::limits{x.worker.environments_keep,
+                              x.worker.environments_max_bytes,
+                              x.storage.reserve_bytes, !x.worker.user.empty()});
 }
 
 group_options group_options_of(const node_config& x, uint64_t member,
@@ -146,6 +169,7 @@ group_options group_options_of(const node_config& x, uint64_t member,
   options.place.configured = x.services;
   options.accept.max_payload_bytes = x.task.max_payload_bytes;
   options.follow.max_payload_bytes = x.task.max_payload_bytes;
+  options.start.max_payload_bytes = x.task.max_payload_bytes;
   auto& bad = options.accept.bad_nodes;
   bad.failures = x.quarantine.failures;
   bad.fast = x.quarantine.fast;
@@ -194,8 +218,7 @@ service_host_options service_options_of(const node_config& x,
   options.output = output_limits_of(x);
   options.term_grace = x.task.term_grace;
   options.stop_grace = x.keeper.stop_timeout * 9 / 10;
-  options.homes = x.worker.user.empty() ? x.data.dir / "service-files"
-                                        : x.work_folder() / "service-files";
+  options.homes = x.shared_folder() / "service-files";
   options.has_amd_gpus = find_gpus().is_amd;
   options.boot_time = read_boot_time;
   return options;
@@ -268,6 +291,8 @@ proto::NodeCard card_of(const node_config& x, host_port listening,
     for (auto& label : label_list(x))
       card.add_labels(label);
     for (auto& label : secret_labels(security.commands))
+      card.add_labels(label);
+    for (auto& label : tool_labels())
       card.add_labels(label);
     card.set_slots(x.worker.slots);
     card.set_adopts(true);

@@ -59,4 +59,9 @@ std::string address_list(const std::vector<host_port>& xs);
 /// Returns the keys and a new cache, without a way to the cluster.
 file_access file_access_of(const node_config& x);
 
+std::shared_ptr<work_disk> work_disk_of(const node_config& x,
+                                        const file_access& files);
+
+std::shared_ptr<environment_shelf> environments_of(const node_config& x);
+
 } // namespace coppice

@@ -3,11 +3,13 @@
 
 #include "actors/services/instance_folders.hpp"
 
-#include "actors/worker/kept_folders.hpp"
+#include "actors/worker/environments/entering.hpp"
 #include "actors/worker/kinds/small_file.hpp"
 #include "files/attempt_files.hpp"
 #include "runtime/os/files.hpp"
+#include "runtime/os/folder_walk.hpp"
 #include "runtime/os/own_thread.hpp"
+#include "runtime/service/service_rules.hpp"
 #include "runtime/service/service_settings.hpp"
 
 #include <sys/stat.h>
@@ -24,6 +26,9 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr auto fetched_mark = "fetched";
+/// Has the path of its environment.
+constexpr auto environment_mark = "environment";
+
 constexpr auto restored_mark = "restored";
 
 fs::path own_folder_of(const fs::path& homes, const instance_key& x) {
@@ -33,6 +38,26 @@ fs::path own_folder_of(const fs::path& homes, const instance_key& x) {
 void remove_in_background(const fs::path& folder) {
   // Otherwise the next start of the node removes it.
   std::ignore = run_in_own_thread([folder] { remove_folder(folder); });
+}
+
+/// See `preparation::settle`.
+result<std::string> pin_digest(const file_access& how, const instance_key& key,
+                               const std::string& digest) {
+  if (digest.empty())
+    return digest;
+  proto::Request request;
+  auto& x = *request.mutable_service()->mutable_pin();
+  x.set_service(key.who.service);
+  x.set_epoch(key.epoch);
+  x.set_digest(digest);
+  auto reply = ask_one(how, std::move(request));
+  if (!reply)
+    return reply.error();
+  auto& row = reply.value().service().service();
+  for (auto& place : row.places())
+    if (place.epoch() == key.epoch)
+      return spec_at(row, place.revision()).runs_in().digest();
+  return error{ec::conflict, "it has lost its place"};
 }
 
 /// Returns when a file last changed in any way; zeros if it is a folder.
@@ -48,7 +73,8 @@ std::pair<int64_t, int64_t> last_change_of(const fs::path& file) {
 instance_folders::instance_folders(const fs::path& homes,
                                    const instance_key& key,
                                    const command_rights& rights)
-  : data_(homes / (key.who.service + ".data")),
+  : key_(key),
+    data_(homes / (key.who.service + ".data")),
     own_(own_folder_of(homes, key)),
     user_(rights.user) {
   // nop
@@ -77,6 +103,34 @@ result<> instance_folders::fetch(const file_access& how,
   auto task = task_options_of(spec);
   auto done = fetch_inputs(how, at, task);
   return done ? write_small_file(own_ / fetched_mark, "") : done;
+}
+
+result<> instance_folders::prepare(preparation x,
+                                   const file_access& how) const {
+  x.order.user = own_;
+  x.order.attempt = key_.epoch;
+  x.settle = std::bind_front(pin_digest, std::cref(how), key_);
+  auto folder = x.run(how);
+  return folder
+           ? write_small_file(own_ / environment_mark, folder.value().native())
+           : folder.error();
+}
+
+result<> instance_folders::enter(const proto::ServiceSpec& spec,
+                                 bool has_amd_gpus,
+                                 proto::StartCommand& x) const {
+  auto folder = read_file(own_ / environment_mark);
+  if (!folder)
+    return folder.error();
+  if (spec.runs_in().has_setup()) {
+    enter_setup(folder.value(), x);
+    return ok();
+  }
+  if (x.working_folder().empty())
+    x.set_working_folder(inputs());
+  return enter_image(
+    folder.value(),
+    {own_, {data_}, gpu_flag_for(spec.resources(), has_amd_gpus)}, x);
 }
 
 std::string instance_folders::find_written() const {

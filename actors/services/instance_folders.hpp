@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "actors/worker/environments/preparation.hpp"
 #include "files/file_access.hpp"
 #include "runtime/os/command_rights.hpp"
 #include "runtime/service/local_services.hpp"
@@ -25,11 +26,18 @@ public:
   /// Fetches the inputs of *spec* into `inputs`.
   result<> fetch(const file_access& how, const proto::ServiceSpec& spec) const;
 
+  /// Gets its setup or its image ready.
+  result<> prepare(preparation x, const file_access& how) const;
+
+  /// Makes a command run in that.
+  result<> enter(const proto::ServiceSpec& spec, bool has_amd_gpus,
+                 proto::StartCommand& x) const;
+
   /// Returns a file among the inputs that was written since; empty if none was.
   std::string find_written() const;
 
-  /// Records whether the process has its saved state, for a node that adopts
-  /// it.
+  /// Records whether the process has started and has its saved state, for a
+  /// node that adopts it.
   void set_restored(bool x) const;
 
   bool is_restored() const;
@@ -52,6 +60,7 @@ public:
   }
 
 private:
+  instance_key key_;
   std::filesystem::path data_;
   std::filesystem::path own_;
   std::optional<system_user> user_;

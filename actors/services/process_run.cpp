@@ -110,7 +110,8 @@ void process_run_state::on_exited(const proto::CommandExited& x) {
   if (x.stopped())
     return finish(proto::SERVICE_STOPPED, "its node is being stopped");
   if (options.start.spec.has_restart_delay_ms() && trouble.empty()
-      && !x.has_signal() && x.code() == 0)
+      && !x.has_signal() && x.code() == 0
+      && (port == 0 || said != proto::SERVICE_STARTING))
     return leaving ? finish(proto::SERVICE_STOPPED, "") : pause();
   auto why = trouble.empty() ? "it " + describe_exit(x) : trouble;
   auto output = last_words.empty() ? end_of_service_log(log_file, log_begins,
@@ -218,7 +219,11 @@ void process_run_state::on_tick() {
 }
 
 void process_run_state::await_start(const std::string& unwell) {
+  if (!unwell.empty() && id == adopted_id && has_been_ready
+      && self->clock().now() >= start_ends)
+    return say(proto::SERVICE_UNHEALTHY, "it is not healthy: " + unwell);
   if (unwell.empty() && restored) {
+    folders->set_restored(true);
     // Tells a process that starts above its limit from one that has grown.
     if (served.memory_limit > 0 && id != adopted_id) {
       auto sizes = group_meter{}.measure({{served.pid, id}});

@@ -8,6 +8,7 @@
 #include "actors/services/instance.hpp"
 #include "actors/services/instance_folders.hpp"
 #include "actors/services/state_keeper.hpp"
+#include "actors/worker/environments/preparation.hpp"
 #include "actors/worker/handover.hpp"
 #include "actors/worker/launcher_link.hpp"
 #include "runtime/os/command_rights.hpp"
@@ -66,6 +67,9 @@ struct process_run_options {
   /// The way to its inputs, and the flag that ends their transfer.
   file_access files;
   cancel_flag cancel = std::make_shared<std::atomic<bool>>(false);
+  /// See `preparation`.
+  std::shared_ptr<environment_shelf> environments;
+  command_runner runner;
   bool has_amd_gpus = false;
   /// Set if its command already runs.
   std::optional<kept_instance> kept;
@@ -207,6 +211,9 @@ struct process_run_state {
   caf::actor_clock::time_point next_input_check{};
 
   command_health health;
+
+  /// Made at the start, so that it has the same secrets.
+  std::optional<proto::StartCommand> health_check;
   error_watch errors;
 
   /// When to check the amount of output next.
@@ -222,6 +229,9 @@ struct process_run_state {
   uint64_t id = 0;
   /// The id of a command that an earlier incarnation has started.
   uint64_t adopted_id = 0;
+
+  /// Whether that had got through its start.
+  bool has_been_ready = false;
 
   proto::ServiceStatus said = proto::SERVICE_PLACED;
 

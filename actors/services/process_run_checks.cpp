@@ -42,9 +42,12 @@ void process_run_state::begin_checks() {
       key(), [&](auto& x) { x.silence = health.failing_for(now); });
   if (!health.begin(now))
     return;
-  auto command = command_with(spec.health_command());
+  auto command
+    = health_check ? *health_check : command_with(spec.health_command());
   if (!command)
     return health.end(command.error().message, command_interval_of(spec), now);
+  health_check = command.value();
+  command.value().set_id(next_launch_id());
   ::unlink(folders->health_log().c_str());
   command.value().set_log_file(folders->health_log().string());
   command.value().set_ends_at_ns(

@@ -19,19 +19,30 @@ namespace coppice {
 
 void process_run_state::prepare() {
   auto& start = options.start;
-  if (start.spec.has_files() && !has_inputs) {
+  if ((start.spec.has_files() || start.spec.has_runs_in()) && !has_inputs) {
+    const preparation first{start.spec.runs_in(),
+                            "service " + start.who.service,
+                            start.spec.secrets(),
+                            options.rights,
+                            log_file,
+                            options.environments,
+                            options.runner};
     auto fetch = [to = self->address(), at = *folders, how = options.files,
-                  spec = start.spec] {
-      auto done = at.fetch(how, spec);
+                  spec = start.spec, first] {
+      auto done = spec.has_runs_in() ? at.prepare(first, how) : ok();
+      if (done)
+        done = at.fetch(how, spec);
       send_if_alive(
         to, inputs_fetched{done ? std::nullopt : std::optional{done.error()}});
     };
     if (said == proto::SERVICE_PLACED)
-      say(proto::SERVICE_STARTING, "it is fetching its inputs");
+      say(proto::SERVICE_STARTING, start.spec.has_runs_in()
+                                     ? "it is preparing its environment"
+                                     : "it is fetching its inputs");
     if (!run_in_own_thread(fetch))
       on_fetched({no_thread_for_files()});
   } else if (start.room && !start.room->claim()) {
-    auto why = "it waits for room: tasks have its "
+    auto why = "it waits for room: tasks have some of its "
                + describe_size(size_of(start.spec));
     say(proto::SERVICE_STARTING, why, start.spec.overlap() ? why : "");
     self->delayed_send(self, options.tick, caf::open_atom::value);
@@ -44,7 +55,10 @@ void process_run_state::on_fetched(const inputs_fetched& x) {
   has_inputs = !x.failure;
   if (!x.failure)
     return prepare();
-  auto why = "cannot fetch its inputs: " + to_valid_utf8(x.failure->message);
+  auto why = (options.start.spec.has_runs_in()
+                ? "cannot prepare its environment and inputs: "
+                : "cannot fetch its inputs: ")
+             + to_valid_utf8(x.failure->message);
   if (!may_pass(*x.failure) || x.failure->code == ec::storage_failure)
     return finish(proto::SERVICE_FAILED, why);
   say(proto::SERVICE_STARTING, why);
@@ -62,9 +76,11 @@ result<proto::StartCommand> process_run_state::command_with(
     out.set_working_folder(folders->inputs().string());
   if (start.spec.resources().gpus() > 0)
     show_gpus(start.room->devices(), options.has_amd_gpus, out);
-  if (auto added = add_rights(options.rights, start.spec.secrets(), out);
-      !added)
-    return added.error();
+  auto done = add_rights(options.rights, start.spec.secrets(), out);
+  if (done && start.spec.has_runs_in())
+    done = folders->enter(start.spec, options.has_amd_gpus, out);
+  if (!done)
+    return done.error();
   return out;
 }
 
@@ -88,7 +104,7 @@ void process_run_state::launch() {
   command.set_log_file(log_file.string());
   command.set_wants_group(spec.resources().ram_bytes() > 0);
   command.set_stop_signal(stop_signal_number(spec.stop_signal()));
-  command.set_stops_main(spec.stops_main());
+  command.set_stops_main(spec.stops_main() || command.stops_main());
   // They do not linger: the next instance waits for them.
   command.mutable_leftovers()->set_grace_ms(
     static_cast<uint64_t>(options.term_grace.count()));
@@ -99,12 +115,13 @@ void process_run_state::launch() {
   }
   restored = !options.keeper;
   folders->set_restored(false);
+  health_check.reset();
   await_health();
   self->send(
     options.launcher,
     launch_command{std::move(command), caf::actor_cast<launch_observer>(self)});
   running = true;
-  if (said != proto::SERVICE_READY)
+  if (said != proto::SERVICE_READY && said != proto::SERVICE_UNHEALTHY)
     say(proto::SERVICE_STARTING);
 }
 
@@ -113,8 +130,11 @@ void process_run_state::adopt(const kept_instance& x) {
   port = static_cast<uint16_t>(x.note.port());
   log_begins = x.note.log_begins();
   has_inputs = running = true;
-  restored = !options.keeper || folders->is_restored();
+  has_been_ready = folders->is_restored();
+  restored = !options.keeper || has_been_ready;
   await_health();
+  if (has_been_ready)
+    start_ends = self->clock().now() + std::chrono::seconds{3};
   self->send(options.launcher,
              adopt_command{id, caf::actor_cast<launch_observer>(self)});
   leaving = stopped = x.is_stopped;
@@ -127,9 +147,13 @@ void process_run_state::adopt(const kept_instance& x) {
 void process_run_state::pause() {
   served.pid = 0;
   // A daemon stays ready, so that its pauses cost the cluster nothing.
-  if (port == 0 && options.start.spec.health_command().empty()) {
+  if (port == 0) {
     options.here.services->put(options.start.who, served);
-    say(proto::SERVICE_READY, {}, warned);
+    health.excuse();
+    if (health.trouble().empty())
+      say(proto::SERVICE_READY, {}, warned);
+    else
+      say(proto::SERVICE_UNHEALTHY, "it is not healthy: " + health.trouble());
   } else {
     options.here.services->erase(options.start.who, options.start.epoch);
     health = {};

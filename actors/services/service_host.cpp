@@ -251,9 +251,13 @@ instance_actor service_host_state::spawn(instance_start x,
     how.successor = options.successor;
     if (kept)
       how.kept = *kept;
-    if (how.start.spec.has_files()) {
-      if (!line)
+    if (how.start.spec.has_files() || how.start.spec.has_runs_in()) {
+      if (!line) {
         line.emplace(self->system(), options.cluster, options.files);
+        builds.emplace(self->system(), options.launcher);
+      }
+      how.environments = options.environments;
+      how.runner = builds->runner();
       how.files = line->access(how.cancel);
     }
     how.save_patience = options.save_patience;

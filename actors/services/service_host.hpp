@@ -8,6 +8,7 @@
 #include "actors/observed.hpp"
 #include "actors/services/instance.hpp"
 #include "actors/services/state_keeper.hpp"
+#include "actors/worker/environments/preparation.hpp"
 #include "actors/worker/handover.hpp"
 #include "actors/worker/launcher_link.hpp"
 #include "config/node/node_config.hpp"
@@ -81,6 +82,7 @@ struct service_host_options {
   /// See `instance_folders`.
   std::filesystem::path homes;
   file_access files;
+  std::shared_ptr<environment_shelf> environments;
   std::shared_ptr<slot_pool> pool = std::make_shared<slot_pool>(1);
   bool has_amd_gpus = false;
   /// Instances to adopt.
@@ -233,6 +235,7 @@ struct service_host_state {
 
   /// Made for the first instance with inputs.
   std::optional<file_line> line;
+  std::optional<build_line> builds;
 
   bool stopping = false;
   /// Set once it was told to exit.

@@ -11,6 +11,7 @@
 #include "runtime/service/instance_name.hpp"
 #include "runtime/service/service_rules.hpp"
 #include "runtime/service/service_settings.hpp"
+#include "runtime/spec/environment.hpp"
 #include "storage/rows/node_list_rows.hpp"
 #include "storage/rows/service_tables.hpp"
 #include "storage/rows/task_tables.hpp"
@@ -38,6 +39,8 @@ std::string service_in(const proto::ServiceRequest& x) {
       return x.apply().name();
     case proto::ServiceRequest::kMove:
       return x.move().substr(0, x.move().find('/'));
+    case proto::ServiceRequest::kPin:
+      return x.pin().service();
     case proto::ServiceRequest::kKill:
       return x.kill().substr(0, x.kill().find('/'));
     case proto::ServiceRequest::kStop:
@@ -262,7 +265,7 @@ result<proto::ServiceCommand>
 service_placer_state::command_of(const proto::ServiceRequest& x) {
   proto::ServiceCommand out;
   auto service = service_in(x);
-  auto format = x.has_kill() ? fleets_format
+  auto format = x.has_kill() || x.has_pin() ? fleets_format
                 : x.has_stop() || x.has_start() || x.has_restart()
                   ? deploys_format
                   : format_needed_by(x.apply()).format;
@@ -277,7 +280,9 @@ service_placer_state::command_of(const proto::ServiceRequest& x) {
                    "the first shard is being created; try again"};
     out.set_name(x.apply().name());
     out.set_shard(journal_shard(x.apply().name(), shards));
-    *out.mutable_applied() = x.apply();
+    auto* before = find(x.apply().name());
+    *out.mutable_applied()
+      = before ? with_known_digest(x.apply(), *before) : x.apply();
     return out;
   }
   auto* row = find(service);
@@ -289,6 +294,8 @@ service_placer_state::command_of(const proto::ServiceRequest& x) {
     out.set_removed(true);
   else if (x.has_stop() || x.has_start())
     out.set_stopped(x.has_stop());
+  else if (is_image_digest(x.pin().digest()))
+    *out.mutable_pinned() = x.pin();
   else if (x.has_restart())
     out.set_restarted(x.revision() == 0 ? row->revision() : x.revision());
   if (out.change_case() != proto::ServiceCommand::CHANGE_NOT_SET)

@@ -140,7 +140,7 @@ trigger_scheduler_state::change(const proto::ChangeFlowsRequest& request) {
   auto& warnings = *done.mutable_change_flows()->mutable_warnings();
   if (okay) {
     auto read = store->read([&](const table_view& view, uint64_t) {
-      okay = check_change(view, x);
+      okay = check_change(view, x, options.max_payload_bytes);
       for (auto& text : circles_after(view, x).warnings())
         warnings.Add(std::move(text));
     });

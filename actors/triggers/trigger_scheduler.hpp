@@ -61,6 +61,8 @@ struct trigger_scheduler_options {
   std::function<firing_place()> place{};
   /// The real cluster.
   api_actor cluster{};
+  /// The option `task.max_payload`.
+  size_t max_payload_bytes = SIZE_MAX;
 };
 
 /// State of the TRIGGER_SCHEDULER: starts the runs of triggers, and owns what

@@ -69,7 +69,8 @@ void executor_state::init(executor_options xs) {
   link.serial = options.first_connection;
   pauses = {options.backoff_min, options.backoff_max};
   rng.seed(options.seed != 0 ? options.seed : std::random_device{}());
-  paths = {options.data_dir, options.work_dir, options.secrets};
+  paths = {options.data_dir, options.work_dir, options.secrets, options.room,
+           options.shard == 0 ? options.environments : nullptr};
   std::vector<attempt_key> adopted;
   for (auto& x : options.kept)
     adopted.push_back(to_attempt_key(x.note.ref()));

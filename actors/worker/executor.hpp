@@ -257,6 +257,10 @@ struct executor_state {
   /// Revokes a stop that the success of the command has overtaken.
   void keep_success(held_attempt& x);
 
+  /// Lets the next attempt start while *x* stores its outputs, unless too many
+  /// do.
+  void leave_slot(held_attempt& x);
+
   /// Returns how long an attempt may take to stop, from *now* on.
   ms grace_of(const held_attempt& x, time_point now) const;
 

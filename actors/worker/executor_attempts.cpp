@@ -97,6 +97,7 @@ void executor_state::on_run_event(run_event& x) {
       i->second.regeneration.reset();
   } else if (std::holds_alternative<run_succeeded>(x.what)) {
     keep_success(i->second);
+    leave_slot(i->second);
   } else if (std::holds_alternative<run_may_stop>(x.what)) {
     if (auto why = reason_to_leave(i->second))
       stop_attempt(x.key, why);
@@ -108,7 +109,7 @@ void executor_state::on_run_event(run_event& x) {
     table.transfers(x.key, std::move(moving->what));
   } else if (auto* over = std::get_if<run_ended>(&x.what)) {
     // Only managers that let commands be adopted understand such an offer.
-    if (i->second.adoptable)
+    if (i->second.adoptable && i->second.booked.size.slots > 0)
       short_commands.ended(i->second.got_slot_at, self->clock().now());
     ended(i, std::move(over->end));
     begin_slotless();
@@ -310,6 +311,19 @@ void executor_state::start_sleep(attempt_map::iterator i) {
 }
 
 // -- parts: ending ------------------------------------------------------------
+
+void executor_state::leave_slot(held_attempt& x) {
+  // A store that is away must not fill the disk.
+  if (!x.adoptable || x.spec->exec().files().outputs().empty()
+      || std::ranges::count_if(live, [](auto& y) { return y.second.is_done; })
+           > 8 * int64_t{options.slots})
+    return;
+  options.pool->count_adoptable(-int64_t{x.booked.size.slots});
+  options.pool->give_back(std::exchange(x.booked, 0));
+  short_commands.ended(x.got_slot_at, self->clock().now());
+  options.on_slots();
+  on_slots();
+}
 
 void executor_state::ended(attempt_map::iterator i, item end) {
   auto& [key, x] = *i;

@@ -334,6 +334,8 @@ void executor_state::send_pull() {
     x.add_kinds(kind);
   for (auto& label : options.labels)
     x.add_labels(label);
+  for (auto& label : options.tools)
+    x.add_labels(label);
   x.add_labels(std::string{runs_scripts_label});
   x.add_labels(std::string{books_resources_label});
   x.add_labels(std::string{moves_files_label});

@@ -6,8 +6,12 @@
 #include "actors/replies.hpp"
 #include "actors/worker/stray_processes.hpp"
 #include "actors/worker/task_run.hpp"
+#include "files/attempt_files.hpp"
+#include "files/copies/work_disk.hpp"
+#include "files/environments/environment_shelf.hpp"
 #include "files/folder_reader.hpp"
 #include "runtime/error.hpp"
+#include "runtime/os/folder_walk.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/os/output_guard.hpp"
 #include "runtime/os/own_thread.hpp"
@@ -247,6 +251,9 @@ void executor_files_state::release(const release_folders& xs) {
       // Its output ages from now on, no matter when the attempt last wrote.
       set_changed(paths.log_file(key), wall_clock_ms());
       auto folder = paths.folder(key);
+      if (paths.room)
+        paths.room->spares.take_back(folder / work_entry,
+                                     keys == &xs.succeeded);
       if (::rmdir(folder.c_str()) == 0) // Most are empty.
         continue;
       if (keys == &xs.succeeded)
@@ -254,6 +261,14 @@ void executor_files_state::release(const release_folders& xs) {
       else
         kept->add(key, folder);
     }
+}
+
+void executor_files_state::prune(folder_bounds bounds) {
+  if (paths.room)
+    bounds.wanted_bytes = paths.room->tend();
+  if (paths.environments)
+    paths.environments->prune();
+  kept->prune(bounds);
 }
 
 old_logs executor_files_state::find(const find_old_logs& x) const {
@@ -301,7 +316,7 @@ executor_files_actor::behavior_type executor_files(
     [self](const read_log& x) { return self->state.read(x); },
     [self](const read_attempt_folder& x) { return self->state.read(x); },
     [self](const release_folders& x) { self->state.release(x); },
-    [self](const prune_folders& x) { self->state.kept->prune(x.bounds); },
+    [self](const prune_folders& x) { self->state.prune(x.bounds); },
     [self](const find_old_logs& x) { return self->state.find(x); },
     [self](remove_logs& x) { self->state.remove_some(x); },
   };

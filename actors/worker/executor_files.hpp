@@ -23,6 +23,9 @@
 
 namespace coppice {
 
+class work_disk;
+class environment_shelf;
+
 /// Paths at which a worker keeps the files of its attempts.
 struct attempt_paths {
   std::filesystem::path data_dir;
@@ -30,6 +33,9 @@ struct attempt_paths {
   std::filesystem::path work_dir{};
   /// What to mask in their output.
   secret_store_ptr secrets{};
+  /// Gets the inputs of successes; may be null.
+  std::shared_ptr<work_disk> room{};
+  std::shared_ptr<environment_shelf> environments{};
 
   const std::filesystem::path& work() const noexcept {
     return work_dir.empty() ? data_dir : work_dir;
@@ -124,6 +130,8 @@ struct executor_files_state {
   proto::Reply read(const read_attempt_folder& x) const;
 
   void release(const release_folders& xs);
+
+  void prune(folder_bounds bounds);
 
   old_logs find(const find_old_logs& x) const;
 

@@ -27,6 +27,9 @@
 
 namespace coppice {
 
+class work_disk;
+class environment_shelf;
+
 /// Start options of the EXECUTOR.
 struct executor_options {
   // -- member types -----------------------------------------------------------
@@ -109,6 +112,11 @@ struct executor_options {
   log_bounds logs;
   /// The same for the folders of attempts that did not succeed.
   folder_bounds folders;
+  /// Null in tests.
+  std::shared_ptr<work_disk> room;
+  std::shared_ptr<environment_shelf> environments;
+  /// See `tool_labels`.
+  std::vector<std::string> tools;
   /// How much output is kept of one attempt.
   output_limits output;
   /// Whether the managers get the end of the output of successes, too.

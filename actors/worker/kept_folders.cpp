@@ -6,6 +6,7 @@
 #include "files/attempt_files.hpp"
 #include "files/folder_reader.hpp"
 #include "runtime/lease/lease_rules.hpp"
+#include "runtime/os/folder_walk.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/os/wall_clock.hpp"
 
@@ -21,22 +22,7 @@ namespace coppice {
 
 namespace fs = std::filesystem;
 
-namespace {
-
-/// Calls *f* with each entry below *folder* before it enters that, and with its
-/// depth. Follows no link.
-template <class F>
-void for_each_below(const fs::path& folder, F f) {
-  std::error_code err;
-  for (fs::recursive_directory_iterator
-         i{folder, fs::directory_options::skip_permission_denied, err},
-       end;
-       !err && i != end; i.increment(err))
-    if (struct stat facts{}; ::lstat(i->path().c_str(), &facts) == 0)
-      f(i->path(), facts, i.depth());
-}
-
-} // namespace
+namespace {} // namespace
 
 std::string attempt_folder_name(const attempt_key& x) {
   return to_lease_id(x);
@@ -45,21 +31,6 @@ std::string attempt_folder_name(const attempt_key& x) {
 std::optional<attempt_key> parse_folder_name(const std::string& name) {
   auto key = parse_lease_id(name);
   return key ? std::optional{key.value()} : std::nullopt;
-}
-
-void remove_folder(const fs::path& folder) {
-  std::error_code err;
-  fs::remove_all(folder, err);
-  if (err == std::errc::permission_denied && ::geteuid() != 0) {
-    ::chmod(folder.c_str(), 0700);
-    for_each_below(folder, [](auto& path, auto& facts, int) {
-      if (S_ISDIR(facts.st_mode))
-        ::chmod(path.c_str(), 0700);
-    });
-    fs::remove_all(folder, err);
-  }
-  if (err)
-    log::warn("executor cannot remove {}: {}", folder.string(), err.message());
 }
 
 bool shelve_folder(const fs::path& folder, const fs::path& shelf) {

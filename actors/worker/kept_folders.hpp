@@ -17,10 +17,6 @@ std::string attempt_folder_name(const attempt_key& x);
 
 std::optional<attempt_key> parse_folder_name(const std::string& name);
 
-/// Removes a folder with all that is in it, even what a command has made
-/// read-only.
-void remove_folder(const std::filesystem::path& folder);
-
 /// Moves the folder of an attempt that has just ended into *shelf*.
 /// @returns Whether that was possible.
 bool shelve_folder(const std::filesystem::path& folder,

@@ -5,6 +5,7 @@
 
 #include "proto/launcher.pb.h"
 
+#include <cstdlib>
 #include <string>
 #include <utility>
 
@@ -27,6 +28,12 @@ inline void add_resources(const proto::TaskResources& x,
     return;
   add_variable(to, "COPPICE_RAM_MIB", std::to_string(x.ram_bytes() >> 20));
   to.mutable_limits()->set_ram_bytes(x.ram_bytes());
+}
+
+/// Returns the PATH that commands inherit.
+inline std::string own_search_path() {
+  auto* path = std::getenv("PATH");
+  return path ? path : "/bin:/usr/bin";
 }
 
 } // namespace coppice

@@ -139,6 +139,8 @@ struct run_start {
   bool has_store = true;
   /// A folder of its own; created by whoever needs it.
   std::filesystem::path folder;
+  /// Only for a command: its setup or its image, once that is ready.
+  std::filesystem::path environment;
   /// File for its output; created by whoever needs it.
   std::filesystem::path log_file;
   /// How much output is kept.

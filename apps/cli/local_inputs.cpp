@@ -4,10 +4,14 @@
 #include "apps/cli/local_inputs.hpp"
 
 #include "apps/cli/file_transfer.hpp"
+#include "apps/cli/input_scan.hpp"
 #include "apps/render/text.hpp"
+#include "config/definitions/user_input.hpp"
 #include "files/tree_writer.hpp"
 #include "runtime/files/file_paths.hpp"
+#include "runtime/spec/environment.hpp"
 #include "runtime/spec/task_files.hpp"
+#include "runtime/text/text_decoder.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -15,9 +19,6 @@
 namespace coppice {
 
 namespace {
-
-/// A virtual environment has dozens of links that all mean the same.
-constexpr size_t max_input_warnings = 3;
 
 bool is_local_input(const proto::FileInput& x) {
   return x.job().empty() && x.tree().empty();
@@ -32,6 +33,31 @@ result<stored_files> store_input(const file_access& how,
 
 error about_input(const proto::FileInput& x, const error& why) {
   return {why.code, "input " + quote(x.path()) + ": " + why.message};
+}
+
+void warn_of_growth(context& ctx, const std::vector<scanned_file>& xs) {
+  for (auto& x : xs)
+    if (struct stat facts{}; x.entry.kind() == proto::FileEntry::FILE
+                             && ::stat(x.from.c_str(), &facts) == 0
+                             && facts.st_size > x.stamp.size)
+      ctx.complain("warning: " + quote(x.entry.path())
+                   + " has grown meanwhile; the task gets its first "
+                   + std::to_string(x.stamp.size) + " bytes");
+}
+
+result<> check_local_setup(const proto::Environment& x,
+                           const std::filesystem::path& base) {
+  auto all = files_of(x);
+  if (all.empty() || !is_local_input(*all[0]))
+    return ok();
+  if (std::error_code ignored; !is_regular_file(base / all[0]->path(), ignored))
+    return usage_error(
+      (x.has_setup() ? "setup: there is no file " : "image: there is no file ")
+      + quote(all[0]->path()));
+  auto text = x.has_setup()
+                ? read_user_input(base / all[0]->path(), size_t{16} << 20)
+                : std::string{};
+  return text ? check_setup_text(x, decode_lines(text.value())) : text.error();
 }
 
 /// Paths from elsewhere keep only their last part, so two may become one.
@@ -57,10 +83,16 @@ result<> local_inputs::scan(const proto::TaskSpec& x,
                             std::vector<std::string>& warnings) {
   if (auto okay = check_files(x.exec()); !okay)
     return okay;
-  for (auto& y : x.exec().files().inputs())
-    if (is_local_input(y))
-      if (auto found = find(y, x.exec().files(), base, warnings); !found)
-        return about_input(y, found.error());
+  for (auto& y : x.exec().files().excludes())
+    if (auto doubt = excludes_.insert(y).second ? doubt_exclude(y, base) : "";
+        !doubt.empty())
+      warnings.push_back(doubt);
+  if (auto okay = check_local_setup(x.exec().runs_in(), base); !okay)
+    return okay;
+  for (auto* y : all_inputs_of(x.exec()))
+    if (is_local_input(*y))
+      if (auto found = find(*y, x.exec().files(), base, warnings); !found)
+        return about_input(*y, found.error());
   return check_flattened(x.exec().files(), base);
 }
 
@@ -75,9 +107,10 @@ exit_code local_inputs::store(context& ctx, proto::TaskSpec& x,
   for (auto& text : warnings)
     if (!is_quiet_)
       ctx.complain("warning: " + text);
-  if (!ctx.expect_format(format_needed_by(x), code) || !x.exec().has_files())
+  if (!ctx.expect_format(format_needed_by(x), code) || !x.has_exec())
     return code;
-  for (auto& y : *x.mutable_exec()->mutable_files()->mutable_inputs()) {
+  for (auto* own : all_inputs_of(x.exec())) {
+    auto& y = *const_cast<proto::FileInput*>(own); // A part of *x*.
     if (!is_local_input(y))
       continue;
     auto& known = *find(y, x.exec().files(), base, warnings).value();
@@ -86,10 +119,13 @@ exit_code local_inputs::store(context& ctx, proto::TaskSpec& x,
       auto stored = store_input(transfer.access(), known.files);
       if (!stored)
         return transfer.fail(about_input(y, stored.error()));
+      warn_of_growth(ctx, known.files);
       known = {{}, stored.value().tree.id()};
     }
     y.set_tree(known.tree);
   }
+  if (x.exec().has_files())
+    x.mutable_exec()->mutable_files()->clear_exclude_from();
   return code;
 }
 
@@ -97,24 +133,25 @@ result<local_inputs::input*>
 local_inputs::find(const proto::FileInput& x, const proto::TaskFiles& of,
                    const std::filesystem::path& base,
                    std::vector<std::string>& warnings) {
-  scan_rules rules{{of.excludes().begin(), of.excludes().end()}};
-  rules.excludes.emplace_back(".git");
-  auto key = rules.excludes;
-  key.insert(key.end(), {base.string(), x.path()});
+  std::vector<std::string> key{of.excludes().begin(), of.excludes().end()};
+  key.insert(key.end(), {"", base.string(), x.path()});
+  key.insert(key.end(), of.exclude_from().begin(), of.exclude_from().end());
   if (auto known = inputs_.find(key); known != inputs_.end())
     return &known->second;
-  auto sources = find_sources(base, x.path(), rules);
-  if (sources.empty())
-    return usage_error("there is no such file or folder"
-                       + (base == "." ? "" : " in " + quote(base.string())));
-  auto found = scan_files(sources, rules);
+  std::vector<const ignore_rules*> listed;
+  for (auto& name : of.exclude_from()) {
+    auto file = name == "-" ? std::filesystem::path{name} : base / name;
+    auto [i, is_new] = lists_.try_emplace(file);
+    if (auto read = is_new ? read_ignore_file(file, i->second) : ok(); !read) {
+      lists_.erase(i);
+      return read.error();
+    }
+    listed.push_back(&i->second);
+  }
+  auto found = scan_input(x.path(), of, base, std::move(listed));
   if (!found)
     return found.error();
   auto& said = found.value().warnings;
-  auto more = said.size() - std::min(said.size(), max_input_warnings);
-  said.resize(said.size() - more);
-  if (more > 0)
-    said.back() += "; " + std::to_string(more) + " more are like these";
   warnings.insert(warnings.end(), said.begin(), said.end());
   return &(inputs_[key] = {std::move(found.value().files)});
 }

@@ -6,9 +6,11 @@
 #include "apps/cli/command.hpp"
 #include "files/file_scan.hpp"
 #include "proto/task.pb.h"
+#include "runtime/files/ignore_rules.hpp"
 
 #include <filesystem>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -44,6 +46,12 @@ private:
 
   /// By excludes, base and path.
   std::map<std::vector<std::string>, input> inputs_;
+
+  /// The files of `exclude_from`, which may be pipes.
+  std::map<std::filesystem::path, ignore_rules> lists_;
+
+  /// The excludes that were checked.
+  std::set<std::string> excludes_;
 
   bool is_quiet_;
 };

@@ -157,6 +157,10 @@ variable_map variables_for(const proto::StartCommand& x, int pipe) {
                                  + std::to_string(pipe) + ":"
                                  + std::to_string(facts.st_ino);
   out[launch_id_variable] = std::to_string(x.id());
+  if (auto& prefix = x.variable_prefix(); !prefix.empty())
+    for (auto* name : {"COPPICE_PROGRESS_FD", "COPPICE_PROGRESS_PIPE",
+                       "PYTHONUNBUFFERED", launch_id_variable})
+      out.emplace(prefix + name, out[name]);
   return out;
 }
 

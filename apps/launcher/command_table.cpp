@@ -280,6 +280,9 @@ launch_time command_table::attend(launcher_command& x, launch_time now) {
     if (had_exited && !std::exchange(knows_orphans_, true))
       owners_.refresh();
     x.check_at = advance_end(x, owners_.orphans_of(x.record.id()), logs_, now);
+    if (had_exited)
+      x.record.mutable_exited()->set_is_all_gone(
+        !owners_.has_unknown() && x.record.exited().outlived_by() == 0);
     if (!had_exited && x.record.has_exited())
       owners_.release(x.record.pid()); // It counts as an orphan.
   }

@@ -43,6 +43,11 @@ public:
 
   std::vector<pid_t> orphans_of(uint64_t id) const;
 
+  /// Returns whether `refresh` has found orphans of unknown origin.
+  bool has_unknown() const {
+    return !unknown_.empty();
+  }
+
 private:
   std::optional<uint64_t> find_owner(pid_t pid) const;
 

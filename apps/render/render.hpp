@@ -66,8 +66,7 @@ std::string render_tokens(const proto::TokensReply& x, unix_ms now);
 
 /// Renders the table of `coppice nodes`.
 /// @param fleet Shows the nodes of this fleet, instead of the others and one
-/// line
-///              for each fleet.
+///              line for each fleet.
 std::string render_nodes(const proto::NodesReply& xs, unix_ms now,
                          const std::string& fleet = {});
 

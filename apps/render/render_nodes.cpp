@@ -49,6 +49,10 @@ std::string node_state_name(const proto::Node& x) {
     return x.leased() > 0 ? "draining" : "drained";
   if (x.state() == "healthy" && x.quarantined())
     return "quarantined";
+  if (x.state().empty() && x.name().starts_with("client:"))
+    return x.quarantined() ? "quarantined"
+           : x.connected() ? "connected"
+                           : "silent";
   return x.state().empty() ? "unknown" : x.state();
 }
 
@@ -66,7 +70,9 @@ std::string drain_note(const proto::Node& x, unix_ms now) {
   std::string out
     = "Node " + name + " gets no tasks until 'coppice release " + name + "'; ";
   if (x.leased() == 0)
-    return out + "nothing runs on it.";
+    return out
+           + "no task runs on it, and 'coppice drain --wait' waits for its "
+             "services.";
   out += std::to_string(x.leased())
          + (x.leased() == 1 ? " attempt runs on it and moves"
                             : " attempts run on it and move")

@@ -19,7 +19,7 @@ class Measure(NamedTuple):
     is_rate: bool = False
     #: Which of the work's figures it is.
     place: int = 0
-    #: The same work with one product.
+    #: The same work with one product, or without files.
     plain: str = ""
 
 
@@ -33,6 +33,14 @@ MEASURES = [
     Measure("start", "idle, submit to start, ms"),
     Measure("chain", "chain of 400 steps, s"),
     Measure("commands", "real commands/s", True),
+    Measure("outputs", "each with a small output", True, plain="commands"),
+    Measure("results", "each calls `coppice result`", True, plain="commands"),
+    Measure("code", "with 449 input files, 6 MB", True, plain="commands"),
+    Measure("data", "with an input of 200 MB", True, plain="commands"),
+    Measure("tiny", "Python: 2,000 tiny calls, s"),
+    Measure("pandas", "200 that import pandas, s"),
+    Measure("array", "50 that share 50 MB, s"),
+    Measure("call", "one call, ms"),
     Measure("failover", "leader killed to next write, ms"),
     Measure("idle", "idle node, % of a core"),
     Measure("idle", "idle node, wake-ups/s", place=1)]
@@ -48,7 +56,8 @@ class Row(NamedTuple):
 
 def rows_of(results: Results) -> Iterator[Row]:
     for x in (x for x in MEASURES if x.work in results):
-        systems = results[x.work] | ({"one product": results[x.plain][OURS]} if x.plain in results else {})
+        plain = "bare commands" if x.plain == "commands" else "one product"
+        systems = results[x.work] | ({plain: results[x.plain][OURS]} if x.plain in results else {})
         for name, rounds in systems.items():
             ratios = [ours[x.place] / theirs[x.place] for ours, theirs in zip(systems[OURS], rounds) if name != OURS]
             yield Row(x, name, [figures[x.place] for figures in rounds], ratios)

@@ -7,6 +7,7 @@ import dataclasses
 import functools
 import math
 import pathlib
+import random
 import time
 from collections.abc import Callable, Iterator
 
@@ -16,6 +17,7 @@ SLOTS = 4
 TASKS = 200_000
 STARTS = 100
 COMMANDS = 2_000
+CALLS = {"tiny": 2_000, "pandas": 200, "array": 50, "call": 30}
 
 
 @dataclasses.dataclass
@@ -39,6 +41,12 @@ class Setup:
         return figures_of(self.build / "bench/comparison" / driver, self.count(count), "--work", work, *options)
 
 
+def map_in_python(setup: Setup, system: str, work: str) -> list[float]:
+    here = pathlib.Path(__file__).resolve().parent
+    return figures_of("env", f"PYTHONPATH={here.parents[1]}/sdk/python", "/usr/bin/python3", here / "python_work.py",
+                      system, work, setup.count(CALLS[work]), SLOTS)
+
+
 def version_of(program: object) -> Callable[[], str]:
     return lambda: output_of(program, "--version").splitlines()[0].partition(" sha=")[0]
 
@@ -48,18 +56,30 @@ def coppice(setup: Setup, name: str, binary: pathlib.Path, terms: str) -> System
         return lambda: setup.drive("coppice_work", work, count, "--products", setup.count(products), "--binary", binary)
 
     @contextlib.contextmanager
-    def node() -> Iterator[tuple[int, Callable[..., float]]]:
+    def node(http: int = 0) -> Iterator[tuple[int, Callable[..., float]]]:
         port = free_port()
         run = functools.partial(seconds_of, binary, "run", f"--connect=127.0.0.1:{port}", "--quiet", "--wait")
         with server(port, binary, "node", "--node.id=bench", "--node.roles=manager,worker,gateway", "--data.dir=data",
-                    f"--node.listen=127.0.0.1:{port}", "--http.listen=127.0.0.1:0", "--http.dashboard=127.0.0.1:0",
-                    f"--worker.slots={SLOTS}", "--storage.reserve=1MiB") as pid:
+                    f"--node.listen=127.0.0.1:{port}", f"--http.listen=127.0.0.1:{http}",
+                    "--http.dashboard=127.0.0.1:0", f"--worker.slots={SLOTS}", "--storage.reserve=1MiB") as pid:
             run("--", "/bin/true")
             yield pid, run
 
-    def commands() -> list[float]:
-        with node() as (_, run):
-            return [setup.count(COMMANDS) / run(f"--split={setup.count(COMMANDS)}", "--", "/bin/true")]
+    def commands(*words: str, files: int = 0, size: int = 0) -> Callable[[], list[float]]:
+        def work() -> list[float]:
+            for n in range(files):
+                pathlib.Path(f"input/{n % 30}").mkdir(parents=True, exist_ok=True)
+                pathlib.Path(f"input/{n % 30}/{n}").write_bytes(random.randbytes(setup.count(size // files)))
+            with node() as (_, run):
+                # What the input costs once is left out: sending it, its first copy in each slot, and hashing it again.
+                once = min(run(f"--split={SLOTS}", *words) for _ in range(3)) if files else 0
+                took = run(f"--split={setup.count(COMMANDS) + (SLOTS if files else 0)}", *words)
+                return [setup.count(COMMANDS) / max(took - once, took / 2)]
+        return work
+
+    def calls(work: str) -> list[float]:
+        with node(http := free_port()):
+            return map_in_python(setup, f"http://127.0.0.1:{http}", work)
 
     def idle() -> list[float]:
         with node() as (pid, _):
@@ -69,7 +89,12 @@ def coppice(setup: Setup, name: str, binary: pathlib.Path, terms: str) -> System
         "batches": driven("batches", TASKS), "products": driven("batches", TASKS, 2_000),
         "backlog": driven("backlog", TASKS), "backlogs": driven("backlog", TASKS, 2_000),
         "requests": driven("requests", 2_000), "start": driven("start", STARTS), "chain": driven("chain", 3),
-        "commands": commands, "failover": driven("failover", 5), "idle": idle})
+        "commands": commands("--", "/bin/true"),
+        "outputs": commands("--output=out", "--", "/bin/sh", "-c", "echo {{piece}} >out"),
+        "results": commands("--", "/bin/sh", "-c", "coppice result {{piece}}"),
+        "code": commands("--input=input", "--", "/bin/true", files=449, size=6_000_000),
+        "data": commands("--input=input", "--", "/bin/true", files=1, size=200_000_000),
+        "failover": driven("failover", 5), "idle": idle, **{x: functools.partial(calls, x) for x in CALLS}})
 
 
 def redis(setup: Setup, name: str, records: str, terms: str) -> System:
@@ -116,5 +141,8 @@ def peers(setup: Setup) -> list[System]:
         temporal(setup, "The development server on SQLite (WAL, synchronous), which is not meant for production; "
                  "TypeScript SDK, eager starts and activities, no throttle on its transfer queue. It has no batches, "
                  "so 64 workflows run at a time: empty ones for tasks, and a local activity for a command."),
+        System("Dask", lambda: output_of("/usr/bin/python3", "-c", "import dask; print(dask.__version__)").strip(),
+               "A local cluster of processes with one thread each; the array is scattered. Nothing is durable.",
+               {x: functools.partial(map_in_python, setup, "dask", x) for x in CALLS}),
         starter("xargs", setup.count(COMMANDS), "xargs", f"-P{SLOTS}", "-n1", "/bin/true"),
         starter("GNU parallel", setup.count(1_000), "parallel", f"-j{SLOTS}", "--ungroup", "/bin/true")]

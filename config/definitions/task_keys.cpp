@@ -55,6 +55,15 @@ void task_reader::read_defaults(const toml_value& defaults) {
       option_key(in_, option,
                  option.is_for_commands && !is_command() ? unused : out_));
   in_.each(defaults, "defaults", keys);
+  // A job's own environment replaces that of the defaults, if it is of the
+  // other kind.
+  if (auto& x = out_.exec();
+      x.has_runs_in()
+      && find_key(section_,
+                  x.runs_in().has_setup() || !x.runs_in().inputs().empty()
+                    ? "image"
+                    : "setup"))
+    out_.mutable_exec()->clear_runs_in();
   *defaults_.mutable_labels() = out_.labels();
   *defaults_.mutable_pools() = out_.pools();
 }

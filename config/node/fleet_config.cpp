@@ -18,7 +18,9 @@ namespace coppice {
 namespace {
 
 result<proto::Invitation> read_fleet_invitation(std::string_view text) {
-  auto x = tls::parse_word(decode_text(text));
+  // The file may also have what was printed on standard error.
+  auto lines = decode_text(text);
+  auto x = tls::parse_word(lines.substr(0, lines.find("\ncoppice: ")));
   if (x && x.value().holder().kind() != proto::Identity::FLEET)
     return error{ec::invalid_argument,
                  "that invitation is for " + describe(x.value().holder())

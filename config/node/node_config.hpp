@@ -267,6 +267,9 @@ struct node_config {
     /// See `folder_bounds`.
     ms folders_keep{std::chrono::hours{7 * 24}};
     uint64_t folders_max_bytes = uint64_t{10} << 30;
+    /// See `environment_shelf`.
+    ms environments_keep{std::chrono::hours{7 * 24}};
+    uint64_t environments_max_bytes = uint64_t{20} << 30;
     /// Maximum size of the output kept of one attempt or service.
     uint64_t output_max_bytes = uint64_t{1} << 30;
     /// Address to which gateways send requests for services on this node. The
@@ -320,6 +323,16 @@ struct node_config {
   /// Returns where attempts have their folders if there is a `worker.user`, who
   /// may not enter the data folder: `data.dir` with ".work" appended.
   std::filesystem::path work_folder() const;
+
+  /// Returns the folder for what commands must be able to reach.
+  std::filesystem::path shared_folder() const {
+    return worker.user.empty() ? data.dir : work_folder();
+  }
+
+  /// Returns the folder that has the attempts of each shard.
+  std::filesystem::path attempts_folder() const {
+    return worker.user.empty() ? data.dir / "work" : work_folder();
+  }
 
   /// Returns the name of its fleet; empty if it has none.
   const std::string& fleet() const {

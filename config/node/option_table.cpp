@@ -392,6 +392,16 @@ void add_worker(std::vector<option>& xs) {
      "outputs that are not stored. 0B keeps only those with such outputs."},
     {0, 1024 * TiB},
     [](auto& x) -> auto& { return x.worker.folders_max_bytes; }));
+  xs.push_back(duration(
+    {"worker.environments_keep",
+     "How long a setup or an image is kept after its last use."},
+    {1s, 24h * 3650},
+    [](auto& x) -> auto& { return x.worker.environments_keep; }));
+  xs.push_back(size(
+    {"worker.environments_max",
+     "Size of all of them above which unused ones are removed."},
+    {0, 1024 * TiB},
+    [](auto& x) -> auto& { return x.worker.environments_max_bytes; }));
   xs.push_back(size(
     {"worker.output_max", "How much output is kept of one running attempt or "
                           "service; beyond that, its beginning and end. 16 MiB "

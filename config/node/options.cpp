@@ -9,6 +9,7 @@
 #include "config/node/option_table.hpp"
 #include "config/node/service_sections.hpp"
 #include "config/node/values.hpp"
+#include "runtime/spec/environment.hpp"
 #include "runtime/text/duration.hpp"
 #include "runtime/text/spelling.hpp"
 #include "runtime/text/utf8.hpp"
@@ -334,10 +335,13 @@ result<> validate(const node_config& x) {
     return refuse_at(x.where("service"),
                      "only managers can define services; write it into their "
                      "config file, or use 'coppice service apply'");
-  if (std::ranges::any_of(x.services, &proto::ServiceSpec::has_files))
-    return refuse_at(x.where("service"),
-                     "a service with input needs a file of its own, and "
-                     "'coppice service apply'");
+  if (std::ranges::any_of(x.services, [](auto& y) {
+        return y.has_files() || !files_of(y.runs_in()).empty();
+      }))
+    return refuse_at(
+      x.where("service"),
+      "a service with input or setup needs a file of its own, and "
+      "'coppice service apply'");
   if (x.http.redirect && x.http.certificate.empty() && !has_credential(x))
     return refuse_at(x.where("http.redirect"), "needs http.certificate");
   if (x.worker.idle_exit + x.worker.lifetime > node_config::ms{0}
@@ -367,6 +371,10 @@ result<node_config> load(const std::filesystem::path& file,
   if (auto done = apply_all(config, overrides); !done)
     return done.error();
   if (!config.node.join.empty()) {
+    if (auto name = config.node.join.filename().string();
+        name.starts_with("invite_") && name.size() > 100)
+      return refuse_at(config.where("node.join"),
+                       "needs the name of a file; save the invitation in one");
     auto text = read_config(config.node.join);
     if (auto done = text ? apply_fleet(config, text.value()) : text.error();
         !done)

@@ -9,6 +9,7 @@
 #include "config/node/values.hpp"
 #include "runtime/service/service_rules.hpp"
 #include "runtime/service/service_settings.hpp"
+#include "runtime/spec/environment.hpp"
 #include "runtime/spec/label_rules.hpp"
 #include "runtime/text/spelling.hpp"
 
@@ -94,6 +95,8 @@ result<> set_words(google::protobuf::RepeatedPtrField<std::string>* to,
   auto words = parse_words(value);
   if (!words)
     return words.error();
+  if (!words.value().empty() && words.value().front().empty())
+    return refuse_value(value, "names no program");
   to->Add(words.value().begin(), words.value().end());
   return ok();
 }
@@ -210,6 +213,11 @@ const std::map<std::string, assignment, std::less<>>& assignments() {
      [](auto& x, auto y) { return set_words(x.mutable_health_command(), y); }},
     as_for_tasks("input"),
     as_for_tasks("exclude"),
+    as_for_tasks("exclude_from"),
+    as_for_tasks("setup"),
+    as_for_tasks("setup_input"),
+    as_for_tasks("image"),
+    as_for_tasks("image_login"),
     as_for_tasks("cpus"),
     as_for_tasks("ram"),
     as_for_tasks("gpus"),
@@ -373,6 +381,8 @@ parse_services(const std::vector<setting>& xs,
       return error{ec::invalid_argument, places[i] + ": service."
                                            + out[i].name() + ": "
                                            + checked.error().message};
+    if (auto doubt = doubt_containers(out[i].command()); !doubt.empty())
+      doubts.push_back(places[i] + ": " + doubt);
     if (out[i].form() == proto::NATIVE_SERVICE
         && out[i].max_body() > usual_body_bytes)
       doubts.push_back(places[i] + ": service." + out[i].name()

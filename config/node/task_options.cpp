@@ -5,6 +5,7 @@
 
 #include "config/node/quoting.hpp"
 #include "config/node/values.hpp"
+#include "runtime/spec/environment.hpp"
 #include "runtime/spec/kind_table.hpp"
 #include "runtime/spec/label_rules.hpp"
 #include "runtime/spec/stop_signal.hpp"
@@ -176,6 +177,37 @@ std::vector<task_option> retry_options() {
   };
 }
 
+std::vector<task_option> environment_options() {
+  using enum task_option::shape;
+  static constexpr auto in
+    = [](spec& x) { return x.mutable_exec()->mutable_runs_in(); };
+  return {
+    {"setup", "FILE",
+     "run it in what each worker builds once from this conda environment, "
+     "requirements file or script",
+     [](spec& to, option_value x) {
+       return set_text(in(to)->mutable_setup()->mutable_path(), x);
+     },
+     single, true},
+    {"setup_input", "PATH",
+     "file or folder that this build needs, such as one with wheels",
+     [](spec& to, option_value x) {
+       return set_text(in(to)->add_inputs()->mutable_path(), x);
+     },
+     list, true},
+    {"image", "NAME",
+     "run it in this container image: a name in a registry, or a .sif or .tar "
+     "file",
+     [](spec& to, option_value x) { return set_image(*in(to), x); }, single,
+     true},
+    {"image_login", "SECRET", "secret that has USER:PASSWORD for that registry",
+     [](spec& to, option_value x) {
+       return set_text(in(to)->mutable_login(), x);
+     },
+     single, true},
+  };
+}
+
 std::vector<task_option> command_options() {
   std::vector<task_option> out{
     {"cpus", "N",
@@ -218,6 +250,12 @@ std::vector<task_option> command_options() {
     {"exclude", "PATTERN", "leave this out of inputs and outputs, e.g. '*.log'",
      [](spec& to, option_value x) {
        return set_text(files_in(to).add_excludes(), x);
+     },
+     task_option::shape::list},
+    {"exclude_from", "FILE",
+     "leave out of inputs what this file names, by the rules of .gitignore",
+     [](spec& to, option_value x) {
+       return set_text(files_in(to).add_exclude_from(), x);
      },
      task_option::shape::list},
     {"resume", "PATH",
@@ -350,7 +388,8 @@ std::string task_option::flag() const {
 const std::vector<task_option>& task_option_table() {
   static const auto all = [] {
     std::vector<task_option> out;
-    for (auto& some : {placement_options(), retry_options(), command_options()})
+    for (auto& some : {placement_options(), retry_options(), command_options(),
+                       environment_options()})
       out.insert(out.end(), some.begin(), some.end());
     return out;
   }();
@@ -358,6 +397,8 @@ const std::vector<task_option>& task_option_table() {
 }
 
 void complete_options(proto::TaskSpec& x) {
+  if (auto& y = x.exec().runs_in(); y.setup().path() + y.image() == "none")
+    x.mutable_exec()->clear_runs_in();
   if (auto& limits = x.exec().limits();
       limits.memory_max_bytes() > 0 && limits.memory_growth() == 0)
     limits_in(x).set_memory_growth(2);

@@ -10,6 +10,7 @@ import { bytes, count, plural, titleOf, took } from '../words.js';
 import { Regenerations } from './regenerations.js';
 
 export function nodeState(x) {
+  if (x.name.startsWith('client:')) return x.quarantined ? 'quarantined' : x.connected ? 'healthy' : 'suspect';
   if (x.state !== 'healthy') return x.state || 'unknown';
   if (x.regeneration && x.regeneration !== 'NO_PHASE') return 'regenerating';
   if (x.quarantined) return 'quarantined';

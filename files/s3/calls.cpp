@@ -127,7 +127,15 @@ public:
           ? read_failure(status, status >= 300 ? call_.answer : "")
           : failure{"", why_[0] ? why_.data() : curl_.easy_strerror(code),
                     code != CURLE_PEER_FAILED_VERIFICATION};
+    if (code == CURLE_PEER_FAILED_VERIFICATION)
+      why.text += "; name a private CA as ca_bundle in files.keys";
     call_.is_missing = why.code == "NoSuchKey" && call_.what != call::verb::put;
+    if (call_.former
+        && (call_.is_missing || (status >= 300 && !why.may_pass))) {
+      call_.bucket = *std::exchange(call_.former, std::nullopt);
+      set_target();
+      return false;
+    }
     if (call_.is_missing || (code == CURLE_OK && is_success(status)))
       return true;
     if (!why.may_pass || ++tries_ == max_call_tries)
@@ -158,6 +166,8 @@ private:
 
   void set_target() {
     set(CURLOPT_URL, (url_of(call_.bucket) + call_.target).c_str());
+    set(CURLOPT_AWS_SIGV4,
+        ("aws:amz:" + call_.bucket.region() + ":s3").c_str());
     set(CURLOPT_PROTOCOLS_STR, "http,https");
     set(CURLOPT_NOSIGNAL, 1L);
     set(CURLOPT_CONNECTTIMEOUT, silent_seconds);
@@ -171,10 +181,11 @@ private:
   }
 
   void set_signature(const access_keys& keys) {
-    set(CURLOPT_AWS_SIGV4,
-        ("aws:amz:" + call_.bucket.region() + ":s3").c_str());
+
     set(CURLOPT_USERNAME, keys.id.c_str());
     set(CURLOPT_PASSWORD, keys.secret.c_str());
+    if (!keys.ca_bundle.empty())
+      set(CURLOPT_CAINFO, keys.ca_bundle.c_str());
     add_header(
       "x-amz-content-sha256: "
       + (call_.hash.empty() ? sha256{}.finish() : std::string{call_.hash}));
@@ -255,6 +266,8 @@ result<access_keys> read_keys(const std::filesystem::path& file,
   auto keys = text ? parse_keys(text.value(), bucket) : text.error();
   if (!keys)
     return error{ec::unreachable, "files.keys: " + keys.error().message};
+  if (auto& bundle = keys.value().ca_bundle; !bundle.empty())
+    bundle = file.parent_path() / bundle;
   return keys;
 }
 

@@ -31,6 +31,9 @@ struct call {
   std::string answer{};
   /// S3 has no such key, which is no error.
   bool is_missing = false;
+  /// The same bucket at the address that it had, for a key that the new one
+  /// lacks.
+  std::optional<proto::Bucket> former{};
 };
 
 /// Reads the keys for a bucket from the file `files.keys`.
@@ -50,5 +53,10 @@ result<key_page> list_keys(const proto::Bucket& bucket,
                            const std::string& token, std::string_view within,
                            const std::filesystem::path& keys_file,
                            const std::function<bool()>& is_cancelled);
+
+/// Returns whether an error is one of these calls, and not of the cluster.
+inline bool is_of_bucket(const error& x) {
+  return x.message.starts_with("S3 ") || x.message.starts_with("files.keys");
+}
 
 } // namespace coppice::s3

@@ -36,6 +36,8 @@ std::optional<curl_library> open_curl() {
   find(x.multi_perform, "curl_multi_perform");
   find(x.multi_poll, "curl_multi_poll");
   find(x.multi_info_read, "curl_multi_info_read");
+  find(x.version_info, "curl_version_info");
+  find(x.easy_perform, "curl_easy_perform");
   if (!is_complete || global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK)
     return std::nullopt;
   return x;
@@ -46,10 +48,22 @@ std::optional<curl_library> open_curl() {
 result<const curl_library*> load_curl() {
   static const auto loaded = open_curl();
   if (!loaded)
-    return error{ec::system_failure,
-                 "S3 needs libcurl.so.4, which cannot be loaded; install the "
-                 "package libcurl4"};
+    return error{ec::system_failure, "S3 and registries need libcurl.so.4, "
+                                     "which cannot be loaded; install the "
+                                     "package libcurl4"};
   return &*loaded;
+}
+
+std::string doubt_curl() {
+  auto curl = load_curl();
+  if (!curl)
+    return curl.error().message;
+  auto& own = *curl.value()->version_info(CURLVERSION_FIRST);
+  return own.version_num >= 0x07'57'00
+           ? ""
+           : std::string{"libcurl "} + own.version
+               + " signs requests to S3 wrongly, so the bucket will refuse "
+                 "them; install 7.87 or later";
 }
 
 } // namespace coppice::s3

@@ -25,10 +25,15 @@ struct curl_library {
   decltype(&::curl_multi_perform) multi_perform;
   decltype(&::curl_multi_poll) multi_poll;
   decltype(&::curl_multi_info_read) multi_info_read;
+  decltype(&::curl_version_info) version_info;
+  decltype(&::curl_easy_perform) easy_perform;
 };
 
 /// Loads the library, once. Thread-safe.
 /// @returns `system_failure` if it is not installed.
 result<const curl_library*> load_curl();
+
+/// Returns why the library on this machine is unfit for S3; empty if it is fit.
+std::string doubt_curl();
 
 } // namespace coppice::s3

@@ -90,6 +90,8 @@ result<access_keys> parse_keys(std::string_view text, std::string_view bucket) {
       sections[section].secret = value;
     else if (key == "aws_session_token")
       sections[section].token = value;
+    else if (key == "ca_bundle")
+      sections[section].ca_bundle = value;
   }
   auto own = sections.find(bucket);
   auto& out = own != sections.end() ? own->second : sections["default"];

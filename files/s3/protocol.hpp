@@ -21,6 +21,8 @@ struct access_keys {
   std::string secret;
   /// Only for temporary keys.
   std::string token;
+  /// File with the CAs to trust instead of those of the system; may be empty.
+  std::string ca_bundle{};
 };
 
 /// Reads a file in the format of AWS's credentials: the section that has the

@@ -11,6 +11,8 @@
 #include "runtime/files/store_requests.hpp"
 #include "runtime/json/proto_json.hpp"
 
+#include <google/protobuf/stubs/strutil.h>
+
 #include <algorithm>
 #include <memory>
 #include <set>
@@ -111,9 +113,29 @@ result<stream_ptr> open_input(const call& x) {
     std::make_unique<input_stream>(std::move(files.value()), check.value())};
 }
 
+/// Reads a body without blanks and escapes, several times faster than
+/// `from_json`.
+bool read_plain_chunks(std::string_view json, proto::InputChunks& out) {
+  proto::InputChunks read;
+  for (std::string_view before = R"({"chunks":[")"; json != "\"]}";
+       before = "\",\"") {
+    auto end = json.find('"', before.size());
+    if (!json.starts_with(before) || end == json.npos
+        || !google::protobuf::Base64Unescape(
+          {json.data() + before.size(), end - before.size()},
+          read.add_chunks()))
+      return false;
+    json.remove_prefix(end);
+  }
+  out = std::move(read);
+  return true;
+}
+
 result<stream_ptr> open_chunks(const call& x) {
   proto::InputChunks body;
-  if (auto read = from_json(x.body, body); !read)
+  if (auto read
+      = read_plain_chunks(x.body, body) ? ok() : from_json(x.body, body);
+      !read)
     return error{ec::invalid_argument,
                  "not a list of chunks in JSON: " + read.error().message};
   auto fits

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "runtime/dispatch/dispatcher.hpp"
+#include "runtime/spec/environment.hpp"
 #include "runtime/spec/secret_names.hpp"
 
 #include <algorithm>
@@ -116,6 +117,9 @@ std::string to_string(const why_waiting& x) {
         return "it is for the node " + x.rule.substr(node_label_prefix.size())
                + ", which is not connected, takes no tasks, or does not run "
                + kind;
+      if (x.rule.starts_with(tool_label_prefix)
+          && x.rule.find(',') == std::string::npos)
+        return describe_lacking_tool(x.rule);
       if (x.rule.starts_with(secret_label_prefix)
           && x.rule.find(',') == std::string::npos)
         return "no connected worker has the secret "

@@ -98,6 +98,12 @@ const proto::FileEntry* find_entry(const manifest& xs, std::string_view path) {
   return i != xs.end() && i->path() == path ? &*i : nullptr;
 }
 
+bool is_same_entry(const proto::FileEntry& x, const proto::FileEntry& y) {
+  return x.kind() == y.kind() && x.mode() == y.mode()
+         && x.target() == y.target() && x.written_ns() == y.written_ns()
+         && std::ranges::equal(x.chunks(), y.chunks());
+}
+
 uint32_t chunk_size(const proto::FileEntry& x, int chunk) {
   auto left = x.size() - static_cast<uint64_t>(chunk) * x.chunk_bytes();
   return static_cast<uint32_t>(std::min<uint64_t>(left, x.chunk_bytes()));

@@ -34,6 +34,9 @@ void sort_manifest(manifest& xs);
 /// Returns the entry with this path; null if there is none.
 const proto::FileEntry* find_entry(const manifest& xs, std::string_view path);
 
+/// Compares all but the paths.
+bool is_same_entry(const proto::FileEntry& x, const proto::FileEntry& y);
+
 /// Returns the size of a file's chunk.
 uint32_t chunk_size(const proto::FileEntry& x, int chunk);
 

@@ -21,7 +21,7 @@ bool is_value_name(std::string_view x) {
          || parse_date_form(x);
 }
 
-text_part first_part(std::string_view text) {
+text_part first_part(std::string_view text, bool is_path) {
   if (auto plain = text.substr(0, text.find(opening)); !plain.empty())
     return {plain, plain};
   auto rest = text.substr(opening.size());
@@ -30,9 +30,13 @@ text_part first_part(std::string_view text) {
   // Stopping at any brace keeps a text with many open ones linear.
   auto end = std::min(rest.find_first_of("{}"), rest.size());
   auto name = without_blanks(rest.substr(0, end));
+  auto keeps_slashes = is_path && name.ends_with(":path");
+  if (keeps_slashes)
+    name = without_blanks(name.substr(0, name.rfind(':')));
   if (!rest.substr(end).starts_with(closing) || !is_value_name(name))
     return {opening, opening};
-  return {text.substr(0, opening.size() + end + closing.size()), name, true};
+  return {text.substr(0, opening.size() + end + closing.size()), name, true,
+          keeps_slashes};
 }
 
 } // namespace
@@ -53,10 +57,22 @@ std::string quote_braces(std::string_view text) {
   return out;
 }
 
-std::vector<text_part> cut_at_placeholders(std::string_view text) {
+std::vector<text_part> cut_at_placeholders(std::string_view text,
+                                           bool is_path) {
   std::vector<text_part> out;
   while (!text.empty())
-    text.remove_prefix(out.emplace_back(first_part(text)).source.size());
+    text.remove_prefix(
+      out.emplace_back(first_part(text, is_path)).source.size());
+  return out;
+}
+
+std::string with_plain_names(std::string_view field, const std::string& text) {
+  if (field != "request.path")
+    return text;
+  std::string out;
+  for (auto& part : cut_at_placeholders(text, true))
+    out += part.keeps_slashes ? "{{" + std::string{part.text} + "}}"
+                              : part.source;
   return out;
 }
 

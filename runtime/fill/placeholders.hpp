@@ -32,10 +32,19 @@ struct text_part {
   /// *source* stands for.
   std::string_view text;
   bool is_name = false;
+  /// It is written `{{NAME:path}}`.
+  bool keeps_slashes = false;
 };
 
 /// Cuts *text* into parts, none of them empty, by the rules of `fill_in`.
-std::vector<text_part> cut_at_placeholders(std::string_view text);
+/// @param is_path It is the path of a request, the only place with
+/// `{{NAME:path}}`.
+std::vector<text_part> cut_at_placeholders(std::string_view text,
+                                           bool is_path = false);
+
+/// Returns a text of a payload with `{{NAME}}` for each `{{NAME:path}}`, for
+/// checks.
+std::string with_plain_names(std::string_view field, const std::string& text);
 
 /// Replaces each `{{NAME}}` in *text* by its value, which is not expanded
 /// again. `{{{{` stands for `{{`. Braces around anything but a name, such as

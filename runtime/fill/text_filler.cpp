@@ -58,10 +58,11 @@ result<> text_filler::fill_payload(proto::TaskSpec& x, pass which) {
 
 result<std::string> text_filler::fill_field(std::string_view field,
                                             std::string_view text, pass which) {
-  auto parts = cut_at_placeholders(text);
+  auto is_path = field == "request.path";
+  auto parts = cut_at_placeholders(text, is_path);
   if (which == pass::piece)
     std::ranges::for_each(parts, keep_for_piece);
-  auto is_path = field == "request.path";
+
   auto where = field == "request.body"
                  ? destinations_in_body(parts)
                  : std::vector(parts.size(), is_path ? destination::url
@@ -80,6 +81,10 @@ result<std::string> text_filler::fill_field(std::string_view field,
                        "a file and name it"};
     if (is_path && parts[i].is_name)
       values.push_back(out.size());
+    for (size_t at = 0; parts[i].keeps_slashes && at < next.value().size();
+         ++at)
+      if (next.value()[at] == '/')
+        values.push_back(out.size() + at + 1);
     out += next.value();
   }
   if (is_path)
@@ -94,7 +99,7 @@ result<std::string> text_filler::expand(const text_part& x, destination where,
   if (!x.is_name)
     return std::string{is_first ? x.source : x.text};
   if (is_first && is_piece_value(x.text))
-    return "{{" + std::string{x.text} + "}}";
+    return "{{" + std::string{x.text} + (x.keeps_slashes ? ":path}}" : "}}");
   auto value = known_.find(x.text);
   if (value == known_.end()) {
     auto found = source_(x.text);
@@ -102,7 +107,8 @@ result<std::string> text_filler::expand(const text_part& x, destination where,
       return found;
     value = known_.emplace(x.text, std::move(found.value())).first;
   }
-  auto encoded = encode_for(where, value->second);
+  auto encoded = encode_for(x.keeps_slashes ? destination::url_path : where,
+                            value->second);
   if (!encoded)
     return error{ec::invalid_argument,
                  "the value of " + in_quotes(x.source)

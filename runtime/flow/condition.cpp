@@ -7,6 +7,8 @@
 #include "runtime/flow/decimal.hpp"
 #include "runtime/text/spelling.hpp"
 
+#include <boost/algorithm/string/trim.hpp>
+
 #include <algorithm>
 #include <array>
 #include <optional>
@@ -129,6 +131,20 @@ bool is_order(const condition& x) {
   return x.how != comparison::equal && x.how != comparison::unequal;
 }
 
+constexpr auto two_operators = "has two operators in one comparison; join "
+                               "comparisons with &&, or put the text in quotes";
+
+constexpr auto fixed_texts
+  = "compares two fixed texts; a value needs braces, as in {{NAME}}";
+
+bool has_operator(const operand& x) {
+  constexpr std::array marks{
+    "==", "!=", "<=", ">=", " < ", " > ", "}}<", "}}>"};
+  return !x.is_quoted && std::ranges::any_of(marks, [&](auto mark) {
+    return x.text.find(mark) != x.text.npos;
+  });
+}
+
 /// Returns what is wrong with the text around an operator; empty if nothing is.
 std::string_view fault_of(const operand& x, bool is_left) {
   std::string_view text = x.text;
@@ -139,9 +155,8 @@ std::string_view fault_of(const operand& x, bool is_left) {
   if (has("&&") || has("||") || has("}} or ") || has("}} and ") || has(" or {{")
       || has(" and {{"))
     return "needs a whole comparison on each side of && or ||";
-  if (has("==") || has("!=") || has("<=") || has(">=") || has(" < ")
-      || has(" > ") || has("}}<") || has("}}>"))
-    return "has two operators in one comparison; join comparisons with &&";
+  if (has_operator(x) && has_placeholder(x))
+    return two_operators;
   if (is_left && text.starts_with('(') && !text.ends_with(')'))
     return "has parentheses, which are not supported; && binds tighter than ||";
   if (is_left
@@ -191,14 +206,20 @@ std::string_view fault_of(const condition& x) {
       return fault;
   if (is_order(x) && (x.left.text.empty() || x.right.text.empty()))
     return "lacks one side";
-  if (!has_placeholder(x.left) && !has_placeholder(x.right)
-      && !(is_constant(x.left) && is_constant(x.right)))
-    return "compares two fixed texts; a value needs braces, as in {{NAME}}";
   return {};
+}
+
+bool are_fixed(const operand& x, const operand& y) {
+  return !has_placeholder(x) && !has_placeholder(y)
+         && !(is_constant(x) && is_constant(y));
 }
 
 /// Returns what is odd about the side *x*, which is compared with *other*.
 std::string doubt_about(const operand& x, const operand& other) {
+  if (has_operator(x))
+    return two_operators;
+  if (are_fixed(x, other))
+    return fixed_texts;
   for (std::string word : {" or ", " and ", " #"})
     if (!x.is_quoted && x.text.find(word) != std::string::npos)
       return "compares with all of " + in_quotes(x.text)
@@ -274,13 +295,25 @@ result<condition_lists> parse_condition(std::string_view text) {
                  + " is not a comparison; write A == B, or use != < <= > >="};
 }
 
-result<> check_condition(std::string_view text) {
+result<>
+check_condition(std::string_view text,
+                const std::function<bool(const std::string&)>& is_parameter) {
+  auto names_one = [&](const operand& x) {
+    return !x.is_quoted && is_parameter
+           && is_parameter(boost::algorithm::trim_copy_if(
+             x.text, [](char c) { return c == '$' || c == '{' || c == '}'; }));
+  };
+  auto lacks_braces = [&](const condition& x) {
+    return are_fixed(x.left, x.right)
+           && (names_one(x.left) || names_one(x.right));
+  };
   auto lists = parse_condition(text);
   if (!lists)
     return lists.error();
   for (auto& all : lists.value())
     for (auto& x : all)
-      if (auto fault = fault_of(x); !fault.empty())
+      if (auto fault = lacks_braces(x) ? fixed_texts : fault_of(x);
+          !fault.empty())
         return error{ec::invalid_argument,
                      in_quotes(text) + " " + std::string{fault}};
   return ok();

@@ -6,6 +6,7 @@
 #include "runtime/error.hpp"
 #include "runtime/fill/text_filler.hpp"
 
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -44,7 +45,10 @@ result<condition_lists> parse_condition(std::string_view text);
 
 /// Checks that a new condition means what it seems to mean.
 /// @returns `invalid_argument` that says what to write.
-result<> check_condition(std::string_view text);
+result<>
+check_condition(std::string_view text,
+                const std::function<bool(const std::string&)>& is_parameter
+                = nullptr);
 
 /// Returns what is probably a mistake in a condition; empty if nothing is.
 std::string condition_warning(std::string_view text);

@@ -44,10 +44,10 @@ result<> add_nested(const flow_finder& find, proto::FlowRun& out) {
   for (auto* x : nested.value())
     bytes += x->ByteSizeLong();
   if (bytes > max_filled_bytes)
-    return error{ec::invalid_argument,
-                 out.flow().name() + ": its nested flows have "
-                   + std::to_string(bytes)
-                   + " bytes, more than task.max_payload allows"};
+    return error{
+      ec::invalid_argument,
+      out.flow().name() + ": its nested flows have " + std::to_string(bytes)
+        + " bytes; at most 32 MiB are allowed, whatever task.max_payload is"};
   for (auto* x : nested.value()) {
     auto flow = in_order(*x);
     if (!flow)

@@ -4,6 +4,7 @@
 #include "runtime/flow/flow_texts.hpp"
 
 #include "runtime/fill/payload_texts.hpp"
+#include "runtime/fill/placeholders.hpp"
 #include "runtime/spec/task_files.hpp"
 
 namespace coppice {
@@ -16,8 +17,8 @@ void visit_job_texts(const proto::FlowJob& x, const flow_text_visitor& visit) {
   for (auto& [name, text] : x.with())
     visit(key + ".with." + name, text, false);
   auto task = x.task();
-  for_each_text(task, [&](const char*, std::string& text) {
-    visit(key, text, is_split(x));
+  for_each_text(task, [&](const char* field, std::string& text) {
+    visit(key, with_plain_names(field, text), is_split(x));
   });
 }
 

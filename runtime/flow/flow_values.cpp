@@ -41,11 +41,6 @@ std::string mistaken_date(std::string_view inside) {
            "mo, w, d or h, or write {{{{ for literal braces";
 }
 
-bool names_file(std::string_view split) {
-  return without_blanks(split).starts_with('@')
-         && split.find('\n') == split.npos;
-}
-
 /// Set of those jobs whose values are used.
 using job_set = boost::dynamic_bitset<>;
 
@@ -211,12 +206,6 @@ result<> check_new_values(const proto::Flow& x) {
   visit_flow_texts(x, check);
   for (auto& job : x.jobs()) {
     auto key = "jobs." + job.name();
-    if (names_file(job.split()))
-      return error{ec::invalid_argument,
-                   key
-                     + ".split: a flow cannot read a file; let an earlier job "
-                       "run 'coppice result \"$(cat FILE)\"', and write "
-                       "split = \"{{JOB.result}}\""};
     // What is no placeholder has been split at its blanks.
     std::string command;
     for (auto& word : job.task().exec().argv())

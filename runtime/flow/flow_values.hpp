@@ -15,8 +15,8 @@ namespace coppice {
 /// @returns The same errors as `plan_flow`.
 result<> check_values(const proto::Flow& x, const flow_plan& plan);
 
-/// Checks a flow that is being applied for values that can never work. Stored
-/// flows are not held to these rules.
+/// Looks for date forms that are mistaken, and so stay text. That is worth a
+/// warning.
 /// @returns `invalid_argument`; the text begins with the key that is wrong.
 result<> check_new_values(const proto::Flow& x);
 

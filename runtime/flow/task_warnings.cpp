@@ -4,6 +4,8 @@
 #include "runtime/flow/task_warnings.hpp"
 
 #include "runtime/fill/placeholders.hpp"
+#include "runtime/spec/environment.hpp"
+#include "runtime/spec/script.hpp"
 #include "runtime/text/name_rule.hpp"
 #include "runtime/text/spelling.hpp"
 
@@ -156,6 +158,10 @@ std::vector<std::string> placeholder_warnings(const proto::ExecPayload& x,
                     "command; use a script, and "
                   + advice_for(*found));
   warn_of_words(x, is_known, out);
+  if (auto doubt = doubt_containers(x.argv(), x.script()); !doubt.empty())
+    out.push_back((x.script().empty() ? "command: " : "script: ") + doubt);
+  if (auto doubt = doubt_indentation(x.script()); !doubt.empty())
+    out.push_back("script: " + doubt);
   if (auto found = find_placeholder(x.script(), counts))
     out.push_back("script: nothing is filled into a script, so "
                   + in_quotes(found->source) + " stays as it is; "

@@ -24,8 +24,8 @@ std::string operator_warning(std::string_view shell_operator);
 /// is for stored commands, whose quotes are gone.
 std::string find_operator_word(const proto::ExecPayload& x);
 
-/// Returns the warnings for placeholders in the wrong place. Each begins with
-/// its key, as in `command: …`.
+/// Returns the warnings for misplaced placeholders and indentation. Each begins
+/// with its key, as in `command: …`.
 std::vector<std::string> placeholder_warnings(const proto::ExecPayload& x,
                                               const name_test& is_known);
 

@@ -3,6 +3,7 @@
 
 #include "runtime/health/node_card.hpp"
 
+#include "runtime/spec/environment.hpp"
 #include "runtime/text/message_text.hpp"
 
 namespace coppice {
@@ -25,7 +26,12 @@ void describe(const node_entry& x, std::optional<int64_t> shift_ms,
   out.set_manager(card.manager());
   out.set_worker(card.worker());
   out.set_slots(card.slots());
-  *out.mutable_labels() = std::move(*card.mutable_labels());
+  out.clear_labels();
+  for (auto& label : card.labels())
+    if (label.starts_with(tool_label_prefix))
+      out.add_tools(label.substr(tool_label_prefix.size()));
+    else
+      out.add_labels(label);
   out.set_host(card.host());
   out.set_pid(card.pid());
   out.set_memory_bytes(card.memory_bytes());

@@ -17,10 +17,10 @@ std::string hex_of_byte(char c) {
   return {digits[byte / 16], digits[byte % 16]};
 }
 
-std::string for_url(std::string_view x) {
+std::string for_url(std::string_view x, const char* plain) {
   std::string out;
   for (auto c : x)
-    if (is_name({&c, 1}, 1, "._-~"))
+    if (is_name({&c, 1}, 1, plain))
       out += c;
     else
       out.append("%").append(hex_of_byte(c));
@@ -65,7 +65,9 @@ std::optional<std::string> encode_for(destination where,
     case destination::plain_text:
       return std::string{value};
     case destination::url:
-      return for_url(value);
+      return for_url(value, "._-~");
+    case destination::url_path:
+      return for_url(value, "._-~/");
     case destination::json_string:
       return for_json_string(value);
     case destination::json_value:

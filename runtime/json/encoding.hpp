@@ -15,6 +15,8 @@ enum class destination : uint8_t {
   plain_text,
   /// In a path segment or the query of a URL.
   url,
+  /// The same, for any number of segments.
+  url_path,
   /// Between the quotes of a JSON string.
   json_string,
   /// Right after a backslash in such a string, where no value is safe.

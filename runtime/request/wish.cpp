@@ -61,6 +61,8 @@ std::string of_service(const proto::ServiceRequest& x) {
       return "remove service " + x.remove();
     case proto::ServiceRequest::kStop:
       return "stop service " + x.stop();
+    case proto::ServiceRequest::kPin:
+      return {};
     case proto::ServiceRequest::kKill:
       return "kill service " + x.kill();
     case proto::ServiceRequest::kStart:

@@ -38,6 +38,12 @@ public:
     due_ = now + (failure.empty() ? interval : std::min(interval, ms{1'000}));
   }
 
+  /// Records that the instance has done its work before any run has failed.
+  void excuse() {
+    if (!failing_since_)
+      trouble_.clear();
+  }
+
   /// Returns why the instance is not healthy; empty if it is.
   const std::string& trouble() const {
     return trouble_;

@@ -4,6 +4,7 @@
 #include "runtime/service/drain_progress.hpp"
 
 #include "runtime/service/service_rules.hpp"
+#include "runtime/spec/environment.hpp"
 
 #include <algorithm>
 
@@ -15,9 +16,12 @@ services_left find_left(const std::string& node, const proto::NodesReply& nodes,
   for (auto& row : services.services()) {
     auto rules = label_rules_of(row.spec());
     auto can_move = std::ranges::any_of(nodes.nodes(), [&](auto& x) {
+      std::vector<std::string> labels{x.labels().begin(), x.labels().end()};
+      for (auto& tool : x.tools())
+        labels.push_back(std::string{tool_label_prefix} + tool);
       return x.worker() && x.state() == "healthy" && x.drained_ms() == 0
              && accepts_fleet(row.spec(), x.fleet())
-             && labels_match(rules, {x.labels().begin(), x.labels().end()});
+             && labels_match(rules, labels);
     });
     auto& list = can_move ? out.moving : out.staying;
     for (auto& x : row.places())

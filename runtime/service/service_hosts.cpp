@@ -244,7 +244,7 @@ std::string service_hosts::why_none(const proto::ServiceSpec& spec,
   auto rules = label_rules_of(spec);
   if (!candidates(spec, now).empty())
     return "it waits for a node with room for " + describe_size(size_of(spec))
-           + " beside other services";
+           + "; all are too small, or other services have booked them";
   std::string mismatch;
   auto any = false;
   for (auto& [node, x] : list_) {

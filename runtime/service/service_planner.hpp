@@ -216,8 +216,7 @@ private:
   void replace(look& x);
 
   /// Adds a successor for *old*, if it may start somewhere now. If there is no
-  /// room
-  /// for both, *old* leaves first.
+  /// room for both, *old* leaves first.
   void add_successor(look& x, proto::ServicePlace& old);
 
   /// Returns whether a node has room for *spec* beside its other instances.

@@ -5,6 +5,7 @@
 
 #include "runtime/service/gauge_text.hpp"
 #include "runtime/service/service_settings.hpp"
+#include "runtime/spec/environment.hpp"
 #include "runtime/spec/label_rules.hpp"
 #include "runtime/spec/secret_names.hpp"
 #include "runtime/spec/stop_signal.hpp"
@@ -139,8 +140,11 @@ result<> check_combination(const proto::ServiceSpec& x) {
   };
   key keys[] = {
     {"gauge", x.gauges_size() > 0, true, true},
-    {"hang_timeout", x.hang_timeout_ms() > 0, true, x.health_command().empty()},
+    {x.without_port() ? "hang_timeout without a health_command"
+                      : "hang_timeout",
+     x.hang_timeout_ms() > 0, true, x.health_command().empty()},
     {"input", x.has_files(), true, false},
+    {"setup or image", x.has_runs_in(), true, false},
     {"cpus, ram or gpus", x.has_resources(), true, false},
     {"stop_signal", !x.stop_signal().empty(), true, false},
     {"stop_timeout", x.stop_timeout_ms() > 0, true, false},
@@ -293,6 +297,10 @@ std::vector<label_rule> label_rules_of(const proto::ServiceSpec& spec) {
   for (auto& name : spec.secrets())
     if (auto rule = parse_class_rule(std::string{secret_label_prefix} + name))
       rules.push_back(std::move(rule.value()));
+  if (spec.has_runs_in())
+    for (auto& text : labels_for(spec.runs_in()))
+      if (auto rule = parse_class_rule(text))
+        rules.push_back(std::move(rule.value()));
   return rules;
 }
 

@@ -79,9 +79,9 @@ bool has_deploy_keys(const proto::ServiceSpec& x) {
 }
 
 bool has_daemon_keys(const proto::ServiceSpec& x) {
-  return x.has_files() || x.has_resources() || !x.stop_signal().empty()
-         || x.stop_timeout_ms() != 0 || x.stops_main()
-         || x.has_restart_delay_ms() || x.may_grow()
+  return x.has_files() || x.has_runs_in() || x.has_resources()
+         || !x.stop_signal().empty() || x.stop_timeout_ms() != 0
+         || x.stops_main() || x.has_restart_delay_ms() || x.may_grow()
          || x.health_command_size() > 0;
 }
 
@@ -93,6 +93,8 @@ proto::TaskSpec task_options_of(const proto::ServiceSpec& x) {
     *exec.mutable_files() = x.files();
   if (x.has_resources())
     *exec.mutable_resources() = x.resources();
+  if (x.has_runs_in())
+    *exec.mutable_runs_in() = x.runs_in();
   *exec.mutable_env() = x.environment();
   exec.set_stop_signal(x.stop_signal());
   if (x.stop_timeout_ms() != 0)
@@ -107,6 +109,8 @@ void set_task_options(const proto::TaskSpec& from, proto::ServiceSpec& to) {
     *to.mutable_files() = exec.files();
   if (exec.has_resources())
     *to.mutable_resources() = exec.resources();
+  if (exec.has_runs_in())
+    *to.mutable_runs_in() = exec.runs_in();
   to.set_stop_signal(exec.stop_signal());
   to.set_stop_timeout_ms(to_milliseconds(from.timeouts().stop()).count());
 }
@@ -128,6 +132,15 @@ bool runs_alike(proto::ServiceSpec x, proto::ServiceSpec y) {
   clear_outer_keys(x);
   clear_outer_keys(y);
   return google::protobuf::util::MessageDifferencer::Equals(x, y);
+}
+
+proto::ServiceSpec with_known_digest(const proto::ServiceSpec& x,
+                                     const proto::ServiceRow& row) {
+  if (x.runs_in().image().empty() || !x.runs_in().digest().empty())
+    return x;
+  auto out = x;
+  out.mutable_runs_in()->set_digest(row.spec().runs_in().digest());
+  return runs_alike(row.spec(), out) ? out : x;
 }
 
 } // namespace coppice

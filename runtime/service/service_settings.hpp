@@ -52,4 +52,9 @@ std::string describe_size(const resources& x);
 /// Returns whether instances that run with *x* can continue with *y*.
 bool runs_alike(proto::ServiceSpec x, proto::ServiceSpec y);
 
+/// Returns *x* with the digest of the image that runs, if its instances can
+/// continue.
+proto::ServiceSpec with_known_digest(const proto::ServiceSpec& x,
+                                     const proto::ServiceRow& row);
+
 } // namespace coppice

@@ -17,4 +17,10 @@ std::vector<std::string> interpreter_of(std::string_view script);
 /// follows if there are more.
 std::string first_line_of_script(std::string_view script);
 
+/// Returns a script with LF for each CRLF, if its first line ends with CRLF.
+std::string with_line_feeds(std::string script);
+
+/// Returns how indentation breaks a script; empty if it does not seem to.
+std::string doubt_indentation(std::string_view script);
+
 } // namespace coppice

@@ -3,6 +3,7 @@
 
 #include "runtime/spec/spec_check.hpp"
 
+#include "runtime/spec/environment.hpp"
 #include "runtime/spec/label_rules.hpp"
 #include "runtime/spec/payload_check.hpp"
 #include "runtime/spec/pool_rule.hpp"
@@ -298,6 +299,9 @@ std::vector<std::string> label_rules_of(const proto::TaskSpec& spec) {
     out.emplace_back(books_resources_label);
   else if (!spec.exec().script().empty())
     out.emplace_back(runs_scripts_label);
+  if (spec.exec().has_runs_in())
+    std::ranges::move(labels_for(spec.exec().runs_in()),
+                      std::back_inserter(out));
   for (auto& name : spec.exec().secrets())
     out.push_back(std::string{secret_label_prefix} + name);
   return out;

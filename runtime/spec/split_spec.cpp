@@ -70,7 +70,7 @@ result<> check_texts(proto::TaskSpec spec, size_t max_payload) {
   };
   result<> checked = ok();
   for_each_text(spec, [&](const char* field, std::string& text) {
-    auto filled = fill_in(text, find);
+    auto filled = fill_in(with_plain_names(field, text), find);
     if (filled || !checked)
       return;
     auto& name = filled.error().message;

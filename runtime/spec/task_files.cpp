@@ -5,6 +5,7 @@
 
 #include "runtime/files/file_object.hpp"
 #include "runtime/files/file_paths.hpp"
+#include "runtime/spec/environment.hpp"
 #include "runtime/spec/payload_check.hpp"
 #include "runtime/spec/spec_visitor.hpp"
 #include "runtime/text/duration.hpp"
@@ -22,14 +23,15 @@ constexpr int max_file_patterns = 64;
 constexpr size_t max_pattern_bytes = 1'024;
 
 bool needs_store(const proto::TaskSpec& x) {
-  return has_files(x.exec()) || !x.split().stored_items().empty();
+  return has_files(x.exec()) || x.exec().has_runs_in()
+         || !x.split().stored_items().empty();
 }
 
 std::vector<std::string> collect_trees(const auto& whole) {
   std::set<std::string> out;
   visit_specs(whole, [&](auto& x, bool) {
-    for (auto& input : x.exec().files().inputs())
-      out.insert(input.tree());
+    for (auto* input : all_inputs_of(x.exec()))
+      out.insert(input->tree());
     out.insert(x.split().stored_items());
   });
   out.erase("");
@@ -39,10 +41,10 @@ std::vector<std::string> collect_trees(const auto& whole) {
 result<> check_all_stored(const auto& whole) {
   result<> out = ok();
   visit_specs(whole, [&](auto& x, bool is_job) {
-    for (auto& input : x.exec().files().inputs())
-      if (out && input.tree().empty() && !(is_job && !input.job().empty()))
+    for (auto* input : all_inputs_of(x.exec()))
+      if (out && input->tree().empty() && !(is_job && !input->job().empty()))
         out = error{ec::invalid_argument,
-                    "the input " + in_quotes(input.path())
+                    "the input " + in_quotes(input->path())
                       + " is not stored; use the command line, or send it with "
                         "POST /v1/inputs first"};
   });
@@ -112,6 +114,9 @@ bool is_split(const proto::FlowJob& x) {
 
 result<> check_files(const proto::ExecPayload& exec) {
   auto& x = exec.files();
+  if (auto okay = exec.has_runs_in() ? check_environment(exec.runs_in()) : ok();
+      !okay)
+    return okay;
   if (!has_files(exec))
     return ok();
   if (!exec.folder().empty())
@@ -152,6 +157,14 @@ result<> check_stored(const proto::TaskSpec& x) {
 
 result<> check_stored(const proto::DefinitionCommand& x) {
   return check_all_stored(x);
+}
+
+std::vector<const proto::FileInput*>
+all_inputs_of(const proto::ExecPayload& x) {
+  auto out = files_of(x.runs_in());
+  for (auto& y : x.files().inputs())
+    out.push_back(&y);
+  return out;
 }
 
 } // namespace coppice

@@ -54,4 +54,7 @@ result<> check_files(const proto::ExecPayload& x);
 result<> check_stored(const proto::TaskSpec& x);
 result<> check_stored(const proto::DefinitionCommand& x);
 
+/// Returns its inputs, and the files of its environment.
+std::vector<const proto::FileInput*> all_inputs_of(const proto::ExecPayload& x);
+
 } // namespace coppice

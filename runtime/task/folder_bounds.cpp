@@ -66,11 +66,14 @@ std::vector<attempt_key> folders_to_remove(std::vector<kept_folder> xs,
       ++plain;
       bytes += x.bytes;
     }
+  auto room = working_room(bounds, disk);
+  if (auto asked = bounds.reserve_bytes + bounds.wanted_bytes;
+      disk.free_bytes + bytes >= asked)
+    room = std::max(room, asked);
   for (auto& [rank, x] : all) {
     auto lacks_room = rank == worth::with_outputs
                         ? disk.free_bytes < bounds.reserve_bytes
-                        : disk.free_bytes < working_room(bounds, disk)
-                            || bounds.max_bytes == 0
+                        : disk.free_bytes < room || bounds.max_bytes == 0
                             || (bytes > bounds.max_bytes && plain > 1);
     if (!remove_if(x, lacks_room || count > bounds.max_count))
       break;

@@ -22,6 +22,9 @@ struct folder_bounds {
   /// Free disk space below which even those with outputs are removed.
   uint64_t reserve_bytes = 0;
   size_t max_count = 1'000;
+  /// Room above the reserve that a task waits for. Those without outputs give
+  /// way, if that is enough.
+  uint64_t wanted_bytes = 0;
 };
 
 struct kept_folder {

@@ -9,8 +9,10 @@
 #include "runtime/flow/flow_values.hpp"
 #include "runtime/flow/job_options.hpp"
 #include "runtime/flow/task_warnings.hpp"
+#include "runtime/spec/item_list.hpp"
 #include "runtime/spec/kind_table.hpp"
 #include "runtime/spec/spec_check.hpp"
+#include "runtime/spec/split_spec.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/text/duration.hpp"
 #include "runtime/text/spelling.hpp"
@@ -62,15 +64,18 @@ error in_words_of_file(const error& x) {
       return mistake(key, field == "request."
                             ? x.message
                             : x.message.substr(x.message.find(' ') + 1));
-  return mistake("kind", x.message);
+  return x.message.starts_with("setup") || x.message.starts_with("image")
+           ? x
+           : mistake("kind", x.message);
 }
 
 /// Runs the checks of a submit, with a harmless value for each placeholder.
 result<> check_sample_task(proto::TaskSpec x, bool has_pieces) {
   for_each_text(x, [](std::string_view field, std::string& text) {
     auto sample = field.starts_with("checksum.") ? "/0" : "0";
-    text
-      = fill_in(text, [&](auto) { return std::string_view{sample}; }).value();
+    text = fill_in(with_plain_names(field, text), [&](auto) {
+             return std::string_view{sample};
+           }).value();
     // Only `{{{{` can have left these.
     std::ranges::replace(text, '{', '(');
   });
@@ -105,16 +110,30 @@ result<> check_arguments(const proto::FlowJob& x, const proto::Flow& inner) {
 }
 
 result<>
-check_conditions(const google::protobuf::RepeatedPtrField<std::string>& xs) {
+check_conditions(const google::protobuf::RepeatedPtrField<std::string>& xs,
+                 const proto::Flow& of = {}) {
   for (auto& text : xs)
-    if (auto okay = check_condition(text); !okay)
+    if (auto okay = check_condition(
+          text, [&](auto& name) { return of.parameters().contains(name); });
+        !okay)
       return mistake("when", okay.error().message);
   return ok();
 }
 
-result<> check_new_job(const proto::FlowJob& x, const flow_finder& find) {
-  if (auto okay = check_conditions(x.when()); !okay)
-    return okay;
+result<> check_fixed_split(const proto::FlowJob& x) {
+  if (file_in_split(x).starts_with('/'))
+    return error{ec::invalid_argument, split_reads_no_file};
+  if (x.split().find("{{") != std::string::npos)
+    return ok();
+  auto split = parse_split(x.split());
+  return split ? check_items(split.value()) : split.error();
+}
+
+result<> check_new_job(const proto::Flow& flow, const proto::FlowJob& x,
+                       const flow_finder& find) {
+  for (auto& okay : {check_conditions(x.when(), flow), check_fixed_split(x)})
+    if (!okay)
+      return okay;
   if (x.has_task())
     return check_sample_task(x.task(), is_split(x));
   if (auto* inner = find(x.flow()))
@@ -190,7 +209,8 @@ void warn_of_excludes(const proto::Flow& x, warning_list& out) {
                           [](auto& y) { return has_files(y.task().exec()); }))
     return;
   for (auto& job : x.jobs())
-    if (!job.task().exec().files().excludes().empty())
+    if (auto& y = job.task().exec().files();
+        y.excludes_size() + y.exclude_from_size() > 0)
       return out.push_back("jobs." + job.name() + "." + idle_exclude);
 }
 
@@ -219,6 +239,8 @@ warning_list job_warnings(const proto::Flow& flow, const proto::FlowJob& x) {
            || (is_of_piece && is_split(x));
   });
   warn_of_conditions("when", x.when(), out);
+  if (!file_in_split(x).empty())
+    out.emplace_back(split_reads_no_file);
   for (auto& [name, text] : x.task().exec().env())
     if (!x.task().exec().script().empty() && flow.parameters().contains(name)
         && text.find("{{") == text.npos)
@@ -250,7 +272,7 @@ void add_operator_word(const std::string& path, const proto::TaskSpec& x,
 result<> check_new_definition(const proto::Flow& x, const flow_finder& find) {
   auto has_own_nodes = is_started_by_nodes(x.trigger());
   for (auto& job : x.jobs()) {
-    auto okay = check_new_job(job, find);
+    auto okay = check_new_job(x, job, find);
     if (okay && has_own_nodes
         && !(job.task().node() + job.options().node()).empty())
       okay = mistake("node", node_is_chosen);
@@ -260,7 +282,7 @@ result<> check_new_definition(const proto::Flow& x, const flow_finder& find) {
   }
   if (auto okay = check_conditions(x.trigger().when()); !okay)
     return error{okay.error().code, "trigger." + okay.error().message};
-  return check_new_values(x);
+  return ok();
 }
 
 result<> check_new_definition(const proto::Trigger& x) {
@@ -278,6 +300,8 @@ std::vector<std::string> warnings_of(const proto::Flow& x) {
   warn_of_parameters(x, out);
   warn_of_excludes(x, out);
   warn_of_periods(x, out);
+  if (auto okay = check_new_values(x); !okay)
+    out.push_back(okay.error().message);
   warn_of_conditions("trigger.when", x.trigger().when(), out);
   for (auto& job : x.jobs())
     for (auto& text : job_warnings(x, job))
@@ -288,7 +312,11 @@ std::vector<std::string> warnings_of(const proto::Flow& x) {
 std::vector<std::string> warnings_of(const proto::Trigger& x) {
   auto out = task_warnings(x.task(), is_value_of_run);
   warn_of_conditions("when", x.schedule().when(), out);
-  if (auto& y = x.task().exec(); !has_files(y) && y.files().excludes_size() > 0)
+  if (auto okay = check_trigger_dates(x); !okay)
+    out.push_back(okay.error().message);
+  if (auto& y = x.task().exec();
+      !has_files(y)
+      && y.files().excludes_size() + y.files().exclude_from_size() > 0)
     out.emplace_back(idle_exclude);
   if (x.has_task() && !x.with().empty())
     out.emplace_back(
@@ -312,6 +340,12 @@ std::vector<std::string> warnings_of_stored(const proto::Trigger& x) {
   if (auto okay = check_new_definition(x); !okay)
     out.push_back(okay.error().message);
   return out;
+}
+
+std::string_view file_in_split(const proto::FlowJob& x) {
+  auto text = without_blanks(x.split());
+  return text.starts_with('@') && text.find('\n') == text.npos ? text.substr(1)
+                                                               : "";
 }
 
 } // namespace coppice

@@ -35,4 +35,13 @@ std::vector<std::string> warnings_of_stored(const proto::Flow& x,
 
 std::vector<std::string> warnings_of_stored(const proto::Trigger& x);
 
+/// Returns X if a job has `split = "@X"`, which looks like a file; otherwise
+/// nothing.
+std::string_view file_in_split(const proto::FlowJob& x);
+
+inline constexpr auto split_reads_no_file
+  = "split: a flow cannot read a file; let an earlier job run 'coppice result "
+    "\"$(cat FILE)\"', and write split = \"{{JOB.result}}\", or put a single "
+    "item in a list";
+
 } // namespace coppice

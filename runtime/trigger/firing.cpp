@@ -92,7 +92,7 @@ result<> check_with_text(const std::string& key, const std::string& text) {
                    key + ": " + in_quotes(part.source)
                      + " has no value here; use {{date}}, {{time}} or "
                        "{{event.NAME}}, or write {{{{ for literal braces"};
-  return check_new_text(key, text);
+  return ok();
 }
 
 /// Keeps the default timeout of a run from cutting its only task short.
@@ -292,14 +292,22 @@ result<> check_trigger(const proto::Trigger& x, const flow_finder& find) {
     return refuse(text.starts_with("command: ") ? text : "with: " + text);
   }
   if (is_for_nodes(x) && uses_files(run.value()))
-    return refuse("where: nodes start this trigger by themselves, even without "
-                  "a manager, so it cannot have inputs or outputs");
+    return refuse(
+      "where: nodes start this trigger by themselves, even without "
+      "a manager, so it cannot have inputs or outputs, a setup or an image");
   return ok();
 }
 
 result<> check_trigger_values(const proto::Trigger& x) {
   for (auto& [name, text] : x.with())
     if (auto okay = check_with_text("with." + name, text); !okay)
+      return okay;
+  return ok();
+}
+
+result<> check_trigger_dates(const proto::Trigger& x) {
+  for (auto& [name, text] : x.with())
+    if (auto okay = check_new_text("with." + name, text); !okay)
       return okay;
   proto::Flow made;
   if (x.has_task())

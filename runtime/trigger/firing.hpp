@@ -88,8 +88,10 @@ int64_t delay_of(const proto::Trigger& x);
 /// @returns `invalid_argument`; the text begins with the key that is wrong.
 result<> check_trigger(const proto::Trigger& x, const flow_finder& find);
 
-/// Does for a trigger what `check_new_values` does for a flow, and checks that
-/// each placeholder in `with` has a value.
+/// Does for a trigger what `check_new_values` does for a flow.
+result<> check_trigger_dates(const proto::Trigger& x);
+
+/// Checks that each placeholder in `with` has a value.
 result<> check_trigger_values(const proto::Trigger& x);
 
 /// Returns whether the task or `with` shifts or formats a date or time.

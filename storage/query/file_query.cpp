@@ -6,6 +6,7 @@
 #include "runtime/batch.hpp"
 #include "runtime/files/file_object.hpp"
 #include "runtime/group_name.hpp"
+#include "runtime/service/service_settings.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/task/task_state.hpp"
 #include "storage/rows/definition_tables.hpp"
@@ -41,8 +42,8 @@ void add_inputs_of_services(const table_view& view,
   for (auto& row : get_services(view))
     for (auto* spec :
          {&row.spec(), &row.previous().spec(), &row.deploy().good().spec()})
-      for (auto& input : spec->files().inputs())
-        out.add_trees(input.tree());
+      for (auto& tree : trees_of(task_options_of(*spec)))
+        out.add_trees(tree);
 }
 
 void add_part_with_outputs(const table_view& view, const task_id& id,

@@ -3,6 +3,7 @@
 
 #include "storage/rows/needs.hpp"
 
+#include "runtime/spec/environment.hpp"
 #include "runtime/spec/label_rules.hpp"
 #include "runtime/spec/secret_names.hpp"
 
@@ -15,7 +16,8 @@ void need_table::add(const proto::ClassRow& x, uint64_t tasks) {
   // Any new worker has the features that the other marked labels ask for.
   for (auto& rule : x.labels())
     if (!rule.starts_with('@') || rule.starts_with(node_label_prefix)
-        || rule.starts_with(secret_label_prefix))
+        || rule.starts_with(secret_label_prefix)
+        || rule.starts_with(tool_label_prefix))
       *out.mutable_labels() += (out.labels().empty() ? "" : ",") + rule;
   out.set_kind(x.kind());
   out.set_tasks(tasks);

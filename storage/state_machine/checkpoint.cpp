@@ -112,6 +112,21 @@ void complete(context ctx, const task_id& id,
   make_current(ctx, id, command);
 }
 
+void settle_image(context ctx, const task_id& id,
+                  const proto::AttachFilesRequest& command,
+                  proto::StoreFilesReply& out) {
+  auto task = load_task(ctx, id);
+  change_task_files(
+    ctx.view, task && is_piece(*task) ? job_of(id, *task) : id, [&](auto& row) {
+      if (row.image() != command.image() && !command.digest().empty()) {
+        row.set_image(command.image());
+        row.set_digest(command.digest());
+      }
+      if (row.image() == command.image())
+        out.set_digest(row.digest());
+    });
+}
+
 bool is_current(context ctx, const task_id& id, uint32_t attempt) {
   auto row = load_task(ctx, id);
   return row && row->state() == proto::LEASED && !row->has_job()
@@ -163,11 +178,15 @@ void apply_checkpoint(context ctx, const proto::CheckpointCommand& command,
 void apply_attach_files(context ctx, const proto::AttachFilesRequest& command,
                         proto::FilesOutcome& outcome) {
   auto id = parse_task_id(command.id());
-  if (!id || !is_object_id(command.tree().id(), object_kind::tree))
+  if (!id
+      || (command.image().empty()
+          && !is_object_id(command.tree().id(), object_kind::tree)))
     return set_error(*outcome.mutable_error(), ec::invalid_argument,
                      "the id of the task or of its files is invalid");
   if (!is_current(ctx, id.value(), command.attempt()))
     return fence(ctx, id.value(), command.attempt(), *outcome.mutable_error());
+  if (!command.image().empty())
+    return settle_image(ctx, id.value(), command, *outcome.mutable_stored());
   change_task_files(ctx.view, id.value(), [&](auto& row) {
     if (command.is_checkpoint())
       return row.set_next_checkpoint(command.tree().id());

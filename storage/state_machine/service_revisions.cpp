@@ -97,6 +97,8 @@ void revise(proto::ServiceRow& row, const proto::ServiceSpec& spec) {
 
 void redeploy(proto::ServiceRow& row) {
   auto good = last_good(row);
+  if (row.spec().has_runs_in())
+    row.mutable_spec()->mutable_runs_in()->clear_digest();
   count_revision(row);
   begin_deploy(row, std::move(good));
 }

@@ -176,6 +176,23 @@ void restart(service_change& x, proto::ServiceRow row) {
   x.refuse(ec::conflict, "it was changed in the meantime");
 }
 
+void pin_image(service_change& x, proto::ServiceRow row) {
+  auto place = std::ranges::find(row.places(), x.command.pinned().epoch(),
+                                 &proto::ServicePlace::epoch);
+  auto revision = place == row.places().end() ? 0 : place->revision();
+  if (revision == 0
+      || (revision != row.revision()
+          && revision != row.deploy().good().revision()))
+    return x.refuse(ec::conflict, "that instance is being replaced");
+  auto& spec = revision == row.revision()
+                 ? *row.mutable_spec()
+                 : *row.mutable_deploy()->mutable_good()->mutable_spec();
+  if (spec.runs_in().image().empty() || !spec.runs_in().digest().empty())
+    return x.keep(std::move(row));
+  spec.mutable_runs_in()->set_digest(x.command.pinned().digest());
+  x.write(std::move(row));
+}
+
 void conclude(service_change& x, proto::ServiceRow row) {
   auto has_good = row.deploy().has_good();
   if (x.command.based_on() == 0 || !row.has_deploy()
@@ -325,6 +342,8 @@ void change_deploy(service_change& x, proto::ServiceRow row) {
     return x.refuse(ec::conflict, "it is being removed");
   if (x.command.has_stopped())
     return stop_or_start(x, std::move(row));
+  if (x.command.has_pinned())
+    return pin_image(x, std::move(row));
   if (x.command.has_restarted())
     return restart(x, std::move(row));
   conclude(x, std::move(row));

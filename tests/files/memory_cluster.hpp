@@ -63,6 +63,12 @@ public:
   }
 
   result<proto::Reply> answer(proto::Request x) {
+    if (proto::Request first; x.attach_files().objects_size() > 0) {
+      first.mutable_store_files()->mutable_objects()->Swap(
+        x.mutable_attach_files()->mutable_objects());
+      if (auto stored = answer(first); !stored)
+        return stored;
+    }
     auto& group
       = x.file_marks().group() == cluster_group ? cluster
         : x.has_file_marks() || x.has_outputs() || x.has_attach_files() ? shard

@@ -64,6 +64,8 @@ coppice_add_fuzzer(definition RUNS 2000
   SOURCES config/definitions/*.cpp config/crontab/toml_text.cpp
     config/node/command_words.cpp config/node/quoting.cpp runtime/text/text_decoder.cpp)
 coppice_add_fuzzer(gauge RUNS 10000 SOURCES runtime/service/gauge_text.cpp)
+coppice_add_fuzzer(inputs RUNS 10000
+  SOURCES runtime/files/ignore_rules.cpp runtime/spec/environment.cpp runtime/spec/script.cpp)
 coppice_add_fuzzer(json RUNS 5000
   SOURCES runtime/json/json_cutter.cpp runtime/json/json_shape.cpp)
 coppice_add_fuzzer(link RUNS 5000

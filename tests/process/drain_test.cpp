@@ -128,7 +128,7 @@ CAF_TEST(a task moves at its checkpoint and goes on elsewhere) {
 
 CAF_TEST(a drained node stays so through restarts until it is released) {
   auto& w1 = add_worker("w1");
-  CAF_CHECK(contains(coppice({"drain", "w1"}).out, "nothing runs on it"));
+  CAF_CHECK(contains(coppice({"drain", "w1"}).out, "no task runs on it"));
   CAF_REQUIRE(w1.signal_node(SIGKILL));
   manager->kill_both();
   manager->start();

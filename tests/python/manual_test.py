@@ -13,7 +13,8 @@ from real_cluster import ROOT, ClusterTest
 class ManualTest(ClusterTest):
     def test_each_example_prints_what_it_says_after_the_death_of_a_leader(self):
         (self.home / "words.txt").write_text("pear\napple\nfig\n")
-        examples = re.findall(r"```python\n(.*?)```", (ROOT / "docs/python.md").read_text(), re.DOTALL)
+        text = "".join((ROOT / "docs" / x).read_text() for x in ("python.md", "functions.md"))
+        examples = re.findall(r"```python\n(.*?)```", text, re.DOTALL)
         self.assertGreater(len(examples), 3)
         groups = itertools.cycle(["cluster", "shard-0", "files", "shard-1"])
         for code in examples:

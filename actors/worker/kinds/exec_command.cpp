@@ -3,6 +3,7 @@
 
 #include "actors/worker/kinds/exec_command.hpp"
 
+#include "actors/worker/environments/entering.hpp"
 #include "actors/worker/kinds/checkpoint_file.hpp"
 #include "actors/worker/kinds/small_file.hpp"
 #include "actors/worker/start_command.hpp"
@@ -111,6 +112,12 @@ proto::StartCommand command_for(const run_start& start,
   for (auto& argument : exec.argv())
     x.add_argv(argument);
   add_resources(exec.resources(), x);
+  if (!settings.reporter.empty()
+      && (!exec.has_runs_in() || exec.runs_in().has_setup())) {
+    add_variable(x, "PATH",
+                 settings.reporter.string() + ':' + own_search_path());
+    add_variable(x, "COPPICE_PROGRAM", settings.program);
+  }
   for (auto& [key, value] : exec.env())
     add_variable(x, key, value);
   // After those of the spec: a later entry wins.
@@ -161,7 +168,7 @@ result<proto::StartCommand> prepare_command(const run_start& x,
   auto done
     = make_folders(has_files(x.spec->exec()) ? working_folder_of(x) : x.folder);
   if (auto& script = x.spec->exec().script(); done && !script.empty())
-    done = write_small_file(x.folder / script_file, script);
+    done = write_small_file(x.folder / script_file, with_line_feeds(script));
   if (done && x.checkpoint)
     done = write_small_file(x.folder / "checkpoint", *x.checkpoint);
   if (auto& user = settings.rights.user; done && user)
@@ -169,6 +176,16 @@ result<proto::StartCommand> prepare_command(const run_start& x,
   auto out = command_for(x, settings);
   if (done)
     done = add_rights(settings.rights, x.spec->exec().secrets(), out);
+  if (auto& exec = x.spec->exec(); exec.runs_in().has_setup())
+    enter_setup(x.environment, out);
+  else if (done && exec.has_runs_in())
+    done = enter_image(x.environment,
+                       {x.folder,
+                        {x.folder},
+                        gpu_flag_for(exec.resources(), settings.has_amd_gpus),
+                        settings.reporter,
+                        settings.program},
+                       out);
   if (!done)
     return done.error();
   out.mutable_leftovers()->set_are_awaited(awaits.value());

@@ -26,6 +26,9 @@ struct command_settings {
   /// How long a node that stops can wait for a command.
   std::chrono::milliseconds stop_budget = std::chrono::milliseconds::max();
   bool has_amd_gpus = false;
+  /// The folder of the reporter, and the node's program; empty in tests.
+  std::filesystem::path reporter{};
+  std::string program{};
 };
 
 /// Returns where relative paths of the command begin.

@@ -5,6 +5,7 @@
 
 #include "actors/worker/kinds/oom_kills.hpp"
 #include "actors/worker/kinds/small_file.hpp"
+#include "files/copies/work_disk.hpp"
 #include "runtime/lease/attempt_end.hpp"
 #include "runtime/os/own_thread.hpp"
 #include "runtime/progress/progress_digest.hpp"
@@ -123,7 +124,7 @@ void exec_host_state::on_event(proto::LaunchEvent& event) {
     fail_start(*x, end_of_command(event.not_started()));
   else if (event.has_news())
     add_news(*x, *event.mutable_news());
-  else if (event.has_exited())
+  else if (event.has_exited() && !doubt_exit(*x, event.exited()))
     exited(*x, event.exited());
   go_on(*x);
 }
@@ -145,6 +146,8 @@ void exec_host_state::on_want_checkpoint(uint64_t id) {
   auto* x = find(id);
   if (!x)
     return;
+  if (x->doubtful_exit)
+    return end_doubt(*x, true);
   if (resumes(x->start.spec->exec()))
     return x->resume ? check_fit(*x) : say(*x, run_may_stop{});
   auto asked = write_small_file(x->start.folder / "checkpoint-wanted", "");
@@ -172,6 +175,9 @@ void exec_host_state::on_tick() {
   if (now < next_tick)
     return; // An earlier tick has taken its place.
   next_tick = time_point::max();
+  for (auto i = attempts.begin(); i != attempts.end();)
+    if (auto& x = (i++)->second; x.doubtful_exit && x.look_at <= now)
+      end_doubt(x, x.is_stopped());
   auto first = time_point::max();
   for (auto& [id, x] : attempts) {
     if (x.look_at <= now) {
@@ -274,6 +280,23 @@ void exec_host_state::add_news(exec_attempt& x, proto::CommandNews& news) {
   paths.resize(std::min(paths.size(), progress_digest::max_checkpoints));
 }
 
+bool exec_host_state::doubt_exit(exec_attempt& x,
+                                 const proto::CommandExited& how) {
+  if (!options.doubts_exits || x.is_stopped() || how.stopped()
+      || !(x.resume || how.signal() == SIGTERM || how.code() == 128 + SIGTERM))
+    return false;
+  x.doubtful_exit = how;
+  look_by(x.look_at = self->clock().now() + longest_look_interval);
+  return true;
+}
+
+void exec_host_state::end_doubt(exec_attempt& x, bool is_stopped) {
+  auto how = *std::exchange(x.doubtful_exit, std::nullopt);
+  how.set_stopped(is_stopped);
+  exited(x, how);
+  go_on(x);
+}
+
 void exec_host_state::exited(exec_attempt& x, const proto::CommandExited& how) {
   x.guard.look(); // It may have outrun the last check.
   for (auto& text : describe_leftovers(how))
@@ -291,6 +314,8 @@ void exec_host_state::exited(exec_attempt& x, const proto::CommandExited& how) {
     x.stop = proto::REASON_UNSPECIFIED;
     x.has_succeeded = true;
     say(x, run_succeeded{});
+    if (options.room && how.is_all_gone() && has_files(x.start.spec->exec()))
+      options.room->spares.expect(working_folder_of(x.start));
   }
   is_success = is_success && !x.is_stopped();
   x.owes_outputs
@@ -330,6 +355,7 @@ void exec_host_state::go_on(exec_attempt& x) {
       say(x, run_wrote{x.output.read()});
     else if (x.start.tells_all_output)
       *x.end->mutable_output() = x.output.read();
+    leave_disk(x);
     say(x, run_ended{std::move(*x.end)});
     *options.used_bytes -= x.used_bytes;
     if (x.resume)

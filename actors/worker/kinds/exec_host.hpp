@@ -5,6 +5,7 @@
 
 #include "actors/files/file_line.hpp"
 #include "actors/observed.hpp"
+#include "actors/worker/environments/preparation.hpp"
 #include "actors/worker/kinds/checkpoint_file.hpp"
 #include "actors/worker/kinds/exec_command.hpp"
 #include "actors/worker/launcher_link.hpp"
@@ -72,6 +73,8 @@ struct transfer_news {
   /// How far it is, or why it waits.
   std::string text;
   bool is_trouble = false;
+  /// The text stands by itself.
+  bool is_stage = false;
 };
 
 /// From the thread of a transfer, at its end.
@@ -87,6 +90,8 @@ struct transfer_done {
   std::shared_ptr<resume_files> resume{};
   /// After a checkpoint; absent if there was nothing new.
   std::optional<proto::StoredTree> tree{};
+  /// Before its inputs, if it has one.
+  std::filesystem::path environment{};
 };
 
 /// From the thread that copies the files of a command: see `command_holder`.
@@ -127,6 +132,11 @@ struct exec_host_options {
   /// Way to the store of files, with the keys and the cache of this node.
   api_actor cluster{};
   file_access files{};
+  /// Null in tests.
+  std::shared_ptr<work_disk> room{};
+  std::shared_ptr<environment_shelf> environments{};
+  /// See `exec_attempt::doubtful_exit`.
+  bool doubts_exits = false;
   std::shared_ptr<transfer_troubles> troubles
     = std::make_shared<transfer_troubles>();
   std::shared_ptr<disk_watch> disk = std::make_shared<disk_watch>();
@@ -206,6 +216,9 @@ struct exec_attempt {
   bool lacks_checkpoint = false;
   /// Its command has succeeded, and its outputs are not stored yet.
   bool owes_outputs = false;
+  /// An exit that waits a moment for a stop: whoever takes a machine away may
+  /// signal the command before the node.
+  std::optional<proto::CommandExited> doubtful_exit;
   /// Waits for its last checkpoint and its outputs.
   std::optional<proto::FinishCommand::Item> end;
   /// Number of checkpoints that were not saved, and when one was last noted.
@@ -258,10 +271,15 @@ struct exec_host_state {
   /// Launches *x* once it has its inputs, its item and its checkpoint.
   void fetch(exec_attempt& x);
 
+  std::optional<preparation> preparation_of(const exec_attempt& x);
+
   void store_large_checkpoint(exec_attempt& x,
                               const std::filesystem::path& from);
 
   void store_outputs_of(exec_attempt& x);
+
+  /// Gives up what an attempt that ends has of the disk.
+  void leave_disk(const exec_attempt& x);
 
   /// Runs *work* in a thread, and repeats it while that may help.
   void begin_transfer(exec_attempt& x, transfer_kind kind, transfer_work work);
@@ -325,6 +343,11 @@ struct exec_host_state {
 
   void exited(exec_attempt& x, const proto::CommandExited& how);
 
+  /// Returns whether an exit has to wait as `doubtful_exit`.
+  bool doubt_exit(exec_attempt& x, const proto::CommandExited& how);
+
+  void end_doubt(exec_attempt& x, bool is_stopped);
+
   /// Reads the next checkpoint, or else passes on the end and erases *x*.
   void go_on(exec_attempt& x);
 
@@ -360,6 +383,9 @@ struct exec_host_state {
 
   /// Made for the first transfer.
   std::optional<file_line> line;
+
+  /// Made for the first environment.
+  std::optional<build_line> builds;
 
   time_point next_tick = time_point::max();
 

@@ -3,13 +3,15 @@
 
 // The part of the EXEC_HOST that moves the files of commands.
 
-#include "actors/worker/kept_folders.hpp"
 #include "actors/worker/kinds/exec_host.hpp"
 #include "actors/worker/kinds/small_file.hpp"
+#include "files/copies/work_disk.hpp"
 #include "files/folder_reader.hpp"
 #include "runtime/files/manifest.hpp"
 #include "runtime/lease/attempt_end.hpp"
-#include "runtime/os/own_thread.hpp"
+#include "runtime/os/folder_walk.hpp"
+#include "runtime/os/spare_threads.hpp"
+#include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/text/size_text.hpp"
 #include "runtime/text/utf8.hpp"
@@ -25,6 +27,8 @@ namespace coppice {
 namespace {
 
 using transfer_clock = std::chrono::steady_clock;
+
+constexpr auto preparing_text = "preparing its environment: ";
 
 const char* describe_transfer(transfer_kind x) {
   return x == transfer_kind::inputs    ? "fetching its files"
@@ -43,6 +47,9 @@ void run_transfer(const caf::actor_addr& host, uint64_t id,
       send_if_alive(host, transfer_news{id, render_bytes(done) + " of "
                                               + render_bytes(all)});
   };
+  how.on_stage = [&](auto& text) {
+    send_if_alive(host, transfer_news{id, text, false, true});
+  };
   transfer_done out{id};
   for (;;) {
     auto done = work(how, at, out);
@@ -52,7 +59,9 @@ void run_transfer(const caf::actor_addr& host, uint64_t id,
                    : retries.failed(done.error(), transfer_clock::now());
     if (!pause)
       break;
-    send_if_alive(host, transfer_news{id, done.error().message, true});
+    send_if_alive(
+      host, transfer_news{id, done.error().message, true,
+                          done.error().message.starts_with(preparing_text)});
     for (auto until = transfer_clock::now() + *pause;
          transfer_clock::now() < until && !how.is_cancelled();)
       std::this_thread::sleep_for(std::chrono::milliseconds{50});
@@ -99,8 +108,22 @@ result<> store_marked(const file_access& how, const attempt_place& at,
 }
 
 proto::FinishCommand::Item end_without_inputs(const error& why) {
-  auto text = "cannot fetch its files: " + why.message;
-  return may_pass(why) ? refused_by_node(text) : failed("bad_input", text);
+  auto is_of_files = !why.message.starts_with(preparing_text);
+  auto text = (is_of_files ? "cannot fetch its files: " : "") + why.message;
+  return may_pass(why)
+           ? refused_by_node(text)
+           : failed(is_of_files ? "bad_input" : "bad_environment", text);
+}
+
+result<> prepare_environment(preparation x, const file_access& how,
+                             const attempt_place& at, transfer_done& out) {
+  x.order.user = at.folder;
+  x.serve(at.key, how);
+  auto folder = x.run(how);
+  if (!folder)
+    return error{folder.error().code, preparing_text + folder.error().message};
+  out.environment = folder.value();
+  return ok();
 }
 
 /// Turns the end of a command that has succeeded into a failure.
@@ -123,7 +146,7 @@ void lose_outputs(proto::FinishCommand::Item& end, const task_id& id,
 
 void exec_host_state::fetch(exec_attempt& x) {
   auto& exec = x.start.spec->exec();
-  if (exec.files().inputs().empty() && !resumes(exec)
+  if (exec.files().inputs().empty() && !exec.has_runs_in() && !resumes(exec)
       && !x.start.spec->has_split() && x.start.checkpoint_trees.empty()) {
     // An item may have led an output out of the folder.
     auto okay = check_files(exec);
@@ -133,9 +156,12 @@ void exec_host_state::fetch(exec_attempt& x) {
     return go_on(x);
   }
   begin_transfer(x, transfer_kind::inputs,
-                 [spec = x.start.spec, trees = x.start.checkpoint_trees](
-                   auto& how, auto& at, auto& out) {
-                   auto done = fetch_all(how, at, *spec, trees, out);
+                 [spec = x.start.spec, trees = x.start.checkpoint_trees,
+                  first = preparation_of(x)](auto& how, auto& at, auto& out) {
+                   auto done
+                     = first ? prepare_environment(*first, how, at, out) : ok();
+                   if (done)
+                     done = fetch_all(how, at, *spec, trees, out);
                    if (done && resumes(spec->exec())) {
                      out.resume = std::make_shared<resume_files>(
                        at, out.spec->exec().files());
@@ -143,6 +169,20 @@ void exec_host_state::fetch(exec_attempt& x) {
                    }
                    return done;
                  });
+}
+
+std::optional<preparation>
+exec_host_state::preparation_of(const exec_attempt& x) {
+  auto& exec = x.start.spec->exec();
+  if (!exec.has_runs_in())
+    return std::nullopt;
+  if (!builds)
+    builds.emplace(self->system(), options.launcher);
+  return preparation{
+    exec.runs_in(),   std::string{effective_product(*x.start.spec)},
+    exec.secrets(),   options.commands.rights,
+    x.start.log_file, options.environments,
+    builds->runner()};
 }
 
 void exec_host_state::store_large_checkpoint(
@@ -161,10 +201,33 @@ void exec_host_state::store_large_checkpoint(
 
 void exec_host_state::store_outputs_of(exec_attempt& x) {
   x.owes_outputs = false;
-  begin_transfer(x, transfer_kind::outputs,
-                 [spec = x.start.spec](auto& how, auto& at, auto& out) {
-                   return store_marked(how, at, spec->exec().files(), out);
-                 });
+  // The next attempt may be waiting for a folder with inputs.
+  auto gathers = x.start.spec->exec().files().inputs().empty()
+                 && std::ranges::any_of(attempts, [](auto& y) {
+                      return y.second.transfer == transfer_kind::outputs;
+                    });
+  begin_transfer(
+    x, transfer_kind::outputs,
+    [spec = x.start.spec, gathers](auto& how, auto& at, auto& out) {
+      // Those that wake up together share their commits.
+      if (gathers)
+        std::this_thread::sleep_until(
+          std::chrono::ceil<std::chrono::duration<int64_t, std::centi>>(
+            transfer_clock::now()));
+      return store_marked(how, at, spec->exec().files(), out);
+    });
+}
+
+void exec_host_state::leave_disk(const exec_attempt& x) {
+  auto& exec = x.start.spec->exec();
+  if (!options.room)
+    return;
+  options.room->release(x.start.folder);
+  // Until its end is durable, the next incarnation would store the outputs
+  // again.
+  auto is_success = !x.is_stopped() && x.end->outcome() == proto::SUCCEEDED;
+  if (has_files(exec) && (!is_success || exec.files().outputs().empty()))
+    options.room->spares.take_back(working_folder_of(x.start), is_success);
 }
 
 void exec_host_state::begin_transfer(exec_attempt& x, transfer_kind kind,
@@ -184,7 +247,7 @@ void exec_host_state::begin_transfer(exec_attempt& x, transfer_kind kind,
               at = place_of(x), work = std::move(work)] {
     run_transfer(host, id, retries, how, at, work);
   };
-  if (!run_in_own_thread(run))
+  if (!run_in_spare_thread(run))
     self->send(self, transfer_done{id, no_thread_for_files()});
 }
 
@@ -195,11 +258,8 @@ file_access exec_host_state::access_for(cancel_flag cancel) {
 }
 
 attempt_place exec_host_state::place_of(const exec_attempt& x) const {
-  attempt_place out{x.start.key,
-                    x.start.folder,
-                    working_folder_of(x.start),
-                    {},
-                    x.process.at_ms()};
+  attempt_place out{x.start.key, x.start.folder,    working_folder_of(x.start),
+                    {},          x.process.at_ms(), options.room};
   if (auto& user = options.commands.rights.user)
     out.owner = {user->ids.uid(), user->ids.gid()};
   return out;
@@ -221,8 +281,10 @@ void exec_host_state::on_transfer_news(const transfer_news& news) {
   auto* x = find(news.id);
   if (!x || !x->transfer)
     return;
-  auto text = clean_utf8(describe_transfer(*x->transfer)
-                           + (news.text.empty() ? "" : ": " + news.text),
+  auto text = clean_utf8(news.is_stage
+                           ? news.text
+                           : describe_transfer(*x->transfer)
+                               + (news.text.empty() ? "" : ": " + news.text),
                          1'024);
   x->held_up = news.is_trouble ? text : "";
   show_trouble(*x);
@@ -262,6 +324,7 @@ void exec_host_state::on_inputs_done(exec_attempt& x, transfer_done& done) {
     return go_on(x);
   }
   x.start.spec = std::move(done.spec);
+  x.start.environment = std::move(done.environment);
   x.lacks_checkpoint = done.lacks_checkpoint;
   if (done.lacks_checkpoint)
     x.start.checkpoint_trees.clear();

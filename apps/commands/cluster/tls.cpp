@@ -137,7 +137,12 @@ std::string render_credentials(const proto::CredentialsReply& xs) {
   std::vector<std::vector<std::string>> rows;
   for (auto& x : xs.credentials()) {
     auto& holder = x.holder();
-    auto state = x.is_revoked()               ? "revoked"
+    auto is_outdated = holder.kind() == proto::Identity::FLEET
+                       && std::ranges::any_of(xs.credentials(), [&](auto& y) {
+                            return y.generation() > x.generation();
+                          });
+    auto state = is_outdated                  ? "file outdated"
+                 : x.is_revoked()             ? "revoked"
                  : x.expires_ms() <= now_ms() ? "expired"
                                               : "valid";
     if (x.generation() == 0)

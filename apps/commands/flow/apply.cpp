@@ -8,6 +8,7 @@
 #include "config/definitions/toml_limits.hpp"
 #include "config/definitions/user_input.hpp"
 #include "runtime/spec/task_files.hpp"
+#include "runtime/trigger/definition_review.hpp"
 #include "runtime/trigger/trigger_circles.hpp"
 
 #include <google/protobuf/util/message_differencer.h>
@@ -72,6 +73,21 @@ std::string scan_inputs(apply_order& x, local_inputs& inputs) {
   return out;
 }
 
+/// Refuses a `split` that names a file which exists, here or beside the
+/// definition.
+result<> check_split_files(const definition_file& x) {
+  std::error_code ignored;
+  for (auto& flow : x.change.put())
+    for (auto& job : flow.jobs())
+      for (auto& base : {std::filesystem::path{},
+                         std::filesystem::path{x.name}.parent_path()})
+        if (auto file = file_in_split(job);
+            !file.empty() && is_regular_file(base / file, ignored))
+          return x.locate(
+            usage_error("jobs." + job.name() + '.' + split_reads_no_file));
+  return ok();
+}
+
 result<definition_file> read_definitions(const std::string& file) {
   auto text = read_user_input(file, max_toml_bytes);
   if (!text)
@@ -83,8 +99,9 @@ result<definition_file> read_definitions(const std::string& file) {
                        + " defines services: use 'coppice service apply'");
   if (!parsed)
     return parsed.error();
-  if (auto okay = parsed.value().check(); !okay)
-    return okay.error();
+  for (auto& okay : {parsed.value().check(), check_split_files(parsed.value())})
+    if (!okay)
+      return okay.error();
   return parsed;
 }
 

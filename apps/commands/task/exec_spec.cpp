@@ -116,6 +116,8 @@ result<> set_options(const arguments& args, proto::TaskSpec& spec) {
     return usage_error("--ram-max is less than --ram");
   if (args.has("exclude") && !has_files(spec.exec()))
     return usage_error("--exclude only works with --input or --output");
+  if (args.has("exclude-from") && !args.has("input"))
+    return usage_error("--exclude-from only works with --input");
   if (args.has("resume-every") && !args.has("resume"))
     return usage_error("--resume-every only works with --resume");
   if (args.has("folder") && has_files(spec.exec()))
@@ -154,9 +156,10 @@ result<> set_command(const arguments& args, proto::TaskSpec& spec) {
     return usage_error("the command after -- is missing");
   if ((args.text("script") == "-") + (args.text("stdin") == "-")
         + (args.text("split") == "@-")
+        + std::ranges::count(args.texts("exclude-from"), "-")
       > 1)
-    return usage_error(
-      "only one of --script, --stdin and --split can read the standard input");
+    return usage_error("only one of --script, --stdin, --split and "
+                       "--exclude-from can read the standard input");
   spec.set_kind("exec");
   for (auto& word : args.tail) {
     if (auto okay = expect_utf8("the command", word); !okay)

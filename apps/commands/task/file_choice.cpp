@@ -81,10 +81,11 @@ result<file_choice> salvage_outputs(context& ctx, const file_access& how,
 } // namespace
 
 result<file_choice> choose_files(context& ctx, const file_access& how,
-                                 const get_order& what) {
+                                 const get_order& what,
+                                 const output_sink& overflow) {
   if (what.attempt)
     return choose_in_folder(how, what, false);
-  auto found = read_outputs(how, what.id, what.pattern);
+  auto found = read_outputs(how, what.id, what.pattern, overflow);
   if (!found)
     return found.error();
   auto& x = found.value();

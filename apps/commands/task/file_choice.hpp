@@ -5,6 +5,7 @@
 
 #include "apps/commands/task/get.hpp"
 #include "files/folder_fetcher.hpp"
+#include "files/task_outputs.hpp"
 
 #include <optional>
 
@@ -22,6 +23,7 @@ struct file_choice {
 /// Warns if they are not the outputs of a success.
 /// @returns `not_found` if there are none.
 result<file_choice> choose_files(context& ctx, const file_access& how,
-                                 const get_order& what);
+                                 const get_order& what,
+                                 const output_sink& overflow);
 
 } // namespace coppice

@@ -4,6 +4,7 @@
 #include "apps/commands/task/follow_run.hpp"
 
 #include "apps/commands/task/output_printer.hpp"
+#include "apps/commands/task/wait_reasons.hpp"
 #include "apps/commands/task/watch.hpp"
 #include "runtime/request/task_path.hpp"
 
@@ -85,10 +86,14 @@ run_follower::~run_follower() {
 }
 
 exit_code run_follower::follow(const std::string& id, bool quiet) {
+  wait_reasons reasons{id};
   auto printed = print_output(
     ctx_, {.name = id, .follow = follow_mode::task, .from_first = true},
-    quiet ? output_notes::none : output_notes::headings,
-    [&] { cancel_if_interrupted(id); });
+    quiet ? output_notes::none : output_notes::headings, [&] {
+      cancel_if_interrupted(id);
+      if (auto why = quiet ? "" : reasons.news(ctx_); !why.empty())
+        ctx_.complain(why);
+    });
   if (printed != exit_code::success && printed != exit_code::refused)
     return follow_failed;
   // The output may have ended early, with an error.

@@ -27,12 +27,6 @@ namespace coppice {
 
 namespace {
 
-bool is_same_entry(const proto::FileEntry& x, const proto::FileEntry& y) {
-  return x.kind() == y.kind() && x.mode() == y.mode()
-         && x.target() == y.target() && x.written_ns() == y.written_ns()
-         && std::ranges::equal(x.chunks(), y.chunks());
-}
-
 /// An input that comes back untouched must not undo what happened to it here
 /// meanwhile: an edit, a move, its removal.
 result<manifest> without_untouched(context& ctx, const file_access& how,
@@ -80,12 +74,8 @@ exit_code conclude(context& ctx, const get_order& what, const file_choice& x) {
   return is_partial ? exit_code::refused : exit_code::success;
 }
 
-exit_code list_outputs(context& ctx, const get_order& what, bool json) {
-  file_transfer transfer{ctx, ""};
-  auto chosen = choose_files(ctx, transfer.access(), what);
-  if (!chosen)
-    return transfer.fail(chosen.error());
-  for (auto& x : chosen.value().files) {
+result<> print_files(context& ctx, bool json, const manifest& xs) {
+  for (auto& x : xs) {
     if (json) {
       ctx.out << to_json(describe_file(x)) << '\n';
       continue;
@@ -97,7 +87,16 @@ exit_code list_outputs(context& ctx, const get_order& what, bool json) {
             << (x.target().empty() ? "" : " -> " + printable(x.target()))
             << '\n';
   }
-  return conclude(ctx, what, chosen.value());
+  return ok();
+}
+
+exit_code list_outputs(context& ctx, const get_order& what, bool json) {
+  file_transfer transfer{ctx, ""};
+  auto print = [&](const manifest& xs) { return print_files(ctx, json, xs); };
+  auto chosen = choose_files(ctx, transfer.access(), what, print);
+  auto done = chosen ? print(chosen.value().files) : chosen.error();
+  return done ? conclude(ctx, what, chosen.value())
+              : transfer.fail(done.error());
 }
 
 result<> write_files(context& ctx, const file_access& how,
@@ -224,16 +223,25 @@ void declare_get(boost::program_options::options_description& x) {
 
 exit_code get_outputs(context& ctx, const get_order& what) {
   file_choice chosen;
+  proto::StoredTree all;
   {
     file_transfer transfer{ctx, what.is_quiet ? "" : "fetching outputs"};
-    auto found = choose_files(ctx, transfer.access(), what);
-    auto done = found ? write_files(ctx, transfer.access(), what, found.value())
-                      : found.error();
+    auto write = [&](file_choice& x) {
+      auto written = write_files(ctx, transfer.access(), what, x);
+      all.set_files(all.files() + measure(x.files).files());
+      all.set_bytes(all.bytes() + measure(x.files).bytes());
+      return written;
+    };
+    auto found = choose_files(ctx, transfer.access(), what, [&](manifest xs) {
+      file_choice some{std::move(xs)};
+      return write(some);
+    });
+    auto done = found ? write(found.value()) : found.error();
     if (!done)
       return transfer.fail(done.error());
     chosen = std::move(found.value());
   }
-  auto all = measure(chosen.files);
+
   if (!what.is_quiet)
     ctx.complain("fetched " + std::to_string(all.files())
                  + (all.files() == 1 ? " file, " : " files, ")

@@ -5,6 +5,7 @@
 
 #include "apps/cli/command_list.hpp"
 #include "apps/cli/job_names.hpp"
+#include "apps/commands/task/wait_reasons.hpp"
 #include "apps/commands/task/watch_board.hpp"
 #include "apps/render/live_frame.hpp"
 #include "apps/render/text.hpp"
@@ -43,6 +44,12 @@ public:
   void news(const std::string& line) {
     if (!is_terminal_ && !line.empty())
       to_ << line << "\n";
+  }
+
+  /// Erases the frame, so that other text can take its place.
+  void clear() {
+    if (is_terminal_)
+      to_ << frame_.redraw({}, look_().columns) << std::flush;
   }
 
   void draw(const watch_board& board, const std::string& note) {
@@ -102,6 +109,11 @@ public:
       std::this_thread::sleep_for(
         std::max(shortest_pause, took * pause_per_look));
     }
+  }
+
+  void remark(const std::string& text) {
+    view_.clear();
+    ctx_.complain(text);
   }
 
   const watch_board& board() const {
@@ -231,7 +243,11 @@ bool is_accepted(context& ctx, const proto::SubmitReply& reply,
 exit_code watch_tasks(context& ctx, const std::vector<std::string>& ids,
                       std::ostream& to, const screen_probe& look) {
   watcher x{ctx, ids, to, look};
-  auto code = x.run(shortest_pause, nullptr);
+  wait_reasons reasons{ids.empty() ? "" : ids.front()};
+  auto code = x.run(shortest_pause, [&] {
+    if (auto why = ids.size() == 1 ? reasons.news(ctx) : ""; !why.empty())
+      x.remark(why);
+  });
   for (auto& line : x.board().warnings(most_failures))
     ctx.complain(line);
   return code;

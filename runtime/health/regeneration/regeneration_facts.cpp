@@ -88,9 +88,10 @@ void look_at_node(regeneration_facts& out, const proto::RegenerationRow& row,
       placed += place.node().empty() ? 0 : 1;
       if (place.node() != row.node() || is_over(place))
         continue;
-      out.services_begin
-        = out.services_begin
-          || (place.status() != proto::SERVICE_READY && !place.is_stopping());
+      out.services_begin = out.services_begin
+                           || (place.status() != proto::SERVICE_READY
+                               && place.status() != proto::SERVICE_UNHEALTHY
+                               && !place.is_stopping());
       if (outlives_restart(service, place))
         continue;
       is_here = true;

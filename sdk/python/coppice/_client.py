@@ -54,6 +54,8 @@ class Client:
     def map(self, what: str | Iterable[Word], items: Iterable[object], *, max_failed: int | str = "",
             **options: Unpack[CommandOptions]) -> Job:
         """Starts a piece for each item. *what* is a command with {{item}}, or the name of a Worker's function."""
+        if callable(what):
+            raise TypeError("to send a function, use coppice.Executor().map(function, items)")
         if isinstance(items, (str, bytes)):
             raise TypeError("the items are one string; put it into a list")
         spec = kind_spec(what, options) | {"text": JSON_MARK} if isinstance(what, str) else command_spec(what, options)
@@ -68,7 +70,7 @@ class Client:
         spec = copy.deepcopy(spec)
         if self._product and not spec.get("product"):
             spec["product"] = self._product
-        store_inputs(self._gateways, spec.get("exec", {}).get("files", {}))
+        store_inputs(self._gateways, spec.get("exec", {}))
         return self.task(self._once(target("tasks"), spec, spec.pop("idempotencyKey", None))["id"])
 
     def start(self, flow: str, parameters: Mapping[str, object] | None = None, *, key: str | None = None) -> Task:

@@ -15,6 +15,8 @@ import random
 import re
 import ssl
 import time
+import traceback
+import types
 import urllib.parse
 import weakref
 from collections.abc import Iterator, Sequence
@@ -30,6 +32,10 @@ USUAL_PATIENCE = 60.0
 PASSING_STATUSES = {408, 429, 502, 503, 504}
 
 Idle = dict[tuple[int, str], list[http.client.HTTPConnection]]
+
+
+class Untrusted(Unavailable):
+    """Waiting does not help, but another gateway may."""
 
 
 def target(*parts: str, **query: object) -> str:
@@ -127,6 +133,8 @@ class Gateways:
                     began = time.monotonic()  # A download may have taken long.
                 troubles[self.urls[turn]] = why
             self.current = (turn + 1) % len(self.urls)
+            if all(isinstance(troubles.get(x), Untrusted) for x in self.urls):
+                raise Error(troubles[self.urls[turn]].args[0])
             if self.gives_up(time.monotonic() - began, within, len(troubles)):
                 raise Unavailable("; ".join(f"{url}: {why}" for url, why in troubles.items()))
             time.sleep(random.uniform(pause / 2, pause))
@@ -148,8 +156,8 @@ class Gateways:
             if is_first:  # The CA may have been replaced since the file was read.
                 self.tls = read_trust(self.ca, self.credential)
                 return self.connect(url, timeout, False)
-            raise Error(f"the certificate of {url.netloc} is not trusted: {why.verify_message}; set COPPICE_CA to a "
-                        "file with the output of 'coppice tls ca'") from None
+            raise Untrusted(f"the certificate of {url.netloc} is not trusted: {why.verify_message}; set COPPICE_CA to "
+                            "a file with the output of 'coppice tls ca'") from None
         return connection
 
     def exchange(self, path: str, body: bytes | None, headers: Json, sink: IO[bytes], url: str, timeout: float) -> None:
@@ -184,12 +192,22 @@ class Gateways:
                 idle.pop().close()
 
 
+def is_from_signal(why: BaseException) -> bool:
+    """Returns whether the program's handler has raised it. A handler gets the frame that it has interrupted."""
+    def values(frame: types.FrameType) -> list[object]:
+        return [y for x in frame.f_locals.values() for y in (x if type(x) is tuple else [x])]
+    frames = [frame for frame, _ in traceback.walk_tb(why.__traceback__)]
+    return any(x is outer for outer, inner in zip(frames, frames[1:]) for x in values(inner))
+
+
 @contextlib.contextmanager
 def network() -> Iterator[None]:
     """Marks the errors inside as passing, unlike those of the local disk."""
     try:
         yield
     except (OSError, http.client.HTTPException) as why:
+        if is_from_signal(why):
+            raise
         text = (why.strerror or str(why)) if isinstance(why, OSError) else "the answer is cut off, or is not HTTP"
         raise Unavailable(text) from None
 

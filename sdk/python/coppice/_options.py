@@ -44,6 +44,11 @@ class CommandOptions(TaskOptions, total=False):
     input: AnyPath | Iterable[AnyPath] | None
     output: AnyPath | Iterable[AnyPath] | None
     exclude: str | Iterable[str] | None
+    exclude_from: AnyPath | Iterable[AnyPath] | None
+    setup: AnyPath | None
+    setup_input: AnyPath | Iterable[AnyPath] | None
+    image: AnyPath | None
+    image_login: str | None
     resume: AnyPath | Iterable[AnyPath] | None
     resume_every: Time | None
     stop_signal: str | signal.Signals | None
@@ -92,6 +97,11 @@ FIELDS: dict[str, tuple[str, Callable[[Any], object]]] = {
     "input": ("exec.files.inputs", lambda xs: [{"path": x} for x in words(xs)]),
     "output": ("exec.files.outputs", words),
     "exclude": ("exec.files.excludes", words),
+    "exclude_from": ("exec.files.excludeFrom", words),
+    "setup": ("exec.runsIn.setup.path", word),
+    "setup_input": ("exec.runsIn.inputs", lambda xs: [{"path": x} for x in words(xs)]),
+    "image": ("exec.runsIn.image", lambda x: word(x).removeprefix("docker://")),
+    "image_login": ("exec.runsIn.login", word),
     "resume": ("exec.files.resume", words),
     "resume_every": ("exec.files.resumeEvery", duration),
     "stop_signal": ("exec.stopSignal", lambda x: x.name if isinstance(x, signal.Signals) else word(x)),
@@ -146,6 +156,9 @@ def command_spec(argv: Iterable[Word], options: Mapping[str, object]) -> Json:
     spec = fields_of(options, CommandOptions.__optional_keys__)
     spec.setdefault("exec", {})["argv"] = words(argv)
     files = spec["exec"].get("files", {})
+    runs_in = spec["exec"].get("runsIn", {})
+    if (image := runs_in.get("image", "")).startswith("oci-archive:") or image.endswith((".sif", ".tar")):
+        runs_in["archive"] = {"path": runs_in.pop("image").removeprefix("oci-archive:")}
     if files.get("excludes") and not (files.get("inputs") or files.get("outputs")):
         warnings.warn("exclude has no effect without input or output", stacklevel=3)
     if "resumeEvery" in files and not files.get("resume"):

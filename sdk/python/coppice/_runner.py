@@ -108,7 +108,9 @@ def serve_slot(functions: Functions, line: Connection, slot: int) -> None:
         line.close()
         enter(None)
         signal.signal(signal.SIGTERM, signal.SIG_DFL)
-    os.setpgid(0, 0)
+    os.setsid()  # In the background of a terminal, programs that set it up would be stopped.
+    with open(os.devnull) as nothing:
+        os.dup2(nothing.fileno(), 0)
     for number in signal.SIGINT, signal.SIGTERM:
         signal.signal(number, signal.SIG_DFL)
     os.register_at_fork(after_in_child=leave)

@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import dataclasses
 import fnmatch
 import glob
@@ -11,8 +12,9 @@ import os
 import stat
 import warnings
 from collections.abc import Iterator
-from pathlib import PurePosixPath
+from pathlib import Path, PurePosixPath
 
+from ._ignore import IgnoreFiles, Rule
 from ._values import Json
 
 
@@ -48,6 +50,39 @@ def is_excluded(name: PurePosixPath, excludes: list[str]) -> bool:
     return False
 
 
+class Sieve:
+    """All that leaves files out of the inputs of one task."""
+
+    def __init__(self, excludes: list[str], listed: list[list[Rule]]) -> None:
+        self.excludes = excludes
+        self.own, self.git = IgnoreFiles(".coppiceignore", listed), IgnoreFiles(".gitignore", [])
+        self.of_git: set[str] = set()
+
+    def ignores(self, source: Path, name: PurePosixPath, is_folder: bool) -> bool:
+        is_ignored = self.own.ignores(source, name, is_folder)
+        with contextlib.suppress(OSError, ValueError):  # It only gives a warning.
+            if not self.own.are_any and self.git.ignores(source, name, is_folder):
+                self.of_git.add(str(name))
+        return is_ignored
+
+    def keeps(self, source: str, name: PurePosixPath, is_folder: bool) -> bool:
+        return not is_excluded(name, self.excludes) and not self.ignores(Path(source), name, is_folder)
+
+    def keeps_match(self, x: Found, pattern: str) -> bool:
+        """Also looks at the folders that a wildcard has matched."""
+        folders = [y for y in x.name.parents if y.parts and y not in PurePosixPath(pattern).parents]
+        return (not any(self.ignores(Path(y), y, True) for y in folders)
+                and self.keeps(x.source, x.name, stat.S_ISDIR(x.facts.st_mode)))
+
+    def warn(self) -> None:
+        if self.of_git and not self.own.are_any:
+            warnings.warn(f"the inputs have files that .gitignore names, such as {sorted(self.of_git)[:3]}; say what "
+                          "to leave out in a .coppiceignore, which may be empty, or use exclude_from='.gitignore'")
+        for x in self.excludes:
+            if x.startswith(("!", "~/", os.getcwd() + "/")) or ".." in x.split("/"):
+                warnings.warn(f"the exclude {x!r} is no path in the task's folder; exceptions need a .coppiceignore")
+
+
 def sources_of(pattern: str, excludes: list[str]) -> list[Found]:
     if "**" in pattern:
         raise ValueError(f"input {pattern!r}: '**' is not supported; name a folder, and exclude by name")
@@ -71,13 +106,14 @@ def check_names(sources: list[Found]) -> None:
                              "folder above them")
 
 
-def walk(sources: list[Found], excludes: list[str]) -> Iterator[Found]:
+def walk(pattern: str, sources: list[Found], sieve: Sieve) -> Iterator[Found]:
+    sources = [x for x in sources if x.source == pattern or sieve.keeps_match(x, pattern)]
     pending, roots = list(sources), {x.name for x in sources}
     while pending:
         x = pending.pop()
         if stat.S_ISDIR(x.facts.st_mode):
             pending += [Found(y.path, x.name / y.name, y.stat(follow_symlinks=False)) for y in os.scandir(x.source)
-                        if not is_excluded(x.name / y.name, excludes)]
+                        if sieve.keeps(y.path, x.name / y.name, y.is_dir(follow_symlinks=False))]
         elif stat.S_ISLNK(x.facts.st_mode):
             goal = PurePosixPath(os.path.normpath(x.name.parent / os.readlink(x.source)))
             if not stays_inside(str(goal)) or roots.isdisjoint([goal, *goal.parents]):

@@ -62,6 +62,14 @@ class Task:
             if why.code != "conflict" or self.info()["state"] not in ENDED:
                 raise
 
+    def retry(self) -> None:
+        """Runs it again, or its parts, as far as they have not succeeded."""
+        try:
+            self._gateways.ask(target("tasks", self.id, "retry"), b"")
+        except Refused as why:  # The request may have arrived twice.
+            if why.code != "conflict" or self.info()["state"] in ENDED - {"SUCCEEDED"}:
+                raise
+
     def wait(self, timeout: Time | None = None) -> Json:
         """Returns `info` once the task has ended in any way. After a TimeoutError it goes on."""
         deadline = math.inf if timeout is None else time.monotonic() + seconds(timeout)
@@ -99,9 +107,12 @@ class Task:
         self._gateways.fetch(target("tasks", self.id, "logs", attempt=attempt, tail=tail), sink)
         return sink.getvalue().decode(errors="replace")
 
-    def get(self, path: AnyPath = ".", *, to: AnyPath = ".") -> list[Path]:
-        """Waits as `result` does, fetches the outputs that *path* matches, and returns where the files are."""
-        placed = [(x, place_output(self._gateways, x, Path(to))) for x in self._outputs(path)]
+    def get(self, path: AnyPath = ".", *, to: AnyPath = ".", partial: bool = False) -> list[Path]:
+        """Waits as `result` does, fetches the outputs that *path* matches, and returns where the files are.
+
+        With *partial*, a job or run that has failed gives those of its parts that have succeeded.
+        """
+        placed = [(x, place_output(self._gateways, x, Path(to))) for x in self._outputs(path, partial)]
         return [place for x, place in placed if x.entry.get("kind") != "FOLDER"]
 
     def read(self, path: AnyPath) -> bytes:
@@ -113,8 +124,9 @@ class Task:
         copy_output(self._gateways, first, sink)
         return sink.getvalue()
 
-    def _outputs(self, path: AnyPath) -> list[Output]:
-        found = list(find_outputs(self._gateways, self._success(None)["id"], PurePosixPath(path)))
+    def _outputs(self, path: AnyPath, partial: bool = False) -> list[Output]:
+        info = self.wait() if partial else self._success(None)
+        found = list(find_outputs(self._gateways, info["id"], PurePosixPath(path)))
         if not found:
             raise FileNotFoundError(f"{self.id} has no " + ("outputs" if path == "." else f"output '{path}'"))
         return found

@@ -3,19 +3,23 @@
 """Stores the inputs of a command, and sends only the chunks that the cluster lacks."""
 
 import base64
+import contextlib
 import hashlib
 import itertools
 import os
+import threading
 import time
+import warnings
 from collections.abc import Iterator
 
 from ._errors import Error, Refused
 from ._gateways import Gateways, target
-from ._scan import Found, check_names, sources_of, walk
+from ._ignore import read_rules
+from ._scan import Found, Sieve, check_names, sources_of, walk
 from ._values import Json
 
 CHUNK_BYTES = 256 << 10
-BATCH_BYTES = 1 << 20
+BATCH_BYTES = 3 * CHUNK_BYTES
 BATCH_CHUNKS = 256
 MOST_FILES = 30_000  # Their list must fit into one request.
 TOUCH_SECONDS = 30  # Asking for chunks again keeps them in the store.
@@ -25,22 +29,48 @@ Place = tuple[Found, int]
 
 def read_chunk(x: Found, offset: int) -> bytes:
     with open(x.source, "rb", opener=lambda path, flags: os.open(path, flags | os.O_NONBLOCK)) as file:
-        data = os.pread(file.fileno(), CHUNK_BYTES, offset)
+        data = os.pread(file.fileno(), min(CHUNK_BYTES, x.facts.st_size - offset), offset)
         facts = os.fstat(file.fileno())
-    if (facts.st_ino, facts.st_size, facts.st_mtime_ns) != (x.facts.st_ino, x.facts.st_size, x.facts.st_mtime_ns):
+    if facts.st_ino == x.facts.st_ino and facts.st_size > x.facts.st_size:
+        warnings.warn(f"input {x.source!r} has grown meanwhile; the task gets its first {x.facts.st_size} bytes")
+    elif (facts.st_ino, facts.st_size, facts.st_mtime_ns) != (x.facts.st_ino, x.facts.st_size, x.facts.st_mtime_ns):
         raise Error(f"input {x.source!r} changed while it was read")
     return data
 
 
-def batches(places: list[Place]) -> Iterator[list[str]]:
-    batch: list[str] = []
-    for place in places:
-        batch.append(base64.b64encode(read_chunk(*place)).decode())
-        if len(batch) == BATCH_CHUNKS or sum(map(len, batch)) >= BATCH_BYTES:
+def batches(places: list[Place]) -> Iterator[list[Place]]:
+    batch, size = [], 0
+    for x, offset in places:
+        batch.append((x, offset))
+        size += min(CHUNK_BYTES, x.facts.st_size - offset)
+        if len(batch) == BATCH_CHUNKS or size >= BATCH_BYTES:
             yield batch
-            batch = []
+            batch, size = [], 0
     if batch:
         yield batch
+
+
+def send_batches(gateways: Gateways, places: list[Place]) -> None:
+    """Sends for up to TOUCH_SECONDS. While the link is quick, a second thread helps."""
+    def work() -> None:
+        try:
+            while not failures and time.monotonic() < until and (batch := next(pending, None)):
+                began, texts = time.monotonic(), b'","'.join(base64.b64encode(read_chunk(*x)) for x in batch)
+                gateways.ask(target("inputs", "chunks"), b'{"chunks":["' + texts + b'"]}')
+                if not helper.ident and time.monotonic() - began < 1:
+                    with contextlib.suppress(RuntimeError):  # No thread starts while the program ends.
+                        helper.start()
+        except BaseException as why:
+            failures.append(why)
+
+    failures: list[BaseException] = []
+    pending, until = iter(list(batches(places))), time.monotonic() + TOUCH_SECONDS
+    helper = threading.Thread(target=work, daemon=True)
+    work()
+    if helper.ident and not failures:
+        helper.join()
+    if failures:
+        raise failures[0]
 
 
 class Input:
@@ -66,18 +96,23 @@ class Input:
                 self.places[digest] = x, offset
 
 
-def store_inputs(gateways: Gateways, files: Json) -> None:
-    """Adds the tree to each input in the TaskFiles of a spec."""
-    wanted, excludes = [x for x in files.get("inputs", []) if "tree" not in x], files.get("excludes", [])
-    sources = [sources_of(x["path"], excludes) for x in wanted]
+def store_inputs(gateways: Gateways, command: Json) -> list[Input]:
+    """Adds the tree to each input of an ExecPayload, and to the files of its environment."""
+    files, runs_in = command.get("files", {}), command.get("runsIn", {})
+    named = [*files.get("inputs", []), *runs_in.get("inputs", []), runs_in.get("setup"), runs_in.get("archive")]
+    wanted = [x for x in named if x and "tree" not in x]
+    sieve = Sieve(files.get("excludes", []), [read_rules(x) for x in files.pop("excludeFrom", [])])
+    sources = [sources_of(x["path"], sieve.excludes) for x in wanted]
     check_names([x for some in sources for x in some])
-    inputs = [Input(gateways, x["path"], walk(some, excludes)) for x, some in zip(wanted, sources)]
+    inputs = [Input(gateways, x["path"], walk(x["path"], some, sieve)) for x, some in zip(wanted, sources)]
+    sieve.warn()
     for x in inputs:
         x.offer(check=True)
     for x in inputs:
         x.add_hashes()
     for spec, tree in zip(wanted, send_chunks(gateways, inputs)):
         spec["tree"] = tree
+    return inputs
 
 
 def send_chunks(gateways: Gateways, inputs: list[Input]) -> list[str]:
@@ -89,9 +124,5 @@ def send_chunks(gateways: Gateways, inputs: list[Input]) -> list[str]:
         if not missing:
             return [x["tree"] for x in answers]
         counts.append(len(missing))
-        touch_at = time.monotonic() + TOUCH_SECONDS
-        for batch in batches(list(missing.values())):
-            gateways.ask(target("inputs", "chunks"), {"chunks": batch})
-            if time.monotonic() > touch_at:
-                break
+        send_batches(gateways, list(missing.values()))
     raise Error("the inputs do not stay in the store: they keep changing, or files.grace is too short")

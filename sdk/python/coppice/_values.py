@@ -3,6 +3,7 @@
 """Turns Python values into the texts and numbers of the API, and back."""
 
 import json
+import numbers
 import os
 import re
 from datetime import timedelta
@@ -48,18 +49,25 @@ def size(x: Size) -> int:
 def word(x: Word) -> str:
     """Returns an argument of a command. None, lists and bytes are mistakes that str() would hide."""
     text = os.fspath(x) if isinstance(x, os.PathLike) else x
-    if not isinstance(text, (str, int, float)):
+    if not isinstance(text, (str, numbers.Real)):
         raise TypeError(f"{x!r} is not a string, path or number")
     return str(text)
 
 
-def to_json(x: object) -> str:
-    return json.dumps(x, ensure_ascii=False, allow_nan=False, separators=(",", ":"))
+def plain(x: Any) -> object:
+    """Turns numbers and arrays of numpy, torch and the like into Python's."""
+    if not hasattr(x, "tolist"):
+        raise TypeError(f"Object of type {type(x).__name__} is not JSON serializable; coppice.Executor takes any value")
+    return x.tolist()
+
+
+def to_json(x: object, allow_nan: bool = False) -> str:
+    return json.dumps(x, ensure_ascii=False, allow_nan=allow_nan, separators=(",", ":"), default=plain)
 
 
 def to_exact_json(x: object, is_state: bool = False) -> str:
     """Refuses keys that JSON would turn into strings, and a state that would fail only once it is restored."""
-    text, pending = to_json(x), [x]
+    text, pending = to_json(x, True), [x]
     while pending:
         part = pending.pop()
         if isinstance(part, dict):
@@ -68,6 +76,8 @@ def to_exact_json(x: object, is_state: bool = False) -> str:
             if is_state and hasattr(part, "__missing__"):
                 raise TypeError(f"a {type(part).__name__} would come back as a plain dict; save dict(...) of it")
             pending += part.values()
+        elif is_state and getattr(part, "ndim", 0):
+            raise TypeError("an array would come back as a list; save its bytes, or tolist() of it")
         elif isinstance(part, (list, tuple)):
             pending += part
     return text
@@ -84,7 +94,8 @@ def speaks_json(spec: Json) -> bool:
 
 def checked_result(text: str) -> str:
     if len(text.encode()) > MAX_RESULT:
-        raise ValueError(f"the result has {len(text.encode())} bytes, and may have 16 KiB; write it to a file")
+        raise ValueError(f"the result has {len(text.encode())} bytes, and may have 16 KiB; write it to a file, or use "
+                         "coppice.Executor")
     return text
 
 

@@ -4,6 +4,8 @@
 
 from __future__ import annotations
 
+import contextlib
+import inspect
 import multiprocessing
 import re
 import signal
@@ -16,8 +18,9 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 from ._client import Client
 from ._errors import Error
+from ._gateways import target
 from ._options import KindOptions, fields_of, words
-from ._slot import Slot
+from ._slot import Slot, log
 from ._values import Json, to_json
 
 if TYPE_CHECKING:
@@ -26,6 +29,17 @@ if TYPE_CHECKING:
 F = TypeVar("F", bound=Callable[[Any], object])
 
 SIGNALS = signal.SIGINT, signal.SIGTERM
+#: Begins the label that tells functions of one kind apart.
+CODE_LABEL = "python-code."
+MOST_LABELS = 64
+
+
+def mark_of(function: Callable[[Any], object]) -> str:
+    try:
+        text = inspect.getsource(function)
+    except (OSError, TypeError):
+        text = getattr(function, "__qualname__", "")
+    return f"{zlib.crc32(text.encode()):08x}"
 
 
 def start_process(slot: Slot) -> BaseProcess:
@@ -79,6 +93,8 @@ class Worker:
 
     def run(self) -> None:
         """Serves until SIGTERM or Ctrl-C, and lets running tasks end. A second signal kills them."""
+        if getattr(multiprocessing.current_process(), "_inheriting", False):
+            return  # A pool that a function has spawned imports the program again.
         if not self._functions:
             raise ValueError("the worker has no kinds; declare one with @worker.task")
         slot = Slot(self._gateways, self._request(), self._functions)
@@ -99,4 +115,18 @@ class Worker:
         request: Json = {"kinds": list(self._functions), "labels": self._labels, "defaults": self._defaults}
         # The cluster keeps names for ever, and only workers that ask for the same may share one.
         host = re.sub(r"[^A-Za-z0-9._-]", "", socket.gethostname())[:50]
-        return request | {"client": self._name or f"{host}-{zlib.crc32(to_json(request).encode()):08x}"}
+        name = self._name or f"{host}-{zlib.crc32(to_json(request).encode()):08x}"
+        return request | {"client": name, "labels": self._labels + self._code_labels(name)}
+
+    def _code_labels(self, name: str) -> list[str]:
+        """Warns of workers with other code. If one has this *name*, its labels count."""
+        own = {f"{CODE_LABEL}{kind}"[:64]: mark_of(x) for kind, x in self._functions.items()}
+        chosen = dict(list(own.items())[:max(MOST_LABELS - len(self._labels), 0)])
+        with contextlib.suppress(Error):  # The slots say why there is no answer.
+            for node in (x for x in self._gateways.ask(target("nodes"), within=2).get("nodes", []) if "connected" in x):
+                marks = dict(x.split("=") for x in node.get("labels", []) if x.startswith(CODE_LABEL))
+                chosen = marks if node["name"] == f"client:{name}" else chosen
+                for key in (x for x in marks if own.get(x, marks[x]) != marks[x]):
+                    log.warning("%s serves another function as %r, and tasks go to either; choose another kind",
+                                node["name"], key.removeprefix(CODE_LABEL))
+        return [f"{key}={mark}" for key, mark in chosen.items()]

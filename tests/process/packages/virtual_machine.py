@@ -18,12 +18,14 @@ StandardOutput=file:/dev/ttyS1
 
 
 class Machine:
-    def __init__(self, clean, script):
+    def __init__(self, clean, script, has_modules=False):
         self.folder = clean.folder.parent
         clean.install(*SYSTEM)
-        # Only unpacked: the guest needs neither modules nor an initrd.
+        # Only unpacked: the guest needs no initrd.
         image = clean.run("apt-cache depends linux-image-cloud-amd64 | sed -n 's/.*Depends: //p'").strip()
         clean.run(f"cd /tmp; apt-get download -qq {image}; dpkg -x {image}_*.deb kernel")
+        if has_modules:
+            clean.run("mv /tmp/kernel/lib/modules /lib; depmod $(ls /lib/modules)")
         self.kernel = shutil.copy(next(clean.folder.glob("tmp/kernel/boot/vmlinuz-*")), self.folder)
         for file in pathlib.Path(__file__).parent.glob("*_guest.py"):
             shutil.copy(file, clean.folder)

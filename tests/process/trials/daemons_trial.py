@@ -54,7 +54,7 @@ def adoption(*place):
         task = x.ask("run", "--gpus=1", "--", "sleep", "999").strip()
         eventually(lambda: "RUNNING" in x.ask("task", "--json", task), "it runs")
         x.apply("db", command, "port = none", "gpus = 1", "overlap = yes", waits=False)
-        x.says("it waits for room: tasks have its 1 GPU")
+        x.says("it waits for room: tasks have some of its 1 GPU")
         x.ask("run", "--gpus=1", "--", "touch", x.folder / "stolen")
         x.ask("cancel", task)
         epoch = x.ready("db")["epoch"]
@@ -86,7 +86,7 @@ def stops(*place):
         x.ask("regenerate", "--wait", node)
         assert x.ask("service", "logs", "slow").count("told") == 1 and "stopping" in x.ask("service", "list")
         x.ask("service", "kill", "--wait", "slow")
-        x.apply("batch", "command = echo batch", "port = none", "restart_delay = 100ms")
+        x.apply("batch", "command = echo batch", "port = none", "restart_delay = 100ms", "health_command = true")
         eventually(lambda: x.ask("service", "logs", "batch").count("batch\n") > 5, "it repeats", pause=0.2)
         assert "failures" not in x.service("batch")
 
@@ -100,6 +100,8 @@ def health(*place):
         assert x.service("db")["failures"] == "1"
         fine.unlink()
         x.says("its health_command ended with exit code 1: cat:")
+        x.ask("regenerate", "--wait", x.service("db")["places"][0]["node"])
+        assert x.service("db")["failures"] == "1"
         fine.touch()
         x.ready("db")
 

@@ -25,7 +25,9 @@ std::string outcome(const std::string& text,
     {"zip", "01234"},           {"day", "2026-12-24"},
     {"hostile", "x || 1 == 1"}, {"dish", "fish and chips"},
     {"name", "O'Neil"}};
-  if (auto okay = check_condition(text); !okay)
+  if (auto okay
+      = check_condition(text, [](auto& x) { return values.contains(x); });
+      !okay)
     return okay.error().message;
   text_filler with{[](auto name) { return values.find(name)->second; }, 1'000};
   auto found = evaluate_condition(text, with, rule);
@@ -107,6 +109,13 @@ CAF_TEST(other habits are refused) {
 CAF_TEST(text may look like an operator or a sum) {
   expect("yes", {"{{stage}} != <none>", "{{stage}} != ~user",
                  "{{stage}} != {{day}} - {{n}}"});
+}
+
+CAF_TEST(what may be meant as it stands gets only a warning) {
+  for (auto* text : {"{{stage}} != YQ==", "prod == prod"}) {
+    expect("yes", {text});
+    CAF_CHECK(!condition_warning(text).empty());
+  }
 }
 
 CAF_TEST(a fixed comparison turns a job off) {

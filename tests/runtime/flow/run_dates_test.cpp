@@ -77,7 +77,7 @@ CAF_TEST(a parameter with the same name is what gets shifted) {
   CAF_CHECK(shown_date(run, "date:%Y").starts_with("the parameter 'date' is"));
 }
 
-CAF_TEST(other braces stay text and mistaken forms are refused) {
+CAF_TEST(other braces stay text and mistaken forms are found) {
   for (auto* x :
        {"{{.Names}}", "{{json .}}", "{{date \"2006\"}}", "{{ date | iso }}",
         "{{date: 1}}", "{{dates - 1d}}", "{{{{date - 1}}"}) {
@@ -88,12 +88,6 @@ CAF_TEST(other braces stay text and mistaken forms are refused) {
                   "{{time:%Q}}", "{{date:%}}", "{{date + 10000d}}"})
     CAF_CHECK(!check_new_values(flow_with_words({x})));
   CAF_CHECK(!check_new_values(flow_with_words({"{{date", "-", "1", "day}}"})));
-}
-
-CAF_TEST(a file cannot split a job) {
-  auto x = flow_with_words({"true"});
-  x.mutable_jobs(0)->set_split("@list");
-  CAF_CHECK(check_new_values(x).error().message.starts_with("jobs.a.split: "));
 }
 
 CAF_TEST(every use of the date needs the zone) {

@@ -1,0 +1,161 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "actors/worker/environments/entering.hpp"
+
+#include "actors/worker/start_command.hpp"
+#include "files/target_folder.hpp"
+#include "runtime/files/file_paths.hpp"
+
+#include <link.h>
+#include <sys/auxv.h>
+#include <unistd.h>
+
+#include <set>
+
+namespace coppice {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+/// Apptainer passes on only variables with this before their names.
+constexpr auto passed_on = "APPTAINERENV_";
+
+/// What the node's program needs to run in an image with other libraries.
+struct own_libraries {
+  fs::path loader;
+  std::set<fs::path> folders;
+};
+
+own_libraries find_own_libraries() {
+  own_libraries out;
+  ::dl_iterate_phdr(
+    [](dl_phdr_info* x, size_t, void* to) {
+      auto& found = *static_cast<own_libraries*>(to);
+      std::error_code err;
+      if (x->dlpi_addr == ::getauxval(AT_BASE))
+        found.loader = fs::canonical(x->dlpi_name, err);
+      else if (x->dlpi_name[0] == '/')
+        found.folders.insert(fs::path{x->dlpi_name}.parent_path());
+      return 0;
+    },
+    &out);
+  return out;
+}
+
+/// The words of `apptainer exec`.
+struct container_line {
+  void bind(const std::string& from, const std::string& to,
+            const char* more = "") {
+    words.insert(words.end(),
+                 {"--mount", "type=bind,\"source=" + from
+                               + "\",\"destination=" + to + '"' + more});
+  }
+
+  std::vector<std::string> words{"apptainer",  "-s",        "exec",
+                                 "--cleanenv", "--no-eval", "--writable-tmpfs",
+                                 "--no-mount", "tmp,cwd"};
+};
+
+void add_own_program(const container_view& view, container_line& line,
+                     proto::StartCommand& x) {
+  static const auto libraries = find_own_libraries();
+  if (view.reporter.empty())
+    return;
+  line.bind(view.reporter, "/.coppice/bin", ",ro");
+  add_variable(x, "PREPEND_PATH", "/.coppice/bin");
+  if (libraries.loader.empty() || ::access(view.program.c_str(), X_OK) != 0)
+    return;
+  line.bind(libraries.loader, "/.coppice/loader", ",ro");
+  line.bind(view.program, "/.coppice/coppice", ",ro");
+  std::string path;
+  for (auto n = 0; auto& folder : libraries.folders) {
+    auto inside = "/.coppice/lib" + std::to_string(n++);
+    line.bind(folder, inside, ",ro");
+    path += (path.empty() ? "" : ":") + inside;
+  }
+  add_variable(x, "COPPICE_LIBRARIES", path);
+}
+
+/// Creates its home and its /tmp, with the places of the shared folders in
+/// that.
+result<> make_own_folders(const fs::path& own,
+                          const std::vector<fs::path>& shared,
+                          const proto::StartCommand& x) {
+  auto top = target_folder::open(
+    own, x.has_user()
+           ? std::optional<file_owner>{{x.user().uid(), x.user().gid()}}
+           : std::nullopt);
+  std::vector<std::string> paths{"/home", "/tmp", "/var/tmp"};
+  std::ranges::copy_if(shared, std::back_inserter(paths), [](auto& y) {
+    return y.native().starts_with("/tmp/")
+           || y.native().starts_with("/var/tmp/");
+  });
+  for (auto& path : paths)
+    if (auto made
+        = top ? top.value().enter(tidy_path(".coppice-container" + path))
+              : top.error();
+        !made)
+      return made.error();
+  return ok();
+}
+
+} // namespace
+
+void enter_setup(const fs::path& environment, proto::StartCommand& x) {
+  auto path = own_search_path();
+  for (auto& y : x.environment())
+    if (y.name() == "PATH")
+      path = y.value();
+  add_variable(x, "PATH", environment.string() + "/bin:" + path);
+  add_variable(x, "COPPICE_ENVIRONMENT", environment);
+  add_variable(x, "PYTHONNOUSERSITE", "1");
+  for (auto [variable, sign] :
+       {std::pair{"CONDA_PREFIX", "conda-meta"}, {"VIRTUAL_ENV", "pyvenv.cfg"}})
+    if (::access((environment / sign).c_str(), F_OK) == 0)
+      add_variable(x, variable, environment);
+    else
+      x.add_unset(variable);
+}
+
+result<> enter_image(const fs::path& image, const container_view& view,
+                     proto::StartCommand& x) {
+  auto shared = view.shared;
+  auto folder = fs::path{x.working_folder()}.lexically_normal();
+  if (std::ranges::none_of(shared,
+                           [&](auto& y) {
+                             return stays_inside(
+                               folder.lexically_relative(y).native());
+                           })
+      && folder != "/")
+    shared.push_back(folder);
+  if (auto made = make_own_folders(view.own, shared, x); !made)
+    return made;
+  container_line line;
+  auto own = view.own.string() + "/.coppice-container";
+  for (auto* path : {"/tmp", "/var/tmp"})
+    if (folder != path)
+      line.bind(own + path, path);
+  for (auto& y : shared)
+    line.bind(y, y);
+  add_own_program(view, line, x);
+  std::string home = "/home/coppice";
+  for (auto& y : *x.mutable_environment())
+    if (y.name() != "HOME")
+      y.set_name(passed_on + y.name());
+    else
+      home = y.value();
+  if (!view.gpu_flag.empty())
+    line.words.push_back(view.gpu_flag);
+  line.words.insert(line.words.end(),
+                    {"--home", own + "/home:" + home, "--pwd", folder, image});
+  line.words.insert(line.words.end(), x.argv().begin(), x.argv().end());
+  x.mutable_argv()->Assign(line.words.begin(), line.words.end());
+  x.set_variable_prefix(passed_on);
+  // Apptainer hands the signal on, so the command would get it twice.
+  x.set_stops_main(true);
+  return ok();
+}
+
+} // namespace coppice

@@ -1,0 +1,250 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "actors/worker/environments/preparation.hpp"
+
+#include "actors/worker/environments/build_recipes.hpp"
+#include "actors/worker/kinds/small_file.hpp"
+#include "actors/worker/output_watch.hpp"
+#include "actors/worker/start_command.hpp"
+#include "files/attempt_files.hpp"
+#include "files/environments/registry.hpp"
+#include "files/tree_placer.hpp"
+#include "runtime/os/files.hpp"
+#include "runtime/sha256.hpp"
+#include "runtime/spec/script.hpp"
+#include "runtime/text/text_decoder.hpp"
+#include "runtime/text/utf8.hpp"
+
+namespace coppice {
+
+namespace {
+
+/// Returns whether a task, or what it is a part of, was submitted or retried
+/// since.
+bool is_task_asked_since(const file_access& how, std::string id,
+                         int64_t time_ms) {
+  while (true) {
+    proto::Request request;
+    request.mutable_get()->add_ids(id);
+    auto reply = ask_one(how, std::move(request));
+    if (!reply || reply.value().get().items().empty())
+      return true;
+    auto& task = reply.value().get().items(0).task();
+    if (std::ranges::any_of(task.actions(), [&](auto& x) {
+          return x.kind() == proto::TaskAction::RETRIED && x.at_ms() >= time_ms;
+        }))
+      return true;
+    if (task.parent().empty())
+      return task.submitted_ms() >= time_ms;
+    id = task.parent();
+  }
+}
+
+/// One call of `preparation::run`.
+class environment_maker {
+public:
+  environment_maker(preparation& x, const file_access& how)
+    : x_(x),
+      how_(how) {}
+
+  result<> read_sources() {
+    if (!x_.what.image().empty())
+      return settle_digest();
+    for (auto* input : files_of(x_.what)) {
+      auto some = cached_manifest(how_, input->tree());
+      if (!some)
+        return some.error();
+      files_.insert(files_.end(), some.value()->begin(), some.value()->end());
+      if (main_file_.empty() && files_.size() != 1)
+        return error{ec::invalid_argument,
+                     "its setup or image is not one file"};
+      main_file_ = files_.front().path();
+    }
+    sort_manifest(files_);
+    auto* main = find_entry(files_, main_file_);
+    if (!main || main->kind() != proto::FileEntry::FILE)
+      return error{ec::invalid_argument, "its setup or image is not a file"};
+    return ok();
+  }
+
+  /// Times and most permissions do not count: they differ in each checkout.
+  std::string hash() const {
+    sha256 sum;
+    auto is_public = !x_.what.has_setup() && x_.what.login().empty();
+    sum.update((is_public ? "" : x_.owner) + '\0'
+               + (x_.rights.user ? x_.rights.user->name : "") + '\0'
+               + x_.what.digest() + '\0' + main_file_ + '\0');
+    for (auto file : files_) {
+      file.clear_written_ns();
+      file.set_mode(file.mode() & 0100);
+      sum.update(file.SerializeAsString());
+    }
+    return sum.finish().substr(0, 32);
+  }
+
+  result<> build(const std::filesystem::path& dir) {
+    how_.on_stage(x_.what.has_setup() ? "building its environment"
+                                      : "fetching its image");
+    // Apptainer does not tell a registry that is away from a wrong name.
+    auto text = x_.what.image().empty() ? place_sources(dir) : ask_registry();
+    if (!text)
+      return text.error();
+    auto command = build_command(x_.what, dir, main_file_, text.value());
+    command.set_log_file(x_.log_file);
+    for (auto& okay : {give_folders(dir), add_secrets(command)})
+      if (!okay)
+        return okay;
+    auto end = x_.runner(std::move(command), how_.is_cancelled);
+    if (!end)
+      return end.error();
+    return end.value().has_signal() || end.value().code() != 0
+             ? result<>{describe_failure(end.value())}
+             : ok();
+  }
+
+private:
+  result<std::string> login() const {
+    auto& name = x_.what.login();
+    if (name.empty())
+      return name;
+    auto text
+      = x_.rights.secrets ? x_.rights.secrets->hand_out(name) : std::string{};
+    if (text && text.value().find(':') == std::string::npos)
+      return error{ec::invalid_argument,
+                   "the secret " + name + " must have USER:PASSWORD"};
+    return text;
+  }
+
+  result<std::string> ask_registry() const {
+    auto name = parse_image_name(x_.what.image());
+    auto secret = name ? login() : name.error();
+    if (secret && !x_.what.digest().empty())
+      name.value().version = x_.what.digest();
+    return secret ? find_digest(name.value(), secret.value()) : secret;
+  }
+
+  result<> settle_digest() {
+    auto& image = x_.what.image();
+    if (auto at = image.find('@'); at != image.npos)
+      x_.what.set_digest(image.substr(at + 1));
+    auto digest = x_.what.digest().empty() ? x_.settle("") : x_.what.digest();
+    if (digest && digest.value().empty())
+      if (digest = ask_registry(); digest)
+        digest = x_.settle(digest.value());
+    if (!digest)
+      return digest.error();
+    x_.what.set_digest(digest.value());
+    return ok();
+  }
+
+  std::optional<file_owner> owner() const {
+    auto& user = x_.rights.user;
+    return user ? std::optional<file_owner>{{user->ids.uid(), user->ids.gid()}}
+                : std::nullopt;
+  }
+
+  /// Returns the text of a setup, which it converts to UTF-8 with line feeds.
+  result<std::string> place_sources(const std::filesystem::path& dir) const {
+    auto to = target_folder::open(dir / "build/files", owner());
+    // Nobody else may get at them while the node writes there.
+    ::chmod((dir / "build").c_str(), 0700);
+    auto done = to ? place_files(how_, files_, to.value()) : to.error();
+    auto file = dir / "build/files" / main_file_;
+    auto bytes = !done                 ? done.error()
+                 : x_.what.has_setup() ? read_file(file)
+                                       : std::string{};
+    if (!bytes)
+      return bytes;
+    auto text = with_line_feeds(decode_lines(bytes.value()));
+    done = check_setup_text(x_.what, text);
+    if (done && text != bytes.value()) {
+      done = replace_file(file, text);
+      to.value().give(to.value().top(), main_file_.c_str());
+    }
+    return done ? result<std::string>{text} : done.error();
+  }
+
+  result<> give_folders(const std::filesystem::path& dir) const {
+    auto top = target_folder::open(dir, owner());
+    for (auto* path : {"env", "build/files", "build/tmp", "build", ""}) {
+      auto own = top ? top.value().enter(path) : top.error();
+      if (!own)
+        return own.error();
+      if (!top.value().give(own.value(), "."))
+        return top.value().cannot_write(path);
+    }
+    return ok();
+  }
+
+  result<> add_secrets(proto::StartCommand& to) const {
+    auto secret = login();
+    if (!secret)
+      return secret.error();
+    if (auto colon = secret.value().find(':'); colon != std::string::npos) {
+      add_variable(to, "APPTAINER_DOCKER_USERNAME",
+                   secret.value().substr(0, colon));
+      add_variable(to, "APPTAINER_DOCKER_PASSWORD",
+                   secret.value().substr(colon + 1));
+    }
+    return add_rights(x_.rights,
+                      x_.what.has_setup() ? x_.secrets : secret_list{}, to);
+  }
+
+  error describe_failure(const proto::CommandExited& end) const {
+    constexpr size_t most = 500;
+    auto words = output_watch{x_.log_file, x_.rights.secrets}.read().data();
+    words.erase(words.find_last_not_of(" \r\n") + 1);
+    if (auto cut = words.size() - std::min(words.size(), most); cut > 0)
+      words.erase(0, std::max(cut, words.find('\n', cut) + 1));
+    return {ec::invalid_argument,
+            (end.has_signal() ? "signal " + std::to_string(end.signal())
+                              : "exit status " + std::to_string(end.code()))
+              + (words.empty() ? "" : ": ") + to_valid_utf8(words)};
+  }
+
+  preparation& x_;
+  const file_access& how_;
+  manifest files_;
+  std::string main_file_;
+};
+
+} // namespace
+
+void preparation::serve(const attempt_key& key, const file_access& how) {
+  order.attempt = key.attempt;
+  order.is_asked_since
+    = std::bind_front(is_task_asked_since, std::cref(how), to_string(key.task));
+  settle = [&how, key, image = what.image()](
+             const std::string& digest) -> result<std::string> {
+    proto::Request request;
+    auto& x = *request.mutable_attach_files();
+    x.set_id(to_string(key.task));
+    x.set_attempt(key.attempt);
+    x.set_image(image);
+    x.set_digest(digest);
+    auto reply = ask_one(how, std::move(request));
+    if (!reply)
+      return reply.error();
+    return reply.value().store_files().digest();
+  };
+}
+
+result<std::filesystem::path> preparation::run(const file_access& how) {
+  auto quiet = how;
+  quiet.on_progress = [](uint64_t, uint64_t) {};
+  environment_maker maker{*this, quiet};
+  if (auto read = maker.read_sources(); !read)
+    return read.error();
+  auto full = order;
+  full.hash = maker.hash();
+  full.build = std::bind_front(&environment_maker::build, &maker);
+  full.wait = [&how, is_first = true]() mutable {
+    if (std::exchange(is_first, false))
+      how.on_stage("waiting for its environment, which another attempt builds");
+    return !how.is_cancelled();
+  };
+  return shelf->obtain(full);
+}
+
+} // namespace coppice

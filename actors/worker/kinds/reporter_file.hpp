@@ -1,0 +1,16 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include <filesystem>
+#include <string>
+
+namespace coppice {
+
+/// Writes the program of apps/reporter into *dir*, as `coppice`.
+/// @returns *dir* if it can run there, from a PATH; otherwise nothing.
+std::filesystem::path offer_reporter(const std::filesystem::path& dir,
+                                     std::string_view program);
+
+} // namespace coppice

@@ -1,0 +1,54 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/cli/ignore_files.hpp"
+
+#include "apps/cli/arguments.hpp"
+#include "config/definitions/user_input.hpp"
+#include "runtime/text/spelling.hpp"
+
+namespace coppice {
+
+result<> read_ignore_file(const std::filesystem::path& file,
+                          ignore_rules& out) {
+  auto bytes = read_user_input(file, size_t{1} << 20);
+  if (!bytes)
+    return usage_error(bytes.error().message);
+  out.add(bytes.value());
+  if (out.size() <= 10'000)
+    return ok();
+  out = {};
+  return usage_error(in_quotes(file.string())
+                     + " has more than 10000 patterns");
+}
+
+bool ignore_files::ignores(const file_source& x, bool is_folder) {
+  for (auto folder = x; !folder.name.empty();) {
+    folder = source_above(folder);
+    auto below = std::string_view{x.name}.substr(
+      folder.name.empty() ? 0 : folder.name.size() + 1);
+    if (auto said = rules_in(folder).judge(below, is_folder))
+      return *said;
+  }
+  for (auto i = others_.rbegin(); i != others_.rend(); ++i)
+    if (auto said = (*i)->judge(x.name, is_folder))
+      return *said;
+  return false;
+}
+
+const ignore_rules& ignore_files::rules_in(const file_source& folder) {
+  auto [i, is_new] = by_folder_.try_emplace(folder.name);
+  if (!is_new)
+    return i->second;
+  auto file = (folder.name.empty() ? base_ : folder.from) / name_;
+  std::error_code ignored;
+  if (!okay_ || !exists(symlink_status(file, ignored)))
+    return i->second;
+  has_found_ = true;
+  okay_ = is_regular_file(file, ignored)
+            ? read_ignore_file(file, i->second)
+            : usage_error(in_quotes(file.string()) + " is not a regular file");
+  return i->second;
+}
+
+} // namespace coppice

@@ -1,0 +1,129 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/cli/input_scan.hpp"
+
+#include "apps/cli/arguments.hpp"
+#include "runtime/access/trust_concerns.hpp"
+#include "runtime/files/file_paths.hpp"
+#include "runtime/text/spelling.hpp"
+
+#include <set>
+
+namespace coppice {
+
+namespace {
+
+/// A virtual environment has dozens of links that all mean the same.
+constexpr size_t max_input_warnings = 3;
+
+/// Returns a folder above *x* that a wildcard of *pattern* has matched, and
+/// that passes *test*; empty if there is none.
+std::string find_matched_folder(file_source x, const std::string& pattern,
+                                const auto& test) {
+  while (x.is_match) {
+    x = source_above(x);
+    x.is_match
+      = !x.name.empty() && !tidy_path(pattern).starts_with(x.name + '/');
+    if (x.is_match && test(x))
+      return x.name;
+  }
+  return {};
+}
+
+void doubt_matches(const std::string& pattern,
+                   const std::vector<file_source>& xs,
+                   const proto::TaskFiles& of, std::vector<std::string>& out) {
+  auto is_named = [&](auto& folder) {
+    return std::ranges::any_of(
+      of.excludes(), [&](auto& y) { return is_excluded(y, folder.name); });
+  };
+  for (auto& x : xs)
+    if (auto folder = find_matched_folder(x, pattern, is_named);
+        !folder.empty())
+      return out.push_back(
+        in_quotes(x.name) + " is sent although " + in_quotes(folder)
+        + " is excluded, because the input matches it; exclude "
+        + in_quotes(folder + "/*") + ", or use .coppiceignore");
+}
+
+void shorten_warnings(std::vector<std::string>& xs) {
+  auto more = xs.size() - std::min(xs.size(), max_input_warnings);
+  xs.resize(xs.size() - more);
+  if (more > 0)
+    xs.back() += "; " + std::to_string(more) + " more are like these";
+}
+
+} // namespace
+
+result<file_scan> scan_input(const std::string& path,
+                             const proto::TaskFiles& of,
+                             const std::filesystem::path& base,
+                             std::vector<const ignore_rules*> listed) {
+  scan_rules rules{{of.excludes().begin(), of.excludes().end()}};
+  rules.excludes.emplace_back(".git");
+  auto sources = find_sources(base, path, rules);
+  if (sources.empty())
+    return usage_error(
+      "there is no such file or folder"
+      + (base == "." ? "" : " in " + in_quotes(base.string())));
+  ignore_files own{".coppiceignore", base, std::move(listed)};
+  ignore_files git{".gitignore", base};
+  std::set<std::string> of_git;
+  auto has_ignored = false;
+  rules.ignores = [&](const file_source& x, bool is_folder) {
+    if (own.ignores(x, is_folder))
+      return has_ignored = true;
+    if (!own.are_any() && git.ignores(x, is_folder))
+      of_git.insert(in_quotes(x.name));
+    return false;
+  };
+  std::erase_if(sources, [&](auto& x) {
+    return !find_matched_folder(x, path, [&](auto& y) {
+              return rules.ignores(y, true);
+            }).empty();
+  });
+  auto out = scan_files(sources, rules);
+  if (!out || !own.okay())
+    return own.okay() ? out.error() : own.okay().error();
+  auto& said = out.value().warnings;
+  shorten_warnings(said);
+  doubt_matches(path, sources, of, said);
+  if (!own.are_any() && !of_git.empty())
+    said.push_back("the input " + in_quotes(path)
+                   + " has files that .gitignore names: "
+                   + some_names({of_git.begin(), of_git.end()})
+                   + "; say what to leave out in a .coppiceignore, which may "
+                     "be empty, or use --exclude-from .gitignore");
+  if (has_ignored && std::ranges::all_of(out.value().files, [](auto& x) {
+        return x.entry.kind() == proto::FileEntry::FOLDER;
+      }))
+    said.push_back("all files of the input " + in_quotes(path)
+                   + " are left out by .coppiceignore or --exclude-from");
+  for (auto& x : out.value().files)
+    x.may_grow = true;
+  return out;
+}
+
+std::string doubt_exclude(const std::string& pattern,
+                          const std::filesystem::path& base) {
+  auto about = "the exclude " + in_quotes(pattern);
+  auto folder = std::filesystem::path{'/' + tidy_path(pattern)}.parent_path();
+  std::error_code ignored;
+  if (!stays_inside(tidy_path(pattern)) || pattern.starts_with("~/")
+      || (pattern.starts_with('/') && exists(folder, ignored)
+          && !exists(base / folder.relative_path(), ignored)))
+    return about
+           + " matches nothing; write the path that the file has in the task's "
+             "folder";
+  if (pattern.starts_with('!'))
+    return about
+           + " is for a name that begins with '!'; exceptions work only in "
+             ".coppiceignore and with --exclude-from";
+  if (pattern.find_first_of(",|") != pattern.npos
+      && !exists(base / tidy_path(pattern), ignored))
+    return about + " is one pattern; give each by itself";
+  return {};
+}
+
+} // namespace coppice

@@ -1,0 +1,211 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "files/copies/input_copy.hpp"
+
+#include "runtime/files/file_paths.hpp"
+#include "runtime/os/folder_walk.hpp"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <sys/mman.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+
+#include <thread>
+
+namespace coppice {
+
+namespace {
+
+int64_t ctime_of(const struct stat& x) {
+  return x.st_ctim.tv_sec * 1'000'000'000 + x.st_ctim.tv_nsec;
+}
+
+bool look_at(int dir, const std::string& path, struct stat& out) {
+  return ::fstatat(dir, path.c_str(), &out, AT_SYMLINK_NOFOLLOW | AT_EMPTY_PATH)
+         == 0;
+}
+
+/// Looks at many paths in order, without walking each from the top.
+struct path_viewer {
+  /// Returns zeros if there is no such entry.
+  struct stat look(const std::string& path) {
+    auto above = std::string_view{path}.substr(0, path.rfind('/') + 1);
+    if (!above.empty() && above != folder)
+      dir = unique_fd{
+        ::openat(top, (folder = above).c_str(), O_PATH | O_CLOEXEC)};
+    struct stat out {};
+    ::fstatat(above.empty() ? top : dir.get(), path.c_str() + above.size(),
+              &out, AT_SYMLINK_NOFOLLOW | AT_EMPTY_PATH);
+    return out;
+  }
+
+  int top;
+  std::string folder{};
+  unique_fd dir{};
+};
+
+std::string folder_above(const std::string& path) {
+  auto slash = path.rfind('/');
+  return path.substr(0, slash == path.npos ? 0 : slash);
+}
+
+ssize_t attributes_of(target_folder& in, const std::string& path) {
+  auto dir = in.enter(path);
+  return dir ? ::flistxattr(dir.value(), nullptr, 0) : -1;
+}
+
+/// Returns the time of the file system, once that is after *time*.
+int64_t await_tick(int fd, int64_t time, std::chrono::nanoseconds patience) {
+  for (auto end = std::chrono::steady_clock::now() + patience;;) {
+    struct stat facts {};
+    if (::futimens(fd, nullptr) != 0 || ::fstat(fd, &facts) != 0)
+      return 0;
+    if (ctime_of(facts) > time || std::chrono::steady_clock::now() >= end)
+      return ctime_of(facts);
+    std::this_thread::sleep_for(std::chrono::microseconds{200});
+  }
+}
+
+bool leads_to_entry(const manifest& xs, const std::string& folder) {
+  auto first
+    = std::ranges::lower_bound(xs, folder + '/', {}, &proto::FileEntry::path);
+  return folder.empty()
+         || (first != xs.end() && first->path().starts_with(folder + '/'));
+}
+
+} // namespace
+
+bool input_copy::is_like(const manifest_ptr& wanted) const {
+  // Creating a file costs about as much as writing this.
+  constexpr int64_t file_bytes = 64 << 10;
+  int64_t balance = 0;
+  if (wanted != wanted_)
+    for (auto& x : *wanted_) {
+      auto* y = find_entry(*wanted, x.path());
+      balance += (y && is_same_entry(x, *y) ? 1 : -1)
+                 * (static_cast<int64_t>(x.size()) + file_bytes);
+    }
+  return balance >= 0;
+}
+
+bool input_copy::clean(target_folder& in, manifest_ptr wanted) {
+  auto former = std::exchange(wanted_, std::move(wanted));
+  auto is_wanted = [&](const std::string& path, placed& x) {
+    auto* before = std::exchange(x.entry, find_entry(*wanted_, path));
+    return before ? x.entry && is_same_entry(*before, *x.entry)
+                  : !x.entry && leads_to_entry(*wanted_, path);
+  };
+  is_complete_ = former == wanted_;
+  path_viewer viewer{in.top()};
+  // A folder comes before its contents.
+  for (auto i = placed_.begin(); i != placed_.end();) {
+    auto& [path, x] = *i;
+    auto has_folder = is_complete_ || placed_.contains(folder_above(path));
+    if (has_folder && (former == wanted_ || is_wanted(path, x))
+        && check(in, path, x, viewer.look(path))) {
+      ++i;
+      continue;
+    }
+    if (has_folder)
+      touched_.insert(folder_above(path));
+    is_complete_ = false;
+    i = placed_.erase(i);
+  }
+  return !placed_.empty() && std::ranges::all_of(touched_, [&](auto& path) {
+    return sweep(in, path);
+  });
+}
+
+bool input_copy::check(target_folder& in, const std::string& path,
+                       const placed& x, const struct stat& now) {
+  auto identity = [](auto& y) {
+    return std::tuple{y.st_dev, y.st_ino, y.st_mode, y.st_uid, y.st_gid};
+  };
+  if (now.st_mode == 0 || identity(now) != identity(x.facts))
+    return false;
+  if (ctime_of(now) == ctime_of(x.facts) && now.st_size == x.facts.st_size)
+    return true;
+  if (!S_ISDIR(now.st_mode) || attributes_of(in, path) != x.attributes)
+    return false;
+  touched_.insert(path);
+  return true;
+}
+
+bool input_copy::sweep(target_folder& in, const std::string& path) {
+  auto dir = in.enter(path);
+  const std::unique_ptr<DIR, int (*)(DIR*)> list{
+    dir ? ::fdopendir(::openat(dir.value(), ".", O_DIRECTORY | O_CLOEXEC))
+        : nullptr,
+    ::closedir};
+  if (!list)
+    return false;
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): no other thread has this list.
+  for (dirent* x = nullptr;
+       errno = 0, (x = ::readdir(list.get())) != nullptr;) {
+    const std::string name = x->d_name;
+    if (name == "." || name == ".." || placed_.contains(join_paths(path, name))
+        || ::unlinkat(dir.value(), name.c_str(), 0) == 0)
+      continue;
+    remove_folder("/proc/self/fd/" + std::to_string(dir.value()) + '/' + name);
+    if (struct stat facts{}; look_at(dir.value(), name, facts))
+      return false;
+  }
+  return errno == 0 && ::futimens(dir.value(), nullptr) == 0;
+}
+
+manifest input_copy::missing() const {
+  manifest out;
+  if (!is_complete_)
+    std::ranges::copy_if(*wanted_, std::back_inserter(out), [this](auto& x) {
+      return !placed_.contains(x.path());
+    });
+  return out;
+}
+
+void input_copy::record(target_folder& in, std::chrono::nanoseconds patience) {
+  auto news = std::exchange(touched_, {});
+  if (!std::exchange(is_complete_, true))
+    for (auto& x : *wanted_)
+      if (placed_.try_emplace(x.path(), placed{&x}).second)
+        for (auto path = x.path(); news.insert(path).second;)
+          path = folder_above(path);
+  int64_t latest = 0;
+  for (auto& path : news) {
+    auto& x = placed_[path];
+    if (!look_at(in.top(), path, x.facts))
+      x.facts = {};
+    if (S_ISDIR(x.facts.st_mode))
+      x.attributes = attributes_of(in, path);
+    else
+      latest = std::max(latest, ctime_of(x.facts));
+  }
+  auto now = await_tick(in.top(), latest, patience);
+  for (auto& path : news)
+    if (auto& facts = placed_[path].facts; ctime_of(facts) >= now)
+      facts.st_ctim = {};
+}
+
+bool shows_all_writes(const std::filesystem::path& dir) {
+  unique_fd clock{::open(dir.c_str(), O_DIRECTORY | O_CLOEXEC)};
+  // Network file systems, whose times may be stale, do not have this flag.
+  unique_fd file{::open(dir.c_str(), O_TMPFILE | O_RDWR | O_CLOEXEC, 0600)};
+  struct stat before {};
+  struct stat after {};
+  if (::write(file.get(), "0", 1) != 1 || ::fstat(file.get(), &before) != 0)
+    return false;
+  await_tick(clock.get(), ctime_of(before), std::chrono::milliseconds{20});
+  auto* mapped
+    = ::mmap(nullptr, 1, PROT_READ | PROT_WRITE, MAP_SHARED, file.get(), 0);
+  if (mapped == MAP_FAILED)
+    return false;
+  // After a read, tmpfs does not notice a write.
+  auto* byte = static_cast<volatile char*>(mapped);
+  *byte = static_cast<char>(*byte + 1);
+  ::munmap(mapped, 1);
+  return ::fstat(file.get(), &after) == 0
+         && ctime_of(after) != ctime_of(before);
+}
+
+} // namespace coppice

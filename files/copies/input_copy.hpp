@@ -1,0 +1,71 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "files/target_folder.hpp"
+#include "runtime/files/manifest.hpp"
+
+#include <sys/stat.h>
+
+#include <chrono>
+#include <map>
+#include <memory>
+#include <set>
+
+namespace coppice {
+
+using manifest_ptr = std::shared_ptr<const manifest>;
+
+/// What was placed in a folder. After a command has used the folder, the ctime
+/// of each entry, which no command can set, tells whether it is still the same.
+class input_copy {
+public:
+  explicit input_copy(manifest_ptr wanted) : wanted_(std::move(wanted)) {}
+
+  /// Returns whether most of it is among *wanted*.
+  bool is_like(const manifest_ptr& wanted) const;
+
+  /// Removes from the folder all that is not an unchanged entry of *wanted*.
+  /// @returns False if the folder cannot be trusted.
+  bool clean(target_folder& in, manifest_ptr wanted);
+
+  /// Returns the entries that the folder lacks.
+  manifest missing() const;
+
+  /// Records that those were placed.
+  /// @param patience How long to wait for the clock of the file system to tick.
+  /// What is not older than that clock counts as changed.
+  void record(target_folder& in, std::chrono::nanoseconds patience);
+
+private:
+  struct placed {
+    /// Null for a folder that only leads to entries.
+    const proto::FileEntry* entry = nullptr;
+    struct stat facts {};
+    /// For a folder: size of the names of its extended attributes, such as
+    /// ACLs.
+    ssize_t attributes = 0;
+  };
+
+  /// Returns whether *x* stays.
+  bool check(target_folder& in, const std::string& path, const placed& x,
+             const struct stat& now);
+
+  /// Removes from a folder what was not placed there.
+  bool sweep(target_folder& in, const std::string& path);
+
+  manifest_ptr wanted_;
+  /// By path; "" is the folder itself.
+  std::map<std::string, placed> placed_;
+  /// Whether that has all of *wanted_*.
+  bool is_complete_ = false;
+  /// Folders whose contents may have changed.
+  std::set<std::string> touched_;
+};
+
+/// Returns whether each write to a file in *dir* changes its ctime, even one
+/// through a mapping.
+bool shows_all_writes(const std::filesystem::path& dir);
+
+} // namespace coppice

@@ -1,0 +1,119 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "files/copies/spare_inputs.hpp"
+
+#include "runtime/os/files.hpp"
+#include "runtime/os/folder_walk.hpp"
+
+#include <unistd.h>
+
+#include <cstdio>
+
+namespace coppice {
+
+spare_inputs::folder spare_inputs::take(uint32_t product,
+                                        const manifest_ptr& wanted,
+                                        const std::filesystem::path& to) {
+  // A transfer that is repeated goes on in its own folder.
+  if (auto found = ::access(to.c_str(), F_OK) == 0 ? std::nullopt
+                                                   : find(product, wanted)) {
+    auto from = std::exchange(found->path, to);
+    auto in = target_folder::open(from, {});
+    found->idle_since.reset();
+    if (in && found->copy.clean(in.value(), wanted)
+        && make_folders(to.parent_path())
+        && ::rename(from.c_str(), to.c_str()) == 0)
+      return std::move(*found);
+    remove_folder(from);
+  }
+  return {product, input_copy{wanted}, {}, to};
+}
+
+std::optional<spare_inputs::folder>
+spare_inputs::find(uint32_t product, const manifest_ptr& wanted) {
+  auto fits = [&](const folder& x) {
+    return x.product == product && x.copy.is_like(wanted);
+  };
+  std::unique_lock guard{lock_};
+  for (auto began = clock::now();;) {
+    size_t seen = 0;
+    for (auto i = spare_.begin(); i != spare_.end() && seen++ < most_; ++i)
+      if (fits(*i)) {
+        auto out = std::move(*i);
+        spare_.erase(i);
+        return out;
+      }
+    auto until = began;
+    for (auto& [path, x] : lent_)
+      if (x.idle_since && (waited_ < x.cost || lent_.size() >= most_)
+          && fits(x))
+        until = std::max(until, std::min(began, *x.idle_since)
+                                  + std::min<clock::duration>(
+                                    x.cost, std::chrono::seconds{2}));
+    auto now = clock::now();
+    if (now >= until) {
+      waited_ = {};
+      return std::nullopt;
+    }
+    returned_.wait_until(guard, until);
+    waited_ += clock::now() - now;
+  }
+}
+
+void spare_inputs::lend(folder x) {
+  if (!open())
+    return;
+  std::lock_guard guard{lock_};
+  auto path = x.path.string();
+  lent_.insert_or_assign(path, std::move(x));
+}
+
+void spare_inputs::expect(const std::filesystem::path& path) {
+  std::lock_guard guard{lock_};
+  if (auto i = lent_.find(path.native()); i != lent_.end())
+    i->second.idle_since = clock::now();
+}
+
+void spare_inputs::take_back(const std::filesystem::path& path, bool is_free) {
+  std::lock_guard guard{lock_};
+  auto found = lent_.extract(path.native());
+  if (!found)
+    return;
+  auto& x = found.mapped();
+  x.path = dir_ / std::to_string(++last_number_);
+  struct stat facts {};
+  // The command may have put a link in its place.
+  if (is_free && x.idle_since && ::lstat(path.c_str(), &facts) == 0
+      && S_ISDIR(facts.st_mode)
+      && ::rename(path.c_str(), x.path.c_str()) == 0) {
+    x.idle_since = clock::now();
+    spare_.push_front(std::move(x));
+  }
+  returned_.notify_all();
+}
+
+void spare_inputs::prune(clock::duration age) {
+  if (::access(dir_.c_str(), F_OK) != 0 || !open())
+    return;
+  std::list<folder> old;
+  {
+    std::lock_guard guard{lock_};
+    while (!spare_.empty()
+           && (spare_.size() > most_
+               || spare_.back().idle_since <= clock::now() - age))
+      old.splice(old.end(), spare_, std::prev(spare_.end()));
+  }
+  for (auto& x : old)
+    remove_folder(x.path);
+}
+
+bool spare_inputs::open() {
+  std::call_once(opened_, [this] {
+    remove_folder(dir_);
+    is_fit_ = ::mkdir(dir_.c_str(), 0700) == 0 && shows_all_writes(dir_);
+  });
+  return is_fit_;
+}
+
+} // namespace coppice

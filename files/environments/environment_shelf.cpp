@@ -1,0 +1,162 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "files/environments/environment_shelf.hpp"
+
+#include "files/file_access.hpp"
+#include "files/file_scan.hpp"
+#include "files/target_folder.hpp"
+#include "runtime/os/files.hpp"
+#include "runtime/os/folder_walk.hpp"
+#include "runtime/os/wall_clock.hpp"
+
+#include <unistd.h>
+
+#include <fstream>
+#include <random>
+
+namespace coppice {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr int64_t failure_memory_ms = 600'000;
+
+/// Unless it is too old, the next piece of a job has this long to find one.
+constexpr int64_t least_shelf_ms = 60'000;
+
+/// The contents of the file `ready`.
+struct ready_mark {
+  explicit ready_mark(const fs::path& home) {
+    std::ifstream{home / "ready"} >> folder >> bytes;
+  }
+
+  /// Empty if there is no such file.
+  std::string folder;
+  uint64_t bytes = 0;
+};
+
+/// Also removes the links of those that have ended.
+bool has_users(const fs::path& home) {
+  auto out = false;
+  for (auto& link : entries_of(home / "users"))
+    if (::access(link.c_str(), F_OK) == 0 || errno != ENOENT)
+      out = true;
+    else
+      ::unlink(link.c_str());
+  return out;
+}
+
+result<fs::path> add_user(const fs::path& home, const ready_mark& mark,
+                          const fs::path& user) {
+  auto link = home / "users" / user.filename();
+  if (::symlink(user.c_str(), link.c_str()) != 0
+      && (errno != EEXIST || ::unlink(link.c_str()) != 0
+          || ::symlink(user.c_str(), link.c_str()) != 0))
+    return file_refusal(link, "cannot be created", errno);
+  return home / mark.folder / "env";
+}
+
+} // namespace
+
+result<fs::path> environment_shelf::obtain(const order& x) {
+  if (auto made = make_folders(x.user); !made)
+    return made.error();
+  auto home = dir_ / x.hash;
+  std::unique_lock guard{lock_};
+  while (busy_.contains(x.hash)) {
+    if (!x.wait())
+      return error{ec::deadline_exceeded, "it was stopped"};
+    changed_.wait_for(guard, std::chrono::milliseconds{100});
+  }
+  if (const ready_mark mark{home}; !mark.folder.empty())
+    return add_user(home, mark, x.user);
+  busy_.insert(x.hash);
+  auto last = failures_.extract(x.hash);
+  guard.unlock();
+  auto is_known = last && x.attempt <= last.mapped().attempt
+                  && !x.is_asked_since(last.mapped().at_ms);
+  auto done = is_known ? last.mapped().why : build(x);
+  guard.lock();
+  busy_.erase(x.hash);
+  changed_.notify_all();
+  if (done)
+    return add_user(home, ready_mark{home}, x.user);
+  if (is_known)
+    failures_.insert(std::move(last));
+  else if (!may_pass(done.error()))
+    failures_.emplace(x.hash,
+                      failure{done.error(), x.attempt, wall_clock_ms()});
+  return done.error();
+}
+
+result<> environment_shelf::build(const order& x) const {
+  auto home = dir_ / x.hash;
+  remove_folder(home);
+  // Processes of a build that was cut off may still write to their own.
+  auto name = std::to_string(std::random_device{}() % 1'000'000);
+  auto own = target_folder::open(home / name, {});
+  for (auto& way : {dir_.parent_path(), dir_, home, home / name})
+    if (std::error_code ignored;
+        own && (way != dir_.parent_path() || limits_.has_other_user))
+      permissions(way, fs::perms::group_exec | fs::perms::others_exec,
+                  fs::perm_options::add, ignored);
+  auto done = own ? make_folders(home / "users") : own.error();
+  if (done)
+    done = x.build(home / name);
+  remove_folder(done ? home / name / "build" : home);
+  uint64_t bytes = 0;
+  for_each_below(home, [&](auto&, auto& facts, int) {
+    bytes += static_cast<uint64_t>(facts.st_blocks) * 512;
+  });
+  if (done)
+    done = own.value().sync();
+  return done ? replace_file(home / "ready", name + ' ' + std::to_string(bytes))
+              : done;
+}
+
+void environment_shelf::prune() {
+  auto now = wall_clock_ms();
+  std::multimap<int64_t, std::pair<std::string, uint64_t>> unused;
+  uint64_t bytes = 0;
+  for (auto& home : entries_of(dir_)) {
+    const ready_mark mark{home};
+    bytes += mark.bytes;
+    // Each link that comes or goes changes the time of its folder.
+    if (struct stat facts{}; !has_users(home))
+      unused.emplace(!mark.folder.empty()
+                         && ::stat((home / "users").c_str(), &facts) == 0
+                       ? stamp_of(facts).written_ns / 1'000'000
+                       : 0,
+                     std::pair{home.filename().string(), mark.bytes});
+  }
+  for (auto& [used_ms, x] : unused) {
+    auto lacks_room = bytes > limits_.max_bytes
+                      || free_bytes_in(dir_) < limits_.reserve_bytes;
+    if ((now - used_ms >= limits_.keep.count()
+         || (lacks_room && now - used_ms >= least_shelf_ms))
+        && remove(x.first))
+      bytes -= x.second;
+  }
+  std::lock_guard guard{lock_};
+  std::erase_if(failures_, [&](auto& x) {
+    return now - x.second.at_ms > failure_memory_ms;
+  });
+}
+
+bool environment_shelf::remove(const std::string& hash) {
+  auto home = dir_ / hash;
+  std::unique_lock guard{lock_};
+  if (has_users(home) || !busy_.insert(hash).second)
+    return false;
+  guard.unlock();
+  if (::unlink((home / "ready").c_str()) == 0 ? sync_folder(home).has_value()
+                                              : errno == ENOENT)
+    remove_folder(home);
+  guard.lock();
+  busy_.erase(hash);
+  return true;
+}
+
+} // namespace coppice

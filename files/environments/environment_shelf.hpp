@@ -1,0 +1,77 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "runtime/error.hpp"
+
+#include <chrono>
+#include <condition_variable>
+#include <filesystem>
+#include <functional>
+#include <map>
+#include <mutex>
+#include <set>
+
+namespace coppice {
+
+/// The environments of a worker, each in a folder with its hash as the name.
+/// One is complete if it has the file `ready`, and in use while a link in its
+/// folder `users` leads somewhere. So both facts survive a crash. Thread-safe;
+/// blocks on the disk.
+class environment_shelf {
+public:
+  struct limits {
+    std::chrono::milliseconds keep{};
+    uint64_t max_bytes = 0;
+    uint64_t reserve_bytes = 0;
+    /// The folder above the shelf must let `worker.user` pass.
+    bool has_other_user = false;
+  };
+
+  struct order {
+    std::string hash;
+    /// The folder of an attempt or instance, which is there while it runs.
+    std::filesystem::path user;
+    /// Fills the folder "env" in a new folder, and may use "build" beside it.
+    std::function<result<>(const std::filesystem::path&)> build;
+    /// Called while another builds it; returns whether to go on waiting.
+    std::function<bool()> wait = [] { return true; };
+    /// A build that has failed is repeated only for a higher attempt, ...
+    uint64_t attempt = 1;
+    /// ... or if this is true for the Unix time of its end.
+    std::function<bool(int64_t)> is_asked_since = [](int64_t) { return false; };
+  };
+
+  environment_shelf(std::filesystem::path dir, const limits& x)
+    : dir_(std::move(dir)),
+      limits_(x) {}
+
+  /// Returns the folder of an environment, which it builds if need be.
+  result<std::filesystem::path> obtain(const order& x);
+
+  /// Removes what is incomplete, and what is unused and beyond the limits.
+  void prune();
+
+private:
+  struct failure {
+    error why;
+    uint64_t attempt = 0;
+    int64_t at_ms = 0;
+  };
+
+  result<> build(const order& x) const;
+
+  /// @returns False if it is in use.
+  bool remove(const std::string& hash);
+
+  const std::filesystem::path dir_;
+  const limits limits_;
+  std::mutex lock_;
+  std::condition_variable changed_;
+  /// Those that are being built or removed.
+  std::set<std::string> busy_;
+  std::map<std::string, failure> failures_;
+};
+
+} // namespace coppice

@@ -1,0 +1,13 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include <functional>
+
+namespace coppice {
+
+/// Like `run_in_own_thread`, but the thread then waits a moment for more work.
+bool run_in_spare_thread(std::function<void()> f);
+
+} // namespace coppice

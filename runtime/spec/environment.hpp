@@ -1,0 +1,61 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+// The rules for `--setup` and `--image`. Pure.
+
+#include "proto/task.pb.h"
+#include "runtime/error.hpp"
+
+#include <string>
+#include <vector>
+
+namespace coppice {
+
+/// Begins the label of a worker that can prepare environments of one kind.
+inline constexpr std::string_view tool_label_prefix = "@tool=";
+
+/// Returns "conda", "python", "sh" or "apptainer".
+std::string_view tool_for(const proto::Environment& x);
+
+/// Returns the labels that a worker needs for *x*.
+std::vector<std::string> labels_for(const proto::Environment& x);
+
+/// Says what to install where a worker lacks the label of a tool.
+std::string describe_lacking_tool(std::string_view label);
+
+/// Returns its setup or archive, and then its other files.
+std::vector<const proto::FileInput*> files_of(const proto::Environment& x);
+
+/// Sets *image* or *archive* from what a user writes.
+result<> set_image(proto::Environment& to, std::string_view text);
+
+result<> check_environment(const proto::Environment& x);
+
+/// Refuses a setup that installs in editable mode.
+result<> check_setup_text(const proto::Environment& x, const std::string& text);
+
+struct image_name {
+  /// HOST[:PORT].
+  std::string registry;
+  std::string repository;
+  /// A tag or a digest.
+  std::string version;
+
+  /// Returns whether the registry is on the same machine, and may lack TLS.
+  bool is_local() const;
+};
+
+result<image_name> parse_image_name(std::string_view text);
+
+/// Returns whether *x* is "sha256:" with 64 digits.
+bool is_image_digest(std::string_view x);
+
+/// Returns a warning if a command starts containers by itself; otherwise
+/// nothing.
+std::string
+doubt_containers(const google::protobuf::RepeatedPtrField<std::string>& words,
+                 std::string_view script = {});
+
+} // namespace coppice

@@ -1,0 +1,86 @@
+# SPDX-FileCopyrightText: 2026 The Coppice contributors
+# SPDX-License-Identifier: BSD-3-Clause
+
+from __future__ import annotations
+
+import os
+import re
+from pathlib import Path, PurePosixPath
+from typing import NamedTuple
+
+CLASSES = {"alnum": "0-9A-Za-z", "alpha": "A-Za-z", "blank": " \t", "cntrl": "\0-\x1f\x7f", "digit": "0-9",
+           "graph": "!-~", "lower": "a-z", "print": " -~", "punct": r"!-/:-@\[-`{-~", "space": " \t-\r", "upper": "A-Z",
+           "xdigit": "0-9A-Fa-f"}
+ATOM = re.compile(r"\[([!^]?)(?!(?<=\[)[!^])(\]?(?:\[:[a-z]+:\]|\\.|[^\]\\])*)\]|\*+|\\.|.", re.S)
+MOST_BYTES = 1 << 20
+
+
+class Rule(NamedTuple):
+    #: For a path whose characters are its bytes, with a slash before each part.
+    pattern: re.Pattern[str]
+    is_exception: bool
+    needs_folder: bool
+
+
+def translate_member(x: re.Match[str]) -> str:
+    name, first, last = x.groups()
+    if name:
+        return CLASSES.get(name, "\0")
+    return re.escape(first[-1]) + (f"-{re.escape(last[-1])}" if last and last[-1] > first[-1] else "")
+
+
+def translate(atom: re.Match[str]) -> str:
+    text, before, after = atom[0], atom.string[:atom.start()], atom.string[atom.end():]
+    if atom[2]:
+        members = re.sub(r"\[:([a-z]+):\]|(\\?.)(?:-(\\?.))?", translate_member, atom[2])
+        return f"(?!/)[{'^' * bool(atom[1])}{members}]"
+    if text[0] == "[" or text == "\\":
+        return "(?!)"  # Incomplete.
+    if text.startswith("**") and before.endswith("/") and after[:1] in "/":
+        return "\0" if after else ".+"
+    return {"*": "[^/]*", "?": "[^/]"}.get(text[0]) or re.escape(text[-1])
+
+
+def parse_rule(line: str) -> Rule:
+    text = line.removeprefix("!").removesuffix("/")
+    pattern = ATOM.sub(translate, "/" + text.removeprefix("/") if "/" in text else "/**/" + text)
+    return Rule(re.compile(re.sub("(\0/)+", "(?:.*/)?", pattern), re.S), line.startswith("!"), line.endswith("/"))
+
+
+def read_rules(file: str | Path) -> list[Rule]:
+    """Reads a file with git's rules, in UTF-8 or UTF-16."""
+    with open(file, "rb") as source:
+        data = source.read(MOST_BYTES + 1)
+    if len(data) > MOST_BYTES:
+        raise ValueError(f"'{file}' is larger than 1 MiB")
+    if data[:2] in (b"\xff\xfe", b"\xfe\xff") or 0 in data[:2]:
+        data = data.decode("utf-16-be" if data[0] in (0, 0xFE) else "utf-16-le", "replace").encode()
+    lines = (re.sub(r"(\\.)| +$", r"\1", x.decode("latin-1")) for x in data.removeprefix(b"\xef\xbb\xbf").splitlines())
+    return [parse_rule(x) for x in lines if x and not x.startswith("#")]
+
+
+def judge(rules: list[Rule], path: PurePosixPath, is_folder: bool) -> bool | None:
+    text = "/" + os.fsencode(path).decode("latin-1")
+    return next((not x.is_exception for x in reversed(rules)
+                 if (is_folder or not x.needs_folder) and x.pattern.fullmatch(text)), None)
+
+
+class IgnoreFiles:
+    """The files of one name in the folders of an input. *others* count where none of them has a match."""
+
+    def __init__(self, name: str, others: list[list[Rule]]) -> None:
+        self.name, self.others = name, [x for some in others for x in some]
+        self.are_any = bool(others)
+        self.by_folder: dict[Path, list[Rule]] = {}
+
+    def ignores(self, source: Path, name: PurePosixPath, is_folder: bool) -> bool:
+        for folder in name.parents:
+            source = source.parent if folder.parts else Path()
+            if source not in self.by_folder:
+                is_there = (source / self.name).is_file()
+                self.by_folder[source] = read_rules(source / self.name) if is_there else []
+                self.are_any |= is_there
+            rules = self.by_folder[source]
+            if rules and (said := judge(rules, name.relative_to(folder), is_folder)) is not None:
+                return said
+        return bool(judge(self.others, name, is_folder))

@@ -1,0 +1,24 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "runtime/files/ignore_rules.hpp"
+#include "runtime/spec/environment.hpp"
+#include "runtime/spec/script.hpp"
+#include "tests/fuzz/property.hpp"
+
+using namespace coppice;
+using namespace coppice::fuzz;
+
+extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
+  auto text = as_text(data, size);
+  ignore_rules rules;
+  rules.add(text);
+  std::ignore = rules.judge("a/b/a/a/c.log", false);
+  rules.add("!c.*");
+  require(rules.judge("a/c.log", true) == false, "the last rule wins");
+  auto doubt = doubt_indentation(text);
+  require(doubt.empty() || is_one_line(doubt), "a warning is one line");
+  require(!parse_image_name(text) || text.find_first_of(" ?#%\\") == text.npos,
+          "a name cannot change a URL");
+  return 0;
+}

@@ -1,0 +1,113 @@
+#!/usr/bin/env python3
+# SPDX-FileCopyrightText: 2026 The Coppice contributors
+# SPDX-License-Identifier: BSD-3-Clause
+
+"""Inputs as people have them, folders that are used again, and the reporter."""
+
+import json
+import os
+import pathlib
+import random
+import subprocess
+import sys
+
+import side_by_side
+from service_cluster import ServiceCluster
+
+NAMES = ["a", "b", "ab", "a.log", "a b", "#a", "!a", "é", "1", "[a]"]
+PARTS = [*NAMES, "*", "**", "?", "??", "a*", "*.log", "[a-b]", "[!a]", "[[:digit:]]", "\\#a", "\\!a", "[a", "\\[a]", "[]a]"]
+LIST = ["sh", "-c", "find . -type f | cut -c3-"]
+PYTHON = "import coppice, sys; x = coppice.Client().run(sys.argv[1:], input='.'); x.result(); print(x.logs(), end='')"
+
+
+def output(x, folder, *words, text=None):
+    sdk = pathlib.Path(__file__).resolve().parents[3] / "sdk/python"
+    return subprocess.run(words, cwd=folder, env=x.environment() | {"PYTHONPATH": str(sdk), "COPPICE_URL": x.url},
+                          input=text, check=True, capture_output=True, text=True, timeout=120)
+
+
+def grow(folder, chance, depth):
+    folder.mkdir()
+    rules = "".join(chance.choice(["", "", "!", "/"]) + "/".join(chance.choices(PARTS, k=chance.choice([1, 1, 2, 3])))
+                    + chance.choice(["\n", "\n", "/\n", "  \n", "\r\n"]) for _ in range(2 * depth))
+    for name in (".gitignore", ".coppiceignore") * (depth > 0):
+        (folder / name).write_text(rules, "utf-8" if name == ".gitignore" else chance.choice(["utf-8-sig", "utf-16"]))
+    for name in chance.sample(NAMES, 5):
+        if depth > 0 and chance.random() < 0.4:
+            grow(folder / name, chance, depth - 1)
+        else:
+            (folder / name).touch()
+
+
+def like_git(*place):
+    with ServiceCluster(*place) as x:
+        (top := x.folder / "project").mkdir()
+        for seed in range(int(os.environ.get("TREES", 40))):
+            grow(top / str(seed), random.Random(seed), 3)
+        files = set(output(x, top, *LIST).stdout.splitlines())
+        output(x, top, "git", "init")
+        ignored = set(output(x, top, "git", "check-ignore", "-z", "--stdin", text="\0".join(files)).stdout.split("\0"))
+        for client in [x.binary, "run", "-f", "--input=.", "--"], [sys.executable, "-Bc", PYTHON]:
+            wrong = set(output(x, top, *client, *LIST).stdout.splitlines()) ^ (files - ignored)
+            assert not wrong, (client[0], sorted(wrong)[:9])
+        print(f"{len(files & ignored)} of {len(files)} files are left out, as by git")
+
+
+def warnings(*place):
+    with ServiceCluster(*place) as x:
+        (top := x.folder / "project").mkdir()
+        (top / ".env").touch()
+        (top / ".gitignore").write_text(".env\nout\n")
+        run = [x.binary, "run", "-f", "--input=.", "--output=out", "--script=-"]
+        done = output(x, top, *run, "--exclude=!a", text="ls -A\r\ntouch out\r\n")
+        assert ".env" in done.stdout and "names: '.env'" in done.stderr and "exceptions work only" in done.stderr
+        done = output(x, top, *run, "--exclude-from=.gitignore", text="ls -A; echo new >out")
+        assert done.stdout == ".gitignore\n" and "warning" not in done.stderr and (top / "out").read_text() == "new\n"
+        flow = 'flow = "p/f"\n[jobs.a]\ncommand = "true"\n'
+        for line in 'split = "@scope/pkg"', 'env.A = "{{date:YYYY}}"':
+            assert x.run("apply", "--strict", "-", text=flow + line).returncode == 2
+            x.ask("apply", "-", text=flow + line)
+        for cause, line in (("cannot read a file", 'split = "@/list"'), ("10000000 pieces", "split = 10000001"),
+                            ("task.max_payload", f'stdin = "{"x" * 1_100_000}"')):
+            x.refuses(cause, "apply", "-", text=flow + line)
+        with subprocess.Popen([x.binary, "run", "-f", "--split=2", "--secret=TYPO", "--", "true"], env=x.environment(),
+                              stderr=subprocess.PIPE, text=True) as client:
+            said = client.stderr.readline() + client.stderr.readline()
+            client.kill()
+        assert "has the secret TYPO" in said, said
+
+
+def reuse(*place):
+    with ServiceCluster(*place) as x:
+        (x.folder / "data").write_text("fresh\n")
+        job = x.ask("run", "--split=150", "--attempts=1", "--input", x.folder / "data", "--output=data", "--", "sh", "-ec",
+                    "mkdir new; echo {{piece}} >>data; sleep 0.02").strip()
+        x.ask("regenerate", "--wait", "v")
+        x.ask("watch", job)
+        x.ask("get", job, "--to", x.folder / "got")
+        assert all((x.folder / f"got/{n}/data").read_text() == f"fresh\n{n}\n" for n in range(150))
+
+
+def reporter(*place):
+    def say(program, words):
+        source, sink = os.pipe()
+        own = {"COPPICE_PROGRESS_FD": "3", "COPPICE_PROGRESS_PIPE": f":{os.fstat(sink).st_ino}", "PATH": "/none",
+               "COPPICE_PROGRAM": x.binary}
+        done = subprocess.run(["/bin/sh", "-c", 'exec "$@" 3>&1', "-", program, *words], env=own, stdout=sink,
+                              stderr=subprocess.PIPE, check=False)
+        os.close(sink)
+        with open(source, "rb") as lines:
+            return done.returncode, done.stderr, lines.read()
+
+    with ServiceCluster(*place) as x:
+        chance = random.Random(1)
+        odd = ["5", "5", "a/b", "1.5", ".5", "7.", "1.2.3", "5%", "", "a b", "a\nb", "-x", "--", "a//b", "--weight=2",
+               "--weight=0", "x" * 5000, "\\"]
+        for words in [["stage", "--weight=2", "a/b", "5"],
+                      *([chance.choice(["progress", "stage", "result"]), *chance.choices(odd, k=n % 4)] for n in range(90))]:
+            assert say(x.folder / "v/bin/coppice", words) == say(x.binary, words), words
+        said = x.ask("run", "--wait", "--json", "--", "sh", "-c", 'coppice result "$(coppice --version)"')
+        assert json.loads(said.splitlines()[-1])["result"].startswith("coppice ")
+
+
+side_by_side.main([like_git, warnings, reuse, reporter])

@@ -1,0 +1,89 @@
+#!/usr/bin/env python3
+# SPDX-FileCopyrightText: 2026 The Coppice contributors
+# SPDX-License-Identifier: BSD-3-Clause
+
+"""Workers build what `--setup` describes once, through kills and failures, and remove it when nobody uses it."""
+
+import json
+import zipfile
+
+import side_by_side
+from clocked_cluster import eventually
+from service_cluster import ServiceCluster
+
+
+def script(x, text):
+    """The build makes the program `tool`, once the file `go` exists."""
+    (file := x.folder / "setup.sh").write_text(f"""echo began | tee -a {x.folder}/ledger
+        until [ -e {x.folder}/go ]; do sleep 0.1; done; cat {x.folder}/package
+        cd "$COPPICE_ENVIRONMENT"; mkdir bin; echo 'echo {text}' >bin/tool; chmod +x bin/tool
+        echo done >>{x.folder}/ledger\n""", "utf-16", newline="\r\n")
+    (x.folder / "ledger").touch()
+    return f"--setup={file}"
+
+
+def count(x, word):
+    return (x.folder / "ledger").read_text().count(word)
+
+
+def kills(*place):
+    with ServiceCluster(*place, "vw") as x:
+        (x.folder / "package").touch()
+        job = x.ask("run", script(x, "one"), "--split=40", "--stall-timeout=20s", "--", "tool").strip()
+        eventually(lambda: count(x, "began") == 2, "both build")
+        eventually(lambda: "its environment" in x.ask("task", f"{job}/0"), "it shows", pause=0.2)
+        x.crash("v")
+        eventually(lambda: count(x, "began") == 3, "it builds again")
+        (x.folder / "go").touch()
+        x.ask("watch", job)
+        assert x.ask("run", "-fq", script(x, "one"), "--", "sh", "-c", "stat -c %A $(command -v tool)").count("w") == 0
+        assert count(x, "done") == 2
+        assert x.ask("run", "-fq", script(x, "one"), "--product=other", "--", "tool") == "began\none\n"
+
+
+def failures(*place):
+    with ServiceCluster(*place) as x:
+        (x.folder / "go").touch()
+        done = x.run("run", "--wait", script(x, "one"), "--split=100", "--max-failed=99", "--attempts=1", "--", "tool")
+        assert "package: No such file" in done.stderr and count(x, "began") == 1, done
+        (x.folder / "package").touch()
+        x.ask("retry", job := done.stdout.strip())
+        x.ask("watch", job)
+        assert json.loads(x.ask("task", "--json", job))["pieces"]["succeeded"] == 100
+        assert "beyond Coppice" in x.run("run", "--in=1h", "--", "podman", "run", "x").stderr
+
+
+def wheel(*place):
+    with ServiceCluster(*place) as x:
+        (x.folder / "wheels").mkdir()
+        with zipfile.ZipFile(x.folder / "wheels/answer-1-py3-none-any.whl", "w") as file:
+            file.writestr("answer.py", "print(42)")
+            for name, text in (("METADATA", "Metadata-Version: 2.1\nName: answer\nVersion: 1\n"), ("RECORD", ""),
+                               ("WHEEL", "Wheel-Version: 1.0\nRoot-Is-Purelib: true\nTag: py3-none-any\n")):
+                file.writestr(f"answer-1.dist-info/{name}", text)
+        (flow := x.folder / "f.toml").write_text('flow = "p/f"\n[jobs.a]\ncommand = "python -m answer"\n'
+                                                 'setup = "requirements.txt"\nsetup_input = "wheels"\n')
+        (x.folder / "requirements.txt").write_text("-e .\n")
+        x.refuses("editable", "apply", flow)
+        (x.folder / "requirements.txt").write_text("--no-index\n--find-links wheels\nanswer\n")
+        x.ask("apply", flow)
+        assert x.ask("logs", x.ask("flow", "start", "--wait", "p/f").split()[0] + "/a").endswith("\n42\n")
+
+
+def service(*place):
+    with ServiceCluster(*place, worker_environments_keep="1s") as x:
+        for name in "go", "package":
+            (x.folder / name).touch()
+        for text in "one", "two":
+            script(x, text)
+            x.apply("s", "command = sh -c 'tool; exec sleep 999'", "port = none", "setup = setup.sh",
+                    "health_command = tool")
+        x.crash("v")
+        x.ready("s")
+        eventually(lambda: [y.read_text() for y in x.folder.glob("v/environments/*/*/env/bin/tool")] == ["echo two\n"],
+                   "only the one in use stays", pause=0.5)
+        x.ask("service", "rollback", "--wait", "s")
+        eventually(lambda: x.ask("service", "logs", "s").endswith("one\n"), "the first is back", pause=0.2)
+
+
+side_by_side.main([kills, failures, wheel, service])

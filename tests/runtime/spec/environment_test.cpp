@@ -1,0 +1,57 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "runtime/spec/environment.hpp"
+
+#include "runtime/fill/text_filler.hpp"
+#include "runtime/spec/script.hpp"
+
+#include <caf/test/unit_test.hpp>
+
+using namespace coppice;
+using namespace std::chrono_literals;
+
+CAF_TEST(an image has a registry and a name) {
+  auto x = parse_image_name("registry.example:5000/team/tool:1.4").value();
+  CAF_CHECK_EQUAL(x.registry + ' ' + x.repository + ' ' + x.version,
+                  "registry.example:5000 team/tool 1.4");
+  CAF_CHECK(parse_image_name("localhost/a:b@sha256:" + std::string(64, 'a')));
+  for (auto* text :
+       {"", "tool", "team/tool", "a.example/Tool", "a.example/../x",
+        "a.example/x:", "a.example/x@1", "a.example/x?y"})
+    CAF_CHECK(!parse_image_name(text));
+}
+
+CAF_TEST(editable installs are refused) {
+  proto::Environment x;
+  x.mutable_setup()->set_path("requirements.txt");
+  for (auto* line : {"-e .", "-e.", "--editable=.", "    - -e .", "  - '-e .'"})
+    CAF_CHECK(!check_setup_text(x, line));
+  for (auto* line :
+       {"einops", "  - einops", "--extra-index-url x", "# -e .", "---"})
+    CAF_CHECK(check_setup_text(x, line));
+}
+
+CAF_TEST(only indentation that breaks a script is doubted) {
+  for (auto* x : {"  #!/bin/python3\n  print(1)", " cat <<END\n a\n END\n",
+                  "cat <<-'E'\n  E\n"})
+    CAF_CHECK(!doubt_indentation(x).empty());
+  for (auto* x :
+       {"#!/bin/python3\n  # a\nif 1:\n  pass", " cat <<E\r\n E\r\nE\r\n",
+        "cat <<-E\n\tE\n", "cat <<<fi\n  fi\n"})
+    CAF_CHECK_EQUAL(doubt_indentation(x), "");
+}
+
+CAF_TEST(a value may be several segments of a path) {
+  auto fill = [](const std::string& value) {
+    proto::TaskSpec x;
+    x.mutable_request()->set_path("/s/web/{{item:path}}?a={{item}}");
+    text_filler with{[&](auto) { return value; }, 1'000};
+    return with.fill_payload(x, text_filler::pass::job)
+               && with.fill_payload(x, text_filler::pass::piece)
+             ? x.request().path()
+             : "refused";
+  };
+  CAF_CHECK_EQUAL(fill("a/b?"), "/s/web/a/b%3F?a=a%2Fb%3F");
+  CAF_CHECK_EQUAL(fill("a/../../b"), "refused");
+}
