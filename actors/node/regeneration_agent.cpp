@@ -188,7 +188,7 @@ void regeneration_agent_state::tell() {
   x.set_incarnation(options.start.incarnation);
   options.measure(x);
   if (latency_ms) {
-    // It has no limit: see docs/regeneration.md.
+    // It has no limit: see docs/reference/regeneration.md.
     auto& vital = *x.add_vitals();
     vital.set_name("latency");
     vital.set_unit("ms");

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-FileCopyrightText: 2026 The Coppice contributors
 # SPDX-License-Identifier: BSD-3-Clause
-"""Writes the tables of docs/options.md from `coppice node --help`, which prints option_table.cpp."""
+"""Writes the tables of docs/reference/options.md from `coppice node --help`, which prints option_table.cpp."""
 
 import argparse
 import difflib
@@ -13,7 +13,7 @@ import sys
 from dataclasses import dataclass
 
 SCRIPT = pathlib.Path(__file__).resolve()
-PAGE = SCRIPT.parents[2] / "docs" / "options.md"
+PAGE = SCRIPT.parents[2] / "docs/reference/options.md"
 MARKER = ("<!-- `config/node/options_page.py build/release/coppice` writes the rest of this page from "
           "option_table.cpp. -->\n")
 
@@ -79,7 +79,7 @@ def main() -> None:
         PAGE.write_text(new, "utf-8")
     elif new != old:
         sys.stderr.writelines(difflib.unified_diff(old.splitlines(True), new.splitlines(True), "page", "program", n=0))
-        sys.exit(f"docs/options.md is stale; to regenerate it, run: {SCRIPT} {args.program}")
+        sys.exit(f"docs/reference/options.md is stale; to regenerate it, run: {SCRIPT} {args.program}")
 
 
 if __name__ == "__main__":

@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: 2026 The Coppice contributors
 # SPDX-License-Identifier: BSD-3-Clause
 #
-# Alert rules for Prometheus; see docs/monitoring.md. Every gateway reports the
+# Alert rules for Prometheus; see docs/operating/monitoring.md. Every gateway reports the
 # numbers of the whole cluster, so the rules take their maximum, not their sum.
 
 groups:

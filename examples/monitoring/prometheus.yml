@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: 2026 The Coppice contributors
 # SPDX-License-Identifier: BSD-3-Clause
 #
-# Scrapes a cluster through its gateways; see docs/monitoring.md. Give each
+# Scrapes a cluster through its gateways; see docs/operating/monitoring.md. Give each
 # cluster a job of its own, with a name that begins with "coppice".
 
 global:

@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <string_view>
 
-// May a request be delivered again? Pure. docs/gateways.md has the rule for
+// May a request be delivered again? Pure. docs/reference/gateways.md has the rule for
 // users.
 
 namespace coppice::forward {

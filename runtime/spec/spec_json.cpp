@@ -23,7 +23,7 @@ struct hint {
 };
 
 constexpr std::array<hint, 5> hints{{
-  {"Cannot find field", "docs/commands.md names the fields"},
+  {"Cannot find field", "docs/reference/commands.md names the fields"},
   {"Expected a value", "only JSON is allowed here, without comments"},
   {"Root element must be", "a task is one object in braces"},
   {"Unexpected end of string", "a brace, a bracket or a quote is not closed"},

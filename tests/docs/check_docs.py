@@ -28,7 +28,7 @@ IMPLIED_SUFFIXES = ["", ".hpp", ".cpp"]
 
 CHECKED_LANGUAGES = ["toml", "ini"]
 SHELL_LANGUAGES = ["sh", "console"]
-OTHER_LANGUAGES = ["cpp", "json", "python", "text"]
+OTHER_LANGUAGES = ["cpp", "json", "python", "text", "yaml"]
 LANGUAGE_OF_SUFFIX = {".toml": "toml", ".conf": "ini", ".jsonl": "json", ".log": "text"}
 
 FENCE = re.compile(r"( *)(`{3,}|~{3,})\s*(.*)")

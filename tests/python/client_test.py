@@ -34,7 +34,7 @@ def python(code, *words):
 class ClientTest(ClusterTest):
     def test_options_mean_what_they_do_on_the_command_line(self):
         self.assertEqual(cli("--version"), "coppice " + importlib.metadata.version("coppice"))
-        table = (ROOT / "docs/tasks.md").read_text().split("\n## ")[1]
+        table = (ROOT / "docs/reference/tasks.md").read_text().split("\n## ")[1]
         documented = set(re.findall(r"^\| `--.*?` \| `(\w+)`", table, re.MULTILINE))
         self.assertEqual(documented - set(FIELDS), {"memory", "memory_growth", "memory_max"})
         self.assertEqual(set(FIELDS), CommandOptions.__optional_keys__)

@@ -13,7 +13,7 @@ from real_cluster import ROOT, ClusterTest
 class ManualTest(ClusterTest):
     def test_each_example_prints_what_it_says_after_the_death_of_a_leader(self):
         (self.home / "words.txt").write_text("pear\napple\nfig\n")
-        text = "".join((ROOT / "docs" / x).read_text() for x in ("python.md", "functions.md"))
+        text = "".join((ROOT / "docs" / x).read_text() for x in ("reference/python.md", "guides/functions.md"))
         examples = re.findall(r"```python\n(.*?)```", text, re.DOTALL)
         self.assertGreater(len(examples), 3)
         groups = itertools.cycle(["cluster", "shard-0", "files", "shard-1"])

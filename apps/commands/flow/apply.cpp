@@ -329,7 +329,7 @@ const command apply_command_info{
   .brief = "define flows, triggers and calendars",
   .synopsis = "[options] FILE...",
   .text
-  = "Files are in TOML (docs/flows.md, docs/triggers.md). A definition\n"
+  = "Files are in TOML (docs/reference/flows.md, docs/reference/triggers.md). A definition\n"
     "replaces an older one of the same name; runs in progress keep theirs.\n"
     "All files are applied, or none. Inputs are stored with them; their paths\n"
     "begin in the folder of the file.\n"

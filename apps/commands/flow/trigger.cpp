@@ -244,7 +244,7 @@ const command trigger_command_info{
               "fire NAME | pause NAME... | resume NAME... | history NAME | "
               "remove NAME... | import CRONTAB",
   .text
-  = "'coppice apply' defines triggers (docs/triggers.md). 'next' shows when\n"
+  = "'coppice apply' defines triggers (docs/reference/triggers.md). 'next' shows when\n"
     "one is due; for a cron expression, it needs no cluster. 'fire' starts\n"
     "the trigger's work now. 'import' prints a trigger file equivalent to a\n"
     "crontab.\n"

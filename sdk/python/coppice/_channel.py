@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: 2026 The Coppice contributors
 # SPDX-License-Identifier: BSD-3-Clause
-"""How an attempt reports: a command writes the lines of docs/task-protocol.md."""
+"""How an attempt reports: a command writes the lines of docs/reference/task-protocol.md."""
 
 from __future__ import annotations
 

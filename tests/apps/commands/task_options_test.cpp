@@ -154,7 +154,7 @@ CAF_TEST(the docs have the table of the options) {
              + " | " + x.brief + " |\n";
   }
   std::ostringstream page;
-  page << std::ifstream{COPPICE_SOURCE_DIR "/docs/tasks.md"}.rdbuf();
+  page << std::ifstream{COPPICE_SOURCE_DIR "/docs/reference/tasks.md"}.rdbuf();
   if (page.str().find(table + "\n") == std::string::npos)
-    CAF_ERROR("docs/tasks.md must have this table:\n" << table);
+    CAF_ERROR("docs/reference/tasks.md must have this table:\n" << table);
 }

@@ -84,7 +84,7 @@ def check_freedom():
 
 def check_docs():
     """The pages that the program names are installed, and the licences."""
-    sh(r"""cd /usr/share/doc/coppice; ls $(grep -aoh 'docs/[a-z-]*\.md' /usr/bin/coppice) config/single.conf
+    sh(r"""cd /usr/share/doc/coppice; ls $(grep -aoh 'docs/[a-z/-]*\.md' /usr/bin/coppice) config/single.conf
            cd licences; ls raft jemalloc preact common-licenses/LGPL-3""")
 
 
@@ -132,7 +132,7 @@ def check_policy():
 
 
 def check_tarball():
-    """The tarball installs as docs/install.md says, and reloads."""
+    """The tarball installs as docs/operating/install.md says, and reloads."""
     sh("dpkg --purge coppice; rm -r /var/lib/coppice; userdel coppice; sh -e /tarball.sh")
     assert "/opt/coppice/lib/libcaf" in sh(f"cat /proc/{unit('MainPID')}/maps") and state() == ("enabled", "active")
     assert output_of("sh", "-c", "coppice progress 5 && id -un") == "coppice"

@@ -62,7 +62,7 @@ def prepare_guest(clean, packages, older):
     shutil.copy(new, clean.folder / "new.deb")
     shutil.copy(next(older.glob("coppice_*.deb")), clean.folder / "old.deb")
     shutil.copy(next(packages.glob("*.tar.gz")), clean.folder)
-    steps = re.search(r"```sh\n(tar .*?)```", (ROOT / "docs/install.md").read_text(), re.DOTALL)[1]
+    steps = re.search(r"```sh\n(tar .*?)```", (ROOT / "docs/operating/install.md").read_text(), re.DOTALL)[1]
     (clean.folder / "tarball.sh").write_text(steps)
 
 

@@ -59,7 +59,7 @@ CAF_TEST(a command is a list and one word is one) {
 }
 
 CAF_TEST(what is wrong says what to do) {
-  CAF_CHECK(has(complaint(R"({"colour":1})"), "docs/commands.md"));
+  CAF_CHECK(has(complaint(R"({"colour":1})"), "docs/reference/commands.md"));
   CAF_CHECK(has(complaint("[]"), "one object in braces"));
   CAF_CHECK(has(complaint(R"({"kind":"exec")"), "not closed"));
   CAF_CHECK(has(complaint("{\"kind\":\"\xff\"}"), "invalid UTF-8 at byte 10"));
