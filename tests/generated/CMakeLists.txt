@@ -6,5 +6,7 @@ set(described "${PROJECT_BINARY_DIR}/gateway/openapi.json" "${PROJECT_SOURCE_DIR
 coppice_add_test(process.openapi NEEDS coppice_openapi COMMAND lint-openapi ${described})
 coppice_add_test(process.typescript_client NEEDS coppice_openapi
   COMMAND typescript_client.py $<TARGET_FILE:coppice> ${described})
-coppice_add_test(process.options_page
-  COMMAND ../../config/node/options_page.py --check $<TARGET_FILE:coppice>)
+foreach(page options commands routes)
+  coppice_add_test(process.${page}_page
+    COMMAND ../../scripts/reference/generate.py --check --only ${page} $<TARGET_FILE:coppice>)
+endforeach()

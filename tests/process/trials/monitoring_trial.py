@@ -194,7 +194,8 @@ class Trial:
             'service_ready_instances{service="nowhere"}': 0, 'service_memory_bytes{service="web"}': None,
             'service_requests_total{service="web",code="401"}': 1, "access_log_dropped_lines_total": 0})
         families = set(re.findall(r"^# TYPE (\S+)", page, re.MULTILINE))
-        for file in EXAMPLES / "alerts.yml", HERE.parents[2] / "docs/operating/monitoring.md":
+        docs = HERE.parents[2] / "docs"
+        for file in EXAMPLES / "alerts.yml", docs / "operating/monitoring.md", docs / "reference/metrics.md":
             unknown = set(re.findall(r"\bcoppice_[a-z_]*[a-z]\b", file.read_text())) - families
             require(not unknown, f"{file.name} names metrics that do not exist: {unknown}")
 

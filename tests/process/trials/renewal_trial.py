@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 # SPDX-FileCopyrightText: 2026 The Coppice contributors
 # SPDX-License-Identifier: BSD-3-Clause
-"""Upgrades a cluster node by node, as docs/operating/operate.md describes, while tasks are submitted.
+"""Upgrades a cluster node by node, as docs/operating/upgrades.md describes, while tasks are submitted.
 
 BINARY is the program coppice. The new version is a copy of it with another version number. Exits with 77 if the
 library faketime is missing.
