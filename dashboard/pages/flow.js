@@ -6,8 +6,9 @@ import { html, useRef, useState } from '../base.js';
 import { ask, askTasks, usePolled } from '../api.js';
 import { Action, Cause, Empty, Mark, Rerun, Section, State, Title, Trouble, When, look } from '../parts.js';
 import {
-  count, date, day, durationOf, hasEnded, hasFailed, minute, plural, shownState, stateWord, took,
+  count, date, day, durationOf, hasEnded, hasFailed, minute, ownTime, plural, shownState, stateWord, took,
 } from '../words.js';
+import { Schedule } from './triggers.js';
 
 /** @typedef {import('../words.js').Json} Json */
 /** @typedef {Json & {byName: Map<string, Json>}} Run A run with its jobs. */
@@ -46,11 +47,14 @@ function Start({ flow }) {
         onInput=${(/** @type {Json} */ e) => set((old) => ({ ...old, [name]: e.target.value }))} /></label>`)}<//>`;
 }
 
+/** A backfilled run has its own day, whatever the browser's zone. @param {Run} run */
+const shownMs = (run) => Date.parse(ownTime(run).replace(' ', 'T')) || run.submittedMs;
+
 /** @param {{run: Run, longest: number}} props */
 const Column = ({ run, longest }) => html`<th scope="col"><a href="#/flows/${run.id}"
     title="${run.id}, ${date(run.submittedMs)}: ${stateWord(shownState(run))} after ${took(durationOf(run))}">
   <i class=${look(shownState(run))} style=${{ height: `${3 + (25 * durationOf(run)) / longest}px` }}></i>
-  <span>${day(run.submittedMs)}</span><span>${minute(run.submittedMs)}</span></a></th>`;
+  <span>${day(shownMs(run))}</span><span>${minute(shownMs(run))}</span></a></th>`;
 
 /** @param {{runs: Run[], names: string[], chosen?: Cell, choose: (x: Cell) => void}} props */
 function Grid({ runs, names, chosen, choose }) {
@@ -99,7 +103,8 @@ function JobsByRuns({ runs, again }) {
 
 /** @param {{run: Run}} props */
 const RunRow = ({ run }) => html`<tr><td class="mono"><a href="#/flows/${run.id}">${run.id}</a></td>
-  <td><${State} state=${shownState(run)} /></td><td><${When} ms=${run.submittedMs} /></td>
+  <td><${State} state=${shownState(run)} /></td>
+  <td class="whole"><${When} ms=${run.submittedMs} />${ownTime(run) && `, for ${ownTime(run)}`}</td>
   <td class="num">${took(durationOf(run))}</td>
   <td class="cut soft wide">${hasFailed(run.state) ? html`<${Cause} of=${run} />`
     : run.result ?? run.progress?.message}</td></tr>`;
@@ -117,6 +122,7 @@ function Runs({ name, behind }) {
   const runs = page?.runs ?? [];
   return html`<${Trouble} why=${why} />${runs.length > 0 && !behind && html`<${Latest} run=${runs[0]} />`}
     ${runs.length > 0 && html`<${JobsByRuns} runs=${runs} again=${again} />`}
+    <${Schedule} flow=${name} />
     ${page && html`<${Section} title="Runs">
       ${runs.length ? html`<div class="wrap"><table><thead><tr><th>Run</th><th>Outcome</th><th>Started</th>
         <th class="num">Took</th><th class="wide">Cause or result</th></tr></thead>
@@ -137,5 +143,7 @@ export function Flow({ name, query }) {
   return html`<main>
     <${Title} sub=${isUnknown ? 'No flow of this name is defined.' : flow && plural(flow.jobs?.length, 'job')}
       actions=${flow && html`<${Start} flow=${flow} />`}>${name}<//>
-    <${Trouble} why=${!isUnknown && why} /><${Runs} key=${behind} name=${name} behind=${behind} /></main>`;
+    <${Trouble} why=${!isUnknown && why} /><${Runs} key=${behind} name=${name} behind=${behind} />
+    ${flow && html`<${Section} title="Definition" more=${html`<span>revision ${definition?.revision}</span>`}>
+      <pre class="spec">${JSON.stringify(flow, null, 2)}</pre><//>`}</main>`;
 }

@@ -46,24 +46,25 @@ function summaryOf(rows) {
 
 export function Flows() {
   const [flows, why] = usePolled('v1/flows', 5000);
-  const [reply] = usePolled('v1/tasks?kind=flow&newest=true&limit=1000', 2000);
-  const [triggers] = usePolled('v1/triggers', 10_000);
-  const due = new Map((triggers?.triggers ?? []).map(({ definition: { flow, trigger }, nextMs }) => [
+  const [reply, runsWhy] = usePolled('v1/tasks?kind=flow&newest=true&limit=1000', 2000);
+  const [triggers, triggersWhy] = usePolled('v1/triggers', 10_000);
+  if (!flows || !reply || !triggers) return html`<main><${Trouble} why=${why ?? runsWhy ?? triggersWhy} /></main>`;
+  const due = new Map((triggers.triggers ?? []).map(({ definition: { flow, trigger }, nextMs }) => [
     flow?.name ?? (trigger.flow || trigger.name), nextMs]));
   const runs = new Map();
-  for (const x of reply?.tasks ?? []) {
+  for (const x of reply.tasks ?? []) {
     const name = `${x.product}/${x.name}`;
     runs.set(name, [x, ...(runs.get(name) ?? [])].slice(-shown));
   }
   // The cluster knows the last run of a flow even if it is not among the recent ones.
-  const ended = new Map((flows?.flows ?? []).map((x) => [x.definition.flow.name, x.last]));
+  const ended = new Map((flows.flows ?? []).map((x) => [x.definition.flow.name, x.last]));
   const rows = [...new Set([...ended.keys(), ...runs.keys()])].sort().map((name) => ({
     name, runs: runs.get(name) ?? [], last: asLast(runs.get(name)?.at(-1)) ?? ended.get(name), due: due.get(name),
   }));
   return html`<main><${Trouble} why=${why} />
     ${rows.length > 0 && html`<section class="why"><p>${summaryOf(rows)}</p></section>`}
     <${Section} title="Flows">
-      ${flows && !rows.length && html`<${Empty}>There are none. 'coppice apply FILE' defines them.<//>`}
+      ${!rows.length && html`<${Empty}>There are none. 'coppice apply FILE' defines them.<//>`}
       <div class="wrap"><table><thead><tr><th>Flow</th><th>Last run</th><th>Started</th><th class="num">Took</th>
         <th class="wide"></th><th>Recent runs (height: duration)</th><th class="num wide">Usually</th>
         <th class="wide">Next</th></tr></thead>

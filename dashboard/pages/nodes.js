@@ -124,7 +124,7 @@ export function Node({ name }) {
   const [history] = usePolled(`v1/history?of=node:${name}`, 2000);
   const [cut] = usePolled(`v1/regenerations?of=${name}&limit=100`, 5000);
   const node = (live.nodes.nodes ?? []).find((x) => x.name === name);
-  if (!node) return html`<main>${live.at > 0 && html`<${Empty}>There is no node '${name}'.<//>`}</main>`;
+  if (!node) return html`<main><${Empty}>There is no node '${name}'.<//></main>`;
   const state = nodeState(node);
   const roles = [node.manager && 'manager', node.worker && 'worker'].filter(Boolean).join(', ');
   const rows = (cut?.regenerations ?? []).filter((x) => !x.service && x.node === name);

@@ -25,9 +25,9 @@ const Concern = ({ x }) => html`<a class="look" href=${linkOf(x.about)} title=${
 
 function Concerns({ live }) {
   const all = live.status.concerns ?? [];
-  const calm = live.at ? `Nothing: all ${plural((live.nodes.nodes ?? []).length, 'node')} are healthy.` : 'Loading…';
+  const calm = `Nothing: all ${plural((live.nodes.nodes ?? []).length, 'node')} are healthy.`;
   return html`<${Section} title="Needs attention" more=${all.length > 0 && html`<span>${all.length}</span>`}>
-    ${!all.length && html`<${Empty}><${Mark} state=${live.at ? 'ok' : 'wait'} /> ${calm}<//>`}
+    ${!all.length && html`<${Empty}><${Mark} state="ok" /> ${calm}<//>`}
     ${all.slice(0, most).map((x) => html`<${Concern} key=${x.text} x=${x} />`)}
     ${all.length > most && html`<p class="look soft"><span></span>
       and ${all.length - most} more: 'coppice status' lists all</p>`}<//>`;
@@ -54,7 +54,8 @@ function Facts({ live }) {
   const nodes = live.nodes.nodes ?? [];
   const slots = nodes.reduce((n, x) => n + (x.state === 'healthy' ? x.slots ?? 0 : 0), 0);
   const leased = nodes.reduce((n, x) => n + (x.leased ?? 0), 0);
-  const traffic = [...useTraffic().values()];
+  const rates = useTraffic();
+  const traffic = [...rates?.values() ?? []];
   const rate = traffic.reduce((n, x) => n + x.perSecond, 0);
   const held = traffic.reduce((n, x) => n + x.held, 0);
   const known = new Map((live.counts.hours ?? []).map((x) => [Number(x.atMs), x]));
@@ -72,8 +73,8 @@ function Facts({ live }) {
       of=${live.counts.sleeping && `${count(live.counts.sleeping)} until later`} />
     <${Fact} name="Ended in 24 hours" href="#/tasks" value=${count(sum('succeeded') + sum('failed') + sum('cancelled'))}
       of="${count(sum('failed'))} failed"><${Bars} bars=${hours} label="Tasks that ended in each hour" /><//>
-    <${Fact} name="Requests to services" href="#/services" value="${rate.toFixed(rate < 10 ? 1 : 0)}/s"
-      of="${count(held)} held" /></section>`;
+    <${Fact} name="Requests to services" href="#/services" value=${rates ? `${rate.toFixed(rate < 10 ? 1 : 0)}/s` : '…'}
+      of=${rates && `${count(held)} held`} /></section>`;
 }
 
 function Running() {
@@ -120,13 +121,13 @@ export function Overview() {
   const nodes = (live.nodes.nodes ?? []).filter((x) => x.state !== 'left');
   const services = live.services.services ?? [];
   const leads = (live.shards.shards ?? []).map((x) => `${x.group} led by ${x.leader || 'nobody'}`);
-  return html`<main><${Concerns} live=${live} /><${Failures} /><${Facts} live=${live} />
+  return html`<main><${Concerns} live=${live} /><${Failures} />${live.isWhole && html`<${Facts} live=${live} />`}
     <div class="two"><div><${Running} /><${LatestEvents} live=${live} /></div><div>
       <${Section} title="Nodes" more=${html`<a href="#/nodes">all nodes</a>`}><table><tbody>
         ${nodes.filter((x) => !x.fleet).slice(0, most).map((x) => html`<${NodeRow} key=${x.name} x=${x} />`)}
         ${live.nodes.fleets?.slice(0, most).map((x) => html`<${FleetRow} key=${x.name} x=${x} />`)}</tbody></table><//>
       <${Section} title="Services" more=${html`<a href="#/services">all services</a>`}>
-        ${!services.length && html`<${Empty}>There are none.<//>`}
+        ${live.isWhole && !services.length && html`<${Empty}>There are none.<//>`}
         <table><tbody>${services.slice(0, most).map((x) => html`<${ServiceRow} key=${x.spec.name} x=${x} />`)}
         </tbody></table><//>
       <${Next} live=${live} /></div></div>

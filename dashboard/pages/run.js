@@ -7,7 +7,7 @@ import { askTasks, usePolled } from '../api.js';
 import { CauseOutput } from '../output.js';
 import { Action, Cause, Rerun, Section, State, Title, Trouble, When, look } from '../parts.js';
 import { Graph, groupJobs, inOrder, longestWay } from '../graph.js';
-import { causeOf, clock, count, hasEnded, hasFailed, plural, stateWord, took } from '../words.js';
+import { causeOf, clock, count, hasEnded, hasFailed, ownTime, plural, stateWord, took } from '../words.js';
 import { Files } from './files.js';
 
 const jobsPath = (id) => `v1/tasks/${id}/jobs?limit=3000`;
@@ -104,7 +104,7 @@ const Actions = ({ id, run, person }) => {
 
 /// Describes what is holding up the run, and when it may end.
 /// @param failed The run, or its first job that failed while it goes on.
-function Story({ run, jobs, failed, way, endMs }) {
+function Story({ run, jobs, failed, way, endMs, children }) {
   const ended = jobs.filter((x) => hasEnded(x.state)).length;
   const person = jobs.find((x) => x.person);
   const holds = jobs.find((x) => way.has(x.name) && x.state === 'RUNNING') ?? jobs.find((x) => x.state === 'RUNNING');
@@ -118,17 +118,18 @@ function Story({ run, jobs, failed, way, endMs }) {
   else if (holds) text += `; '${holds.name}' has been holding it up for ${took(Date.now() - holds.startedMs)}`;
   return html`<section class="why"><p>${text}.</p>${failed && html`<p><${Cause} of=${failed} /></p>`}
     ${endMs > Date.now() && !person && html`
-      <p class="soft">Expected to end at ${clock(endMs)}, judging by its last run.</p>`}
+      <p class="soft">Expected to end at ${clock(endMs)}, judging by its last run.</p>`}${children}
   </section>`;
 }
 
-export function Run({ name: id }) {
-  const [run, why] = usePolled(`v1/tasks/${id}`, 1000);
+/// @param notes What the page of any task says of its people and relatives.
+export function Run({ run, why, notes, children }) {
+  const { id } = run;
   const [list, trouble] = usePolled(jobsPath(id), 1000, askTasks);
   const found = list?.tasks;
-  const flow = run?.spec?.flow;
+  const flow = run.spec?.flow;
   const usual = useUsual(flow?.flow?.name);
-  if (!run || !found) return html`<main><${Trouble} why=${why ?? trouble} /></main>`;
+  if (!found) return html`<main><${Trouble} why=${why ?? trouble} /></main>`;
   const names = new Map(found.map((x) => [x.id, x.name]));
   const jobs = inOrder(found.map((x) => jobOf(x, names, usual)));
   const { way, sum } = longestWay(jobs);
@@ -139,12 +140,14 @@ export function Run({ name: id }) {
   const failed = run.cause ? run : jobs.find((x) => hasFailed(x.state));
   const parameters = Object.entries(flow?.parameters ?? {}).map(([k, v]) => `${k}=${v}`).sort().join(' ');
   return html`<main>
-    <${Title} sub=${html`run <a href="#/tasks/${id}">${id}</a>, started <${When} ms=${begin} />
+    <${Title} sub=${html`run ${id}${ownTime(run) && ` for ${ownTime(run)}`}, started <${When} ms=${begin} />
       ${parameters && `, with ${parameters}`}`}
-      actions=${html`<${Actions} id=${id} run=${run} person=${jobs.find((x) => x.person)} />`}>
+      actions=${html`${run.parent && html`<${Rerun} job=${run} />`}
+        <${Actions} id=${id} run=${run} person=${jobs.find((x) => x.person)} />`}>
       ${flow?.flow?.name ? html`<a href="#/flows/${flow.flow.name}">${flow.flow.name}</a>` : run.name}<//>
     <${Trouble} why=${why ?? trouble} />
-    <${Story} run=${run} jobs=${jobs} failed=${failed} way=${way} endMs=${endMs} /><${CauseOutput} of=${failed} />
+    <${Story} run=${run} jobs=${jobs} failed=${failed} way=${way} endMs=${endMs}>${notes}<//>
+    <${CauseOutput} of=${failed} />
     <${Section} title="Jobs" more=${html`<span>thick: critical path</span>`}>
       <${Graph} jobs=${jobs} way=${way} /><//>
     <${Section} title="Timeline" more=${html`<span>${clock(begin)} to ${clock(end)}</span>`}>
@@ -152,5 +155,5 @@ export function Run({ name: id }) {
         <th class="num wide">Last time</th><th class="wide">Note</th><th class="wide"></th></tr></thead>
       <tbody>${groupJobs(jobs).map((x) => html`<${Row} key=${x.key} group=${x} begin=${begin} end=${end} />`)}
       </tbody></table></div><//>
-    <${Files} task=${run} /></main>`;
+    <${Files} task=${run} />${children}</main>`;
 }

@@ -51,11 +51,11 @@ export function Services() {
   const all = live.services.services ?? [];
   return html`<main>${all.length > 0 && html`<section class="why"><p>${summaryOf(all)}</p></section>`}
     <${Section} title="Services" more=${html`<span>requests: through this gateway</span>`}>
-    ${live.at > 0 && !all.length && html`<${Empty}>There are none. 'coppice service apply FILE' creates some.<//>`}
+    ${live.isWhole && !all.length && html`<${Empty}>There are none. 'coppice service apply FILE' creates some.<//>`}
     <div class="wrap"><table><thead><tr><th>Service</th><th>Ready</th><th class="wide">Revision</th>
       <th class="wide">Where</th><th class="num">Requests</th><th class="num wide">Took</th><th class="num">Memory</th>
       <th></th><th>Regenerated</th></tr></thead><tbody>${all.map((x) => html`<${Row} key=${x.spec.name} x=${x}
-        regenerations=${live.regenerations.regenerations ?? []} traffic=${traffic.get(x.spec.name)} />`)}
+        regenerations=${live.regenerations.regenerations ?? []} traffic=${traffic?.get(x.spec.name)} />`)}
     </tbody></table></div><//></main>`;
 }
 
@@ -90,9 +90,9 @@ export function Service({ name }) {
   const live = useLive();
   const [history] = usePolled(`v1/history?of=service:${name}`, 2000);
   const [cut] = usePolled(`v1/regenerations?of=${name}&limit=100`, 2000);
-  const traffic = useTraffic().get(name);
+  const traffic = useTraffic()?.get(name);
   const x = (live.services.services ?? []).find((y) => y.spec.name === name);
-  if (!x) return html`<main>${live.at > 0 && html`<${Empty}>There is no service '${name}'.<//>`}</main>`;
+  if (!x) return html`<main>${live.isWhole && html`<${Empty}>There is no service '${name}'.<//>`}</main>`;
   const rows = (cut?.regenerations ?? []).filter((y) => y.service === name);
   return html`<main>
     <${Title} sub=${isNative(x) ? 'native' : x.spec.command?.join(' ')} actions=${html`
@@ -109,5 +109,5 @@ export function Service({ name }) {
       <th>For</th><th>Revision</th><th class="wide">Epoch</th><th class="wide">Address</th></tr></thead>
       <tbody>${x.places?.map((y) => html`<${Place} key=${y.epoch} x=${y} />`)}</tbody></table></div><//>
     <${Revisions} service=${x} />${!isNative(x) && html`<${Logs} x=${x} />`}
-    <${Section} title="Regenerations"><${Regenerations} rows=${rows} /><//></main>`;
+    <${Section} title="Regenerations">${cut && html`<${Regenerations} rows=${rows} />`}<//></main>`;
 }

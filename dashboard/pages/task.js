@@ -9,6 +9,7 @@ import { Action, Ago, Bar, Rerun, Section, State, Title, Trouble } from '../part
 import { bytes, causeOf, count, date, hasEnded, shownState, took } from '../words.js';
 import { Files } from './files.js';
 import { Pieces } from './pieces.js';
+import { Run } from './run.js';
 
 const quoted = (x) => (/^[\w@%+=:,./-]+$/.test(x) ? x : `'${x.replaceAll("'", "'\\''")}'`);
 
@@ -65,11 +66,10 @@ function Attempts({ task, choose }) {
 const isPiece = (task) => task.piece !== undefined;
 const hasParts = (task) => task.jobs || task.pieces;
 
-const Relatives = ({ task: { id, parent, piece, jobs } }) => html`
+const Relatives = ({ task: { parent, piece } }) => html`
   ${parent && (piece === undefined
     ? html`<p class="text">It is a job of run <a href="#/flows/${parent}">${parent}</a>.</p>`
-    : html`<p class="text">It is piece ${piece} of <a href="#/tasks/${parent}">${parent}</a>.</p>`)}
-  ${jobs && html`<p class="text"><a href="#/flows/${id}">Show its jobs as a graph</a></p>`}`;
+    : html`<p class="text">It is piece ${piece} of <a href="#/tasks/${parent}">${parent}</a>.</p>`)}`;
 
 const Checkpoint = ({ task: { checkpoint, checkpointRefused } }) => html`
   ${checkpoint && html`<p class="soft">Attempt ${checkpoint.attempt} saved a checkpoint
@@ -88,8 +88,17 @@ const People = ({ task: { owner, actions = [] } }) => html`
   ${actions.map((x) => x.by && html`<p class="soft">
     ${`${x.by} ${x.kind.toLowerCase()} it `}<${Ago} ms=${x.atMs} /> ago.</p>`)}`;
 
+/** @param {{task: import('../words.js').Json, reasons?: import('../words.js').Json}} props */
+const Notes = ({ task, reasons }) => html`
+  ${(task.state === 'WAITING' || task.queued) && reasons?.lines?.map((x) => html`<p class="soft">${x}</p>`)}
+  ${task.result && html`<p>Result: ${task.result}</p>`}
+  ${task.resultLost && html`<p>The result is lost: ${task.resultLost}</p>`}
+  ${task.warning && html`<p>Warning: ${task.warning}</p>`}
+  <${People} task=${task} />
+  <${Usage} pieces=${task.pieces} /><${Checkpoint} task=${task} /><${Relatives} task=${task} />`;
+
 /// Describes the state of a task in sentences.
-function Story({ task, reasons }) {
+function Story({ task, notes }) {
   // The progress of a whole counts the parts that failed, too.
   const reached = hasParts(task) && hasEnded(task.state) ? 0 : task.progress?.percent ?? 0;
   const percent = task.state === 'SUCCEEDED' ? 100 : reached;
@@ -99,12 +108,7 @@ function Story({ task, reasons }) {
         && html` on <a href="#/nodes/${task.node}">${task.node}</a>`}
         ${percent > 0 && `, ${Math.floor(percent)}%`}${task.progress?.message && html`, ${task.progress.message}`}</p>
       ${causeOf(task) && html`<p class="cause">${causeOf(task)}</p>`}
-      ${(task.state === 'WAITING' || task.queued) && reasons?.lines?.map((x) => html`<p class="soft">${x}</p>`)}
-      ${task.result && html`<p>Result: ${task.result}</p>`}
-      ${task.resultLost && html`<p>The result is lost: ${task.resultLost}</p>`}
-      ${task.warning && html`<p>Warning: ${task.warning}</p>`}
-      <${People} task=${task} />
-      <${Usage} pieces=${task.pieces} /><${Checkpoint} task=${task} /><${Relatives} task=${task} /></div>
+      ${notes}</div>
     ${stages.length ? html`<${Stages} stages=${stages} />`
     : percent > 0 && html`<div class="inside"><${Bar} percent=${percent} state=${task.state} /></div>`}</section>`;
 }
@@ -123,17 +127,21 @@ export function Task({ name, query }) {
   const [reasons] = usePolled(task?.state === 'WAITING' || task?.queued ? `v1/tasks/${id}/explain` : null, 2000);
   const [chosen, choose] = useState(0);
   if (!task) return html`<main><${Trouble} why=${why} /></main>`;
+  const notes = html`<${Notes} task=${task} reasons=${reasons} />`;
+  const details = html`
+    ${task.attempts && html`<${Attempts} task=${task} choose=${hasParts(task) ? undefined : choose} />`}
+    ${task.spec && html`<${Section} title="Specification">
+      <pre class="spec">${JSON.stringify(task.spec, null, 2)}</pre><//>`}`;
+  if (task.jobs) return html`<${Run} run=${task} why=${why} notes=${notes}>${details}<//>`;
   return html`<main>
     <${Title} sub=${html`${id} of ${task.product}, submitted <${Ago} ms=${task.submittedMs} /> ago`}
       actions=${html`${task.parent && !isPiece(task) && html`<${Rerun} job=${task} done=${again} />`}
         <${Actions} id=${id} task=${task} again=${again} />`}>
       ${titleOf(task)}${isPiece(task) && `, piece ${task.piece}`}<//>
-    <${Trouble} why=${why} /><${Story} task=${task} reasons=${reasons} />
+    <${Trouble} why=${why} /><${Story} task=${task} notes=${notes} />
     ${hasParts(task) ? html`<${CauseOutput} of=${task} />` : html`<${OwnOutput} task=${task} chosen=${chosen} />`}
     <${Files} task=${task} />
     ${task.pieces && html`<${Pieces} job=${task} query=${query} />`}
-    ${task.attempts && html`<${Attempts} task=${task} choose=${hasParts(task) ? undefined : choose} />`}
-    ${task.spec && html`<${Section} title="Specification">
-      <pre class="spec">${JSON.stringify(task.spec, null, 2)}</pre><//>`}
+    ${details}
   </main>`;
 }

@@ -103,7 +103,7 @@ export function Tasks({ query }) {
   const me = live.me.name?.match(/^(?:client|token) (.*)/)?.[1];
   return html`<main class="full"><div class="tabs" role="navigation" aria-label="States">
       ${tabs.map(([x, name, , counted]) => html`<a href=${go({ state: x })} aria-current=${x === state ? 'true' : null}>
-        ${name} ${counted.length > 0 && !owner
+        ${name} ${counted.length > 0 && !owner && live.isWhole
           && html`<span class="soft">${count(total(counted))}</span>`}</a>`)}
       <select aria-label="Product" value=${product}
           onChange=${(e) => { location.hash = go({ product: e.target.value }); }}>

@@ -7,6 +7,8 @@ import { usePolled } from '../api.js';
 import { Action, CauseRow, Empty, LastRunCells, Mark, Section, Trouble, look } from '../parts.js';
 import { date, hasFailed, plural, shownState, spanOf, stateWord, took, until } from '../words.js';
 
+/** @typedef {import('../words.js').Json} Json */
+
 const most = 200;
 
 /// Returns the trigger of a definition; that of a flow has the flow's name.
@@ -18,6 +20,7 @@ function whenOf({ cron = [], every, at = [], on = [], zone }) {
   return { text: [clockwise, events].filter(Boolean).join('; '), zone: clockwise && zone !== 'UTC' ? zone : '' };
 }
 
+/** @param {Json} x */
 const doesOf = (x) => (x.flow ? html`<a href="#/flows/${x.flow}">flow ${x.flow}</a>`
   : x.task?.exec?.script ?? x.task?.exec?.argv?.join(' ') ?? x.task?.kind);
 
@@ -43,6 +46,7 @@ const Past = ({ name }) => {
   })}</span>`;
 };
 
+/** @param {{item: Json, isNamed?: boolean, again: () => void}} props */
 function Row({ item, isNamed, again }) {
   const { definition, nextMs, trouble, last } = item;
   const row = useRef();
@@ -70,6 +74,28 @@ function Row({ item, isNamed, again }) {
     </td></tr><${CauseRow} of=${last} columns=${10} />`;
 }
 
+/** @param {{items: Json[], isNamed?: (x: Json) => boolean, again: () => void}} props */
+const Table = ({ items, isNamed, again }) => html`
+  <div class="wrap"><table><thead><tr><th>Trigger</th><th>Last run</th><th>Started</th><th class="num">Took</th>
+    <th>When</th><th>Does</th><th class="wide">Where</th><th>Last firings</th><th>Next</th><th></th>
+  </tr></thead>
+  <tbody>${items.map((x) => html`
+    <${Row} key=${triggerOf(x.definition).name} item=${x} isNamed=${isNamed?.(x)} again=${again} />`)}</tbody>
+  </table></div>`;
+
+/** The triggers that start a flow, or that have its name. @param {{flow: string}} props */
+export function Schedule({ flow }) {
+  const [reply, why, again] = usePolled('v1/triggers', 5000);
+  const items = (reply?.triggers ?? []).filter((/** @type {Json} */ x) => {
+    const trigger = triggerOf(x.definition);
+    return (trigger.flow || trigger.name) === flow;
+  });
+  return html`<${Trouble} why=${why} />${reply && html`<${Section} title="Schedule">${items.length
+    ? html`<${Table} items=${items.slice(0, most)} again=${again} />`
+    : html`<${Empty}>No trigger starts it.<//>`}<//>`}`;
+}
+
+/** @param {Json[]} all */
 function summaryOf(all) {
   const due = all.filter((x) => !x.definition.paused && Number(x.nextMs)).sort((a, b) => a.nextMs - b.nextMs)[0];
   const paused = all.filter((x) => x.definition.paused).length;
@@ -80,20 +106,16 @@ function summaryOf(all) {
     .filter(Boolean).join(' ');
 }
 
-/// @param name The trigger to point out, even if the list is too long for it.
+/** @param {{name: string}} props The trigger to point out, even if the list is too long for it. */
 export function Triggers({ name }) {
   const [reply, why, again] = usePolled('v1/triggers', 5000);
+  /** @type {Json[]} */
   const all = reply?.triggers ?? [];
-  const isNamed = (x) => triggerOf(x.definition).name === name;
+  const isNamed = (/** @type {Json} */ x) => triggerOf(x.definition).name === name;
   return html`<main><${Trouble} why=${why} />
     ${all.length > 0 && html`<section class="why"><p>${summaryOf(all)}</p></section>`}
     <${Section} title="Triggers" more=${html`<span>tall and red: missed</span>`}>
       ${reply && !all.length && html`<${Empty}>There are none. 'coppice apply FILE' defines them.<//>`}
-      <div class="wrap"><table><thead><tr><th>Trigger</th><th>Last run</th><th>Started</th><th class="num">Took</th>
-        <th>When</th><th>Does</th><th class="wide">Where</th><th>Last firings</th><th>Next</th><th></th>
-      </tr></thead>
-      <tbody>${all.filter((x, i) => i < most || isNamed(x)).map((x) => html`
-        <${Row} key=${triggerOf(x.definition).name} item=${x} isNamed=${isNamed(x)} again=${again} />`)}</tbody>
-      </table></div>
+      <${Table} items=${all.filter((x, i) => i < most || isNamed(x))} isNamed=${isNamed} again=${again} />
       ${all.length > most && html`<p class="empty">and more: 'coppice trigger list' lists all</p>`}<//></main>`;
 }

@@ -250,6 +250,40 @@ await check('behind a proxy, a flow is started with parameters and rerun from a 
   assert.match(run('logs', tasks[2].id), /^Ann & Bo \d{4}-\d\d-\d\d\n$/);
 });
 
+await check('a run has one page, and a flow has its schedule and definition', async () => {
+  for (const way of ['tasks', 'flows']) {
+    const page = await open(`#/${way}/${pricing.id}`);
+    for (const name of ['Timeline', 'Rounds']) await page.getByRole('heading', { name }).waitFor();
+    await page.close();
+  }
+  const input = 'flow = "checks/daily"\n[trigger]\ncron = "0 1 * * *"\nzone = "Asia/Tokyo"\n[jobs.a]\ncommand = "true"';
+  execFileSync(coppice, ['apply', '-'], { input });
+  run('flow', 'backfill', 'checks/daily', '--from=2020-03-04', '--to=2020-03-04');
+  const page = await open('#/flows/checks/daily');
+  await page.getByText('for 2020-03-04 01:00').waitFor();
+  await page.locator('.spec', { hasText: 'Asia/Tokyo' }).waitFor();
+  await page.getByRole('button', { name: 'Pause' }).click();
+  await page.locator('dialog[open] .go').click();
+  await page.getByRole('button', { name: 'Resume' }).waitFor();
+  await page.close();
+  run('flow', 'remove', 'checks/daily');
+});
+
+await check('no page claims anything while it loads', async () => {
+  for (const held of [/v1\/changes/, /v1\/(?!changes|me)/]) {
+    const page = await browser.newPage();
+    await page.route(held, () => {});
+    await page.goto(address);
+    await page.getByText(held.test('v1/changes') ? 'Loading…' : 'Needs attention').waitFor();
+    for (const hash of pages.filter((x) => x !== '#/nodes')) {
+      await page.evaluate((x) => { location.hash = x; }, hash);
+      await page.waitForTimeout(50);
+      assert.doesNotMatch(await page.locator('main').innerText(), /\b0 (failed|held)|There are no|None yet|No flow/);
+    }
+    await page.close();
+  }
+});
+
 await check('a service shows its revision, and its output as it comes', async () => {
   const page = await open('#/services/quotes');
   await page.locator('section', { hasText: 'Revisions' }).locator('tr', { hasText: /1\s*current\s*2/ }).waitFor();
