@@ -100,10 +100,26 @@ class ExecutorTest(ClusterTest):
         self.assertEqual(self.sweep(2).communicate(timeout=PATIENCE)[0], "39800\n")
         for change in {"factor": 3}, {"names": "abc"}, {"pause": 0}:
             self.assertIn("with other code", self.sweep(3, **change).stdout.read())
-        self.assertIn("belongs to tests", self.sweep(3, cli("token", "create", "other", "--role=operator")).stdout.read())
+        other = cli("token", "create", "other", "--role=operator")
+        self.assertIn("belongs to tests", self.sweep(3, other).stdout.read())
         data.write_text("2")
         self.assertIn("with other code", self.sweep(3).stdout.read())
         self.assertEqual(sorted(map(int, ledger.read_text().split())), list(range(200)))
+
+    def test_a_key_repeats_what_has_failed_with_new_options_and_knows_its_classes(self):
+        def attach(**options):
+            class Own(int):
+                pass
+
+            def work(x):
+                if x in (0, 7) and os.environ.get("OMP_NUM_THREADS") != "2":
+                    raise OSError("too few")
+                return Own(x)
+            with coppice.Executor(python=sys.executable, key="again", **options) as pool:
+                return [x for x in pool.map(work, range(20)) if type(x) is Own]
+        self.assertRaises(OSError, attach)
+        for cpus in 2, 1:
+            self.assertEqual(attach(cpus=cpus), list(range(20)))
 
     def test_ctrl_c_cancels_calls_without_a_key(self):
         def running():
@@ -112,7 +128,7 @@ class ExecutorTest(ClusterTest):
         client = self.sweep(1, key=None, pause=999)
         eventually(lambda: running() == 3, "the probes run")
         client.send_signal(signal.SIGINT)
-        self.assertIn("KeyboardInterrupt", client.stdout.read())
+        self.assertRegex(client.stdout.read(), "KeyboardInterrupt$")
         eventually(lambda: running() == 0, "they are cancelled")
 
     def test_a_job_that_partly_failed_is_fetched_and_retried(self):

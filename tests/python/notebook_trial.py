@@ -14,7 +14,8 @@ CELLS = [f"""
 import sys, time; sys.path.insert(0, {sys.path[1]!r})
 import coppice, sklearn.datasets, sklearn.model_selection, sklearn.svm
 def search():
-    grid = sklearn.model_selection.GridSearchCV(sklearn.svm.SVC(), {{"C": [0.1, 1, 10, 100], "gamma": [1e-4, 1e-3, 1e-2]}})
+    grid = sklearn.model_selection.GridSearchCV(
+        sklearn.svm.SVC(), {{"C": [0.1, 1, 10, 100], "gamma": [1e-4, 1e-3, 1e-2]}})
     return list(grid.fit(*sklearn.datasets.load_digits(return_X_y=True)).cv_results_["mean_test_score"])
 pool = coppice.Executor(python=sys.executable, cpus=1)""", """
 with pool.joblib():

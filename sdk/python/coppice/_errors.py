@@ -40,6 +40,9 @@ class TaskFailed(Error):
         self.output: str = (base64.b64decode(attempt.get("output", {}).get("data", "")).decode(errors="replace")
                             or error.get("message", "").partition("\n\n")[2])
 
+    def __repr__(self) -> str:
+        return f"TaskFailed({str(self)!r})"
+
     def __str__(self) -> str:
         how = {"FAILED": "failed", "TIMED_OUT": "timed out"}.get(self.state, f"was {self.state.lower()}")
         return f"{self.id} {how}: {self.cause}" if self.cause else f"{self.id} {how}"

@@ -84,8 +84,7 @@ def problem_of(answer: http.client.HTTPResponse) -> Error:
 
 def close_all(idle: Idle) -> None:
     for connections in idle.values():
-        for x in connections:
-            x.close()
+        Gateways.drop_idle(connections)
 
 
 class Gateways:

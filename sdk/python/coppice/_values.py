@@ -76,7 +76,7 @@ def to_exact_json(x: object, is_state: bool = False) -> str:
             if is_state and hasattr(part, "__missing__"):
                 raise TypeError(f"a {type(part).__name__} would come back as a plain dict; save dict(...) of it")
             pending += part.values()
-        elif is_state and getattr(part, "ndim", 0):
+        elif is_state and getattr(part, "ndim", 0) > 0:
             raise TypeError("an array would come back as a list; save its bytes, or tolist() of it")
         elif isinstance(part, (list, tuple)):
             pending += part

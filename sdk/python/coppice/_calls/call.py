@@ -84,6 +84,10 @@ class Call:
     #: Empty without a key.
     fingerprint: bytes
     future: Future
+    #: Tells the key of its task from those of tasks in which it has failed.
+    key_suffix: str = ""
+    #: Its task had succeeded before this program asked for it.
+    is_old: bool = False
 
     def parts(self) -> Iterator[Part]:
         yield from self.function

@@ -16,7 +16,7 @@ from .._client import Client
 from .._options import CommandOptions
 from .bar import Bar
 from .call import Call, Future
-from .fingerprint import Fingerprints
+from .fingerprint import ClassNames, Fingerprints
 from .packing import Packer
 from .sender import Sender
 from .series import Series
@@ -52,14 +52,17 @@ class Executor(concurrent.futures.Executor):
 
     def __init__(self, client: Client | None = None, *, python: str = "python3", progress: bool = True,
                  **options: Unpack[CommandOptions]) -> None:
+        if "max_workers" in options or not isinstance(client, (Client, type(None))):
+            raise TypeError('the first argument is a Client; to run 4 calls at a time, write pool="NAME:4"')
         if unfit := {"stdin", "folder"} & set(options):
             raise TypeError(f"the option {unfit.pop()!r} does not apply here")
         self._tracker = Tracker(Sender(client or Client(), python, options))
         self._is_kept, self._shows_progress = bool(self._tracker.sender.key), progress
         self._positions, self._is_shut = 0, False
+        self._classes = ClassNames(self._tracker.sender.key)
         trackers.add(self._tracker)
 
-    def submit(self, fn: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Future:  # type: ignore[override]
+    def submit(self, fn: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Future:
         """Returns once the call is a durable task."""
         return self._start(fn, [[*((None, x) for x in args), *kwargs.items()]], 1)[1][0]
 
@@ -92,13 +95,14 @@ class Executor(concurrent.futures.Executor):
 
     def _start(self, function: Callable[..., Any], rows: list[list[tuple[str | None, Any]]],
                size: int | None) -> tuple[Series, list[Future]]:
-        packer, prints = Packer(), Fingerprints()
+        packer, prints = Packer(), Fingerprints(self._classes)
         with self._tracker.lock:
             if self._is_shut:
                 raise RuntimeError("cannot schedule new futures after shutdown")
+            marks = [prints.of(function) + prints.of(row) if self._is_kept else b"" for row in rows]
             calls = [Call(position, packer.pack(function), [(name, packer.pack(x)) for name, x in row],
-                          prints.of(function) + prints.of(row) if self._is_kept else b"", Future(self._is_kept))
-                     for position, row in enumerate(rows, self._positions)]
+                          mark, Future(self._is_kept))
+                     for position, (row, mark) in enumerate(zip(rows, marks), self._positions)]
             self._positions += len(calls)
             series = Series(str(getattr(function, "__name__", type(function).__name__))[:40], calls, size)
             self._tracker.add(series)

@@ -20,10 +20,25 @@ INCIDENTAL = {"__dict__", "__weakref__", "_abc_impl", "__slotnames__", "__firstl
               "__doc__"}
 
 
+class ClassNames:
+    """cloudpickle knows a script's classes by random ids. With these, a later program gets objects of its own ones."""
+
+    def __init__(self, key: str) -> None:
+        self.key = key
+        self.namesakes: dict[str, dict[type, int]] = {}
+
+    def assign(self, x: type) -> None:
+        known = self.namesakes.setdefault(x.__qualname__, {})
+        name = f"{self.key} {x.__qualname__} {known.setdefault(x, len(known))}"
+        cloudpickle.cloudpickle._DYNAMIC_CLASS_TRACKER_BY_CLASS[x] = name
+        cloudpickle.cloudpickle._DYNAMIC_CLASS_TRACKER_BY_ID[name] = x
+
+
 class Fingerprints:
     """Hashes each object once. None of them may change while it lives."""
 
-    def __init__(self) -> None:
+    def __init__(self, classes: ClassNames) -> None:
+        self.classes = classes
         self.pickler = cloudpickle.CloudPickler(io.BytesIO())
         self.known: dict[int, tuple[object, bytes]] = {}
         self.open: dict[int, int] = {}
@@ -69,6 +84,7 @@ class Fingerprints:
         if reduced is NotImplemented or len(reduced) < 3:  # Workers import it.
             return x.__module__, x.__qualname__
         if isinstance(x, type):
+            self.classes.assign(x)
             return x.__name__, x.__bases__, sorted(y for y in vars(x).items() if y[0] not in INCIDENTAL)
         used = sorted(reduced[2][1]["__globals__"].items())
         return x.__code__, x.__defaults__, x.__kwdefaults__, x.__closure__, vars(x), used

@@ -4,11 +4,13 @@
 from __future__ import annotations
 
 import hashlib
+import io
 import os
 import pickle
 import tempfile
+import warnings
 import weakref
-from typing import Union
+from typing import Any, Union
 
 import cloudpickle  # type: ignore[import]
 
@@ -41,6 +43,13 @@ def part_of(data: bytes | memoryview) -> Part:
     return Blob.living.get(name) or Blob.living.setdefault(name, Blob(name, data))
 
 
+class Pickler(cloudpickle.CloudPickler):  # type: ignore[misc]
+    def reducer_override(self, x: Any) -> Any:
+        if type(x).__name__ == "memmap" and getattr(x, "mode", "") in ("r+", "w+"):
+            warnings.warn("each call gets a copy of a memmap, so what it writes there is lost; return that instead")
+        return super().reducer_override(x)
+
+
 class Packer:
     """Pickles values, each object once. None of them may change while it lives."""
 
@@ -62,5 +71,6 @@ class Packer:
 
         if id(value) not in self.values:
             arrays: list[Part] = []
-            self.values[id(value)] = value, [part_of(cloudpickle.dumps(value, 5, is_small)), *arrays]
+            Pickler(out := io.BytesIO(), 5, is_small).dump(value)
+            self.values[id(value)] = value, [part_of(out.getvalue()), *arrays]
         return self.values[id(value)][1]

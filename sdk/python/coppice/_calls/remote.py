@@ -21,8 +21,8 @@ OUTPUT = ".coppice-outcomes"
 RAISED = 70
 #: The exit status if this worker cannot run the calls.
 UNFIT = 78
-#: Calls that have not begun by then are handed back.
-SHARED_SECONDS = 10
+#: Calls that have not begun after this time, or this size of results, are handed back.
+SHARED_SECONDS, SHARED_BYTES = 10, 8 << 20
 INLINE_BYTES = 11_000
 
 
@@ -72,7 +72,10 @@ def load(parts: list[bytes | str], top: str) -> Any:
     try:
         return pickle.loads(read(parts[0], top), buffers=[read(x, top) for x in parts[1:]])
     except ModuleNotFoundError as why:
-        give_up(f"this worker lacks the module {why.name!r}; send it with input=, or install it with setup=")
+        give_up(f"this worker lacks the module {why.name!r}; install it with setup=, or send it with input=, "
+                "and name a folder above it in PYTHONPATH")
+    except (AttributeError, KeyError) as why:
+        give_up(f"this worker cannot unpickle the call: {why!r}; move its functions and classes to a module in input=")
 
 
 def dump(value: object) -> bytes:
@@ -114,13 +117,15 @@ def main() -> int:
     if is_shared := len(order["calls"]) > 1:
         del os.environ["COPPICE_PROGRESS_FD"]  # One call must not find the checkpoint of another.
     function, imports, outcomes = load(order["function"], top), ImportClock(), []
-    working = time.monotonic()
+    working, size = time.monotonic(), 0
     for arguments in order["calls"]:
         outcomes.append(call(function, arguments, top))
         if is_shared and outcomes[-1][1] and order["retries"] and len(outcomes) > 1:
             outcomes.pop()  # It gets its attempts as the first call of the next task.
             break
         if time.monotonic() - working - imports.seconds > SHARED_SECONDS or (outcomes[-1][1] and order["retries"]):
+            break
+        if (size := size + len(outcomes[-1][0])) > SHARED_BYTES:
             break
         if is_shared:
             report.write(b"progress %.3f\n" % (100 * len(outcomes) / len(order["calls"])))

@@ -7,6 +7,7 @@ import base64
 import copy
 import functools
 import hashlib
+import json
 import os
 import pickle
 import re
@@ -31,6 +32,8 @@ from .packing import Blob, part_of
 
 #: A variable of each task: the number of its calls, and their fingerprint.
 CALLS = "COPPICE_CALLS"
+#: Another: a hash of the options.
+OPTIONS = "COPPICE_CALL_OPTIONS"
 
 
 def own_files() -> dict[str, Path]:
@@ -59,7 +62,7 @@ class Sender:
         self.may_share = not ({"outputs", "resume"} & set(files) or "total" in self.given.get("timeouts", {}))
         files.setdefault("outputs", []).append(remote.OUTPUT)
         files.setdefault("excludes", []).append("__pycache__")
-        self.basis = ""
+        self.basis, self.options = "", hashlib.sha256(json.dumps(self.given, sort_keys=True).encode()).hexdigest()[:16]
         self.store_basis()
 
     def store_basis(self) -> None:
@@ -101,8 +104,8 @@ class Sender:
         spec.setdefault("name", f"{name} #{calls[0].position}" + f"-{calls[-1].position}" * (len(calls) > 1))
         spec["exec"]["stdin"] = base64.b64encode(pickle.dumps(order)).decode()
         spec["exec"]["files"]["inputs"] += self.inputs_for(blobs)
-        spec["exec"].setdefault("env", {})[CALLS] = self.mark_of(calls)
-        spec["idempotencyKey"] = f"{self.key or self.random_key}/{calls[0].position}"
+        spec["exec"].setdefault("env", {}).update({CALLS: self.mark_of(calls), OPTIONS: self.options})
+        spec["idempotencyKey"] = f"{self.key or self.random_key}/{calls[0].position}{calls[0].key_suffix}"
         return spec
 
     def send(self, name: str, calls: list[Call], following: Callable[[int], list[Call]]) -> tuple[Task, list[Call]]:
@@ -120,9 +123,9 @@ class Sender:
                 raise
             answer = {"id": known[1], "duplicate": True}
         task = self.client.task(answer["id"])
-        return task, self.attach(task, following) if answer.get("duplicate") else calls
+        return self.attach(name, task, following) if answer.get("duplicate") else (task, calls)
 
-    def attach(self, task: Task, following: Callable[[int], list[Call]]) -> list[Call]:
+    def attach(self, name: str, task: Task, following: Callable[[int], list[Call]]) -> tuple[Task, list[Call]]:
         info, about = task.info(), f"the key {self.key!r} has task {task.id} for call {following(1)[0].position}"
         if self.key and (not self.owner or info.get("owner") != self.owner):
             raise Error(f"{about}, which belongs to {info.get('owner', 'nobody')}; choose another key")
@@ -131,8 +134,13 @@ class Sender:
         if mark != self.mark_of(calls):
             raise Error(f"{about}, with other code, arguments, inputs or setup; choose another key")
         if info["state"] in ("CANCELLED", "FAILED", "TIMED_OUT") and self.key:
-            task.retry()
-        return calls
+            if info["spec"]["exec"]["env"].get(OPTIONS) != self.options:
+                calls[0].key_suffix += "c"
+                return self.send(name, calls, following)
+            task.retry()  # It keeps its checkpoint.
+        for x in calls:
+            x.is_old = bool(self.key) and info["state"] == "SUCCEEDED"
+        return task, calls
 
     @functools.cached_property
     def owner(self) -> str:

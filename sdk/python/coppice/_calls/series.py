@@ -8,13 +8,14 @@ import time
 
 from .call import Call
 from .packing import Blob
+from .remote import SHARED_BYTES
 
 #: A call that runs this long has a task of its own.
 LONG_SECONDS = 2.0
 #: How long a probe may run, with its imports, before all calls count as long.
 PROBE_SECONDS = 10.0
 MOST_CALLS = 10_000
-#: Of arguments, and of results.
+#: Of arguments.
 MOST_BYTES = 32 << 20
 
 
@@ -40,6 +41,10 @@ class Series:
         self.seconds, self.start_seconds = max(self.seconds, seconds), start_seconds
         self.result_bytes = max(self.result_bytes, result_bytes)
 
+    def repeat_alone(self, x: Call) -> None:
+        x.key_suffix += "r"
+        self.probes.add(x.position)
+
     def chunk_size(self, slots: int) -> int:
         """Returns 0 while that is not known."""
         if self.size or self.seconds >= LONG_SECONDS / 2:
@@ -48,7 +53,7 @@ class Series:
             return int(time.monotonic() >= self.patient_until)
         # Use all slots, unless a process would spend most of its time on starting.
         spread = max(self.count / slots, self.start_seconds / self.seconds)
-        most = min(max(LONG_SECONDS, self.start_seconds) / self.seconds, MOST_BYTES / self.result_bytes, MOST_CALLS)
+        most = min(max(LONG_SECONDS, self.start_seconds) / self.seconds, SHARED_BYTES / self.result_bytes, MOST_CALLS)
         return math.ceil(min(spread, most))
 
     def following(self, first: Call, most: int) -> list[Call]:

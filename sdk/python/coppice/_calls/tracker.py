@@ -136,13 +136,18 @@ class Tracker:
         try:
             outcomes, seconds, start_seconds = pickle.loads(data := self.outcomes_of(info))
             series.measure(calls[0], seconds, start_seconds, len(data) / len(outcomes))
-            for x, outcome in zip(calls, outcomes):
-                x.future._end(*outcome)
+            for x, (value, trace) in zip(calls, outcomes):
+                if trace and x.is_old:
+                    series.repeat_alone(x)
+                else:
+                    x.future._end(value, trace)
         except (TaskFailed, Refused, EOFError, ValueError, pickle.PickleError) as why:
             series.measure(calls[0], math.inf, 0, 0)
             for x in calls:
                 x.future._fail(why)
         with self.lock:
+            for x in calls:
+                x.is_old = False
             series.unsent |= {x.position: x for x in calls if not x.future.done()}
             self.waiting[series] = None
             del self.open[info["id"]]
