@@ -196,12 +196,13 @@ void describe(const remains& from) {
 }
 
 void report(const node_config& config, const restore_counts& counts) {
-  std::printf("%s restored to %s: %llu not ended, %llu of those being tried "
-              "then and tried anew now\n",
-              count(counts.tasks, "task").c_str(),
-              printable(config.data.dir.string()).c_str(),
-              static_cast<unsigned long long>(counts.unfinished),
-              static_cast<unsigned long long>(counts.interrupted));
+  std::printf(
+    "%s restored to %s: %llu not ended, of which %llu were being tried "
+    "and start again\n",
+    count(counts.tasks, "task").c_str(),
+    printable(config.data.dir.string()).c_str(),
+    static_cast<unsigned long long>(counts.unfinished),
+    static_cast<unsigned long long>(counts.interrupted));
   if (config.cluster.managers.size() > 1)
     std::printf("node %s begins the cluster; start the other managers with "
                 "empty data folders, they are taken in\n",

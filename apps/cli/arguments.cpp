@@ -5,6 +5,7 @@
 
 #include "apps/render/text.hpp"
 #include "config/node/values.hpp"
+#include "runtime/output/output_reader.hpp"
 #include "runtime/request/task_path.hpp"
 #include "runtime/task/task_id.hpp"
 #include "runtime/text/spelling.hpp"
@@ -28,6 +29,17 @@ constexpr const char* words_option = "words";
 /// The message may quote the whole command line, but must stay on one line.
 error from_exception(const po::error& x) {
   return usage_error(printable(x.what()));
+}
+
+/// No option begins with a digit, so -5 is a word.
+std::vector<po::option> take_negative_number(std::vector<std::string>& rest) {
+  auto& x = rest.front();
+  if (x.size() < 2 || x[0] != '-' || x.find_first_of(".0123456789") != 1)
+    return {};
+  po::option word;
+  word.value = word.original_tokens = {x};
+  rest.erase(rest.begin());
+  return {word};
 }
 
 /// @param given The option as written, possibly with its value.
@@ -123,6 +135,7 @@ result<arguments> parse_arguments(const std::vector<std::string>& args,
                 .options(all)
                 .positional(positions)
                 .style(how)
+                .extra_style_parser(take_negative_number)
                 .run(),
               result.options);
     po::notify(result.options);
@@ -147,6 +160,10 @@ result<> expect_words(const arguments& x, size_t least, size_t most,
 result<> expect_task_id(const std::string& text) {
   if (parse_task_id(text.substr(0, text.find('/'))))
     return check_task_path(text);
+  // Digits and dots alone are a mistyped id.
+  if (text.find_first_not_of("0123456789.") < text.find('/')
+      && check_output_name(text))
+    return ok();
   return usage_error(quote(text) + " is not a task id such as 1.1.42");
 }
 

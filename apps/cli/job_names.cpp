@@ -3,12 +3,42 @@
 
 #include "apps/cli/job_names.hpp"
 
+#include "runtime/output/last_run_finder.hpp"
 #include "runtime/request/request_rules.hpp"
 #include "runtime/request/task_path.hpp"
 
 #include <utility>
 
 namespace coppice {
+
+namespace {
+
+/// Replaces the flow or trigger that begins a path with the id of its last run.
+exit_code find_last_run(context& ctx, std::string& path) {
+  if (path.empty() || begins_with_id(path))
+    return exit_code::success;
+  auto name = path.substr(0, length_of_flow_name(path));
+  last_run_finder finder{name, ""};
+  output_step step;
+  while (!step.failure && finder.asked_node().empty()) {
+    proto::Reply reply;
+    if (auto code = exit_code::success; !ctx.ask(finder.next(), reply, code))
+      return code;
+    if (auto id = finder.on_reply(reply, step)) {
+      ctx.complain("the last run of " + name + " is " + *id);
+      path.replace(0, name.size(), *id);
+      return exit_code::success;
+    }
+  }
+  ctx.complain(
+    step.failure
+      ? step.failure->message
+      : "each node has its own runs of " + name
+          + "; 'coppice trigger history' and 'coppice logs' show them");
+  return exit_code::refused;
+}
+
+} // namespace
 
 bool list_parts(context& ctx, const std::string& of,
                 std::vector<proto::Task>& out, exit_code& code) {
@@ -31,7 +61,11 @@ bool list_parts(context& ctx, const std::string& of,
 
 action with_tasks(std::vector<std::string> paths, task_action f, bool stale) {
   return [paths = std::move(paths), f = std::move(f), stale](context& ctx) {
-    path_finder finder{paths, stale};
+    auto from_ids = paths;
+    for (auto& path : from_ids)
+      if (auto code = find_last_run(ctx, path); code != exit_code::success)
+        return code;
+    path_finder finder{std::move(from_ids), stale};
     while (!finder.is_done()) {
       proto::Reply reply;
       if (auto code = exit_code::success; !ctx.ask(finder.next(), reply, code))

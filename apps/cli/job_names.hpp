@@ -15,8 +15,8 @@ namespace coppice {
 using task_action
   = std::function<exit_code(context&, const std::vector<std::string>&)>;
 
-/// Makes *f* a command that also accepts paths, such as 1.1.42/price/5: it gets
-/// their ids. Empty texts stay empty.
+/// Makes *f* a command that also accepts paths, such as 1.1.42/price/5 or
+/// etl/nightly/price: it gets their ids. Empty texts stay empty.
 /// @param stale See `Request.stale`.
 action with_tasks(std::vector<std::string> paths, task_action f,
                   bool stale = false);

@@ -53,7 +53,9 @@ result<> check_local_setup(const proto::Environment& x,
   if (std::error_code ignored; !is_regular_file(base / all[0]->path(), ignored))
     return usage_error(
       (x.has_setup() ? "setup: there is no file " : "image: there is no file ")
-      + quote(all[0]->path()));
+      + quote(all[0]->path())
+      + (is_directory(base / all[0]->path(), ignored) ? ", only a folder"
+                                                      : ""));
   auto text = x.has_setup()
                 ? read_user_input(base / all[0]->path(), size_t{16} << 20)
                 : std::string{};

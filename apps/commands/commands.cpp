@@ -35,6 +35,41 @@ const char* exit_codes
   = "Exit codes: 0 success; 1 the work it waited for failed; 2 wrong usage or\n"
     "an unreadable file; 3 no cluster reached; 4 refused by the cluster.\n";
 
+struct command_group {
+  const char* purpose;
+  std::vector<command> commands;
+};
+
+std::vector<command_group> command_groups() {
+  return {
+    {"Run tasks",
+     {run_command_info, submit_command_info, cancel_command_info,
+      pause_command_info, resume_command_info, retry_command_info}},
+    {"Follow them",
+     {status_command_info, tasks_command_info, task_command_info,
+      watch_command_info, explain_command_info, logs_command_info,
+      files_command_info, get_command_info}},
+    {"Flows, triggers and services",
+     {apply_command_info, flow_command_info, trigger_command_info,
+      emit_command_info, service_command_info}},
+    {"Inside a task",
+     {progress_command_info, stage_command_info, checkpoint_command_info,
+      result_command_info}},
+    {"People and their shares",
+     {tls_command_info, login_command_info, token_command_info,
+      products_command_info, product_command_info, usage_command_info}},
+    {"Operate a cluster",
+     {nodes_command_info, drain_command_info, release_command_info,
+      regenerate_command_info, regenerations_command_info, forget_command_info,
+      stop_command_info, events_command_info, managers_command_info,
+      manager_command_info, shards_command_info, backup_command_info}},
+    {"Look into a node",
+     {shell_command_info, tree_command_info, top_command_info,
+      inspect_command_info, trace_command_info, restart_command_info,
+      kill_command_info, send_command_info, log_command_info}},
+  };
+}
+
 po::options_description options_of(const command& x) {
   po::options_description result{"Options"};
   if (x.declare != nullptr)
@@ -156,25 +191,12 @@ exit_code report_usage(const error& x, const std::vector<std::string>& args) {
 } // namespace
 
 const std::vector<command>& all_commands() {
-  static const std::vector<command> table{
-    status_command_info,        run_command_info,      submit_command_info,
-    tasks_command_info,         task_command_info,     watch_command_info,
-    logs_command_info,          files_command_info,    get_command_info,
-    cancel_command_info,        pause_command_info,    resume_command_info,
-    retry_command_info,         explain_command_info,  nodes_command_info,
-    drain_command_info,         release_command_info,  regenerate_command_info,
-    regenerations_command_info, forget_command_info,   stop_command_info,
-    events_command_info,        managers_command_info, manager_command_info,
-    shards_command_info,        products_command_info, product_command_info,
-    usage_command_info,         apply_command_info,    flow_command_info,
-    trigger_command_info,       emit_command_info,     service_command_info,
-    token_command_info,         tls_command_info,      login_command_info,
-    backup_command_info,        shell_command_info,    tree_command_info,
-    top_command_info,           inspect_command_info,  trace_command_info,
-    restart_command_info,       kill_command_info,     send_command_info,
-    log_command_info,           progress_command_info, stage_command_info,
-    checkpoint_command_info,    result_command_info,
-  };
+  static const auto table = [] {
+    std::vector<command> out;
+    for (auto& x : command_groups())
+      out.insert(out.end(), x.commands.begin(), x.commands.end());
+    return out;
+  }();
   return table;
 }
 
@@ -232,20 +254,19 @@ std::string command_overview() {
   auto add = [&](const char* name, const char* brief) {
     out << "  " << pad(name, width) << brief << "\n";
   };
-  auto list = [&add](bool remote) {
-    for (auto& x : all_commands())
-      if (x.remote == remote)
-        add(x.name, x.brief);
-  };
   out << "coppice - a cluster runtime for long-running work\n\n"
-      << "Usage: coppice COMMAND [options]\n\n";
+      << "Usage: coppice COMMAND [options]\n\nOn the machine of a node:\n";
   add("node", "start a node from its config file");
   add("restore", "create a node's data folder from a backup");
   add("check", "look for damage in a backup or a data folder");
-  out << "\nCommands for a running cluster:\n";
-  list(true);
-  out << "\nCommands for scripts that run as a task:\n";
-  list(false);
+  for (auto& group : command_groups()) {
+    out << "\n" << group.purpose << ":\n";
+    for (auto& x : group.commands)
+      add(x.name, x.brief);
+  }
+  out << "\nID is a task (1.1.42), a job or piece of one (1.1.42/price/5), or "
+         "the\n"
+         "last run of a flow or trigger (etl/nightly, etl/nightly/price).";
   out
     << "\n'coppice COMMAND --help' explains a command. The pages in docs/ are\n"
        "installed in share/doc/coppice, by the package below /usr.\n"

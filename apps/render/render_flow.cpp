@@ -252,9 +252,11 @@ std::string render_run(const proto::Task& run,
   auto ended
     = run.jobs().succeeded() + run.jobs().failed() + run.jobs().skipped();
   auto percent = percent_of(run);
+  auto time = render_own_time(run);
   auto out
-    = printable(run.product() + "/" + run.name()) + " " + run.id() + "  "
-      + render_standing(run, now) + " for " + render_duration(end - begin)
+    = printable(run.product() + "/" + run.name()) + " " + run.id()
+      + (time.empty() ? "" : " for " + time) + "  " + render_standing(run, now)
+      + " for " + render_duration(end - begin)
       + parameters_text(run.spec().flow().parameters()) + "\n"
       + render_bar(percent, 22) + " " + render_percent(percent) + "  "
       + std::to_string(ended) + " of " + std::to_string(jobs.size())

@@ -6,6 +6,10 @@
 #include "apps/render/text.hpp"
 #include "runtime/task/reason_text.hpp"
 #include "runtime/task/task_state.hpp"
+#include "runtime/trigger/schedule.hpp"
+
+#include <algorithm>
+#include <cstdlib>
 
 namespace coppice {
 
@@ -41,6 +45,14 @@ std::string render_failed(const std::vector<proto::Task>& xs) {
                       rows, {"STATE", "PRODUCT"});
 }
 
+std::string render_own_time(const proto::Task& run) {
+  auto at = run.spec().flow().scheduled().seconds();
+  if (at == 0 || std::abs(at - run.submitted_ms() / 1'000) < 60)
+    return {};
+  auto zone = time_zone::find(run.spec().flow().zone());
+  return show_time(zone ? zone.value() : time_zone{}, at);
+}
+
 std::string render_runs(const std::vector<proto::Task>& xs, unix_ms now) {
   std::vector<std::vector<std::string>> rows;
   for (auto& x : xs) {
@@ -49,8 +61,13 @@ std::string render_runs(const std::vector<proto::Task>& xs, unix_ms now) {
     rows.push_back({x.id(), x.paused() ? "paused" : shown_state(x),
                     render_time(x.submitted_ms()),
                     has_run ? render_duration(end - x.began_ms()) : "",
-                    note_of_run(x)});
+                    render_own_time(x), note_of_run(x)});
   }
+  if (std::ranges::any_of(rows, [](auto& row) { return !row[4].empty(); }))
+    return render_table({"ID", "STATE", "SUBMITTED", "TOOK", "FOR", "NOTE"},
+                        rows);
+  for (auto& row : rows)
+    row.erase(row.begin() + 4);
   return render_table({"ID", "STATE", "SUBMITTED", "TOOK", "NOTE"}, rows);
 }
 

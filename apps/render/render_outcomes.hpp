@@ -18,6 +18,10 @@ std::string render_failed(const std::vector<proto::Task>& xs);
 /// Renders the table of `coppice flow history`.
 std::string render_runs(const std::vector<proto::Task>& xs, unix_ms now);
 
+/// Returns the time that a run stands for, in its zone, if it was submitted at
+/// another time, as by a backfill.
+std::string render_own_time(const proto::Task& run);
+
 /// Appends the cells of the columns LAST, ENDED and TOOK.
 void add_last_run(const proto::LastRun& x, std::vector<std::string>& row);
 

@@ -73,7 +73,7 @@ std::string render_status(const proto::Status& x, unix_ms now, size_t columns) {
   if (is_leaderless(x))
     out += "What runs, waits or has ended is not known at the moment.\n";
   else if (std::none_of(x.work().begin(), x.work().end(), has_tasks))
-    out += "No work is known that runs or waits, or has ended in the last 24 "
+    out += "No known work runs, waits, or has ended in the last 24 "
            "hours.\n";
   else
     out += render_work(x) + "What has ended counts for 24 hours.\n";

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <utility>
 
 namespace coppice {
 
@@ -168,15 +169,23 @@ std::string render_table(const std::vector<std::string>& heading,
     }
   }
   narrow(widths, heading, spare);
+  auto has_causes = !heading.empty()
+                    && (heading.back() == "CAUSE" || heading.back() == "NOTE");
   std::string result;
   for (auto& row : cells) {
+    // A cause ends with its message, so it moves below its row instead of being
+    // cut.
+    std::string below;
+    if (has_causes && row.size() == widths.size()
+        && display_width(row.back()) > widths.back())
+      below = wrapped(std::exchange(row.back(), ""), table_width, 2);
     std::string line;
     for (size_t i = 0; i < row.size() && i < widths.size(); ++i)
       if (widths[i] > 0)
         line += pad(clip(row[i], widths[i]), widths[i]) + "  ";
     // Trailing blanks would wrap on narrow terminals.
     line.erase(line.find_last_not_of(' ') + 1);
-    result += (table_width > 0 ? clip(line, table_width) : line) + "\n";
+    result += (table_width > 0 ? clip(line, table_width) : line) + "\n" + below;
   }
   return result;
 }

@@ -129,9 +129,12 @@ public:
                     code != CURLE_PEER_FAILED_VERIFICATION};
     if (code == CURLE_PEER_FAILED_VERIFICATION)
       why.text += "; name a private CA as ca_bundle in files.keys";
+    if (code == CURLE_SSL_CACERT_BADFILE)
+      why.text += "; the ca_bundle of files.keys must be a readable PEM file";
     call_.is_missing = why.code == "NoSuchKey" && call_.what != call::verb::put;
     if (call_.former
         && (call_.is_missing || (status >= 300 && !why.may_pass))) {
+      is_at_former_ = true;
       call_.bucket = *std::exchange(call_.former, std::nullopt);
       set_target();
       return false;
@@ -140,7 +143,11 @@ public:
       return true;
     if (!why.may_pass || ++tries_ == max_call_tries)
       return error{ec::unreachable,
-                   "S3 at " + url_of(call_.bucket) + ": " + why.text};
+                   "S3 at " + url_of(call_.bucket) + ": " + why.text
+                     + (is_at_former_
+                          ? "; that is a former address, and the present one "
+                            "lacks the object, so copy the bucket there"
+                          : "")};
     auto pause = first_call_pause * (1 << (tries_ - 1));
     due_ = call_clock::now() + pause * (50 + std::random_device{}() % 51) / 100;
     return false;
@@ -231,6 +238,7 @@ private:
   int tries_ = 0;
   call_clock::time_point due_{};
   bool is_running_ = false;
+  bool is_at_former_ = false;
 };
 
 /// Lets all exchanges go on, and erases those that are done.

@@ -71,8 +71,11 @@ std::string percent_text(double x) {
 
 void explain_progress(const proto::Progress& x, int64_t now_ms,
                       std::vector<std::string>& out) {
-  if (x.changed_ms() == 0)
+  if (x.changed_ms() == 0) {
+    if (!x.message().empty())
+      out.push_back(x.message());
     return;
+  }
   out.push_back("it is at " + percent_text(x.percent())
                 + (x.message().empty() ? "" : " (" + x.message() + ")")
                 + ", reported " + span(x.changed_ms(), now_ms) + " ago");

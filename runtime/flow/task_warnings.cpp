@@ -87,9 +87,10 @@ std::optional<text_part> find_placeholder(std::string_view text,
 /// Returns a known name after `{{` that does not become a placeholder, as in
 /// `{{day - 1d}}` or `{{day|upper}}`; empty if there is none.
 std::string_view find_near_miss(std::string_view text,
-                                const name_test& is_known) {
+                                const name_test& is_known,
+                                bool is_path = false) {
   auto is_opened = false;
-  for (auto& part : cut_at_placeholders(text)) {
+  for (auto& part : cut_at_placeholders(text, is_path)) {
     auto rest = without_blanks(part.source);
     auto name = rest.substr(0, rest.find_first_of(" \t:|[(+"));
     if (is_opened && !part.is_name
@@ -162,6 +163,9 @@ std::vector<std::string> placeholder_warnings(const proto::ExecPayload& x,
     out.push_back((x.script().empty() ? "command: " : "script: ") + doubt);
   if (auto doubt = doubt_indentation(x.script()); !doubt.empty())
     out.push_back("script: " + doubt);
+  if (with_line_feeds(x.script()).find("\r\n") != std::string::npos)
+    out.emplace_back("script: some lines end in CRLF, but not the first, so "
+                     "their carriage returns stay");
   if (auto found = find_placeholder(x.script(), counts))
     out.push_back("script: nothing is filled into a script, so "
                   + in_quotes(found->source) + " stays as it is; "
@@ -171,6 +175,15 @@ std::vector<std::string> placeholder_warnings(const proto::ExecPayload& x,
                   + in_quotes(found->source)
                   + " stays as it is; pass the value in 'env'");
   return out;
+}
+
+std::vector<std::string> placeholder_warnings(const proto::RequestPayload& x,
+                                              const name_test& is_known) {
+  auto name = find_near_miss(x.path(), is_known, true);
+  if (name.empty())
+    return {};
+  return {"request: the braces around " + in_quotes(name)
+          + " stay as text; only ':path' may follow the name"};
 }
 
 } // namespace coppice

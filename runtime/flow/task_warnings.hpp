@@ -29,4 +29,8 @@ std::string find_operator_word(const proto::ExecPayload& x);
 std::vector<std::string> placeholder_warnings(const proto::ExecPayload& x,
                                               const name_test& is_known);
 
+/// Does the same for the path of a request.
+std::vector<std::string> placeholder_warnings(const proto::RequestPayload& x,
+                                              const name_test& is_known);
+
 } // namespace coppice

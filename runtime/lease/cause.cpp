@@ -23,6 +23,16 @@ std::string as_sentence(const std::string& x) {
   return out;
 }
 
+/// A long item must leave room for the message. Paths differ in their ends.
+std::string item_text(std::string_view x) {
+  constexpr size_t most = 60;
+  if (x.size() <= most)
+    return x.empty() ? "" : " (" + std::string{x} + ')';
+  return " (" + std::string{utf8_prefix(x, most / 2)} + "..."
+         + std::string{x.substr(utf8_prefix(x, x.size() - most / 2).size())}
+         + ')';
+}
+
 } // namespace
 
 std::string describe_failure(const proto::Attempt& x) {
@@ -63,8 +73,8 @@ proto::Cause cause_in_attempt(const std::string& id, const proto::Attempt& x,
 
 proto::Cause cause_in_part(const named_part& part, proto::Cause x) {
   if (!part.step.empty())
-    x.set_text(as_sentence((part.is_piece ? "piece " : "") + part.step + ", "
-                           + x.text()));
+    x.set_text(as_sentence((part.is_piece ? "piece " : "") + part.step
+                           + item_text(part.item) + ", " + x.text()));
   if (x.path().empty())
     return x;
   auto below = x.path().substr(std::min(x.path().find('/'), x.path().size()));

@@ -26,6 +26,8 @@ struct named_part {
   /// Its step in a path: "price", "5". Empty for the only job of a trigger.
   std::string step;
   bool is_piece = false;
+  /// Of a piece, if the managers know it.
+  std::string item{};
 };
 
 /// Turns the cause of a part into that of the whole.

@@ -4,6 +4,7 @@
 #include "runtime/output/last_run_finder.hpp"
 
 #include "runtime/flow/flow_start.hpp"
+#include "runtime/task/task_id.hpp"
 #include "runtime/task/task_state.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "runtime/trigger/firing_place.hpp"
@@ -27,6 +28,14 @@ void end_search(ec code, std::string why, output_step& out) {
 }
 
 } // namespace
+
+bool begins_with_id(std::string_view name) {
+  return parse_task_id(name.substr(0, name.find('/'))).has_value();
+}
+
+size_t length_of_flow_name(std::string_view name) {
+  return std::min(name.find('/', name.find('/') + 1), name.size());
+}
 
 last_run_finder::last_run_finder(std::string name, std::string node)
   : name_(std::move(name)),

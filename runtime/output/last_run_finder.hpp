@@ -8,11 +8,17 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 
 namespace coppice {
 
+bool begins_with_id(std::string_view name);
+
+/// Returns the length of PRODUCT/NAME at the start of *name*.
+size_t length_of_flow_name(std::string_view name);
+
 /// Finds the last run of a trigger or flow that has begun, wherever it was
-/// started. Part of `output_reader`.
+/// started.
 class last_run_finder {
 public:
   /// @param name PRODUCT/NAME.

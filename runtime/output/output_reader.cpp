@@ -15,15 +15,6 @@ namespace coppice {
 
 namespace {
 
-bool begins_with_id(std::string_view name) {
-  return parse_task_id(name.substr(0, name.find('/'))).has_value();
-}
-
-/// Returns the length of PRODUCT/NAME at the start of *name*.
-size_t length_of_flow_name(std::string_view name) {
-  return std::min(name.find('/', name.find('/') + 1), name.size());
-}
-
 std::string label_of_part(const std::string& whole, const proto::Task& x) {
   if (x.has_piece())
     return whole + (whole.empty() ? "piece " : ", piece ")

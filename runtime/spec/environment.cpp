@@ -124,8 +124,16 @@ result<> check_environment(const proto::Environment& x) {
 
 result<> check_setup_text(const proto::Environment& x,
                           const std::string& text) {
+  // The tools would build an empty environment.
+  if (tool_for(x) == "conda" && text.find("dependencies") == text.npos
+      && text.find("@EXPLICIT") == text.npos)
+    return bad_environment("setup",
+                           "a conda file needs 'dependencies' or '@EXPLICIT'");
   std::istringstream lines{tool_for(x) == "sh" ? "" : text};
   for (std::string line; std::getline(lines, line);) {
+    if (line.starts_with("variables:"))
+      return bad_environment("setup", "the 'variables' of a conda file would "
+                                      "not be set; use the option 'env'");
     auto word = line.find_first_not_of(" \t-'\"");
     if (word > 0 && word != line.npos && line[word - 1] == '-'
         && line[word] == 'e' && !line.substr(word).starts_with("extra"))

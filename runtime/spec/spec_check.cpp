@@ -199,6 +199,15 @@ std::string peek_name(std::string_view encoded) {
   return peek_text(encoded, proto::TaskSpec::kNameFieldNumber).value_or("");
 }
 
+proto::FlowRun peek_run_time(std::string_view encoded) {
+  auto run = peek_text(encoded, proto::TaskSpec::kFlowFieldNumber).value_or("");
+  proto::FlowRun out;
+  out.set_zone(peek_text(run, proto::FlowRun::kZoneFieldNumber).value_or(""));
+  out.mutable_scheduled()->ParseFromString(
+    peek_text(run, proto::FlowRun::kScheduledFieldNumber).value_or(""));
+  return out;
+}
+
 result<std::string> peek_product(std::string_view encoded) {
   auto product = peek_text(encoded, proto::TaskSpec::kProductFieldNumber);
   if (!product)

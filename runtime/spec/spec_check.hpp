@@ -36,6 +36,9 @@ std::string peek_command(std::string_view encoded);
 /// Returns the name of an encoded spec. Cheap, like `peek_command`.
 std::string peek_name(std::string_view encoded);
 
+/// Reads only `scheduled` and `zone` from the spec of a run.
+proto::FlowRun peek_run_time(std::string_view encoded);
+
 /// Returns only the kind of an encoded spec and what to do after a failure:
 /// `kind`, `timeouts` and `retry`; `nullopt` if it is not a spec. Cheap, like
 /// `peek_command`.

@@ -91,8 +91,13 @@ const std::string* find_exception(const std::vector<std::string>& lines) {
 
 std::string telling_line(std::string_view output) {
   auto lines = plain_lines(output);
-  if (auto* exception = find_exception(lines))
-    return clean_utf8(without_spaces(*exception), max_telling_line);
+  if (auto* exception = find_exception(lines)) {
+    std::string text{without_spaces(*exception)};
+    // Its message may begin on the next line.
+    if (text.ends_with(':') && exception != &lines.back())
+      text.append(" ").append(without_spaces(exception[1]));
+    return clean_utf8(text, max_telling_line);
+  }
   for (auto i = lines.rbegin(); i != lines.rend(); ++i) {
     auto text = without_spaces(*i);
     auto is_frame = i->starts_with(' ') && begins_with_any(text, frames);

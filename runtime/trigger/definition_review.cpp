@@ -162,7 +162,8 @@ bool is_value_of_run(std::string_view name) {
 
 warning_list task_warnings(const proto::TaskSpec& x,
                            const name_test& is_known) {
-  auto out = placeholder_warnings(x.exec(), is_known);
+  auto out = x.has_request() ? placeholder_warnings(x.request(), is_known)
+                             : placeholder_warnings(x.exec(), is_known);
   auto& retry = x.retry();
   if (!retry.has_max_backoff()
       && to_milliseconds(retry.backoff()) > retry_rule{}.max_backoff)

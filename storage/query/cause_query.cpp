@@ -63,7 +63,9 @@ std::optional<proto::Cause> cause_of_parts(const table_view& view,
   auto number = part.sequence - parts_of(id, whole).first.sequence;
   auto step = is_piece(row) ? std::to_string(number)
                             : peek_name(get_spec(view, part).value_or(""));
-  return cause_in_part({to_string(id), step, is_piece(row)},
+  proto::TaskLease piece;
+  spec_reader{}.describe_piece(view, part, piece);
+  return cause_in_part({to_string(id), step, is_piece(row), piece.item()},
                        find_any_cause(view, part, row));
 }
 

@@ -106,6 +106,9 @@ public:
     // A job that has not had its turn has the name that its flow gives it.
     if (task.name().empty() || task.has_spec())
       name_work(view_, id, specs_, task);
+    if (!what_.flow().empty())
+      *task.mutable_spec()->mutable_flow()
+        = peek_run_time(get_spec(view_, id).value_or(""));
     if (is_about(task, what_.text())) {
       bytes_ += task.spec().ByteSizeLong() + task.cause().size();
       for (auto& before : task.after())

@@ -126,15 +126,17 @@ def complaint_about(example, program):
         # An address for other machines needs that, or a credential.
         arguments = ["node", "--check", "--config", name, "--node.insecure"]
         sections = [match[1] for match in map(SECTION.fullmatch, example.lines) if match]
-        # `service apply` has no --check, but a manager reads the same sections.
         if sections and all(section.startswith("service.") for section in sections):
-            arguments += ["--node.id=example", "--data.dir=data"]
+            arguments = ["service", "apply", "--check", name]
     with tempfile.TemporaryDirectory() as folder:
         # With the empty lines, the program's line numbers are those of the page.
         text = "\n" * (example.start - 1) + "\n".join(example.lines) + "\n"
         pathlib.Path(folder, name).write_text(text, encoding="utf-8")
         # What examples of files name.
         pathlib.Path(folder, "src").mkdir()
+        for names in re.findall(r"^(?:input|setup) = (.*)", text, re.MULTILINE):
+            for file in re.findall(r"\w[\w.-]*", names):
+                pathlib.Path(folder, file).touch()
         pathlib.Path(folder, "s3-keys").write_text("aws_access_key_id = a\naws_secret_access_key = b\n", "ascii")
         done = subprocess.run([program, *arguments], cwd=folder, stdin=subprocess.DEVNULL, capture_output=True,
                               encoding="utf-8", errors="replace", timeout=60)

@@ -22,6 +22,7 @@ constexpr auto conda_recipe = R"(
 export CONDA_PKGS_DIRS="$TMPDIR/pkgs" MAMBA_ROOT_PREFIX="$TMPDIR/mamba"
 export CONDA_ALWAYS_YES=true MAMBA_ALWAYS_YES=true
 export CONDA_REGISTER_ENVS=false MAMBA_REGISTER_ENVS=false
+[ -w "$HOME" ] || export HOME="$TMPDIR"
 rmdir "$COPPICE_ENVIRONMENT"
 "$@" --prefix "$COPPICE_ENVIRONMENT")";
 
@@ -37,6 +38,11 @@ python3 -m venv "$COPPICE_ENVIRONMENT"
 
 /// Follows each recipe of a setup.
 constexpr auto sealing = R"(
+if find "$COPPICE_ENVIRONMENT" -lname "${TMPDIR%/*}/*" 2>/dev/null | grep .
+then
+  echo "this links to a folder that is removed after the build; copy the file"
+  exit 1
+fi
 rm -rf "$TMPDIR" 2>/dev/null || true
 chmod -R a-w "$COPPICE_ENVIRONMENT")";
 
@@ -71,7 +77,6 @@ std::vector<std::string> setup_recipe(std::string_view tool,
 } // namespace
 
 std::string find_tool(std::initializer_list<const char*> names) {
-
   for (auto* name : names) {
     std::istringstream places{own_search_path()};
     for (std::string place; std::getline(places, place, ':');)

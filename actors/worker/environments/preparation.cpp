@@ -16,6 +16,8 @@
 #include "runtime/text/text_decoder.hpp"
 #include "runtime/text/utf8.hpp"
 
+#include <set>
+
 namespace coppice {
 
 namespace {
@@ -75,6 +77,9 @@ public:
     sum.update((is_public ? "" : x_.owner) + '\0'
                + (x_.rights.user ? x_.rights.user->name : "") + '\0'
                + x_.what.digest() + '\0' + main_file_ + '\0');
+    if (x_.what.has_setup())
+      for (auto& name : std::set(x_.secrets.begin(), x_.secrets.end()))
+        sum.update(name + '\0');
     for (auto file : files_) {
       file.clear_written_ns();
       file.set_mode(file.mode() & 0100);
@@ -95,11 +100,12 @@ public:
     for (auto& okay : {give_folders(dir), add_secrets(command)})
       if (!okay)
         return okay;
+    auto begin = output_watch{x_.log_file, x_.rights.secrets}.read().size();
     auto end = x_.runner(std::move(command), how_.is_cancelled);
     if (!end)
       return end.error();
     return end.value().has_signal() || end.value().code() != 0
-             ? result<>{describe_failure(end.value())}
+             ? result<>{describe_failure(end.value(), begin)}
              : ok();
   }
 
@@ -191,9 +197,14 @@ private:
                       x_.what.has_setup() ? x_.secrets : secret_list{}, to);
   }
 
-  error describe_failure(const proto::CommandExited& end) const {
+  /// @param begin The size of the log before the build.
+  error describe_failure(const proto::CommandExited& end,
+                         uint64_t begin) const {
     constexpr size_t most = 500;
-    auto words = output_watch{x_.log_file, x_.rights.secrets}.read().data();
+    auto log = output_watch{x_.log_file, x_.rights.secrets}.read();
+    auto words = log.data();
+    words.erase(0, words.size()
+                     - std::min<uint64_t>(words.size(), log.size() - begin));
     words.erase(words.find_last_not_of(" \r\n") + 1);
     if (auto cut = words.size() - std::min(words.size(), most); cut > 0)
       words.erase(0, std::max(cut, words.find('\n', cut) + 1));

@@ -30,6 +30,7 @@ constexpr std::array<std::string_view, 11> service_verbs{
 void declare_service(po::options_description& x) {
   auto add = x.add_options();
   add("json", "list, show: print one JSON object per line");
+  add("check", "apply: only check the file; needs no cluster");
   add("wait", "changes: print the progress until it is done; exit with 1 if "
               "it fails");
   add("follow,f", "logs: continue with new output");
@@ -79,7 +80,8 @@ exit_code show(context& ctx, bool json, const std::string& name) {
 
 // -- arguments ----------------------------------------------------------------
 
-result<action> prepare_apply(const std::string& file, bool waits) {
+result<action> prepare_apply(const std::string& file, bool waits,
+                             bool only_checks) {
   constexpr size_t max_file_bytes = size_t{64} << 20;
   auto text = read_user_input(file, max_file_bytes);
   if (!text)
@@ -96,10 +98,15 @@ result<action> prepare_apply(const std::string& file, bool waits) {
     if (auto found = inputs->scan(task_options_of(x), base, doubts); !found)
       return usage_error(file + ": service." + x.name() + ": "
                          + found.error().message);
-  return action{[xs = std::move(services.value()), doubts, waits, base,
-                 inputs](context& ctx) mutable {
+  return action{[xs = std::move(services.value()), doubts, waits, only_checks,
+                 base, inputs](context& ctx) mutable {
     for (auto& x : doubts)
       ctx.complain(x);
+    if (only_checks) {
+      for (auto& x : xs)
+        ctx.out << x.name() << " is valid\n";
+      return exit_code::success;
+    }
     for (auto& x : xs) {
       auto task = task_options_of(x);
       if (auto code = inputs->store(ctx, task, base);
@@ -135,6 +142,8 @@ result<> check_service_options(const arguments& args, const std::string& verb) {
     return usage_error("--json only works with list and show");
   if (args.has("wait") && (shows || verb == "logs"))
     return usage_error("--wait does not work with " + verb);
+  if (args.has("check") && (verb != "apply" || args.has("wait")))
+    return usage_error("--check only works with apply, and without --wait");
   for (std::string option : {"follow", "tail", "node"})
     if (args.has(option) && verb != "logs")
       return usage_error("--" + option + " only works with logs");
@@ -165,7 +174,7 @@ result<action> prepare_service(const arguments& args) {
   if (verb == "show")
     return action{[json, what](context& ctx) { return show(ctx, json, what); }};
   if (verb == "apply")
-    return prepare_apply(what, waits);
+    return prepare_apply(what, waits, args.has("check"));
   if (verb == "logs")
     return prepare_service_logs(args);
   return action{[verb, what, waits](context& ctx) {

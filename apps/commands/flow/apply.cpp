@@ -4,6 +4,7 @@
 #include "apps/cli/command_list.hpp"
 #include "apps/cli/local_inputs.hpp"
 #include "apps/render/text.hpp"
+#include "config/definitions/definition_changes.hpp"
 #include "config/definitions/definition_file.hpp"
 #include "config/definitions/toml_limits.hpp"
 #include "config/definitions/user_input.hpp"
@@ -28,6 +29,8 @@ namespace {
 
 void declare_apply(po::options_description& x) {
   x.add_options()("check", "only check the files; needs no cluster")(
+    "diff", "only say which jobs and keys would change; it sends the inputs to "
+            "compare them")(
     "strict", "treat warnings as errors: apply nothing if there is one");
 }
 
@@ -36,6 +39,7 @@ struct apply_order {
   proto::DefinitionCommand all;
   std::vector<std::string> warnings;
   bool is_strict = false;
+  bool is_diff = false;
   /// Files by the names of their flows, and of their other definitions.
   std::map<std::string, std::string> flow_files;
   std::map<std::string, std::string> other_files;
@@ -172,6 +176,9 @@ void take_changes(google::protobuf::RepeatedPtrField<T>& from,
                : is_new ? " is new" + jobs_text(x)
                         : " is changed" + jobs_text(x))
             + "\n";
+    if (!same && !is_new)
+      for (auto& line : describe_changes(old->second, x))
+        said += "  " + printable(line) + "\n";
     if (!same)
       to.Add(std::move(x));
   }
@@ -235,7 +242,8 @@ exit_code apply_all(context& ctx, apply_order order) {
   take_changes(*all.mutable_put_calendars(), known.calendars,
                *change.mutable_put_calendars(), said);
   proto::Reply reply;
-  if (change.ByteSizeLong() > 0 && !ctx.ask(std::move(request), reply, code))
+  if (change.ByteSizeLong() > 0 && !order.is_diff
+      && !ctx.ask(std::move(request), reply, code))
     return code;
   ctx.out << said;
   // The cluster knows the other definitions, but sees only what has changed.
@@ -299,6 +307,10 @@ result<action> prepare_apply(const arguments& args) {
     return okay.error();
   apply_order order;
   order.is_strict = args.has("strict");
+  order.is_diff = args.has("diff");
+  if (order.is_diff && args.has("check"))
+    return usage_error(
+      "--diff needs a cluster, so it does not work with --check");
   auto& flows = order.flow_files;
   auto& others = order.other_files;
   for (auto& file : args.words) {
@@ -329,10 +341,10 @@ const command apply_command_info{
   .brief = "define flows, triggers and calendars",
   .synopsis = "[options] FILE...",
   .text
-  = "Files are in TOML (docs/reference/flows.md, docs/reference/triggers.md). A definition\n"
-    "replaces an older one of the same name; runs in progress keep theirs.\n"
-    "All files are applied, or none. Inputs are stored with them; their paths\n"
-    "begin in the folder of the file.\n"
+  = "Files are in TOML: see docs/reference/flows.md and triggers.md. A\n"
+    "definition replaces an older one of the same name; runs in progress keep\n"
+    "theirs. All files are applied, or none. Inputs are stored with them;\n"
+    "their paths begin in the folder of the file.\n"
     "\n"
     "Example: coppice apply --check nightly.toml\n",
   .declare = declare_apply,

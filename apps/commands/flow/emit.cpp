@@ -69,7 +69,8 @@ const command emit_command_info{
   .name = "emit",
   .brief = "send an event to triggers",
   .synopsis = "[options] NAME",
-  .text = "Starts the triggers that wait for this event (docs/reference/triggers.md).\n"
+  .text = "Starts the triggers that wait for this event; see\n"
+          "docs/reference/triggers.md.\n"
           "\n"
           "Example: coppice emit order-paid --data '{\"order\": 17}'\n",
   .declare = declare_emit,

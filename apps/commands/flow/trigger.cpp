@@ -244,9 +244,10 @@ const command trigger_command_info{
               "fire NAME | pause NAME... | resume NAME... | history NAME | "
               "remove NAME... | import CRONTAB",
   .text
-  = "'coppice apply' defines triggers (docs/reference/triggers.md). 'next' shows when\n"
-    "one is due; for a cron expression, it needs no cluster. 'fire' starts\n"
-    "the trigger's work now. 'import' prints a trigger file equivalent to a\n"
+  = "'coppice apply' defines triggers (docs/reference/triggers.md). 'next'\n"
+    "shows when one is due; for a cron expression, it needs no cluster. "
+    "'fire'\n"
+    "starts the trigger's work now. 'import' prints a trigger file for a\n"
     "crontab.\n"
     "\n"
     "Example: coppice trigger next --zone Europe/Berlin '30 2 * * MON-FRI'\n"

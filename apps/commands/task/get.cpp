@@ -133,7 +133,7 @@ exit_code show_store(context& ctx, bool json) {
 result<get_order> read_get_order(const arguments& args) {
   if (auto okay = expect_words(args, 1, 2, "a task id"); !okay)
     return okay.error();
-  if (auto okay = check_task_path(args.words[0]); !okay)
+  if (auto okay = expect_task_id(args.words[0]); !okay)
     return okay.error();
   get_order out{args.words[0], args.words.size() > 1 ? args.words[1] : "", "."};
   if (!stays_inside(out.pattern))

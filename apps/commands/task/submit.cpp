@@ -80,8 +80,9 @@ const command submit_command_info{
   .brief = "submit many tasks from a JSON file",
   .synopsis = "[options] FILE|-",
   .text
-  = "Each JSON object is a task (docs/reference/commands.md lists the fields). Objects\n"
-    "may be one per line, span several lines, or be in a list:\n"
+  = "Each JSON object is a task (docs/reference/commands.md lists the "
+    "fields).\n"
+    "Objects may be one per line, span several lines, or be in a list:\n"
     "\n"
     "  "
     "{\"kind\":\"exec\",\"exec\":{\"argv\":[\"/bin/"

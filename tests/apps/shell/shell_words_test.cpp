@@ -86,6 +86,10 @@ CAF_TEST(tables and sentences fit the terminal) {
   std::vector<std::vector<std::string>> rows{{"1.1.1", std::string(60, 'x')}};
   fit_tables(40);
   auto table = render_table({"ID", "WORK"}, rows);
+  CAF_CHECK_EQUAL(
+    render_table({"ID", "CAUSE"},
+                 {{"1", "price, piece 5 (a.csv), on w1, exit 1: no such row"}}),
+    "ID  CAUSE\n1\n  price, piece 5 (a.csv), on w1, exit 1:\n  no such row\n");
   fit_tables(0);
   for (size_t begin = 0; begin < table.size();) {
     auto end = table.find('\n', begin);

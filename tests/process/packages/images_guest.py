@@ -19,7 +19,8 @@ OCI = "application/vnd.oci.image."
 SETUP = f"""
 modprobe -a overlay fuse loop squashfs
 htpasswd -Bbc /etc/docker/registry/users {LOGIN.replace(':', ' ')}
-echo '{{version: 0.1, http: {{addr: "{REGISTRY}"}}, storage: {{filesystem: {{rootdirectory: /var/lib/docker-registry}}}},
+echo '{{version: 0.1, http: {{addr: "{REGISTRY}"}},
+  storage: {{filesystem: {{rootdirectory: /var/lib/docker-registry}}}},
   auth: {{htpasswd: {{realm: trial, path: /etc/docker/registry/users}}}}}}' >/etc/docker/registry/config.yml
 systemctl restart docker-registry
 mkdir -p /etc/coppice/secrets /etc/systemd/system/coppice.service.d layer/bin oci/blobs/sha256
@@ -65,7 +66,8 @@ def push(version):
                            "layers": [blob("layer.v1.tar+gzip", gzip.compress(layer, 1))]}).encode()
     send("PUT", f"{top}/manifests/1", manifest, OCI + "manifest.v1+json")
     index = json.dumps({"schemaVersion": 2, "manifests": [blob("manifest.v1+json", manifest)]})
-    sh(f"""cd oci; echo '{index}' >index.json; echo '{{"imageLayoutVersion":"1.0.0"}}' >oci-layout; tar cf ../tool.tar *""")
+    sh(f"""cd oci; echo '{index}' >index.json; echo '{{"imageLayoutVersion":"1.0.0"}}' >oci-layout
+           tar cf ../tool.tar *""")
 
 
 def run(options, script, status=0):
@@ -90,13 +92,14 @@ def protocol():
         [ -n "$COPPICE_CHECKPOINT" ] || { echo saved >state; coppice checkpoint state; exit 7; }
         echo $(cat given - "$COPPICE_CHECKPOINT") $OWN "$WORD" >out""")
     assert sh("cat out") == 'given given saved own a $(b) "c"\n', said
-    until("version-1", f"coppice task {said.split()[0]}")
+    until("version-1", "coppice task 1.1.1")
 
 
 def limits():
     """--ram, adoption, and one signal for a cancel"""
     assert "out of memory" in run(f"-f {IMAGE} --attempts=1 --ram=100M", "dd if=/dev/zero of=/dev/null bs=180M", 137)
-    task = run(f"{IMAGE} --stop-timeout=5s", "trap 'echo told' TERM; setsid sleep 777 & echo began; while :; do wait || :; done")
+    task = run(f"{IMAGE} --stop-timeout=5s",
+               "trap 'echo told' TERM; setsid sleep 777 & echo began; while :; do wait || :; done")
     until("began", f"coppice logs {task}")
     sh(f"kill -9 {json.loads(sh('coppice nodes --json'))['pid']}")
     until("adopts 1 commands", "journalctl -u coppice -n 20")
@@ -106,8 +109,8 @@ def limits():
 
 def registry():
     """a tag that moves between two attempts, wrong names, and a registry that is away"""
-    task = run(f"-w {IMAGE} --split=2 --pool=one:1 --attempts=1", "cat /version; [ $COPPICE_PIECE$COPPICE_ATTEMPT != 01 ]",
-               1).split()[0]
+    task = run(f"-w {IMAGE} --split=2 --pool=one:1 --attempts=1",
+               "cat /version; [ $COPPICE_PIECE$COPPICE_ATTEMPT != 01 ]", 1).split()[0]
     push(2)
     sh(f"coppice retry {task}; coppice watch {task}")
     assert sh(f"coppice logs {task}/0; coppice logs {task}/1").count("version-1") == 2
@@ -129,8 +132,8 @@ def archives():
 
 def service():
     """a service keeps its digest, takes a new one in a restart, and is rolled back"""
-    pathlib.Path("web").write_text(f"[service.web]\nimage = {REGISTRY}/team/tool:1\nimage_login = LOGIN\nmin_healthy = 0s\n"
-                                   "command = httpd -f -p 127.0.0.1:{port} -h /\n")
+    pathlib.Path("web").write_text(f"[service.web]\nimage = {REGISTRY}/team/tool:1\nimage_login = LOGIN\n"
+                                   "min_healthy = 0s\ncommand = httpd -f -p 127.0.0.1:{port} -h /\n")
     sh("coppice service apply --wait web")
     push(1)
     for step, version in ("service apply", 2), ("regenerate", 2), ("service restart", 1), ("service rollback", 2):

@@ -95,7 +95,8 @@ def health(*place):
     with ServiceCluster(*place, "vw") as x:
         (fine := x.folder / "fine").touch()
         x.apply("db", "command = sh -c 'rm $COPPICE_DATA/tried && sleep 999 || touch $COPPICE_DATA/tried'",
-                "port = none", f"health_command = sh -c 'sleep 0.5; cat {fine}'", "health_interval = 100ms", waits=False)
+                "port = none", f"health_command = sh -c 'sleep 0.5; cat {fine}'", "health_interval = 100ms",
+                waits=False)
         x.ready("db")
         assert x.service("db")["failures"] == "1"
         fine.unlink()

@@ -15,7 +15,8 @@ import side_by_side
 from service_cluster import ServiceCluster
 
 NAMES = ["a", "b", "ab", "a.log", "a b", "#a", "!a", "é", "1", "[a]"]
-PARTS = [*NAMES, "*", "**", "?", "??", "a*", "*.log", "[a-b]", "[!a]", "[[:digit:]]", "\\#a", "\\!a", "[a", "\\[a]", "[]a]"]
+PARTS = [*NAMES, "*", "**", "?", "??", "a*", "*.log", "[a-b]", "[!a]", "[[:digit:]]",
+         "\\#a", "\\!a", "[a", "\\[a]", "[]a]"]
 LIST = ["sh", "-c", "find . -type f | cut -c3-"]
 PYTHON = "import coppice, sys; x = coppice.Client().run(sys.argv[1:], input='.'); x.result(); print(x.logs(), end='')"
 
@@ -80,7 +81,8 @@ def warnings(*place):
 def reuse(*place):
     with ServiceCluster(*place) as x:
         (x.folder / "data").write_text("fresh\n")
-        job = x.ask("run", "--split=150", "--attempts=1", "--input", x.folder / "data", "--output=data", "--", "sh", "-ec",
+        job = x.ask("run", "--split=150", "--attempts=1", "--input", x.folder / "data", "--output=data",
+                    "--", "sh", "-ec",
                     "mkdir new; echo {{piece}} >>data; sleep 0.02").strip()
         x.ask("regenerate", "--wait", "v")
         x.ask("watch", job)
@@ -104,8 +106,10 @@ def reporter(*place):
         odd = ["5", "5", "a/b", "1.5", ".5", "7.", "1.2.3", "5%", "", "a b", "a\nb", "-x", "--", "a//b", "--weight=2",
                "--weight=0", "x" * 5000, "\\"]
         for words in [["stage", "--weight=2", "a/b", "5"],
-                      *([chance.choice(["progress", "stage", "result"]), *chance.choices(odd, k=n % 4)] for n in range(90))]:
+                      *([chance.choice(["progress", "stage", "result"]), *chance.choices(odd, k=n % 4)]
+                        for n in range(90))]:
             assert say(x.folder / "v/bin/coppice", words) == say(x.binary, words), words
+        assert '"result":"-5"' in x.ask("run", "--wait", "--json", "--priority", "-1", "--", "coppice", "result", "-5")
         said = x.ask("run", "--wait", "--json", "--", "sh", "-c", 'coppice result "$(coppice --version)"')
         assert json.loads(said.splitlines()[-1])["result"].startswith("coppice ")
 

@@ -50,6 +50,11 @@ def failures(*place):
         x.ask("retry", job := done.stdout.strip())
         x.ask("watch", job)
         assert json.loads(x.ask("task", "--json", job))["pieces"]["succeeded"] == 100
+        for name, text, why in (("link.sh", 'ln -s "$PWD/link.sh" "$COPPICE_ENVIRONMENT"', "copy the file"),
+                                ("typo.yml", "dependancies: [jq]", "needs 'dependencies'"),
+                                ("set.yml", "dependencies: [jq]\nvariables: {A: b}", "the option 'env'")):
+            (x.folder / name).write_text(text)
+            assert why in x.run("run", "--wait", "--attempts=1", "--setup", x.folder / name, "--", "true").stderr
         assert "beyond Coppice" in x.run("run", "--in=1h", "--", "podman", "run", "x").stderr
 
 

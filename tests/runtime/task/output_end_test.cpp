@@ -44,6 +44,8 @@ CAF_TEST(the line is the error and not what follows it) {
      "x.ValueError: 2 faults"},
     {"Error: no module 'a'\nRequire stack:\n- /n.js\n    at load (x:1)\n",
      "Error: no module 'a'"},
+    {"  File \"x\"\nValueError: \nAll fits failed.\nWhy\n",
+     "ValueError: All fits failed."},
     {"Error: tried again\nno disk\n", "no disk"},
     {"no disk\ncoppice: killed the processes\n", "no disk"},
     {"coppice: the only line\n", "coppice: the only line"},

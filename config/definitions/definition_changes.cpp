@@ -1,0 +1,103 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "config/definitions/definition_changes.hpp"
+
+#include <boost/algorithm/string/join.hpp>
+#include <google/protobuf/util/message_differencer.h>
+
+#include <map>
+#include <set>
+#include <utility>
+
+namespace coppice {
+
+namespace {
+
+using google::protobuf::FieldDescriptor;
+using google::protobuf::Message;
+
+/// Returns the key that sets a field in a file.
+std::string key_of(const FieldDescriptor& x) {
+  static const std::map<std::string, std::string> others{
+    {"Environment.archive", "image"},
+    {"Environment.inputs", "setup_input"},
+    {"Environment.login", "image_login"},
+    {"ExecLimits.memory_bytes", "memory"},
+    {"ExecLimits.memory_max_bytes", "memory_max"},
+    {"ExecPayload.argv", "command"},
+    {"ExecPayload.secrets", "secret"},
+    {"RequestPayload.method", "request"},
+    {"RequestPayload.path", "request"},
+    {"Split.count", "split"},
+    {"Split.items", "split"},
+    {"TaskFiles.excludes", "exclude"},
+    {"TaskFiles.inputs", "input"},
+    {"TaskFiles.outputs", "output"},
+    {"TaskResources.ram_bytes", "ram"},
+    {"TaskResources.ram_max_bytes", "ram_max"},
+    {"TaskSpec.labels", "label"},
+    {"TaskSpec.pools", "pool"},
+    {"Timeouts.stall", "stall_timeout"},
+    {"Timeouts.stop", "stop_timeout"},
+    {"Timeouts.total", "timeout"},
+  };
+  auto i = others.find(x.containing_type()->name() + '.' + x.name());
+  return i != others.end() ? i->second : x.name();
+}
+
+/// Returns whether the fields within *x* have keys of their own.
+bool has_keys(const FieldDescriptor& x) {
+  auto* type = x.message_type();
+  return type != nullptr && !x.is_repeated()
+         && type->file()->package() == x.file()->package()
+         && type != proto::FileInput::descriptor();
+}
+
+void add_changed_keys(const Message& old, const Message& x,
+                      std::set<std::string>& out) {
+  google::protobuf::util::MessageDifferencer comparison;
+  auto& access = *x.GetReflection();
+  for (int i = 0; i < x.GetDescriptor()->field_count(); ++i) {
+    auto* field = x.GetDescriptor()->field(i);
+    if (comparison.CompareWithFields(old, x, {field}, {field}))
+      continue;
+    if (has_keys(*field))
+      add_changed_keys(access.GetMessage(old, field),
+                       access.GetMessage(x, field), out);
+    else
+      out.insert(key_of(*field));
+  }
+}
+
+} // namespace
+
+std::vector<std::string> describe_changes(const Message& old,
+                                          const Message& x) {
+  std::set<std::string> keys;
+  add_changed_keys(old, x, keys);
+  if (keys.empty())
+    return {};
+  return {"changes " + boost::algorithm::join(keys, ", ")};
+}
+
+std::vector<std::string> describe_changes(proto::Flow old, proto::Flow x) {
+  std::map<std::string, proto::FlowJob> old_jobs;
+  for (auto& job : std::exchange(*old.mutable_jobs(), {}))
+    old_jobs.emplace(job.name(), job);
+  auto jobs = std::exchange(*x.mutable_jobs(), {});
+  auto out = describe_changes(static_cast<const Message&>(old), x);
+  for (auto& job : jobs)
+    if (auto before = old_jobs.extract(job.name()))
+      for (auto& line : describe_changes(before.mapped(), job))
+        out.push_back("job " + job.name() + ' ' + line);
+    else
+      out.push_back("job " + job.name() + " is new");
+  for (auto& [name, job] : old_jobs)
+    out.push_back("job " + name + " is removed");
+  if (out.empty())
+    out.emplace_back("changes only the order or form of its jobs");
+  return out;
+}
+
+} // namespace coppice

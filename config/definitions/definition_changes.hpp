@@ -1,0 +1,20 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/task.pb.h"
+
+#include <string>
+#include <vector>
+
+namespace coppice {
+
+/// Returns a line with the keys that differ between two triggers or calendars.
+std::vector<std::string> describe_changes(const google::protobuf::Message& old,
+                                          const google::protobuf::Message& x);
+
+/// Does the same for two flows, with a line for each job that differs.
+std::vector<std::string> describe_changes(proto::Flow old, proto::Flow x);
+
+} // namespace coppice

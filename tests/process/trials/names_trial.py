@@ -1,0 +1,47 @@
+#!/usr/bin/env python3
+# SPDX-FileCopyrightText: 2026 The Coppice contributors
+# SPDX-License-Identifier: BSD-3-Clause
+
+"""Commands speak of a flow as its file does: by its name, its keys, its items and its days."""
+
+import json
+
+import side_by_side
+from service_cluster import ServiceCluster
+
+FLOW = """flow = "etl/day"
+[trigger]
+cron = "0 1 * * *"
+zone = "Asia/Tokyo"
+[jobs.a]
+script = "echo {{date}} >day"
+output = "day"
+[jobs.b]
+command = "test {{item}} != bad.csv"
+split = ["good.csv"]
+attempts = 1
+"""
+
+
+def names(*place):
+    with ServiceCluster(*place) as x:
+        (file := x.folder / "day.toml").write_text(FLOW + '[jobs.old]\ncommand = "true"')
+        x.ask("apply", file)
+        x.ask("flow", "backfill", "etl/day", "--from=2020-03-04", "--to=2020-03-04")
+        for verb in "history", "status":
+            assert "2020-03-04 01:00 JST" in x.ask("flow", verb, "etl/day")
+        assert "succeeded" in x.ask("explain", "etl/day/b/0")
+        x.ask("get", "etl/day/a", "--to", x.folder)
+        assert (x.folder / "day").read_text() == "2020-03-04\n"
+
+        file.write_text(FLOW.replace("good", "bad").replace("0 1 ", "0 2 ") + 'ram = "1G"\n[jobs.c]\ncommand = "true"')
+        for options in ["--diff"], []:
+            lines = x.ask("apply", *options, file).strip().split("\n  ")[1:]
+            assert lines == ["changes cron", "job b changes ram, split", "job c is new", "job old is removed"], lines
+        assert "as it was" in x.ask("apply", "--diff", file)
+        x.ask("flow", "start", "etl/day")
+        x.says("b, piece 0 (bad.csv), on v, exit 1")
+        assert json.loads(x.ask("task", "--json", "etl/day"))["state"] == "FAILED"
+
+
+side_by_side.main([names])
