@@ -164,7 +164,8 @@ result<> expect_task_id(const std::string& text) {
   if (text.find_first_not_of("0123456789.") < text.find('/')
       && check_output_name(text))
     return ok();
-  return usage_error(quote(text) + " is not a task id such as 1.1.42");
+  return usage_error(quote(text)
+                     + " is not a task id such as 1.1.42, nor PRODUCT/FLOW");
 }
 
 result<std::vector<std::string>> task_ids(const arguments& x, size_t least) {

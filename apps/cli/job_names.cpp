@@ -3,6 +3,7 @@
 
 #include "apps/cli/job_names.hpp"
 
+#include "apps/render/render_outcomes.hpp"
 #include "runtime/output/last_run_finder.hpp"
 #include "runtime/request/request_rules.hpp"
 #include "runtime/request/task_path.hpp"
@@ -12,6 +13,19 @@
 namespace coppice {
 
 namespace {
+
+/// Says what may surprise about the run *id* among the last ones.
+std::string describe_choice(const std::string& id,
+                            const proto::ListReply& runs) {
+  auto out = id;
+  std::string other;
+  for (auto& x : runs.tasks())
+    if (x.id() != id && x.state() == proto::RUNNING)
+      other = "; " + x.id() + " is active, too";
+    else if (x.id() == id && !render_own_time(x).empty())
+      out += ", for " + render_own_time(x);
+  return out + other;
+}
 
 /// Replaces the flow or trigger that begins a path with the id of its last run.
 exit_code find_last_run(context& ctx, std::string& path) {
@@ -25,7 +39,8 @@ exit_code find_last_run(context& ctx, std::string& path) {
     if (auto code = exit_code::success; !ctx.ask(finder.next(), reply, code))
       return code;
     if (auto id = finder.on_reply(reply, step)) {
-      ctx.complain("the last run of " + name + " is " + *id);
+      ctx.complain("the last run of " + name + " is "
+                   + describe_choice(*id, reply.list()));
       path.replace(0, name.size(), *id);
       return exit_code::success;
     }

@@ -172,6 +172,9 @@ std::vector<std::string> row_of(const proto::Task& x, const std::string& name,
   auto has_run = x.began_ms() != 0 && x.state() != proto::SKIPPED
                  && x.state() != proto::WAITING;
   auto end = has_ended(x.state()) ? x.changed_ms() : now;
+  if (x.pieces().failed() > 0 && !is_live(x))
+    done = std::to_string(x.pieces().failed()) + " of "
+           + std::to_string(x.pieces().count()) + " pieces failed";
   return {name, state_name(x.state()), done,
           has_run ? render_duration(end - x.began_ms()) : "",
           x.cause().empty() ? clip(printable(note), longest_note) : note};
@@ -256,7 +259,8 @@ std::string render_run(const proto::Task& run,
   auto out
     = printable(run.product() + "/" + run.name()) + " " + run.id()
       + (time.empty() ? "" : " for " + time) + "  " + render_standing(run, now)
-      + " for " + render_duration(end - begin)
+      + (has_ended(run.state()) ? " after " : " for ")
+      + render_duration(end - begin)
       + parameters_text(run.spec().flow().parameters()) + "\n"
       + render_bar(percent, 22) + " " + render_percent(percent) + "  "
       + std::to_string(ended) + " of " + std::to_string(jobs.size())

@@ -39,7 +39,11 @@ std::string render_failed(const std::vector<proto::Task>& xs) {
   for (auto& x : xs)
     rows.push_back(
       {x.id(), x.product(),
-       clip(printable(x.name().empty() ? x.command() : x.name()), longest_work),
+       clip(printable(x.has_piece() ? "piece " + std::to_string(x.piece())
+                                        + ": " + x.command()
+                      : x.name().empty() ? x.command()
+                                         : x.name()),
+            longest_work),
        state_name(x.state()), render_time(x.changed_ms()), cause_or_error(x)});
   return render_table({"ID", "PRODUCT", "WORK", "STATE", "ENDED", "CAUSE"},
                       rows, {"STATE", "PRODUCT"});

@@ -168,9 +168,14 @@ std::string render_table(const std::vector<std::string>& heading,
       widths[i] = std::max(widths[i], display_width(row[i]));
     }
   }
-  narrow(widths, heading, spare);
+
   auto has_causes = !heading.empty()
                     && (heading.back() == "CAUSE" || heading.back() == "NOTE");
+  if (auto total = total_width(widths);
+      has_causes && table_width > 0 && total > table_width)
+    widths.back()
+      -= std::min(total - table_width, widths.back() - heading.back().size());
+  narrow(widths, heading, spare);
   std::string result;
   for (auto& row : cells) {
     // A cause ends with its message, so it moves below its row instead of being

@@ -76,6 +76,8 @@ std::vector<std::string> describe_changes(const Message& old,
                                           const Message& x) {
   std::set<std::string> keys;
   add_changed_keys(old, x, keys);
+  if (keys.size() > 1)
+    keys.erase("kind"); // It follows from the others.
   if (keys.empty())
     return {};
   return {"changes " + boost::algorithm::join(keys, ", ")};
@@ -87,6 +89,9 @@ std::vector<std::string> describe_changes(proto::Flow old, proto::Flow x) {
     old_jobs.emplace(job.name(), job);
   auto jobs = std::exchange(*x.mutable_jobs(), {});
   auto out = describe_changes(static_cast<const Message&>(old), x);
+  if (old.has_trigger() != x.has_trigger())
+    out.emplace_back(x.has_trigger() ? "its trigger is new"
+                                     : "its trigger is removed");
   for (auto& job : jobs)
     if (auto before = old_jobs.extract(job.name()))
       for (auto& line : describe_changes(before.mapped(), job))

@@ -19,6 +19,8 @@ proto::Concern concern_of(const proto::LastRun& x, const time_zone& zone,
   auto when = zone.format(at_ms / 1'000, now - at_ms / 1'000 < day_s
                                            ? " at %H:%M"
                                            : " on %Y-%m-%d at %H:%M");
+  if (auto name = zone.abbreviation(at_ms / 1'000); name != "UTC")
+    when += ' ' + name;
   proto::Concern out;
   out.set_weight(proto::Concern::WARNING);
   out.set_since_ms(at_ms);

@@ -108,10 +108,10 @@ struct fixture : memory_cluster {
 CAF_TEST_FIXTURE_SCOPE(attempt_files_tests, fixture)
 
 CAF_TEST(an output that is missing or too large costs no other) {
-  policy.max_tree_bytes = 10;
-  write_text(work / "a", "1234");
-  write_text(work / "model", "1234567");
-  write_text(work / "z", "1234");
+  policy.max_tree_bytes = 1 << 20;
+  write_text(work / "a", std::string(400'000, 'a'));
+  write_text(work / "model", std::string(700'000, 'm'));
+  write_text(work / "z", std::string(400'000, 'z'));
   auto missing = store_all({"a", "b", "c"});
   CAF_CHECK(missing.error().message
             == "the command did not write its output 'b', nor 'c'");

@@ -4,9 +4,10 @@
 
 """A Jupyter kernel runs GridSearchCV through Executor, while a worker and a leader are killed."""
 
+import concurrent.futures
+import os
 import pathlib
 import sys
-import threading
 
 sys.path[1:1] = [str(pathlib.Path(__file__).resolve().parents[2] / x) for x in ("sdk/python", "tests/process/trials")]
 
@@ -41,11 +42,15 @@ def main():
             cluster.worker.start()
 
     cluster, printed = Cluster(), []
-    threading.Thread(target=strike, daemon=True).start()
+    os.environ["PYDEVD_DISABLE_FILE_VALIDATION"] = "1"
+    # Nodes end with the thread that has started them, so that must stay.
+    threads = concurrent.futures.ThreadPoolExecutor(1)
+    kills = threads.submit(strike)
     with jupyter_client.manager.run_kernel() as kernel:
         for cell in CELLS:
             reply = kernel.execute_interactive(cell, timeout=900, output_hook=lambda x: printed.append(x["content"]))
             assert reply["content"]["status"] == "ok", reply["content"]
+    kills.result()
     for line in "".join(x.get("text", "") for x in printed).strip().split("\n"):
         print(line.rpartition("\r")[2])
     print(f"tasks that were lost with the worker and ran again: "

@@ -139,7 +139,10 @@ exit_code regenerate_task(context& ctx, const std::string& id,
 
 /// A node may have a name that looks like the id of a task.
 bool names_task(context& ctx, const std::string& target) {
-  return check_task_path(target) && !find_node(look_at_nodes(ctx), target);
+  // SERVICE/N is an instance, and PRODUCT/FLOW/JOB a task.
+  auto is_job = std::ranges::count(target, '/') > 1 && expect_task_id(target);
+  return (is_job || check_task_path(target))
+         && !find_node(look_at_nodes(ctx), target);
 }
 
 exit_code regenerate(context& ctx, const regenerate_order& x) {

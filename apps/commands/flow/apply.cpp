@@ -246,6 +246,8 @@ exit_code apply_all(context& ctx, apply_order order) {
       && !ctx.ask(std::move(request), reply, code))
     return code;
   ctx.out << said;
+  if (order.is_diff)
+    ctx.complain("nothing was applied");
   // The cluster knows the other definitions, but sees only what has changed.
   for (auto& x : reply.change_flows().warnings())
     if (std::ranges::count(order.warnings, x) == 0)

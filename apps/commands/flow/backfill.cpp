@@ -121,8 +121,14 @@ private:
                                           : "--from: " + begin.error().message);
     if (end.value() < zone.parse(options_.from, rounding::down).value())
       return fail(exit_code::usage, "--to is before --from");
-    // Include all of the last day, but nothing in the future.
-    auto last = zone.from_local(zone.to_local(end.value()) + day_s) - 1;
+    // Without a time, include all of the last day. Include nothing in the
+    // future.
+    auto local = zone.to_local(end.value());
+    auto has_time
+      = options_.to.find(':') != std::string::npos && local % day_s != 0;
+    auto last = has_time ? end.value() : zone.from_local(local + day_s) - 1;
+    if (auto next = times_.next(now_ms() / 1'000); next && *next <= last)
+      ctx_.complain("times in the future are left out");
     request_ = {options_.start.parameters(), begin.value(),
                 std::min(last, now_ms() / 1'000), options_.again};
     return true;

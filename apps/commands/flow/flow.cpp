@@ -316,7 +316,7 @@ const command flow_command_info{
     "trigger in a range of days, except those it has already run for.\n"
     "\n"
     "Example: coppice flow start bank/nightly -p day=2026-11-20 --wait\n"
-    "         coppice flow status 1.1.5000\n",
+    "         coppice flow status bank/nightly\n",
   .declare = declare_flow,
   .prepare = prepare_flow,
 };

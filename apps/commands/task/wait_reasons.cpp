@@ -7,18 +7,40 @@
 
 namespace coppice {
 
+namespace {
+
+proto::Reply ask_quietly(context& ctx, const proto::Request& x) {
+  auto reply = ctx.cluster().ask(x);
+  return reply ? reply.value() : proto::Reply{};
+}
+
+/// Explains a task or, if it has parts, the first that has not ended.
+proto::ExplainReply explain_first_part(context& ctx, const std::string& id) {
+  proto::Request request;
+  request.mutable_explain()->set_id(id);
+  auto out = ask_quietly(ctx, request).explain();
+  auto& x = out.task();
+  if (x.state() != proto::RUNNING || x.pieces().running() > 0
+      || !(x.has_pieces() || x.has_jobs()))
+    return out;
+  auto& list = *request.mutable_list();
+  list.set_of(id);
+  list.set_limit(1);
+  for (auto state : {proto::WAITING, proto::LEASED, proto::RUNNING})
+    list.add_states(state);
+  auto parts = ask_quietly(ctx, request).list().tasks();
+  return parts.empty() ? out : explain_first_part(ctx, parts[0].id());
+}
+
+} // namespace
+
 std::string wait_reasons::news(context& ctx) {
   if (clock::now() < due_)
     return {};
   pause_ = std::min<clock::duration>(4 * pause_, std::chrono::hours{1});
   due_ = clock::now() + pause_;
-  proto::Request request;
-  request.mutable_explain()->set_id(id_);
-  auto reply = ctx.cluster().ask(std::move(request));
-  if (!reply)
-    return {};
-  auto& x = reply.value().explain();
-  auto out = id_ + " waits:";
+  auto x = explain_first_part(ctx, id_);
+  auto out = x.task().id() + " waits:";
   for (auto i = 0; i < std::min(x.lines_size(), 3); ++i)
     out += ' ' + printable(x.lines(i));
   auto waits = x.stuck()

@@ -133,6 +133,7 @@ struct fixture : test_coordinator_fixture<> {
     launch();
     launch_event x;
     x.event.mutable_started()->set_id(command().id());
+    x.event.mutable_started()->set_pid(1 << 30); // No process has that.
     tell(x);
   }
 

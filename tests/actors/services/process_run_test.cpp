@@ -27,6 +27,8 @@ CAF_TEST(a command is told its port and who it is) {
                                               {"COPPICE_SERVICE", "web"},
                                               {"COPPICE_INSTANCE", "1"},
                                               {"COPPICE_EPOCH", "4"}};
+  CAF_CHECK(std::filesystem::is_directory(environment["COPPICE_DATA"]));
+  environment.erase("COPPICE_DATA");
   CAF_CHECK(environment == expected);
   auto output = (folder.path() / "services" / "web-1.log").string();
   CAF_CHECK_EQUAL(command().log_file(), output);

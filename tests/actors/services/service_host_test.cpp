@@ -404,6 +404,7 @@ CAF_TEST(a process is followed by its next epoch when it is gone) {
   CAF_CHECK(said().status() != proto::SERVICE_STOPPED);
   launch_event gone;
   gone.event.mutable_exited()->set_signal(SIGKILL);
+  gone.event.mutable_exited()->set_id((*launched)[0].start.id());
   self->send((*launched)[0].observer, gone);
   consume_messages();
   CAF_REQUIRE_EQUAL(launched->size(), 2u);

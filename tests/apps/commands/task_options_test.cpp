@@ -48,6 +48,11 @@ const std::map<std::string, std::string> samples{{"priority", "-3"},
                                                  {"input", "src"},
                                                  {"output", "*.csv"},
                                                  {"exclude", "*.log"},
+                                                 {"exclude_from", ".gitignore"},
+                                                 {"setup", "a.yml"},
+                                                 {"setup_input", "wheels"},
+                                                 {"image", "r.example/a:1"},
+                                                 {"image_login", "LOGIN"},
                                                  {"resume", "state"},
                                                  {"resume_every", "90s"},
                                                  {"stop_signal", "sigusr1"},
@@ -61,7 +66,14 @@ std::string limit_for(const task_option& x) {
          : key == "ram_max"         ? "ram"
          : key == "resume_every"    ? "resume"
          : key == "exclude"         ? "output"
+         : key == "exclude_from"    ? "input"
+         : key == "setup_input"     ? "setup"
+         : key == "image_login"     ? "image"
                                     : "";
+}
+
+std::string value_of_limit(const task_option& x) {
+  return limit_for(x) == "image" ? samples.at("image") : "1GiB";
 }
 
 proto::TaskSpec from_command_line(const task_option& x, std::string value) {
@@ -74,7 +86,7 @@ proto::TaskSpec from_command_line(const task_option& x, std::string value) {
   if (x.form != task_option::shape::flag)
     words[0] += "=" + value;
   if (!limit_for(x).empty())
-    words.insert(words.begin(), "--" + limit_for(x) + "=1GiB");
+    words.insert(words.begin(), "--" + limit_for(x) + "=" + value_of_limit(x));
   boost::program_options::options_description known;
   declare_run_options(known);
   return exec_spec(parse_arguments(words, known, true).value()).value();
@@ -87,7 +99,9 @@ std::string line_of(const task_option& x, std::string value) {
                 + "' }"
             : "'" + value + "'";
   return x.key + (" = " + value)
-         + (limit_for(x).empty() ? "\n" : "\n" + limit_for(x) + " = '1GiB'\n");
+         + (limit_for(x).empty()
+              ? "\n"
+              : "\n" + limit_for(x) + " = '" + value_of_limit(x) + "'\n");
 }
 
 proto::TaskSpec from_file(const std::string& text) {

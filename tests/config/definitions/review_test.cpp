@@ -78,7 +78,9 @@ CAF_TEST(a job that can never start is refused) {
   check_job("request = 'POST /v1/tasks'",
             "error f:5: jobs.a.request: request.path must");
   check_job("command = 'x'\nwhen = 'day != x'",
-            "error f:6: jobs.a.when: 'day != x' compares two fixed");
+            "f:6: jobs.a.when: 'day != x' compares two fixed");
+  check_job("command = 'x'\nwhen = 'bank-day != x'",
+            "error f:6: jobs.a.when: 'bank-day != x' compares two fixed");
   CAF_CHECK(
     said_of("[trigger.'p/t']\nevery = '1h'\ncommand = 'x'\nwhere = "
             "'every-node'\nnode = 'a'")
@@ -189,8 +191,8 @@ CAF_TEST(a stored flow starts whatever apply would say about it) {
     == 3);
   auto warnings = warnings_of_stored(flow, nothing);
   CAF_REQUIRE(warnings.size() == 2);
-  CAF_CHECK(warnings[0].starts_with("jobs.a.command: '&&'"));
-  CAF_CHECK(warnings[1].starts_with("jobs.a.when: "));
+  CAF_CHECK(warnings[1].starts_with("jobs.a.command: '&&'"));
+  CAF_CHECK(warnings[0].starts_with("jobs.a.when: "));
 }
 
 CAF_TEST(a job replaces only the defaults that it contradicts) {

@@ -14,7 +14,7 @@ FLOW = """flow = "etl/day"
 cron = "0 1 * * *"
 zone = "Asia/Tokyo"
 [jobs.a]
-script = "echo {{date}} >day"
+script = "echo $COPPICE_DATE >day"
 output = "day"
 [jobs.b]
 command = "test {{item}} != bad.csv"
@@ -27,7 +27,7 @@ def names(*place):
     with ServiceCluster(*place) as x:
         (file := x.folder / "day.toml").write_text(FLOW + '[jobs.old]\ncommand = "true"')
         x.ask("apply", file)
-        x.ask("flow", "backfill", "etl/day", "--from=2020-03-04", "--to=2020-03-04")
+        x.ask("flow", "backfill", "etl/day", "--from=2020-03-04", "--to=2020-03-04 23:59")
         for verb in "history", "status":
             assert "2020-03-04 01:00 JST" in x.ask("flow", verb, "etl/day")
         assert "succeeded" in x.ask("explain", "etl/day/b/0")
@@ -42,6 +42,13 @@ def names(*place):
         x.ask("flow", "start", "etl/day")
         x.says("b, piece 0 (bad.csv), on v, exit 1")
         assert json.loads(x.ask("task", "--json", "etl/day"))["state"] == "FAILED"
+        assert "1 of 1 pieces failed" in x.ask("flow", "status", "etl/day")
+
+        file.write_text(FLOW + "approve = true")
+        x.ask("apply", file)
+        first = x.ask("flow", "start", "etl/day").strip()
+        x.ask("flow", "start", "etl/day")
+        assert f"{first} is active, too" in x.run("cancel", "etl/day").stderr
 
 
 side_by_side.main([names])

@@ -72,7 +72,8 @@ CAF_TEST(control groups of version 1 count as well) {
   using list = std::vector<std::filesystem::path>;
   CAF_CHECK(control_groups(old)
             == (list{"/sys/fs/cgroup/memory/a/b", "/sys/fs/cgroup/memory/a",
-                     "/sys/fs/cgroup/memory", "/sys/fs/cgroup/pids"}));
+                     "/sys/fs/cgroup/memory", "/sys/fs/cgroup/cpu,cpuacct/c",
+                     "/sys/fs/cgroup/cpu,cpuacct", "/sys/fs/cgroup/pids"}));
   std::istringstream current{"0::/a\nnonsense\n\n"};
   CAF_CHECK_EQUAL(control_groups(current).front().string(), "/sys/fs/cgroup/a");
 }

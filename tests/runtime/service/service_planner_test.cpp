@@ -274,11 +274,15 @@ CAF_TEST(what fails is tried again elsewhere and ever more slowly) {
   now += 100ms;
   poll_all();
   step();
+  CAF_MESSAGE(
+    "a process may have files on its node, so it gets a second chance");
+  CAF_CHECK_EQUAL(node(), "a");
+  pass(4s);
   CAF_CHECK_EQUAL(node(), "b");
   reports["b"] = proto::SERVICE_FAILED;
   commands = 0;
   pass(120s);
-  // Two commands for each attempt. Pauses: 2, 4, 8, 16, 32 and 60 seconds.
+  // Two commands for each attempt. Pauses: 4, 8, 16, 32 and 60 seconds.
   CAF_CHECK(commands >= 8 && commands <= 16);
 }
 

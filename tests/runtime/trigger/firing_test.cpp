@@ -52,9 +52,10 @@ CAF_TEST(parameters get dates and events and nothing else) {
     "with.a: '{{ run }}' has no value"));
 }
 
-CAF_TEST(a mistaken date in a command is refused) {
+CAF_TEST(a mistaken date in a command is found but not refused) {
   trigger.mutable_task()->mutable_exec()->add_argv("{{date - 1}}");
-  CAF_CHECK(check_trigger_values(trigger).error().message.starts_with(
+  CAF_CHECK(check_trigger_values(trigger).has_value());
+  CAF_CHECK(check_trigger_dates(trigger).error().message.starts_with(
     "command: '{{date - 1}}'"));
 }
 
