@@ -134,6 +134,7 @@ export function Node({ name }) {
       actions=${html`<${Actions} name=${name} state=${state} />`}><${State} state=${state} word=${name} /><//>
     <section class="why">${notes.map((x) => html`<p>${x}</p>`)}
       ${node.resources && html`<p class="soft">${describeResources(node.resources)}</p>`}</section>
-    <div class="two"><div><${History} series=${history?.series} cuts=${rows} /><${RunsHere} name=${name} /></div>
+    <div class="two"><div>${history && html`<${History} series=${history.series} cuts=${rows} />`}
+        <${RunsHere} name=${name} /></div>
       <div>${state !== 'down' && html`<${Parts} name=${name} />`}</div></div></main>`;
 }

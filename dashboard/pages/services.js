@@ -104,7 +104,7 @@ export function Service({ name }) {
     <section class="why"><p>${storyOf(x, history?.series ?? [], traffic)}</p>
       ${x.lastFailure && html`<p class="soft">Last failure: ${x.lastFailure}</p>`}</section>
     ${isNative(x) ? html`<p class="soft">A native service is part of its node, and shares its memory.</p>`
-    : html`<${History} series=${history?.series} cuts=${rows} limit=${Number(x.spec.memoryLimit ?? 0)} />`}
+    : history && html`<${History} series=${history?.series} cuts=${rows} limit=${Number(x.spec.memoryLimit ?? 0)} />`}
     <${Section} title="Instances"><div class="wrap"><table><thead><tr><th>No.</th><th>State</th><th>Node</th>
       <th>For</th><th>Revision</th><th class="wide">Epoch</th><th class="wide">Address</th></tr></thead>
       <tbody>${x.places?.map((y) => html`<${Place} key=${y.epoch} x=${y} />`)}</tbody></table></div><//>

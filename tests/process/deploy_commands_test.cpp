@@ -168,10 +168,14 @@ CAF_TEST(a gauge and an orphan and a hang each get an instance regenerated) {
   CAF_CHECK(is_regenerated_after("/orphan", "of 100 MiB"));
   CAF_CHECK(is_regenerated_after("/hang", "it has not answered for"));
   get("/crash");
-  CAF_CHECK(eventually([&] { return says({"events"}, "moves from"); }));
+  CAF_CHECK(eventually([&] {
+    return says({"service", "list"}, "4 (1 failed)");
+  }));
   CAF_CHECK(says({"events"}, "service web/0 failed on node"));
-  CAF_CHECK(says({"service", "logs", "--tail", "1", "web"}, "the reason of"));
-  CAF_CHECK(says({"service", "list"}, "4 (1 failed)"));
+  CAF_CHECK(says({"service", "logs", "web"}, "the reason of"));
+  CAF_MESSAGE("after one failure, it stays with its files");
+  CAF_CHECK(eventually([&] { return get().status == 200; }));
+  CAF_CHECK(!says({"events"}, "moves from"));
 }
 
 CAF_TEST(a daemon without a port is stopped and started) {

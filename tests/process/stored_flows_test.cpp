@@ -233,9 +233,13 @@ struct fixture : stored_data {
   }
 
   /// Both attempts of 1.1.1 ran on a fleet, and the service has had two inputs.
+  /// 1.1.2 has a setup.
   void check_format_21() {
     start();
-    check_tasks(formats / "21/tasks.json", 1);
+    check_tasks(formats / "21/tasks.json", 2);
+    CAF_CHECK_EQUAL(coppice({"retry", "1.1.2"}).code, 0);
+    CAF_CHECK_EQUAL(coppice({"watch", "1.1.2"}).code, 0);
+    CAF_CHECK(says({"logs", "1.1.2"}, "prepared"));
     CAF_CHECK(says({"logs", "1.1.1"}, "attempt 2"));
     CAF_CHECK(says({"service", "show", "cat"}, R"("stopsMain":true)"));
     CAF_CHECK(eventually([&] {
@@ -249,7 +253,7 @@ struct fixture : stored_data {
   }
 };
 
-constexpr int64_t format_21_at = 1'798'574'231;
+constexpr int64_t format_21_at = 1'798'586'713;
 
 constexpr int64_t format_20_at = 1'798'547'446;
 

@@ -95,7 +95,7 @@ class ClientTest(ClusterTest):
     def test_a_failure_has_its_cause(self):
         argv = python("coppice.result(6 // int(sys.argv[1]))", "{{item}}")
         failure = pickle.loads(pickle.dumps(self.failure_of(self.client.map(argv, [1, 0], attempts=1))))
-        self.assertRegex(str(failure), "failed: piece 1, on w, exit 1: ZeroDivisionError")
+        self.assertRegex(str(failure), r"failed: piece 1 \(0\), on w, exit 1: ZeroDivisionError")
         self.assertEqual((failure.code, failure.exit_status, failure.output[:9]), ("exit_1", 1, "Traceback"))
         first, second, third = self.client.map(argv, [1, 0, 3], attempts=1, max_failed=1).result()
         self.assertEqual((first, second.code, third), ("6", "exit_1", "2"))

@@ -427,9 +427,9 @@ CAF_TEST(a process has the time that it takes to save its state) {
   x.set_version(++version);
   x.mutable_services(0)->mutable_places(0)->set_status(proto::SERVICE_LEAVING);
   answer(x);
-  pass(650s);
+  pass(660s);
   auto why = said().why();
-  CAF_CHECK_EQUAL(why, "");
+  CAF_CHECK(why.starts_with("it has up to 10s to stop"));
   pass(15s);
   why = said().why();
   CAF_CHECK_EQUAL(why, "it did not stop in time");

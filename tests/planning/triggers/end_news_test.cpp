@@ -133,7 +133,7 @@ CAF_TEST(the last run is the one that was due last) {
   auto concern = concern_of(last(), berlin, now);
   CAF_CHECK_EQUAL(
     concern.text(),
-    "etl/nightly failed at 18:06 CET: price, on w2, exit 1: no price");
+    "etl/nightly failed at 18:06 CEST: price, on w2, exit 1: no price");
   CAF_CHECK_EQUAL(concern.hint(), "coppice logs 3.1.13/price");
   CAF_MESSAGE("a run by hand counts");
   auto by_hand = end_of("etl/nightly", proto::SUCCEEDED);

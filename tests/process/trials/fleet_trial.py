@@ -8,6 +8,7 @@ import json
 import os
 import signal
 import subprocess
+import time
 
 import side_by_side
 from clocked_cluster import eventually
@@ -68,6 +69,18 @@ def leaving(*place):
         assert x.task(task)["state"] == "SUCCEEDED" and x.ask("logs", task) == "attempt 3\n"
 
 
+def shutdown(*place):
+    """A machine that shuts down may signal a command before its worker. That costs no try."""
+    with FleetCluster(*place) as x:
+        x.found()
+        worker = x.join(x.invite_fleet("spot"))
+        task = x.ask("run", "--attempts=1", "--label=fleet=spot", "--", "sh", "-c", "echo $$; exec sleep 99").strip()
+        os.kill(int(eventually(lambda: x.run("logs", task).stdout, "it runs")), signal.SIGTERM)
+        time.sleep(0.01)
+        assert worker.stop() == 0
+        assert x.task(task)["state"] == "WAITING", x.task(task)
+
+
 def silence(*place):
     with FleetCluster(*place, lease_duration="2s") as x:
         x.found()
@@ -116,4 +129,4 @@ def clones(*place):
         assert x.ask("forget", "--down") == "v is forgotten\n" and set(x.rows("nodes")) == {"a", "copy"}
 
 
-side_by_side.main([files, leaving, silence, clones])
+side_by_side.main([files, leaving, shutdown, silence, clones])
