@@ -175,9 +175,14 @@ void exec_host_state::on_tick() {
   if (now < next_tick)
     return; // An earlier tick has taken its place.
   next_tick = time_point::max();
+  // A node that stops may ask for a checkpoint before it hears of the exit.
+  auto was_asked = [](const exec_attempt& x) {
+    std::error_code ignored;
+    return exists(x.start.folder / "checkpoint-wanted", ignored);
+  };
   for (auto i = attempts.begin(); i != attempts.end();)
     if (auto& x = (i++)->second; x.doubtful_exit && x.look_at <= now)
-      end_doubt(x, x.is_stopped());
+      end_doubt(x, x.is_stopped() || was_asked(x));
   auto first = time_point::max();
   for (auto& [id, x] : attempts) {
     if (x.look_at <= now) {

@@ -105,7 +105,7 @@ class Cluster:
         eventually(lambda: self.rows("task", task)[0]["state"] == "SUCCEEDED", f"the end of {task}", pause=0.1)
 
     def says(self, text):
-        eventually(lambda: text in self.run("status").stdout, f"status with '{text}'", pause=0.2)
+        eventually(lambda: text in " ".join(self.run("status").stdout.split()), f"status with '{text}'", pause=0.2)
 
     def check(self, path):
         return subprocess.run([self.binary, "check", path], capture_output=True, text=True, check=False)
