@@ -7,8 +7,8 @@
 #include <cstdint>
 #include <string_view>
 
-// May a request be delivered again? Pure. docs/reference/gateways.md has the rule for
-// users.
+// May a request be delivered again? Pure. docs/reference/gateways.md has the
+// rule for users.
 
 namespace coppice::forward {
 

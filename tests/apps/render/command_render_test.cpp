@@ -326,7 +326,8 @@ CAF_TEST(specs that are no specs are refused on one line) {
   says("null", "JSON");
   says("nonsense\x1b[2J", "JSON");
   says(R"({"kind":"noop","kindness":1})", "kindness");
-  says(R"({"kind":"noop","kindness":1})", "docs/reference/commands.md names the fields");
+  says(R"({"kind":"noop","kindness":1})",
+       "docs/reference/commands.md names the fields");
   says("[]", "a task is one object in braces");
   says("{", "a brace, a bracket or a quote is not closed");
   says(R"({"timeouts":{"total":"soon"}})", "; write a time such as \"90s\"");
