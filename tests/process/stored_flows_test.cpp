@@ -253,7 +253,7 @@ struct fixture : stored_data {
   }
 };
 
-constexpr int64_t format_21_at = 1'798'586'713;
+constexpr int64_t format_21_at = 1'798'593'233;
 
 constexpr int64_t format_20_at = 1'798'547'446;
 

@@ -46,6 +46,8 @@ def files(*place):
         x.ask("tls", "revoke", "spot")
         ends(worker)
         file.write_text(word)
+        # Revocations take up to 2 s. Until then a manager may admit a worker, which leaves at once.
+        time.sleep(2)
         x.refuses("is revoked", "node", "--join", file)
         assert other.stop() == 0 and not list(x.scratch.iterdir())
 
