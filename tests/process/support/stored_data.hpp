@@ -27,7 +27,8 @@ struct stored_data {
     using namespace std::chrono;
     auto now = duration_cast<seconds>(system_clock::now().time_since_epoch());
     auto ahead = date - now.count();
-    node.set_clock((ahead < 0 ? "" : "+") + std::to_string(ahead));
+    clock_offset = (ahead < 0 ? "" : "+") + std::to_string(ahead);
+    node.set_clock(clock_offset);
   }
 
   void start() {
@@ -41,7 +42,10 @@ struct stored_data {
     auto backup = (folder.path() / "backup").string();
     run("zstd -qd " + archive.string() + " -o " + backup);
     auto config = (folder.path() / "single.conf").string();
-    auto done = run_coppice({"restore", backup, "--config", config});
+    // A restore sets the date of the state, so it needs the node's clock.
+    auto done = run_program({"/usr/bin/faketime", "-m", "--exclude-monotonic",
+                             "-f", clock_offset, COPPICE_BINARY, "restore",
+                             backup, "--config", config});
     CAF_REQUIRE_EQUAL(done.err, "");
   }
 
@@ -93,6 +97,7 @@ struct stored_data {
   temp_folder folder;
   uint16_t port = free_port();
   real_node node;
+  std::string clock_offset = "+0";
 };
 
 } // namespace coppice::test
