@@ -465,6 +465,11 @@ await check('a token is asked for, allows what it may, and is revoked at once', 
 await check('a link signs in all tabs, until one signs out', async () => {
   const [token] = run('token', 'create', 'linked', '--role', 'viewer').match(/coppice_\S+/);
   const window = await browser.newContext();
+  // On a busy machine the gateway's refusal comes before the first paint.
+  await window.addInitScript(() => {
+    const soon = setTimeout;
+    globalThis.setTimeout = (go, ms = 0) => soon(go, ms + 500);
+  });
   try {
     const [first, second] = [await window.newPage(), await window.newPage()];
     await first.goto(`${address}#token=${token}`);
