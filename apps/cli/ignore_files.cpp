@@ -14,12 +14,18 @@ result<> read_ignore_file(const std::filesystem::path& file,
   auto bytes = read_user_input(file, size_t{1} << 20);
   if (!bytes)
     return usage_error(bytes.error().message);
-  out.add(bytes.value());
-  if (out.size() <= 10'000)
-    return ok();
-  out = {};
-  return usage_error(in_quotes(file.string())
-                     + " has more than 10000 patterns");
+  auto foreign = out.add(bytes.value());
+  if (out.size() > 10'000) {
+    out = {};
+    return usage_error(in_quotes(file.string())
+                       + " has more than 10000 patterns");
+  }
+  // It would match nothing, and files would be sent that were meant to stay.
+  if (foreign != 0)
+    return usage_error("line " + std::to_string(foreign) + " of "
+                       + in_quotes(file.string())
+                       + " is not UTF-8; save the file in that encoding");
+  return ok();
 }
 
 bool ignore_files::ignores(const file_source& x, bool is_folder) {

@@ -4,6 +4,7 @@
 #include "runtime/files/ignore_rules.hpp"
 
 #include "runtime/text/text_decoder.hpp"
+#include "runtime/text/utf8.hpp"
 
 #include <boost/algorithm/string/split.hpp>
 #include <fnmatch.h>
@@ -77,17 +78,24 @@ bool parts_match(const path_parts& pattern, const path_parts& path) {
 
 } // namespace
 
-void ignore_rules::add(std::string_view bytes) {
+size_t ignore_rules::add(std::string_view bytes) {
+  size_t number = 0;
+  size_t foreign = 0;
   std::istringstream lines{decode_lines(bytes)};
   for (std::string line; std::getline(lines, line);) {
+    ++number;
+    if (line.starts_with('#'))
+      continue;
+    if (foreign == 0 && !is_valid_utf8(line))
+      foreign = number;
     line.resize(line.find_last_not_of('\r') + 1);
     size_t end = 0;
     for (size_t i = 0; i < line.size(); ++i)
       if (line[i] != ' ')
         end = (line[i] == '\\' ? ++i : i) + 1;
-    if (!line.starts_with('#'))
-      add_line(line.substr(0, end));
+    add_line(line.substr(0, end));
   }
+  return foreign;
 }
 
 void ignore_rules::add_line(std::string_view line) {

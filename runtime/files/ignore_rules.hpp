@@ -12,8 +12,9 @@ namespace coppice {
 /// The patterns of files such as .gitignore, by git's rules. Pure.
 class ignore_rules {
 public:
-  /// Adds the lines of a file in any encoding. They win over earlier ones.
-  void add(std::string_view bytes);
+  /// Adds the lines of a file in UTF-8 or UTF-16. They win over earlier ones.
+  /// @returns The first line whose pattern has another encoding, or else 0.
+  size_t add(std::string_view bytes);
 
   /// Returns whether the last pattern that matches leaves *path* out; `nullopt`
   /// if none matches. It does not look at the folders above it.

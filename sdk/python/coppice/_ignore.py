@@ -47,15 +47,19 @@ def parse_rule(line: str) -> Rule:
     return Rule(re.compile(re.sub("(\0/)+", "(?:.*/)?", pattern), re.S), line.startswith("!"), line.endswith("/"))
 
 
-def read_rules(file: str | Path) -> list[Rule]:
-    """Reads a file with git's rules, in UTF-8 or UTF-16."""
+def read_rules(file: str | Path, is_strict: bool = True) -> list[Rule]:
+    """Reads a file with git's rules, in UTF-8 or UTF-16. If *is_strict*, refuses a pattern that is neither."""
     with open(file, "rb") as source:
         data = source.read(MOST_BYTES + 1)
     if len(data) > MOST_BYTES:
         raise ValueError(f"'{file}' is larger than 1 MiB")
     if data[:2] in (b"\xff\xfe", b"\xfe\xff") or 0 in data[:2]:
         data = data.decode("utf-16-be" if data[0] in (0, 0xFE) else "utf-16-le", "replace").encode()
-    lines = (re.sub(r"(\\.)| +$", r"\1", x.decode("latin-1")) for x in data.removeprefix(b"\xef\xbb\xbf").splitlines())
+    written = data.removeprefix(b"\xef\xbb\xbf").splitlines()
+    for number, line in enumerate(written, 1):
+        if is_strict and not line.startswith(b"#") and line.decode(errors="ignore").encode() != line:
+            raise ValueError(f"line {number} of '{file}' is not UTF-8; save the file in that encoding")
+    lines = (re.sub(r"(\\.)| +$", r"\1", x.decode("latin-1")) for x in written)
     return [parse_rule(x) for x in lines if x and not x.startswith("#")]
 
 
@@ -68,9 +72,9 @@ def judge(rules: list[Rule], path: PurePosixPath, is_folder: bool) -> bool | Non
 class IgnoreFiles:
     """The files of one name in the folders of an input. *others* count where none of them has a match."""
 
-    def __init__(self, name: str, others: list[list[Rule]]) -> None:
+    def __init__(self, name: str, others: list[list[Rule]], is_strict: bool = True) -> None:
         self.name, self.others = name, [x for some in others for x in some]
-        self.are_any = bool(others)
+        self.are_any, self.is_strict = bool(others), is_strict
         self.by_folder: dict[Path, list[Rule]] = {}
 
     def ignores(self, source: Path, name: PurePosixPath, is_folder: bool) -> bool:
@@ -78,7 +82,7 @@ class IgnoreFiles:
             source = source.parent if folder.parts else Path()
             if source not in self.by_folder:
                 is_there = (source / self.name).is_file()
-                self.by_folder[source] = read_rules(source / self.name) if is_there else []
+                self.by_folder[source] = read_rules(source / self.name, self.is_strict) if is_there else []
                 self.are_any |= is_there
             rules = self.by_folder[source]
             if rules and (said := judge(rules, name.relative_to(folder), is_folder)) is not None:

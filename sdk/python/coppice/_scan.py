@@ -55,7 +55,7 @@ class Sieve:
 
     def __init__(self, excludes: list[str], listed: list[list[Rule]]) -> None:
         self.excludes = excludes
-        self.own, self.git = IgnoreFiles(".coppiceignore", listed), IgnoreFiles(".gitignore", [])
+        self.own, self.git = IgnoreFiles(".coppiceignore", listed), IgnoreFiles(".gitignore", [], is_strict=False)
         self.of_git: set[str] = set()
 
     def ignores(self, source: Path, name: PurePosixPath, is_folder: bool) -> bool:

@@ -21,10 +21,10 @@ LIST = ["sh", "-c", "find . -type f | cut -c3-"]
 PYTHON = "import coppice, sys; x = coppice.Client().run(sys.argv[1:], input='.'); x.result(); print(x.logs(), end='')"
 
 
-def output(x, folder, *words, text=None):
+def output(x, folder, *words, text=None, check=True):
     sdk = pathlib.Path(__file__).resolve().parents[3] / "sdk/python"
     return subprocess.run(words, cwd=folder, env=x.environment() | {"PYTHONPATH": str(sdk), "COPPICE_URL": x.url},
-                          input=text, check=True, capture_output=True, text=True, timeout=120)
+                          input=text, check=check, capture_output=True, text=True, timeout=120)
 
 
 def grow(folder, chance, depth):
@@ -52,6 +52,19 @@ def like_git(*place):
             wrong = set(output(x, top, *client, *LIST).stdout.splitlines()) ^ (files - ignored)
             assert not wrong, (client[0], sorted(wrong)[:9])
         print(f"{len(files & ignored)} of {len(files)} files are left out, as by git")
+        foreign_patterns(x)
+
+
+def foreign_patterns(x):
+    (top := x.folder / "windows").mkdir()
+    (top / ".env").touch()
+    (top / ".gitignore").write_text("# privé\ndonnées\n.env\n", "cp1252")
+    for client in [x.binary, "run", "-f", "--input=.", "--"], [sys.executable, "-Bc", PYTHON]:
+        assert ".env" in output(x, top, *client, "true").stderr
+        (top / ".coppiceignore").symlink_to(".gitignore")
+        done = output(x, top, *client, "true", check=False)
+        assert done.returncode != 0 and "line 2 of" in done.stderr and "is not UTF-8" in done.stderr, done
+        (top / ".coppiceignore").unlink()
 
 
 def warnings(*place):
