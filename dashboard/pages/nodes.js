@@ -20,7 +20,8 @@ export function nodeState(x) {
 
 function summaryOf(nodes) {
   const unwell = nodes.filter((x) => !['healthy', 'left'].includes(nodeState(x)));
-  if (!unwell.length) return `All ${plural(nodes.length, 'node')} are healthy.`;
+  if (!unwell.length && nodes.length === 1) return 'The node is healthy.';
+  if (!unwell.length) return `All ${count(nodes.length)} nodes are healthy.`;
   return `${unwell.map((x) => `${x.name} is ${nodeState(x)}`).slice(0, 5).join(', ')}`
     + `${unwell.length > 5 ? ` and ${unwell.length - 5} others need attention` : ''}.`;
 }

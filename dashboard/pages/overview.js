@@ -25,7 +25,7 @@ const Concern = ({ x }) => html`<a class="look" href=${linkOf(x.about)} title=${
 
 function Concerns({ live }) {
   const all = live.status.concerns ?? [];
-  const calm = `Nothing: all ${plural((live.nodes.nodes ?? []).length, 'node')} are healthy.`;
+  const calm = 'Nothing: every node is healthy.';
   return html`<${Section} title="Needs attention" more=${all.length > 0 && html`<span>${all.length}</span>`}>
     ${!all.length && html`<${Empty}><${Mark} state="ok" /> ${calm}<//>`}
     ${all.slice(0, most).map((x) => html`<${Concern} key=${x.text} x=${x} />`)}
