@@ -153,7 +153,8 @@ void add_data(std::vector<option>& xs) {
     [](log_level x) { return std::string{to_string(x)}; }));
   xs.push_back(size(
     {"storage.reserve",
-     "Free disk space below which a manager refuses new work."},
+     "Free disk space below which a manager refuses new work, and a worker "
+     "holds up tasks whose inputs do not fit."},
     {0, TiB}, [](auto& x) -> auto& { return x.storage.reserve_bytes; }));
   xs.push_back(size(
     {"storage.map_size",
