@@ -34,6 +34,14 @@ def read_options() -> argparse.Namespace:
     return parser.parse_args()
 
 
+def make_place(folder: pathlib.Path) -> pathlib.Path:
+    """Returns a folder for the runs. ext4 without a journal is slow near deleted files, so it must keep them apart."""
+    folder.mkdir(exist_ok=True)
+    with contextlib.suppress(OSError):  # Other file systems have no such attribute.
+        subprocess.run(["chattr", "+T", folder], check=False, capture_output=True)
+    return folder
+
+
 def measure(systems: list[System], works: list[str], rounds: int, disk: pathlib.Path) -> tuple[Results, list[str]]:
     """Returns the figures, and a sentence for each work that a system could not do."""
     results: Results = {work: {x.name: [] for x in systems if work in x.works} for work in works}
@@ -58,7 +66,7 @@ def main() -> int:
     systems = [coppice(setup, OURS, setup.build / "coppice", "Every answer is durable, and every row is kept."),
                *(coppice(setup, name, pathlib.Path(x).resolve(), "Another build.") for name, x in given.beside),
                *(x for x in peers(setup) if given.peers is None or x.name in given.peers)]
-    results, failures = measure(systems, given.work, given.rounds, setup.build)
+    results, failures = measure(systems, given.work, given.rounds, make_place(setup.build / "runs"))
     rows = list(rows_of(results))
     print(f"{table(rows)}\n\nRounds: {given.rounds}. Scale: {given.scale:g}. Ratios are those within a round.\n")
     terms = [f"**{x.name}**: {x.version()}. {x.terms}" for x in systems if any(x.name == y.system for y in rows)]
