@@ -39,8 +39,10 @@ void sha256::free_context::operator()(evp_md_ctx_st* x) const noexcept {
 }
 
 void sha256::begin() {
+  // `EVP_sha256` would search the providers each time.
+  static const auto* method = EVP_MD_fetch(nullptr, "SHA256", nullptr);
   // Fails only if OpenSSL was built without SHA-256.
-  if (EVP_DigestInit_ex(context_.get(), EVP_sha256(), nullptr) != 1)
+  if (EVP_DigestInit_ex(context_.get(), method, nullptr) != 1)
     throw std::bad_alloc();
 }
 
