@@ -22,6 +22,7 @@ namespace coppice {
 struct thread_question {
   proto::Request request;
   std::shared_ptr<std::promise<proto::Reply>> answer;
+  bool gathers = false;
 };
 
 } // namespace coppice
@@ -35,7 +36,26 @@ namespace {
 /// Longer than CLUSTER_LINK and the DIRECTORY take to give up.
 constexpr auto line_timeout = std::chrono::seconds{40};
 
+constexpr auto output_gathering = std::chrono::milliseconds{20};
+
 struct line_state {
+  void take(caf::event_based_actor* self, thread_question x) {
+    if (x.gathers && x.request.attach_files().objects_size() > 0
+        && (open > 0 || !gathered.empty())) {
+      if (gathered.empty())
+        self->delayed_send(self, output_gathering, caf::tick_atom::value);
+      return gathered.push_back(std::move(x));
+    }
+    waiting.push_back(std::move(x));
+    go_on(self);
+  }
+
+  void end_gathering(caf::event_based_actor* self) {
+    for (auto& x : std::exchange(gathered, {}))
+      waiting.push_back(std::move(x));
+    go_on(self);
+  }
+
   void go_on(caf::event_based_actor* self) {
     for (; open < window.size() && !waiting.empty(); waiting.pop_front()) {
       ++open;
@@ -58,6 +78,7 @@ struct line_state {
 
   api_actor cluster;
 
+  std::vector<thread_question> gathered;
   std::deque<thread_question> waiting;
 
   size_t open = 0;
@@ -67,10 +88,10 @@ struct line_state {
 caf::behavior line_relay(caf::stateful_actor<line_state>* self,
                          api_actor cluster) {
   self->state.cluster = std::move(cluster);
-  return {[self](thread_question& x) {
-    self->state.waiting.push_back(std::move(x));
-    self->state.go_on(self);
-  }};
+  return {
+    [self](thread_question& x) { self->state.take(self, std::move(x)); },
+    [self](caf::tick_atom) { self->state.end_gathering(self); },
+  };
 }
 
 proto::Reply await_reply(std::future<proto::Reply>& x,
@@ -88,15 +109,15 @@ proto::Reply await_reply(std::future<proto::Reply>& x,
 
 std::vector<proto::Reply>
 ask_by_line(const caf::actor_addr& relay, std::vector<proto::Request> xs,
-            const std::function<bool()>& is_cancelled) {
+            bool gathers, const std::function<bool()>& is_cancelled) {
   std::vector<proto::Reply> out;
   std::deque<std::future<proto::Reply>> open;
   for (auto next = xs.begin(); out.size() < xs.size(); open.pop_front()) {
     for (; next != xs.end() && open.size() < request_window::most; ++next) {
       auto answer = std::make_shared<std::promise<proto::Reply>>();
       open.push_back(answer->get_future());
-      send_if_alive(relay,
-                    thread_question{std::move(*next), std::move(answer)});
+      send_if_alive(
+        relay, thread_question{std::move(*next), std::move(answer), gathers});
     }
     out.push_back(await_reply(open.front(), is_cancelled));
     if (out.back().has_error())
@@ -119,15 +140,15 @@ file_line::~file_line() {
   caf::anon_send_exit(relay_, caf::exit_reason::user_shutdown);
 }
 
-file_access file_line::access(cancel_flag cancel) const {
+file_access file_line::access(cancel_flag cancel, bool gathers) const {
   auto out = base_;
   out.is_cancelled = [is_closed = is_closed_, cancel = std::move(cancel)] {
     return *is_closed || (cancel && *cancel);
   };
-  out.ask
-    = [relay = relay_.address(), is_cancelled = out.is_cancelled](auto xs) {
-        return ask_by_line(relay, std::move(xs), is_cancelled);
-      };
+  out.ask = [relay = relay_.address(), gathers,
+             is_cancelled = out.is_cancelled](auto xs) {
+    return ask_by_line(relay, std::move(xs), gathers, is_cancelled);
+  };
   return out;
 }
 

@@ -35,7 +35,9 @@ public:
   ~file_line();
 
   /// Returns what a thread needs. It may outlive this object.
-  file_access access(cancel_flag cancel = nullptr) const;
+  /// @param gathers Whether small outputs may wait a moment for others, with
+  ///                which they then share their commits.
+  file_access access(cancel_flag cancel = nullptr, bool gathers = false) const;
 
 private:
   caf::actor relay_;

@@ -22,8 +22,6 @@ namespace coppice {
 
 namespace fs = std::filesystem;
 
-namespace {} // namespace
-
 std::string attempt_folder_name(const attempt_key& x) {
   return to_lease_id(x);
 }

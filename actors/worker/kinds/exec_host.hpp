@@ -92,6 +92,8 @@ struct transfer_done {
   std::optional<proto::StoredTree> tree{};
   /// Before its inputs, if it has one.
   std::filesystem::path environment{};
+  /// Whether *failure* is that of its environment.
+  bool lacks_environment = false;
 };
 
 /// From the thread that copies the files of a command: see `command_holder`.
@@ -285,7 +287,7 @@ struct exec_host_state {
   void begin_transfer(exec_attempt& x, transfer_kind kind, transfer_work work);
 
   /// Returns how a thread reaches the store.
-  file_access access_for(cancel_flag cancel);
+  file_access access_for(cancel_flag cancel, bool gathers = false);
 
   attempt_place place_of(const exec_attempt& x) const;
 

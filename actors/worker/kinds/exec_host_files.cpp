@@ -28,8 +28,6 @@ namespace {
 
 using transfer_clock = std::chrono::steady_clock;
 
-constexpr auto preparing_text = "preparing its environment: ";
-
 const char* describe_transfer(transfer_kind x) {
   return x == transfer_kind::inputs    ? "fetching its files"
          : x == transfer_kind::outputs ? "storing its outputs"
@@ -59,9 +57,8 @@ void run_transfer(const caf::actor_addr& host, uint64_t id,
                    : retries.failed(done.error(), transfer_clock::now());
     if (!pause)
       break;
-    send_if_alive(
-      host, transfer_news{id, done.error().message, true,
-                          done.error().message.starts_with(preparing_text)});
+    send_if_alive(host, transfer_news{id, done.error().message, true,
+                                      out.lacks_environment});
     for (auto until = transfer_clock::now() + *pause;
          transfer_clock::now() < until && !how.is_cancelled();)
       std::this_thread::sleep_for(std::chrono::milliseconds{50});
@@ -107,8 +104,8 @@ result<> store_marked(const file_access& how, const attempt_place& at,
   return done;
 }
 
-proto::FinishCommand::Item end_without_inputs(const error& why) {
-  auto is_of_files = !why.message.starts_with(preparing_text);
+proto::FinishCommand::Item end_without_inputs(const error& why,
+                                              bool is_of_files) {
   auto text = (is_of_files ? "cannot fetch its files: " : "") + why.message;
   return may_pass(why)
            ? refused_by_node(text)
@@ -120,8 +117,10 @@ result<> prepare_environment(preparation x, const file_access& how,
   x.order.user = at.folder;
   x.serve(at.key, how);
   auto folder = x.run(how);
+  out.lacks_environment = !folder;
   if (!folder)
-    return error{folder.error().code, preparing_text + folder.error().message};
+    return error{folder.error().code,
+                 "preparing its environment: " + folder.error().message};
   out.environment = folder.value();
   return ok();
 }
@@ -201,21 +200,10 @@ void exec_host_state::store_large_checkpoint(
 
 void exec_host_state::store_outputs_of(exec_attempt& x) {
   x.owes_outputs = false;
-  // The next attempt may be waiting for a folder with inputs.
-  auto gathers = x.start.spec->exec().files().inputs().empty()
-                 && std::ranges::any_of(attempts, [](auto& y) {
-                      return y.second.transfer == transfer_kind::outputs;
-                    });
-  begin_transfer(
-    x, transfer_kind::outputs,
-    [spec = x.start.spec, gathers](auto& how, auto& at, auto& out) {
-      // Those that wake up together share their commits.
-      if (gathers)
-        std::this_thread::sleep_until(
-          std::chrono::ceil<std::chrono::duration<int64_t, std::centi>>(
-            transfer_clock::now()));
-      return store_marked(how, at, spec->exec().files(), out);
-    });
+  begin_transfer(x, transfer_kind::outputs,
+                 [spec = x.start.spec](auto& how, auto& at, auto& out) {
+                   return store_marked(how, at, spec->exec().files(), out);
+                 });
 }
 
 void exec_host_state::leave_disk(const exec_attempt& x) {
@@ -243,7 +231,9 @@ void exec_host_state::begin_transfer(exec_attempt& x, transfer_kind kind,
                               "a file of up to 16 MiB"}});
   on_transfer_news({id, ""});
   const transfer_retries retries{kind, x.end.has_value()};
-  auto run = [=, host = self->address(), how = access_for(x.cancel),
+  // The next attempt may be waiting for a folder with inputs.
+  auto gathers = x.start.spec->exec().files().inputs().empty();
+  auto run = [=, host = self->address(), how = access_for(x.cancel, gathers),
               at = place_of(x), work = std::move(work)] {
     run_transfer(host, id, retries, how, at, work);
   };
@@ -251,10 +241,10 @@ void exec_host_state::begin_transfer(exec_attempt& x, transfer_kind kind,
     self->send(self, transfer_done{id, no_thread_for_files()});
 }
 
-file_access exec_host_state::access_for(cancel_flag cancel) {
+file_access exec_host_state::access_for(cancel_flag cancel, bool gathers) {
   if (!line)
     line.emplace(self->system(), options.cluster, options.files);
-  return line->access(std::move(cancel));
+  return line->access(std::move(cancel), gathers);
 }
 
 attempt_place exec_host_state::place_of(const exec_attempt& x) const {
@@ -319,8 +309,9 @@ void exec_host_state::on_transfer_done(transfer_done& done) {
 
 void exec_host_state::on_inputs_done(exec_attempt& x, transfer_done& done) {
   if (done.failure || x.is_stopped()) {
-    x.end = done.failure ? end_without_inputs(*done.failure)
-                         : refused_by_node("it was stopped");
+    x.end = done.failure
+              ? end_without_inputs(*done.failure, !done.lacks_environment)
+              : refused_by_node("it was stopped");
     return go_on(x);
   }
   x.start.spec = std::move(done.spec);
