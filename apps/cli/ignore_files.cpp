@@ -48,12 +48,15 @@ const ignore_rules& ignore_files::rules_in(const file_source& folder) {
     return i->second;
   auto file = (folder.name.empty() ? base_ : folder.from) / name_;
   std::error_code ignored;
-  if (!okay_ || !exists(symlink_status(file, ignored)))
+  if (!exists(symlink_status(file, ignored)))
     return i->second;
   has_found_ = true;
-  okay_ = is_regular_file(file, ignored)
-            ? read_ignore_file(file, i->second)
-            : usage_error(in_quotes(file.string()) + " is not a regular file");
+  auto read
+    = is_regular_file(file, ignored)
+        ? read_ignore_file(file, i->second)
+        : usage_error(in_quotes(file.string()) + " is not a regular file");
+  if (okay_)
+    okay_ = read;
   return i->second;
 }
 

@@ -59,8 +59,12 @@ def foreign_patterns(x):
     (top := x.folder / "windows").mkdir()
     (top / ".env").touch()
     (top / ".gitignore").write_text("# privé\ndonnées\n.env\n", "cp1252")
+    (top / "below").mkdir()
+    (top / "below/key").touch()
+    (top / "below/.gitignore").write_text("key\n")
     for client in [x.binary, "run", "-f", "--input=.", "--"], [sys.executable, "-Bc", PYTHON]:
-        assert ".env" in output(x, top, *client, "true").stderr
+        said = output(x, top, *client, "true").stderr
+        assert ".env" in said and "below/key" in said, said
         (top / ".coppiceignore").symlink_to(".gitignore")
         done = output(x, top, *client, "true", check=False)
         assert done.returncode != 0 and "line 2 of" in done.stderr and "is not UTF-8" in done.stderr, done
