@@ -35,9 +35,9 @@ def read_options() -> argparse.Namespace:
 
 
 def make_place(folder: pathlib.Path) -> pathlib.Path:
-    """Returns a folder for the runs. ext4 without a journal is slow near deleted files, so it must keep them apart."""
+    """Makes a folder whose subfolders lie far apart: ext4 without a journal is slow near deleted files."""
     folder.mkdir(exist_ok=True)
-    with contextlib.suppress(OSError):  # Other file systems have no such attribute.
+    with contextlib.suppress(OSError):  # chattr may be missing.
         subprocess.run(["chattr", "+T", folder], check=False, capture_output=True)
     return folder
 
