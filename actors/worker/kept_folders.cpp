@@ -9,6 +9,7 @@
 #include "runtime/os/folder_walk.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/os/wall_clock.hpp"
+#include "runtime/task/attempt_ref.hpp"
 
 #include <fcntl.h>
 #include <sys/stat.h>
