@@ -6,6 +6,7 @@
 #include "runtime/dispatch/dispatcher.hpp"
 
 #include <algorithm>
+#include <cstdint>
 #include <utility>
 
 namespace coppice {
@@ -81,7 +82,10 @@ void dispatcher::hear(const proto::Demand& x) {
     // At equal levels, two leaders may each think that it is the other's turn.
     if (left_to_.contains(item.product()))
       shares_.count_served(item.product());
-    mark_ready(item.product(), number);
+    // Behind this shard's tasks of that product and priority. Otherwise two
+    // shards with such tasks would each leave the room to the other.
+    mark_ready(item.product(), number,
+               queue_position{item.priority(), UINT32_MAX, UINT64_MAX});
   }
   for (auto& clearing : x.clearings())
     protect(clearing);

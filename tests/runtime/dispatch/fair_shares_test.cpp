@@ -19,7 +19,7 @@ struct floods : test::simulated_placement {
     : simulated_placement(nodes, shards, seed),
       shard_count(shards) {
     on_start = [this](const task& x) {
-      last_start[x.product] = now_ms;
+      last_start[{x.product, x.shard}] = now_ms;
       after(1, [this, x] { submit({x.size, x.takes_ms, x.shard, x.product}); });
     };
   }
@@ -58,7 +58,8 @@ struct floods : test::simulated_placement {
   uint32_t shard_count;
   uint32_t products = 0;
   limits_by_product limits;
-  std::map<uint32_t, int64_t> last_start;
+  /// By product and shard.
+  std::map<std::pair<uint32_t, uint32_t>, int64_t> last_start;
 };
 
 } // namespace
@@ -121,10 +122,45 @@ CAF_TEST(no product starves among floods) {
       auto takes_ms = 500 + below(2'000);
       auto share = 1 + below(50);
       x.add(below(2) == 0 ? size : 1, takes_ms, share);
+      if (below(2) == 0)
+        x.submit({size, takes_ms, below(x.shard_count), x.products});
     }
     while (x.step(90'000))
       ;
-    for (uint32_t product = 1; product <= x.products; ++product)
-      CAF_REQUIRE(x.last_start[product] > 30'000);
+    for (auto& y : x.tasks)
+      CAF_REQUIRE((x.last_start[{y.product, y.shard}] > 30'000));
+  }
+}
+
+CAF_TEST(a product that waits in several shards gets its share) {
+  for (auto others : {0u, 1u, 3u}) {
+    floods x{{8, 8}, 3};
+    for (uint32_t i = 0; i <= others; ++i)
+      x.add(1, 1'000);
+    for (uint32_t i = 0; i < 80; ++i)
+      x.submit({1, 1'000 + i, i % 2 * 2, 1});
+    x.run_for(5'000);
+    x.expect_slots(20'000, std::vector(others + 1, 16.0 / (others + 1)));
+  }
+}
+
+CAF_TEST(backlogs keep the slots busy however they are spread over shards) {
+  for (auto seed : test::seeds(15)) {
+    std::mt19937 rng{seed};
+    auto below = [&](uint32_t n) { return static_cast<uint32_t>(rng() % n); };
+    auto slots = 1 + below(8);
+    auto shards = 2 + below(2);
+    auto products = 1 + below(4);
+    test::simulated_placement x{{slots, slots}, shards, seed};
+    int64_t work_ms = 0;
+    for (auto n = 40 * slots; n > 0; --n) {
+      x.submit({1, 1'000 + below(2'000), below(shards), 1 + below(products)});
+      work_ms += x.tasks.back().takes_ms;
+    }
+    auto ideal_ms = work_ms / 2 / slots;
+    while (x.waiting > 0 && x.step(ideal_ms * 5 / 4))
+      ;
+    CAF_MESSAGE("seed " << seed << ": " << x.now_ms << " of " << ideal_ms);
+    CAF_REQUIRE_EQUAL(x.waiting, 0u);
   }
 }
