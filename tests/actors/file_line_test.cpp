@@ -1,0 +1,69 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "actors/files/file_line.hpp"
+
+#include <caf/test/dsl.hpp>
+
+#include <atomic>
+#include <chrono>
+#include <memory>
+#include <string>
+
+using namespace coppice;
+
+namespace {
+
+/// Answers all requests except those of the task "a".
+api_actor::behavior_type slow_cluster(api_actor::pointer self,
+                                      std::string* heard) {
+  return {[self, heard](proto::Request& x) {
+    *heard += x.attach_files().id();
+    auto answer = self->make_response_promise<proto::Reply>();
+    if (x.attach_files().id() != "a")
+      answer.deliver(proto::Reply{});
+    return answer;
+  }};
+}
+
+struct line_fixture : test_coordinator_fixture<> {
+  /// Sends the outputs of a task. Cancelled, so that it waits for no answer.
+  void store(const std::string& id, bool gathers = true) {
+    proto::Request x;
+    x.mutable_attach_files()->set_id(id);
+    x.mutable_attach_files()->add_objects();
+    line.access(std::make_shared<std::atomic<bool>>(true), gathers).ask({x});
+    sched.run();
+  }
+
+  void pass(int ms) {
+    sched.clock().advance_time(std::chrono::milliseconds{ms});
+    sched.run();
+  }
+
+  std::string heard;
+  file_line line{sys, sys.spawn(slow_cluster, &heard), {}};
+};
+
+} // namespace
+
+CAF_TEST_FIXTURE_SCOPE(file_line_tests, line_fixture)
+
+CAF_TEST(outputs do not wait on an idle line) {
+  store("b");
+  store("c");
+  CAF_CHECK_EQUAL(heard, "bc");
+}
+
+CAF_TEST(outputs gather for 20 ms on a busy line while others pass) {
+  store("a");
+  store("b");
+  pass(15);
+  store("c");
+  store("x", false);
+  CAF_CHECK_EQUAL(heard, "ax");
+  pass(5);
+  CAF_CHECK_EQUAL(heard, "axbc");
+}
+
+CAF_TEST_FIXTURE_SCOPE_END()
