@@ -25,6 +25,7 @@ fate fate_after_cancel(const proto::CancelReply::Item& said) {
 } // namespace
 
 void history::on_submit(const std::string& id, proto::TaskSpec spec) {
+  order.push_back(id);
   if (!tasks.emplace(id, accepted{fate::succeeds, std::move(spec)}).second)
     faults.push_back("the id " + id + " was given to two tasks");
 }

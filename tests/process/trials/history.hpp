@@ -43,6 +43,8 @@ struct history {
   void on_bind(const std::string& product, uint32_t shard);
 
   std::map<std::string, accepted> tasks;
+  /// The ids of *tasks*, oldest first.
+  std::vector<std::string> order;
   /// The latest shard of each product.
   std::map<std::string, uint32_t> bound;
   int binds = 0;

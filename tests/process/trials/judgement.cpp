@@ -63,8 +63,9 @@ public:
   judgement(client& c, const history& said) : client_(c), history_(said) {}
 
   verdict pass(const std::filesystem::path& journal_file) {
-    for (auto& [id, x] : history_.tasks)
-      judge_task(id, x.expected);
+    // In this order, no single wait includes a whole backlog.
+    for (auto& id : history_.order)
+      judge_task(id, history_.tasks.at(id).expected);
     judge_world(read_journal(journal_file));
     judge_keys();
     judge_number_of_tasks();
