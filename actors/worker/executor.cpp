@@ -21,9 +21,10 @@ using namespace std::chrono_literals;
 /// How long to wait for acknowledgements when nothing runs any more.
 constexpr auto report_patience = 2s;
 
-bool is_running_command(const held_attempt& x) {
-  return x.control && x.has_started && x.spec->kind() == "exec" && !x.dropped
-         && !x.give_up_at && (x.is_done || !x.awaits_checkpoint());
+bool is_running_command(const worker_attempt& x) {
+  return x.has_control() && x.has_started && x.spec->kind() == "exec"
+         && !x.dropped && !x.give_up_at
+         && (x.is_done || !x.awaits_checkpoint());
 }
 
 } // namespace
@@ -37,13 +38,13 @@ executor_state::~executor_state() {
   for (auto& [key, x] : live) {
     // Its end is not reported: the manager will find that this node does not
     // hold it, and what it still says is fenced.
-    if (x.control && !stays(x))
-      x.control->stop({}, proto::NODE_STOPPED);
-    if (x.control && x.adoptable)
+    if (x.has_control() && !stays(x))
+      controls.at(x.key)->stop({}, proto::NODE_STOPPED);
+    if (x.has_control() && x.adoptable)
       options.pool->count_adoptable(-int64_t{x.booked.size.slots});
-    if (x.at != held_attempt::phase::wants_slot)
+    if (x.at != worker_attempt::phase::wants_slot)
       options.pool->give_back(x.booked);
-    exclusive = exclusive || (x.exclusive && x.control);
+    exclusive = exclusive || (x.exclusive && x.has_control());
   }
   if (!live.empty())
     options.on_slots();

@@ -8,7 +8,6 @@
 #include "actors/observed.hpp"
 #include "actors/worker/executor_files.hpp"
 #include "actors/worker/executor_options.hpp"
-#include "actors/worker/held_attempt.hpp"
 #include "actors/worker/last_words.hpp"
 #include "actors/worker/task_run.hpp"
 #include "runtime/dispatch/prefetch.hpp"
@@ -17,6 +16,7 @@
 #include "runtime/task/checkpoint_transfer.hpp"
 #include "runtime/task/search_pauses.hpp"
 #include "runtime/task/task_context.hpp"
+#include "runtime/worker/worker_attempt.hpp"
 
 #include <caf/actor_addr.hpp>
 #include <caf/atom.hpp>
@@ -64,7 +64,7 @@ struct executor_state {
 
   using time_point = caf::actor_clock::time_point;
 
-  using attempt_map = std::map<attempt_key, held_attempt>;
+  using attempt_map = std::map<attempt_key, worker_attempt>;
 
   enum class phase { searching, greeting, connected };
 
@@ -223,10 +223,10 @@ struct executor_state {
   void ended(attempt_map::iterator i, proto::FinishCommand::Item end);
 
   /// Returns the clocks of an attempt, as far as this node knows them.
-  clocks clocks_of(const held_attempt& x) const;
+  clocks clocks_of(const worker_attempt& x) const;
 
   /// Reports the end of an attempt.
-  void finish(const attempt_key& key, held_attempt& x,
+  void finish(const attempt_key& key, worker_attempt& x,
               proto::FinishCommand::Item end);
 
   /// Forgets an attempt and starts what waits for its end.
@@ -237,32 +237,32 @@ struct executor_state {
   /// Follows a manager's orders while this node is drained.
   void follow(const proto::ReportAck& x);
 
-  proto::DrainOrder order_for(const held_attempt& x) const;
+  proto::DrainOrder order_for(const worker_attempt& x) const;
 
   /// Ends an attempt that has not started; asks others for a checkpoint.
   void move_attempt(attempt_map::iterator i);
 
   /// Asks an attempt for a checkpoint, and stops it once it can be saved.
-  void regenerate(held_attempt& x, proto::RegenerationRow why);
+  void regenerate(worker_attempt& x, proto::RegenerationRow why);
 
   /// Does the same to make room. One that has never saved gets a moment for it.
-  void preempt(held_attempt& x);
+  void preempt(worker_attempt& x);
 
   /// Stops the preempted attempts that have let that moment pass.
   void stop_preempted(time_point now);
 
   /// Returns why an attempt stops if it can be saved; unspecified: it goes on.
-  proto::Reason reason_to_leave(const held_attempt& x) const;
+  proto::Reason reason_to_leave(const worker_attempt& x) const;
 
   /// Revokes a stop that the success of the command has overtaken.
-  void keep_success(held_attempt& x);
+  void keep_success(worker_attempt& x);
 
   /// Lets the next attempt start while *x* stores its outputs, unless too many
   /// do.
-  void leave_slot(held_attempt& x);
+  void leave_slot(worker_attempt& x);
 
   /// Returns how long an attempt may take to stop, from *now* on.
-  ms grace_of(const held_attempt& x, time_point now) const;
+  ms grace_of(const worker_attempt& x, time_point now) const;
 
   /// Asks an attempt to stop, or drops it if *why* is LEASE_EXPIRED.
   void stop_attempt(const attempt_key& key, proto::Reason why);
@@ -312,7 +312,7 @@ struct executor_state {
   void repeat_chunks();
 
   /// Asks a command for a checkpoint before the node stops.
-  void ask_before_stop(held_attempt& x, time_point now);
+  void ask_before_stop(worker_attempt& x, time_point now);
 
   /// Stops the commands that were asked in vain. One that has succeeded gets
   /// all the time for its outputs.
@@ -330,10 +330,10 @@ struct executor_state {
 
   /// Returns what the next incarnation needs to adopt an attempt.
   proto::AttemptNote note_of(const attempt_key& key,
-                             const held_attempt& x) const;
+                             const worker_attempt& x) const;
 
   /// Returns whether an attempt is left to the next incarnation.
-  bool stays(const held_attempt& x) const;
+  bool stays(const worker_attempt& x) const;
 
   /// Clears away the folders of attempts, and what the launcher knows of them.
   void release(const std::vector<attempt_key>& keys);
@@ -383,6 +383,9 @@ struct executor_state {
   attempt_table table;
 
   attempt_map live;
+
+  /// For each attempt that `has_control`.
+  std::unordered_map<attempt_key, run_control_ptr> controls;
 
   /// The spec of the last assignment. Unless that is held, the next one reuses
   /// it.

@@ -34,7 +34,8 @@ void executor_state::adopt(kept_attempt what) {
   table.admit(key);
   auto i = live.try_emplace(key).first;
   auto& x = i->second;
-  x.at = held_attempt::phase::runs;
+  x.key = key;
+  x.at = worker_attempt::phase::runs;
   x.spec = std::make_shared<proto::TaskSpec>(what.note.spec());
   x.booked = what.booked();
   x.adoptable = x.has_started = true;
@@ -49,7 +50,7 @@ void executor_state::adopt(kept_attempt what) {
 }
 
 proto::AttemptNote executor_state::note_of(const attempt_key& key,
-                                           const held_attempt& x) const {
+                                           const worker_attempt& x) const {
   proto::AttemptNote out;
   out.set_cluster(options.cluster);
   out.set_shard(options.shard);
@@ -70,7 +71,7 @@ proto::AttemptNote executor_state::note_of(const attempt_key& key,
   return out;
 }
 
-bool executor_state::stays(const held_attempt& x) const {
+bool executor_state::stays(const worker_attempt& x) const {
   return options.successor->has_begun && options.successor->is_possible
          && x.adoptable && x.has_started && !x.dropped
          && x.stop == proto::REASON_UNSPECIFIED;

@@ -24,10 +24,10 @@ namespace {
 
 using item = proto::FinishCommand::Item;
 
-using attempt_phase = held_attempt::phase;
+using attempt_phase = worker_attempt::phase;
 
 /// Returns whether another attempt may follow, which needs the last checkpoint.
-bool will_resume(const held_attempt& x, const item& end) {
+bool will_resume(const worker_attempt& x, const item& end) {
   return x.stop == proto::REASON_UNSPECIFIED
            ? end.outcome() == proto::FAILED
            : is_move(x.stop) || x.stop == proto::STALLED
@@ -163,6 +163,7 @@ void executor_state::assign(const proto::Assignment& x, bool can_adopt) {
     return;
   }
   auto i = live.try_emplace(key).first;
+  i->second.key = key;
   i->second.exclusive = kind->second.exclusive();
   i->second.adoptable = can_adopt && spec->kind() == "exec"
                         && !i->second.exclusive
@@ -293,12 +294,14 @@ void executor_state::run(attempt_map::iterator i, run_start what) {
   what.has_store = options.has_store;
   if (options.starters.contains(x.spec->kind()))
     with_folder.emplace(key, attempt_remains{what.launch_id});
-  x.control = starters[x.spec->kind()](caf::actor_cast<run_observer>(self),
-                                       std::move(what));
-  if (!x.control)
-    ended(i, refused_by_node("the node has reached its limit of processes"));
-  else if (x.adoptable)
+  if (x.adoptable)
     options.pool->count_adoptable(x.booked.size.slots);
+  auto control = starters[x.spec->kind()](caf::actor_cast<run_observer>(self),
+                                          std::move(what));
+  if (control)
+    controls[key] = std::move(control);
+  else
+    ended(i, refused_by_node("the node has reached its limit of processes"));
 }
 
 void executor_state::start_sleep(attempt_map::iterator i) {
@@ -312,7 +315,7 @@ void executor_state::start_sleep(attempt_map::iterator i) {
 
 // -- parts: ending ------------------------------------------------------------
 
-void executor_state::leave_slot(held_attempt& x) {
+void executor_state::leave_slot(worker_attempt& x) {
   // A store that is away must not fill the disk.
   if (!x.adoptable || x.spec->exec().files().outputs().empty()
       || std::ranges::count_if(live, [](auto& y) { return y.second.is_done; })
@@ -338,7 +341,7 @@ void executor_state::ended(attempt_map::iterator i, item end) {
   erase(i);
 }
 
-clocks executor_state::clocks_of(const held_attempt& x) const {
+clocks executor_state::clocks_of(const worker_attempt& x) const {
   if (!x.spec)
     return {};
   auto kind = kinds.find(x.spec->kind());
@@ -346,7 +349,8 @@ clocks executor_state::clocks_of(const held_attempt& x) const {
                              : effective_clocks(*x.spec, kind->second);
 }
 
-void executor_state::finish(const attempt_key& key, held_attempt& x, item end) {
+void executor_state::finish(const attempt_key& key, worker_attempt& x,
+                            item end) {
   if (x.stop != proto::REASON_UNSPECIFIED) {
     auto status = end.exit_status();
     auto peak = end.peak_memory_bytes();
@@ -378,12 +382,13 @@ void executor_state::erase(attempt_map::iterator i) {
   auto task = i->first.task;
   if (i->second.dropped)
     release({i->first});
-  if (i->second.control && i->second.adoptable)
+  if (i->second.has_control() && i->second.adoptable)
     options.pool->count_adoptable(-int64_t{i->second.booked.size.slots});
   if (i->second.at != attempt_phase::wants_slot) {
     options.pool->give_back(i->second.booked);
     options.on_slots();
   }
+  controls.erase(i->first);
   live.erase(i);
   auto next = live.lower_bound({task, 0});
   for (; next != live.end() && next->first.task == task; ++next)

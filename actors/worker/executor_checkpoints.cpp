@@ -214,8 +214,8 @@ void executor_state::checkpoint_done(attempt_map::iterator i,
     ended(i, std::move(end));
     return;
   }
-  if (x.control)
-    x.control->checkpoint_saved(outcome);
+  if (x.has_control())
+    controls.at(x.key)->checkpoint_saved(outcome);
 }
 
 void executor_state::resume_transfers() {
@@ -239,7 +239,7 @@ void executor_state::repeat_chunks() {
 
 // -- while the node stops -----------------------------------------------------
 
-void executor_state::ask_before_stop(held_attempt& x, time_point now) {
+void executor_state::ask_before_stop(worker_attempt& x, time_point now) {
   // It saves when it is stopped.
   if (resumes(x.spec->exec())) {
     x.save_by = now;
@@ -248,7 +248,7 @@ void executor_state::ask_before_stop(held_attempt& x, time_point now) {
   x.save_by = uploads_end - std::min(grace_of(x, now), options.term_grace);
   if (!x.has_saved())
     x.save_by = std::min(*x.save_by, now + first_save_patience);
-  x.control->ask_for_checkpoint();
+  controls.at(x.key)->ask_for_checkpoint();
 }
 
 void executor_state::stop_unsaved(time_point now) {

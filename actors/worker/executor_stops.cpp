@@ -20,7 +20,7 @@ namespace coppice {
 namespace {
 
 /// Returns whether a stop leaves an attempt the time to store its checkpoint.
-bool awaits_saving(const held_attempt& x, proto::Reason why) {
+bool awaits_saving(const worker_attempt& x, proto::Reason why) {
   return is_move(why) || resumes(x.spec->exec());
 }
 
@@ -66,33 +66,33 @@ void executor_state::follow(const proto::ReportAck& ack) {
   schedule_flush(); // The offer has changed.
 }
 
-proto::DrainOrder executor_state::order_for(const held_attempt& x) const {
-  return x.adoptable && x.control ? drain_commands : drain;
+proto::DrainOrder executor_state::order_for(const worker_attempt& x) const {
+  return x.adoptable && x.has_control() ? drain_commands : drain;
 }
 
 void executor_state::move_attempt(attempt_map::iterator i) {
   auto& x = i->second;
-  if (x.control)
-    x.control->ask_for_checkpoint();
-  else if (x.at != held_attempt::phase::runs)
+  if (x.has_control())
+    controls.at(x.key)->ask_for_checkpoint();
+  else if (x.at != worker_attempt::phase::runs)
     stop_attempt(attempt_key{i->first}, proto::NODE_DRAINED);
 }
 
-void executor_state::regenerate(held_attempt& x, proto::RegenerationRow why) {
-  if (!x.control || !x.has_started || x.regeneration || x.is_done
+void executor_state::regenerate(worker_attempt& x, proto::RegenerationRow why) {
+  if (!x.has_control() || !x.has_started || x.regeneration || x.is_done
       || x.stop != proto::REASON_UNSPECIFIED)
     return;
   why.add_steps()->set_at_ms(wall_clock_ms());
   x.regeneration = std::move(why);
-  x.control->ask_for_checkpoint();
+  controls.at(x.key)->ask_for_checkpoint();
 }
 
-void executor_state::preempt(held_attempt& x) {
-  if (!x.control || !x.has_started || x.is_done
+void executor_state::preempt(worker_attempt& x) {
+  if (!x.has_control() || !x.has_started || x.is_done
       || x.stop != proto::REASON_UNSPECIFIED)
     return;
   x.preempted_at = self->clock().now();
-  x.control->ask_for_checkpoint();
+  controls.at(x.key)->ask_for_checkpoint();
 }
 
 void executor_state::stop_preempted(time_point now) {
@@ -106,7 +106,7 @@ void executor_state::stop_preempted(time_point now) {
     stop_attempt(key, proto::PREEMPTED);
 }
 
-proto::Reason executor_state::reason_to_leave(const held_attempt& x) const {
+proto::Reason executor_state::reason_to_leave(const worker_attempt& x) const {
   if (x.end || x.is_done || x.stop != proto::REASON_UNSPECIFIED)
     return proto::REASON_UNSPECIFIED;
   if (order_for(x) != proto::NO_DRAIN)
@@ -116,7 +116,7 @@ proto::Reason executor_state::reason_to_leave(const held_attempt& x) const {
   return x.regeneration ? proto::TASK_REGENERATED : proto::REASON_UNSPECIFIED;
 }
 
-void executor_state::keep_success(held_attempt& x) {
+void executor_state::keep_success(worker_attempt& x) {
   x.is_done = true;
   if (!is_move(x.stop))
     return;
@@ -126,7 +126,7 @@ void executor_state::keep_success(held_attempt& x) {
     x.save_by = uploads_end;
 }
 
-executor_state::ms executor_state::grace_of(const held_attempt& x,
+executor_state::ms executor_state::grace_of(const worker_attempt& x,
                                             time_point now) const {
   if (!x.spec->timeouts().has_stop())
     return options.term_grace;
@@ -160,7 +160,7 @@ void executor_state::stop_attempt(const attempt_key& key, proto::Reason why) {
                              "the attempt was stopped before it was stored"});
     return;
   }
-  if (!x.control) {
+  if (!x.has_control()) {
     // Asleep, waiting, or loading its checkpoint: nothing of it runs.
     ended(i, {});
     return;
@@ -171,7 +171,7 @@ void executor_state::stop_attempt(const attempt_key& key, proto::Reason why) {
   if (x.give_up_at && *x.give_up_at <= give_up_at)
     return;
   x.give_up_at = give_up_at;
-  x.control->stop(grace, x.stop);
+  controls.at(x.key)->stop(grace, x.stop);
 }
 
 void executor_state::drop(const attempt_key& key) {
@@ -185,8 +185,8 @@ void executor_state::drop(const attempt_key& key) {
   if (x.dropped)
     return;
   x.dropped = true;
-  if (x.control && !x.end)
-    x.control->stop(ms{0}, proto::NODE_STOPPED);
+  if (x.has_control() && !x.end)
+    controls.at(x.key)->stop(ms{0}, proto::NODE_STOPPED);
   else
     erase(i);
 }

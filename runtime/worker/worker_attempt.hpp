@@ -3,12 +3,10 @@
 
 #pragma once
 
-#include "actors/worker/task_run.hpp"
 #include "proto/command.pb.h"
 #include "runtime/dispatch/slot_pool.hpp"
 #include "runtime/task/checkpoint_transfer.hpp"
-
-#include <caf/actor_clock.hpp>
+#include "runtime/worker/run_event.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -25,7 +23,7 @@ inline constexpr std::chrono::milliseconds first_save_patience{2'000};
 
 /// An attempt on this node, from its assignment until nothing of it runs any
 /// more and its end is known.
-struct held_attempt {
+struct worker_attempt {
   enum class phase : uint8_t {
     wants_slot,
     /// It has a slot, and its checkpoint is being loaded.
@@ -35,10 +33,9 @@ struct held_attempt {
     runs,
   };
 
+  attempt_key key;
   phase at = phase::wants_slot;
   std::shared_ptr<const proto::TaskSpec> spec;
-  /// Null until it starts, and for the kind "sleep".
-  run_control_ptr control;
   bool exclusive = false;
   /// The launcher keeps its command for the next incarnation.
   bool adoptable = false;
@@ -46,8 +43,8 @@ struct held_attempt {
   booking booked;
 
   /// When it is given back if it has no slot.
-  caf::actor_clock::time_point slot_deadline;
-  caf::actor_clock::time_point got_slot_at;
+  std::chrono::steady_clock::time_point slot_deadline;
+  std::chrono::steady_clock::time_point got_slot_at;
   /// Checkpoint to load once it has a slot.
   std::optional<proto::CheckpointHead> head;
   /// Its code has reported that it runs.
@@ -59,13 +56,13 @@ struct held_attempt {
   /// Why it is to be regenerated as soon as it can be saved.
   std::optional<proto::RegenerationRow> regeneration;
   /// Since when it is to move aside as soon as it can be saved.
-  std::optional<caf::actor_clock::time_point> preempted_at;
+  std::optional<std::chrono::steady_clock::time_point> preempted_at;
   /// Whether it was dropped: its end is not reported.
   bool dropped = false;
   /// Why it was told to stop.
   proto::Reason stop = proto::REASON_UNSPECIFIED;
   /// When its end is reported even if its thread has not ended.
-  std::optional<caf::actor_clock::time_point> give_up_at;
+  std::optional<std::chrono::steady_clock::time_point> give_up_at;
   /// Whether its end was reported although its thread had not ended.
   bool abandoned = false;
   /// Size of the checkpoint it started from, or -1.
@@ -86,7 +83,12 @@ struct held_attempt {
   /// Its process has ended, and its checkpoint is being put into the store.
   bool stores_checkpoint = false;
   /// While the node stops: until when it is waited for to name a checkpoint.
-  std::optional<caf::actor_clock::time_point> save_by;
+  std::optional<std::chrono::steady_clock::time_point> save_by;
+
+  /// Returns whether a function or a command was started for it.
+  bool has_control() const {
+    return at == phase::runs && spec->kind() != "sleep";
+  }
 
   /// Returns whether it is known to save checkpoints.
   bool has_saved() const {
