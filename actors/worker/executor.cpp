@@ -22,9 +22,9 @@ using namespace std::chrono_literals;
 constexpr auto report_patience = 2s;
 
 bool is_running_command(const worker_attempt& x) {
-  return x.has_control() && x.has_started && x.spec->kind() == "exec"
-         && !x.dropped && !x.give_up_at
-         && (x.is_done || !x.awaits_checkpoint());
+  return x.is_command() && !x.dropped && !x.stop
+         && (x.phase() == attempt_phase::running
+             || x.phase() == attempt_phase::storing);
 }
 
 } // namespace
@@ -42,7 +42,7 @@ executor_state::~executor_state() {
       controls.at(x.key)->stop({}, proto::NODE_STOPPED);
     if (x.has_control() && x.adoptable)
       options.pool->count_adoptable(-int64_t{x.booked.size.slots});
-    if (x.at != worker_attempt::phase::wants_slot)
+    if (x.phase() != attempt_phase::queued)
       options.pool->give_back(x.booked);
     exclusive = exclusive || (x.exclusive && x.has_control());
   }

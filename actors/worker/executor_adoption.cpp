@@ -32,17 +32,18 @@ void executor_state::adopt_all() {
 void executor_state::adopt(kept_attempt what) {
   auto key = to_attempt_key(what.note.ref());
   table.admit(key);
-  auto i = live.try_emplace(key).first;
+  auto i = live.try_emplace(key, key).first;
   auto& x = i->second;
-  x.key = key;
-  x.at = worker_attempt::phase::runs;
+  x.enter(attempt_phase::running);
   x.spec = std::make_shared<proto::TaskSpec>(what.note.spec());
   x.booked = what.booked();
-  x.adoptable = x.has_started = true;
+  x.adoptable = true;
   x.resumed_bytes = what.note.resumed_bytes();
   x.may_regenerate = what.note.may_regenerate();
   run_start start;
-  x.stop = start.stop = what.stop;
+  start.stop = what.stop;
+  if (what.stop != proto::REASON_UNSPECIFIED)
+    x.stop = attempt_stop{what.stop};
   start.launch_id = what.launch_id;
   start.note = std::move(what.note);
   start.is_adopted = true;
@@ -73,8 +74,8 @@ proto::AttemptNote executor_state::note_of(const attempt_key& key,
 
 bool executor_state::stays(const worker_attempt& x) const {
   return options.successor->has_begun && options.successor->is_possible
-         && x.adoptable && x.has_started && !x.dropped
-         && x.stop == proto::REASON_UNSPECIFIED;
+         && x.adoptable && x.phase() >= attempt_phase::running && !x.dropped
+         && !x.stop;
 }
 
 void executor_state::release(const std::vector<attempt_key>& keys) {

@@ -24,14 +24,11 @@ namespace {
 
 using item = proto::FinishCommand::Item;
 
-using attempt_phase = worker_attempt::phase;
-
 /// Returns whether another attempt may follow, which needs the last checkpoint.
 bool will_resume(const worker_attempt& x, const item& end) {
-  return x.stop == proto::REASON_UNSPECIFIED
-           ? end.outcome() == proto::FAILED
-           : is_move(x.stop) || x.stop == proto::STALLED
-               || resumes(x.spec->exec());
+  return !x.stop ? end.outcome() == proto::FAILED
+                 : is_move(x.stop_reason()) || x.stop_reason() == proto::STALLED
+                     || resumes(x.spec->exec());
 }
 
 proto::RegenerationRow for_wear(proto::Vital evidence) {
@@ -70,7 +67,7 @@ void executor_state::on_run_event(run_event& x) {
   if (i == live.end())
     return;
   if (auto* started = std::get_if<run_started>(&x.what)) {
-    i->second.has_started = true;
+    i->second.enter(attempt_phase::running);
     // An adopted command got its slot from an earlier incarnation.
     if (i->second.got_slot_at == time_point{})
       i->second.got_slot_at
@@ -84,7 +81,8 @@ void executor_state::on_run_event(run_event& x) {
     table.progress(x.key, std::move(further->progress));
   } else if (auto* saving = std::get_if<run_checkpoint>(&x.what)) {
     save_checkpoint(i, std::move(*saving));
-    if (!i->second.is_done && std::exchange(i->second.save_by, std::nullopt))
+    if (i->second.phase() != attempt_phase::storing
+        && std::exchange(i->second.save_by, std::nullopt))
       stop_attempt(x.key, proto::NODE_STOPPED);
   } else if (auto* wrote = std::get_if<run_wrote>(&x.what)) {
     table.wrote(x.key, std::move(wrote->output));
@@ -93,7 +91,7 @@ void executor_state::on_run_event(run_event& x) {
   } else if (auto* unsaved = std::get_if<run_unsaved>(&x.what)) {
     table.checkpoint_refused(x.key, unsaved->why);
     i->second.preempted_at.reset();
-    if (i->second.stop == proto::REASON_UNSPECIFIED)
+    if (!i->second.stop)
       i->second.regeneration.reset();
   } else if (std::holds_alternative<run_succeeded>(x.what)) {
     keep_success(i->second);
@@ -105,7 +103,9 @@ void executor_state::on_run_event(run_event& x) {
     if (i->second.may_regenerate)
       regenerate(i->second, for_wear(std::move(worn->evidence)));
   } else if (auto* moving = std::get_if<run_transfers>(&x.what)) {
-    i->second.stores_checkpoint |= moving->is_last_checkpoint;
+    if (moving->is_last_checkpoint
+        && i->second.phase() != attempt_phase::storing)
+      i->second.enter(attempt_phase::checkpointing);
     table.transfers(x.key, std::move(moving->what));
   } else if (auto* over = std::get_if<run_ended>(&x.what)) {
     // Only managers that let commands be adopted understand such an offer.
@@ -162,8 +162,7 @@ void executor_state::assign(const proto::Assignment& x, bool can_adopt) {
     table.finish(key, std::move(end));
     return;
   }
-  auto i = live.try_emplace(key).first;
-  i->second.key = key;
+  auto i = live.try_emplace(key, key).first;
   i->second.exclusive = kind->second.exclusive();
   i->second.adoptable = can_adopt && spec->kind() == "exec"
                         && !i->second.exclusive
@@ -181,7 +180,7 @@ void executor_state::assign(const proto::Assignment& x, bool can_adopt) {
 void executor_state::begin_slotless() {
   while (!slotless.empty() && !stopping && drain == proto::NO_DRAIN) {
     auto i = live.find(slotless.front());
-    if (i == live.end() || i->second.at != attempt_phase::wants_slot) {
+    if (i == live.end() || i->second.phase() != attempt_phase::queued) {
       slotless.pop_front();
       continue;
     }
@@ -192,7 +191,7 @@ void executor_state::begin_slotless() {
       return;
     slotless.pop_front();
     x.booked = std::move(*booked);
-    x.at = attempt_phase::prepares;
+    x.enter(attempt_phase::loading);
     x.got_slot_at = self->clock().now();
     options.on_slots();
     if (x.head)
@@ -210,7 +209,7 @@ void executor_state::on_slots() {
 void executor_state::give_back_slotless(time_point now) {
   std::vector<attempt_key> late;
   for (auto& [key, x] : live)
-    if (x.at == attempt_phase::wants_slot && now >= x.slot_deadline)
+    if (x.phase() == attempt_phase::queued && now >= x.slot_deadline)
       late.push_back(key);
   for (auto& key : late) {
     auto i = live.find(key);
@@ -248,15 +247,15 @@ void executor_state::ready(attempt_map::iterator i) {
   // use its files at the same time.
   auto other = live.lower_bound({i->first.task, 0});
   for (; other != live.end() && other->first.task == i->first.task; ++other) {
-    if (other == i || other->second.at == attempt_phase::waits
+    if (other == i || other->second.phase() == attempt_phase::blocked
         || other->second.abandoned)
       continue;
-    i->second.at = attempt_phase::waits;
+    i->second.enter(attempt_phase::blocked);
     if (other->first < i->first && !other->second.dropped)
       drop(other->first);
     return;
   }
-  i->second.at = attempt_phase::runs;
+  i->second.enter(attempt_phase::preparing);
   start(i);
 }
 
@@ -306,6 +305,7 @@ void executor_state::run(attempt_map::iterator i, run_start what) {
 
 void executor_state::start_sleep(attempt_map::iterator i) {
   auto& [key, x] = *i;
+  x.enter(attempt_phase::running);
   table.started(key, wall_clock_ms());
   write_journal(x.spec->sleep().journal(), "start", key);
   self->delayed_send(self, to_milliseconds(x.spec->sleep().duration()),
@@ -318,8 +318,9 @@ void executor_state::start_sleep(attempt_map::iterator i) {
 void executor_state::leave_slot(worker_attempt& x) {
   // A store that is away must not fill the disk.
   if (!x.adoptable || x.spec->exec().files().outputs().empty()
-      || std::ranges::count_if(live, [](auto& y) { return y.second.is_done; })
-           > 8 * int64_t{options.slots})
+      || std::ranges::count_if(live, [](auto& y) {
+           return y.second.phase() == attempt_phase::storing;
+         }) > 8 * int64_t{options.slots})
     return;
   options.pool->count_adoptable(-int64_t{x.booked.size.slots});
   options.pool->give_back(std::exchange(x.booked, 0));
@@ -333,7 +334,7 @@ void executor_state::ended(attempt_map::iterator i, item end) {
   if (!x.dropped && !x.abandoned) {
     // Its last checkpoint must be stored before the next attempt starts.
     if (x.upload && will_resume(x, end)) {
-      x.end = std::move(end);
+      x.defer_end(std::move(end));
       return;
     }
     finish(key, x, std::move(end));
@@ -351,21 +352,21 @@ clocks executor_state::clocks_of(const worker_attempt& x) const {
 
 void executor_state::finish(const attempt_key& key, worker_attempt& x,
                             item end) {
-  if (x.stop != proto::REASON_UNSPECIFIED) {
+  if (x.stop) {
     auto status = end.exit_status();
     auto peak = end.peak_memory_bytes();
     auto cpu_ms = end.cpu_ms();
-    end = stopped(x.stop, clocks_of(x));
+    end = stopped(x.stop_reason(), clocks_of(x));
     end.set_exit_status(status);
     end.set_peak_memory_bytes(peak);
     end.set_cpu_ms(cpu_ms);
   }
-  if (x.stop == proto::TASK_REGENERATED && x.regeneration)
+  if (x.stop_reason() == proto::TASK_REGENERATED && x.regeneration)
     *end.mutable_regeneration() = *x.regeneration;
   if (auto left = with_folder.find(key); left != with_folder.end())
     left->second.has_succeeded = end.outcome() == proto::SUCCEEDED;
-  auto has_run
-    = x.at == attempt_phase::runs && end.reason() != proto::REFUSED_BY_NODE;
+  auto has_run = x.phase() >= attempt_phase::preparing
+                 && end.reason() != proto::REFUSED_BY_NODE;
   end.set_started(end.started() || has_run);
   if (has_run && x.got_slot_at != time_point{}) {
     auto held = std::chrono::round<ms>(self->clock().now() - x.got_slot_at);
@@ -384,7 +385,7 @@ void executor_state::erase(attempt_map::iterator i) {
     release({i->first});
   if (i->second.has_control() && i->second.adoptable)
     options.pool->count_adoptable(-int64_t{i->second.booked.size.slots});
-  if (i->second.at != attempt_phase::wants_slot) {
+  if (i->second.phase() != attempt_phase::queued) {
     options.pool->give_back(i->second.booked);
     options.on_slots();
   }
@@ -392,7 +393,7 @@ void executor_state::erase(attempt_map::iterator i) {
   live.erase(i);
   auto next = live.lower_bound({task, 0});
   for (; next != live.end() && next->first.task == task; ++next)
-    if (next->second.at == attempt_phase::waits) {
+    if (next->second.phase() == attempt_phase::blocked) {
       ready(next);
       break;
     }

@@ -208,12 +208,8 @@ void executor_state::checkpoint_done(attempt_map::iterator i,
     return stop_attempt(attempt_key{key}, leaves);
   if (x.upload)
     return;
-  if (x.end) {
-    auto end = std::move(*x.end);
-    x.end.reset();
-    ended(i, std::move(end));
-    return;
-  }
+  if (x.phase() == attempt_phase::flushing)
+    return ended(i, x.deferred_end());
   if (x.has_control())
     controls.at(x.key)->checkpoint_saved(outcome);
 }
@@ -254,7 +250,9 @@ void executor_state::ask_before_stop(worker_attempt& x, time_point now) {
 void executor_state::stop_unsaved(time_point now) {
   std::vector<attempt_key> late;
   for (auto& [key, x] : live)
-    if (x.save_by && now >= (x.is_done ? uploads_end : *x.save_by)) {
+    if (x.save_by
+        && now >= (x.phase() == attempt_phase::storing ? uploads_end
+                                                       : *x.save_by)) {
       x.save_by.reset();
       late.push_back(key);
     }
@@ -264,15 +262,17 @@ void executor_state::stop_unsaved(time_point now) {
 
 void executor_state::give_up_checkpoints() {
   for (auto& [key, x] : live) {
-    if (!x.awaits_checkpoint() || x.dropped || x.abandoned || x.is_done
-        || stays(x))
+    if (!x.awaits_checkpoint() || x.dropped || x.abandoned || stays(x))
       continue;
     log::warn("{} loses the last checkpoint of {}: the node stops", label(),
               to_string(key));
     table.checkpoint_refused(
       key, "its node stopped before it was stored (keeper.stop_timeout)");
     x.abandoned = true;
-    finish(key, x, x.end.value_or(stopped(proto::NODE_STOPPED, {})));
+    finish(key, x,
+           x.phase() == attempt_phase::flushing
+             ? x.deferred_end()
+             : stopped(proto::NODE_STOPPED, {}));
   }
 }
 

@@ -74,13 +74,13 @@ void executor_state::move_attempt(attempt_map::iterator i) {
   auto& x = i->second;
   if (x.has_control())
     controls.at(x.key)->ask_for_checkpoint();
-  else if (x.at != worker_attempt::phase::runs)
+  else if (x.phase() < attempt_phase::preparing)
     stop_attempt(attempt_key{i->first}, proto::NODE_DRAINED);
 }
 
 void executor_state::regenerate(worker_attempt& x, proto::RegenerationRow why) {
-  if (!x.has_control() || !x.has_started || x.regeneration || x.is_done
-      || x.stop != proto::REASON_UNSPECIFIED)
+  if (!x.has_control() || x.phase() != attempt_phase::running || x.regeneration
+      || x.stop)
     return;
   why.add_steps()->set_at_ms(wall_clock_ms());
   x.regeneration = std::move(why);
@@ -88,8 +88,7 @@ void executor_state::regenerate(worker_attempt& x, proto::RegenerationRow why) {
 }
 
 void executor_state::preempt(worker_attempt& x) {
-  if (!x.has_control() || !x.has_started || x.is_done
-      || x.stop != proto::REASON_UNSPECIFIED)
+  if (!x.has_control() || x.phase() != attempt_phase::running || x.stop)
     return;
   x.preempted_at = self->clock().now();
   controls.at(x.key)->ask_for_checkpoint();
@@ -107,7 +106,7 @@ void executor_state::stop_preempted(time_point now) {
 }
 
 proto::Reason executor_state::reason_to_leave(const worker_attempt& x) const {
-  if (x.end || x.is_done || x.stop != proto::REASON_UNSPECIFIED)
+  if (x.phase() >= attempt_phase::storing || x.stop)
     return proto::REASON_UNSPECIFIED;
   if (order_for(x) != proto::NO_DRAIN)
     return proto::NODE_DRAINED;
@@ -117,11 +116,10 @@ proto::Reason executor_state::reason_to_leave(const worker_attempt& x) const {
 }
 
 void executor_state::keep_success(worker_attempt& x) {
-  x.is_done = true;
-  if (!is_move(x.stop))
+  x.enter(attempt_phase::storing);
+  if (!is_move(x.stop_reason()))
     return;
-  x.stop = proto::REASON_UNSPECIFIED;
-  x.give_up_at.reset();
+  x.stop.reset();
   if (stopping)
     x.save_by = uploads_end;
 }
@@ -148,13 +146,15 @@ void executor_state::stop_attempt(const attempt_key& key, proto::Reason why) {
   }
   auto& x = i->second;
   // It has ended and only waits for its checkpoint.
-  if (x.end && is_move(why))
+  if (x.phase() == attempt_phase::flushing && is_move(why))
     return;
-  if (outranks(why, x.stop))
-    x.stop = why;
-  if (x.end && awaits_saving(x, why))
+  if (!x.stop)
+    x.stop = attempt_stop{why};
+  else if (outranks(why, x.stop->reason))
+    x.stop->reason = why;
+  if (x.phase() == attempt_phase::flushing && awaits_saving(x, why))
     return;
-  if (x.end) {
+  if (x.phase() == attempt_phase::flushing) {
     x.next_checkpoint.reset();
     checkpoint_done(i, error{ec::deadline_exceeded,
                              "the attempt was stopped before it was stored"});
@@ -166,12 +166,12 @@ void executor_state::stop_attempt(const attempt_key& key, proto::Reason why) {
     return;
   }
   auto now = self->clock().now();
-  auto grace = x.is_done ? ms{0} : grace_of(x, now);
+  auto grace = x.phase() == attempt_phase::storing ? ms{0} : grace_of(x, now);
   auto give_up_at = now + grace + ms{1'000};
-  if (x.give_up_at && *x.give_up_at <= give_up_at)
+  if (x.stop->give_up_at <= give_up_at)
     return;
-  x.give_up_at = give_up_at;
-  controls.at(x.key)->stop(grace, x.stop);
+  x.stop->give_up_at = give_up_at;
+  controls.at(x.key)->stop(grace, x.stop_reason());
 }
 
 void executor_state::drop(const attempt_key& key) {
@@ -185,7 +185,7 @@ void executor_state::drop(const attempt_key& key) {
   if (x.dropped)
     return;
   x.dropped = true;
-  if (x.has_control() && !x.end)
+  if (x.has_control() && x.phase() != attempt_phase::flushing)
     controls.at(x.key)->stop(ms{0}, proto::NODE_STOPPED);
   else
     erase(i);
@@ -193,8 +193,8 @@ void executor_state::drop(const attempt_key& key) {
 
 void executor_state::abandon_stuck(time_point now) {
   for (auto& [key, x] : live) {
-    if (!x.give_up_at || now < *x.give_up_at || x.abandoned || x.dropped
-        || (x.awaits_checkpoint() && awaits_saving(x, x.stop)))
+    if (!x.stop || now < x.stop->give_up_at || x.abandoned || x.dropped
+        || (x.awaits_checkpoint() && awaits_saving(x, x.stop_reason())))
       continue;
     log::warn("{} gives up attempt {}: it does not stop, and keeps its slot",
               label(), to_string(key));

@@ -5,7 +5,9 @@
 
 #include "proto/command.pb.h"
 #include "runtime/dispatch/slot_pool.hpp"
+#include "runtime/invariant.hpp"
 #include "runtime/task/checkpoint_transfer.hpp"
+#include "runtime/worker/attempt_phase.hpp"
 #include "runtime/worker/run_event.hpp"
 
 #include <chrono>
@@ -13,60 +15,117 @@
 #include <memory>
 #include <optional>
 #include <string>
-
-// What the EXECUTOR knows about an attempt.
+#include <utility>
 
 namespace coppice {
 
 /// How long a command that must go, and has never saved, is waited for.
 inline constexpr std::chrono::milliseconds first_save_patience{2'000};
 
+/// The order that an attempt has got to stop.
+struct attempt_stop {
+  using time_point = std::chrono::steady_clock::time_point;
+
+  proto::Reason reason = proto::REASON_UNSPECIFIED;
+  /// When the attempt is abandoned if it has not ended.
+  time_point give_up_at = time_point::max();
+};
+
 /// An attempt on this node, from its assignment until nothing of it runs any
 /// more and its end is known.
-struct worker_attempt {
-  enum class phase : uint8_t {
-    wants_slot,
-    /// It has a slot, and its checkpoint is being loaded.
-    prepares,
-    /// Another attempt of the task must end before it starts.
-    waits,
-    runs,
-  };
+class worker_attempt {
+public:
+  // -- member types -----------------------------------------------------------
 
-  attempt_key key;
-  phase at = phase::wants_slot;
+  using time_point = std::chrono::steady_clock::time_point;
+
+  // -- constructors, destructors, and assignment operators --------------------
+
+  explicit worker_attempt(const attempt_key& id) : key(id) {}
+
+  // -- phases -----------------------------------------------------------------
+
+  attempt_phase phase() const {
+    return phase_;
+  }
+
+  /// Changes the phase. Entering the current phase does nothing.
+  void enter(attempt_phase next) {
+    COPPICE_AUDIT(next == phase_ || can_enter(phase_, next));
+    phase_ = next;
+  }
+
+  /// Enters the phase `flushing`.
+  void defer_end(proto::FinishCommand::Item end) {
+    enter(attempt_phase::flushing);
+    deferred_end_
+      = std::make_unique<proto::FinishCommand::Item>(std::move(end));
+  }
+
+  /// @pre The phase is `flushing`.
+  const proto::FinishCommand::Item& deferred_end() const {
+    COPPICE_ASSERT(deferred_end_ != nullptr);
+    return *deferred_end_;
+  }
+
+  // -- properties -------------------------------------------------------------
+
+  /// Returns whether a function or a command was started for it.
+  bool has_control() const {
+    return phase_ >= attempt_phase::preparing && spec->kind() != "sleep";
+  }
+
+  bool is_command() const {
+    return spec->kind() == "exec";
+  }
+
+  /// Returns whether nothing of it runs, and only its checkpoint is left.
+  bool awaits_checkpoint() const {
+    return phase_ == attempt_phase::checkpointing
+           || phase_ == attempt_phase::flushing;
+  }
+
+  /// Returns why it was told to stop; unspecified if it was not.
+  proto::Reason stop_reason() const {
+    return stop ? stop->reason : proto::REASON_UNSPECIFIED;
+  }
+
+  /// Returns whether it is known to save checkpoints.
+  bool has_saved() const {
+    return checkpoint_version > 0 || resumed_bytes >= 0;
+  }
+
+  // -- from its assignment ----------------------------------------------------
+
+  const attempt_key key;
   std::shared_ptr<const proto::TaskSpec> spec;
   bool exclusive = false;
   /// The launcher keeps its command for the next incarnation.
   bool adoptable = false;
-  /// What it takes; the devices are known once it has a slot.
-  booking booked;
-
-  /// When it is given back if it has no slot.
-  std::chrono::steady_clock::time_point slot_deadline;
-  std::chrono::steady_clock::time_point got_slot_at;
-  /// Checkpoint to load once it has a slot.
-  std::optional<proto::CheckpointHead> head;
-  /// Its code has reported that it runs.
-  bool has_started = false;
-  /// Only its outputs are left to store.
-  bool is_done = false;
   /// See `Assignment`.
   bool may_regenerate = false;
+
+  // -- its slot ---------------------------------------------------------------
+
+  /// What it takes; the devices are known once it has a slot.
+  booking booked;
+  /// When it is given back if it is still queued.
+  time_point slot_deadline;
+  time_point got_slot_at;
+
+  // -- stopping ---------------------------------------------------------------
+
   /// Why it is to be regenerated as soon as it can be saved.
   std::optional<proto::RegenerationRow> regeneration;
   /// Since when it is to move aside as soon as it can be saved.
-  std::optional<std::chrono::steady_clock::time_point> preempted_at;
-  /// Whether it was dropped: its end is not reported.
+  std::optional<time_point> preempted_at;
+  /// While the node stops: until when it is waited for to name a checkpoint.
+  std::optional<time_point> save_by;
+  std::optional<attempt_stop> stop;
+  /// Its lease is gone: it is killed, and its end is not reported.
   bool dropped = false;
-  /// Why it was told to stop.
-  proto::Reason stop = proto::REASON_UNSPECIFIED;
-  /// When its end is reported even if its thread has not ended.
-  std::optional<std::chrono::steady_clock::time_point> give_up_at;
-  /// Whether its end was reported although its thread had not ended.
+  /// Its end was reported although it has not ended. It keeps its slot.
   bool abandoned = false;
-  /// Size of the checkpoint it started from, or -1.
-  int64_t resumed_bytes = -1;
 
   // -- checkpoints ------------------------------------------------------------
 
@@ -78,27 +137,15 @@ struct worker_attempt {
   /// Latest checkpoint that arrived while another was being saved.
   std::optional<run_checkpoint> next_checkpoint;
   uint32_t checkpoint_version = 0;
-  /// Its failure, reported when its checkpoint is durable.
-  std::optional<proto::FinishCommand::Item> end;
-  /// Its process has ended, and its checkpoint is being put into the store.
-  bool stores_checkpoint = false;
-  /// While the node stops: until when it is waited for to name a checkpoint.
-  std::optional<std::chrono::steady_clock::time_point> save_by;
+  /// Checkpoint to load once it has a slot.
+  std::optional<proto::CheckpointHead> head;
+  /// Size of the checkpoint it started from, or -1.
+  int64_t resumed_bytes = -1;
 
-  /// Returns whether a function or a command was started for it.
-  bool has_control() const {
-    return at == phase::runs && spec->kind() != "sleep";
-  }
+private:
+  attempt_phase phase_ = attempt_phase::queued;
 
-  /// Returns whether it is known to save checkpoints.
-  bool has_saved() const {
-    return checkpoint_version > 0 || resumed_bytes >= 0;
-  }
-
-  /// Returns whether nothing of it runs, and only its checkpoint is left.
-  bool awaits_checkpoint() const {
-    return end || stores_checkpoint;
-  }
+  std::unique_ptr<proto::FinishCommand::Item> deferred_end_;
 };
 
 /// What is left of an attempt until its end is acknowledged.
