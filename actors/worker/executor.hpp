@@ -286,8 +286,7 @@ struct executor_state {
 
   // -- parts: checkpoints (executor_checkpoints.cpp) --------------------------
 
-  void load_checkpoint(attempt_map::iterator i,
-                       const proto::CheckpointHead& head);
+  void load_checkpoint(attempt_map::iterator i);
 
   void ask_for_chunk(attempt_map::iterator i);
 

@@ -38,7 +38,7 @@ void executor_state::adopt(kept_attempt what) {
   x.spec = std::make_shared<proto::TaskSpec>(what.note.spec());
   x.booked = what.booked();
   x.adoptable = true;
-  x.resumed_bytes = what.note.resumed_bytes();
+  x.checkpoints.set_resumed_bytes(what.note.resumed_bytes());
   x.may_regenerate = what.note.may_regenerate();
   run_start start;
   start.stop = what.stop;
@@ -56,7 +56,7 @@ proto::AttemptNote executor_state::note_of(const attempt_key& key,
   out.set_cluster(options.cluster);
   out.set_shard(options.shard);
   assign_ref(*out.mutable_ref(), key);
-  out.set_resumed_bytes(x.resumed_bytes);
+  out.set_resumed_bytes(x.checkpoints.resumed_bytes());
   out.set_may_regenerate(x.may_regenerate);
   auto& spec = *out.mutable_spec();
   spec.set_kind(x.spec->kind());

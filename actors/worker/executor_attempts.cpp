@@ -74,8 +74,8 @@ void executor_state::on_run_event(run_event& x) {
         = self->clock().now()
           - ms{std::max<int64_t>(wall_clock_ms() - started->at_ms, 0)};
     if (started->lacks_checkpoint)
-      i->second.resumed_bytes = -1;
-    table.started(x.key, started->at_ms, i->second.resumed_bytes);
+      i->second.checkpoints.set_resumed_bytes(-1);
+    table.started(x.key, started->at_ms, i->second.checkpoints.resumed_bytes());
     schedule_flush();
   } else if (auto* further = std::get_if<run_progressed>(&x.what)) {
     table.progress(x.key, std::move(further->progress));
@@ -171,8 +171,7 @@ void executor_state::assign(const proto::Assignment& x, bool can_adopt) {
   i->second.booked.size = size_of(*spec);
   i->second.spec = std::move(spec);
   i->second.slot_deadline = self->clock().now() + options.slot_patience;
-  if (x.checkpoint().chunks() > 0 || !x.checkpoint().tree().empty())
-    i->second.head = x.checkpoint();
+  i->second.checkpoints.resume_from(x.checkpoint());
   slotless.push_back(key);
   begin_slotless();
 }
@@ -194,10 +193,7 @@ void executor_state::begin_slotless() {
     x.enter(attempt_phase::loading);
     x.got_slot_at = self->clock().now();
     options.on_slots();
-    if (x.head)
-      load_checkpoint(i, *x.head);
-    else
-      ready(i);
+    load_checkpoint(i);
   }
 }
 
@@ -266,11 +262,8 @@ void executor_state::start(attempt_map::iterator i) {
     return;
   }
   run_start what;
-  what.checkpoint = std::exchange(x.checkpoint, std::nullopt);
-  if (x.head && !x.head->tree().empty())
-    what.checkpoint_trees.push_back(x.head->tree());
-  if (x.head && x.head->has_before())
-    what.checkpoint_trees.push_back(x.head->before().tree());
+  what.checkpoint = x.checkpoints.take_bytes();
+  what.checkpoint_trees = x.checkpoints.trees();
   if (options.pool->has_gpus())
     what.devices = x.booked.devices;
   if (x.exclusive)
@@ -333,7 +326,7 @@ void executor_state::ended(attempt_map::iterator i, item end) {
   auto& [key, x] = *i;
   if (!x.dropped && !x.abandoned) {
     // Its last checkpoint must be stored before the next attempt starts.
-    if (x.upload && will_resume(x, end)) {
+    if (x.checkpoints.is_uploading() && will_resume(x, end)) {
       x.defer_end(std::move(end));
       return;
     }
@@ -374,7 +367,7 @@ void executor_state::finish(const attempt_key& key, worker_attempt& x,
     recent_ends.try_emplace(key.task.product, true).first->second
       &= held <= prefetch::short_time;
   }
-  end.set_resumed_bytes(x.resumed_bytes);
+  end.set_resumed_bytes(x.checkpoints.resumed_bytes());
   table.finish(key, std::move(end));
   schedule_flush();
 }

@@ -25,37 +25,26 @@ result<> to_result(const proto::Error& x) {
 
 // -- loading ------------------------------------------------------------------
 
-void executor_state::load_checkpoint(attempt_map::iterator i,
-                                     const proto::CheckpointHead& head) {
-  if (!head.tree().empty()) {
-    i->second.resumed_bytes = static_cast<int64_t>(head.size());
-    return ready(i); // EXEC_HOST fetches it.
-  }
-  auto download = checkpoint_download::start(head);
-  if (!download) {
-    load_failed(i, download.error());
-    return;
-  }
-  i->second.resumed_bytes = static_cast<int64_t>(head.size());
-  i->second.download.emplace(std::move(download.value()));
-  // On a slow link, this may take longer than a leader waits for a word.
-  table.transfers(i->first, "fetching its checkpoint");
+void executor_state::load_checkpoint(attempt_map::iterator i) {
+  auto& [key, x] = *i;
+  if (auto begun = x.checkpoints.begin_download(); !begun)
+    return load_failed(i, begun.error());
+  if (!x.checkpoints.is_downloading())
+    return ready(i);
+  // On a slow link, this may take longer than a leader waits for a report.
+  table.transfers(key, "fetching its checkpoint");
   ask_for_chunk(i);
 }
 
 void executor_state::ask_for_chunk(attempt_map::iterator i) {
   auto& [key, x] = *i;
-  if (!connected() || x.transfer_in_flight)
+  auto ask = connected() ? x.checkpoints.take_load_request() : std::nullopt;
+  if (!ask)
     return;
-  x.transfer_in_flight = true;
-  proto::LoadCheckpoint ask;
-  assign_ref(*ask.mutable_ref(), key);
-  *ask.mutable_head() = x.download->head();
-  ask.set_chunk(x.download->next());
   auto serial = link.serial;
   self
     ->request(link.tracker, caf::duration{options.chunk_timeout},
-              std::move(ask))
+              std::move(*ask))
     .then(
       [this, serial, k = key](const proto::CheckpointChunk& chunk) {
         if (serial == link.serial)
@@ -70,23 +59,14 @@ void executor_state::ask_for_chunk(attempt_map::iterator i) {
 void executor_state::on_chunk(const attempt_key& key,
                               const proto::CheckpointChunk& chunk) {
   auto i = live.find(key);
-  if (i == live.end() || !i->second.download)
+  if (i == live.end() || !i->second.checkpoints.is_downloading())
     return;
   auto& x = i->second;
-  x.transfer_in_flight = false;
-  auto outcome = chunk.has_error() ? to_result(chunk.error())
-                                   : x.download->add(chunk.data());
-  if (!outcome) {
-    load_failed(i, outcome.error());
-    return;
-  }
-  if (!x.download->complete()) {
-    ask_for_chunk(i);
-    return;
-  }
-  x.checkpoint = x.download->take();
+  if (auto added = x.checkpoints.add_chunk(chunk); !added)
+    return load_failed(i, added.error());
+  if (x.checkpoints.is_downloading())
+    return ask_for_chunk(i);
   table.transfers(key, "");
-  x.download.reset();
   ready(i);
 }
 
@@ -94,7 +74,6 @@ void executor_state::load_failed(attempt_map::iterator i, const error& why) {
   auto& [key, x] = *i;
   log::warn("{} cannot load the checkpoint of {}: {}", label(), to_string(key),
             why.message);
-  x.download.reset();
   table.transfers(key, "");
   switch (why.code) {
     case ec::fenced:
@@ -104,7 +83,7 @@ void executor_state::load_failed(attempt_map::iterator i, const error& why) {
     case ec::not_found:
     case ec::corrupt_store:
       // The checkpoint is gone for good: better to start over than not at all.
-      x.resumed_bytes = -1;
+      x.checkpoints.set_resumed_bytes(-1);
       ready(i);
       return;
     default: {
@@ -123,28 +102,18 @@ void executor_state::save_checkpoint(attempt_map::iterator i,
   auto& [key, x] = *i;
   if (x.dropped)
     return;
-  if (x.upload) {
-    // Only the latest matters.
-    x.next_checkpoint = std::move(what);
-    return;
-  }
-  if (what.tree)
-    x.upload.emplace(key, ++x.checkpoint_version, std::move(*what.tree),
-                     std::move(what.progress));
-  else
-    x.upload.emplace(key, ++x.checkpoint_version, std::move(what.bytes),
-                     std::move(what.progress));
+  x.checkpoints.save(std::move(what));
   send_chunk(i);
 }
 
 void executor_state::send_chunk(attempt_map::iterator i) {
   auto& [key, x] = *i;
-  if (!connected() || x.transfer_in_flight)
+  auto chunk = connected() ? x.checkpoints.take_chunk() : std::nullopt;
+  if (!chunk)
     return;
-  x.transfer_in_flight = true;
   proto::SaveCheckpoint save;
   save.set_node(options.node);
-  *save.mutable_chunk() = x.upload->chunk();
+  *save.mutable_chunk() = std::move(*chunk);
   save.mutable_chunk()->set_keeps_last(resumes(x.spec->exec()));
   auto serial = link.serial;
   self
@@ -164,11 +133,11 @@ void executor_state::send_chunk(attempt_map::iterator i) {
 void executor_state::on_chunk_saved(const attempt_key& key,
                                     const proto::CheckpointOutcome& outcome) {
   auto i = live.find(key);
-  if (i == live.end() || !i->second.upload)
+  if (i == live.end() || !i->second.checkpoints.is_uploading())
     return;
   auto& x = i->second;
-  x.transfer_in_flight = false;
   if (outcome.has_error()) {
+    x.checkpoints.retry_chunk();
     auto said = to_result(outcome.error());
     if (said.error().code == ec::fenced) {
       log::warn("{} stops attempt {}: it is no longer the current one", label(),
@@ -184,7 +153,7 @@ void executor_state::on_chunk_saved(const attempt_key& key,
       checkpoint_done(i, said);
     return;
   }
-  if (x.upload->stored())
+  if (x.checkpoints.confirm_chunk())
     checkpoint_done(i, ok());
   else
     send_chunk(i);
@@ -193,7 +162,6 @@ void executor_state::on_chunk_saved(const attempt_key& key,
 void executor_state::checkpoint_done(attempt_map::iterator i,
                                      const result<>& outcome) {
   auto& [key, x] = *i;
-  x.upload.reset();
   table.checkpoint_refused(key, outcome ? "" : outcome.error().message);
   if (!outcome)
     log::warn("{} cannot save a checkpoint of {}: {}", label(), to_string(key),
@@ -202,11 +170,11 @@ void executor_state::checkpoint_done(attempt_map::iterator i,
     x.preempted_at.reset();
   // Do not wait for the next checkpoint: there may always be another one.
   auto leaves = outcome ? reason_to_leave(x) : proto::REASON_UNSPECIFIED;
-  if (auto next = std::exchange(x.next_checkpoint, std::nullopt))
-    save_checkpoint(i, std::move(*next));
+  x.checkpoints.end_upload();
+  send_chunk(i);
   if (leaves != proto::REASON_UNSPECIFIED)
     return stop_attempt(attempt_key{key}, leaves);
-  if (x.upload)
+  if (x.checkpoints.is_uploading())
     return;
   if (x.phase() == attempt_phase::flushing)
     return ended(i, x.deferred_end());
@@ -216,21 +184,15 @@ void executor_state::checkpoint_done(attempt_map::iterator i,
 
 void executor_state::resume_transfers() {
   for (auto i = live.begin(); i != live.end(); ++i) {
-    auto& x = i->second;
-    if (x.download)
-      ask_for_chunk(i);
-    if (x.upload) {
-      // It is unknown how much of the last upload arrived.
-      x.upload->restart(++x.checkpoint_version);
-      send_chunk(i);
-    }
+    i->second.checkpoints.restart();
+    ask_for_chunk(i);
+    send_chunk(i);
   }
 }
 
 void executor_state::repeat_chunks() {
   for (auto i = live.begin(); i != live.end(); ++i)
-    if (i->second.upload)
-      send_chunk(i);
+    send_chunk(i);
 }
 
 // -- while the node stops -----------------------------------------------------
@@ -242,7 +204,7 @@ void executor_state::ask_before_stop(worker_attempt& x, time_point now) {
     return;
   }
   x.save_by = uploads_end - std::min(grace_of(x, now), options.term_grace);
-  if (!x.has_saved())
+  if (!x.checkpoints.has_saved())
     x.save_by = std::min(*x.save_by, now + first_save_patience);
   controls.at(x.key)->ask_for_checkpoint();
 }

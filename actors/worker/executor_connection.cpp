@@ -182,8 +182,7 @@ void executor_state::reconcile(const proto::Welcome& x) {
   constexpr uint32_t gap = 1'000;
   for (auto& saved : x.saved())
     if (auto i = live.find(to_attempt_key(saved.ref())); i != live.end())
-      i->second.checkpoint_version
-        = std::max(i->second.checkpoint_version, saved.version() + gap);
+      i->second.checkpoints.continue_after(saved.version() + gap);
 }
 
 void executor_state::look_further(const std::string& why) {
@@ -220,8 +219,6 @@ void executor_state::forget_handles() {
   table.connection_lost();
   save_room({});
   keep_words();
-  for (auto& [key, x] : live)
-    x.transfer_in_flight = false;
 }
 
 // -- parts: news --------------------------------------------------------------

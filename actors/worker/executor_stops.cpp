@@ -98,7 +98,7 @@ void executor_state::stop_preempted(time_point now) {
   std::vector<attempt_key> late;
   for (auto& [key, x] : live)
     if (x.preempted_at && now - *x.preempted_at >= first_save_patience
-        && reason_to_leave(x) == proto::PREEMPTED && !x.has_saved()
+        && reason_to_leave(x) == proto::PREEMPTED && !x.checkpoints.has_saved()
         && !resumes(x.spec->exec()))
       late.push_back(key);
   for (auto& key : late)
@@ -155,7 +155,7 @@ void executor_state::stop_attempt(const attempt_key& key, proto::Reason why) {
   if (x.phase() == attempt_phase::flushing && awaits_saving(x, why))
     return;
   if (x.phase() == attempt_phase::flushing) {
-    x.next_checkpoint.reset();
+    x.checkpoints.cancel_uploads();
     checkpoint_done(i, error{ec::deadline_exceeded,
                              "the attempt was stopped before it was stored"});
     return;

@@ -6,15 +6,13 @@
 #include "proto/command.pb.h"
 #include "runtime/dispatch/slot_pool.hpp"
 #include "runtime/invariant.hpp"
-#include "runtime/task/checkpoint_transfer.hpp"
 #include "runtime/worker/attempt_phase.hpp"
-#include "runtime/worker/run_event.hpp"
+#include "runtime/worker/checkpoint_transfers.hpp"
 
 #include <chrono>
 #include <cstdint>
 #include <memory>
 #include <optional>
-#include <string>
 #include <utility>
 
 namespace coppice {
@@ -41,7 +39,7 @@ public:
 
   // -- constructors, destructors, and assignment operators --------------------
 
-  explicit worker_attempt(const attempt_key& id) : key(id) {}
+  explicit worker_attempt(const attempt_key& id) : key(id), checkpoints(id) {}
 
   // -- phases -----------------------------------------------------------------
 
@@ -90,11 +88,6 @@ public:
     return stop ? stop->reason : proto::REASON_UNSPECIFIED;
   }
 
-  /// Returns whether it is known to save checkpoints.
-  bool has_saved() const {
-    return checkpoint_version > 0 || resumed_bytes >= 0;
-  }
-
   // -- from its assignment ----------------------------------------------------
 
   const attempt_key key;
@@ -129,18 +122,7 @@ public:
 
   // -- checkpoints ------------------------------------------------------------
 
-  std::optional<std::string> checkpoint;
-  std::optional<checkpoint_download> download;
-  std::optional<checkpoint_upload> upload;
-  /// Whether a chunk is in transit, in either direction.
-  bool transfer_in_flight = false;
-  /// Latest checkpoint that arrived while another was being saved.
-  std::optional<run_checkpoint> next_checkpoint;
-  uint32_t checkpoint_version = 0;
-  /// Checkpoint to load once it has a slot.
-  std::optional<proto::CheckpointHead> head;
-  /// Size of the checkpoint it started from, or -1.
-  int64_t resumed_bytes = -1;
+  checkpoint_transfers checkpoints;
 
 private:
   attempt_phase phase_ = attempt_phase::queued;
