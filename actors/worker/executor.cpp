@@ -21,12 +21,6 @@ using namespace std::chrono_literals;
 /// How long to wait for acknowledgements when nothing runs any more.
 constexpr auto report_patience = 2s;
 
-bool is_running_command(const worker_attempt& x) {
-  return x.is_command() && !x.dropped && !x.stop
-         && (x.phase() == attempt_phase::running
-             || x.phase() == attempt_phase::storing);
-}
-
 } // namespace
 
 executor_state::~executor_state() {
@@ -127,8 +121,7 @@ void executor_state::on_tick() {
   self->delayed_send(self, tick_interval(), caf::tick_atom::value);
   auto now = self->clock().now();
   abandon_stuck(now);
-  stop_unsaved(now);
-  stop_preempted(now);
+  stop_overdue(now);
   repeat_chunks();
   if (stopping && now >= uploads_end)
     give_up_checkpoints();
@@ -164,17 +157,10 @@ void executor_state::on_exit(const caf::exit_msg& x) {
   uploads_end
     = now + options.stop_budget - std::min<ms>(options.stop_budget / 4, 1s);
   log::info("{} is stopping while {} attempts run", label(), live.size());
-  std::vector<attempt_key> keys;
   for (auto& [key, held] : live)
     if (!stays(held))
-      keys.push_back(key);
-  for (auto& key : keys)
-    if (auto i = live.find(key);
-        i != live.end() && is_running_command(i->second))
-      ask_before_stop(i->second, now);
-    else
-      stop_attempt(key, proto::NODE_STOPPED);
-  stop_unsaved(now);
+      evict(held, proto::NODE_STOPPED, shutdown_deadline(held, now));
+  stop_overdue(now);
   if (connected())
     send_pull();
   schedule_flush();

@@ -239,20 +239,22 @@ struct executor_state {
 
   proto::DrainOrder order_for(const worker_attempt& x) const;
 
-  /// Ends an attempt that has not started; asks others for a checkpoint.
-  void move_attempt(attempt_map::iterator i);
+  /// Asks an attempt for a checkpoint, and stops it once that is saved.
+  void evict(worker_attempt& x, proto::Reason why, time_point deadline);
 
-  /// Asks an attempt for a checkpoint, and stops it once it can be saved.
-  void regenerate(worker_attempt& x, proto::RegenerationRow why);
-
-  /// Does the same to make room. One that has never saved gets a moment for it.
   void preempt(worker_attempt& x);
 
-  /// Stops the preempted attempts that have let that moment pass.
-  void stop_preempted(time_point now);
+  void regenerate(worker_attempt& x, proto::RegenerationRow why);
 
-  /// Returns why an attempt stops if it can be saved; unspecified: it goes on.
-  proto::Reason reason_to_leave(const worker_attempt& x) const;
+  /// Returns until when a stopping node waits for a checkpoint of *x*.
+  time_point shutdown_deadline(const worker_attempt& x, time_point now) const;
+
+  /// Stops the attempts whose evictions have reached their deadlines.
+  void stop_overdue(time_point now);
+
+  /// Stops an attempt for the eviction *due*, if there is one.
+  /// @returns Whether it has.
+  bool stop_evicted(const worker_attempt& x, std::optional<proto::Reason> due);
 
   /// Revokes a stop that the success of the command has overtaken.
   void keep_success(worker_attempt& x);
@@ -309,13 +311,6 @@ struct executor_state {
 
   /// Sends the chunks again that a busy manager has refused.
   void repeat_chunks();
-
-  /// Asks a command for a checkpoint before the node stops.
-  void ask_before_stop(worker_attempt& x, time_point now);
-
-  /// Stops the commands that were asked in vain. One that has succeeded gets
-  /// all the time for its outputs.
-  void stop_unsaved(time_point now);
 
   /// Ends the attempts whose checkpoints the node cannot wait for any longer.
   void give_up_checkpoints();

@@ -81,24 +81,22 @@ void executor_state::on_run_event(run_event& x) {
     table.progress(x.key, std::move(further->progress));
   } else if (auto* saving = std::get_if<run_checkpoint>(&x.what)) {
     save_checkpoint(i, std::move(*saving));
-    if (i->second.phase() != attempt_phase::storing
-        && std::exchange(i->second.save_by, std::nullopt))
-      stop_attempt(x.key, proto::NODE_STOPPED);
+    i->second.evictions.reschedule(proto::PREEMPTED,
+                                   eviction_list::no_deadline);
+    stop_evicted(i->second, i->second.evictions.due_when_named());
   } else if (auto* wrote = std::get_if<run_wrote>(&x.what)) {
     table.wrote(x.key, std::move(wrote->output));
   } else if (auto* used = std::get_if<run_used>(&x.what)) {
     table.used(x.key, used->peak_bytes);
   } else if (auto* unsaved = std::get_if<run_unsaved>(&x.what)) {
     table.checkpoint_refused(x.key, unsaved->why);
-    i->second.preempted_at.reset();
-    if (!i->second.stop)
-      i->second.regeneration.reset();
+    i->second.evictions.withdraw(proto::PREEMPTED);
+    i->second.evictions.withdraw(proto::TASK_REGENERATED);
   } else if (std::holds_alternative<run_succeeded>(x.what)) {
     keep_success(i->second);
     leave_slot(i->second);
   } else if (std::holds_alternative<run_may_stop>(x.what)) {
-    if (auto why = reason_to_leave(i->second))
-      stop_attempt(x.key, why);
+    stop_evicted(i->second, i->second.evictions.due_when_durable());
   } else if (auto* worn = std::get_if<run_worn>(&x.what)) {
     if (i->second.may_regenerate)
       regenerate(i->second, for_wear(std::move(worn->evidence)));

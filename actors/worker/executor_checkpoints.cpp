@@ -167,13 +167,12 @@ void executor_state::checkpoint_done(attempt_map::iterator i,
     log::warn("{} cannot save a checkpoint of {}: {}", label(), to_string(key),
               outcome.error().message);
   if (!outcome)
-    x.preempted_at.reset();
-  // Do not wait for the next checkpoint: there may always be another one.
-  auto leaves = outcome ? reason_to_leave(x) : proto::REASON_UNSPECIFIED;
+    x.evictions.withdraw(proto::PREEMPTED);
   x.checkpoints.end_upload();
   send_chunk(i);
-  if (leaves != proto::REASON_UNSPECIFIED)
-    return stop_attempt(attempt_key{key}, leaves);
+  // Do not wait for the next checkpoint: there may always be another one.
+  if (outcome && stop_evicted(x, x.evictions.due_when_durable()))
+    return;
   if (x.checkpoints.is_uploading())
     return;
   if (x.phase() == attempt_phase::flushing)
@@ -196,31 +195,6 @@ void executor_state::repeat_chunks() {
 }
 
 // -- while the node stops -----------------------------------------------------
-
-void executor_state::ask_before_stop(worker_attempt& x, time_point now) {
-  // It saves when it is stopped.
-  if (resumes(x.spec->exec())) {
-    x.save_by = now;
-    return;
-  }
-  x.save_by = uploads_end - std::min(grace_of(x, now), options.term_grace);
-  if (!x.checkpoints.has_saved())
-    x.save_by = std::min(*x.save_by, now + first_save_patience);
-  controls.at(x.key)->ask_for_checkpoint();
-}
-
-void executor_state::stop_unsaved(time_point now) {
-  std::vector<attempt_key> late;
-  for (auto& [key, x] : live)
-    if (x.save_by
-        && now >= (x.phase() == attempt_phase::storing ? uploads_end
-                                                       : *x.save_by)) {
-      x.save_by.reset();
-      late.push_back(key);
-    }
-  for (auto& key : late)
-    stop_attempt(key, proto::NODE_STOPPED);
-}
 
 void executor_state::give_up_checkpoints() {
   for (auto& [key, x] : live) {

@@ -19,6 +19,9 @@ namespace coppice {
 
 namespace {
 
+/// How long an evicted command that has never saved gets for a checkpoint.
+constexpr std::chrono::milliseconds first_save_patience{2'000};
+
 /// Returns whether a stop leaves an attempt the time to store its checkpoint.
 bool awaits_saving(const worker_attempt& x, proto::Reason why) {
   return is_move(why) || resumes(x.spec->exec());
@@ -54,15 +57,18 @@ void executor_state::follow(const proto::ReportAck& ack) {
               : x == proto::MOVE_ATTEMPTS
                 ? "is drained: its attempts move to other nodes"
                 : "is drained: the time is up, and its attempts are stopped");
-  std::vector<std::pair<attempt_key, proto::DrainOrder>> orders;
-  for (auto& [key, held] : live)
-    if (order_for(held) != proto::NO_DRAIN && !held.dropped)
-      orders.emplace_back(key, order_for(held));
-  for (auto& [key, order] : orders)
-    if (order == proto::STOP_ATTEMPTS)
-      stop_attempt(key, proto::NODE_DRAINED);
-    else if (auto i = live.find(key); i != live.end())
-      move_attempt(i);
+  auto now = self->clock().now();
+  for (auto& [key, held] : live) {
+    auto order = order_for(held);
+    if (order == proto::NO_DRAIN)
+      held.evictions.withdraw(proto::NODE_DRAINED);
+    else if (order == proto::STOP_ATTEMPTS
+             || held.phase() < attempt_phase::preparing)
+      evict(held, proto::NODE_DRAINED, now);
+    else
+      evict(held, proto::NODE_DRAINED, eviction_list::no_deadline);
+  }
+  stop_overdue(now);
   schedule_flush(); // The offer has changed.
 }
 
@@ -70,58 +76,69 @@ proto::DrainOrder executor_state::order_for(const worker_attempt& x) const {
   return x.adoptable && x.has_control() ? drain_commands : drain;
 }
 
-void executor_state::move_attempt(attempt_map::iterator i) {
-  auto& x = i->second;
-  if (x.has_control())
+void executor_state::evict(worker_attempt& x, proto::Reason why,
+                           time_point deadline) {
+  x.evictions.add(why, deadline);
+  if (x.has_control() && x.is_working() && deadline > self->clock().now())
     controls.at(x.key)->ask_for_checkpoint();
-  else if (x.phase() < attempt_phase::preparing)
-    stop_attempt(attempt_key{i->first}, proto::NODE_DRAINED);
-}
-
-void executor_state::regenerate(worker_attempt& x, proto::RegenerationRow why) {
-  if (!x.has_control() || x.phase() != attempt_phase::running || x.regeneration
-      || x.stop)
-    return;
-  why.add_steps()->set_at_ms(wall_clock_ms());
-  x.regeneration = std::move(why);
-  controls.at(x.key)->ask_for_checkpoint();
 }
 
 void executor_state::preempt(worker_attempt& x) {
   if (!x.has_control() || x.phase() != attempt_phase::running || x.stop)
     return;
-  x.preempted_at = self->clock().now();
-  controls.at(x.key)->ask_for_checkpoint();
+  auto can_save = x.checkpoints.has_saved() || resumes(x.spec->exec());
+  evict(x, proto::PREEMPTED,
+        can_save ? eviction_list::no_deadline
+                 : self->clock().now() + first_save_patience);
 }
 
-void executor_state::stop_preempted(time_point now) {
-  std::vector<attempt_key> late;
+void executor_state::regenerate(worker_attempt& x, proto::RegenerationRow why) {
+  if (!x.has_control() || x.phase() != attempt_phase::running || x.stop
+      || x.evictions.contains(proto::TASK_REGENERATED))
+    return;
+  why.add_steps()->set_at_ms(wall_clock_ms());
+  x.regeneration = std::make_unique<proto::RegenerationRow>(std::move(why));
+  evict(x, proto::TASK_REGENERATED, eviction_list::no_deadline);
+}
+
+executor_state::time_point
+executor_state::shutdown_deadline(const worker_attempt& x,
+                                  time_point now) const {
+  if (x.phase() == attempt_phase::storing && !x.stop)
+    return uploads_end;
+  // A command with --resume saves when it is stopped.
+  if (!x.is_command() || x.phase() != attempt_phase::running || x.stop
+      || resumes(x.spec->exec()))
+    return now;
+  auto latest = uploads_end - std::min(grace_of(x, now), options.term_grace);
+  return x.checkpoints.has_saved()
+           ? latest
+           : std::min(latest, now + first_save_patience);
+}
+
+void executor_state::stop_overdue(time_point now) {
+  std::vector<std::pair<attempt_key, proto::Reason>> overdue;
   for (auto& [key, x] : live)
-    if (x.preempted_at && now - *x.preempted_at >= first_save_patience
-        && reason_to_leave(x) == proto::PREEMPTED && !x.checkpoints.has_saved()
-        && !resumes(x.spec->exec()))
-      late.push_back(key);
-  for (auto& key : late)
-    stop_attempt(key, proto::PREEMPTED);
+    if (auto why = x.evictions.take_overdue(now); why && !x.dropped)
+      overdue.emplace_back(key, *why);
+  for (auto& [key, why] : overdue)
+    stop_attempt(key, why);
 }
 
-proto::Reason executor_state::reason_to_leave(const worker_attempt& x) const {
-  if (x.phase() >= attempt_phase::storing || x.stop)
-    return proto::REASON_UNSPECIFIED;
-  if (order_for(x) != proto::NO_DRAIN)
-    return proto::NODE_DRAINED;
-  if (x.preempted_at)
-    return proto::PREEMPTED;
-  return x.regeneration ? proto::TASK_REGENERATED : proto::REASON_UNSPECIFIED;
+bool executor_state::stop_evicted(const worker_attempt& x,
+                                  std::optional<proto::Reason> due) {
+  if (!due || x.stop || x.phase() >= attempt_phase::storing)
+    return false;
+  stop_attempt(attempt_key{x.key}, *due);
+  return true;
 }
 
 void executor_state::keep_success(worker_attempt& x) {
   x.enter(attempt_phase::storing);
-  if (!is_move(x.stop_reason()))
-    return;
-  x.stop.reset();
-  if (stopping)
-    x.save_by = uploads_end;
+  x.evictions.withdraw(proto::PREEMPTED);
+  x.evictions.reschedule(proto::NODE_STOPPED, uploads_end);
+  if (is_move(x.stop_reason()))
+    x.stop.reset();
 }
 
 executor_state::ms executor_state::grace_of(const worker_attempt& x,
@@ -148,6 +165,7 @@ void executor_state::stop_attempt(const attempt_key& key, proto::Reason why) {
   // It has ended and only waits for its checkpoint.
   if (x.phase() == attempt_phase::flushing && is_move(why))
     return;
+  x.evictions.withdraw(proto::PREEMPTED);
   if (!x.stop)
     x.stop = attempt_stop{why};
   else if (outranks(why, x.stop->reason))

@@ -8,6 +8,7 @@
 #include "runtime/invariant.hpp"
 #include "runtime/worker/attempt_phase.hpp"
 #include "runtime/worker/checkpoint_transfers.hpp"
+#include "runtime/worker/eviction_list.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -16,9 +17,6 @@
 #include <utility>
 
 namespace coppice {
-
-/// How long a command that must go, and has never saved, is waited for.
-inline constexpr std::chrono::milliseconds first_save_patience{2'000};
 
 /// The order that an attempt has got to stop.
 struct attempt_stop {
@@ -83,6 +81,13 @@ public:
            || phase_ == attempt_phase::flushing;
   }
 
+  /// Returns whether it runs, and has neither been told to stop nor dropped.
+  bool is_working() const {
+    return (phase_ == attempt_phase::preparing
+            || phase_ == attempt_phase::running)
+           && !stop && !dropped;
+  }
+
   /// Returns why it was told to stop; unspecified if it was not.
   proto::Reason stop_reason() const {
     return stop ? stop->reason : proto::REASON_UNSPECIFIED;
@@ -108,12 +113,9 @@ public:
 
   // -- stopping ---------------------------------------------------------------
 
-  /// Why it is to be regenerated as soon as it can be saved.
-  std::optional<proto::RegenerationRow> regeneration;
-  /// Since when it is to move aside as soon as it can be saved.
-  std::optional<time_point> preempted_at;
-  /// While the node stops: until when it is waited for to name a checkpoint.
-  std::optional<time_point> save_by;
+  eviction_list evictions;
+  /// For its end, if it is stopped for the eviction TASK_REGENERATED.
+  std::unique_ptr<proto::RegenerationRow> regeneration;
   std::optional<attempt_stop> stop;
   /// Its lease is gone: it is killed, and its end is not reported.
   bool dropped = false;
