@@ -3,6 +3,7 @@
 
 #include "actors/worker/executor.hpp"
 
+#include "actors/worker/launcher_link.hpp"
 #include "runtime/group_name.hpp"
 #include "runtime/os/boot_time.hpp"
 #include "runtime/os/log.hpp"
@@ -21,31 +22,50 @@ using namespace std::chrono_literals;
 /// How long to wait for acknowledgements when nothing runs any more.
 constexpr auto report_patience = 2s;
 
+/// Returns the kinds that an EXECUTOR can run.
+std::map<std::string, proto::KindInfo> kinds_of(const executor_options& x) {
+  std::map<std::string, proto::KindInfo> out;
+  auto defaults = built_in_kinds();
+  for (auto* built_in : {"noop", "sleep"})
+    out[built_in] = *defaults.find(built_in);
+  for (auto& kind : x.kinds)
+    out[kind.info.name()] = kind.info;
+  for (auto& [kind, starter] : x.starters)
+    if (auto* info = defaults.find(kind))
+      out.try_emplace(kind, *info);
+  return out;
+}
+
+runner_options runner_options_of(const executor_options& x) {
+  runner_options out;
+  out.node = x.node;
+  out.cluster = x.cluster;
+  out.shard = x.shard;
+  out.slots = x.slots;
+  out.pool = x.pool;
+  out.kinds = kinds_of(x);
+  for (auto& [kind, starter] : x.starters)
+    out.kinds_with_folder.insert(kind);
+  out.next_launch_id = next_launch_id;
+  out.term_grace = x.term_grace;
+  out.stop_budget = x.stop_budget;
+  out.slot_patience = x.slot_patience;
+  return out;
+}
+
 } // namespace
 
 executor_state::~executor_state() {
-  if (!options.pool)
+  if (!runner)
     return; // It was never initialized.
   options.pool->leave();
-  save_room({});
-  auto exclusive = false;
-  for (auto& [key, x] : live) {
-    // Its end is not reported: the manager will find that this node does not
-    // hold it, and what it still says is fenced.
-    if (x.has_control() && !stays(x))
-      controls.at(x.key)->stop({}, proto::NODE_STOPPED);
-    if (x.has_control() && x.adoptable)
-      options.pool->count_adoptable(-int64_t{x.booked.size.slots});
-    if (x.phase() != attempt_phase::queued)
-      options.pool->give_back(x.booked);
-    exclusive = exclusive || (x.exclusive && x.has_control());
-  }
-  if (!live.empty())
-    options.on_slots();
-  for (auto& [key, x] : with_folder)
-    if (x.launch_id != 0 && !options.successor->has_begun)
-      options.forget({x.launch_id});
-  if (!exclusive || stopping)
+  // A handler that has thrown may have left actions, and *self* is ending.
+  step.actions.clear();
+  step.can_hand_over = options.successor->is_possible;
+  step.is_restarting = options.successor->has_begun;
+  auto ran_exclusive = runner->abort(step);
+  perform_actions();
+  if (!ran_exclusive || stopping)
     return;
   exclusive_end->set({});
   options.on_lost_exclusive();
@@ -74,19 +94,13 @@ void executor_state::init(executor_options xs) {
   files = options.threads ? self->spawn<caf::detached>(executor_files, paths)
                           : self->spawn(executor_files, paths);
   starters = options.starters;
-  auto defaults = built_in_kinds();
-  for (auto* built_in : {"noop", "sleep"})
-    kinds[built_in] = *defaults.find(built_in);
-  for (auto& x : options.kinds) {
-    kinds[x.info.name()] = x.info;
+  for (auto& x : options.kinds)
     if (x.run)
       starters[x.info.name()]
         = function_starter(self->system(), x.info.name(), x.run);
-  }
-  for (auto& [kind, starter] : starters)
-    if (auto* info = defaults.find(kind); info && !kinds.contains(kind))
-      kinds[kind] = *info;
-  adopt_all();
+  runner = std::make_unique<attempt_runner>(runner_options_of(options));
+  handle(
+    [&] { runner->adopt(step, std::exchange(options.kept, {}), inherited); });
   self->send(self, caf::tick_atom::value);
   self->send(self, caf::connect_atom::value, link.serial);
 }
@@ -109,10 +123,10 @@ executor_state::on_log_request(const proto::LogRequest& x) {
   ask.key = {task.value(), x.attempt()};
   ask.offset = x.offset();
   ask.limit = x.limit();
-  ask.known = table.latest(task.value());
-  if (x.attempt() != 0 && table.holds(ask.key))
+  ask.known = runner->table().latest(task.value());
+  if (x.attempt() != 0 && runner->table().holds(ask.key))
     ask.known = x.attempt();
-  ask.known_runs = live.contains({task.value(), ask.known});
+  ask.known_runs = runner->attempts().contains({task.value(), ask.known});
   return self->delegate(files, ask);
 }
 
@@ -120,17 +134,11 @@ void executor_state::on_tick() {
   // First of all, so that no way out of this function stops the timer.
   self->delayed_send(self, tick_interval(), caf::tick_atom::value);
   auto now = self->clock().now();
-  abandon_stuck(now);
-  stop_overdue(now);
-  repeat_chunks();
-  if (stopping && now >= uploads_end)
-    give_up_checkpoints();
-  stop_unrenewed();
-  begin_slotless();
-  give_back_slotless(now);
+  runner->on_tick(step);
   if (connected()) {
     auto silent = now - reported_at >= keepalive_interval();
-    if (silent || (table.news() && link.in_flight < max_reports_in_flight))
+    if (silent
+        || (runner->table().news() && link.in_flight < max_reports_in_flight))
       send_report();
     if (now - pulled_at >= keepalive_interval())
       send_pull();
@@ -154,13 +162,9 @@ void executor_state::on_exit(const caf::exit_msg& x) {
   stopping = true;
   stop_reason = x.reason;
   stop_deadline = now + longest_stop(options);
-  uploads_end
-    = now + options.stop_budget - std::min<ms>(options.stop_budget / 4, 1s);
-  log::info("{} is stopping while {} attempts run", label(), live.size());
-  for (auto& [key, held] : live)
-    if (!stays(held))
-      evict(held, proto::NODE_STOPPED, shutdown_deadline(held, now));
-  stop_overdue(now);
+  log::info("{} is stopping while {} attempts run", label(),
+            runner->attempts().size());
+  runner->shut_down(step);
   if (connected())
     send_pull();
   schedule_flush();
@@ -174,7 +178,7 @@ void executor_state::prune_logs() {
   ask.bounds = options.logs;
   // Each of the worker's executors gets an equal part.
   ask.bounds.max_bytes /= shards;
-  for (auto& [key, unused] : live)
+  for (auto& [key, unused] : runner->attempts())
     ask.running.push_back(key);
   // No deadline: it is in this process, and a large folder takes long.
   self->request(files, caf::infinite, std::move(ask))
@@ -182,7 +186,9 @@ void executor_state::prune_logs() {
       [this](old_logs& found) {
         // Some may have started since; an ended attempt never starts again.
         auto& xs = found.items;
-        auto runs = [this](const kept_log& x) { return live.contains(x.key); };
+        auto runs = [this](const kept_log& x) {
+          return runner->attempts().contains(x.key);
+        };
         xs.erase(std::remove_if(xs.begin(), xs.end(), runs), xs.end());
         if (xs.empty())
           return;
@@ -208,21 +214,21 @@ std::string executor_state::label() const {
 void executor_state::quit_if_done(time_point now) {
   if (!stopping)
     return;
-  auto is_idle
-    = std::ranges::all_of(live, [this](auto& x) { return stays(x.second); });
+  auto is_idle = runner->is_idle(step);
   if (is_idle && !idle_since)
     idle_since = now;
-  auto told = is_idle && table.finished() == 0;
+  auto told = is_idle && runner->table().finished() == 0;
   auto waited = idle_since && now - *idle_since >= report_patience;
   if (!told && !waited && now < stop_deadline)
     return;
-  if (is_idle && !live.empty())
+  if (is_idle && !runner->attempts().empty())
     log::info("{} leaves {} commands to the next incarnation", label(),
-              live.size());
+              runner->attempts().size());
   if (!is_idle)
-    log::warn("{} ends although {} attempts still run", label(), live.size());
+    log::warn("{} ends although {} attempts still run", label(),
+              runner->attempts().size());
   leave_words();
-  if (auto n = table.finished() + inherited.size(); n > 0)
+  if (auto n = runner->table().finished() + inherited.size(); n > 0)
     log::info("{} will report the end of {} attempts after its next start: no "
               "manager has acknowledged them yet",
               label(), n);
@@ -230,7 +236,7 @@ void executor_state::quit_if_done(time_point now) {
 }
 
 void executor_state::leave_words() {
-  auto words = table.unacknowledged();
+  auto words = runner->table().unacknowledged();
   words.insert(words.end(), inherited.begin(), inherited.end());
   if (words.empty())
     return;
@@ -239,9 +245,9 @@ void executor_state::leave_words() {
 
 void executor_state::keep_words() {
   // Without a manager, their number only grows.
-  if (connected() || table.finished() == kept)
+  if (connected() || runner->table().finished() == kept)
     return;
-  kept = table.finished();
+  kept = runner->table().finished();
   leave_words();
 }
 
@@ -258,35 +264,53 @@ executor_state::ms executor_state::keepalive_interval() const {
 executor_impl::behavior_type
 executor(observed_pointer<executor_impl, executor_state> self,
          executor_options options) {
-  self->set_exit_handler(
-    [self](const caf::exit_msg& x) { self->state.on_exit(x); });
-  self->set_down_handler(
-    [self](const caf::down_msg& x) { self->state.on_down(x); });
+  self->set_exit_handler([self](const caf::exit_msg& x) {
+    self->state.handle([&] { self->state.on_exit(x); });
+  });
+  self->set_down_handler([self](const caf::down_msg& x) {
+    self->state.handle([&] { self->state.on_down(x); });
+  });
   self->state.init(std::move(options));
   self->tell = [self] {
     auto& x = self->state;
-    return std::to_string(x.live.size()) + " attempts, "
-           + std::to_string(x.free_slots().free) + " slots free; "
+    x.begin_step();
+    return std::to_string(x.runner->attempts().size()) + " attempts, "
+           + std::to_string(x.runner->offer(x.step).free) + " slots free; "
            + (x.connected() ? "it has a manager" : "it looks for a manager");
   };
   self->stake = [self] {
-    auto n = self->state.live.size();
+    auto n = self->state.runner->attempts().size();
     return n == 0 ? std::string{}
                   : std::to_string(n) + (n == 1 ? " task runs" : " tasks run")
                       + " there, and would be stopped and retried";
   };
   return {
-    [self](const proto::Assignments& x) { self->state.on_assignments(x); },
-    [self](const proto::StopAttempts& x) { self->state.on_stop_attempts(x); },
+    [self](const proto::Assignments& x) {
+      self->state.handle([&] { self->state.on_assignments(x); });
+    },
+    [self](const proto::StopAttempts& x) {
+      auto& st = self->state;
+      st.handle([&] { st.runner->on_stop_orders(st.step, x); });
+    },
     [self](const proto::LogRequest& x) {
       return self->state.on_log_request(x);
     },
-
-    [self](run_event& x) { self->state.on_run_event(x); },
-    [self](const pause_over& x) { self->state.on_pause_over(x); },
-    [self](atom::slots) { self->state.on_slots(); },
-    [self](caf::tick_atom) { self->state.on_tick(); },
-    [self](caf::flush_atom) { self->state.on_flush(); },
+    [self](run_event& x) {
+      self->state.handle([&] { self->state.on_run_event(std::move(x)); });
+    },
+    [self](const pause_over& x) {
+      self->state.handle([&] { self->state.on_pause_over(x); });
+    },
+    [self](atom::slots) {
+      auto& st = self->state;
+      st.handle([&] { st.runner->on_slots(st.step); });
+    },
+    [self](caf::tick_atom) {
+      self->state.handle([&] { self->state.on_tick(); });
+    },
+    [self](caf::flush_atom) {
+      self->state.handle([&] { self->state.on_flush(); });
+    },
     [self](caf::connect_atom, uint64_t serial) {
       self->state.on_connect(serial);
     },

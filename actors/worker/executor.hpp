@@ -10,13 +10,9 @@
 #include "actors/worker/executor_options.hpp"
 #include "actors/worker/last_words.hpp"
 #include "actors/worker/task_run.hpp"
-#include "runtime/dispatch/prefetch.hpp"
-#include "runtime/spec/kind_table.hpp"
-#include "runtime/task/attempt_table.hpp"
-#include "runtime/task/checkpoint_transfer.hpp"
 #include "runtime/task/search_pauses.hpp"
 #include "runtime/task/task_context.hpp"
-#include "runtime/worker/worker_attempt.hpp"
+#include "runtime/worker/attempt_runner.hpp"
 
 #include <caf/actor_addr.hpp>
 #include <caf/atom.hpp>
@@ -25,7 +21,6 @@
 
 #include <chrono>
 #include <cstdint>
-#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
@@ -41,6 +36,7 @@ namespace coppice {
 /// The pause of an attempt of the kind "sleep" has ended.
 struct pause_over {
   attempt_key key;
+  std::shared_ptr<const proto::TaskSpec> spec;
 };
 
 /// The EXECUTOR with all its messages. Hand out the narrower `worker_actor`, or
@@ -63,8 +59,6 @@ struct executor_state {
   using ms = std::chrono::milliseconds;
 
   using time_point = caf::actor_clock::time_point;
-
-  using attempt_map = std::map<attempt_key, worker_attempt>;
 
   enum class phase { searching, greeting, connected };
 
@@ -117,20 +111,6 @@ struct executor_state {
 
   void on_flush();
 
-  // -- handlers: attempts (executor_attempts.cpp) -----------------------------
-
-  void on_assignments(const proto::Assignments& x);
-
-  void on_run_event(run_event& x);
-
-  void on_pause_over(const pause_over& x);
-
-  void on_slots();
-
-  // -- handlers: stops (executor_stops.cpp) -----------------------------------
-
-  void on_stop_attempts(const proto::StopAttempts& x);
-
   // -- handlers: the rest (executor.cpp) --------------------------------------
 
   caf::result<proto::Reply> on_log_request(const proto::LogRequest& x);
@@ -148,8 +128,6 @@ struct executor_state {
   void on_welcome(const proto::Welcome& x, const job_scheduler_actor& scheduler,
                   const task_tracker_actor& tracker,
                   std::chrono::nanoseconds asked);
-
-  void reconcile(const proto::Welcome& x);
 
   /// Records how many shards there are.
   void note_shards(uint32_t n);
@@ -178,159 +156,60 @@ struct executor_state {
 
   void send_pull();
 
-  /// Returns the slots that the manager may use, given the assignments so far.
-  /// @param held Gets what products hold, given the same.
-  slot_offer free_slots(holdings* held = nullptr) const;
-
   pull_state state_to_pull() const;
 
-  /// Replaces the savings of this shard.
-  void save_room(const std::vector<saving>& xs);
+  void on_assignments(const proto::Assignments& x);
+
+  /// Records that a message sent at *sent* renewed all leases.
+  void renewed(std::chrono::nanoseconds sent);
 
   bool connected() const {
     return link.state == phase::connected;
   }
 
-  // -- parts: attempts --------------------------------------------------------
+  // -- steps and their actions (executor_actions.cpp)
+  // --------------------------
 
-  /// Runs or refuses an attempt.
-  void assign(const proto::Assignment& x, bool can_adopt);
+  /// Passes an event to the pure machines by calling *f*, and performs the
+  /// actions that result.
+  template <class F>
+  void handle(F f) {
+    begin_step();
+    f();
+    perform_actions();
+  }
 
-  /// Returns whether an attempt should run. If not, it has been dealt with.
-  bool admit(const attempt_key& key);
+  /// Reads the clocks and the state of the node into `step`.
+  void begin_step();
 
-  /// Ends an attempt that will not run.
-  void reject(const attempt_key& key, const std::string& why);
+  void perform_actions();
 
-  /// Continues with the attempts that get a slot, in the order of their
-  /// arrival.
-  void begin_slotless();
+  void perform(worker_actions::start_run& x);
 
-  /// Gives back attempts that found no slot.
-  void give_back_slotless(time_point now);
+  void perform(worker_actions::stop_run& x);
 
-  /// Continues with an attempt that has all it needs to start.
-  void ready(attempt_map::iterator i);
+  void perform(worker_actions::request_checkpoint& x);
 
-  void start(attempt_map::iterator i);
+  void perform(worker_actions::confirm_checkpoint& x);
 
-  /// Passes an attempt to the starter of its kind.
-  void run(attempt_map::iterator i, run_start what);
+  void perform(worker_actions::release_attempts& x);
 
-  void start_sleep(attempt_map::iterator i);
+  void perform(worker_actions::load_chunk& x);
 
-  /// Handles the end of an attempt of which nothing runs any more.
-  void ended(attempt_map::iterator i, proto::FinishCommand::Item end);
+  void perform(worker_actions::save_chunk& x);
 
-  /// Returns the clocks of an attempt, as far as this node knows them.
-  clocks clocks_of(const worker_attempt& x) const;
+  void perform(worker_actions::announce_slots& x);
 
-  /// Reports the end of an attempt.
-  void finish(const attempt_key& key, worker_attempt& x,
-              proto::FinishCommand::Item end);
+  void perform(worker_actions::schedule_flush& x);
 
-  /// Forgets an attempt and starts what waits for its end.
-  void erase(attempt_map::iterator i);
+  void perform(worker_actions::write_log& x);
 
-  // -- parts: stops (executor_stops.cpp) --------------------------------------
+  /// Returns the control of an attempt; null if it has ended or only sleeps.
+  run_control* control_of(const attempt_key& key);
 
-  /// Follows a manager's orders while this node is drained.
-  void follow(const proto::ReportAck& x);
+  void on_run_event(run_event x);
 
-  proto::DrainOrder order_for(const worker_attempt& x) const;
-
-  /// Asks an attempt for a checkpoint, and stops it once that is saved.
-  void evict(worker_attempt& x, proto::Reason why, time_point deadline);
-
-  void preempt(worker_attempt& x);
-
-  void regenerate(worker_attempt& x, proto::RegenerationRow why);
-
-  /// Returns until when a stopping node waits for a checkpoint of *x*.
-  time_point shutdown_deadline(const worker_attempt& x, time_point now) const;
-
-  /// Stops the attempts whose evictions have reached their deadlines.
-  void stop_overdue(time_point now);
-
-  /// Stops an attempt for the eviction *due*, if there is one.
-  /// @returns Whether it has.
-  bool stop_evicted(const worker_attempt& x, std::optional<proto::Reason> due);
-
-  /// Revokes a stop that the success of the command has overtaken.
-  void keep_success(worker_attempt& x);
-
-  /// Lets the next attempt start while *x* stores its outputs, unless too many
-  /// do.
-  void leave_slot(worker_attempt& x);
-
-  /// Returns how long an attempt may take to stop, from *now* on.
-  ms grace_of(const worker_attempt& x, time_point now) const;
-
-  /// Asks an attempt to stop, or drops it if *why* is LEASE_EXPIRED.
-  void stop_attempt(const attempt_key& key, proto::Reason why);
-
-  /// Kills an attempt and reports nothing.
-  void drop(const attempt_key& key);
-
-  /// Reports the end of attempts whose code does not stop.
-  void abandon_stuck(time_point now);
-
-  /// Stops exclusive attempts whose lease may have expired. Must be called
-  /// before any message that would renew it.
-  void stop_unrenewed();
-
-  /// Records that a message sent at *sent* renewed all leases.
-  void renewed(std::chrono::nanoseconds sent);
-
-  /// Returns when exclusive attempts must stop: early enough that nothing of
-  /// them runs when the manager may assume so.
-  std::chrono::nanoseconds last_moment() const;
-
-  // -- parts: checkpoints (executor_checkpoints.cpp) --------------------------
-
-  void load_checkpoint(attempt_map::iterator i);
-
-  void ask_for_chunk(attempt_map::iterator i);
-
-  void on_chunk(const attempt_key& key, const proto::CheckpointChunk& x);
-
-  void load_failed(attempt_map::iterator i, const error& why);
-
-  void save_checkpoint(attempt_map::iterator i, run_checkpoint x);
-
-  void send_chunk(attempt_map::iterator i);
-
-  void on_chunk_saved(const attempt_key& key,
-                      const proto::CheckpointOutcome& x);
-
-  /// Ends an upload, and continues with whatever waited for it.
-  void checkpoint_done(attempt_map::iterator i, const result<>& outcome);
-
-  /// Restarts all transfers that the last connection left open.
-  void resume_transfers();
-
-  /// Sends the chunks again that a busy manager has refused.
-  void repeat_chunks();
-
-  /// Ends the attempts whose checkpoints the node cannot wait for any longer.
-  void give_up_checkpoints();
-
-  // -- parts: adoption (executor_adoption.cpp) --------------------------------
-
-  /// Continues with the commands that earlier incarnations have left.
-  void adopt_all();
-
-  void adopt(kept_attempt x);
-
-  /// Returns what the next incarnation needs to adopt an attempt.
-  proto::AttemptNote note_of(const attempt_key& key,
-                             const worker_attempt& x) const;
-
-  /// Returns whether an attempt is left to the next incarnation.
-  bool stays(const worker_attempt& x) const;
-
-  /// Clears away the folders of attempts, and what the launcher knows of them.
-  void release(const std::vector<attempt_key>& keys);
+  void on_pause_over(const pause_over& x);
 
   // -- parts: the rest --------------------------------------------------------
 
@@ -372,29 +251,13 @@ struct executor_state {
 
   std::map<std::string, run_starter> starters;
 
-  std::map<std::string, proto::KindInfo> kinds;
+  /// Null until `init`.
+  std::unique_ptr<attempt_runner> runner;
 
-  attempt_table table;
+  worker_step step;
 
-  attempt_map live;
-
-  /// For each attempt that `has_control`.
+  /// The attempts that have started and not ended; null for the kind "sleep".
   std::unordered_map<attempt_key, run_control_ptr> controls;
-
-  /// The spec of the last assignment. Unless that is held, the next one reuses
-  /// it.
-  std::shared_ptr<proto::TaskSpec> spare_spec;
-
-  /// Attempts that want a slot, oldest first; some may have ended since.
-  std::deque<attempt_key> slotless;
-
-  prefetch short_commands;
-
-  /// For the next pull; see `Pull.ended`.
-  std::map<uint32_t, bool> recent_ends;
-
-  /// Attempts to `release`.
-  std::unordered_map<attempt_key, attempt_remains> with_folder;
 
   /// Ends that an earlier incarnation saved, until a manager knows them.
   last_words inherited;
@@ -404,15 +267,11 @@ struct executor_state {
 
   connection link;
 
-  /// `last_moment`, for the threads of exclusive attempts.
+  /// When exclusive attempts must stop, for their threads.
   std::shared_ptr<lease_end> exclusive_end;
 
   /// Highest number of shards that a manager has named.
   uint32_t shards = 1;
-
-  /// Last orders of a manager: in general, and for adoptable commands.
-  proto::DrainOrder drain = proto::NO_DRAIN;
-  proto::DrainOrder drain_commands = proto::NO_DRAIN;
 
   /// Pauses in the search for a manager; reset when a report is acknowledged.
   search_pauses pauses{options.backoff_min, options.backoff_max};
@@ -438,9 +297,6 @@ struct executor_state {
   caf::error stop_reason;
 
   time_point stop_deadline;
-
-  /// When checkpoints and outputs are given up, so that this can be reported.
-  time_point uploads_end;
 
   /// Time since which nothing runs.
   std::optional<time_point> idle_since;

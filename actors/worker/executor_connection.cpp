@@ -26,10 +26,6 @@ using namespace std::chrono_literals;
 /// How long news waits for more news while attempts run.
 constexpr auto flush_interval = 2ms;
 
-/// Unacknowledged ends per slot, on top of a hundred, above which no more tasks
-/// are requested.
-constexpr size_t max_unacknowledged = 8;
-
 std::string host_name() {
   char buffer[256] = {};
   ::gethostname(buffer, sizeof(buffer) - 1);
@@ -51,11 +47,11 @@ void executor_state::on_connect(uint64_t serial) {
     .then(
       [this, serial](directory_actor& x) {
         if (serial == link.serial)
-          greet(std::move(x));
+          handle([&] { greet(std::move(x)); });
       },
       [this, serial](caf::error&) {
         if (serial == link.serial)
-          lose("no manager can be reached");
+          handle([&] { lose("no manager can be reached"); });
       });
 }
 
@@ -67,10 +63,11 @@ void executor_state::on_down(const caf::down_msg& x) {
 
 void executor_state::on_flush() {
   flush_scheduled = false;
+  quit_if_done(step.now);
   if (!connected())
     return keep_words();
   auto now = self->clock().now();
-  auto idle = live.empty() && link.in_flight == 0;
+  auto idle = runner->attempts().empty() && link.in_flight == 0;
   if (idle || now - flushed_at >= flush_interval) {
     flushed_at = now;
     send_news();
@@ -81,6 +78,80 @@ void executor_state::on_flush() {
                      caf::flush_atom::value);
 }
 
+void executor_state::on_assignments(const proto::Assignments& x) {
+  // Anything else was sent before this connection began. The hello told the
+  // manager that those attempts never arrived.
+  if (!connected() || x.number() != link.seen + 1) {
+    log::warn("{} rejects assignments {}: they belong to an earlier connection",
+              label(), x.number());
+    for (auto& it : x.items())
+      runner->reject(step, to_attempt_key(it.ref()),
+                     "the assignment arrived too late");
+  } else {
+    link.seen = x.number();
+    for (auto& it : x.items())
+      runner->assign(step, it, x.can_adopt());
+    if (x.has_savings())
+      runner->reserve(step, read_savings(x.savings().items()));
+  }
+  schedule_flush();
+}
+
+void executor_state::renewed(std::chrono::nanoseconds sent) {
+  link.renewed = std::max(link.renewed, sent);
+  // Early enough that nothing runs when the manager may assume so.
+  auto end = link.renewed + link.lease - link.lease / 5 - tick_interval();
+  runner->set_lease_end(end);
+  exclusive_end->set(end);
+}
+
+// -- checkpoints --------------------------------------------------------------
+
+void executor_state::perform(worker_actions::load_chunk& x) {
+  auto key = to_attempt_key(x.request.ref());
+  auto serial = link.serial;
+  self
+    ->request(link.tracker, caf::duration{options.chunk_timeout},
+              std::move(x.request))
+    .then(
+      [this, serial, key](const proto::CheckpointChunk& chunk) {
+        if (serial == link.serial)
+          handle([&] { runner->on_chunk_loaded(step, key, chunk); });
+      },
+      [this, serial](caf::error& err) {
+        if (serial == link.serial)
+          handle([&] {
+            lose("a checkpoint was not sent: " + self->system().render(err));
+          });
+      });
+}
+
+void executor_state::perform(worker_actions::save_chunk& x) {
+  auto serial = link.serial;
+  self
+    ->request(link.tracker, caf::duration{options.chunk_timeout},
+              std::move(x.request))
+    .then(
+      [this, serial, key = x.key](const proto::CheckpointOutcome& outcome) {
+        if (serial != link.serial)
+          return;
+        auto code = static_cast<ec>(outcome.error().code());
+        // The next leader gets all of it again.
+        if (code == ec::not_leader || code == ec::deadline_exceeded)
+          handle([&] {
+            lose("a checkpoint was not stored: " + outcome.error().message());
+          });
+        else
+          handle([&] { runner->on_chunk_saved(step, key, outcome); });
+      },
+      [this, serial](caf::error& err) {
+        if (serial == link.serial)
+          handle([&] {
+            lose("a checkpoint was not stored: " + self->system().render(err));
+          });
+      });
+}
+
 // -- parts: finding a manager -------------------------------------------------
 
 void executor_state::search_in(ms pause) {
@@ -88,7 +159,7 @@ void executor_state::search_in(ms pause) {
 }
 
 void executor_state::greet(directory_actor x) {
-  stop_unrenewed();
+  runner->check_lease(step);
   link.directory = std::move(x);
   link.state = phase::greeting;
   self->monitor(link.directory);
@@ -99,7 +170,7 @@ void executor_state::greet(directory_actor x) {
   hello.set_protocol(protocol_version);
   hello.set_format(tables_format);
   hello.set_connection(link.serial);
-  for (auto& [kind, info] : kinds)
+  for (auto& [kind, info] : runner->options().kinds)
     *hello.add_kinds() = info;
   for (auto& label : options.labels)
     hello.add_labels(label);
@@ -107,7 +178,7 @@ void executor_state::greet(directory_actor x) {
   hello.set_shard(options.shard);
   hello.set_host(host_name());
   hello.set_pid(static_cast<uint64_t>(::getpid()));
-  table.fill(hello);
+  runner->table().fill(hello);
   for (auto& end : inherited)
     *hello.add_finishes() = end;
   auto serial = link.serial;
@@ -120,11 +191,13 @@ void executor_state::greet(directory_actor x) {
                             job_scheduler_actor& scheduler,
                             task_tracker_actor& tracker) {
         if (serial == link.serial)
-          on_welcome(welcome, scheduler, tracker, asked);
+          handle([&] { on_welcome(welcome, scheduler, tracker, asked); });
       },
       [this, serial](caf::error& err) {
         if (serial == link.serial)
-          lose("the manager did not answer: " + self->system().render(err));
+          handle([&] {
+            lose("the manager did not answer: " + self->system().render(err));
+          });
       });
 }
 
@@ -156,10 +229,9 @@ void executor_state::on_welcome(const proto::Welcome& x,
   self->monitor(link.scheduler);
   self->monitor(link.tracker);
   log::info("{} is connected to a manager and holds {} attempts", label(),
-            table.running() + table.finished());
-  reconcile(x);
-  resume_transfers();
-  if (table.news())
+            runner->table().running() + runner->table().finished());
+  runner->on_connected(step, x);
+  if (runner->table().news())
     send_report();
   send_pull();
 }
@@ -169,20 +241,6 @@ void executor_state::note_shards(uint32_t n) {
     return;
   shards = n;
   options.on_shards(n);
-}
-
-void executor_state::reconcile(const proto::Welcome& x) {
-  for (auto& ref : x.missing())
-    drop(to_attempt_key(ref));
-  for (auto& ref : x.obsolete())
-    drop(to_attempt_key(ref));
-  for (auto& ref : x.cancelled())
-    stop_attempt(to_attempt_key(ref), proto::CANCEL_REQUESTED);
-  // With a gap for chunks of an earlier incarnation that are still in transit.
-  constexpr uint32_t gap = 1'000;
-  for (auto& saved : x.saved())
-    if (auto i = live.find(to_attempt_key(saved.ref())); i != live.end())
-      i->second.checkpoints.continue_after(saved.version() + gap);
 }
 
 void executor_state::look_further(const std::string& why) {
@@ -216,30 +274,25 @@ void executor_state::forget_handles() {
   next.lease = link.lease;
   next.renewed = link.renewed;
   link = std::move(next);
-  table.connection_lost();
-  save_room({});
+  runner->on_disconnected(step);
   keep_words();
 }
 
 // -- parts: news --------------------------------------------------------------
 
 void executor_state::schedule_flush() {
-  if (flush_scheduled)
-    return;
-  flush_scheduled = true;
-  // Behind all messages that already wait, so that their news is included.
-  self->send(self, caf::flush_atom::value);
+  step.add(worker_actions::schedule_flush{});
 }
 
 void executor_state::send_news() {
-  while (table.urgent() && link.in_flight < max_reports_in_flight)
+  while (runner->table().urgent() && link.in_flight < max_reports_in_flight)
     send_report();
   if (link.pulled != state_to_pull())
     send_pull();
 }
 
 void executor_state::send_keepalive() {
-  stop_unrenewed();
+  runner->check_lease(step);
   proto::Report x;
   x.set_node(options.node);
   x.set_incarnation(options.incarnation);
@@ -253,16 +306,23 @@ void executor_state::send_keepalive() {
         if (serial != link.serial)
           return;
         if (ack.has_error()) {
-          lose("a keep-alive was refused: " + ack.error().message());
+          handle([&] {
+            lose("a keep-alive was refused: " + ack.error().message());
+          });
           return;
         }
-        renewed(sent);
-        note_shards(ack.shards());
-        follow(ack);
+        handle([&] {
+          renewed(sent);
+          note_shards(ack.shards());
+          runner->on_drain_orders(step, ack);
+        });
       },
       [this, serial](caf::error& err) {
         if (serial == link.serial)
-          lose("a keep-alive was not answered: " + self->system().render(err));
+          handle([&] {
+            lose("a keep-alive was not answered: "
+                 + self->system().render(err));
+          });
       });
 }
 
@@ -270,12 +330,12 @@ void executor_state::send_report() {
   // Reports that wait for the manager's disk must not delay the keep-alive.
   if (link.in_flight >= max_reports_in_flight)
     return send_keepalive();
-  stop_unrenewed();
+  runner->check_lease(step);
   proto::Report x;
   x.set_node(options.node);
   x.set_incarnation(options.incarnation);
   x.set_number(++link.reports);
-  table.fill(x);
+  runner->fill(x);
   ++link.in_flight;
   reported_at = self->clock().now();
   auto serial = link.serial;
@@ -286,11 +346,13 @@ void executor_state::send_report() {
     .then(
       [this, serial, number, sent](const proto::ReportAck& ack) {
         if (serial == link.serial)
-          on_ack(number, ack, sent);
+          handle([&] { on_ack(number, ack, sent); });
       },
       [this, serial](caf::error& err) {
         if (serial == link.serial)
-          lose("a report was not answered: " + self->system().render(err));
+          handle([&] {
+            lose("a report was not answered: " + self->system().render(err));
+          });
       });
 }
 
@@ -305,9 +367,9 @@ void executor_state::on_ack(uint64_t number, const proto::ReportAck& x,
   pauses.found();
   renewed(sent);
   note_shards(x.shards());
-  follow(x);
-  release(table.acknowledged(number));
-  if (table.urgent() || link.pulled != state_to_pull())
+  runner->on_drain_orders(step, x);
+  runner->on_acknowledged(step, number);
+  if (runner->table().urgent() || link.pulled != state_to_pull())
     schedule_flush();
   if (stopping)
     quit_if_done(self->clock().now());
@@ -320,14 +382,14 @@ void executor_state::send_pull() {
   // In this order: a saving ends only after its task has taken the room.
   auto news = options.pool->news_for(options.shard);
   holdings held;
-  auto slots = free_slots(&held);
+  auto slots = runner->offer(step, &held);
   write_offer(slots, news, x);
   write_holdings(held, x);
-  for (auto [product, were_short] : std::exchange(recent_ends, {}))
+  for (auto [product, were_short] : runner->take_recent_ends())
     (*x.mutable_ended())[product] = were_short;
   x.set_seen(link.seen);
   x.set_connection(link.serial);
-  for (auto& [kind, info] : kinds)
+  for (auto& [kind, info] : runner->options().kinds)
     x.add_kinds(kind);
   for (auto& label : options.labels)
     x.add_labels(label);
@@ -345,30 +407,7 @@ void executor_state::send_pull() {
 
 executor_state::pull_state executor_state::state_to_pull() const {
   auto news = options.pool->news_for(options.shard);
-  return {free_slots(), std::move(news.line), news.is_shared, link.seen};
-}
-
-void executor_state::save_room(const std::vector<saving>& xs) {
-  if (options.pool->save(options.shard, xs))
-    options.on_slots();
-}
-
-slot_offer executor_state::free_slots(holdings* held) const {
-  auto full = table.finished() > max_unacknowledged * options.slots + 100;
-  auto out = options.pool->share(held);
-  // Nothing is asked for ahead once the burst is over.
-  if (!live.empty())
-    out.free += short_commands.ahead(options.slots, self->clock().now());
-  for (auto& key : slotless)
-    if (auto i = live.find(key); i != live.end()) {
-      out = out.less(i->second.booked.size);
-      if (held)
-        (*held)[key.task.product] += i->second.booked.size;
-    }
-  if (stopping || full || options.pool->is_closed() || drain != proto::NO_DRAIN
-      || options.disk->is_failing(commands_writer))
-    out.free = 0;
-  return out;
+  return {runner->offer(step), std::move(news.line), news.is_shared, link.seen};
 }
 
 } // namespace coppice

@@ -3,9 +3,7 @@
 
 #pragma once
 
-#include "proto/launcher.pb.h"
-#include "runtime/dispatch/slot_pool.hpp"
-#include "runtime/spec/task_resources.hpp"
+#include "runtime/worker/kept_attempt.hpp"
 
 #include <atomic>
 #include <cstdint>
@@ -15,21 +13,6 @@
 // How commands pass from one incarnation of a node to the next.
 
 namespace coppice {
-
-/// A command that an earlier incarnation has left with the launcher.
-struct kept_attempt {
-  booking booked() const {
-    booking out{size_of(note.spec()),
-                {note.devices().begin(), note.devices().end()}};
-    out.product = note.ref().task().product();
-    return out;
-  }
-
-  uint64_t launch_id = 0;
-  proto::AttemptNote note;
-  /// Why it was told to stop, if it was.
-  proto::Reason stop = proto::REASON_UNSPECIFIED;
-};
 
 /// Tells the launcher that no node needs some commands any more.
 using command_forgetter = std::function<void(std::vector<uint64_t>)>;

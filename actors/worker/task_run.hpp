@@ -3,8 +3,6 @@
 
 #pragma once
 
-#include "proto/command.pb.h"
-#include "proto/launcher.pb.h"
 #include "proto/task.pb.h"
 #include "runtime/error.hpp"
 #include "runtime/os/lease_end.hpp"
@@ -12,6 +10,7 @@
 #include "runtime/task/attempt_ref.hpp"
 #include "runtime/task/task_context.hpp"
 #include "runtime/worker/run_event.hpp"
+#include "runtime/worker/worker_step.hpp"
 
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/fwd.hpp>
@@ -19,14 +18,11 @@
 #include <caf/typed_actor.hpp>
 
 #include <chrono>
-#include <cstdint>
 #include <filesystem>
 #include <functional>
 #include <memory>
-#include <optional>
 #include <string>
 #include <utility>
-#include <vector>
 
 namespace coppice {
 
@@ -55,14 +51,7 @@ public:
 using run_control_ptr = std::unique_ptr<run_control>;
 
 /// Start options of an attempt.
-struct run_start {
-  attempt_key key;
-  std::shared_ptr<const proto::TaskSpec> spec;
-  /// Last checkpoint of the earlier attempts.
-  std::optional<std::string> checkpoint;
-  /// The same if it is in the store of files, and the one before if that is
-  /// kept; only for a command.
-  std::vector<std::string> checkpoint_trees;
+struct run_start : worker_actions::start_run {
   /// False in the node's own cluster.
   bool has_store = true;
   /// A folder of its own; created by whoever needs it.
@@ -75,18 +64,8 @@ struct run_start {
   output_limits output;
   /// Whether a success has the end of its output.
   bool tells_all_output = false;
-  /// Its GPUs; absent on a node that offers none.
-  std::optional<std::vector<std::string>> devices;
   /// Only for an exclusive attempt: when it must stop by itself.
   lease_end_ptr lease;
-  /// Only for a command that can be adopted: its id with the launcher, and what
-  /// the next incarnation needs to know.
-  uint64_t launch_id = 0;
-  std::optional<proto::AttemptNote> note;
-  /// An earlier incarnation has started it.
-  bool is_adopted = false;
-  /// Why that one has told it to stop.
-  proto::Reason stop = proto::REASON_UNSPECIFIED;
 };
 
 /// Starts an attempt; returns null at the limit of processes.

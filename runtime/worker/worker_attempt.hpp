@@ -66,9 +66,9 @@ public:
 
   // -- properties -------------------------------------------------------------
 
-  /// Returns whether a function or a command was started for it.
-  bool has_control() const {
-    return phase_ >= attempt_phase::preparing && spec->kind() != "sleep";
+  /// Returns whether its function or command has been started.
+  bool was_started() const {
+    return phase_ >= attempt_phase::preparing;
   }
 
   bool is_command() const {
@@ -130,13 +130,6 @@ private:
   attempt_phase phase_ = attempt_phase::queued;
 
   std::unique_ptr<proto::FinishCommand::Item> deferred_end_;
-};
-
-/// What is left of an attempt until its end is acknowledged.
-struct attempt_remains {
-  /// 0 unless the launcher keeps its command.
-  uint64_t launch_id = 0;
-  bool has_succeeded = false;
 };
 
 } // namespace coppice

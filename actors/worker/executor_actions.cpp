@@ -1,0 +1,133 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// The part of the EXECUTOR that performs actions on its own node.
+
+#include "actors/worker/executor.hpp"
+#include "actors/worker/kinds/sleep.hpp"
+#include "runtime/lease/attempt_end.hpp"
+#include "runtime/os/log.hpp"
+#include "runtime/os/wall_clock.hpp"
+#include "runtime/text/duration.hpp"
+
+#include <utility>
+#include <variant>
+
+namespace coppice {
+
+// -- steps --------------------------------------------------------------------
+
+void executor_state::begin_step() {
+  step.now = self->clock().now();
+  step.wall_ms = wall_clock_ms();
+  step.boot_time = options.boot_time();
+  step.can_hand_over = options.successor->is_possible;
+  step.is_restarting = options.successor->has_begun;
+  step.is_disk_failing = options.disk->is_failing(commands_writer);
+}
+
+void executor_state::perform_actions() {
+  // An action may cause an event, which appends further actions.
+  for (size_t i = 0; i < step.actions.size(); ++i) {
+    auto action = std::move(step.actions[i]);
+    std::visit([this](auto& x) { perform(x); }, action);
+  }
+  step.actions.clear();
+}
+
+// -- functions and commands ---------------------------------------------------
+
+void executor_state::perform(worker_actions::start_run& x) {
+  auto key = x.key;
+  auto spec = x.spec;
+  auto& control = controls[key];
+  if (spec->kind() == "sleep") {
+    write_journal(spec->sleep().journal(), "start", key);
+    self->delayed_send(self, to_milliseconds(spec->sleep().duration()),
+                       pause_over{key, spec});
+    return on_run_event({key, run_started{step.wall_ms}});
+  }
+  run_start what;
+  if (x.is_exclusive)
+    what.lease = exclusive_end;
+  static_cast<worker_actions::start_run&>(what) = std::move(x);
+  what.folder = paths.folder(key);
+  what.log_file = paths.log_file(key);
+  what.output = options.output;
+  what.tells_all_output = options.tells_all_output;
+  what.has_store = options.has_store;
+  control = starters[spec->kind()](caf::actor_cast<run_observer>(self),
+                                   std::move(what));
+  if (!control)
+    on_run_event({key, run_ended{refused_by_node(
+                         "the node has reached its limit of processes")}});
+}
+
+void executor_state::perform(worker_actions::stop_run& x) {
+  if (auto* control = control_of(x.key))
+    control->stop(x.grace, x.why);
+  else if (controls.contains(x.key))
+    on_run_event({x.key, run_ended{}}); // It only sleeps.
+}
+
+void executor_state::perform(worker_actions::request_checkpoint& x) {
+  if (auto* control = control_of(x.key))
+    control->ask_for_checkpoint();
+}
+
+void executor_state::perform(worker_actions::confirm_checkpoint& x) {
+  if (auto* control = control_of(x.key))
+    control->checkpoint_saved(x.outcome);
+}
+
+void executor_state::perform(worker_actions::release_attempts& x) {
+  if (!x.launch_ids.empty())
+    options.forget(std::move(x.launch_ids));
+  if (!x.succeeded.empty() || !x.others.empty())
+    self->send(files,
+               release_folders{std::move(x.succeeded), std::move(x.others)});
+}
+
+run_control* executor_state::control_of(const attempt_key& key) {
+  auto i = controls.find(key);
+  return i == controls.end() ? nullptr : i->second.get();
+}
+
+void executor_state::on_run_event(run_event x) {
+  if (std::holds_alternative<run_ended>(x.what))
+    controls.erase(x.key);
+  runner->on_run_event(step, std::move(x));
+}
+
+void executor_state::on_pause_over(const pause_over& x) {
+  if (!controls.contains(x.key))
+    return;
+  auto& sleep = x.spec->sleep();
+  write_journal(sleep.journal(), "end", x.key);
+  auto end = x.key.attempt <= sleep.fail_attempts()
+               ? failed("sleep_failed", "this attempt was meant to fail")
+               : succeeded("");
+  on_run_event({x.key, run_ended{std::move(end)}});
+}
+
+// -- the node -----------------------------------------------------------------
+
+void executor_state::perform(worker_actions::announce_slots&) {
+  options.on_slots();
+}
+
+void executor_state::perform(worker_actions::schedule_flush& x) {
+  if (std::exchange(flush_scheduled, true))
+    return;
+  if (x.delay.count() > 0)
+    self->delayed_send(self, x.delay, caf::flush_atom::value);
+  else
+    self->send(self, caf::flush_atom::value);
+}
+
+void executor_state::perform(worker_actions::write_log& x) {
+  auto who = label();
+  log::write(x.severity, "{} {}", fmt::make_format_args(who, x.text));
+}
+
+} // namespace coppice

@@ -1,0 +1,275 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// How attempts get from their assignment to their start.
+
+#include "runtime/worker/attempt_runner.hpp"
+
+#include "runtime/lease/attempt_end.hpp"
+#include "runtime/spec/task_resources.hpp"
+
+#include <utility>
+
+namespace coppice {
+
+namespace {
+
+/// Unacknowledged ends per slot, on top of a hundred, above which no more tasks
+/// are requested.
+constexpr size_t max_unacknowledged_ends = 8;
+
+proto::FinishCommand::Item end_of_noop(int64_t wall_ms) {
+  auto end = succeeded("");
+  end.set_started(true);
+  end.set_started_ms(wall_ms);
+  end.set_resumed_bytes(-1);
+  end.set_held_ms(0);
+  return end;
+}
+
+} // namespace
+
+// -- assignments --------------------------------------------------------------
+
+void attempt_runner::assign(worker_step& step, const proto::Assignment& what,
+                            bool can_adopt) {
+  auto key = to_attempt_key(what.ref());
+  auto& spec = spare_spec_;
+  if (!spec)
+    spec = std::make_shared<proto::TaskSpec>();
+  if (!spec->ParseFromString(what.spec()))
+    return reject(step, key, "its spec cannot be read");
+  auto kind = options_.kinds.find(spec->kind());
+  if (kind == options_.kinds.end())
+    return reject(step, key, "the node cannot run tasks of this kind");
+  if (uploads_end_)
+    return reject(step, key, "the node is stopping");
+  if (drain_ != proto::NO_DRAIN)
+    return reject(step, key, "the node is drained");
+  if (!admit(step, key))
+    return;
+  if (spec->kind() == "noop") {
+    // The hot path: no entry, no action.
+    recent_ends_.try_emplace(key.task.product, true);
+    table_.finish(key, end_of_noop(step.wall_ms));
+    return;
+  }
+  auto& x = attempts_.try_emplace(key, key).first->second;
+  x.spec = std::move(spec);
+  x.exclusive = kind->second.exclusive();
+  x.adoptable = can_adopt && x.is_command() && !x.exclusive
+                && !x.spec->exec().ends_with_node();
+  x.may_regenerate = what.may_regenerate();
+  x.booked.size = size_of(*x.spec);
+  x.slot_deadline = step.now + options_.slot_patience;
+  x.checkpoints.resume_from(what.checkpoint());
+  queue_.push_back(key);
+  fill_slots(step);
+}
+
+bool attempt_runner::admit(worker_step& step, const attempt_key& key) {
+  using verdict = attempt_table::verdict;
+  switch (table_.admit(key)) {
+    case verdict::admitted:
+      return true;
+    case verdict::repeated:
+      break;
+    case verdict::refused:
+      reject(step, key, "the attempt was already given up");
+      break;
+    case verdict::stopped:
+      table_.finish(
+        key, stopped(table_.early_stop(key).value_or(proto::NODE_STOPPED), {}));
+      break;
+  }
+  return false;
+}
+
+void attempt_runner::reject(worker_step& step, const attempt_key& key,
+                            const std::string& why) {
+  table_.reject(key, refused_by_node(why));
+  step.add(worker_actions::schedule_flush{});
+}
+
+worker_attempt* attempt_runner::find(const attempt_key& key) {
+  auto i = attempts_.find(key);
+  return i == attempts_.end() ? nullptr : &i->second;
+}
+
+void attempt_runner::on_tick(worker_step& step) {
+  abandon_overdue(step);
+  stop_overdue(step);
+  // A busy manager may have refused a chunk.
+  for (auto& [key, x] : attempts_)
+    transfer_chunk(step, x);
+  check_lease(step);
+  fill_slots(step);
+  return_queued(step);
+}
+
+// -- slots --------------------------------------------------------------------
+
+void attempt_runner::on_slots(worker_step& step) {
+  fill_slots(step);
+  step.add(worker_actions::schedule_flush{}); // The offer has changed.
+}
+
+void attempt_runner::reserve(worker_step& step, const std::vector<saving>& xs) {
+  if (options_.pool->save(options_.shard, xs))
+    step.add(worker_actions::announce_slots{});
+}
+
+void attempt_runner::fill_slots(worker_step& step) {
+  while (!queue_.empty() && !uploads_end_ && drain_ == proto::NO_DRAIN) {
+    auto* x = find(queue_.front());
+    if (!x || x->phase() != attempt_phase::queued) {
+      queue_.pop_front();
+      continue;
+    }
+    auto booked = options_.pool->take(x->booked.size, x->key.task.product);
+    // It was asked for ahead, or another shard's leader used the same offer.
+    if (!booked)
+      return;
+    queue_.pop_front();
+    x->booked = std::move(*booked);
+    x->got_slot_at = step.now;
+    x->enter(attempt_phase::loading);
+    step.add(worker_actions::announce_slots{});
+    load_checkpoint(step, *x);
+  }
+}
+
+void attempt_runner::return_queued(worker_step& step) {
+  std::vector<attempt_key> late;
+  for (auto& [key, x] : attempts_)
+    if (x.phase() == attempt_phase::queued && step.now >= x.slot_deadline)
+      late.push_back(key);
+  for (auto& key : late)
+    if (auto* x = find(key)) {
+      table_.finish(key, refused_by_node(x->booked.size.is_plain()
+                                           ? "all slots of the node were taken"
+                                           : "another task took its room"));
+      erase(step, *x);
+    }
+}
+
+slot_offer attempt_runner::offer(const worker_step& step,
+                                 holdings* held) const {
+  auto out = options_.pool->share(held);
+  // Nothing is asked for ahead once the burst is over.
+  if (!attempts_.empty())
+    out.free += short_commands_.ahead(options_.slots, step.now);
+  for (auto& key : queue_)
+    if (auto i = attempts_.find(key); i != attempts_.end()) {
+      out = out.less(i->second.booked.size);
+      if (held)
+        (*held)[key.task.product] += i->second.booked.size;
+    }
+  auto is_behind
+    = table_.finished() > max_unacknowledged_ends * options_.slots + 100;
+  if (uploads_end_ || is_behind || options_.pool->is_closed()
+      || drain_ != proto::NO_DRAIN || step.is_disk_failing)
+    out.free = 0;
+  return out;
+}
+
+// -- starting -----------------------------------------------------------------
+
+void attempt_runner::start_or_block(worker_step& step, worker_attempt& x) {
+  // Another attempt of the task may still be stopping here; the two must not
+  // use its files at the same time.
+  auto i = attempts_.lower_bound({x.key.task, 0});
+  for (; i != attempts_.end() && i->first.task == x.key.task; ++i) {
+    auto& other = i->second;
+    if (&other == &x || other.phase() == attempt_phase::blocked
+        || other.abandoned)
+      continue;
+    x.enter(attempt_phase::blocked);
+    if (other.key < x.key && !other.dropped)
+      drop(step, other.key);
+    return;
+  }
+  x.enter(attempt_phase::preparing);
+  worker_actions::start_run what;
+  what.checkpoint = x.checkpoints.take_bytes();
+  what.checkpoint_trees = x.checkpoints.trees();
+  if (options_.pool->has_gpus())
+    what.devices = x.booked.devices;
+  if (x.adoptable) {
+    what.launch_id = options_.next_launch_id();
+    what.note = note_of(x);
+  }
+  start(step, x, std::move(what));
+}
+
+void attempt_runner::start(worker_step& step, const worker_attempt& x,
+                           worker_actions::start_run what) {
+  what.key = x.key;
+  what.spec = x.spec;
+  what.is_exclusive = x.exclusive;
+  if (options_.kinds_with_folder.contains(x.spec->kind()))
+    remains_.emplace(x.key, remains{what.launch_id});
+  if (x.adoptable)
+    options_.pool->count_adoptable(x.booked.size.slots);
+  step.add(std::move(what));
+}
+
+// -- adoption -----------------------------------------------------------------
+
+void attempt_runner::adopt(worker_step& step,
+                           std::vector<kept_attempt> commands,
+                           const std::vector<attempt_end>& saved_ends) {
+  std::set<attempt_key> ended;
+  for (auto& end : saved_ends)
+    ended.insert(to_attempt_key(end.id(), end.attempt()));
+  for (auto& command : commands) {
+    auto key = to_attempt_key(command.note.ref());
+    // The saved end is reported, so the launcher's record is not needed.
+    if (ended.contains(key)) {
+      options_.pool->give_back(command.booked());
+      step.add(worker_actions::release_attempts{{}, {}, {command.launch_id}});
+      continue;
+    }
+    table_.admit(key);
+    auto& x = attempts_.try_emplace(key, key).first->second;
+    x.enter(attempt_phase::running);
+    x.spec = std::make_shared<proto::TaskSpec>(command.note.spec());
+    x.booked = command.booked();
+    x.adoptable = true;
+    x.may_regenerate = command.note.may_regenerate();
+    x.checkpoints.set_resumed_bytes(command.note.resumed_bytes());
+    if (command.stop != proto::REASON_UNSPECIFIED)
+      x.stop = attempt_stop{command.stop};
+    worker_actions::start_run what;
+    what.launch_id = command.launch_id;
+    what.note = std::move(command.note);
+    what.is_adopted = true;
+    what.stop = command.stop;
+    start(step, x, std::move(what));
+  }
+  if (!attempts_.empty())
+    step.write_log(log::level::info, "adopts {} commands", attempts_.size());
+}
+
+proto::AttemptNote attempt_runner::note_of(const worker_attempt& x) const {
+  proto::AttemptNote out;
+  out.set_cluster(options_.cluster);
+  out.set_shard(options_.shard);
+  assign_ref(*out.mutable_ref(), x.key);
+  out.set_resumed_bytes(x.checkpoints.resumed_bytes());
+  out.set_may_regenerate(x.may_regenerate);
+  auto& spec = *out.mutable_spec();
+  spec.set_kind(x.spec->kind());
+  spec.set_weight(x.booked.size.slots);
+  *spec.mutable_timeouts() = x.spec->timeouts();
+  spec.mutable_exec()->set_folder(x.spec->exec().folder());
+  if (auto& exec = x.spec->exec(); exec.has_limits())
+    *spec.mutable_exec()->mutable_limits() = exec.limits();
+  if (auto& exec = x.spec->exec(); exec.has_resources())
+    *spec.mutable_exec()->mutable_resources() = exec.resources();
+  for (auto& device : x.booked.devices)
+    out.add_devices(device);
+  return out;
+}
+
+} // namespace coppice

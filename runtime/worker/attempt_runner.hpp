@@ -1,0 +1,339 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/cluster.pb.h"
+#include "runtime/dispatch/prefetch.hpp"
+#include "runtime/dispatch/slot_pool.hpp"
+#include "runtime/task/attempt_table.hpp"
+#include "runtime/worker/kept_attempt.hpp"
+#include "runtime/worker/run_event.hpp"
+#include "runtime/worker/worker_attempt.hpp"
+#include "runtime/worker/worker_step.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+namespace coppice {
+
+/// See `executor_options`.
+struct runner_options {
+  std::string node;
+  std::string cluster;
+  uint32_t shard = 0;
+  uint32_t slots = 1;
+  std::shared_ptr<slot_pool> pool;
+  /// The kinds that it can run, by name.
+  std::map<std::string, proto::KindInfo> kinds;
+  /// The kinds whose attempts have a folder.
+  std::set<std::string> kinds_with_folder;
+  std::function<uint64_t()> next_launch_id;
+  std::chrono::milliseconds term_grace{10'000};
+  std::chrono::milliseconds stop_budget{15'000};
+  std::chrono::milliseconds slot_patience{200};
+};
+
+/// Takes the attempts that one shard assigns to this node through their phases,
+/// and decides when each starts and stops. Pure, except that it books slots in
+/// the pool that it shares with the runners of other shards.
+///
+/// It guarantees that
+/// - each admitted attempt is reported once, dropped, or left to the next
+///   incarnation;
+/// - two attempts of a task never run at the same time, unless one was
+///   abandoned;
+/// - an attempt that another will resume is reported only after its last
+///   checkpoint is durable, or with the reason why it is not.
+class attempt_runner {
+public:
+  // -- member types -----------------------------------------------------------
+
+  using time_point = worker_step::time_point;
+
+  using attempt_map = std::map<attempt_key, worker_attempt>;
+
+  // -- constructors, destructors, and assignment operators --------------------
+
+  explicit attempt_runner(runner_options options)
+    : options_(std::move(options)) {}
+
+  // -- starting attempts (attempt_runner.cpp) ---------------------------------
+
+  /// Runs or refuses an attempt.
+  void assign(worker_step& step, const proto::Assignment& what, bool can_adopt);
+
+  /// Reports that an assigned attempt will not run.
+  void reject(worker_step& step, const attempt_key& key,
+              const std::string& why);
+
+  /// Continues with the commands of earlier incarnations, whose slots are taken
+  /// already.
+  /// @param saved_ends The ends that those incarnations have saved.
+  void adopt(worker_step& step, std::vector<kept_attempt> commands,
+             const std::vector<proto::FinishCommand::Item>& saved_ends);
+
+  /// Another runner has changed the slot pool.
+  void on_slots(worker_step& step);
+
+  /// Replaces the reservations of this shard.
+  void reserve(worker_step& step, const std::vector<saving>& xs);
+
+  void on_tick(worker_step& step);
+
+  /// Returns the slots that the manager may use, given the assignments so far.
+  /// @param held Gets what products hold, given the same.
+  slot_offer offer(const worker_step& step, holdings* held = nullptr) const;
+
+  // -- their events and ends (attempt_runner_events.cpp) ----------------------
+
+  void on_run_event(worker_step& step, run_event event);
+
+  /// The manager has acknowledged the report *number*.
+  void on_acknowledged(worker_step& step, uint64_t number);
+
+  // -- stops (attempt_runner_stops.cpp) ---------------------------------------
+
+  void on_stop_orders(worker_step& step, const proto::StopAttempts& x);
+
+  /// Sets the boot time at which exclusive attempts must stop.
+  void set_lease_end(std::chrono::nanoseconds x) {
+    lease_end_ = x;
+  }
+
+  /// Drops the exclusive attempts if their lease may have expired. Call it
+  /// before sending any message that would renew the lease.
+  void check_lease(worker_step& step);
+
+  /// Ends the runner: kills what it does not hand over, and returns all slots.
+  /// @returns Whether exclusive attempts were running.
+  bool abort(worker_step& step);
+
+  // -- evictions (attempt_runner_evictions.cpp) -------------------------------
+
+  /// Follows the drain orders that come with each acknowledgement.
+  void on_drain_orders(worker_step& step, const proto::ReportAck& ack);
+
+  /// Takes no more attempts, and evicts those that it does not hand over.
+  void shut_down(worker_step& step);
+
+  /// Returns whether the next incarnation will adopt all its attempts, if any.
+  bool is_idle(const worker_step& step) const;
+
+  // -- the connection (attempt_runner_checkpoints.cpp) ------------------------
+
+  void on_connected(worker_step& step, const proto::Welcome& welcome);
+
+  void on_disconnected(worker_step& step);
+
+  void on_chunk_loaded(worker_step& step, const attempt_key& key,
+                       const proto::CheckpointChunk& chunk);
+
+  void on_chunk_saved(worker_step& step, const attempt_key& key,
+                      const proto::CheckpointOutcome& outcome);
+
+  // -- reports ----------------------------------------------------------------
+
+  /// See `attempt_table::fill`.
+  void fill(proto::Report& x) {
+    table_.fill(x);
+  }
+
+  /// See `Pull.ended`.
+  std::map<uint32_t, bool> take_recent_ends() {
+    return std::exchange(recent_ends_, {});
+  }
+
+  // -- properties -------------------------------------------------------------
+
+  const attempt_map& attempts() const {
+    return attempts_;
+  }
+
+  const attempt_table& table() const {
+    return table_;
+  }
+
+  const runner_options& options() const {
+    return options_;
+  }
+
+private:
+  // -- member types -----------------------------------------------------------
+
+  using attempt_end = proto::FinishCommand::Item;
+
+  /// What is left of an attempt until its end is acknowledged.
+  struct remains {
+    /// 0 unless the launcher keeps its command.
+    uint64_t launch_id = 0;
+    bool has_succeeded = false;
+  };
+
+  // -- starting attempts ------------------------------------------------------
+
+  /// Returns an attempt; null if it has ended.
+  worker_attempt* find(const attempt_key& key);
+
+  /// Returns whether an attempt should run. If not, it has been dealt with.
+  bool admit(worker_step& step, const attempt_key& key);
+
+  /// Gives slots to queued attempts, in the order of their arrival.
+  void fill_slots(worker_step& step);
+
+  /// Returns the attempts that have waited too long for a slot.
+  void return_queued(worker_step& step);
+
+  /// Starts *x*, or blocks it behind another attempt of its task.
+  void start_or_block(worker_step& step, worker_attempt& x);
+
+  void start(worker_step& step, const worker_attempt& x,
+             worker_actions::start_run what);
+
+  /// Returns what the next incarnation needs to adopt *x*.
+  proto::AttemptNote note_of(const worker_attempt& x) const;
+
+  // -- events and ends --------------------------------------------------------
+
+  void handle(worker_step& step, worker_attempt& x, run_started& event);
+
+  void handle(worker_step& step, worker_attempt& x, run_progressed& event);
+
+  void handle(worker_step& step, worker_attempt& x, run_checkpoint& event);
+
+  void handle(worker_step& step, worker_attempt& x, run_wrote& event);
+
+  void handle(worker_step& step, worker_attempt& x, run_used& event);
+
+  void handle(worker_step& step, worker_attempt& x, run_unsaved& event);
+
+  void handle(worker_step& step, worker_attempt& x, run_transfers& event);
+
+  void handle(worker_step& step, worker_attempt& x, run_succeeded& event);
+
+  void handle(worker_step& step, worker_attempt& x, run_may_stop& event);
+
+  void handle(worker_step& step, worker_attempt& x, run_worn& event);
+
+  void handle(worker_step& step, worker_attempt& x, run_ended& event);
+
+  /// Lets the next attempt start while *x* stores its outputs, unless too many
+  /// do.
+  void free_slot_early(worker_step& step, worker_attempt& x);
+
+  /// Reports and erases an attempt of which nothing runs, or defers that until
+  /// its checkpoint is durable.
+  void finish(worker_step& step, worker_attempt& x, attempt_end end);
+
+  void report_end(worker_step& step, const worker_attempt& x, attempt_end end);
+
+  /// Forgets an attempt, and starts the one that it has blocked.
+  void erase(worker_step& step, worker_attempt& x);
+
+  void return_slot(worker_step& step, const worker_attempt& x);
+
+  void release(worker_step& step, const std::vector<attempt_key>& keys);
+
+  // -- stops ------------------------------------------------------------------
+
+  /// Also remembers the order for an attempt that has not arrived.
+  void stop(worker_step& step, const attempt_key& key, proto::Reason why);
+
+  /// Tells an attempt to stop. May erase it.
+  void stop(worker_step& step, worker_attempt& x, proto::Reason why);
+
+  /// Returns how long an attempt may take to stop.
+  std::chrono::milliseconds grace_of(const worker_attempt& x,
+                                     time_point now) const;
+
+  /// Kills an attempt, and reports nothing.
+  void drop(worker_step& step, attempt_key key);
+
+  /// Reports the ends of attempts that do not stop, and of those whose
+  /// checkpoints a stopping node cannot wait for any longer.
+  void abandon_overdue(worker_step& step);
+
+  // -- evictions --------------------------------------------------------------
+
+  /// Asks an attempt for a checkpoint, and stops it once that is saved.
+  void evict(worker_step& step, worker_attempt& x, proto::Reason why,
+             time_point deadline);
+
+  void preempt(worker_step& step, worker_attempt& x);
+
+  void regenerate(worker_step& step, worker_attempt& x,
+                  proto::RegenerationRow why);
+
+  /// Returns until when a stopping node waits for a checkpoint of *x*.
+  time_point shutdown_deadline(const worker_attempt& x, time_point now,
+                               time_point uploads_end) const;
+
+  /// Stops the attempts whose evictions have reached their deadlines.
+  void stop_overdue(worker_step& step);
+
+  /// Stops an attempt for the eviction *due*, if there is one.
+  /// @returns Whether it has.
+  bool stop_evicted(worker_step& step, worker_attempt& x,
+                    std::optional<proto::Reason> due);
+
+  /// Returns whether the next incarnation will adopt *x*.
+  static bool is_handed_over(const worker_step& step, const worker_attempt& x);
+
+  // -- checkpoints ------------------------------------------------------------
+
+  void load_checkpoint(worker_step& step, worker_attempt& x);
+
+  void on_load_failed(worker_step& step, worker_attempt& x, const error& why);
+
+  /// Sends or requests the next chunk, if one is due.
+  void transfer_chunk(worker_step& step, worker_attempt& x);
+
+  /// Ends an upload, and continues with whatever has waited for it.
+  void end_upload(worker_step& step, worker_attempt& x,
+                  const result<>& outcome);
+
+  // -- member variables -------------------------------------------------------
+
+  runner_options options_;
+
+  attempt_table table_;
+
+  attempt_map attempts_;
+
+  /// The spec of the last assignment. Unless an attempt holds it, the next
+  /// assignment reuses it.
+  std::shared_ptr<proto::TaskSpec> spare_spec_;
+
+  /// The queued attempts, oldest first; some may have ended since.
+  std::deque<attempt_key> queue_;
+
+  prefetch short_commands_;
+
+  std::map<uint32_t, bool> recent_ends_;
+
+  /// The attempts to `release`.
+  std::unordered_map<attempt_key, remains> remains_;
+
+  /// The manager's last orders: in general, and for adoptable commands.
+  proto::DrainOrder drain_ = proto::NO_DRAIN;
+  proto::DrainOrder drain_commands_ = proto::NO_DRAIN;
+
+  std::chrono::nanoseconds lease_end_ = std::chrono::nanoseconds::max();
+
+  bool is_connected_ = false;
+
+  /// Set while the node stops: when checkpoints and outputs are given up.
+  std::optional<time_point> uploads_end_;
+};
+
+} // namespace coppice

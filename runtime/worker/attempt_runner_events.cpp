@@ -1,0 +1,237 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// What running attempts report, and how they end.
+
+#include "runtime/lease/attempt_end.hpp"
+#include "runtime/spec/kind_table.hpp"
+#include "runtime/spec/task_files.hpp"
+#include "runtime/task/retry_policy.hpp"
+#include "runtime/worker/attempt_runner.hpp"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+namespace coppice {
+
+namespace {
+
+/// Attempts per slot that may store outputs without holding a slot. A file
+/// store that is unreachable must not fill the disk.
+constexpr int64_t max_storing_per_slot = 8;
+
+/// Returns whether another attempt may follow, which needs the last checkpoint.
+bool will_resume(const worker_attempt& x,
+                 const proto::FinishCommand::Item& end) {
+  if (!x.stop)
+    return end.outcome() == proto::FAILED;
+  return is_move(x.stop->reason) || x.stop->reason == proto::STALLED
+         || resumes(x.spec->exec());
+}
+
+/// Replaces the end of an attempt that was told to stop, except for its usage.
+void mark_stopped(proto::FinishCommand::Item& end, proto::Reason why,
+                  const clocks& limits) {
+  auto out = stopped(why, limits);
+  out.set_exit_status(end.exit_status());
+  out.set_peak_memory_bytes(end.peak_memory_bytes());
+  out.set_cpu_ms(end.cpu_ms());
+  end = std::move(out);
+}
+
+} // namespace
+
+// -- events -------------------------------------------------------------------
+
+void attempt_runner::on_run_event(worker_step& step, run_event event) {
+  // An exclusive attempt may have stopped itself before any timer has fired.
+  check_lease(step);
+  if (auto* x = find(event.key))
+    std::visit([&](auto& what) { handle(step, *x, what); }, event.what);
+}
+
+void attempt_runner::handle(worker_step& step, worker_attempt& x,
+                            run_started& event) {
+  x.enter(attempt_phase::running);
+  // An adopted command got its slot from an earlier incarnation.
+  if (x.got_slot_at == time_point{})
+    x.got_slot_at = step.now
+                    - std::chrono::milliseconds{
+                      std::max<int64_t>(step.wall_ms - event.at_ms, 0)};
+  if (event.lacks_checkpoint)
+    x.checkpoints.set_resumed_bytes(-1);
+  table_.started(x.key, event.at_ms, x.checkpoints.resumed_bytes());
+  step.add(worker_actions::schedule_flush{});
+}
+
+void attempt_runner::handle(worker_step&, worker_attempt& x,
+                            run_progressed& event) {
+  table_.progress(x.key, std::move(event.progress));
+}
+
+void attempt_runner::handle(worker_step& step, worker_attempt& x,
+                            run_checkpoint& event) {
+  if (x.dropped)
+    return;
+  x.checkpoints.save(std::move(event));
+  transfer_chunk(step, x);
+  x.evictions.reschedule(proto::PREEMPTED, eviction_list::no_deadline);
+  stop_evicted(step, x, x.evictions.due_when_named());
+}
+
+void attempt_runner::handle(worker_step&, worker_attempt& x, run_wrote& event) {
+  table_.wrote(x.key, std::move(event.output));
+}
+
+void attempt_runner::handle(worker_step&, worker_attempt& x, run_used& event) {
+  table_.used(x.key, event.peak_bytes);
+}
+
+void attempt_runner::handle(worker_step&, worker_attempt& x,
+                            run_unsaved& event) {
+  table_.checkpoint_refused(x.key, event.why);
+  x.evictions.withdraw(proto::PREEMPTED);
+  x.evictions.withdraw(proto::TASK_REGENERATED);
+}
+
+void attempt_runner::handle(worker_step&, worker_attempt& x,
+                            run_transfers& event) {
+  if (event.is_last_checkpoint && x.phase() != attempt_phase::storing)
+    x.enter(attempt_phase::checkpointing);
+  table_.transfers(x.key, std::move(event.what));
+}
+
+void attempt_runner::handle(worker_step& step, worker_attempt& x,
+                            run_succeeded&) {
+  x.enter(attempt_phase::storing);
+  // Moving it would only waste the success.
+  if (is_move(x.stop_reason()))
+    x.stop.reset();
+  x.evictions.withdraw(proto::PREEMPTED);
+  if (uploads_end_)
+    x.evictions.reschedule(proto::NODE_STOPPED, *uploads_end_);
+  free_slot_early(step, x);
+}
+
+void attempt_runner::handle(worker_step& step, worker_attempt& x,
+                            run_may_stop&) {
+  stop_evicted(step, x, x.evictions.due_when_durable());
+}
+
+void attempt_runner::handle(worker_step& step, worker_attempt& x,
+                            run_worn& event) {
+  if (!x.may_regenerate)
+    return;
+  proto::RegenerationRow why;
+  why.set_cause(proto::WEAR);
+  *why.add_evidence() = std::move(event.evidence);
+  regenerate(step, x, std::move(why));
+}
+
+void attempt_runner::handle(worker_step& step, worker_attempt& x,
+                            run_ended& event) {
+  // Only managers that let commands be adopted understand such an offer.
+  if (x.adoptable && x.booked.size.slots > 0)
+    short_commands_.ended(x.got_slot_at, step.now);
+  finish(step, x, std::move(event.end));
+  fill_slots(step);
+}
+
+// -- ends ---------------------------------------------------------------------
+
+void attempt_runner::free_slot_early(worker_step& step, worker_attempt& x) {
+  auto is_storing
+    = [](auto& y) { return y.second.phase() == attempt_phase::storing; };
+  if (!x.adoptable || x.spec->exec().files().outputs().empty()
+      || std::ranges::count_if(attempts_, is_storing)
+           > max_storing_per_slot * options_.slots)
+    return;
+  return_slot(step, x);
+  x.booked = 0;
+  short_commands_.ended(x.got_slot_at, step.now);
+  on_slots(step);
+}
+
+void attempt_runner::finish(worker_step& step, worker_attempt& x,
+                            attempt_end end) {
+  if (!x.dropped && !x.abandoned) {
+    if (x.checkpoints.is_uploading() && will_resume(x, end))
+      return x.defer_end(std::move(end));
+    report_end(step, x, std::move(end));
+  }
+  erase(step, x);
+}
+
+void attempt_runner::report_end(worker_step& step, const worker_attempt& x,
+                                attempt_end end) {
+  if (x.stop) {
+    auto kind = options_.kinds.find(x.spec->kind());
+    mark_stopped(end, x.stop->reason,
+                 kind == options_.kinds.end()
+                   ? clocks{}
+                   : effective_clocks(*x.spec, kind->second));
+  }
+  if (x.stop_reason() == proto::TASK_REGENERATED && x.regeneration)
+    *end.mutable_regeneration() = *x.regeneration;
+  if (auto left = remains_.find(x.key); left != remains_.end())
+    left->second.has_succeeded = end.outcome() == proto::SUCCEEDED;
+  auto has_run = x.was_started() && end.reason() != proto::REFUSED_BY_NODE;
+  end.set_started(end.started() || has_run);
+  if (has_run && x.got_slot_at != time_point{}) {
+    auto held
+      = std::chrono::round<std::chrono::milliseconds>(step.now - x.got_slot_at);
+    end.set_held_ms(static_cast<uint64_t>(held.count()));
+    recent_ends_.try_emplace(x.key.task.product, true).first->second
+      &= held <= prefetch::short_time;
+  }
+  end.set_resumed_bytes(x.checkpoints.resumed_bytes());
+  table_.finish(x.key, std::move(end));
+  step.add(worker_actions::schedule_flush{});
+}
+
+void attempt_runner::erase(worker_step& step, worker_attempt& x) {
+  auto key = x.key;
+  if (x.dropped)
+    release(step, {key});
+  return_slot(step, x);
+  attempts_.erase(key);
+  step.add(worker_actions::schedule_flush{});
+  auto i = attempts_.lower_bound({key.task, 0});
+  for (; i != attempts_.end() && i->first.task == key.task; ++i)
+    // One that is evicted is about to be stopped.
+    if (auto& next = i->second;
+        next.phase() == attempt_phase::blocked && next.evictions.empty())
+      return start_or_block(step, next);
+}
+
+void attempt_runner::return_slot(worker_step& step, const worker_attempt& x) {
+  if (x.phase() == attempt_phase::queued)
+    return;
+  if (x.adoptable && x.was_started())
+    options_.pool->count_adoptable(-int64_t{x.booked.size.slots});
+  options_.pool->give_back(x.booked);
+  step.add(worker_actions::announce_slots{});
+}
+
+void attempt_runner::on_acknowledged(worker_step& step, uint64_t number) {
+  release(step, table_.acknowledged(number));
+}
+
+void attempt_runner::release(worker_step& step,
+                             const std::vector<attempt_key>& keys) {
+  worker_actions::release_attempts out;
+  for (auto& key : keys) {
+    auto found = remains_.extract(key);
+    if (!found)
+      continue;
+    auto& x = found.mapped();
+    (x.has_succeeded ? out.succeeded : out.others).push_back(key);
+    if (x.launch_id != 0)
+      out.launch_ids.push_back(x.launch_id);
+  }
+  if (!out.succeeded.empty() || !out.others.empty())
+    step.add(std::move(out));
+}
+
+} // namespace coppice

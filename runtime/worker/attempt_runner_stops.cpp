@@ -1,0 +1,183 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// How attempts are stopped, dropped and abandoned.
+
+#include "runtime/lease/attempt_end.hpp"
+#include "runtime/spec/task_files.hpp"
+#include "runtime/task/retry_policy.hpp"
+#include "runtime/text/duration.hpp"
+#include "runtime/worker/attempt_runner.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace coppice {
+
+namespace {
+
+/// How long after its grace an attempt that has not ended is abandoned.
+constexpr std::chrono::seconds abandon_delay{1};
+
+/// Returns whether the stop of *x* leaves it the time to store its checkpoint.
+bool may_finish_saving(const worker_attempt& x, proto::Reason why) {
+  return is_move(why) || resumes(x.spec->exec());
+}
+
+} // namespace
+
+// -- stopping -----------------------------------------------------------------
+
+void attempt_runner::on_stop_orders(worker_step& step,
+                                    const proto::StopAttempts& x) {
+  proto::RegenerationRow asked;
+  asked.set_cause(proto::ASKED);
+  asked.set_reason(x.why());
+  for (auto& ref : x.refs()) {
+    auto key = to_attempt_key(ref);
+    auto* attempt = find(key);
+    if (x.reason() == proto::LEASE_EXPIRED)
+      drop(step, key);
+    else if (x.reason() != proto::PREEMPTED
+             && x.reason() != proto::TASK_REGENERATED)
+      stop(step, key, x.reason());
+    else if (attempt && x.reason() == proto::PREEMPTED)
+      preempt(step, *attempt);
+    else if (attempt)
+      regenerate(step, *attempt, asked);
+  }
+}
+
+void attempt_runner::stop(worker_step& step, const attempt_key& key,
+                          proto::Reason why) {
+  if (auto* x = find(key))
+    stop(step, *x, why);
+  else // Its assignment may be on the way from the JOB_SCHEDULER.
+    table_.stop_early(key, why);
+}
+
+void attempt_runner::stop(worker_step& step, worker_attempt& x,
+                          proto::Reason why) {
+  auto is_flushing = x.phase() == attempt_phase::flushing;
+  if (is_flushing && is_move(why))
+    return; // It has ended by itself.
+  x.evictions.withdraw(proto::PREEMPTED);
+  auto& order = x.stop ? *x.stop : x.stop.emplace();
+  if (outranks(why, order.reason))
+    order.reason = why;
+  if (!x.was_started())
+    return finish(step, x, {});
+  if (is_flushing) {
+    if (may_finish_saving(x, why))
+      return;
+    x.checkpoints.cancel_uploads();
+    return end_upload(step, x,
+                      error{ec::deadline_exceeded,
+                            "the attempt was stopped before it was stored"});
+  }
+  auto grace = grace_of(x, step.now);
+  auto give_up_at = step.now + grace + abandon_delay;
+  if (order.give_up_at <= give_up_at)
+    return;
+  order.give_up_at = give_up_at;
+  step.add(worker_actions::stop_run{x.key, grace, order.reason});
+}
+
+std::chrono::milliseconds attempt_runner::grace_of(const worker_attempt& x,
+                                                   time_point now) const {
+  using std::chrono::milliseconds;
+  if (x.phase() == attempt_phase::storing)
+    return milliseconds{0};
+  if (!x.spec->timeouts().has_stop())
+    return options_.term_grace;
+  auto asked = to_milliseconds(x.spec->timeouts().stop());
+  if (!uploads_end_)
+    return asked;
+  auto left = std::chrono::duration_cast<milliseconds>(*uploads_end_ - now);
+  return std::min(asked, std::max(left, options_.term_grace));
+}
+
+// -- dropping -----------------------------------------------------------------
+
+void attempt_runner::drop(worker_step& step, attempt_key key) {
+  table_.refuse(key);
+  if (auto left = remains_.find(key); left != remains_.end())
+    left->second.has_succeeded = false;
+  auto* x = find(key);
+  if (!x)
+    return release(step, {key});
+  if (std::exchange(x->dropped, true))
+    return;
+  if (x->was_started() && x->phase() != attempt_phase::flushing)
+    step.add(worker_actions::stop_run{key, {}, proto::NODE_STOPPED});
+  else
+    erase(step, *x);
+}
+
+void attempt_runner::check_lease(worker_step& step) {
+  if (step.boot_time < lease_end_)
+    return;
+  std::vector<attempt_key> keys;
+  for (auto& [key, x] : attempts_)
+    if (x.exclusive && !x.dropped)
+      keys.push_back(key);
+  for (auto& key : keys) {
+    step.write_log(log::level::warn,
+                   "stops attempt {}: its lease may have expired",
+                   to_string(key));
+    drop(step, key);
+  }
+}
+
+// -- abandoning ---------------------------------------------------------------
+
+void attempt_runner::abandon_overdue(worker_step& step) {
+  auto is_out_of_time = uploads_end_ && step.now >= *uploads_end_;
+  for (auto& [key, x] : attempts_) {
+    if (x.abandoned || x.dropped)
+      continue;
+    if (x.stop && step.now >= x.stop->give_up_at
+        && !(x.awaits_checkpoint() && may_finish_saving(x, x.stop->reason))) {
+      step.write_log(
+        log::level::warn,
+        "gives up attempt {}: it does not stop, and keeps its slot",
+        to_string(key));
+    } else if (is_out_of_time && x.awaits_checkpoint()
+               && !is_handed_over(step, x)) {
+      step.write_log(log::level::warn,
+                     "loses the last checkpoint of {}: the node stops",
+                     to_string(key));
+      table_.checkpoint_refused(
+        key, "its node stopped before it was stored (keeper.stop_timeout)");
+    } else {
+      continue;
+    }
+    x.abandoned = true;
+    report_end(step, x,
+               x.phase() == attempt_phase::flushing
+                 ? x.deferred_end()
+                 : stopped(proto::NODE_STOPPED, {}));
+  }
+}
+
+bool attempt_runner::abort(worker_step& step) {
+  reserve(step, {});
+  auto ran_exclusive = false;
+  for (auto& [key, x] : attempts_) {
+    // Its end is not reported: the manager will find that this node does not
+    // hold it, and what it still sends is fenced.
+    if (x.was_started() && !is_handed_over(step, x))
+      step.add(worker_actions::stop_run{key, {}, proto::NODE_STOPPED});
+    return_slot(step, x);
+    ran_exclusive = ran_exclusive || (x.exclusive && x.was_started());
+  }
+  attempts_.clear();
+  worker_actions::release_attempts commands;
+  for (auto& [key, x] : std::exchange(remains_, {}))
+    if (x.launch_id != 0 && !step.is_restarting)
+      commands.launch_ids.push_back(x.launch_id);
+  step.add(std::move(commands));
+  return ran_exclusive;
+}
+
+} // namespace coppice

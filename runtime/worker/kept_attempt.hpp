@@ -1,0 +1,29 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/launcher.pb.h"
+#include "runtime/dispatch/slot_pool.hpp"
+#include "runtime/spec/task_resources.hpp"
+
+#include <cstdint>
+
+namespace coppice {
+
+/// A command that an earlier incarnation has left with the launcher.
+struct kept_attempt {
+  booking booked() const {
+    booking out{size_of(note.spec()),
+                {note.devices().begin(), note.devices().end()}};
+    out.product = note.ref().task().product();
+    return out;
+  }
+
+  uint64_t launch_id = 0;
+  proto::AttemptNote note;
+  /// Why it was told to stop, if it was.
+  proto::Reason stop = proto::REASON_UNSPECIFIED;
+};
+
+} // namespace coppice

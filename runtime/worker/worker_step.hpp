@@ -1,0 +1,146 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/cluster.pb.h"
+#include "proto/launcher.pb.h"
+#include "runtime/error.hpp"
+#include "runtime/os/log.hpp"
+#include "runtime/task/attempt_key.hpp"
+
+#include <fmt/core.h>
+
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+// The input and the output of the pure machines of an EXECUTOR.
+
+namespace coppice::worker_actions {
+
+// -- functions and commands ---------------------------------------------------
+
+/// Starts or adopts an attempt. It always ends with a `run_ended`.
+struct start_run {
+  attempt_key key;
+  std::shared_ptr<const proto::TaskSpec> spec;
+  /// Last checkpoint of the earlier attempts.
+  std::optional<std::string> checkpoint;
+  /// The same if it is in the store of files, and the one before if that is
+  /// kept; only for a command.
+  std::vector<std::string> checkpoint_trees;
+  /// Its GPUs; absent on a node that offers none.
+  std::optional<std::vector<std::string>> devices;
+  /// It must stop by itself when the lease ends.
+  bool is_exclusive = false;
+  /// Only for a command that can be adopted: its id with the launcher, and what
+  /// the next incarnation needs to know.
+  uint64_t launch_id = 0;
+  std::optional<proto::AttemptNote> note;
+  /// An earlier incarnation has started it.
+  bool is_adopted = false;
+  /// Why that one has told it to stop.
+  proto::Reason stop = proto::REASON_UNSPECIFIED;
+};
+
+struct stop_run {
+  attempt_key key;
+  /// Time after which it may be killed; 0 for at once.
+  std::chrono::milliseconds grace;
+  proto::Reason why;
+};
+
+struct request_checkpoint {
+  attempt_key key;
+};
+
+/// Tells an attempt that its last checkpoint is durable, or why it is not.
+struct confirm_checkpoint {
+  attempt_key key;
+  result<> outcome;
+};
+
+/// Clears away the folders of attempts, and the launcher's records.
+struct release_attempts {
+  std::vector<attempt_key> succeeded;
+  std::vector<attempt_key> others;
+  std::vector<uint64_t> launch_ids;
+};
+
+// -- requests to the manager --------------------------------------------------
+
+struct load_chunk {
+  proto::LoadCheckpoint request;
+};
+
+struct save_chunk {
+  attempt_key key;
+  proto::SaveCheckpoint request;
+};
+
+// -- the node -----------------------------------------------------------------
+
+/// Tells the node's other executors that the slot pool has changed.
+struct announce_slots {};
+
+/// Asks for `on_flush` behind the messages that wait, unless it is scheduled.
+struct schedule_flush {
+  std::chrono::nanoseconds delay{0};
+};
+
+/// The text continues a sentence that begins with the executor's name.
+struct write_log {
+  log::level severity;
+  std::string text;
+};
+
+} // namespace coppice::worker_actions
+
+namespace coppice {
+
+using worker_action
+  = std::variant<worker_actions::start_run, worker_actions::stop_run,
+                 worker_actions::request_checkpoint,
+                 worker_actions::confirm_checkpoint,
+                 worker_actions::release_attempts, worker_actions::load_chunk,
+                 worker_actions::save_chunk, worker_actions::announce_slots,
+                 worker_actions::schedule_flush, worker_actions::write_log>;
+
+/// The handling of one event. The caller fills in the time and the state of the
+/// node, and afterwards performs the actions in order.
+struct worker_step {
+  using time_point = std::chrono::steady_clock::time_point;
+
+  template <class Action>
+  void add(Action x) {
+    actions.emplace_back(std::move(x));
+  }
+
+  template <class... Ts>
+  void
+  write_log(log::level severity, fmt::format_string<Ts...> format, Ts&&... xs) {
+    add(worker_actions::write_log{
+      severity, fmt::format(format, std::forward<Ts>(xs)...)});
+  }
+
+  time_point now;
+  /// Unix time in milliseconds.
+  int64_t wall_ms = 0;
+  /// A clock that keeps running while the machine is suspended.
+  std::chrono::nanoseconds boot_time{0};
+  /// The program on disk can adopt commands, as far as the node knows.
+  bool can_hand_over = true;
+  /// This process is ending, and the keeper will start another.
+  bool is_restarting = false;
+  /// The folders of commands cannot be written.
+  bool is_disk_failing = false;
+  std::vector<worker_action> actions;
+};
+
+} // namespace coppice
