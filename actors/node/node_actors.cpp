@@ -304,7 +304,7 @@ private:
     options.files = files_;
     options.room = work_disk_of(config_, files_);
     options.environments = environments_of(config_);
-    options.doubts_exits = !config_.fleet().empty();
+    options.holds_exits = !config_.fleet().empty();
     options.commands.reporter
       = offer_reporter(config_.shared_folder() / "bin", start_.reporter);
     options.commands.program = start_.program;

@@ -10,7 +10,6 @@
 #include <chrono>
 #include <filesystem>
 #include <string>
-#include <vector>
 
 // Translates between an attempt of the kind "exec" and the launcher's command.
 
@@ -38,13 +37,5 @@ std::filesystem::path working_folder_of(const run_start& x);
 /// @returns The request that starts its command, without an id and a note.
 result<proto::StartCommand> prepare_command(const run_start& x,
                                             const command_settings& settings);
-
-proto::FinishCommand::Item end_of_command(const proto::CommandExited& x,
-                                          const proto::ExecPayload& exec);
-
-proto::FinishCommand::Item end_of_command(const proto::CommandNotStarted& x);
-
-/// Returns the notes for the command's log about processes that outlived it.
-std::vector<std::string> describe_leftovers(const proto::CommandExited& x);
 
 } // namespace coppice

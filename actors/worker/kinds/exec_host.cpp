@@ -4,16 +4,10 @@
 #include "actors/worker/kinds/exec_host.hpp"
 
 #include "actors/worker/kinds/oom_kills.hpp"
-#include "actors/worker/kinds/small_file.hpp"
-#include "files/copies/work_disk.hpp"
-#include "runtime/lease/attempt_end.hpp"
-#include "runtime/os/own_thread.hpp"
 #include "runtime/progress/progress_digest.hpp"
 #include "runtime/spec/task_files.hpp"
-#include "runtime/spec/task_resources.hpp"
-#include "runtime/task/retry_policy.hpp"
-#include "runtime/text/duration.hpp"
 #include "runtime/text/utf8.hpp"
+#include "runtime/worker/command_end.hpp"
 
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
@@ -33,9 +27,6 @@ constexpr auto host_look_interval = 50ms;
 
 /// Maximum interval between checks on the output of one command.
 constexpr auto longest_look_interval = 500ms;
-
-/// After this many notes on unsaved checkpoints, the log gets one a minute.
-constexpr uint64_t max_unsaved_notes = 10;
 
 /// The EXECUTOR's control of a command.
 class exec_control : public run_control {
@@ -98,76 +89,50 @@ run_starter exec_starter(exec_host_actor host) {
 
 void exec_host_state::on_start(start_exec& what) {
   auto id = what.start.launch_id;
-  auto& x
-    = attempts.try_emplace(id, std::move(what), options.commands.rights.secrets)
-        .first->second;
-  x.look_at = self->clock().now() + host_look_interval;
-  look_by(x.look_at);
-  if (!x.start.is_adopted)
-    return fetch(x);
-  x.oom_kills = x.start.note->oom_kills();
-  if (auto& exec = x.start.spec->exec(); resumes(exec))
-    x.resume = {std::make_shared<resume_files>(place_of(x), exec.files())};
-  self->send(options.launcher,
-             adopt_command{id, caf::actor_cast<launch_observer>(self)});
+  attempts.try_emplace(id, std::move(what), options);
+  handle(id, [&](exec_attempt& x) {
+    look_by(x.look_at = step.now + host_look_interval);
+    x.steps.on_start(step);
+    if (!x.start.is_adopted || !x.start.note)
+      return;
+    x.oom_kills = x.start.note->oom_kills();
+    if (auto& exec = x.start.spec->exec(); resumes(exec))
+      x.resume = std::make_shared<resume_files>(place_of(x), exec.files());
+    self->send(options.launcher,
+               adopt_command{id, caf::actor_cast<launch_observer>(self)});
+  });
 }
 
-void exec_host_state::on_event(proto::LaunchEvent& event) {
-  auto* x = find(launch_id_of(event));
-  if (!x)
-    return;
+void exec_host_state::on_event(exec_attempt& x, proto::LaunchEvent& event) {
   if (auto& secrets = options.commands.rights.secrets)
     keep_secret(*secrets, event);
   if (event.has_started())
-    started(*x, event.started());
+    started(x, event.started());
   else if (event.has_not_started())
-    fail_start(*x, end_of_command(event.not_started()));
+    fail_start(x, end_of_command(event.not_started()));
   else if (event.has_news())
-    add_news(*x, *event.mutable_news());
-  else if (event.has_exited() && !doubt_exit(*x, event.exited()))
-    exited(*x, event.exited());
-  go_on(*x);
+    add_news(x, *event.mutable_news());
+  else if (event.has_exited())
+    exited(x, event.exited());
 }
 
 void exec_host_state::on_stop(const stop_command& what) {
-  if (auto* x = find(what.stop.id())) {
-    if (x->has_succeeded && is_move(what.stop.reason())
-        && what.stop.grace_ms() > 0)
-      return; // It has crossed `run_succeeded`.
-    x->stop = what.stop.reason();
-    x->is_killed = x->is_killed || what.stop.grace_ms() == 0;
-    if (x->transfer && x->gives_up(*x->transfer))
-      *x->cancel = true;
-  }
-  self->send(options.launcher, what);
+  auto& order = what.stop;
+  // A restarted EXEC_HOST does not know the commands of its predecessor.
+  if (!find(order.id()))
+    return self->send(options.launcher, what);
+  handle(order.id(), [&](exec_attempt& x) {
+    x.steps.on_stop(step, std::chrono::milliseconds{order.grace_ms()},
+                    order.reason());
+  });
 }
 
-void exec_host_state::on_want_checkpoint(uint64_t id) {
-  auto* x = find(id);
-  if (!x)
-    return;
-  if (x->doubtful_exit)
-    return end_doubt(*x, true);
-  if (resumes(x->start.spec->exec()))
-    return x->resume ? check_fit(*x) : say(*x, run_may_stop{});
-  auto asked = write_small_file(x->start.folder / "checkpoint-wanted", "");
-  if (!asked)
-    note_in_log(*x, "it cannot be asked for a checkpoint: "
-                      + asked.error().message);
-}
-
-void exec_host_state::on_checkpoint_read(checkpoint_read& read) {
-  auto* x = find(read.id);
-  if (!x)
-    return;
-  for (auto& why : read.content.problems)
-    report_unsaved(*x, why);
-  if (read.content.bytes)
-    say(*x, run_checkpoint{std::move(*read.content.bytes), x->progress});
-  x->is_reading = false;
-  if (!read.content.large.empty())
-    store_large_checkpoint(*x, read.content.large);
-  go_on(*x);
+void exec_host_state::on_checkpoint_read(exec_attempt& x,
+                                         checkpoint_read& read) {
+  auto& content = read.content;
+  x.large_checkpoint = std::move(content.large);
+  x.steps.on_checkpoint_read(step, std::move(content.bytes), content.problems,
+                             !x.large_checkpoint.empty());
 }
 
 void exec_host_state::on_tick() {
@@ -175,24 +140,20 @@ void exec_host_state::on_tick() {
   if (now < next_tick)
     return; // An earlier tick has taken its place.
   next_tick = time_point::max();
-  // A node that stops may ask for a checkpoint before it hears of the exit.
-  auto was_asked = [](const exec_attempt& x) {
-    std::error_code ignored;
-    return exists(x.start.folder / "checkpoint-wanted", ignored);
-  };
-  for (auto i = attempts.begin(); i != attempts.end();)
-    if (auto& x = (i++)->second; x.doubtful_exit && x.look_at <= now)
-      end_doubt(x, x.is_stopped() || was_asked(x));
   auto first = time_point::max();
-  for (auto& [id, x] : attempts) {
+  step.now = now;
+  for (auto i = attempts.begin(); i != attempts.end();) {
+    auto& x = (i++)->second;
     if (x.look_at <= now) {
       x.look_at = now + std::min(x.guard.look(), longest_look_interval);
       if (auto news = x.output.news(now))
         say(x, run_wrote{std::move(*news)});
+      x.steps.on_tick(step);
       if (x.resume)
-        tend_copies(x, now);
+        show_trouble(x);
     }
     first = std::min(first, x.look_at);
+    perform_actions(x);
   }
   if (now >= measure_at)
     measure();
@@ -210,55 +171,12 @@ exec_attempt* exec_host_state::find(uint64_t id) {
   return i == attempts.end() ? nullptr : &i->second;
 }
 
-void exec_host_state::launch(exec_attempt& x) {
-  auto command = prepare_command(x.start, options.commands);
-  x.start.checkpoint.reset();
-  if (!command) {
-    fail_start(x, failed("cannot_start", command.error().message));
-    return go_on(x);
-  }
-  for (std::string variable : device_variables)
-    if (x.start.devices && x.start.spec->exec().env().count(variable) > 0)
-      note_in_log(x, variable
-                       + " is ignored on a node that hands out its GPUs; "
-                         "ask for them with --gpus");
-  if (auto asked = to_milliseconds(x.start.spec->timeouts().stop());
-      asked > options.commands.stop_budget)
-    note_in_log(x,
-                "warning: if this node is stopped, the command has less than "
-                "its --stop-timeout of "
-                  + format_duration(asked)
-                  + "; raise keeper.stop_timeout, or drain the node first");
-  x.oom_kills = count_oom_kills_within(1s);
-  command.value().set_id(x.start.launch_id);
-  if (auto note = std::exchange(x.start.note, std::nullopt)) {
-    note->set_oom_kills(x.oom_kills);
-    // Only now has a piece its item.
-    if (auto& exec = x.start.spec->exec(); has_files(exec))
-      *note->mutable_spec()->mutable_exec()->mutable_files() = exec.files();
-    note->mutable_spec()->mutable_exec()->set_folder(
-      x.start.spec->exec().folder());
-    if (x.lacks_checkpoint)
-      note->set_resumed_bytes(-1);
-    command.value().set_note(note->SerializeAsString());
-  }
-  self->send(options.launcher,
-             launch_command{std::move(command.value()),
-                            caf::actor_cast<launch_observer>(self)});
-}
-
 void exec_host_state::started(exec_attempt& x,
                               const proto::CommandStarted& how) {
   x.process = how;
-  say(x, run_started{how.at_ms(), x.lacks_checkpoint});
+  x.steps.on_started(step, how.at_ms());
   if (how.peak_bytes() > 0)
-    say(x, run_used{how.peak_bytes()});
-  if (auto period = resume_period(x.start.spec->exec()); period.count() > 0) {
-    x.resume->current_at = self->clock().now();
-    // One that is adopted may have had no copy for long.
-    x.resume->due_at
-      = x.resume->current_at + (x.start.is_adopted ? 0ms : period);
-  }
+    step.emit(run_used{how.peak_bytes()});
   if (!is_policed(x))
     return;
   measure_at = std::min(measure_at, measured_at + policing_pause);
@@ -276,97 +194,22 @@ void exec_host_state::add_news(exec_attempt& x, proto::CommandNews& news) {
   if (news.checkpoints().empty())
     return;
   if (x.resume)
-    return note_unsaved(x, resumes_instead);
+    return x.steps.on_checkpoint_refused(step, resumes_instead);
   x.named.named_ms = news.named_ms();
   auto& paths = x.named.paths;
   auto at = paths.begin();
   for (auto& path : news.checkpoints())
     at = paths.insert(at, working_folder_of(x.start) / path) + 1;
   paths.resize(std::min(paths.size(), progress_digest::max_checkpoints));
-}
-
-bool exec_host_state::doubt_exit(exec_attempt& x,
-                                 const proto::CommandExited& how) {
-  if (!options.doubts_exits || x.is_stopped() || how.stopped()
-      || !(x.resume || how.signal() == SIGTERM || how.code() == 128 + SIGTERM))
-    return false;
-  x.doubtful_exit = how;
-  look_by(x.look_at = self->clock().now() + longest_look_interval);
-  return true;
-}
-
-void exec_host_state::end_doubt(exec_attempt& x, bool is_stopped) {
-  auto how = *std::exchange(x.doubtful_exit, std::nullopt);
-  how.set_stopped(is_stopped);
-  exited(x, how);
-  go_on(x);
+  x.steps.on_checkpoint_named(step);
 }
 
 void exec_host_state::exited(exec_attempt& x, const proto::CommandExited& how) {
   x.guard.look(); // It may have outrun the last check.
-  for (auto& text : describe_leftovers(how))
-    note_in_log(x, text);
-  auto end = end_of_command(how, x.start.spec->exec());
-  // Either the command itself was killed, or a process it waited for.
-  auto killed = end.exit_status() == 128 + SIGKILL;
-  if (killed && count_oom_kills_within(0s) > x.oom_kills)
-    end.set_out_of_memory(true);
-  if (!end.warning().empty())
-    note_in_log(x, "warning: " + end.warning());
-  auto is_success = end.outcome() == proto::SUCCEEDED;
-  if (is_success && how.is_unstopped() && !x.is_killed
-      && (!x.is_stopped() || is_move(x.stop))) {
-    x.stop = proto::REASON_UNSPECIFIED;
-    x.has_succeeded = true;
-    say(x, run_succeeded{});
-    if (options.room && how.is_all_gone() && has_files(x.start.spec->exec()))
-      options.room->spares.expect(working_folder_of(x.start));
-  }
-  is_success = is_success && !x.is_stopped();
-  x.owes_outputs
-    = is_success && x.start.spec->exec().files().outputs_size() > 0;
-  if (x.resume)
-    owe_last_copy(x, how);
-  // No attempt will need its checkpoint.
-  if (x.transfer && is_success && (!x.owes_outputs || x.resume))
-    *x.cancel = true;
-  if (x.transfer)
-    say(x, run_transfers{"storing its checkpoint", true});
-  x.end = std::move(end);
-}
-
-void exec_host_state::go_on(exec_attempt& x) {
-  auto id = x.start.launch_id;
-  if (x.is_reading || x.transfer)
-    return;
-  if (!x.named.paths.empty()) {
-    x.is_reading = true;
-    x.named.folder = x.start.folder;
-    if (auto& user = options.commands.rights.user)
-      x.named.owner = user->ids.uid();
-    auto read = [id, files = std::exchange(x.named, {}),
-                 host = caf::actor_cast<exec_host_actor>(self)] {
-      caf::anon_send(host, checkpoint_read{id, read_checkpoint_files(files)});
-    };
-    // A file on a dead network mount must not hold up the other commands.
-    if (!options.threads || !run_in_own_thread(read))
-      read();
-  } else if (x.resume && x.resume->is_owed) {
-    store_last_copy(x);
-  } else if (x.owes_outputs) {
-    store_outputs_of(x);
-  } else if (x.end) {
-    if (x.is_stopped() || x.end->outcome() != proto::SUCCEEDED)
-      say(x, run_wrote{x.output.read()});
-    else if (x.start.tells_all_output)
-      *x.end->mutable_output() = x.output.read();
-    leave_disk(x);
-    say(x, run_ended{std::move(*x.end)});
-    *options.used_bytes -= x.used_bytes;
-    if (x.resume)
-      show_trouble(x);
-    attempts.erase(id);
-  }
+  x.is_all_gone = how.is_all_gone();
+  auto was_killed = how.signal() == SIGKILL || how.code() == 128 + SIGKILL;
+  x.steps.on_exit(step, how,
+                  was_killed && count_oom_kills_within(0s) > x.oom_kills);
 }
 
 void exec_host_state::look_by(time_point at) {
@@ -387,22 +230,6 @@ uint64_t exec_host_state::count_oom_kills_within(std::chrono::seconds age) {
   return oom_kills;
 }
 
-void exec_host_state::note_unsaved(exec_attempt& x, const std::string& why) {
-  auto now = self->clock().now();
-  if (++x.unsaved > max_unsaved_notes && now - x.unsaved_noted_at < 1min)
-    return;
-  x.unsaved_noted_at = now;
-  note_in_log(
-    x, "the checkpoint was not saved: " + why
-         + (x.unsaved < max_unsaved_notes ? "" : " (noted once a minute)"));
-}
-
-void exec_host_state::report_unsaved(exec_attempt& x, const std::string& why) {
-  note_unsaved(x, why);
-  say(x, run_unsaved{why});
-  x.leak = {}; // If it grows on, that is worth another try.
-}
-
 // -- exec_host ----------------------------------------------------------------
 
 exec_host_actor::behavior_type
@@ -412,22 +239,42 @@ exec_host(observed_pointer<exec_host_actor, exec_host_state> self,
   self->tell = [self] {
     return std::to_string(self->state.attempts.size()) + " commands";
   };
+  auto* st = &self->state;
   return {
-    [self](launch_event& x) { self->state.on_event(x.event); },
-    [self](start_exec& x) { self->state.on_start(x); },
-    [self](const stop_command& x) { self->state.on_stop(x); },
-    [self](const transfer_news& x) { self->state.on_transfer_news(x); },
-    [self](transfer_done& x) { self->state.on_transfer_done(x); },
-    [self](const hold_command& x) { self->state.on_hold(x); },
-    [self](const fit_checked& x) { self->state.on_fit_checked(x); },
-    [self](const want_checkpoint& x) { self->state.on_want_checkpoint(x.id); },
-    [self](const checkpoint_refused& x) {
-      if (auto* attempt = self->state.find(x.id))
-        self->state.note_unsaved(*attempt, x.why);
+    [st](start_exec& x) { st->on_start(x); },
+    [st](const stop_command& x) { st->on_stop(x); },
+    [st](const want_checkpoint& x) {
+      st->handle(x.id,
+                 [&](auto& y) { y.steps.on_checkpoint_request(st->step); });
     },
-    [self](checkpoint_read& x) { self->state.on_checkpoint_read(x); },
-    [self](const memory_read& x) { self->state.on_memory_read(x); },
-    [self](caf::tick_atom) { self->state.on_tick(); },
+    [st](const checkpoint_refused& x) {
+      st->handle(
+        x.id, [&](auto& y) { y.steps.on_checkpoint_refused(st->step, x.why); });
+    },
+    [st](launch_event& x) {
+      st->handle(launch_id_of(x.event),
+                 [&](auto& y) { st->on_event(y, x.event); });
+    },
+    [st](checkpoint_read& x) {
+      st->handle(x.id, [&](auto& y) { st->on_checkpoint_read(y, x); });
+    },
+    [st](const transfer_news& x) {
+      st->handle(x.id, [&](auto& y) { st->on_transfer_news(y, x); });
+    },
+    [st](transfer_done& x) {
+      st->handle(x.id, [&](auto& y) { st->on_transfer_done(y, x); });
+    },
+    [st](const hold_command& x) {
+      st->handle(x.id, [&](auto& y) { st->on_hold(y, x.is_held); });
+    },
+    [st](const fit_checked& x) {
+      st->handle(x.id, [&](auto& y) {
+        y.steps.on_fit_checked(st->step, x.failure,
+                               x.failure && may_pass(*x.failure));
+      });
+    },
+    [st](const memory_read& x) { st->on_memory_read(x); },
+    [st](caf::tick_atom) { st->on_tick(); },
   };
 }
 

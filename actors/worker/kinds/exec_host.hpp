@@ -19,6 +19,7 @@
 #include "runtime/health/disk_watch.hpp"
 #include "runtime/os/memory_meter.hpp"
 #include "runtime/task/leak_watch.hpp"
+#include "runtime/worker/command_steps.hpp"
 
 #include <caf/atom.hpp>
 #include <caf/stateful_actor.hpp>
@@ -137,8 +138,8 @@ struct exec_host_options {
   /// Null in tests.
   std::shared_ptr<work_disk> room{};
   std::shared_ptr<environment_shelf> environments{};
-  /// See `exec_attempt::doubtful_exit`.
-  bool doubts_exits = false;
+  /// See `command_phase::exit_held`.
+  bool holds_exits = false;
   std::shared_ptr<transfer_troubles> troubles
     = std::make_shared<transfer_troubles>();
   std::shared_ptr<disk_watch> disk = std::make_shared<disk_watch>();
@@ -147,85 +148,44 @@ struct exec_host_options {
 /// Returns the starter for attempts of the kind "exec".
 run_starter exec_starter(exec_host_actor host);
 
-/// The copies of a command's files to resume from.
-struct resume_state {
-  using time_point = caf::actor_clock::time_point;
-
-  std::shared_ptr<resume_files> files;
-  /// When the next copy is due, and when the last one was up to date.
-  time_point due_at = time_point::max();
-  time_point current_at{};
-  /// Why the last copy has failed, if it has.
-  std::optional<error> failure{};
-  /// When to check whether the command may be stopped.
-  time_point check_at = time_point::max();
-  /// The task has a checkpoint.
-  bool has_copy = false;
-  bool is_held = false;
-  /// The command was stopped, and what it has left is not saved yet.
-  bool is_owed = false;
-  /// That is being saved.
-  bool is_last = false;
-};
-
 /// An attempt of the kind "exec" whose end has not been passed on.
 struct exec_attempt {
-  exec_attempt(start_exec x, secret_store_ptr secrets)
+  exec_attempt(start_exec x, const exec_host_options& options)
     : observer(std::move(x.observer)),
       start(std::move(x.start)),
+      steps(start, options.holds_exits),
       guard(start.log_file, start.output),
-      output(start.log_file, std::move(secrets)),
-      stop(start.stop) {}
-
-  /// Returns whether it was told to stop: then exit status 0 is no success.
-  bool is_stopped() const {
-    return stop != proto::REASON_UNSPECIFIED;
-  }
-
-  /// A checkpoint has as much time to end as the command.
-  bool gives_up(transfer_kind x) const {
-    return x == transfer_kind::checkpoint ? is_killed : is_stopped();
-  }
+      output(start.log_file, options.commands.rights.secrets) {}
 
   run_observer observer;
   run_start start;
+  command_steps steps;
   output_guard guard;
   output_watch output;
-  proto::Reason stop;
-  /// See `run_succeeded`.
-  bool has_succeeded = false;
-  /// It was told to stop at once, so not even its checkpoint counts.
-  bool is_killed = false;
   /// When to check the size of its output.
   caf::actor_clock::time_point look_at;
   /// Number of OOM kills on this machine before it started.
   uint64_t oom_kills = 0;
   /// Has no pid until it has started. Its peak is kept up to date.
   proto::CommandStarted process;
+  /// None of its processes is left that could still use its files.
+  bool is_all_gone = false;
+  /// It is paused while its restart files are copied.
+  bool is_paused = false;
   /// Its memory when that was last measured.
   uint64_t used_bytes = 0;
   leak_watch leak;
   proto::Progress progress;
-  std::optional<resume_state> resume;
-  /// Checkpoints that wait while another is read.
+  /// Only with `--resume`, once the inputs are there.
+  std::shared_ptr<resume_files> resume;
+  /// For the next job `read_checkpoint`.
   checkpoint_files named;
-  bool is_reading = false;
-  /// What a thread is moving for it, and the flag that ends that.
-  std::optional<transfer_kind> transfer;
+  /// For the next job `store_checkpoint`.
+  std::filesystem::path large_checkpoint;
+  /// Ends the current transfer.
   cancel_flag cancel;
   /// Why that waits; empty if it does not.
   std::string held_up;
-  bool lacks_checkpoint = false;
-  /// Its command has succeeded, and its outputs are not stored yet.
-  bool owes_outputs = false;
-  /// An exit that waits a moment for a stop: whoever takes a machine away may
-  /// signal the command before the node.
-  std::optional<proto::CommandExited> doubtful_exit;
-  /// Waits for its last checkpoint and its outputs.
-  std::optional<proto::FinishCommand::Item> end;
-  /// Number of checkpoints that were not saved, and when one was last noted.
-  uint64_t unsaved = 0;
-  caf::actor_clock::time_point unsaved_noted_at;
 };
 
 /// Adds a note to the output of a command.
@@ -243,16 +203,54 @@ struct exec_host_state {
 
   void on_start(start_exec& x);
 
-  void on_event(proto::LaunchEvent& x);
+  void on_event(exec_attempt& x, proto::LaunchEvent& event);
 
   void on_stop(const stop_command& x);
 
-  void on_want_checkpoint(uint64_t id);
-
-  void on_checkpoint_read(checkpoint_read& x);
+  void on_checkpoint_read(exec_attempt& x, checkpoint_read& read);
 
   /// Checks how much output there is.
   void on_tick();
+
+  // -- steps and their actions (exec_host_actions.cpp) ------------------------
+
+  /// Calls *f* with an attempt, unless that has ended, and performs the actions
+  /// that *f* adds to `step`.
+  template <class F>
+  void handle(uint64_t id, F f) {
+    if (auto* x = find(id)) {
+      step.now = self->clock().now();
+      f(*x);
+      perform_actions(*x);
+    }
+  }
+
+  /// Erases *x* if it has ended.
+  void perform_actions(exec_attempt& x);
+
+  void perform(exec_attempt& x, command_actions::launch& what);
+
+  void perform(exec_attempt& x, command_actions::stop_process& what);
+
+  void perform(exec_attempt& x, command_actions::begin_job& what);
+
+  void perform(exec_attempt& x, command_actions::cancel_job& what);
+
+  void perform(exec_attempt& x, command_actions::check_fit& what);
+
+  void perform(exec_attempt& x, command_actions::write_request& what);
+
+  void perform(exec_attempt& x, command_actions::write_note& what);
+
+  void perform(exec_attempt& x, command_actions::set_timer& what);
+
+  void perform(exec_attempt& x, command_actions::emit& what);
+
+  void read_checkpoint(exec_attempt& x);
+
+  /// Adds the output to the end of an attempt, and frees what the attempt
+  /// holds.
+  void clean_up(exec_attempt& x, proto::FinishCommand::Item& end);
 
   // -- memory (exec_host_memory.cpp) ------------------------------------------
 
@@ -270,21 +268,13 @@ struct exec_host_state {
   using transfer_work = std::function<result<>(
     const file_access&, const attempt_place&, transfer_done&)>;
 
-  /// Launches *x* once it has its inputs, its item and its checkpoint.
-  void fetch(exec_attempt& x);
+  /// Returns the work of a job that moves files.
+  transfer_work work_of(exec_attempt& x, command_job job);
 
   std::optional<preparation> preparation_of(const exec_attempt& x);
 
-  void store_large_checkpoint(exec_attempt& x,
-                              const std::filesystem::path& from);
-
-  void store_outputs_of(exec_attempt& x);
-
-  /// Gives up what an attempt that ends has of the disk.
-  void leave_disk(const exec_attempt& x);
-
-  /// Runs *work* in a thread, and repeats it while that may help.
-  void begin_transfer(exec_attempt& x, transfer_kind kind, transfer_work work);
+  /// Runs a job in a thread, and repeats it while that may help.
+  void begin_transfer(exec_attempt& x, const command_actions::begin_job& what);
 
   /// Returns how a thread reaches the store.
   file_access access_for(cancel_flag cancel, bool gathers = false);
@@ -294,43 +284,23 @@ struct exec_host_state {
   /// Updates what `status` says about *x*.
   void show_trouble(const exec_attempt& x);
 
-  void on_transfer_news(const transfer_news& x);
+  void on_transfer_news(exec_attempt& x, const transfer_news& news);
 
-  void on_transfer_done(transfer_done& x);
+  void on_transfer_done(exec_attempt& x, transfer_done& done);
 
   void on_inputs_done(exec_attempt& x, transfer_done& done);
 
-  void on_checkpoint_done(exec_attempt& x, transfer_done& done);
-
   // -- files to resume from (exec_host_resume.cpp) ----------------------------
 
-  /// Begins the copy and the check that are due.
-  /// @pre *x* has a `resume_state`.
-  void tend_copies(exec_attempt& x, time_point now);
+  /// Returns the work of the job `copy_running` or `copy_stopped`.
+  transfer_work copy_work(const exec_attempt& x, command_job job);
 
-  void check_fit(exec_attempt& x);
-
-  void on_fit_checked(const fit_checked& x);
-
-  void on_hold(const hold_command& x);
-
-  /// Records the end of a periodic copy.
-  void note_copy(exec_attempt& x, const transfer_done& done);
-
-  /// Decides whether to save what a command has left.
-  void owe_last_copy(exec_attempt& x, const proto::CommandExited& how);
-
-  void store_last_copy(exec_attempt& x);
-
-  /// Says why *x* has had no copy for three periods; empty if it has.
-  std::string describe_overdue(const exec_attempt& x) const;
+  void on_hold(exec_attempt& x, bool is_held);
 
   // -- parts of the handlers --------------------------------------------------
 
   /// Returns an attempt; null if it has ended.
   exec_attempt* find(uint64_t id);
-
-  void launch(exec_attempt& x);
 
   /// Ends an attempt that has not started. If the disk is to blame, the node
   /// refuses it instead, and takes no more until the disk works again.
@@ -345,24 +315,11 @@ struct exec_host_state {
 
   void exited(exec_attempt& x, const proto::CommandExited& how);
 
-  /// Returns whether an exit has to wait as `doubtful_exit`.
-  bool doubt_exit(exec_attempt& x, const proto::CommandExited& how);
-
-  void end_doubt(exec_attempt& x, bool is_stopped);
-
-  /// Reads the next checkpoint, or else passes on the end and erases *x*.
-  void go_on(exec_attempt& x);
-
   /// Makes sure that `on_tick` is called no later than *at*.
   void look_by(time_point at);
 
   /// Returns the number of OOM kills on this machine, as read within *age*.
   uint64_t count_oom_kills_within(std::chrono::seconds age);
-
-  void note_unsaved(exec_attempt& x, const std::string& why);
-
-  /// Also tells the EXECUTOR, which then gives up a regeneration.
-  void report_unsaved(exec_attempt& x, const std::string& why);
 
   template <class T>
   void say(const exec_attempt& x, T what) {
@@ -382,6 +339,8 @@ struct exec_host_state {
 
   /// By their ids with the launcher.
   std::unordered_map<uint64_t, exec_attempt> attempts;
+
+  command_step step;
 
   /// Made for the first transfer.
   std::optional<file_line> line;

@@ -14,14 +14,14 @@ namespace coppice {
 
 void exec_host_state::fail_start(exec_attempt& x,
                                  proto::FinishCommand::Item end) {
-  x.end = std::move(end);
-  if (x.end->reason() == proto::REFUSED_BY_NODE)
-    return;
-  suspect_folder = x.start.folder.parent_path().parent_path();
-  if (auto written = probe_disk(); !written) {
-    x.end = refused_by_node("its disk fails: " + written.error().message);
-    look_by(self->clock().now() + std::chrono::seconds{1});
+  if (end.reason() != proto::REFUSED_BY_NODE) {
+    suspect_folder = x.start.folder.parent_path().parent_path();
+    if (auto written = probe_disk(); !written) {
+      end = refused_by_node("its disk fails: " + written.error().message);
+      look_by(self->clock().now() + std::chrono::seconds{1});
+    }
   }
+  x.steps.on_not_started(step, std::move(end));
 }
 
 result<> exec_host_state::probe_disk() {

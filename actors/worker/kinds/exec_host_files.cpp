@@ -5,7 +5,6 @@
 
 #include "actors/worker/kinds/exec_host.hpp"
 #include "actors/worker/kinds/small_file.hpp"
-#include "files/copies/work_disk.hpp"
 #include "files/folder_reader.hpp"
 #include "runtime/files/manifest.hpp"
 #include "runtime/lease/attempt_end.hpp"
@@ -27,6 +26,12 @@ namespace coppice {
 namespace {
 
 using transfer_clock = std::chrono::steady_clock;
+
+transfer_kind transfer_kind_of(command_job x) {
+  return x == command_job::fetch_inputs    ? transfer_kind::inputs
+         : x == command_job::store_outputs ? transfer_kind::outputs
+                                           : transfer_kind::checkpoint;
+}
 
 const char* describe_transfer(transfer_kind x) {
   return x == transfer_kind::inputs    ? "fetching its files"
@@ -125,49 +130,66 @@ result<> prepare_environment(preparation x, const file_access& how,
   return ok();
 }
 
-/// Turns the end of a command that has succeeded into a failure.
-void lose_outputs(proto::FinishCommand::Item& end, const task_id& id,
-                  const error& why) {
+proto::FinishCommand::Item end_without_outputs(const task_id& id,
+                                               const error& why) {
   auto text = why.message;
   if (is_beyond_limits(why))
     text += "; 'coppice get " + to_string(id) + "' fetches them from the node";
-  auto failure = is_missing_output(why)
-                   ? failed("missing_output", text)
-                   : failed("bad_output", "cannot store its outputs: " + text);
-  failure.set_is_final(is_beyond_limits(why));
-  failure.set_result(end.result());
-  failure.set_peak_memory_bytes(end.peak_memory_bytes());
-  failure.set_cpu_ms(end.cpu_ms());
-  end = std::move(failure);
+  auto end = is_missing_output(why)
+               ? failed("missing_output", text)
+               : failed("bad_output", "cannot store its outputs: " + text);
+  end.set_is_final(is_beyond_limits(why));
+  return end;
+}
+
+result<> fetch_for_start(const file_access& how, const attempt_place& at,
+                         const proto::TaskSpec& spec,
+                         const std::vector<std::string>& trees,
+                         const std::optional<preparation>& environment,
+                         transfer_done& out) {
+  auto done
+    = environment ? prepare_environment(*environment, how, at, out) : ok();
+  if (done)
+    done = fetch_all(how, at, spec, trees, out);
+  if (done && resumes(spec.exec())) {
+    out.resume = std::make_shared<resume_files>(at, out.spec->exec().files());
+    out.resume->note_start();
+  }
+  return done;
+}
+
+result<> store_large_checkpoint(const file_access& how, const attempt_place& at,
+                                const std::filesystem::path& from,
+                                transfer_done& out) {
+  auto tree = store_checkpoint(how, at, from);
+  if (!tree)
+    return tree.error();
+  out.tree = std::move(tree.value());
+  return ok();
 }
 
 } // namespace
 
-void exec_host_state::fetch(exec_attempt& x) {
-  auto& exec = x.start.spec->exec();
-  if (exec.files().inputs().empty() && !exec.has_runs_in() && !resumes(exec)
-      && !x.start.spec->has_split() && x.start.checkpoint_trees.empty()) {
-    // An item may have led an output out of the folder.
-    auto okay = check_files(exec);
-    if (okay)
-      return launch(x);
-    x.end = failed("bad_input", okay.error().message);
-    return go_on(x);
+exec_host_state::transfer_work exec_host_state::work_of(exec_attempt& x,
+                                                        command_job job) {
+  auto& spec = x.start.spec;
+  switch (job) {
+    case command_job::fetch_inputs:
+      return [spec, trees = x.start.checkpoint_trees,
+              environment = preparation_of(x)](auto& how, auto& at, auto& out) {
+        return fetch_for_start(how, at, *spec, trees, environment, out);
+      };
+    case command_job::store_checkpoint:
+      return [from = x.large_checkpoint](auto& how, auto& at, auto& out) {
+        return store_large_checkpoint(how, at, from, out);
+      };
+    case command_job::store_outputs:
+      return [spec](auto& how, auto& at, auto& out) {
+        return store_marked(how, at, spec->exec().files(), out);
+      };
+    default:
+      return copy_work(x, job);
   }
-  begin_transfer(x, transfer_kind::inputs,
-                 [spec = x.start.spec, trees = x.start.checkpoint_trees,
-                  first = preparation_of(x)](auto& how, auto& at, auto& out) {
-                   auto done
-                     = first ? prepare_environment(*first, how, at, out) : ok();
-                   if (done)
-                     done = fetch_all(how, at, *spec, trees, out);
-                   if (done && resumes(spec->exec())) {
-                     out.resume = std::make_shared<resume_files>(
-                       at, out.spec->exec().files());
-                     out.resume->note_start();
-                   }
-                   return done;
-                 });
 }
 
 std::optional<preparation>
@@ -184,57 +206,22 @@ exec_host_state::preparation_of(const exec_attempt& x) {
     builds->runner()};
 }
 
-void exec_host_state::store_large_checkpoint(
-  exec_attempt& x, const std::filesystem::path& from) {
-  if (x.end && x.end->outcome() == proto::SUCCEEDED && !x.is_stopped())
-    return;
-  begin_transfer(x, transfer_kind::checkpoint,
-                 [from](auto& how, auto& at, auto& out) -> result<> {
-                   auto tree = store_checkpoint(how, at, from);
-                   if (!tree)
-                     return tree.error();
-                   out.tree = std::move(tree.value());
-                   return ok();
-                 });
-}
-
-void exec_host_state::store_outputs_of(exec_attempt& x) {
-  x.owes_outputs = false;
-  begin_transfer(x, transfer_kind::outputs,
-                 [spec = x.start.spec](auto& how, auto& at, auto& out) {
-                   return store_marked(how, at, spec->exec().files(), out);
-                 });
-}
-
-void exec_host_state::leave_disk(const exec_attempt& x) {
-  auto& exec = x.start.spec->exec();
-  if (!options.room)
-    return;
-  options.room->release(x.start.folder);
-  // Until its end is durable, the next incarnation would store the outputs
-  // again.
-  auto is_success = !x.is_stopped() && x.end->outcome() == proto::SUCCEEDED;
-  if (has_files(exec) && (!is_success || exec.files().outputs().empty()))
-    options.room->spares.take_back(working_folder_of(x.start), is_success);
-}
-
-void exec_host_state::begin_transfer(exec_attempt& x, transfer_kind kind,
-                                     transfer_work work) {
+void exec_host_state::begin_transfer(exec_attempt& x,
+                                     const command_actions::begin_job& what) {
   auto id = x.start.launch_id;
-  x.transfer = kind;
-  x.cancel = std::make_shared<std::atomic<bool>>(x.gives_up(kind));
+  x.cancel = std::make_shared<std::atomic<bool>>(what.is_cancelled);
   if (!x.start.has_store || !options.cluster)
     return self->send(
       self,
       transfer_done{id, error{ec::invalid_argument,
                               "what a node starts by itself can only save "
                               "a file of up to 16 MiB"}});
-  on_transfer_news({id, ""});
-  const transfer_retries retries{kind, x.end.has_value()};
+  on_transfer_news(x, {id, ""});
+  const transfer_retries retries{transfer_kind_of(what.job), x.steps.has_end()};
   // The next attempt may be waiting for a folder with inputs.
   auto gathers = x.start.spec->exec().files().inputs().empty();
   auto run = [=, host = self->address(), how = access_for(x.cancel, gathers),
-              at = place_of(x), work = std::move(work)] {
+              at = place_of(x), work = work_of(x, what.job)] {
     run_transfer(host, id, retries, how, at, work);
   };
   if (!run_in_spare_thread(run))
@@ -256,8 +243,8 @@ attempt_place exec_host_state::place_of(const exec_attempt& x) const {
 }
 
 void exec_host_state::show_trouble(const exec_attempt& x) {
-  auto text
-    = x.held_up.empty() ? describe_overdue(x) : "is held up " + x.held_up;
+  auto text = x.held_up.empty() ? x.steps.describe_overdue(self->clock().now())
+                                : "is held up " + x.held_up;
   options.troubles->with([&](auto& all) {
     if (text.empty())
       all.erase(x.start.launch_id);
@@ -267,72 +254,51 @@ void exec_host_state::show_trouble(const exec_attempt& x) {
   });
 }
 
-void exec_host_state::on_transfer_news(const transfer_news& news) {
-  auto* x = find(news.id);
-  if (!x || !x->transfer)
+void exec_host_state::on_transfer_news(exec_attempt& x,
+                                       const transfer_news& news) {
+  if (x.steps.job() == command_job::none)
     return;
   auto text = clean_utf8(news.is_stage
                            ? news.text
-                           : describe_transfer(*x->transfer)
+                           : describe_transfer(transfer_kind_of(x.steps.job()))
                                + (news.text.empty() ? "" : ": " + news.text),
                          1'024);
-  x->held_up = news.is_trouble ? text : "";
-  show_trouble(*x);
-  // A command that goes on beside its checkpoint can still stall.
-  if (x->transfer != transfer_kind::checkpoint || x->end)
-    say(*x, run_transfers{std::move(text),
-                          x->transfer == transfer_kind::checkpoint});
+  x.held_up = news.is_trouble ? text : "";
+  show_trouble(x);
+  x.steps.on_job_progress(step, std::move(text));
 }
 
-void exec_host_state::on_transfer_done(transfer_done& done) {
-  auto* x = find(done.id);
-  if (!x || !x->transfer)
-    return;
-  auto kind = *std::exchange(x->transfer, std::nullopt);
-  say(*x, run_transfers{});
+void exec_host_state::on_transfer_done(exec_attempt& x, transfer_done& done) {
   for (size_t i = 0; i < std::min<size_t>(done.notes.size(), 10); ++i)
-    note_in_log(*x, done.notes[i]);
-  if (kind == transfer_kind::checkpoint)
-    on_checkpoint_done(*x, done);
-  x->held_up.clear();
-  show_trouble(*x);
-  if (kind == transfer_kind::inputs)
-    return on_inputs_done(*x, done);
-  if (kind == transfer_kind::outputs && done.failure) {
-    if (x->is_stopped())
-      x->end = stopped(x->stop, {});
-    else
-      lose_outputs(*x->end, x->start.key.task, *done.failure);
+    note_in_log(x, done.notes[i]);
+  switch (transfer_kind_of(x.steps.job())) {
+    case transfer_kind::inputs:
+      on_inputs_done(x, done);
+      break;
+    case transfer_kind::checkpoint:
+      x.steps.on_checkpoint_stored(step, std::move(done.tree), done.failure);
+      break;
+    case transfer_kind::outputs:
+      x.steps.on_outputs_stored(step, done.failure
+                                        ? std::optional{end_without_outputs(
+                                          x.start.key.task, *done.failure)}
+                                        : std::nullopt);
+      break;
   }
-  go_on(*x);
+  x.held_up.clear();
+  show_trouble(x);
 }
 
 void exec_host_state::on_inputs_done(exec_attempt& x, transfer_done& done) {
-  if (done.failure || x.is_stopped()) {
-    x.end = done.failure
-              ? end_without_inputs(*done.failure, !done.lacks_environment)
-              : refused_by_node("it was stopped");
-    return go_on(x);
-  }
+  if (done.failure)
+    return x.steps.on_not_started(
+      step, end_without_inputs(*done.failure, !done.lacks_environment));
   x.start.spec = std::move(done.spec);
   x.start.environment = std::move(done.environment);
-  x.lacks_checkpoint = done.lacks_checkpoint;
   if (done.lacks_checkpoint)
     x.start.checkpoint_trees.clear();
-  if (done.resume)
-    x.resume = {.files = std::move(done.resume),
-                .has_copy = !x.start.checkpoint_trees.empty()};
-  launch(x);
-}
-
-void exec_host_state::on_checkpoint_done(exec_attempt& x, transfer_done& done) {
-  if (x.resume)
-    note_copy(x, done);
-  if (done.tree) {
-    say(x, run_checkpoint{{}, x.progress, std::move(done.tree)});
-  } else if (done.failure && !*x.cancel) {
-    report_unsaved(x, done.failure->message);
-  }
+  x.resume = std::move(done.resume);
+  x.steps.on_inputs_fetched(step, x.start.spec, done.lacks_checkpoint);
 }
 
 } // namespace coppice

@@ -32,7 +32,7 @@ bool exec_host_state::is_policed(const exec_attempt& x) {
 void exec_host_state::measure() {
   std::vector<memory_meter::command> all;
   for (auto& [id, x] : attempts)
-    if (x.process.guard() != proto::NO_GUARD && !x.end)
+    if (x.process.guard() != proto::NO_GUARD && !x.steps.has_end())
       all.push_back(
         {id, x.process.pid(), x.process.peak_bytes(), is_policed(x)});
   measure_at = self->clock().now() + pause_after_measuring({}, false);

@@ -1,0 +1,162 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// The part of the EXEC_HOST that performs the actions of `command_steps`.
+
+#include "actors/worker/kinds/exec_host.hpp"
+#include "actors/worker/kinds/small_file.hpp"
+#include "files/copies/work_disk.hpp"
+#include "runtime/lease/attempt_end.hpp"
+#include "runtime/os/own_thread.hpp"
+#include "runtime/spec/task_files.hpp"
+#include "runtime/spec/task_resources.hpp"
+#include "runtime/text/duration.hpp"
+
+#include <caf/actor_cast.hpp>
+#include <caf/send.hpp>
+
+#include <utility>
+#include <variant>
+
+namespace coppice {
+
+void exec_host_state::perform_actions(exec_attempt& x) {
+  // An action may cause an event, which appends further actions.
+  for (size_t i = 0; i < step.actions.size(); ++i) {
+    auto action = std::move(step.actions[i]);
+    std::visit([&](auto& what) { perform(x, what); }, action);
+  }
+  step.actions.clear();
+  if (x.steps.phase() == command_phase::ended)
+    attempts.erase(uint64_t{x.start.launch_id});
+}
+
+// -- the process --------------------------------------------------------------
+
+void exec_host_state::perform(exec_attempt& x, command_actions::launch& what) {
+  auto command = prepare_command(x.start, options.commands);
+  x.start.checkpoint.reset();
+  if (!command)
+    return fail_start(x, failed("cannot_start", command.error().message));
+  for (std::string variable : device_variables)
+    if (x.start.devices && x.start.spec->exec().env().count(variable) > 0)
+      note_in_log(x, variable
+                       + " is ignored on a node that hands out its GPUs; "
+                         "ask for them with --gpus");
+  if (auto asked = to_milliseconds(x.start.spec->timeouts().stop());
+      asked > options.commands.stop_budget)
+    note_in_log(x,
+                "warning: if this node is stopped, the command has less than "
+                "its --stop-timeout of "
+                  + format_duration(asked)
+                  + "; raise keeper.stop_timeout, or drain the node first");
+  x.oom_kills = count_oom_kills_within(std::chrono::seconds{1});
+  command.value().set_id(x.start.launch_id);
+  if (auto note = std::exchange(x.start.note, std::nullopt)) {
+    note->set_oom_kills(x.oom_kills);
+    // Only now has a piece its item.
+    if (auto& exec = x.start.spec->exec(); has_files(exec))
+      *note->mutable_spec()->mutable_exec()->mutable_files() = exec.files();
+    note->mutable_spec()->mutable_exec()->set_folder(
+      x.start.spec->exec().folder());
+    if (what.lacks_checkpoint)
+      note->set_resumed_bytes(-1);
+    command.value().set_note(note->SerializeAsString());
+  }
+  self->send(options.launcher,
+             launch_command{std::move(command.value()),
+                            caf::actor_cast<launch_observer>(self)});
+}
+
+void exec_host_state::perform(exec_attempt& x,
+                              command_actions::stop_process& what) {
+  stop_command order;
+  order.stop.set_id(x.start.launch_id);
+  order.stop.set_grace_ms(static_cast<uint64_t>(what.grace.count()));
+  order.stop.set_reason(what.why);
+  self->send(options.launcher, std::move(order));
+}
+
+void exec_host_state::perform(exec_attempt& x,
+                              command_actions::write_request&) {
+  auto written = write_small_file(x.start.folder / "checkpoint-wanted", "");
+  if (!written)
+    note_in_log(x, "it cannot be asked for a checkpoint: "
+                     + written.error().message);
+}
+
+void exec_host_state::perform(exec_attempt& x,
+                              command_actions::write_note& what) {
+  note_in_log(x, what.text);
+}
+
+void exec_host_state::perform(exec_attempt& x,
+                              command_actions::set_timer& what) {
+  look_by(x.look_at = what.at);
+}
+
+// -- jobs ---------------------------------------------------------------------
+
+void exec_host_state::perform(exec_attempt& x,
+                              command_actions::begin_job& what) {
+  if (what.job == command_job::read_checkpoint)
+    read_checkpoint(x);
+  else
+    begin_transfer(x, what);
+}
+
+void exec_host_state::perform(exec_attempt& x, command_actions::cancel_job&) {
+  if (x.cancel)
+    *x.cancel = true;
+}
+
+void exec_host_state::read_checkpoint(exec_attempt& x) {
+  x.named.folder = x.start.folder;
+  if (auto& user = options.commands.rights.user)
+    x.named.owner = user->ids.uid();
+  auto read = [id = x.start.launch_id, files = std::exchange(x.named, {}),
+               host = caf::actor_cast<exec_host_actor>(self)] {
+    caf::anon_send(host, checkpoint_read{id, read_checkpoint_files(files)});
+  };
+  // A file on a dead network mount must not hold up the other commands.
+  if (!options.threads || !run_in_own_thread(read))
+    read();
+}
+
+// -- events for the EXECUTOR --------------------------------------------------
+
+void exec_host_state::perform(exec_attempt& x, command_actions::emit& what) {
+  if (auto* saved = std::get_if<run_checkpoint>(&what.event))
+    saved->progress = x.progress;
+  if (std::holds_alternative<run_unsaved>(what.event))
+    x.leak = {}; // If it keeps growing, that is worth another try.
+  if (auto* ended = std::get_if<run_ended>(&what.event))
+    clean_up(x, ended->end);
+  auto has_succeeded = std::holds_alternative<run_succeeded>(what.event);
+  say(x, std::move(what.event));
+  if (has_succeeded && options.room && x.is_all_gone
+      && has_files(x.start.spec->exec()))
+    options.room->spares.expect(working_folder_of(x.start));
+}
+
+void exec_host_state::clean_up(exec_attempt& x,
+                               proto::FinishCommand::Item& end) {
+  auto is_success = !x.steps.is_stopped() && end.outcome() == proto::SUCCEEDED;
+  if (!is_success)
+    say(x, run_wrote{x.output.read()});
+  else if (x.start.tells_all_output)
+    *end.mutable_output() = x.output.read();
+  *options.used_bytes -= x.used_bytes;
+  if (x.resume)
+    show_trouble(x);
+  if (!options.room)
+    return;
+  options.room->release(x.start.folder);
+  // Until its end is durable, the next incarnation would store the outputs
+  // again.
+  auto& exec = x.start.spec->exec();
+  if (has_files(exec) && (!is_success || exec.files().outputs().empty()))
+    options.room->spares.take_back(working_folder_of(x.start), is_success);
+}
+
+} // namespace coppice

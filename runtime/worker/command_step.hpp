@@ -1,0 +1,104 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/task.pb.h"
+#include "runtime/worker/run_event.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+// The input and the output of `command_steps`.
+
+namespace coppice {
+
+/// What a thread does for a command. There is at most one such thread.
+enum class command_job : uint8_t {
+  none,
+  /// Prepares the environment, and fetches the inputs and the checkpoint.
+  fetch_inputs,
+  /// Reads the files that the command has named as its checkpoint.
+  read_checkpoint,
+  /// Puts a named checkpoint into the file store, because it is large.
+  store_checkpoint,
+  /// Copies the restart files of a running command.
+  copy_running,
+  /// Copies the restart files that a stopped command has left.
+  copy_stopped,
+  store_outputs,
+};
+
+namespace command_actions {
+
+/// Prepares the folder, and passes the command to the launcher.
+struct launch {
+  /// The checkpoint could not be fetched, so the command starts from scratch.
+  bool lacks_checkpoint = false;
+};
+
+struct stop_process {
+  std::chrono::milliseconds grace;
+  proto::Reason why;
+};
+
+struct begin_job {
+  command_job job;
+  /// As if `cancel_job` followed at once.
+  bool is_cancelled = false;
+};
+
+/// Makes the current job fail soon. Its end is still reported.
+struct cancel_job {};
+
+/// Checks whether the restart files fit into the file store.
+struct check_fit {};
+
+/// Writes the file `checkpoint-wanted`.
+struct write_request {};
+
+/// Adds a line to the output of the command.
+struct write_note {
+  std::string text;
+};
+
+/// Delays the next `on_tick` until this time.
+struct set_timer {
+  std::chrono::steady_clock::time_point at;
+};
+
+/// Sends an event to the EXECUTOR. `run_ended` is the last action of all.
+struct emit {
+  run_event::content event;
+};
+
+} // namespace command_actions
+
+using command_action
+  = std::variant<command_actions::launch, command_actions::stop_process,
+                 command_actions::begin_job, command_actions::cancel_job,
+                 command_actions::check_fit, command_actions::write_request,
+                 command_actions::write_note, command_actions::set_timer,
+                 command_actions::emit>;
+
+/// The handling of one event. The caller fills in the time, and afterwards
+/// performs the actions in order.
+struct command_step {
+  template <class Action>
+  void add(Action x) {
+    actions.emplace_back(std::move(x));
+  }
+
+  void emit(run_event::content x) {
+    add(command_actions::emit{std::move(x)});
+  }
+
+  std::chrono::steady_clock::time_point now;
+  std::vector<command_action> actions;
+};
+
+} // namespace coppice

@@ -1,0 +1,184 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// A command's orders, and its process.
+
+#include "runtime/worker/command_steps.hpp"
+
+#include "runtime/invariant.hpp"
+#include "runtime/lease/attempt_end.hpp"
+#include "runtime/spec/spec_check.hpp"
+#include "runtime/spec/task_files.hpp"
+#include "runtime/task/retry_policy.hpp"
+#include "runtime/worker/command_end.hpp"
+
+#include <csignal>
+#include <utility>
+
+namespace coppice {
+
+command_steps::command_steps(const worker_actions::start_run& start,
+                             bool holds_exits)
+  : spec_(start.spec),
+    holds_exits_(holds_exits),
+    is_adopted_(start.is_adopted),
+    has_stored_checkpoint_(!start.checkpoint_trees.empty()),
+    stop_(start.stop) {}
+
+void command_steps::enter(command_phase next) {
+  COPPICE_AUDIT(next > phase_);
+  phase_ = next;
+}
+
+// -- orders of the EXECUTOR ---------------------------------------------------
+
+void command_steps::on_start(command_step& step) {
+  auto& exec = spec_->exec();
+  if (is_adopted_) {
+    if (resumes(exec))
+      copies_.emplace(resume_period(exec), false);
+    return enter(command_phase::launching);
+  }
+  if (!exec.files().inputs().empty() || exec.has_runs_in() || resumes(exec)
+      || spec_->has_split() || has_stored_checkpoint_)
+    return begin_job(step, command_job::fetch_inputs);
+  // An item may have led an output out of the folder.
+  if (auto okay = check_files(exec); !okay)
+    return on_not_started(step, failed("bad_input", okay.error().message));
+  launch(step);
+}
+
+void command_steps::launch(command_step& step) {
+  enter(command_phase::launching);
+  step.add(command_actions::launch{lacks_checkpoint_});
+}
+
+void command_steps::on_stop(command_step& step, std::chrono::milliseconds grace,
+                            proto::Reason why) {
+  // The order has crossed `run_succeeded`, which revokes it.
+  if (is_success() && is_move(why) && grace.count() > 0)
+    return;
+  stop_ = why;
+  is_killed_ = is_killed_ || grace.count() == 0;
+  if (must_cancel_job())
+    cancel_job(step);
+  step.add(command_actions::stop_process{grace, why});
+}
+
+void command_steps::on_checkpoint_request(command_step& step) {
+  if (phase_ == command_phase::exit_held)
+    return release_exit(step, true);
+  if (copies_) {
+    check_fit_at_ = time_point::max();
+    step.add(command_actions::check_fit{});
+  } else if (resumes(spec_->exec())) {
+    step.emit(run_may_stop{});
+  } else {
+    is_checkpoint_wanted_ = true;
+    step.add(command_actions::write_request{});
+  }
+}
+
+// -- the process --------------------------------------------------------------
+
+void command_steps::on_started(command_step& step, int64_t at_ms) {
+  enter(command_phase::running);
+  if (copies_)
+    copies_->start(step.now, is_adopted_);
+  step.emit(run_started{at_ms, lacks_checkpoint_});
+}
+
+void command_steps::on_not_started(command_step& step, attempt_end end) {
+  if (job_ == command_job::fetch_inputs)
+    end_transfer(step);
+  end_ = std::move(end);
+  enter(command_phase::last_checkpoint);
+  advance(step);
+}
+
+void command_steps::on_checkpoint_named(command_step& step) {
+  has_named_ = true;
+  advance(step);
+}
+
+void command_steps::on_tick(command_step& step) {
+  // A node that stops may ask for a checkpoint before it hears of the exit.
+  if (held_exit_ && step.now >= held_exit_->held_until)
+    return release_exit(step, is_stopped() || is_checkpoint_wanted_);
+  if (!copies_ || phase_ > command_phase::running || is_stopped())
+    return;
+  if (step.now >= check_fit_at_)
+    on_checkpoint_request(step);
+  if (job_ == command_job::none && copies_->is_due(step.now))
+    begin_job(step, command_job::copy_running);
+}
+
+std::string command_steps::describe_overdue(time_point now) const {
+  return copies_ && !has_end() ? copies_->describe_overdue(now) : "";
+}
+
+// -- its exit -----------------------------------------------------------------
+
+void command_steps::on_exit(command_step& step, const proto::CommandExited& how,
+                            bool saw_oom_kill) {
+  process_exit exit{how, saw_oom_kill, step.now + exit_hold};
+  // A command with --resume may well exit with 0 when it gets SIGTERM.
+  auto may_be_signalled
+    = copies_ || how.signal() == SIGTERM || how.code() == 128 + SIGTERM;
+  if (!holds_exits_ || !may_be_signalled || is_stopped() || how.stopped())
+    return accept_exit(step, exit);
+  enter(command_phase::exit_held);
+  step.add(command_actions::set_timer{exit.held_until});
+  held_exit_ = std::make_unique<process_exit>(std::move(exit));
+}
+
+void command_steps::release_exit(command_step& step, bool is_stopped) {
+  auto exit = std::move(held_exit_);
+  exit->how.set_stopped(is_stopped);
+  accept_exit(step, *exit);
+}
+
+void command_steps::accept_exit(command_step& step, const process_exit& exit) {
+  auto& exec = spec_->exec();
+  for (auto& text : describe_leftovers(exit.how))
+    step.add(command_actions::write_note{std::move(text)});
+  end_ = end_of_command(exit.how, exec);
+  enter(command_phase::last_checkpoint);
+  // Either the command itself was killed, or a process that it waited for.
+  if (exit.saw_oom_kill && end_.exit_status() == 128 + SIGKILL)
+    end_.set_out_of_memory(true);
+  if (!end_.warning().empty())
+    step.add(command_actions::write_note{"warning: " + end_.warning()});
+  if (end_.outcome() == proto::SUCCEEDED && exit.how.is_unstopped()
+      && !is_killed_ && (!is_stopped() || is_move(stop_))) {
+    stop_ = proto::REASON_UNSPECIFIED;
+    step.emit(run_succeeded{});
+  }
+  if (is_success() && !exec.files().outputs().empty())
+    last_job_ = command_job::store_outputs;
+  if (copies_)
+    plan_last_copy(step, exit.how);
+  if (job_ != command_job::none && job_ != command_job::read_checkpoint) {
+    // No attempt will need the checkpoint, unless the outputs fail.
+    if (is_success() && (last_job_ == command_job::none || copies_))
+      cancel_job(step);
+    step.emit(run_transfers{"storing its checkpoint", true});
+  }
+  advance(step);
+}
+
+void command_steps::plan_last_copy(command_step& step,
+                                   const proto::CommandExited& how) {
+  if (is_killed_ || (!is_stopped() && !how.stopped()))
+    return;
+  if (how.exceeded_ram())
+    return report_unsaved(step,
+                          "the command ran out of memory before it had ended");
+  if (how.was_killed())
+    return report_unsaved(step,
+                          "the command did not end within its --stop-timeout");
+  last_job_ = command_job::copy_stopped;
+  cancel_job(step);
+}
+
+} // namespace coppice

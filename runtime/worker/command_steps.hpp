@@ -1,0 +1,237 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/command.pb.h"
+#include "proto/launcher.pb.h"
+#include "runtime/error.hpp"
+#include "runtime/worker/command_step.hpp"
+#include "runtime/worker/copy_schedule.hpp"
+#include "runtime/worker/worker_step.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace coppice {
+
+/// The phases of a command. It only moves down this list, and may skip phases.
+enum class command_phase : uint8_t {
+  fetching,
+  /// The launcher has been asked to start or to hand over the process.
+  launching,
+  running,
+  /// The process has ended, and that counts as a stop if an order follows soon:
+  /// whoever takes a machine away may signal the command before the node.
+  exit_held,
+  /// The process has ended, and what it has saved is being read and stored.
+  last_checkpoint,
+  outputs,
+  ended,
+};
+
+/// Decides the order of everything that EXEC_HOST does for one command: from
+/// its inputs, through its process and checkpoints, to its outputs. Pure.
+class command_steps {
+public:
+  // -- member types -----------------------------------------------------------
+
+  using time_point = std::chrono::steady_clock::time_point;
+
+  using attempt_end = proto::FinishCommand::Item;
+
+  using spec_ptr = std::shared_ptr<const proto::TaskSpec>;
+
+  // -- constants --------------------------------------------------------------
+
+  /// Length of the phase `exit_held`.
+  static constexpr std::chrono::milliseconds exit_hold{500};
+
+  // -- constructors, destructors, and assignment operators --------------------
+
+  /// @param holds_exits Whether there is a phase `exit_held`.
+  command_steps(const worker_actions::start_run& start, bool holds_exits);
+
+  // -- orders of the EXECUTOR -------------------------------------------------
+
+  /// The first event. The caller asks the launcher for an adopted command.
+  void on_start(command_step& step);
+
+  void on_stop(command_step& step, std::chrono::milliseconds grace,
+               proto::Reason why);
+
+  void on_checkpoint_request(command_step& step);
+
+  /// Notes in the output that a checkpoint was not saved.
+  void on_checkpoint_refused(command_step& step, const std::string& why);
+
+  // -- the process ------------------------------------------------------------
+
+  void on_started(command_step& step, int64_t at_ms);
+
+  /// The job `fetch_inputs` or the launch has failed.
+  void on_not_started(command_step& step, attempt_end end);
+
+  void on_checkpoint_named(command_step& step);
+
+  /// @param saw_oom_kill The kernel has killed some process of this machine for
+  ///                     lack of memory while the command ran.
+  void on_exit(command_step& step, const proto::CommandExited& how,
+               bool saw_oom_kill);
+
+  /// Call it at least twice a second.
+  void on_tick(command_step& step);
+
+  // -- jobs -------------------------------------------------------------------
+
+  /// @param text What the job is doing, for users.
+  void on_job_progress(command_step& step, std::string text);
+
+  /// @param spec With the item of a piece filled in.
+  void on_inputs_fetched(command_step& step, spec_ptr spec,
+                         bool lacks_checkpoint);
+
+  /// @param problems Why newer files could not be read.
+  /// @param is_large There is a checkpoint, but it belongs in the file store.
+  void on_checkpoint_read(command_step& step, std::optional<std::string> bytes,
+                          const std::vector<std::string>& problems,
+                          bool is_large);
+
+  /// Ends any of the three jobs that store a checkpoint.
+  /// @param tree Absent if there was nothing new.
+  void on_checkpoint_stored(command_step& step,
+                            std::optional<proto::StoredTree> tree,
+                            const std::optional<error>& failure);
+
+  /// @param failure Replaces the success.
+  void on_outputs_stored(command_step& step,
+                         std::optional<attempt_end> failure);
+
+  /// Answers `check_fit`.
+  /// @param may_pass Whether another check may have another outcome.
+  void on_fit_checked(command_step& step, const std::optional<error>& failure,
+                      bool may_pass);
+
+  // -- properties -------------------------------------------------------------
+
+  command_phase phase() const {
+    return phase_;
+  }
+
+  command_job job() const {
+    return job_;
+  }
+
+  /// Returns whether it is known how the process has ended, or that there will
+  /// be none.
+  bool has_end() const {
+    return phase_ >= command_phase::last_checkpoint;
+  }
+
+  /// Returns whether it was told to stop: then exit status 0 is no success.
+  bool is_stopped() const {
+    return stop_ != proto::REASON_UNSPECIFIED;
+  }
+
+  /// See `copy_schedule`.
+  std::string describe_overdue(time_point now) const;
+
+private:
+  // -- member types -----------------------------------------------------------
+
+  struct process_exit {
+    proto::CommandExited how;
+    bool saw_oom_kill = false;
+    time_point held_until;
+  };
+
+  // -- member functions -------------------------------------------------------
+
+  void enter(command_phase next);
+
+  void launch(command_step& step);
+
+  /// Ends the phase `exit_held`.
+  void release_exit(command_step& step, bool is_stopped);
+
+  /// Decides what the exit means, and what is left to store.
+  void accept_exit(command_step& step, const process_exit& exit);
+
+  /// Decides whether to save the restart files that the process has left.
+  void plan_last_copy(command_step& step, const proto::CommandExited& how);
+
+  /// Unless a job runs, begins the next one or ends the attempt.
+  void advance(command_step& step);
+
+  void begin_job(command_step& step, command_job job);
+
+  void cancel_job(command_step& step);
+
+  /// Returns whether the stop orders so far leave no time for the current job.
+  bool must_cancel_job() const;
+
+  void end_transfer(command_step& step);
+
+  /// Also tells the EXECUTOR, which may then withdraw an eviction.
+  void report_unsaved(command_step& step, const std::string& why);
+
+  /// Returns whether the process has succeeded, and no stop has undone that.
+  bool is_success() const {
+    return has_end() && end_.outcome() == proto::SUCCEEDED && !is_stopped();
+  }
+
+  // -- member variables -------------------------------------------------------
+
+  spec_ptr spec_;
+
+  bool holds_exits_;
+
+  bool is_adopted_;
+
+  /// It resumes from a checkpoint in the file store.
+  bool has_stored_checkpoint_;
+
+  bool lacks_checkpoint_ = false;
+
+  command_phase phase_ = command_phase::fetching;
+
+  command_job job_ = command_job::none;
+
+  bool is_job_cancelled_ = false;
+
+  /// `copy_stopped` or `store_outputs`, if that is left to do before the end.
+  command_job last_job_ = command_job::none;
+
+  /// The process has named a checkpoint that is not read yet.
+  bool has_named_ = false;
+
+  /// The file `checkpoint-wanted` exists.
+  bool is_checkpoint_wanted_ = false;
+
+  proto::Reason stop_;
+
+  /// It was told to stop at once, so not even its checkpoint counts.
+  bool is_killed_ = false;
+
+  /// Only in the phase `exit_held`.
+  std::unique_ptr<process_exit> held_exit_;
+
+  /// Only if `has_end`.
+  attempt_end end_;
+
+  /// Only with `--resume`, once the inputs are there.
+  std::optional<copy_schedule> copies_;
+
+  /// When to repeat `check_fit`.
+  time_point check_fit_at_ = time_point::max();
+
+  /// Number of checkpoints that were not saved, and when one was last noted.
+  uint64_t unsaved_ = 0;
+  time_point unsaved_noted_at_;
+};
+
+} // namespace coppice

@@ -1,0 +1,171 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// The jobs that threads do for a command: inputs, checkpoints and outputs.
+
+#include "runtime/invariant.hpp"
+#include "runtime/lease/attempt_end.hpp"
+#include "runtime/spec/task_files.hpp"
+#include "runtime/worker/command_steps.hpp"
+
+#include <utility>
+
+namespace coppice {
+
+namespace {
+
+/// After this many notes on unsaved checkpoints, the output gets one a minute.
+constexpr uint64_t max_unsaved_notes = 10;
+
+constexpr std::chrono::seconds check_fit_delay{2};
+
+bool stores_checkpoint(command_job x) {
+  return x == command_job::store_checkpoint || x == command_job::copy_running
+         || x == command_job::copy_stopped;
+}
+
+} // namespace
+
+// -- all jobs -----------------------------------------------------------------
+
+void command_steps::advance(command_step& step) {
+  if (job_ != command_job::none)
+    return;
+  if (std::exchange(has_named_, false))
+    return begin_job(step, command_job::read_checkpoint);
+  if (!has_end())
+    return;
+  auto last = std::exchange(last_job_, command_job::none);
+  if (last == command_job::store_outputs)
+    enter(command_phase::outputs);
+  if (last != command_job::none)
+    return begin_job(step, last);
+  enter(command_phase::ended);
+  step.emit(run_ended{std::move(end_)});
+}
+
+void command_steps::begin_job(command_step& step, command_job job) {
+  COPPICE_AUDIT(job_ == command_job::none);
+  job_ = job;
+  is_job_cancelled_ = must_cancel_job();
+  step.add(command_actions::begin_job{job, is_job_cancelled_});
+}
+
+bool command_steps::must_cancel_job() const {
+  // A checkpoint has as much time as the process.
+  if (stores_checkpoint(job_))
+    return is_killed_;
+  return is_stopped() && job_ != command_job::read_checkpoint;
+}
+
+void command_steps::cancel_job(command_step& step) {
+  if (job_ != command_job::none && !std::exchange(is_job_cancelled_, true))
+    step.add(command_actions::cancel_job{});
+}
+
+void command_steps::on_job_progress(command_step& step, std::string text) {
+  // A command that continues beside its checkpoint can still stall.
+  if (!stores_checkpoint(job_) || has_end())
+    step.emit(run_transfers{std::move(text), stores_checkpoint(job_)});
+}
+
+void command_steps::end_transfer(command_step& step) {
+  job_ = command_job::none;
+  step.emit(run_transfers{});
+}
+
+// -- inputs and outputs -------------------------------------------------------
+
+void command_steps::on_inputs_fetched(command_step& step, spec_ptr spec,
+                                      bool lacks_checkpoint) {
+  if (is_stopped())
+    return on_not_started(step, refused_by_node("it was stopped"));
+  end_transfer(step);
+  spec_ = std::move(spec);
+  lacks_checkpoint_ = lacks_checkpoint;
+  if (resumes(spec_->exec()))
+    copies_.emplace(resume_period(spec_->exec()),
+                    has_stored_checkpoint_ && !lacks_checkpoint);
+  launch(step);
+}
+
+void command_steps::on_outputs_stored(command_step& step,
+                                      std::optional<attempt_end> failure) {
+  end_transfer(step);
+  if (failure && is_stopped()) {
+    end_ = stopped(stop_, {});
+  } else if (failure) {
+    failure->set_result(end_.result());
+    failure->set_peak_memory_bytes(end_.peak_memory_bytes());
+    failure->set_cpu_ms(end_.cpu_ms());
+    end_ = std::move(*failure);
+  }
+  advance(step);
+}
+
+// -- checkpoints --------------------------------------------------------------
+
+void command_steps::on_checkpoint_read(command_step& step,
+                                       std::optional<std::string> bytes,
+                                       const std::vector<std::string>& problems,
+                                       bool is_large) {
+  job_ = command_job::none;
+  for (auto& why : problems)
+    report_unsaved(step, why);
+  if (bytes)
+    step.emit(run_checkpoint{std::move(*bytes), {}});
+  if (is_large && !is_success())
+    begin_job(step, command_job::store_checkpoint);
+  advance(step);
+}
+
+void command_steps::on_checkpoint_stored(command_step& step,
+                                         std::optional<proto::StoredTree> tree,
+                                         const std::optional<error>& failure) {
+  auto is_last_copy = job_ == command_job::copy_stopped;
+  end_transfer(step);
+  if (copies_)
+    copies_->record(step.now, tree.has_value(), failure);
+  if (tree)
+    step.emit(run_checkpoint{{}, {}, std::move(tree)});
+  else if (failure && !is_job_cancelled_)
+    report_unsaved(step, failure->message);
+  else if (!failure && is_last_copy && copies_ && !copies_->has_copy())
+    report_unsaved(step, "the command has written none of its --resume files");
+  advance(step);
+}
+
+void command_steps::on_fit_checked(command_step& step,
+                                   const std::optional<error>& failure,
+                                   bool may_pass) {
+  if (failure && may_pass) {
+    check_fit_at_ = step.now + check_fit_delay;
+    return;
+  }
+  // Only a copy shows that the store is full.
+  auto last = copies_ ? copies_->failure() : std::nullopt;
+  if (last && last->code == ec::storage_failure)
+    report_unsaved(step, last->message);
+  else if (failure)
+    report_unsaved(step, failure->message);
+  else
+    step.emit(run_may_stop{});
+}
+
+void command_steps::on_checkpoint_refused(command_step& step,
+                                          const std::string& why) {
+  if (++unsaved_ > max_unsaved_notes
+      && step.now - unsaved_noted_at_ < std::chrono::minutes{1})
+    return;
+  unsaved_noted_at_ = step.now;
+  step.add(command_actions::write_note{
+    "the checkpoint was not saved: " + why
+    + (unsaved_ < max_unsaved_notes ? "" : " (noted once a minute)")});
+}
+
+void command_steps::report_unsaved(command_step& step, const std::string& why) {
+  on_checkpoint_refused(step, why);
+  step.emit(run_unsaved{why});
+}
+
+} // namespace coppice

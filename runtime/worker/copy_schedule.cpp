@@ -1,0 +1,39 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "runtime/worker/copy_schedule.hpp"
+
+#include "runtime/text/duration.hpp"
+#include "runtime/text/utf8.hpp"
+
+namespace coppice {
+
+void copy_schedule::start(time_point now, bool is_adopted) {
+  if (period_.count() <= 0)
+    return;
+  current_at_ = now;
+  due_at_ = is_adopted ? now : now + period_;
+}
+
+void copy_schedule::record(time_point now, bool is_new,
+                           const std::optional<error>& failure) {
+  due_at_ = now + period_;
+  has_copy_ = has_copy_ || is_new;
+  failure_ = failure;
+  if (!failure && has_copy_)
+    current_at_ = now;
+}
+
+std::string copy_schedule::describe_overdue(time_point now) const {
+  auto longest = 3 * period_;
+  if (due_at_ == time_point::max() || now < current_at_ + longest)
+    return {};
+  auto is_slow = now > due_at_ + period_ + std::chrono::seconds{1};
+  auto why = failure_               ? failure_->message
+             : has_copy_ || is_slow ? "a copy is taking that long"
+                                    : "the command has written none of them";
+  return "has had no copy of its --resume files for over "
+         + format_duration(longest) + ": " + clean_utf8(why, 1'024);
+}
+
+} // namespace coppice

@@ -1,0 +1,63 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "runtime/error.hpp"
+
+#include <chrono>
+#include <optional>
+#include <string>
+
+namespace coppice {
+
+/// When the restart files (`--resume`) of a running command are copied, and how
+/// the last copy went.
+class copy_schedule {
+public:
+  using time_point = std::chrono::steady_clock::time_point;
+
+  /// @param period Time between copies; 0 for none.
+  /// @param has_copy Whether the task has a checkpoint already.
+  copy_schedule(std::chrono::milliseconds period, bool has_copy)
+    : period_(period),
+      has_copy_(has_copy) {}
+
+  /// Records the start of the command. One that is adopted is copied at once,
+  /// since it may have had no copy for long.
+  void start(time_point now, bool is_adopted);
+
+  /// Records the end of a copy.
+  /// @param is_new Whether it has made a new checkpoint.
+  void record(time_point now, bool is_new, const std::optional<error>& failure);
+
+  bool is_due(time_point now) const {
+    return now >= due_at_;
+  }
+
+  bool has_copy() const {
+    return has_copy_;
+  }
+
+  /// Returns why the last copy has failed, if it has.
+  const std::optional<error>& failure() const {
+    return failure_;
+  }
+
+  /// Says why there has been no copy for three periods; empty if there has.
+  std::string describe_overdue(time_point now) const;
+
+private:
+  std::chrono::milliseconds period_;
+
+  bool has_copy_;
+
+  time_point due_at_ = time_point::max();
+
+  /// When the checkpoint was last known to be up to date.
+  time_point current_at_;
+
+  std::optional<error> failure_;
+};
+
+} // namespace coppice
