@@ -125,6 +125,26 @@ void executor_state::perform(worker_actions::schedule_flush& x) {
     self->send(self, caf::flush_atom::value);
 }
 
+void executor_state::perform(worker_actions::announce_shards& x) {
+  options.on_shards(x.count);
+}
+
+void executor_state::perform(worker_actions::set_lease_end& x) {
+  exclusive_end->set(x.at);
+}
+
+void executor_state::perform(worker_actions::save_ends& x) {
+  leave_last_words(paths.data_dir, x.ends);
+}
+
+void executor_state::perform(worker_actions::forget_ends&) {
+  forget_last_words(paths.data_dir);
+}
+
+void executor_state::perform(worker_actions::quit&) {
+  self->quit(exit_reason);
+}
+
 void executor_state::perform(worker_actions::write_log& x) {
   auto who = label();
   log::write(x.severity, "{} {}", fmt::make_format_args(who, x.text));

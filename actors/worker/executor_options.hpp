@@ -14,6 +14,8 @@
 #include "runtime/task/folder_bounds.hpp"
 #include "runtime/task/log_bounds.hpp"
 #include "runtime/task/task_context.hpp"
+#include "runtime/worker/attempt_runner.hpp"
+#include "runtime/worker/manager_session.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -143,5 +145,11 @@ struct executor_options {
 inline std::chrono::milliseconds longest_stop(const executor_options& x) {
   return std::max(x.stop_budget, x.term_grace + x.stop_slack);
 }
+
+/// @pre *x* has a pool.
+runner_options runner_options_of(const executor_options& x);
+
+/// Returns the options of its session, except for `saved_ends`.
+session_options session_options_of(const executor_options& x);
 
 } // namespace coppice

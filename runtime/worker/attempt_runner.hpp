@@ -164,8 +164,9 @@ public:
     return table_;
   }
 
-  const runner_options& options() const {
-    return options_;
+  /// Returns the reservations of all shards, as this shard's leader sees them.
+  saving_news reservations() const {
+    return options_.pool->news_for(options_.shard);
   }
 
 private:

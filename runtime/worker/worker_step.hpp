@@ -75,6 +75,30 @@ struct release_attempts {
 
 // -- requests to the manager --------------------------------------------------
 
+/// Looks for a manager after a delay.
+struct schedule_search {
+  std::chrono::milliseconds delay;
+};
+
+struct send_hello {
+  proto::Hello request;
+};
+
+/// Monitors the actors that came with the welcome.
+struct accept_manager {};
+
+/// Forgets the manager's actors. Answers that are still due will be ignored.
+struct disconnect {};
+
+/// A report without a number is only a keep-alive.
+struct send_report {
+  proto::Report request;
+};
+
+struct send_pull {
+  proto::Pull message;
+};
+
 struct load_chunk {
   proto::LoadCheckpoint request;
 };
@@ -94,6 +118,28 @@ struct schedule_flush {
   std::chrono::nanoseconds delay{0};
 };
 
+/// Tells the node how many shards there are.
+struct announce_shards {
+  uint32_t count;
+};
+
+/// Tells the threads of exclusive attempts the boot time at which they must
+/// stop.
+struct set_lease_end {
+  std::chrono::nanoseconds at;
+};
+
+/// Saves ends for the next incarnation, in place of those saved before.
+struct save_ends {
+  std::vector<proto::FinishCommand::Item> ends;
+};
+
+/// Removes the saved ends.
+struct forget_ends {};
+
+/// Ends the EXECUTOR.
+struct quit {};
+
 /// The text continues a sentence that begins with the executor's name.
 struct write_log {
   log::level severity;
@@ -104,13 +150,17 @@ struct write_log {
 
 namespace coppice {
 
-using worker_action
-  = std::variant<worker_actions::start_run, worker_actions::stop_run,
-                 worker_actions::request_checkpoint,
-                 worker_actions::confirm_checkpoint,
-                 worker_actions::release_attempts, worker_actions::load_chunk,
-                 worker_actions::save_chunk, worker_actions::announce_slots,
-                 worker_actions::schedule_flush, worker_actions::write_log>;
+using worker_action = std::variant<
+  worker_actions::start_run, worker_actions::stop_run,
+  worker_actions::request_checkpoint, worker_actions::confirm_checkpoint,
+  worker_actions::release_attempts, worker_actions::schedule_search,
+  worker_actions::send_hello, worker_actions::accept_manager,
+  worker_actions::disconnect, worker_actions::send_report,
+  worker_actions::send_pull, worker_actions::load_chunk,
+  worker_actions::save_chunk, worker_actions::announce_slots,
+  worker_actions::schedule_flush, worker_actions::announce_shards,
+  worker_actions::set_lease_end, worker_actions::save_ends,
+  worker_actions::forget_ends, worker_actions::quit, worker_actions::write_log>;
 
 /// The handling of one event. The caller fills in the time and the state of the
 /// node, and afterwards performs the actions in order.

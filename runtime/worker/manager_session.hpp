@@ -1,0 +1,197 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/cluster.pb.h"
+#include "runtime/task/search_pauses.hpp"
+#include "runtime/worker/attempt_runner.hpp"
+#include "runtime/worker/worker_step.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <random>
+#include <string>
+#include <tuple>
+#include <vector>
+
+namespace coppice {
+
+/// See `executor_options`.
+struct session_options {
+  /// The fields that are the same in each hello, and in each pull.
+  proto::Hello hello;
+  proto::Pull pull;
+  uint64_t first_connection = 1;
+  /// The ends that an earlier incarnation has saved.
+  std::vector<proto::FinishCommand::Item> saved_ends;
+  std::chrono::milliseconds keepalive{1'000};
+  std::chrono::milliseconds backoff_min{50};
+  std::chrono::milliseconds backoff_max{2'000};
+  /// How long a shutdown may take.
+  std::chrono::milliseconds max_shutdown{15'000};
+  uint32_t seed = 1;
+};
+
+/// A worker's side of the protocol with the leader of one shard: hellos, pulls,
+/// reports and keep-alives. It passes the leader's orders to an
+/// `attempt_runner`, and reports what that has recorded. Pure.
+///
+/// The caller must discard answers and errors that belong to an earlier
+/// `connection()`.
+class manager_session {
+public:
+  // -- member types -----------------------------------------------------------
+
+  using time_point = worker_step::time_point;
+
+  // -- constructors, destructors, and assignment operators --------------------
+
+  /// @param runner Must outlive the session.
+  manager_session(session_options options, attempt_runner& runner);
+
+  // -- the connection (manager_session.cpp) -----------------------------------
+
+  /// The first event.
+  /// @param commands What earlier incarnations have left with the launcher.
+  void start(worker_step& step, std::vector<kept_attempt> commands);
+
+  void on_manager_found(worker_step& step);
+
+  /// @param sent The `boot_time` of the step that has sent the hello.
+  void on_welcome(worker_step& step, const proto::Welcome& x,
+                  std::chrono::nanoseconds sent);
+
+  /// Gives the connection up, and looks for a manager after a delay.
+  void on_failure(worker_step& step, const std::string& why);
+
+  void on_assignments(worker_step& step, const proto::Assignments& x);
+
+  void on_chunk_saved(worker_step& step, const attempt_key& key,
+                      const proto::CheckpointOutcome& outcome);
+
+  /// Evicts the attempts, and quits once they are reported or the time is up.
+  void shut_down(worker_step& step);
+
+  // -- reports and pulls (manager_session_reports.cpp) ------------------------
+
+  /// Call it after each `tick_interval()`.
+  void on_tick(worker_step& step);
+
+  /// Sends what should not wait for the next tick.
+  void on_flush(worker_step& step);
+
+  /// @param number That of the report.
+  /// @param sent The `boot_time` of the step that has sent the report.
+  void on_ack(worker_step& step, uint64_t number, const proto::ReportAck& x,
+              std::chrono::nanoseconds sent);
+
+  // -- properties -------------------------------------------------------------
+
+  /// Returns the number of the current connection, or attempt to connect.
+  uint64_t connection() const {
+    return link_.number;
+  }
+
+  bool is_connected() const {
+    return link_.is_connected;
+  }
+
+  bool is_shutting_down() const {
+    return shutdown_.has_value();
+  }
+
+  /// Returns the highest number of shards that a manager has named.
+  uint32_t shards() const {
+    return shards_;
+  }
+
+  std::chrono::milliseconds tick_interval() const;
+
+private:
+  // -- member types -----------------------------------------------------------
+
+  /// What is worth a pull when it changes: the offer, the reservations, whether
+  /// other shards have the offer, too, and the number of the last assignments.
+  using pull_state
+    = std::tuple<slot_offer, std::vector<saving>, bool, uint64_t>;
+
+  /// What starts anew with each connection.
+  struct link {
+    uint64_t number = 1;
+    /// The manager has answered the hello.
+    bool is_connected = false;
+    /// Number of the last report, and how many are not acknowledged.
+    uint64_t last_report = 0;
+    size_t reports_in_flight = 0;
+    /// Number of the last assignments received.
+    uint64_t last_assignments = 0;
+    std::optional<pull_state> last_pull{};
+  };
+
+  struct shutdown {
+    time_point deadline;
+    /// Time since which nothing runs.
+    std::optional<time_point> idle_since{};
+  };
+
+  // -- member functions -------------------------------------------------------
+
+  void reconnect(worker_step& step, std::chrono::milliseconds delay);
+
+  /// Records that a message sent at the boot time *sent* has renewed all
+  /// leases.
+  void renew(worker_step& step, std::chrono::nanoseconds sent);
+
+  void record_shards(worker_step& step, uint32_t count);
+
+  /// Saves the ends that no manager knows, in case this incarnation dies.
+  void save_ends(worker_step& step);
+
+  void quit_if_done(worker_step& step);
+
+  /// Reports what is new; with nothing new, the report is a keep-alive.
+  void send_report(worker_step& step);
+
+  bool may_send_report() const;
+
+  void send_pull(worker_step& step);
+
+  bool is_pull_outdated(const worker_step& step) const;
+
+  std::chrono::milliseconds keepalive_interval() const;
+
+  // -- member variables -------------------------------------------------------
+
+  /// Its `saved_ends` are cleared when a manager knows them.
+  session_options options_;
+
+  attempt_runner& runner_;
+
+  link link_;
+
+  /// Reset when a report is acknowledged.
+  search_pauses backoff_;
+
+  std::minstd_rand rng_;
+
+  /// Length of a lease, and the boot time of its last renewal.
+  std::chrono::milliseconds lease_{10'000};
+  std::chrono::nanoseconds renewed_at_{0};
+
+  uint32_t shards_ = 1;
+
+  /// Number of ends that it has saved since the last welcome.
+  size_t saved_count_ = 0;
+
+  time_point flushed_at_;
+
+  time_point reported_at_;
+
+  time_point pulled_at_;
+
+  std::optional<shutdown> shutdown_;
+};
+
+} // namespace coppice

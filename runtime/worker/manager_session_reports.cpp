@@ -1,0 +1,132 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// When a worker sends reports, keep-alives and pulls.
+
+#include "runtime/dispatch/offer_messages.hpp"
+#include "runtime/worker/manager_session.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace coppice {
+
+namespace {
+
+/// How long an update waits for further updates while attempts run.
+constexpr std::chrono::milliseconds min_flush_interval{2};
+
+/// Maximum number of numbered reports that are not acknowledged.
+constexpr size_t max_reports_in_flight = 4;
+
+} // namespace
+
+// -- timers -------------------------------------------------------------------
+
+void manager_session::on_tick(worker_step& step) {
+  runner_.on_tick(step);
+  if (is_connected()) {
+    auto is_silent = step.now - reported_at_ >= keepalive_interval();
+    if (is_silent || (runner_.table().news() && may_send_report()))
+      send_report(step);
+    if (step.now - pulled_at_ >= keepalive_interval())
+      send_pull(step);
+  }
+  quit_if_done(step);
+}
+
+void manager_session::on_flush(worker_step& step) {
+  auto is_idle = runner_.attempts().empty() && link_.reports_in_flight == 0;
+  auto delay = flushed_at_ + min_flush_interval - step.now;
+  if (!is_connected()) {
+    save_ends(step);
+  } else if (!is_idle && delay.count() > 0) {
+    step.add(worker_actions::schedule_flush{delay});
+  } else {
+    flushed_at_ = step.now;
+    while (runner_.table().urgent() && may_send_report())
+      send_report(step);
+    if (is_pull_outdated(step))
+      send_pull(step);
+  }
+  quit_if_done(step);
+}
+
+std::chrono::milliseconds manager_session::tick_interval() const {
+  using std::chrono::milliseconds;
+  return std::clamp(keepalive_interval() / 4, milliseconds{5},
+                    milliseconds{250});
+}
+
+std::chrono::milliseconds manager_session::keepalive_interval() const {
+  return std::min(options_.keepalive, lease_ / 3);
+}
+
+// -- reports ------------------------------------------------------------------
+
+bool manager_session::may_send_report() const {
+  return link_.reports_in_flight < max_reports_in_flight;
+}
+
+void manager_session::send_report(worker_step& step) {
+  runner_.check_lease(step);
+  proto::Report x;
+  x.set_node(options_.hello.node());
+  x.set_incarnation(options_.hello.incarnation());
+  // Reports that wait for the manager's disk must not delay a keep-alive.
+  if (may_send_report()) {
+    x.set_number(++link_.last_report);
+    runner_.fill(x);
+    ++link_.reports_in_flight;
+  }
+  reported_at_ = step.now;
+  step.add(worker_actions::send_report{std::move(x)});
+}
+
+void manager_session::on_ack(worker_step& step, uint64_t number,
+                             const proto::ReportAck& x,
+                             std::chrono::nanoseconds sent) {
+  if (x.has_error())
+    return on_failure(step, "a report was refused: " + x.error().message());
+  renew(step, sent);
+  record_shards(step, x.shards());
+  runner_.on_drain_orders(step, x);
+  if (number == 0)
+    return;
+  --link_.reports_in_flight;
+  // Not earlier: a manager may welcome a worker but refuse its reports.
+  backoff_.found();
+  runner_.on_acknowledged(step, number);
+  if (runner_.table().urgent() || is_pull_outdated(step))
+    step.add(worker_actions::schedule_flush{});
+  quit_if_done(step);
+}
+
+// -- pulls --------------------------------------------------------------------
+
+void manager_session::send_pull(worker_step& step) {
+  auto x = options_.pull;
+  // In this order: a reservation ends only after its task has taken the slots.
+  auto reserved = runner_.reservations();
+  holdings held;
+  auto slots = runner_.offer(step, &held);
+  write_offer(slots, reserved, x);
+  write_holdings(held, x);
+  for (auto [product, were_short] : runner_.take_recent_ends())
+    (*x.mutable_ended())[product] = were_short;
+  x.set_seen(link_.last_assignments);
+  x.set_connection(link_.number);
+  link_.last_pull.emplace(slots, std::move(reserved.line), reserved.is_shared,
+                          x.seen());
+  pulled_at_ = step.now;
+  step.add(worker_actions::send_pull{std::move(x)});
+}
+
+bool manager_session::is_pull_outdated(const worker_step& step) const {
+  auto reserved = runner_.reservations();
+  return link_.last_pull
+         != pull_state{runner_.offer(step), std::move(reserved.line),
+                       reserved.is_shared, link_.last_assignments};
+}
+
+} // namespace coppice
