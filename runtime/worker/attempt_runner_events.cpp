@@ -176,7 +176,9 @@ void attempt_runner::report_end(worker_step& step, const worker_attempt& x,
     *end.mutable_regeneration() = *x.regeneration;
   if (auto left = remains_.find(x.key); left != remains_.end())
     left->second.has_succeeded = end.outcome() == proto::SUCCEEDED;
-  auto has_run = x.was_started() && end.reason() != proto::REFUSED_BY_NODE;
+  auto is_returned = is_move(x.stop_reason()) && x.is_waiting_to_run();
+  auto has_run
+    = x.was_started() && !is_returned && end.reason() != proto::REFUSED_BY_NODE;
   end.set_started(end.started() || has_run);
   if (has_run && x.got_slot_at != time_point{}) {
     auto held

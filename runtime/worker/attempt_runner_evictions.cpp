@@ -73,7 +73,7 @@ void attempt_runner::on_drain_orders(worker_step& step,
     auto order = x.adoptable && x.was_started() ? for_commands : general;
     if (order == proto::NO_DRAIN)
       x.evictions.withdraw(proto::NODE_DRAINED);
-    else if (order == proto::STOP_ATTEMPTS || !x.was_started())
+    else if (order == proto::STOP_ATTEMPTS || x.is_waiting_to_run())
       evict(step, x, proto::NODE_DRAINED, step.now);
     else
       evict(step, x, proto::NODE_DRAINED, eviction_list::no_deadline);

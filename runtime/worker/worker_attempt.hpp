@@ -75,6 +75,13 @@ public:
     return spec->kind() == "exec";
   }
 
+  /// Returns whether it has done no work that stopping it would lose. A
+  /// function has nothing to prepare, so it works from its start.
+  bool is_waiting_to_run() const {
+    return !was_started()
+           || (phase_ == attempt_phase::preparing && is_command());
+  }
+
   /// Returns whether nothing of it runs, and only its checkpoint is left.
   bool awaits_checkpoint() const {
     return phase_ == attempt_phase::checkpointing

@@ -122,6 +122,21 @@ CAF_TEST(an attempt that waits for a slot goes elsewhere at once) {
   CAF_CHECK(!said[0].started());
 }
 
+CAF_TEST(a command that is still preparing goes elsewhere at once) {
+  options.starters["exec"] = options.starters["fake"];
+  start();
+  assign({make(key(1), "exec")});
+  script->drain_commands = proto::MOVE_ATTEMPTS;
+  order(proto::MOVE_ATTEMPTS);
+  CAF_REQUIRE_EQUAL(run(key(1)).stops.size(), 1u);
+  run(key(1)).say(run_ended{refused_by_node("it was stopped")});
+  pass(100ms);
+  auto said = script->finishes();
+  CAF_REQUIRE_EQUAL(said.size(), 1u);
+  CAF_CHECK_EQUAL(said[0].reason(), proto::NODE_DRAINED);
+  CAF_CHECK(!said[0].started());
+}
+
 CAF_TEST(an order of a newer manager is ignored) {
   start();
   assign({make(key(1), "fake")});
