@@ -71,8 +71,11 @@ void executor_state::perform(worker_actions::stop_run& x) {
 }
 
 void executor_state::perform(worker_actions::request_checkpoint& x) {
-  if (auto* control = control_of(x.key))
+  auto* control = control_of(x.key);
+  if (control && x.is_wanted)
     control->ask_for_checkpoint();
+  else if (control)
+    control->withdraw_request();
 }
 
 void executor_state::perform(worker_actions::confirm_checkpoint& x) {

@@ -58,6 +58,11 @@ public:
     shared_->checkpoint_wanted = true;
   }
 
+  void withdraw_request() override {
+    std::lock_guard guard{shared_->mutex};
+    shared_->checkpoint_wanted = false;
+  }
+
   void checkpoint_saved(const result<>& outcome) override {
     std::lock_guard guard{shared_->mutex};
     shared_->saved = outcome;

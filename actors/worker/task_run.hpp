@@ -44,6 +44,9 @@ public:
   /// Asks the attempt to save a checkpoint soon; it may ignore that.
   virtual void ask_for_checkpoint() = 0;
 
+  /// Undoes `ask_for_checkpoint`.
+  virtual void withdraw_request() = 0;
+
   /// Tells the attempt that its last checkpoint is durable, or why it is not.
   virtual void checkpoint_saved(const result<>& outcome) = 0;
 };

@@ -270,6 +270,9 @@ private:
   void evict(worker_step& step, worker_attempt& x, proto::Reason why,
              time_point deadline);
 
+  /// Withdraws an eviction, and with the last one the request for a checkpoint.
+  static void withdraw(worker_step& step, worker_attempt& x, proto::Reason why);
+
   void preempt(worker_step& step, worker_attempt& x);
 
   void regenerate(worker_step& step, worker_attempt& x,

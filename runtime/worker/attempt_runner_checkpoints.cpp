@@ -132,7 +132,7 @@ void attempt_runner::end_upload(worker_step& step, worker_attempt& x,
   if (!outcome) {
     step.write_log(log::level::warn, "cannot save a checkpoint of {}: {}",
                    to_string(x.key), outcome.error().message);
-    x.evictions.withdraw(proto::PREEMPTED);
+    withdraw(step, x, proto::PREEMPTED);
   }
   x.checkpoints.end_upload();
   transfer_chunk(step, x);

@@ -88,11 +88,11 @@ void attempt_runner::handle(worker_step&, worker_attempt& x, run_used& event) {
   table_.used(x.key, event.peak_bytes);
 }
 
-void attempt_runner::handle(worker_step&, worker_attempt& x,
+void attempt_runner::handle(worker_step& step, worker_attempt& x,
                             run_unsaved& event) {
   table_.checkpoint_refused(x.key, event.why);
-  x.evictions.withdraw(proto::PREEMPTED);
-  x.evictions.withdraw(proto::TASK_REGENERATED);
+  withdraw(step, x, proto::PREEMPTED);
+  withdraw(step, x, proto::TASK_REGENERATED);
 }
 
 void attempt_runner::handle(worker_step&, worker_attempt& x,
@@ -108,7 +108,7 @@ void attempt_runner::handle(worker_step& step, worker_attempt& x,
   // Moving it would only waste the success.
   if (is_move(x.stop_reason()))
     x.stop.reset();
-  x.evictions.withdraw(proto::PREEMPTED);
+  withdraw(step, x, proto::PREEMPTED);
   if (uploads_end_)
     x.evictions.reschedule(proto::NODE_STOPPED, *uploads_end_);
   free_slot_early(step, x);

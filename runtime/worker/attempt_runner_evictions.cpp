@@ -72,7 +72,7 @@ void attempt_runner::on_drain_orders(worker_step& step,
   for (auto& [key, x] : attempts_) {
     auto order = x.adoptable && x.was_started() ? for_commands : general;
     if (order == proto::NO_DRAIN)
-      x.evictions.withdraw(proto::NODE_DRAINED);
+      withdraw(step, x, proto::NODE_DRAINED);
     else if (order == proto::STOP_ATTEMPTS || x.is_waiting_to_run())
       evict(step, x, proto::NODE_DRAINED, step.now);
     else
@@ -108,6 +108,12 @@ void attempt_runner::evict(worker_step& step, worker_attempt& x,
   x.evictions.add(why, deadline);
   if (x.is_working() && deadline > step.now)
     step.add(worker_actions::request_checkpoint{x.key});
+}
+
+void attempt_runner::withdraw(worker_step& step, worker_attempt& x,
+                              proto::Reason why) {
+  if (x.evictions.withdraw(why) && x.evictions.empty() && x.is_working())
+    step.add(worker_actions::request_checkpoint{x.key, false});
 }
 
 void attempt_runner::stop_overdue(worker_step& step) {

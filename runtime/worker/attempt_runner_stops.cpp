@@ -61,10 +61,10 @@ void attempt_runner::stop(worker_step& step, worker_attempt& x,
   auto is_flushing = x.phase() == attempt_phase::flushing;
   if (is_flushing && is_move(why))
     return; // It has ended by itself.
-  x.evictions.withdraw(proto::PREEMPTED);
   auto& order = x.stop ? *x.stop : x.stop.emplace();
   if (outranks(why, order.reason))
     order.reason = why;
+  withdraw(step, x, proto::PREEMPTED);
   if (!x.was_started())
     return finish(step, x, {});
   if (is_flushing) {

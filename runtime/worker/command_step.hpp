@@ -61,6 +61,9 @@ struct check_fit {};
 /// Writes the file `checkpoint-wanted`.
 struct write_request {};
 
+/// Removes that file, if it exists.
+struct remove_request {};
+
 /// Adds a line to the output of the command.
 struct write_note {
   std::string text;
@@ -82,8 +85,8 @@ using command_action
   = std::variant<command_actions::launch, command_actions::stop_process,
                  command_actions::begin_job, command_actions::cancel_job,
                  command_actions::check_fit, command_actions::write_request,
-                 command_actions::write_note, command_actions::set_timer,
-                 command_actions::emit>;
+                 command_actions::remove_request, command_actions::write_note,
+                 command_actions::set_timer, command_actions::emit>;
 
 /// The handling of one event. The caller fills in the time, and afterwards
 /// performs the actions in order.

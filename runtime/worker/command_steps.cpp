@@ -37,6 +37,9 @@ void command_steps::on_start(command_step& step) {
   if (is_adopted_) {
     if (resumes(exec))
       copies_.emplace(resume_period(exec), false);
+    // The evictions of an earlier incarnation have ended with it.
+    if (!is_stopped())
+      on_request_withdrawn(step);
     return enter(command_phase::launching);
   }
   if (!exec.files().inputs().empty() || exec.has_runs_in() || resumes(exec)
@@ -77,6 +80,12 @@ void command_steps::on_checkpoint_request(command_step& step) {
     is_checkpoint_wanted_ = true;
     step.add(command_actions::write_request{});
   }
+}
+
+void command_steps::on_request_withdrawn(command_step& step) {
+  check_fit_at_ = time_point::max();
+  is_checkpoint_wanted_ = false;
+  step.add(command_actions::remove_request{});
 }
 
 // -- the process --------------------------------------------------------------

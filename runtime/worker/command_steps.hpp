@@ -66,6 +66,8 @@ public:
 
   void on_checkpoint_request(command_step& step);
 
+  void on_request_withdrawn(command_step& step);
+
   /// Notes in the output that a checkpoint was not saved.
   void on_checkpoint_refused(command_step& step, const std::string& why);
 

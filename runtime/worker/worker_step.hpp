@@ -58,6 +58,8 @@ struct stop_run {
 
 struct request_checkpoint {
   attempt_key key;
+  /// False withdraws the request.
+  bool is_wanted = true;
 };
 
 /// Tells an attempt that its last checkpoint is durable, or why it is not.

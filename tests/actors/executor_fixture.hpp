@@ -135,6 +135,7 @@ struct fake_run {
   std::vector<std::chrono::milliseconds> stops;
   std::vector<result<>> saved;
   int wanted_checkpoints = 0;
+  int withdrawn_requests = 0;
 
   template <class T>
   void say(T what) {
@@ -154,6 +155,10 @@ public:
 
   void ask_for_checkpoint() override {
     ++run_->wanted_checkpoints;
+  }
+
+  void withdraw_request() override {
+    ++run_->withdrawn_requests;
   }
 
   void checkpoint_saved(const result<>& outcome) override {

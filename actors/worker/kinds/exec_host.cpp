@@ -48,6 +48,10 @@ public:
     caf::anon_send(host_, want_checkpoint{id_});
   }
 
+  void withdraw_request() override {
+    caf::anon_send(host_, want_checkpoint{id_, false});
+  }
+
   void checkpoint_saved(const result<>& outcome) override {
     if (!outcome)
       caf::anon_send(host_, checkpoint_refused{id_, outcome.error().message});
@@ -244,8 +248,12 @@ exec_host(observed_pointer<exec_host_actor, exec_host_state> self,
     [st](start_exec& x) { st->on_start(x); },
     [st](const stop_command& x) { st->on_stop(x); },
     [st](const want_checkpoint& x) {
-      st->handle(x.id,
-                 [&](auto& y) { y.steps.on_checkpoint_request(st->step); });
+      st->handle(x.id, [&](auto& y) {
+        if (x.is_wanted)
+          y.steps.on_checkpoint_request(st->step);
+        else
+          y.steps.on_request_withdrawn(st->step);
+      });
     },
     [st](const checkpoint_refused& x) {
       st->handle(

@@ -49,6 +49,8 @@ struct start_exec {
 /// Asks a command to save a checkpoint soon.
 struct want_checkpoint {
   uint64_t id = 0;
+  /// False withdraws the request.
+  bool is_wanted = true;
 };
 
 /// Tells why a checkpoint of a command is not durable.
@@ -239,6 +241,8 @@ struct exec_host_state {
   void perform(exec_attempt& x, command_actions::check_fit& what);
 
   void perform(exec_attempt& x, command_actions::write_request& what);
+
+  void perform(exec_attempt& x, command_actions::remove_request& what);
 
   void perform(exec_attempt& x, command_actions::write_note& what);
 

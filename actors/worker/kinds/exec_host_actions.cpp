@@ -15,10 +15,20 @@
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
 
+#include <filesystem>
+#include <system_error>
 #include <utility>
 #include <variant>
 
 namespace coppice {
+
+namespace {
+
+std::filesystem::path request_file_of(const exec_attempt& x) {
+  return x.start.folder / "checkpoint-wanted";
+}
+
+} // namespace
 
 void exec_host_state::perform_actions(exec_attempt& x) {
   // An action may cause an event, which appends further actions.
@@ -79,10 +89,18 @@ void exec_host_state::perform(exec_attempt& x,
 
 void exec_host_state::perform(exec_attempt& x,
                               command_actions::write_request&) {
-  auto written = write_small_file(x.start.folder / "checkpoint-wanted", "");
+  auto written = write_small_file(request_file_of(x), "");
   if (!written)
     note_in_log(x, "it cannot be asked for a checkpoint: "
                      + written.error().message);
+}
+
+void exec_host_state::perform(exec_attempt& x,
+                              command_actions::remove_request&) {
+  std::error_code failure;
+  std::filesystem::remove(request_file_of(x), failure);
+  if (failure)
+    note_in_log(x, "checkpoint-wanted cannot be removed: " + failure.message());
 }
 
 void exec_host_state::perform(exec_attempt& x,

@@ -355,6 +355,16 @@ CAF_TEST(bad lines are noted once and harm nobody) {
   CAF_CHECK_EQUAL(log->all<run_progressed>().back().progress.percent(), 70);
 }
 
+CAF_TEST(the request for a checkpoint is a file until it is withdrawn) {
+  launch();
+  control->ask_for_checkpoint();
+  consume_messages();
+  CAF_CHECK(exists(start.folder / "checkpoint-wanted"));
+  control->withdraw_request();
+  consume_messages();
+  CAF_CHECK(!exists(start.folder / "checkpoint-wanted"));
+}
+
 CAF_TEST(a stop is passed on with its grace) {
   launch();
   control->stop(1'500ms, proto::STALLED);

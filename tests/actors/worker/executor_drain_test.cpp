@@ -137,6 +137,20 @@ CAF_TEST(a command that is still preparing goes elsewhere at once) {
   CAF_CHECK(!said[0].started());
 }
 
+CAF_TEST(the request for a checkpoint ends with the last eviction) {
+  start();
+  assign({make(key(1), "fake"), make(key(2), "fake")});
+  run(key(2)).say(run_started{1});
+  stop(key(2), proto::TASK_REGENERATED);
+  order(proto::MOVE_ATTEMPTS);
+  order(proto::NO_DRAIN);
+  CAF_CHECK_EQUAL(run(key(1)).withdrawn_requests, 1);
+  CAF_CHECK_EQUAL(run(key(2)).withdrawn_requests, 0);
+  run(key(2)).say(run_unsaved{"it cannot be read"});
+  consume_messages();
+  CAF_CHECK_EQUAL(run(key(2)).withdrawn_requests, 1);
+}
+
 CAF_TEST(an order of a newer manager is ignored) {
   start();
   assign({make(key(1), "fake")});

@@ -212,4 +212,20 @@ CAF_TEST(lines go to the log of the attempt) {
   CAF_CHECK_EQUAL(text, "one\ntwo\n");
 }
 
+CAF_TEST(a function sees a request for a checkpoint until it is withdrawn) {
+  run([](task_context& x) {
+    x.checkpoint("waits for the request");
+    auto before = x.checkpoint_wanted();
+    x.checkpoint("waits for the withdrawal");
+    return before && !x.checkpoint_wanted() ? "seen" : "missed";
+  });
+  await<run_checkpoint>();
+  control->ask_for_checkpoint();
+  control->checkpoint_saved(ok());
+  await<run_checkpoint>();
+  control->withdraw_request();
+  control->checkpoint_saved(ok());
+  CAF_CHECK(await<run_ended>().end.result() == "seen");
+}
+
 CAF_TEST_FIXTURE_SCOPE_END()
