@@ -128,7 +128,8 @@ void attempt_runner::on_chunk_saved(worker_step& step, const attempt_key& key,
 
 void attempt_runner::end_upload(worker_step& step, worker_attempt& x,
                                 const result<>& outcome) {
-  table_.checkpoint_refused(x.key, outcome ? "" : outcome.error().message);
+  table_.checkpoint_refused(x.key, outcome ? x.checkpoints.last_loss()
+                                           : outcome.error().message);
   if (!outcome) {
     step.write_log(log::level::warn, "cannot save a checkpoint of {}: {}",
                    to_string(x.key), outcome.error().message);

@@ -90,6 +90,7 @@ void attempt_runner::handle(worker_step&, worker_attempt& x, run_used& event) {
 
 void attempt_runner::handle(worker_step& step, worker_attempt& x,
                             run_unsaved& event) {
+  x.checkpoints.record_loss(event.why);
   table_.checkpoint_refused(x.key, event.why);
   withdraw(step, x, proto::PREEMPTED);
   withdraw(step, x, proto::TASK_REGENERATED);

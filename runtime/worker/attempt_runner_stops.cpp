@@ -142,6 +142,10 @@ void attempt_runner::abandon_overdue(worker_step& step) {
         log::level::warn,
         "gives up attempt {}: it does not stop, and keeps its slot",
         to_string(key));
+      // EXEC_HOST may still be reading a checkpoint, or waiting to copy one.
+      if (is_move(x.stop->reason)
+          && (x.is_command() || x.checkpoints.is_uploading()))
+        table_.checkpoint_refused(key, "the attempt did not end in time");
     } else if (is_out_of_time && x.awaits_checkpoint()
                && !is_handed_over(step, x)) {
       step.write_log(log::level::warn,

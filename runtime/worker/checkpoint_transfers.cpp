@@ -75,9 +75,15 @@ std::vector<std::string> checkpoint_transfers::trees() const {
 
 void checkpoint_transfers::save(run_checkpoint x) {
   COPPICE_AUDIT(!is_downloading());
+  last_loss_.clear();
   if (is_uploading())
     next_ = std::move(x);
-  else if (x.tree)
+  else
+    begin_upload(std::move(x));
+}
+
+void checkpoint_transfers::begin_upload(run_checkpoint x) {
+  if (x.tree)
     transfer_.emplace<checkpoint_upload>(key_, ++version_, std::move(*x.tree),
                                          std::move(x.progress));
   else
@@ -101,7 +107,7 @@ void checkpoint_transfers::end_upload() {
   transfer_ = idle{};
   is_in_flight_ = false;
   if (auto next = std::exchange(next_, std::nullopt))
-    save(std::move(*next));
+    begin_upload(std::move(*next));
 }
 
 void checkpoint_transfers::cancel_uploads() {

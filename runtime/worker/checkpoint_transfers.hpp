@@ -62,6 +62,17 @@ public:
   /// @pre `!is_downloading()`
   void save(run_checkpoint x);
 
+  /// Records that a checkpoint was not saved which is newer than any upload.
+  void record_loss(const std::string& why) {
+    last_loss_ = why;
+  }
+
+  /// Returns why the newest checkpoint was not saved; empty if it has reached
+  /// `save`.
+  const std::string& last_loss() const {
+    return last_loss_;
+  }
+
   /// Returns the next chunk to send, if one is due.
   std::optional<proto::CheckpointCommand> take_chunk();
 
@@ -105,6 +116,8 @@ public:
 private:
   using idle = std::monostate;
 
+  void begin_upload(run_checkpoint x);
+
   attempt_key key_;
 
   std::variant<idle, checkpoint_download, checkpoint_upload> transfer_;
@@ -119,6 +132,8 @@ private:
 
   /// The checkpoint that waits for the current upload.
   std::optional<run_checkpoint> next_;
+
+  std::string last_loss_;
 
   /// Number of the last upload.
   uint32_t version_ = 0;

@@ -178,6 +178,7 @@ void command_steps::accept_exit(command_step& step, const process_exit& exit) {
 
 void command_steps::plan_last_copy(command_step& step,
                                    const proto::CommandExited& how) {
+  has_skipped_checkpoint_ = is_killed_ || is_success();
   if (is_killed_ || (!is_stopped() && !how.stopped()))
     return;
   if (how.exceeded_ram())

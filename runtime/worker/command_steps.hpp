@@ -211,6 +211,10 @@ private:
   /// The process has named a checkpoint that is not read yet.
   bool has_named_ = false;
 
+  /// The newest checkpoint was given up, because the command had succeeded or
+  /// was killed.
+  bool has_skipped_checkpoint_ = false;
+
   /// The file `checkpoint-wanted` exists.
   bool is_checkpoint_wanted_ = false;
 

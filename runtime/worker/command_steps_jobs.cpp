@@ -6,6 +6,7 @@
 #include "runtime/invariant.hpp"
 #include "runtime/lease/attempt_end.hpp"
 #include "runtime/spec/task_files.hpp"
+#include "runtime/task/retry_policy.hpp"
 #include "runtime/worker/command_steps.hpp"
 
 #include <utility>
@@ -40,6 +41,8 @@ void command_steps::advance(command_step& step) {
     enter(command_phase::outputs);
   if (last != command_job::none)
     return begin_job(step, last);
+  if (has_skipped_checkpoint_ && is_move(stop_))
+    step.emit(run_unsaved{"the attempt was stopped before it was stored"});
   enter(command_phase::ended);
   step.emit(run_ended{std::move(end_)});
 }
@@ -114,6 +117,7 @@ void command_steps::on_checkpoint_read(command_step& step,
     report_unsaved(step, why);
   if (bytes)
     step.emit(run_checkpoint{std::move(*bytes), {}});
+  has_skipped_checkpoint_ = is_large && is_success();
   if (is_large && !is_success())
     begin_job(step, command_job::store_checkpoint);
   advance(step);
@@ -126,6 +130,8 @@ void command_steps::on_checkpoint_stored(command_step& step,
   end_transfer(step);
   if (copies_)
     copies_->record(step.now, tree.has_value(), failure);
+  if (failure && is_job_cancelled_ && last_job_ != command_job::copy_stopped)
+    has_skipped_checkpoint_ = true;
   if (tree)
     step.emit(run_checkpoint{{}, {}, std::move(tree)});
   else if (failure && !is_job_cancelled_)
