@@ -1,0 +1,428 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "runtime/worker/attempt_runner.hpp"
+#include "runtime/worker/manager_session.hpp"
+#include "tests/cluster/worker/exec_host.hpp"
+#include "tests/cluster/worker/launcher.hpp"
+#include "tests/cluster/worker/manager.hpp"
+#include "tests/cluster/worker/world.hpp"
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+namespace coppice::test::worker_simulation {
+
+/// What the incarnations of the node have in common.
+struct machine {
+  static constexpr uint32_t slots = 3;
+
+  explicit machine(world& owner)
+    : env(owner),
+      leader(owner),
+      processes(owner, slots),
+      holds_exits(owner.chance.permille(300)),
+      is_exclusive(owner.chance.permille(100)),
+      term_grace(owner.chance.between(500ms, 5s)),
+      stop_budget(owner.chance.between(6s, 20s)) {}
+
+  world& env;
+  manager leader;
+  launcher processes;
+  bool holds_exits;
+  /// Whether all commands are exclusive.
+  bool is_exclusive;
+  milliseconds term_grace;
+  milliseconds stop_budget;
+  std::vector<attempt_end> saved_ends;
+  uint64_t last_launch_id = 0;
+  /// Until then, no manager can be reached.
+  time_point offline_until;
+};
+
+/// The EXECUTOR of one incarnation: the real `attempt_runner` and
+/// `manager_session`, joined to the rest by channels. It must outlive the
+/// world's events.
+class executor {
+public:
+  explicit executor(machine& owner)
+    : machine_(owner),
+      world_(owner.env),
+      runner_(runner_settings()),
+      session_(session_settings(), runner_),
+      host_(world_, owner.processes, owner.holds_exits,
+            [this](auto& x) { from_host(x); }) {
+    auto commands = owner.processes.kept();
+    for (auto& x : commands)
+      pool_->occupy(x.booked());
+    handle([&] { session_.start(step_, commands); });
+    tick();
+  }
+
+  // -- faults and orders ------------------------------------------------------
+
+  void on_orders(const proto::StopAttempts& x) {
+    from_tracker_.send(
+      [this, x] { handle([&] { runner_.on_stop_orders(step_, x); }); });
+  }
+
+  void lose_connection() {
+    world_.record("lose connection");
+    open_connection_ = 0;
+    world_.after(world_.duration(50ms, 3s), [this, connection
+                                                   = session_.connection()] {
+      answer(connection, [this] { session_.on_failure(step_, "it was lost"); });
+    });
+  }
+
+  /// @param is_restart Whether the next incarnation adopts commands.
+  void shut_down(bool is_restart) {
+    if (session_.is_shutting_down())
+      return;
+    world_.record(is_restart ? "restart" : "shut down");
+    step_.is_restarting = is_restart;
+    handle([this] { session_.shut_down(step_); });
+    world_.after(machine_.stop_budget - 1s, [this] { pass_deadline(); });
+    world_.after(max_shutdown() + 1s,
+                 [this] { require(!is_alive_, 1, "a shutdown does not end"); });
+  }
+
+  void crash() {
+    world_.record("crash");
+    end(true);
+  }
+
+  bool is_alive() const {
+    return is_alive_;
+  }
+
+  /// Returns whether it holds no attempt, end or slot.
+  bool is_empty() const {
+    return runner_.attempts().empty()
+           && runner_.table().running() + runner_.table().finished() == 0
+           && has_all_slots();
+  }
+
+private:
+  // -- settings ---------------------------------------------------------------
+
+  runner_options runner_settings() {
+    pool_->join();
+    runner_options x;
+    x.slots = machine::slots;
+    x.pool = pool_;
+    x.kinds["noop"];
+    x.kinds["exec"].set_exclusive(machine_.is_exclusive);
+    x.kinds_with_folder = {"exec"};
+    x.next_launch_id = [this] { return ++machine_.last_launch_id; };
+    x.term_grace = machine_.term_grace;
+    x.stop_budget = machine_.stop_budget;
+    return x;
+  }
+
+  session_options session_settings() {
+    session_options x;
+    x.saved_ends = machine_.saved_ends;
+    x.max_shutdown = max_shutdown();
+    return x;
+  }
+
+  milliseconds max_shutdown() const {
+    return std::max(machine_.stop_budget, machine_.term_grace + 5s);
+  }
+
+  // -- steps ------------------------------------------------------------------
+
+  template <class F>
+  void handle(F f) {
+    if (!is_alive_)
+      return;
+    step_.now = world_.now();
+    step_.boot_time = step_.now.time_since_epoch();
+    step_.wall_ms = step_.boot_time / 1ms;
+    f();
+    for (auto& [key, x] : runner_.attempts())
+      if (x.abandoned)
+        world_.history[key].is_abandoned = true;
+    for (auto& action : std::exchange(step_.actions, {}))
+      std::visit([this](auto& x) { this->perform(x); }, action);
+  }
+
+  void tick() {
+    world_.after(session_.tick_interval(), [this] {
+      handle([this] { session_.on_tick(step_); });
+      if (!is_alive_)
+        return;
+      check_requests();
+      tick();
+    });
+  }
+
+  void end(bool keeps_commands) {
+    is_alive_ = false;
+    open_connection_ = 0;
+    host_.end();
+    machine_.processes.lose_node(keeps_commands);
+  }
+
+  // -- rules ------------------------------------------------------------------
+
+  bool has_all_slots() const {
+    return pool_->taken(true) == 0 && pool_->taken(false) == 0;
+  }
+
+  void pass_deadline() {
+    if (is_alive_)
+      for (auto& [key, x] : runner_.attempts())
+        world_.history[key].has_missed_deadline = true;
+  }
+
+  void check_requests() {
+    for (auto& [key, x] : runner_.attempts()) {
+      require(is_drained_ || !x.evictions.contains(proto::NODE_DRAINED), 6,
+              "a drain outlives its release", key);
+      if (x.is_working() && x.evictions.empty())
+        to_host([this, k = key, id = launch_ids_.at(key)] {
+          require(!machine_.processes.has_request(id), 6,
+                  "a request outlives its last eviction", k);
+        });
+    }
+  }
+
+  /// Checks that an end never changes, and stays away once it is acknowledged.
+  void check_ends(const proto::Report& report) {
+    for (auto& end : report.finishes()) {
+      auto key = to_attempt_key(end.id(), end.attempt());
+      auto text = end.SerializeAsString();
+      require(reported_.try_emplace(key, text).first->second == text, 1,
+              "an attempt is reported twice", key);
+    }
+  }
+
+  void on_ack(const proto::Report& report, const proto::ReportAck& ack,
+              std::chrono::nanoseconds sent) {
+    for (auto& end : report.finishes())
+      reported_[to_attempt_key(end.id(), end.attempt())] = "acknowledged";
+    if (ack.drain() == proto::STOP_ATTEMPTS)
+      pass_deadline();
+    is_drained_ = ack.drain() != proto::NO_DRAIN;
+    handle([&] { session_.on_ack(step_, report.number(), ack, sent); });
+    // Behind the orders that the drain has caused.
+    to_host([this, ack] {
+      host_.is_regenerating = ack.drain() != proto::NO_DRAIN;
+      host_.is_drained = ack.drain_commands() != proto::NO_DRAIN;
+    });
+  }
+
+  // -- the EXEC_HOST ----------------------------------------------------------
+
+  void to_host(world::event f) {
+    to_host_.send([this, f = std::move(f)] {
+      if (is_alive_)
+        f();
+    });
+  }
+
+  template <class F>
+  void to_command(const attempt_key& key, F f) {
+    to_host([this, id = launch_ids_.at(key), f] {
+      host_.handle(id, [&](auto& x, auto& step) { f(x.steps, step); });
+    });
+  }
+
+  void from_host(const run_event& x) {
+    from_host_.send(
+      [this, x] { handle([&] { runner_.on_run_event(step_, x); }); });
+  }
+
+  void perform(worker_actions::start_run& x) {
+    if (x.launch_id == 0)
+      x.launch_id = ++machine_.last_launch_id;
+    require(launch_ids_.emplace(x.key, x.launch_id).second, 1,
+            "an attempt is started twice", x.key);
+    to_host([this, x] { host_.start(x); });
+  }
+
+  void perform(worker_actions::stop_run& x) {
+    to_command(x.key, [x](auto& steps, auto& step) {
+      steps.on_stop(step, x.grace, x.why);
+    });
+  }
+
+  void perform(worker_actions::request_checkpoint& x) {
+    world_.record(x.is_wanted ? "request" : "withdraw", x.key);
+    to_command(x.key, [x](auto& steps, auto& step) {
+      if (x.is_wanted)
+        steps.on_checkpoint_request(step);
+      else
+        steps.on_request_withdrawn(step);
+    });
+  }
+
+  void perform(worker_actions::release_attempts& x) {
+    for (auto id : x.launch_ids)
+      machine_.processes.forget(id);
+  }
+
+  // -- the manager ------------------------------------------------------------
+
+  /// Handles an answer, unless the session has given up its connection.
+  template <class F>
+  void answer(uint64_t connection, F f) {
+    if (connection == session_.connection())
+      handle(f);
+  }
+
+  /// Calls *serve* at the manager, and *receive* with its answer. Either may be
+  /// lost with the connection.
+  template <class Serve, class Receive>
+  void ask(Serve serve, Receive receive) {
+    to_manager_.send([=, this, connection = session_.connection()] {
+      if (connection != open_connection_)
+        return;
+      from_tracker_.send([=, this, result = serve()] {
+        if (connection == open_connection_)
+          answer(connection, [&] { receive(result); });
+      });
+    });
+  }
+
+  void perform(worker_actions::schedule_search& x) {
+    world_.after(x.delay, [this, connection = session_.connection()] {
+      answer(connection, [&] {
+        if (world_.now() < machine_.offline_until)
+          return session_.on_failure(step_, "no manager can be reached");
+        open_connection_ = connection;
+        session_.on_manager_found(step_);
+      });
+    });
+  }
+
+  void perform(worker_actions::disconnect&) {
+    open_connection_ = 0;
+  }
+
+  void perform(worker_actions::send_hello& x) {
+    ask([this, x] { return machine_.leader.on_hello(x.request); },
+        [this, sent = step_.boot_time](auto& welcome) {
+          session_.on_welcome(step_, welcome, sent);
+        });
+  }
+
+  void perform(worker_actions::send_report& x) {
+    check_ends(x.request);
+    ask([this, x] { return machine_.leader.on_report(x.request); },
+        [this, x, sent = step_.boot_time](auto& ack) {
+          on_ack(x.request, ack, sent);
+        });
+  }
+
+  void perform(worker_actions::send_pull& x) {
+    to_manager_.send([this, x] {
+      if (x.message.connection() != open_connection_)
+        return;
+      // Behind the welcome, and ahead of the next one.
+      if (auto assigned = machine_.leader.on_pull(x.message))
+        from_scheduler_.send([this, assigned, connection = open_connection_] {
+          if (connection == session_.connection() || !session_.is_connected())
+            handle([&] { session_.on_assignments(step_, *assigned); });
+        });
+    });
+  }
+
+  void perform(worker_actions::load_chunk& x) {
+    ask([this, x] { return machine_.leader.on_load(x.request); },
+        [this, key = to_attempt_key(x.request.ref())](auto& chunk) {
+          runner_.on_chunk_loaded(step_, key, chunk);
+        });
+  }
+
+  void perform(worker_actions::save_chunk& x) {
+    ask([this,
+         chunk = x.request.chunk()] { return machine_.leader.on_save(chunk); },
+        [this, key = x.key](auto& outcome) {
+          session_.on_chunk_saved(step_, key, outcome);
+        });
+  }
+
+  // -- the node ---------------------------------------------------------------
+
+  void perform(worker_actions::schedule_flush& x) {
+    if (!std::exchange(is_flush_scheduled_, true))
+      world_.after(x.delay, [this] {
+        is_flush_scheduled_ = false;
+        handle([this] { session_.on_flush(step_); });
+      });
+  }
+
+  void perform(worker_actions::save_ends& x) {
+    machine_.saved_ends = x.ends;
+  }
+
+  void perform(worker_actions::forget_ends&) {
+    machine_.saved_ends.clear();
+  }
+
+  void perform(worker_actions::quit&) {
+    world_.record("quit");
+    runner_.abort(step_);
+    require(has_all_slots(), 1, "slots are not returned");
+    for (auto& action : std::exchange(step_.actions, {}))
+      if (auto* x = std::get_if<worker_actions::stop_run>(&action))
+        machine_.processes.stop(launch_ids_.at(x->key), x->grace, x->why);
+    end(step_.is_restarting);
+  }
+
+  void perform(worker_actions::write_log& x) {
+    if (replays())
+      world_.record("log: " + x.text);
+  }
+
+  /// The other actions change nothing that the rules depend on.
+  void perform(auto&) {}
+
+  machine& machine_;
+
+  world& world_;
+
+  std::shared_ptr<slot_pool> pool_
+    = std::make_shared<slot_pool>(machine::slots);
+
+  attempt_runner runner_;
+
+  manager_session session_;
+
+  exec_host host_;
+
+  worker_step step_;
+
+  channel to_host_{world_};
+  channel from_host_{world_};
+  channel to_manager_{world_};
+  channel from_tracker_{world_};
+  channel from_scheduler_{world_};
+
+  /// The connection that still carries messages; 0 for none.
+  uint64_t open_connection_ = 0;
+
+  bool is_alive_ = true;
+
+  bool is_flush_scheduled_ = false;
+
+  /// What the last acknowledgement has said.
+  bool is_drained_ = false;
+
+  std::map<attempt_key, uint64_t> launch_ids_;
+
+  std::map<attempt_key, std::string> reported_;
+};
+
+} // namespace coppice::test::worker_simulation

@@ -1,0 +1,55 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// One worker under drains, preemptions, regenerations, cancels, shutdowns,
+// crashes and lost connections. Its decisions are the product's; the manager,
+// the launcher and the commands are models. The rules:
+//
+// 1. Each admitted attempt is reported once, dropped or handed over, and its
+//    slots return.
+// 2. Two attempts of a task never overlap, unless one was abandoned.
+// 3. No command launches after a drain has reached EXEC_HOST, except in a
+//    regeneration of the node.
+// 4. An eviction without a passed deadline never discards a success, except
+//    after a held exit.
+// 5. A checkpoint named before a move is durable before the end, or the end
+// says
+//    why not.
+// 6. No request for a checkpoint outlives its last eviction.
+
+#include "tests/cluster/seed_count.hpp"
+#include "tests/cluster/worker/scenario.hpp"
+#include "tests/support/seeds.hpp"
+
+#include <caf/test/unit_test.hpp>
+
+#include <cstdint>
+#include <map>
+#include <stdexcept>
+#include <string>
+
+using namespace coppice;
+
+CAF_TEST(a worker keeps its six rules whatever happens) {
+  std::map<std::string, uint64_t> counts;
+  for (auto seed : test::seeds(test::seed_count(500))) {
+    try {
+      for (auto& [what, n] : test::worker_simulation::scenario{seed}.run())
+        counts[what] += n;
+    } catch (const test::violation& x) {
+      CAF_ERROR("COPPICE_SEED=" << seed << ": " << x.what);
+    } catch (const std::logic_error& x) {
+      CAF_ERROR("COPPICE_SEED=" << seed << ": " << x.what());
+    }
+  }
+  if (test::replays())
+    return;
+  for (auto& [what, n] : counts)
+    CAF_MESSAGE(n << " times " << what);
+  // The rules prove nothing about cases that never come up.
+  for (auto* what :
+       {"end COMPLETED", "end NODE_DRAINED", "end NODE_STOPPED",
+        "end PREEMPTED", "end TASK_REGENERATED", "end CANCEL_REQUESTED",
+        "adopt", "withdraw", "durable", "kill"})
+    CAF_CHECK(counts[what] > 0);
+}

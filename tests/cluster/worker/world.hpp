@@ -1,0 +1,136 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "runtime/task/attempt_ref.hpp"
+#include "tests/cluster/invariants.hpp"
+#include "tests/cluster/simulated_network.hpp"
+#include "tests/support/seeds.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <iostream>
+#include <map>
+#include <string>
+#include <utility>
+
+// Time, chance and the facts that the rules of the worker's simulation need.
+
+namespace coppice::test::worker_simulation {
+
+using namespace std::chrono_literals;
+
+using attempt_end = proto::FinishCommand::Item;
+
+/// What has really happened to an attempt, whatever the worker believes.
+struct attempt_history {
+  /// The newest checkpoint that its command has relied on, and the newest that
+  /// the manager has made durable. Checkpoints are numbered in one sequence.
+  uint64_t named = 0;
+  uint64_t durable = 0;
+  /// Its process has exited with 0 before any stop reached it.
+  bool has_succeeded = false;
+  /// Its exit was held, so an eviction may turn it into a stop.
+  bool was_exit_held = false;
+  /// It has stalled, or the deadline of a drain or a shutdown has passed.
+  bool has_missed_deadline = false;
+  /// The node has given up waiting for its process.
+  bool is_abandoned = false;
+};
+
+class world {
+public:
+  using event = std::function<void()>;
+
+  explicit world(uint32_t seed) : chance(seed) {}
+
+  time_point now() const {
+    return now_;
+  }
+
+  void at(time_point when, event f) {
+    events_.emplace(std::max(when, now_), std::move(f));
+  }
+
+  void after(std::chrono::nanoseconds delay, event f) {
+    at(now_ + delay, std::move(f));
+  }
+
+  void run_for(milliseconds time) {
+    auto end = now_ + time;
+    while (!events_.empty() && events_.begin()->first <= end) {
+      auto next = events_.extract(events_.begin());
+      now_ = next.key();
+      next.mapped()();
+    }
+    now_ = end;
+  }
+
+  /// Returns whether a fault with this probability happens.
+  bool fault(uint32_t permille) {
+    return has_faults && chance.permille(permille);
+  }
+
+  /// Returns a time of up to *usual*, or with a fault of up to *slow*.
+  milliseconds duration(milliseconds usual, milliseconds slow) {
+    return chance.between(0ms, fault(150) ? slow : usual);
+  }
+
+  uint64_t next_checkpoint() {
+    return ++checkpoints_;
+  }
+
+  /// Counts an event, and prints it when a seed is replayed.
+  void record(const std::string& what, const attempt_key& key = {}) {
+    ++counts[what];
+    if (is_replay_)
+      std::cout << (now_ - time_point{1h}) / 1ms << " ms: " << what
+                << (key.attempt > 0 ? " " + to_string(key) : "") << '\n';
+  }
+
+  dice chance;
+
+  bool has_faults = true;
+
+  std::map<attempt_key, attempt_history> history;
+
+  std::map<std::string, uint64_t> counts;
+
+private:
+  /// Events of the same time keep their order.
+  std::multimap<time_point, event> events_;
+
+  time_point now_{1h};
+
+  uint64_t checkpoints_ = 0;
+
+  bool is_replay_ = replays();
+};
+
+/// Delivers events in order, each after a random delay.
+class channel {
+public:
+  explicit channel(world& owner) : world_(owner) {}
+
+  void send(world::event f) {
+    last_ = std::max(last_, world_.now() + world_.duration(3ms, 150ms));
+    world_.at(last_, std::move(f));
+  }
+
+private:
+  world& world_;
+
+  time_point last_;
+};
+
+inline void require(bool holds, int rule, const char* what,
+                    const attempt_key& key = {}) {
+  if (!holds)
+    throw violation{"rule " + std::to_string(rule) + ": " + what
+                    + (key.attempt > 0 ? ": " + to_string(key) : "")};
+}
+
+} // namespace coppice::test::worker_simulation
