@@ -126,9 +126,9 @@ bool attempt_table::stop_early(const attempt_key& key, proto::Reason reason) {
 bool attempt_table::fill(proto::Report& x) {
   // Otherwise the answer to one report would drop the results of another.
   COPPICE_ASSERT(in_flight_.empty() || in_flight_.back().first != x.number());
-  fill_attempts(x);
-  auto keys = fill_finishes(x);
-  in_flight_.emplace_back(x.number(), std::move(keys));
+  report_batch batch{x};
+  fill_attempts(batch);
+  in_flight_.emplace_back(x.number(), fill_finishes(batch));
   return x.attempts_size() > 0 || x.finishes_size() > 0;
 }
 
@@ -228,50 +228,51 @@ void attempt_table::mark_changed(const attempt_key& key, running_attempt& x) {
   changed_.push_back(key);
 }
 
-void attempt_table::fill_attempts(proto::Report& x) {
-  size_t taken = 0;
-  size_t bytes = 0;
-  while (taken < changed_.size() && bytes < max_report_bytes
-         && static_cast<size_t>(x.attempts_size()) < max_report_items) {
-    auto& key = changed_[taken++];
-    auto i = running_.find(key);
+proto::AttemptReport attempt_table::status_of(const attempt_key& key,
+                                              const running_attempt& x) {
+  proto::AttemptReport out;
+  assign_ref(*out.mutable_ref(), key);
+  out.set_started_ms(x.started_ms);
+  if (x.progress.changed_ms() != 0)
+    *out.mutable_progress() = x.progress;
+  if (x.resumed_bytes >= 0)
+    out.set_resumed_bytes(x.resumed_bytes);
+  if (x.has_written && x.output)
+    *out.mutable_output() = *x.output;
+  if (!x.checkpoint_refused.empty())
+    out.set_checkpoint_refused(x.checkpoint_refused);
+  out.set_peak_memory_bytes(x.peak_bytes);
+  if (!x.transfer.empty())
+    out.set_transfer(x.transfer);
+  return out;
+}
+
+void attempt_table::fill_attempts(report_batch& batch) {
+  auto next = changed_.begin();
+  for (; next != changed_.end(); ++next) {
+    auto i = running_.find(*next);
     // An attempt that has ended since is reported by its finish.
     if (i == running_.end() || !i->second.changed)
       continue;
-    i->second.changed = false;
-    urgent_starts_ -= i->second.fresh ? 1 : 0;
-    i->second.fresh = false;
-    auto& out = *x.add_attempts();
-    assign_ref(*out.mutable_ref(), key);
-    out.set_started_ms(i->second.started_ms);
-    if (i->second.progress.changed_ms() != 0)
-      *out.mutable_progress() = i->second.progress;
-    if (i->second.resumed_bytes >= 0)
-      out.set_resumed_bytes(i->second.resumed_bytes);
-    if (std::exchange(i->second.has_written, false))
-      *out.mutable_output() = *i->second.output;
-    if (!i->second.checkpoint_refused.empty())
-      out.set_checkpoint_refused(i->second.checkpoint_refused);
-    out.set_peak_memory_bytes(i->second.peak_bytes);
-    if (!i->second.transfer.empty())
-      out.set_transfer(i->second.transfer);
-    bytes += out.ByteSizeLong();
+    auto& x = i->second;
+    if (!batch.add(status_of(*next, x)))
+      break;
+    urgent_starts_ -= x.fresh ? 1 : 0;
+    x.changed = false;
+    x.fresh = false;
+    x.has_written = false;
   }
-  changed_.erase(changed_.begin(),
-                 changed_.begin() + static_cast<std::ptrdiff_t>(taken));
+  changed_.erase(changed_.begin(), next);
 }
 
-std::vector<attempt_key> attempt_table::fill_finishes(proto::Report& x) {
+std::vector<attempt_key> attempt_table::fill_finishes(report_batch& batch) {
   std::vector<attempt_key> keys;
-  size_t bytes = 0;
-  while (!due_.empty() && keys.size() < max_report_items
-         && bytes < max_report_bytes) {
+  for (; !due_.empty(); due_.pop_front()) {
     auto i = finished_.find(due_.front());
-    due_.pop_front();
     if (i == finished_.end())
       continue;
-    *x.add_finishes() = i->second;
-    bytes += i->second.ByteSizeLong();
+    if (!batch.add(i->second))
+      break;
     keys.push_back(i->first);
   }
   return keys;

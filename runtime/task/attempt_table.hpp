@@ -5,6 +5,7 @@
 
 #include "proto/cluster.pb.h"
 #include "runtime/task/attempt_ref.hpp"
+#include "runtime/task/report_batch.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -44,12 +45,6 @@ public:
   /// Number of refused attempts that are remembered. They matter only while a
   /// message that assigns them may still arrive.
   static constexpr size_t max_refused = 65'536;
-
-  /// Maximum number of running attempts, and of finishes, in a report.
-  static constexpr size_t max_report_items = 512;
-
-  /// Size at which a report takes no further finish, or running attempt.
-  static constexpr size_t max_report_bytes = 192 << 10;
 
   // -- modifiers --------------------------------------------------------------
 
@@ -91,7 +86,7 @@ public:
   /// @returns False if it is held or refused already.
   bool stop_early(const attempt_key& key, proto::Reason reason);
 
-  /// Moves the news since the last report into *x*, up to the limits.
+  /// Moves the news since the last report into *x*, up to `report_limit`.
   /// @pre *x* has its number.
   /// @returns Whether there was any.
   bool fill(proto::Report& x);
@@ -192,9 +187,12 @@ private:
 
   void mark_changed(const attempt_key& key, running_attempt& x);
 
-  void fill_attempts(proto::Report& x);
+  static proto::AttemptReport status_of(const attempt_key& key,
+                                        const running_attempt& x);
 
-  std::vector<attempt_key> fill_finishes(proto::Report& x);
+  void fill_attempts(report_batch& batch);
+
+  std::vector<attempt_key> fill_finishes(report_batch& batch);
 
   // -- member variables -------------------------------------------------------
 
