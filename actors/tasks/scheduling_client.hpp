@@ -200,8 +200,11 @@ struct scheduling_client_state {
   void on_chunk_saved(const attempt_key& key,
                       const proto::CheckpointOutcome& x);
 
-  /// Reports everything, now or when the last report is acknowledged.
+  /// Reports every lease, in as many batches as that takes.
   void send_report();
+
+  /// Sends the next batch, unless the previous one is not acknowledged yet.
+  void send_batch();
 
   /// Sends a keep-alive without news.
   void send_keepalive();
@@ -257,14 +260,11 @@ struct scheduling_client_state {
 
   uint64_t last_ask = 0;
 
-  /// News for the next report, and news in the last one.
+  /// Requests that wait for a later report, and those in the last one.
   std::vector<waiter> waiting;
   std::vector<waiter> reported;
 
   bool reporting = false;
-
-  /// Whether there is news since the last report.
-  bool report_again = false;
 
   uint64_t reports = 0;
 

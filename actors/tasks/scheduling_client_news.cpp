@@ -129,29 +129,23 @@ void scheduling_client_state::on_chunk_saved(
 // -- reports ------------------------------------------------------------------
 
 void scheduling_client_state::send_report() {
+  book.queue_all();
+  send_batch();
+}
+
+void scheduling_client_state::send_batch() {
   // Not while registering: `on_welcome` sends one.
-  if (state != phase::connected)
-    return;
-  report_again = reporting;
-  if (std::exchange(reporting, true))
+  if (state != phase::connected || std::exchange(reporting, true))
     return;
   proto::Report x;
   x.set_node(node());
   x.set_incarnation(1);
   x.set_number(++reports);
-  std::vector<attempt_key> ended;
-  for (auto& [key, held] : book.all())
-    if (held.end) {
-      *x.add_finishes() = *held.end;
-      ended.push_back(key);
-    } else {
-      auto& news = *x.add_attempts();
-      assign_ref(*news.mutable_ref(), key);
-      news.set_started_ms(held.started_ms);
-      if (held.progress.changed_ms() != 0)
-        *news.mutable_progress() = held.progress;
-    }
-  reported = std::exchange(waiting, {});
+  auto ended = book.fill(x);
+  // A request is answered when the batch with its lease is acknowledged.
+  for (auto& pending : std::exchange(waiting, {}))
+    (book.is_queued(pending.key) ? waiting : reported)
+      .push_back(std::move(pending));
   reported_at = self->clock().now();
   // No deadline: the TASK_TRACKER ends together with this actor.
   self->request(contacts.tracker, caf::infinite, std::move(x))
@@ -196,8 +190,8 @@ void scheduling_client_state::on_ack(const std::vector<attempt_key>& ended,
         : answer_of_ended(*store, news.key, news.said, node()));
   if (!ended.empty())
     send_pull(); // There may be room again.
-  if (report_again || !waiting.empty())
-    send_report();
+  if (book.has_queued() || !waiting.empty())
+    send_batch();
 }
 
 proto::Reply scheduling_client_state::state_of(const attempt_key& key) const {

@@ -4,6 +4,7 @@
 #include "runtime/lease/client_leases.hpp"
 
 #include "runtime/lease/lease_rules.hpp"
+#include "runtime/task/attempt_ref.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -26,6 +27,16 @@ worker_key worker_of(const attempt_key& x) {
 
 bool says_nothing(const proto::Progress& x) {
   return x.percent() == 0 && x.message().empty() && x.stages().empty();
+}
+
+proto::AttemptReport lease_status(const attempt_key& key,
+                                  const client_leases::held& x) {
+  proto::AttemptReport out;
+  assign_ref(*out.mutable_ref(), key);
+  out.set_started_ms(x.started_ms);
+  if (x.progress.changed_ms() != 0)
+    *out.mutable_progress() = x.progress;
+  return out;
 }
 
 } // namespace
@@ -105,6 +116,7 @@ void client_leases::finish(const attempt_key& key,
 void client_leases::erase(const attempt_key& key) {
   clock_.erase(key);
   held_.erase(key);
+  std::erase(report_queue_, key);
 }
 
 void client_leases::refuse(const attempt_key& key) {
@@ -132,6 +144,29 @@ void client_leases::remember(const std::string& request,
   if (is_new)
     request_order_.push_back(request);
   forget_requests(now);
+}
+
+void client_leases::queue_all() {
+  for (auto& [key, x] : held_)
+    if (!std::exchange(x.is_queued, true))
+      report_queue_.push_back(key);
+}
+
+std::vector<attempt_key> client_leases::fill(proto::Report& out,
+                                             batch_limit limit) {
+  report_batch batch{out, limit};
+  std::vector<attempt_key> finished;
+  // The whole queue is visited, so that no renewal waits behind finishes.
+  for (const auto& key : std::exchange(report_queue_, {})) {
+    auto& x = held_.at(key);
+    x.is_queued
+      = !(x.end ? batch.add(*x.end) : batch.add(lease_status(key, x)));
+    if (x.is_queued)
+      report_queue_.push_back(key);
+    else if (x.end)
+      finished.push_back(key);
+  }
+  return finished;
 }
 
 void client_leases::forget_requests(time_point now) {
@@ -162,6 +197,11 @@ client_leases::held* client_leases::find(const attempt_key& key) {
 bool client_leases::is_live(const attempt_key& key) const {
   auto* x = find(key);
   return x && !x->end;
+}
+
+bool client_leases::is_queued(const attempt_key& key) const {
+  const auto* x = find(key);
+  return x != nullptr && x->is_queued;
 }
 
 std::optional<std::vector<attempt_key>>

@@ -3,9 +3,12 @@
 
 #pragma once
 
+#include "proto/cluster.pb.h"
 #include "proto/command.pb.h"
+#include "runtime/batch.hpp"
 #include "runtime/lease/lease_book.hpp"
 #include "runtime/task/attempt_key.hpp"
+#include "runtime/task/report_batch.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -43,6 +46,8 @@ public:
     std::optional<proto::FinishCommand::Item> end;
     /// Number of its last checkpoint.
     uint32_t checkpoints = 0;
+    /// Whether it is queued for a report.
+    bool is_queued = false;
   };
 
   using held_map = std::map<attempt_key, held>;
@@ -90,6 +95,14 @@ public:
   void remember(const std::string& request, std::vector<attempt_key> keys,
                 time_point now);
 
+  /// Queues every lease for a report, behind those that are queued already.
+  void queue_all();
+
+  /// Moves queued leases into *out*, oldest first, up to *limit*.
+  /// @returns The leases whose finishes are in *out*.
+  std::vector<attempt_key> fill(proto::Report& out,
+                                batch_limit limit = report_limit);
+
   // -- properties -------------------------------------------------------------
 
   /// Returns the state of a lease, or null. Valid until the next modifier.
@@ -99,6 +112,14 @@ public:
 
   /// Returns whether a lease exists and has not ended.
   bool is_live(const attempt_key& key) const;
+
+  /// Returns whether a lease exists and is queued for a report.
+  bool is_queued(const attempt_key& key) const;
+
+  /// Returns whether any lease is queued for a report.
+  bool has_queued() const {
+    return !report_queue_.empty();
+  }
 
   const held_map& all() const {
     return held_;
@@ -131,6 +152,9 @@ private:
   lease_book clock_;
 
   held_map held_;
+
+  /// The leases with `is_queued`, oldest first.
+  std::vector<attempt_key> report_queue_;
 
   /// Reasons to stop that arrived before their leases.
   std::map<attempt_key, proto::Reason> early_stops_;

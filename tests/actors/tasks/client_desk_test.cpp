@@ -128,6 +128,33 @@ CAF_TEST(a client leases a task and finishes it) {
   CAF_CHECK_EQUAL(done.attempts(0).node(), "client:c1");
 }
 
+CAF_TEST(finishes that exceed one entry of the log together are accepted) {
+  constexpr auto count = 100;
+  replicator_options.raft.max_entry_bytes = size_t{1} << 20;
+  lead_anew();
+  ask(submission(noop(), count));
+  auto all = wish();
+  all.mutable_lease_tasks()->set_limit(count);
+  auto leased = ask(all);
+  CAF_REQUIRE_EQUAL(leased.lease_tasks().leases_size(), count);
+  // The other finishes pile up while the first one waits for the disk.
+  disk->broken = true;
+  std::vector<answer_ptr<proto::Reply>> replies;
+  for (const auto& x : leased.lease_tasks().leases()) {
+    auto out = news(x);
+    auto& end = *out.mutable_client_lease()->mutable_finish();
+    end.set_outcome(proto::SUCCEEDED);
+    end.set_result(std::string(16'000, 'x'));
+    replies.push_back(request<proto::Reply>(front, out));
+  }
+  disk->broken = false;
+  pass(3s);
+  for (const auto& reply : replies)
+    CAF_CHECK(need(reply).client_lease().state() == proto::SUCCEEDED);
+  submit();
+  lease();
+}
+
 CAF_TEST(a kind is known when a client has asked for it) {
   auto spec = noop();
   spec.set_kind("words");

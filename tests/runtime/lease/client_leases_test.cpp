@@ -4,10 +4,14 @@
 #include "runtime/lease/client_leases.hpp"
 
 #include "runtime/lease/lease_rules.hpp"
+#include "runtime/task/attempt_ref.hpp"
+#include "tests/support/tiny_batch.hpp"
 
 #include <caf/test/unit_test.hpp>
 
+#include <set>
 #include <string>
+#include <vector>
 
 using namespace coppice;
 using namespace std::chrono_literals;
@@ -31,6 +35,20 @@ struct fixture {
 
   void grant(const attempt_key& key) {
     CAF_CHECK(book.grant(key, 7, now));
+  }
+
+  /// Grants a lease, and finishes it with a result of 100 bytes.
+  void grant_and_finish(const attempt_key& key) {
+    grant(key);
+    proto::FinishCommand::Item end;
+    end.set_result(std::string(100, 'x'));
+    book.finish(key, end);
+  }
+
+  /// Fills a report that takes one finish, and returns its lease.
+  std::vector<attempt_key> next_finish() {
+    proto::Report report;
+    return book.fill(report, {.items = 1});
   }
 
   client_leases book{1s, 100ms};
@@ -156,6 +174,60 @@ CAF_TEST(requests without an id are not remembered and others not for ever) {
     book.remember(std::to_string(i), {a}, now);
   CAF_CHECK(!book.recall("0"));
   CAF_CHECK(book.recall("1499"));
+}
+
+CAF_TEST(each queued lease is reported once at any batch limit) {
+  for (uint64_t i = 1; i <= 20; ++i) {
+    grant({{1, 1, i}, 1});
+    grant_and_finish({{1, 2, i}, 1});
+  }
+  for (size_t seed = 0; seed < 6; ++seed) {
+    auto limit = test::tiny_batch(seed);
+    std::multiset<attempt_key> reported;
+    book.queue_all();
+    book.queue_all();
+    while (book.has_queued()) {
+      proto::Report report;
+      auto finished = book.fill(report, limit);
+      CAF_CHECK(finished.size() <= limit.items);
+      CAF_CHECK(finished.size() <= 1 || finished.size() * 100 <= limit.bytes);
+      CAF_CHECK(static_cast<size_t>(report.attempts_size()) <= limit.items);
+      reported.insert(finished.begin(), finished.end());
+      for (const auto& status : report.attempts())
+        reported.insert(to_attempt_key(status.ref()));
+    }
+    for (const auto& [key, lease] : book.all())
+      CAF_CHECK(reported.count(key) == 1);
+  }
+}
+
+CAF_TEST(a running lease does not wait behind finishes) {
+  const attempt_key running{{1, 1, 3}, 1};
+  grant_and_finish(a);
+  grant_and_finish(b);
+  grant(running);
+  book.queue_all();
+  CAF_CHECK(next_finish() == std::vector{a});
+  CAF_CHECK(book.is_queued(b));
+  CAF_CHECK(!book.is_queued(running));
+}
+
+CAF_TEST(a finish that is queued again does not overtake others) {
+  grant_and_finish(a);
+  grant_and_finish(b);
+  book.queue_all();
+  CAF_CHECK(next_finish() == std::vector{a});
+  book.queue_all();
+  CAF_CHECK(next_finish() == std::vector{b});
+  CAF_CHECK(next_finish() == std::vector{a});
+}
+
+CAF_TEST(an erased lease is not reported) {
+  grant_and_finish(a);
+  book.queue_all();
+  book.erase(a);
+  CAF_CHECK(!book.has_queued());
+  CAF_CHECK(next_finish().empty());
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()
