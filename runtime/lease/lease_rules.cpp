@@ -15,6 +15,7 @@
 #include <algorithm>
 #include <charconv>
 #include <set>
+#include <utility>
 
 namespace coppice {
 
@@ -33,6 +34,10 @@ constexpr int max_node_labels = 64;
 constexpr size_t max_label_bytes = 200;
 
 constexpr size_t max_result_bytes = size_t{16} << 10;
+
+/// The state machine stores no more of an error than this.
+constexpr size_t max_client_error_code = 64;
+constexpr size_t max_client_error_message = size_t{4} << 10;
 
 /// Maximum size of a progress with all its stages.
 constexpr size_t max_progress_bytes = size_t{16} << 10;
@@ -74,7 +79,7 @@ result<> check_kind_defaults(const proto::LeaseTasksRequest& x) {
   return ok();
 }
 
-item_type failure(const attempt_key& key, proto::Reason why, const char* code,
+item_type failure(const attempt_key& key, proto::Reason why, std::string code,
                   std::string message) {
   item_type x;
   assign_ref(*x.mutable_id(), key.task);
@@ -82,7 +87,7 @@ item_type failure(const attempt_key& key, proto::Reason why, const char* code,
   x.set_outcome(proto::FAILED);
   x.set_reason(why);
   x.set_started(true);
-  x.mutable_error()->set_code(code);
+  x.mutable_error()->set_code(std::move(code));
   x.mutable_error()->set_message(std::move(message));
   return x;
 }
@@ -205,12 +210,15 @@ item_type end_of_lease(const attempt_key& key, const proto::FinishLease& said,
       x.clear_error();
     return x;
   }
-  auto x = failure(key, proto::REASON_UNSPECIFIED, "", "");
+  // Truncated, because one finish must always fit into an entry of the log.
+  auto x
+    = failure(key, proto::REASON_UNSPECIFIED,
+              clean_utf8(said.error().code(), max_client_error_code),
+              clean_utf8(said.error().message(), max_client_error_message));
   x.set_outcome(said.outcome());
   x.set_result(said.result());
-  x.clear_error();
-  if (said.outcome() != proto::SUCCEEDED)
-    *x.mutable_error() = said.error();
+  if (said.outcome() == proto::SUCCEEDED)
+    x.clear_error();
   return x;
 }
 

@@ -162,6 +162,15 @@ CAF_TEST(an attempt ends as its client says) {
   CAF_CHECK_EQUAL(x.reason(), proto::REASON_UNSPECIFIED);
 }
 
+CAF_TEST(a long error is truncated before it is reported) {
+  auto said = say(proto::FAILED);
+  said.mutable_error()->set_code(std::string(2 << 20, 'c'));
+  said.mutable_error()->set_message(std::string(2 << 20, 'm'));
+  auto x = end_of_lease(key, said, {});
+  CAF_CHECK(x.error().code() == std::string(64, 'c'));
+  CAF_CHECK(x.error().message() == std::string(4'096, 'm'));
+}
+
 CAF_TEST(an attempt that was told to stop ends for that reason) {
   auto end = [](proto::TaskState said, proto::Reason stop) {
     auto x = end_of_lease(key, say(said), stop);
