@@ -41,6 +41,10 @@ function(coppice_add_test name)
   add_test(NAME ${name} COMMAND ${program} ${arg_COMMAND})
   set_tests_properties(${name} PROPERTIES LABELS ${label} TIMEOUT ${arg_TIMEOUT}
     RUN_SERIAL ${arg_ALONE} SKIP_RETURN_CODE 77)
+  # CTest kills a test at its timeout, so `audited` prints the processes earlier.
+  math(EXPR dump_after "${arg_TIMEOUT} - 30")
+  set_tests_properties(${name} PROPERTIES
+    ENVIRONMENT_MODIFICATION "COPPICE_DUMP_AFTER=set:${dump_after}")
   if(arg_NEEDS)
     add_dependencies(coppice_${label}_tests ${arg_NEEDS})
   endif()

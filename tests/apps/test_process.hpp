@@ -3,6 +3,8 @@
 
 #pragma once
 
+#include "tests/support/process_dump.hpp"
+
 #include <signal.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -21,7 +23,8 @@ namespace coppice::test {
 /// that long.
 inline constexpr auto patience = std::chrono::seconds{30};
 
-/// Waits until *condition* holds. Returns false if that takes too long.
+/// Waits until *condition* holds. If that takes too long, prints the processes
+/// and returns false.
 inline bool eventually(const std::function<bool()>& condition) {
   auto deadline = std::chrono::steady_clock::now() + patience;
   while (std::chrono::steady_clock::now() < deadline) {
@@ -29,7 +32,10 @@ inline bool eventually(const std::function<bool()>& condition) {
       return true;
     std::this_thread::sleep_for(std::chrono::milliseconds{2});
   }
-  return condition();
+  if (condition())
+    return true;
+  dump_processes();
+  return false;
 }
 
 /// Returns whether *pid* exists and is not a zombie.

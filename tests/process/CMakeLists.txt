@@ -9,7 +9,8 @@ target_link_libraries(coppice_process_support PUBLIC coppice::apps)
 target_compile_definitions(coppice_process_support PUBLIC
   COPPICE_BINARY="$<TARGET_FILE:coppice>"
   WORD_COUNT_BINARY="$<TARGET_FILE:word-count>"
-  SLOW_DISK_LIBRARY="$<TARGET_FILE:slow_disk>")
+  SLOW_DISK_LIBRARY="$<TARGET_FILE:slow_disk>"
+  PRIVATE COPPICE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 
 # It is preloaded, and must not load a sanitizer before the program does.
 add_library(slow_disk MODULE support/slow_disk.c)

@@ -292,7 +292,7 @@ CAF_TEST(a node that starts with hardly any room is no crash either) {
   start_on_full_disk();
   // Page by page, so that each write of the start is the first to fail.
   auto is_up = [&] { return logged("node is ready") > 1; };
-  while (!eventually(is_up, std::chrono::milliseconds{700}))
+  while (!holds_within(is_up, std::chrono::milliseconds{700}))
     disk.give_back(4'096);
   // A new term may need a new page. Nothing else may end the node.
   auto restarts = logged("restarts the node");

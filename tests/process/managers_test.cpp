@@ -137,7 +137,7 @@ CAF_TEST(managers are added and removed while work goes on) {
   // An election may undo the transfer.
   CAF_CHECK(eventually([&] {
     return change({"transfer", "d"}).code == 0
-           && eventually(
+           && holds_within(
              [&] { return look("d").role() == proto::Manager::LEADER; }, 5s);
   }));
   CAF_CHECK_EQUAL(change({"remove", "a"}).code, 0);

@@ -4,6 +4,7 @@
 #include "tests/process/support/real_node.hpp"
 
 #include "runtime/os/unique_fd.hpp"
+#include "tests/support/process_dump.hpp"
 
 #include <arpa/inet.h>
 #include <fcntl.h>
@@ -177,8 +178,8 @@ std::vector<pid_t> children(pid_t parent, const std::string& name = {}) {
 
 // -- helpers ------------------------------------------------------------------
 
-bool eventually(const std::function<bool()>& condition,
-                std::chrono::milliseconds limit) {
+bool holds_within(const std::function<bool()>& condition,
+                  std::chrono::milliseconds limit) {
   auto deadline = std::chrono::steady_clock::now() + limit;
   while (!condition()) {
     if (std::chrono::steady_clock::now() > deadline)
@@ -186,6 +187,14 @@ bool eventually(const std::function<bool()>& condition,
     std::this_thread::sleep_for(std::chrono::milliseconds{5});
   }
   return true;
+}
+
+bool eventually(const std::function<bool()>& condition,
+                std::chrono::milliseconds limit) {
+  if (holds_within(condition, limit))
+    return true;
+  dump_processes();
+  return false;
 }
 
 temp_folder::temp_folder() {

@@ -24,6 +24,10 @@ namespace coppice::test {
 inline constexpr auto patience = std::chrono::seconds{60};
 
 /// Waits until *condition* holds. Returns false after *limit*.
+bool holds_within(const std::function<bool()>& condition,
+                  std::chrono::milliseconds limit);
+
+/// Like `holds_within`, where a timeout is a failure: it prints the processes.
 bool eventually(const std::function<bool()>& condition,
                 std::chrono::milliseconds limit = patience);
 

@@ -17,6 +17,9 @@ import subprocess
 import sys
 import tempfile
 import time
+import uuid
+
+import timeouts
 
 PATIENCE = 60
 SKIPPED = 77
@@ -24,6 +27,7 @@ REGENERATED = "exit code 75" # How a node ends when it is regenerated.
 PR_SET_PDEATHSIG = 1
 
 libc = ctypes.CDLL(None)
+timeouts.dump_on_subprocess_timeout()
 
 
 def find_faketime():
@@ -55,14 +59,20 @@ def free_ports():
     lock.close()
 
 
-def eventually(condition, what, patience=PATIENCE, pause=0.02):
-    """Returns the first true result of *condition*."""
+def poll(condition, patience, pause=0.02):
+    """Returns the first true result of *condition*, or the last false one after *patience* seconds."""
     deadline = time.monotonic() + patience
-    while not (answer := condition()):
-        if time.monotonic() > deadline:
-            raise TimeoutError(f"{what}: not within {patience} s")
+    while not (answer := condition()) and time.monotonic() <= deadline:
         time.sleep(pause)
     return answer
+
+
+def eventually(condition, what, patience=PATIENCE, pause=0.02):
+    """Returns the first true result of *condition*. A timeout is a failure, and prints the processes."""
+    if answer := poll(condition, patience, pause):
+        return answer
+    timeouts.dump_processes()
+    raise TimeoutError(f"{what}: not within {patience} s")
 
 
 class Node:

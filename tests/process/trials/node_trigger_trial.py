@@ -11,7 +11,6 @@ coppice. Exits with 77 if the library faketime is missing.
 
 import argparse
 import collections
-import contextlib
 import json
 import random
 import sys
@@ -125,8 +124,7 @@ class Trial:
 
         def seen():
             act()
-            with contextlib.suppress(TimeoutError):
-                return eventually(lambda: self.count_events()[name] > known, name, patience=10)
+            return clocked_cluster.poll(lambda: self.count_events()[name] > known, patience=10)
 
         eventually(seen, name)
 

@@ -23,6 +23,7 @@ import termios
 import time
 
 import clocked_cluster
+import timeouts
 from clocked_cluster import eventually
 
 PATIENCE = 30
@@ -48,6 +49,7 @@ class Terminal:
         while not (found := re.search(pattern.encode(), CODES.sub(b"", self.seen), re.MULTILINE)):
             left = deadline - time.monotonic()
             if left <= 0 or not self.read(left):
+                timeouts.dump_processes()
                 raise TimeoutError(f"no {pattern!r} in {CODES.sub(b'', self.seen)[-2000:].decode(errors='replace')!r}")
         text = CODES.sub(b"", self.seen)
         self.seen = text[found.end():]
@@ -96,6 +98,7 @@ class Terminal:
         deadline = time.monotonic() + PATIENCE
         while not (done := os.waitpid(self.pid, os.WNOHANG))[0]:
             if time.monotonic() > deadline:
+                timeouts.dump_processes()
                 os.kill(self.pid, signal.SIGKILL)
                 raise TimeoutError("the shell does not end")
             if last:
