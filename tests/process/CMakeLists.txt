@@ -96,6 +96,7 @@ coppice_add_test(process.goodput_trial
 foreach(name shell output renewal resume)
   coppice_add_test(process.${name}_trial ALONE COMMAND trials/${name}_trial.py ${coppice})
 endforeach()
+coppice_add_test(process.keeper_trial COMMAND trials/keeper_trial.py ${coppice} --restarts 8)
 add_library(bad_disk MODULE support/bad_disk.c)
 coppice_add_test(process.disks_trial ALONE NEEDS bad_disk
   COMMAND trials/disks_trial.py ${coppice} $<TARGET_FILE:bad_disk>)

@@ -4,6 +4,7 @@
 #include "tests/process/support/real_node.hpp"
 
 #include "runtime/os/unique_fd.hpp"
+#include "tests/process/support/faketime_shared.hpp"
 #include "tests/support/process_dump.hpp"
 
 #include <arpa/inet.h>
@@ -305,8 +306,9 @@ void real_node::set_clock(const std::string& much) {
     throw std::runtime_error{"the package faketime is missing"};
   set_environment("LD_PRELOAD", much.empty() ? "" : library);
   set_environment("FAKETIME_DONT_FAKE_MONOTONIC", "1");
-  // There all processes share a lock, which a killed one would keep for ever.
   set_environment("NO_FAKE_STAT", "1");
+  static const faketime_shared shared;
+  set_environment("FAKETIME_SHARED", shared.names());
   set_environment("FAKETIME", much);
 }
 

@@ -2,9 +2,11 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Real nodes on this machine whose wall clocks can be set while they run."""
 
+import atexit
 import contextlib
 import ctypes
 import fcntl
+import functools
 import glob
 import itertools
 import os
@@ -33,6 +35,21 @@ timeouts.dump_on_subprocess_timeout()
 def find_faketime():
     """Returns the library that fakes the time of day, or None."""
     return next(iter(glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")), None)
+
+
+@functools.cache
+def faketime_shared():
+    """Returns a value for FAKETIME_SHARED: the names of a semaphore that never blocks, and of shared memory.
+
+    By default, libfaketime gives a keeper and its descendants one lock, which each takes when it starts and in every
+    stat(). If one is killed while it holds the lock, the others hang. Clocks that only have an offset need no lock.
+    """
+    name = f"coppice-test-{uuid.uuid4().hex}"
+    libc.sem_open(f"/{name}".encode(), os.O_CREAT, 0o600, 1_000_000)
+    pathlib.Path("/dev/shm", name).write_bytes(bytes(4_096))
+    for file in name, f"sem.{name}":
+        atexit.register(pathlib.Path("/dev/shm", file).unlink, missing_ok=True)
+    return f"/{name} /{name}"
 
 
 def free_ports():
@@ -100,11 +117,11 @@ class Node:
         new.rename(self.clock_file) # Readers never see half of it.
 
     def start(self):
-        environment = {**os.environ, "LD_PRELOAD": find_faketime(), "FAKETIME_NO_CACHE": "1",
-                       "FAKETIME_TIMESTAMP_FILE": str(self.clock_file), "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
-        # A process that is killed inside the library's stat() keeps a semaphore that its keeper needs, too.
-        if not self.fakes_time:
-            environment = None
+        environment = None
+        if self.fakes_time:
+            environment = {**os.environ, "LD_PRELOAD": find_faketime(), "FAKETIME_NO_CACHE": "1",
+                           "FAKETIME_TIMESTAMP_FILE": str(self.clock_file), "FAKETIME_DONT_FAKE_MONOTONIC": "1",
+                           "FAKETIME_SHARED": faketime_shared()}
         with open(self.log_file, "ab") as log:
             # A trial that is killed stops nothing, but its processes must not live on.
             self.keeper = subprocess.Popen(
@@ -143,8 +160,6 @@ class Node:
 
     def forget(self):
         code = self.keeper.wait()
-        for name in "faketime_shm_", "sem.faketime_sem_":
-            pathlib.Path(f"/dev/shm/{name}{self.keeper.pid}").unlink(missing_ok=True)
         self.keeper = None
         return code
 
