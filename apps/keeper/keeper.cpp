@@ -413,7 +413,7 @@ private:
   // -- clean up ---------------------------------------------------------------
 
   /// Returns once only those processes of the incarnation are alive that the
-  /// launcher keeps.
+  /// launcher keeps, or when the `cleanup_timeouts` have passed.
   void clean_up() {
     ready_.reset();
     launcher_.await_clearance();

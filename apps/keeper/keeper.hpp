@@ -72,8 +72,9 @@ struct keeper_start {
 /// Takes the lock of the data folder. For each incarnation it forks a node
 /// process, which calls *run_node*; `restart_backoff` judges the result as an
 /// exit code. The next incarnation starts once no process of the last one is
-/// alive, except for commands that the launcher keeps for it. On SIGTERM,
-/// SIGINT and SIGHUP it stops the node with SIGTERM.
+/// alive, except for commands that the launcher keeps for it, and processes
+/// that do not end within the `cleanup_timeouts`. On SIGTERM, SIGINT and SIGHUP
+/// it stops the node with SIGTERM.
 /// @param config The checked configuration.
 /// @param run_node The node. It may start threads and need not return: it dies
 ///                 with the keeper.

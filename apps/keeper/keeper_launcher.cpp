@@ -15,6 +15,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -25,12 +26,6 @@ namespace {
 using namespace std::chrono_literals;
 
 using std::chrono::steady_clock;
-
-/// Time after which a launcher that does not end is considered stuck.
-constexpr auto launcher_patience = 30s;
-
-/// Time after which a killed process that does not end is considered stuck.
-constexpr auto stuck_after = 5s;
 
 /// Describes a process for messages.
 std::string describe_process(pid_t pid) {
@@ -43,8 +38,10 @@ error launcher_failure(const std::string& what) {
 
 } // namespace
 
-keeper_launcher::keeper_launcher(pid_t pid, unique_fd line, waiter wait)
+keeper_launcher::keeper_launcher(pid_t pid, unique_fd line, waiter wait,
+                                 cleanup_timeouts timeouts)
   : wait_(std::move(wait)),
+    timeouts_(timeouts),
     pid_(line ? pid : -1),
     line_(std::move(line)),
     keeps_(line_ && send_word(line_.get(), line_word::renew)) {
@@ -80,7 +77,7 @@ void keeper_launcher::listen() {
 }
 
 void keeper_launcher::await_clearance() {
-  auto deadline = steady_clock::now() + launcher_patience;
+  auto deadline = steady_clock::now() + timeouts_.launcher;
   while (pid_ > 0 && !keeps_ && steady_clock::now() < deadline)
     wait_(deadline);
   if (pid_ <= 0 || keeps_)
@@ -98,20 +95,33 @@ void keeper_launcher::end() {
 
 void keeper_launcher::end_remains() {
   auto begin = steady_clock::now();
-  auto told = false;
-  for (;;) {
-    auto left = kill_descendants();
-    if (left.dying.empty())
-      return leave_alone(left.foreign);
-    auto is_stuck = steady_clock::now() >= begin + stuck_after;
-    if (is_stuck && !std::exchange(told, true))
-      keeper_log("warn",
-                 "waits for " + describe_process(left.dying.front())
-                   + ", which was killed but does not end: it may hang on "
-                     "a disk or a network");
-    if (wait_(steady_clock::now() + 5ms) && is_stuck)
-      return leave_alone(left.foreign);
+  auto warned = false;
+  auto left = kill_descendants();
+  while (auto pending = describe_pending(left)) {
+    auto waited = steady_clock::now() - begin;
+    if (waited >= timeouts_.warning && !std::exchange(warned, true))
+      keeper_log("warn", "waits for " + *pending);
+    auto is_stopping = wait_(steady_clock::now() + 5ms);
+    if (waited >= (is_stopping ? timeouts_.warning : timeouts_.killed)) {
+      keeper_log("error", "stops waiting for " + *pending);
+      break;
+    }
+    left = kill_descendants();
   }
+  stuck_ = std::move(left.dying);
+  leave_alone(left.foreign);
+}
+
+std::optional<std::string>
+keeper_launcher::describe_pending(const survivors& left) const {
+  for (auto pid : left.dying)
+    if (std::ranges::count(stuck_, pid) == 0)
+      return describe_process(pid)
+             + ", which was killed but does not end: it may hang on a disk or "
+               "a network";
+  if (left.is_incomplete)
+    return "processes that it cannot find in /proc, and so cannot kill";
+  return std::nullopt;
 }
 
 void keeper_launcher::leave_alone(const std::vector<pid_t>& foreign) {

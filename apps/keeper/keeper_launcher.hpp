@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "apps/launcher/process_tree.hpp"
 #include "runtime/error.hpp"
 #include "runtime/os/unique_fd.hpp"
 
@@ -10,9 +11,22 @@
 
 #include <chrono>
 #include <functional>
+#include <optional>
+#include <string>
 #include <vector>
 
 namespace coppice {
+
+/// How long a keeper waits while it cleans up after a node.
+struct cleanup_timeouts {
+  /// For the launcher to kill its commands. Then the launcher is killed.
+  std::chrono::milliseconds launcher = std::chrono::seconds{30};
+  /// For killed processes to end, until a warning is logged. A keeper that was
+  /// told to stop waits no longer.
+  std::chrono::milliseconds warning = std::chrono::seconds{5};
+  /// For killed processes to end, until the keeper continues without that.
+  std::chrono::milliseconds killed = std::chrono::seconds{30};
+};
 
 /// The keeper's side of its launcher, which may serve one node after the other.
 class keeper_launcher {
@@ -23,7 +37,8 @@ public:
 
   /// Takes over a launcher that keeps commands, and makes it become this
   /// program. Without a *line* there is none.
-  keeper_launcher(pid_t pid, unique_fd line, waiter wait);
+  keeper_launcher(pid_t pid, unique_fd line, waiter wait,
+                  cleanup_timeouts timeouts = {});
 
   // -- modifiers --------------------------------------------------------------
 
@@ -35,11 +50,12 @@ public:
   void listen();
 
   /// Waits until the launcher has ended, or has killed all that it does not
-  /// keep.
+  /// keep. Kills the launcher if that times out.
   /// @pre Its node is gone.
   void await_clearance();
 
-  /// Ends the launcher, and returns once no command is alive.
+  /// Ends the launcher, and returns once no command is alive, or when waiting
+  /// for that has timed out.
   void end();
 
   /// Closes the socket, which makes the launcher kill all commands and end.
@@ -69,14 +85,20 @@ private:
   /// Kills what a killed launcher left behind: it has become our child.
   void end_remains();
 
+  /// Describes a process that `end_remains` must still wait for, if any.
+  std::optional<std::string> describe_pending(const survivors& left) const;
+
   void leave_alone(const std::vector<pid_t>& foreign);
 
   waiter wait_;
+  cleanup_timeouts timeouts_;
   pid_t pid_ = -1;
   unique_fd line_;
   bool keeps_ = false;
   /// Processes of other users that the log has named.
   std::vector<pid_t> foreign_;
+  /// Killed processes that did not end in time, and are not waited for again.
+  std::vector<pid_t> stuck_;
 };
 
 } // namespace coppice

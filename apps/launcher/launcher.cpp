@@ -97,9 +97,14 @@ public:
   int run() {
     while (state_ != state::ends)
       turn();
-    while (!kill_descendants().dying.empty())
+    // No deadline: a keeper kills this process if it takes too long. Without a
+    // keeper, it must hold the data folder's lock while a command is alive.
+    for (;;) {
+      auto left = kill_descendants();
+      if (left.dying.empty() && !left.is_incomplete)
+        return 0;
       std::this_thread::sleep_for(std::chrono::milliseconds{1});
-    return 0;
+    }
   }
 
 private:

@@ -54,6 +54,16 @@ void add_children(const std::string& thread, std::vector<pid_t>& out) {
     out.push_back(child);
 }
 
+/// Reaps the children that have ended, but not for ever if they keep coming.
+/// @returns Whether the caller may still have children.
+bool reap_children() {
+  constexpr auto max_reaped = 10'000;
+  for (auto i = 0; i < max_reaped; ++i)
+    if (auto pid = waitpid(-1, nullptr, WNOHANG); pid <= 0)
+      return pid == 0;
+  return true;
+}
+
 } // namespace
 
 std::vector<pid_t> children_of(pid_t pid) {
@@ -101,22 +111,14 @@ bool kill_tree(pid_t pid) {
 }
 
 survivors kill_descendants() {
-  for (;;) {
-    pid_t reaped = 0;
-    do {
-      reaped = waitpid(-1, nullptr, WNOHANG);
-    } while (reaped > 0);
-    survivors result;
-    if (reaped < 0)
-      return result; // There is no child.
-    for (auto child : children_of(getpid()))
-      (kill_tree(child) ? result.dying : result.foreign).push_back(child);
-    // The kernel may omit a child while others are ending (proc(5)).
-    if (!result.dying.empty()
-        || (!result.foreign.empty()
-            && children_of(getpid()).size() == result.foreign.size()))
-      return result;
-  }
+  survivors result;
+  if (!reap_children())
+    return result;
+  auto children = children_of(getpid());
+  for (auto child : children)
+    (kill_tree(child) ? result.dying : result.foreign).push_back(child);
+  result.is_incomplete = children.empty() || children_of(getpid()) != children;
+  return result;
 }
 
 std::optional<file_id> file_of(pid_t pid, int fd) {

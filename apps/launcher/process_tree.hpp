@@ -39,11 +39,15 @@ struct survivors {
   std::vector<pid_t> dying;
   /// Not killed: they belong to another user, e.g. after `sudo`.
   std::vector<pid_t> foreign;
+  /// Whether there may be children in neither list: /proc omits some while
+  /// others are ending, and all of them if it cannot be read.
+  bool is_incomplete = false;
 };
 
-/// Kills every descendant of the caller, and reaps those that have ended. Must
-/// be called until nothing is dying: orphans become children of the caller, and
-/// a process may fork while it is killed.
+/// Reaps the children that have ended, and kills every descendant of the caller
+/// once, without waiting. Must be repeated until the result is complete and
+/// nothing is dying: orphans become children of the caller, and a process may
+/// fork while it is killed.
 /// @pre The caller is a child subreaper, and nobody else reaps.
 survivors kill_descendants();
 
