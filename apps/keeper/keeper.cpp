@@ -159,6 +159,7 @@ private:
       = hand_over_({lock_.get(), http_.get(), launcher_.pid(), launcher_.line(),
                     restarts_, last_end_, http_public_.get()});
     signals_ = signal_watch{};
+    reap(); // The signal of a launcher that ended in the meantime is lost.
     trouble_ = std::string{unrenewed}
                + ", because the new one cannot run: " + why.message;
     keeper_log("error", "node " + config_.node.id + ": " + trouble_);

@@ -90,6 +90,8 @@ struct fixture {
       prepare();
       keeper_start start;
       start.http = std::move(http);
+      start.hand_over = hand_over;
+      start.next_adopts = [] { return true; };
       return run_keeper(config, std::move(start),
                         [&](const node_environment& x) {
                           add_line("starts", std::to_string(x.incarnation) + " "
@@ -175,6 +177,8 @@ struct fixture {
   test::temp_folder folder;
   /// Runs in the next keeper before anything else.
   std::function<void()> prepare = [] {};
+  /// See `keeper_start`.
+  std::function<error(keeper_estate)> hand_over;
   node_config config;
   /// Listening socket that the next keeper gets for its node's gateway.
   unique_fd http;
@@ -384,6 +388,25 @@ CAF_TEST(a command outlives its node until the third quick crash) {
   CAF_CHECK(has_logged("may be the cause of the crashes"));
   keeper->signal(SIGTERM);
   CAF_CHECK_EQUAL(keeper->wait(), 0);
+}
+
+CAF_TEST(a launcher that dies during a refused upgrade is noticed) {
+  hand_over = [](const keeper_estate& x) {
+    if (x.launcher > 0)
+      kill(x.launcher, SIGKILL);
+    siginfo_t info{};
+    waitid(P_PID, static_cast<id_t>(x.launcher), &info, WEXITED | WNOWAIT);
+    return error{ec::invalid_argument, "it is refused"};
+  };
+  auto keeper = keep([this](const node_environment& x) {
+    if (starts().size() > 1)
+      return 0;
+    launch(x, folder.path(), "exec sh member.sh", "a note");
+    test::pid_in(path("member"));
+    return int{node_exit::regenerate};
+  });
+  CAF_CHECK_EQUAL(keeper->wait(), 0);
+  CAF_CHECK(has_logged("launcher ended with signal 9"));
 }
 
 CAF_TEST(with the keeper everything dies and then the folder is free) {
