@@ -105,6 +105,7 @@ coppice_add_test(unit.terminal_test FILES browser/terminal_test.mjs
 coppice_add_test(process.lint_test COMMAND scripts/lint_test.py)
 coppice_add_test(process.process_dump_test COMMAND scripts/process_dump_test.py)
 coppice_add_test(process.release_test COMMAND scripts/release_test.py)
+coppice_add_test(process.stages_test COMMAND scripts/stages_test.py)
 coppice_add_test(process.system_headers_test COMMAND scripts/system_headers_test.py)
 coppice_add_test(process.testing_test COMMAND scripts/testing_test.py)
 coppice_add_test(process.version_test
