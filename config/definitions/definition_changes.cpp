@@ -3,6 +3,8 @@
 
 #include "config/definitions/definition_changes.hpp"
 
+#include "runtime/spec/option_fields.hpp"
+
 #include <boost/algorithm/string/join.hpp>
 #include <google/protobuf/util/message_differencer.h>
 
@@ -18,32 +20,17 @@ using google::protobuf::FieldDescriptor;
 using google::protobuf::Message;
 
 /// Returns the key that sets a field in a file.
-std::string key_of(const FieldDescriptor& x) {
-  static const std::map<std::string, std::string> others{
-    {"Environment.archive", "image"},
-    {"Environment.inputs", "setup_input"},
-    {"Environment.login", "image_login"},
-    {"ExecLimits.memory_bytes", "memory"},
-    {"ExecLimits.memory_max_bytes", "memory_max"},
-    {"ExecPayload.argv", "command"},
-    {"ExecPayload.secrets", "secret"},
-    {"RequestPayload.method", "request"},
-    {"RequestPayload.path", "request"},
-    {"Split.count", "split"},
-    {"Split.items", "split"},
-    {"TaskFiles.excludes", "exclude"},
-    {"TaskFiles.inputs", "input"},
-    {"TaskFiles.outputs", "output"},
-    {"TaskResources.ram_bytes", "ram"},
-    {"TaskResources.ram_max_bytes", "ram_max"},
-    {"TaskSpec.labels", "label"},
-    {"TaskSpec.pools", "pool"},
-    {"Timeouts.stall", "stall_timeout"},
-    {"Timeouts.stop", "stop_timeout"},
-    {"Timeouts.total", "timeout"},
-  };
-  auto i = others.find(x.containing_type()->name() + '.' + x.name());
-  return i != others.end() ? i->second : x.name();
+/// @param prefix Path of the field's message in a spec, if it is part of one.
+std::string key_of(const FieldDescriptor& x, const std::string& prefix) {
+  auto key = key_for_field(prefix + x.name());
+  return key.empty() ? x.name() : std::string{key};
+}
+
+/// Returns the prefix for the fields within *x*; each spec starts a new path.
+std::string prefix_within(const FieldDescriptor& x, const std::string& prefix) {
+  return x.message_type() == proto::TaskSpec::descriptor()
+           ? ""
+           : prefix + x.name() + '.';
 }
 
 /// Returns whether the fields within *x* have keys of their own.
@@ -55,7 +42,7 @@ bool has_keys(const FieldDescriptor& x) {
 }
 
 void add_changed_keys(const Message& old, const Message& x,
-                      std::set<std::string>& out) {
+                      const std::string& prefix, std::set<std::string>& out) {
   google::protobuf::util::MessageDifferencer comparison;
   auto& access = *x.GetReflection();
   for (int i = 0; i < x.GetDescriptor()->field_count(); ++i) {
@@ -64,9 +51,10 @@ void add_changed_keys(const Message& old, const Message& x,
       continue;
     if (has_keys(*field))
       add_changed_keys(access.GetMessage(old, field),
-                       access.GetMessage(x, field), out);
+                       access.GetMessage(x, field),
+                       prefix_within(*field, prefix), out);
     else
-      out.insert(key_of(*field));
+      out.insert(key_of(*field, prefix));
   }
 }
 
@@ -75,7 +63,7 @@ void add_changed_keys(const Message& old, const Message& x,
 std::vector<std::string> describe_changes(const Message& old,
                                           const Message& x) {
   std::set<std::string> keys;
-  add_changed_keys(old, x, keys);
+  add_changed_keys(old, x, "", keys);
   if (keys.size() > 1)
     keys.erase("kind"); // It follows from the others.
   if (keys.empty())

@@ -13,8 +13,8 @@
 
 namespace coppice {
 
-/// One option of a task: the only place where it is declared, for `coppice
-/// run`, jobs, `[defaults]` and triggers.
+/// How one option of a task is written, for `coppice run`, jobs, `[defaults]`
+/// and triggers. It also has a row in `option_fields`.
 struct task_option {
   enum class shape : uint8_t {
     single,

@@ -5,12 +5,11 @@
 
 #include "runtime/spec/environment.hpp"
 #include "runtime/spec/label_rules.hpp"
+#include "runtime/spec/option_tables.hpp"
 #include "runtime/spec/payload_check.hpp"
-#include "runtime/spec/pool_rule.hpp"
 #include "runtime/spec/script.hpp"
 #include "runtime/spec/secret_names.hpp"
 #include "runtime/spec/split_spec.hpp"
-#include "runtime/spec/stop_signal.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/spec/task_resources.hpp"
 #include "runtime/text/duration.hpp"
@@ -33,11 +32,8 @@ namespace {
 
 constexpr size_t max_product = 128;
 constexpr size_t max_kind = 64;
-constexpr int max_priority = 9;
 constexpr int max_labels = 16;
-constexpr uint32_t max_weight = 1'000;
 constexpr size_t max_key = 256;
-constexpr size_t max_node_name = 64;
 constexpr size_t max_task_name = 128;
 constexpr uint32_t max_attempts = 1'000;
 
@@ -55,20 +51,6 @@ result<> check_kind_name(std::string_view field, const std::string& name) {
   return ok();
 }
 
-result<> check_priority(const proto::TaskSpec& spec) {
-  if (spec.priority() >= -max_priority && spec.priority() <= max_priority)
-    return ok();
-  return bad_field("priority", "is " + std::to_string(spec.priority())
-                                 + "; it must be from -9 to 9");
-}
-
-result<> check_weight(const proto::TaskSpec& spec) {
-  if (spec.weight() <= max_weight)
-    return ok();
-  return bad_field("weight", "is " + std::to_string(spec.weight())
-                               + "; it must be from 1 to 1000, or 0 for 1");
-}
-
 result<> check_labels(const proto::TaskSpec& spec) {
   auto own = spec.labels_size();
   auto books = spec.has_exec()
@@ -84,9 +66,6 @@ result<> check_labels(const proto::TaskSpec& spec) {
         + (others > 0 ? ", and a script or a node counts as one" : "")
         + (books ? ", as do cpus, ram, gpus or files" : "")
         + (spec.exec().secrets().empty() ? "" : ", as does each secret"));
-  if (!spec.node().empty() && !is_name(spec.node(), max_node_name))
-    return bad_field("node", "is " + in_quotes(spec.node())
-                               + ", which is not the name of a node");
   for (auto i = 0; i < spec.labels_size(); ++i)
     if (auto rule = parse_label_rule(spec.labels(i)); !rule)
       return bad_field("labels[" + std::to_string(i) + "]",
@@ -110,6 +89,14 @@ result<> check_key(const proto::TaskSpec& spec) {
                        + " bytes; at most 256 are allowed, so hash what is "
                          "longer");
   return check_text("idempotency_key", key);
+}
+
+result<> check_options(const proto::TaskSpec& spec) {
+  for (auto& field : option_fields())
+    if (field.check != nullptr)
+      if (auto checked = field.check(spec); !checked)
+        return checked;
+  return ok();
 }
 
 // -- parts that specs and kinds share -----------------------------------------
@@ -354,8 +341,8 @@ result<> check_spec(const proto::TaskSpec& spec, size_t encoded_size,
                        + std::to_string(max_payload)
                        + " are allowed (task.max_payload in the config of the "
                          "managers); put large data into a file and name it");
-  for (auto* check : {check_product, check_priority, check_weight, check_labels,
-                      check_key, check_task_name, check_pools})
+  for (auto* check :
+       {check_product, check_labels, check_key, check_task_name, check_options})
     if (auto checked = check(spec); !checked)
       return checked;
   if (auto checked = check_kind_name("kind", spec.kind()); !checked)
@@ -364,8 +351,6 @@ result<> check_spec(const proto::TaskSpec& spec, size_t encoded_size,
   if (!kind)
     return unknown_kind(spec.kind(), kinds);
   if (auto checked = check_timeouts("timeouts", spec.timeouts()); !checked)
-    return checked;
-  if (auto checked = check_stop(spec); !checked)
     return checked;
   if (auto checked = check_start(spec); !checked)
     return checked;

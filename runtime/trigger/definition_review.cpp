@@ -11,6 +11,7 @@
 #include "runtime/flow/task_warnings.hpp"
 #include "runtime/spec/item_list.hpp"
 #include "runtime/spec/kind_table.hpp"
+#include "runtime/spec/option_fields.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/split_spec.hpp"
 #include "runtime/spec/task_files.hpp"
@@ -20,7 +21,6 @@
 #include "runtime/trigger/firing_place.hpp"
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
 namespace coppice {
@@ -34,40 +34,6 @@ error mistake(const std::string& key, const std::string& what) {
 }
 
 // -- refusals -----------------------------------------------------------------
-
-/// Says with the keys of a file what `check_spec` says with the fields of a
-/// spec.
-error in_words_of_file(const error& x) {
-  constexpr std::array<std::pair<std::string_view, const char*>, 19> keys{{
-    {"labels", "label"},
-    {"pools", "pool"},
-    {"node", "node"},
-    {"kind", "kind"},
-    {"retry.backoff", "backoff"},
-    {"exec.argv", "command"},
-    {"exec.script", "script"},
-    {"exec.env", "env"},
-    {"exec.folder", "folder"},
-    {"exec.limits.memory_bytes", "memory"},
-    {"exec.limits.memory_max_bytes", "memory_max"},
-    {"exec.resources.ram_bytes", "ram"},
-    {"exec.resources.ram_max_bytes", "ram_max"},
-    {"exec.resources.gpus", "gpus"},
-    {"exec.files.inputs", "input"},
-    {"exec.files.outputs", "output"},
-    {"exec.files.excludes", "exclude"},
-    {"request.", "request"},
-    {"split.max_failed", "max_failed"},
-  }};
-  for (auto [field, key] : keys)
-    if (x.message.starts_with(field))
-      return mistake(key, field == "request."
-                            ? x.message
-                            : x.message.substr(x.message.find(' ') + 1));
-  return x.message.starts_with("setup") || x.message.starts_with("image")
-           ? x
-           : mistake("kind", x.message);
-}
 
 /// Runs the checks of a submit, with a harmless value for each placeholder.
 result<> check_sample_task(proto::TaskSpec x, bool has_pieces) {
@@ -86,7 +52,7 @@ result<> check_sample_task(proto::TaskSpec x, bool has_pieces) {
   static const auto built_in = built_in_kinds();
   if (built_in.find(x.kind())) {
     auto okay = check_spec(x, 0, max_filled_bytes, built_in);
-    return okay ? okay : in_words_of_file(okay.error());
+    return okay ? okay : with_option_keys(okay.error());
   }
   // A worker may bring the kind later, with any defaults.
   proto::KindInfo any;
@@ -96,7 +62,7 @@ result<> check_sample_task(proto::TaskSpec x, bool has_pieces) {
   kind_table kinds;
   kinds.add(any);
   auto okay = check_spec(x, 0, max_filled_bytes, kinds);
-  return okay ? okay : in_words_of_file(okay.error());
+  return okay ? okay : with_option_keys(okay.error());
 }
 
 result<> check_arguments(const proto::FlowJob& x, const proto::Flow& inner) {

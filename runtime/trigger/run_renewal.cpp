@@ -6,6 +6,7 @@
 #include "runtime/flow/flow_plan.hpp"
 #include "runtime/flow/flow_start.hpp"
 #include "runtime/flow/nested_flows.hpp"
+#include "runtime/spec/option_fields.hpp"
 #include "runtime/stable_hash.hpp"
 #include "runtime/text/spelling.hpp"
 #include "runtime/trigger/firing.hpp"
@@ -190,33 +191,6 @@ private:
   /// The latest flows, with their jobs in the order of the run.
   std::map<std::string, proto::Flow> flows_;
 };
-
-/// Clears what says where and how long a task runs, but not what it does.
-void keep_only_work(proto::TaskSpec& x) {
-  x.clear_priority();
-  x.clear_labels();
-  x.clear_pools();
-  x.clear_node();
-  x.clear_weight();
-  x.clear_timeouts();
-  x.clear_retry();
-  x.clear_not_before();
-  x.clear_delay();
-  if (x.has_exec()) {
-    auto& exec = *x.mutable_exec();
-    exec.clear_limits();
-    exec.clear_resources();
-    exec.clear_stop_signal();
-    exec.clear_preemptible();
-    exec.mutable_files()->clear_resume_every();
-    exec.mutable_files()->clear_outputs();
-  }
-  // The jobs of a nested run are compared when they have their turns.
-  if (x.has_flow()) {
-    x.mutable_flow()->clear_flow();
-    x.mutable_flow()->clear_flows();
-  }
-}
 
 } // namespace
 

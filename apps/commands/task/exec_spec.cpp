@@ -8,14 +8,17 @@
 #include "apps/render/text.hpp"
 #include "config/node/task_options.hpp"
 #include "config/node/values.hpp"
+#include "runtime/spec/option_fields.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/text/duration.hpp"
 #include "runtime/text/text_decoder.hpp"
 #include "runtime/text/utf8.hpp"
 
+#include <algorithm>
 #include <cstdlib>
 #include <ctime>
 #include <filesystem>
+#include <string_view>
 
 namespace coppice {
 
@@ -91,6 +94,40 @@ std::vector<std::string> values_of(const arguments& args,
                                               : args.texts(x.flag());
 }
 
+std::string as_flag(std::string_view key) {
+  auto out = "--" + std::string{key};
+  std::ranges::replace(out, '_', '-');
+  return out;
+}
+
+error missing_requirement(const option_field& x) {
+  std::vector<std::string> flags;
+  for (auto key : x.requires_any)
+    if (!key.empty())
+      flags.push_back(as_flag(key));
+  auto text = as_flag(x.key) + " only works with " + flags[0];
+  for (size_t i = 1; i < flags.size(); ++i)
+    text += (i + 1 == flags.size() ? " or " : ", ") + flags[i];
+  return usage_error(text);
+}
+
+/// Refuses options that do not work together.
+result<> check_combination(const proto::TaskSpec& spec) {
+  if (auto* option = find_unmet_requirement(spec))
+    return option->key == "memory_max" && has_option(spec, "ram")
+             ? usage_error(
+               "--memory-max is for --memory; did you mean --ram-max?")
+             : missing_requirement(*option);
+  auto& asked = spec.exec().resources();
+  if (asked.ram_max_bytes() > 0 && asked.ram_max_bytes() < asked.ram_bytes())
+    return usage_error("--ram-max is less than --ram");
+  if (has_option(spec, "folder") && has_files(spec.exec()))
+    return usage_error(
+      "--folder cannot be used with --input, --output or --resume, whose "
+      "files are in a new folder for each attempt");
+  return ok();
+}
+
 result<> set_options(const arguments& args, proto::TaskSpec& spec) {
   for (auto& option : task_option_table()) {
     auto flag = option.flag();
@@ -104,28 +141,8 @@ result<> set_options(const arguments& args, proto::TaskSpec& spec) {
         return usage_error("--" + flag + ": " + okay.error().message);
     }
   }
-  if (args.has("memory-max") && args.has("ram") && !args.has("memory"))
-    return usage_error("--memory-max is for --memory; did you mean --ram-max?");
-  if (spec.exec().has_limits() && !args.has("memory"))
-    return usage_error(
-      "--memory is missing: a limit that can grow needs a first value");
-  auto& asked = spec.exec().resources();
-  if (asked.ram_max_bytes() > 0 && asked.ram_bytes() == 0)
-    return usage_error("--ram is missing: --ram-max needs a first value");
-  if (asked.ram_max_bytes() > 0 && asked.ram_max_bytes() < asked.ram_bytes())
-    return usage_error("--ram-max is less than --ram");
-  if (args.has("exclude") && !has_files(spec.exec()))
-    return usage_error("--exclude only works with --input or --output");
-  if (args.has("exclude-from") && !args.has("input"))
-    return usage_error("--exclude-from only works with --input");
-  if (args.has("resume-every") && !args.has("resume"))
-    return usage_error("--resume-every only works with --resume");
-  if (args.has("folder") && has_files(spec.exec()))
-    return usage_error(
-      "--folder cannot be used with --input, --output or --resume, whose "
-      "files are in a new folder for each attempt");
   complete_options(spec);
-  return ok();
+  return check_combination(spec);
 }
 
 result<> set_script(const std::string& file, proto::ExecPayload& exec) {
@@ -141,11 +158,17 @@ result<> set_script(const std::string& file, proto::ExecPayload& exec) {
   return ok();
 }
 
+/// Returns whether an option was given whose value a shell may have expanded.
+bool has_patterns(const arguments& args) {
+  return std::ranges::any_of(task_option_table(), [&](auto& option) {
+    std::string_view value = option.value_name;
+    return (value == "PATH" || value == "PATTERN") && args.has(option.flag());
+  });
+}
+
 result<> set_command(const arguments& args, proto::TaskSpec& spec) {
   auto has_script = args.has("script");
-  if (!args.words.empty() && !args.tail.empty()
-      && (args.has("input") || args.has("output") || args.has("exclude")
-          || args.has("resume")))
+  if (!args.words.empty() && !args.tail.empty() && has_patterns(args))
     return usage_error(quote(args.words[0])
                        + " belongs to no option; put patterns in quotes");
   if (!args.words.empty() || (!args.separated && !has_script))

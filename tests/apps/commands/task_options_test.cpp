@@ -7,11 +7,13 @@
 #include "config/definitions/definition_file.hpp"
 #include "runtime/json/proto_json.hpp"
 #include "runtime/spec/kind_table.hpp"
+#include "runtime/spec/option_fields.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "tests/support/temp_folder.hpp"
 
 #include <caf/test/unit_test.hpp>
 
+#include <algorithm>
 #include <fstream>
 #include <map>
 #include <sstream>
@@ -61,15 +63,10 @@ const std::map<std::string, std::string> samples{{"priority", "-3"},
 
 /// Returns the option that *x* only works with; empty if there is none.
 std::string limit_for(const task_option& x) {
-  std::string key = x.key;
-  return key.starts_with("memory_") ? "memory"
-         : key == "ram_max"         ? "ram"
-         : key == "resume_every"    ? "resume"
-         : key == "exclude"         ? "output"
-         : key == "exclude_from"    ? "input"
-         : key == "setup_input"     ? "setup"
-         : key == "image_login"     ? "image"
-                                    : "";
+  auto all = option_fields();
+  auto row = std::ranges::find(all, x.key, &option_field::key);
+  CAF_REQUIRE(row != all.end());
+  return std::string{row->requires_any[0]};
 }
 
 std::string value_of_limit(const task_option& x) {
@@ -122,6 +119,7 @@ CAF_TEST(each option gives the same spec in all four places) {
   for (auto& x : task_option_table()) {
     auto spec = from_command_line(x, samples.at(x.key));
     CAF_CHECK(check_spec(spec, 0, 1'000, built_in_kinds()).has_value());
+    CAF_CHECK(has_option(spec, x.key));
     auto wanted = to_json(spec);
     CAF_CHECK(wanted != without);
     auto line = line_of(x, samples.at(x.key));
@@ -132,6 +130,23 @@ CAF_TEST(each option gives the same spec in all four places) {
       auto found = to_json(from_file(text));
       CAF_CHECK_EQUAL(found, wanted);
     }
+  }
+}
+
+CAF_TEST(the command line refuses an option without the one it requires) {
+  boost::program_options::options_description known;
+  declare_run_options(known);
+  for (auto& x : task_option_table()) {
+    if (limit_for(x).empty())
+      continue;
+    auto flag = "--" + x.flag();
+    auto spec
+      = exec_spec(parse_arguments(
+                    {flag + "=" + samples.at(x.key), "--", "true"}, known, true)
+                    .value());
+    CAF_REQUIRE(!spec);
+    CAF_CHECK(spec.error().message.starts_with(flag + " only works with --"
+                                               + limit_for(x)));
   }
 }
 

@@ -1,0 +1,119 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "runtime/spec/option_tables.hpp"
+
+#include "runtime/spec/payload_check.hpp"
+#include "runtime/spec/pool_rule.hpp"
+#include "runtime/spec/stop_signal.hpp"
+#include "runtime/text/name_rule.hpp"
+#include "runtime/text/spelling.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+
+namespace coppice {
+
+namespace {
+
+constexpr int max_priority = 9;
+constexpr uint32_t max_weight = 1'000;
+constexpr size_t max_node_name = 64;
+
+result<> check_priority(const proto::TaskSpec& spec) {
+  if (spec.priority() >= -max_priority && spec.priority() <= max_priority)
+    return ok();
+  return bad_field("priority", "is " + std::to_string(spec.priority())
+                                 + "; it must be from -9 to 9");
+}
+
+result<> check_weight(const proto::TaskSpec& spec) {
+  if (spec.weight() <= max_weight)
+    return ok();
+  return bad_field("weight", "is " + std::to_string(spec.weight())
+                               + "; it must be from 1 to 1000, or 0 for 1");
+}
+
+result<> check_node(const proto::TaskSpec& spec) {
+  if (spec.node().empty() || is_name(spec.node(), max_node_name))
+    return ok();
+  return bad_field("node", "is " + in_quotes(spec.node())
+                             + ", which is not the name of a node");
+}
+
+constexpr bool same_result = false;
+constexpr bool other_result = true;
+
+// clang-format off
+constexpr option_field option_field_rows[] = {
+  // What it runs.
+  {"kind",          "kind",                         other_result},
+  {"command",       "exec.argv",                    other_result},
+  {"script",        "exec.script",                  other_result},
+  {"request",       "request.method",               other_result},
+  {"request",       "request.path",                 other_result},
+  {"body",          "request.body",                 other_result},
+  {"text",          "text",                         other_result},
+  {"split",         "split.count",                  other_result},
+  {"split",         "split.items",                  other_result},
+  {"max_failed",    "split.max_failed",             other_result},
+  // Where and when it runs.
+  {"priority",      "priority",                     same_result, {}, check_priority},
+  {"label",         "labels",                       same_result},
+  {"node",          "node",                         same_result, {}, check_node},
+  {"weight",        "weight",                       same_result, {}, check_weight},
+  {"pool",          "pools",                        same_result, {}, check_pools},
+  {"",              "not_before",                   same_result},
+  {"",              "delay",                        same_result},
+  // Retries and timeouts.
+  {"",              "retry",                        same_result},
+  {"attempts",      "retry.attempts",               same_result},
+  {"backoff",       "retry.backoff",                same_result},
+  {"max_backoff",   "retry.max_backoff",            same_result},
+  {"final_errors",  "retry.final_errors",           same_result},
+  {"",              "timeouts",                     same_result},
+  {"timeout",       "timeouts.total",               same_result},
+  {"stall_timeout", "timeouts.stall",               same_result},
+  {"no_answer",     "timeouts.no_answer",           same_result},
+  // Resources.
+  {"",              "exec.resources",               same_result},
+  {"cpus",          "exec.resources.cpus",          same_result},
+  {"ram",           "exec.resources.ram_bytes",     same_result},
+  {"ram_max",       "exec.resources.ram_max_bytes", same_result, {"ram"}},
+  {"gpus",          "exec.resources.gpus",          same_result},
+  {"",              "exec.limits",                  same_result},
+  {"memory",        "exec.limits.memory_bytes",     same_result},
+  {"memory_max",    "exec.limits.memory_max_bytes", same_result, {"memory"}},
+  {"memory_growth", "exec.limits.memory_growth",    same_result, {"memory"}},
+  // Files.
+  {"input",         "exec.files.inputs",            other_result},
+  {"output",        "exec.files.outputs",           same_result},
+  {"exclude",       "exec.files.excludes",          other_result, {"input", "output", "resume"}},
+  {"exclude_from",  "exec.files.exclude_from",      other_result, {"input"}},
+  {"resume",        "exec.files.resume",            other_result},
+  {"resume_every",  "exec.files.resume_every",      same_result, {"resume"}},
+  // Stopping.
+  {"stop_signal",   "exec.stop_signal",             same_result, {}, check_stop},
+  {"stop_timeout",  "timeouts.stop",                same_result},
+  {"preemptible",   "exec.preemptible",             same_result},
+  // The environment of a command.
+  {"env",           "exec.env",                     other_result},
+  {"secret",        "exec.secrets",                 other_result},
+  {"folder",        "exec.folder",                  other_result},
+  {"stdin",         "exec.stdin",                   other_result},
+  {"setup",         "exec.runs_in.setup",           other_result},
+  {"setup_input",   "exec.runs_in.inputs",          other_result, {"setup"}},
+  {"image",         "exec.runs_in.image",           other_result},
+  {"image",         "exec.runs_in.archive",         other_result},
+  {"image_login",   "exec.runs_in.login",           other_result, {"image"}},
+};
+// clang-format on
+
+} // namespace
+
+std::span<const option_field> option_fields() {
+  return option_field_rows;
+}
+
+} // namespace coppice

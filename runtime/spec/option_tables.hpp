@@ -1,0 +1,38 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/task.pb.h"
+#include "runtime/error.hpp"
+
+#include <array>
+#include <span>
+#include <string_view>
+
+// The tables that describe the options of a task. Their values are parsed in
+// config/node/task_options.cpp.
+
+namespace coppice {
+
+/// A field of a spec, and the option that sets it.
+struct option_field {
+  /// As in definition files; empty if no key sets this field. An option that
+  /// sets several fields has a row for each.
+  std::string_view key;
+  /// Path in the spec: `exec.files.outputs`. Errors about the field begin with
+  /// it.
+  std::string_view path;
+  /// Whether another value makes it different work. If not, a job keeps its
+  /// checkpoint when its run is retried with another value.
+  bool changes_result = true;
+  /// Keys of the options that it works with. One of them must be set.
+  std::array<std::string_view, 3> requires_any{};
+  /// Called by `check_spec`, whether or not the field is set. Null if any value
+  /// is valid, or if it is checked with the message that contains it.
+  result<> (*check)(const proto::TaskSpec&) = nullptr;
+};
+
+std::span<const option_field> option_fields();
+
+} // namespace coppice
