@@ -2,8 +2,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "runtime/dispatch/dispatcher.hpp"
-#include "runtime/spec/environment.hpp"
-#include "runtime/spec/secret_names.hpp"
+#include "runtime/spec/capabilities.hpp"
 
 #include <algorithm>
 #include <string>
@@ -99,32 +98,13 @@ std::string to_string(const why_waiting& x) {
                : "none of the " + workers_text(x.workers, "connected")
                    + " runs " + kind;
     case why_waiting::cause::no_such_labels:
-      if (x.rule == runs_scripts_label)
-        return "no connected worker runs scripts; upgrade the workers";
-      if (x.rule == moves_files_label)
-        return "no connected worker can fetch and store files; upgrade the "
-               "workers";
-      if (x.rule == preempts_label)
-        return "no connected worker knows --preemptible; upgrade one";
-      if (x.rule == resumes_label)
-        return "no connected worker knows --resume, --stop-signal and "
-               "--stop-timeout; upgrade the workers";
-      if (x.rule == books_resources_label)
-        return "no connected worker knows cpus, ram and gpus; upgrade the "
-               "workers";
+      if (auto text = describe_missing_capability(x.rule))
+        return *text;
       if (x.rule.starts_with(node_label_prefix)
           && x.rule.find(',') == std::string::npos)
         return "it is for the node " + x.rule.substr(node_label_prefix.size())
                + ", which is not connected, takes no tasks, or does not run "
                + kind;
-      if (x.rule.starts_with(tool_label_prefix)
-          && x.rule.find(',') == std::string::npos)
-        return describe_lacking_tool(x.rule);
-      if (x.rule.starts_with(secret_label_prefix)
-          && x.rule.find(',') == std::string::npos)
-        return "no connected worker has the secret "
-               + x.rule.substr(secret_label_prefix.size())
-               + "; put that file into worker.secrets, and regenerate the node";
       return "no connected worker that runs " + kind
              + " has the labels it asks for: " + x.rule;
     case why_waiting::cause::too_heavy:

@@ -3,9 +3,12 @@
 
 #include "runtime/spec/option_tables.hpp"
 
+#include "runtime/spec/label_rules.hpp"
 #include "runtime/spec/payload_check.hpp"
 #include "runtime/spec/pool_rule.hpp"
 #include "runtime/spec/stop_signal.hpp"
+#include "runtime/spec/task_files.hpp"
+#include "runtime/spec/task_resources.hpp"
 #include "runtime/text/name_rule.hpp"
 #include "runtime/text/spelling.hpp"
 
@@ -108,12 +111,35 @@ constexpr option_field option_field_rows[] = {
   {"image",         "exec.runs_in.archive",         other_result},
   {"image_login",   "exec.runs_in.login",           other_result, {"image"}},
 };
+
+constexpr worker_capability capability_rows[] = {
+  {preempts_label,
+   [](auto& x) { return x.exec().preemptible(); },
+   "no connected worker knows --preemptible; upgrade one"},
+  {resumes_label,
+   has_resume_options,
+   "no connected worker knows --resume, --stop-signal and --stop-timeout; "
+   "upgrade the workers"},
+  {moves_files_label,
+   [](auto& x) { return x.has_exec() && uses_files(x); },
+   "no connected worker can fetch and store files; upgrade the workers"},
+  {books_resources_label,
+   asks_for_resources,
+   "no connected worker knows cpus, ram and gpus; upgrade the workers"},
+  {runs_scripts_label,
+   [](auto& x) { return !x.exec().script().empty(); },
+   "no connected worker runs scripts; upgrade the workers"},
+};
 // clang-format on
 
 } // namespace
 
 std::span<const option_field> option_fields() {
   return option_field_rows;
+}
+
+std::span<const worker_capability> worker_capabilities() {
+  return capability_rows;
 }
 
 } // namespace coppice

@@ -35,4 +35,18 @@ struct option_field {
 
 std::span<const option_field> option_fields();
 
+/// A feature of workers that older versions do not have.
+struct worker_capability {
+  /// Workers announce it as this label, and classes of tasks require it. It is
+  /// stored and sent, so it never changes.
+  std::string_view label;
+  bool (*is_needed_by)(const proto::TaskSpec&);
+  /// Why a task waits if no worker has it.
+  std::string_view if_missing;
+};
+
+/// Returns the capabilities of this version's workers, newest first. A worker
+/// that has one has all older ones.
+std::span<const worker_capability> worker_capabilities();
+
 } // namespace coppice

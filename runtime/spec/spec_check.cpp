@@ -3,12 +3,11 @@
 
 #include "runtime/spec/spec_check.hpp"
 
-#include "runtime/spec/environment.hpp"
+#include "runtime/spec/capabilities.hpp"
 #include "runtime/spec/label_rules.hpp"
 #include "runtime/spec/option_tables.hpp"
 #include "runtime/spec/payload_check.hpp"
 #include "runtime/spec/script.hpp"
-#include "runtime/spec/secret_names.hpp"
 #include "runtime/spec/split_spec.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/spec/task_resources.hpp"
@@ -23,6 +22,7 @@
 #include <google/protobuf/wire_format_lite.h>
 
 #include <algorithm>
+#include <iterator>
 #include <optional>
 #include <string>
 
@@ -285,21 +285,7 @@ std::vector<std::string> label_rules_of(const proto::TaskSpec& spec) {
   std::vector<std::string> out{spec.labels().begin(), spec.labels().end()};
   if (!spec.node().empty())
     out.push_back(std::string{node_label_prefix} + spec.node());
-  if (spec.exec().preemptible())
-    out.emplace_back(preempts_label);
-  else if (has_resume_options(spec))
-    out.emplace_back(resumes_label);
-  else if (spec.has_exec() && uses_files(spec))
-    out.emplace_back(moves_files_label);
-  else if (spec.has_exec() && asks_for_resources(spec))
-    out.emplace_back(books_resources_label);
-  else if (!spec.exec().script().empty())
-    out.emplace_back(runs_scripts_label);
-  if (spec.exec().has_runs_in())
-    std::ranges::move(labels_for(spec.exec().runs_in()),
-                      std::back_inserter(out));
-  for (auto& name : spec.exec().secrets())
-    out.push_back(std::string{secret_label_prefix} + name);
+  std::ranges::move(capabilities_needed_by(spec), std::back_inserter(out));
   return out;
 }
 

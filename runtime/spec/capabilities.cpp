@@ -1,0 +1,45 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "runtime/spec/capabilities.hpp"
+
+#include "runtime/spec/environment.hpp"
+#include "runtime/spec/option_tables.hpp"
+#include "runtime/spec/secret_names.hpp"
+
+#include <algorithm>
+#include <iterator>
+
+namespace coppice {
+
+std::vector<std::string> capabilities_needed_by(const proto::TaskSpec& x) {
+  std::vector<std::string> out;
+  auto all = worker_capabilities();
+  // The newest one implies the others.
+  auto newest
+    = std::ranges::find_if(all, [&](auto& y) { return y.is_needed_by(x); });
+  if (newest != all.end())
+    out.emplace_back(newest->label);
+  if (x.exec().has_runs_in())
+    std::ranges::move(labels_for(x.exec().runs_in()), std::back_inserter(out));
+  for (auto& name : x.exec().secrets())
+    out.push_back(std::string{secret_label_prefix} + name);
+  return out;
+}
+
+std::optional<std::string> describe_missing_capability(std::string_view label) {
+  for (auto& capability : worker_capabilities())
+    if (label == capability.label)
+      return std::string{capability.if_missing};
+  if (label.find(',') != std::string_view::npos)
+    return std::nullopt;
+  if (label.starts_with(tool_label_prefix))
+    return describe_lacking_tool(label);
+  if (label.starts_with(secret_label_prefix))
+    return "no connected worker has the secret "
+           + std::string{label.substr(secret_label_prefix.size())}
+           + "; put that file into worker.secrets, and regenerate the node";
+  return std::nullopt;
+}
+
+} // namespace coppice

@@ -1,0 +1,25 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/task.pb.h"
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+// What a task needs from a worker apart from the user's label rules: a row of
+// `worker_capabilities`, a tool for its environment, and its secrets.
+
+namespace coppice {
+
+/// Returns the labels that a worker must have to run *x*.
+std::vector<std::string> capabilities_needed_by(const proto::TaskSpec& x);
+
+/// Returns why a task waits if no worker has *label*, and what to do; `nullopt`
+/// unless it is a single label of a capability, a tool or a secret.
+std::optional<std::string> describe_missing_capability(std::string_view label);
+
+} // namespace coppice
