@@ -9,6 +9,7 @@
 #include "runtime/dispatch/offer_messages.hpp"
 #include "runtime/health/node_rules.hpp"
 #include "runtime/os/log.hpp"
+#include "runtime/spec/class_labels.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/task_resources.hpp"
 #include "storage/query/task_query.hpp"
@@ -114,8 +115,9 @@ void job_scheduler_state::learn_class(uint32_t number) {
 void job_scheduler_state::add_class(uint32_t number, const class_needs& needs) {
   if (!classes.try_emplace(needs, number).second)
     return;
-  queue.define_class(number, needs.kind, needs.labels, needs.size, needs.pools);
-  if (std::ranges::count(needs.labels, preempts_label) > 0)
+  auto rules = unpack_class_labels(needs.labels);
+  queue.define_class(number, needs.kind, rules, needs.size, needs.pools);
+  if (std::ranges::count(rules, preempts_label) > 0)
     preemptible.classes.emplace(number, needs.size);
 }
 

@@ -11,6 +11,7 @@
 #include "runtime/files/file_object.hpp"
 #include "runtime/flow/flow_start.hpp"
 #include "runtime/share/owner.hpp"
+#include "runtime/spec/class_labels.hpp"
 #include "runtime/spec/pool_rule.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/split_spec.hpp"
@@ -28,7 +29,8 @@ namespace coppice {
 namespace {
 
 job_scheduler_state::class_needs needs_of(const proto::TaskSpec& x) {
-  job_scheduler_state::class_needs out{x.kind(), label_rules_of(x), size_of(x)};
+  job_scheduler_state::class_needs out{
+    x.kind(), pack_class_labels(label_rules_of(x)), size_of(x)};
   std::sort(out.labels.begin(), out.labels.end());
   for (auto& pool : pools_of(x))
     out.pools.push_back({pool.name(), pool.places()});

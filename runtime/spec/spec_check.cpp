@@ -4,13 +4,12 @@
 #include "runtime/spec/spec_check.hpp"
 
 #include "runtime/spec/capabilities.hpp"
+#include "runtime/spec/class_labels.hpp"
 #include "runtime/spec/label_rules.hpp"
 #include "runtime/spec/option_tables.hpp"
 #include "runtime/spec/payload_check.hpp"
 #include "runtime/spec/script.hpp"
 #include "runtime/spec/split_spec.hpp"
-#include "runtime/spec/task_files.hpp"
-#include "runtime/spec/task_resources.hpp"
 #include "runtime/text/duration.hpp"
 #include "runtime/text/message_text.hpp"
 #include "runtime/text/name_rule.hpp"
@@ -52,26 +51,31 @@ result<> check_kind_name(std::string_view field, const std::string& name) {
 }
 
 result<> check_labels(const proto::TaskSpec& spec) {
-  auto own = spec.labels_size();
-  auto books = spec.has_exec()
-               && (asks_for_resources(spec) || uses_files(spec)
-                   || has_resume_options(spec));
-  auto others = (spec.node().empty() ? 0 : 1)
-                + (spec.exec().script().empty() && !books ? 0 : 1)
-                + spec.exec().secrets_size();
-  if (own + others > max_labels)
-    return bad_field(
-      "labels",
-      "has " + std::to_string(own) + " rules; at most 16 are allowed"
-        + (others > 0 ? ", and a script or a node counts as one" : "")
-        + (books ? ", as do cpus, ram, gpus or files" : "")
-        + (spec.exec().secrets().empty() ? "" : ", as does each secret"));
+  if (spec.labels_size() > max_labels)
+    return bad_field("labels", "has " + std::to_string(spec.labels_size())
+                                 + " rules; at most 16 are allowed");
   for (auto i = 0; i < spec.labels_size(); ++i)
     if (auto rule = parse_label_rule(spec.labels(i)); !rule)
       return bad_field("labels[" + std::to_string(i) + "]",
                        "is " + in_quotes(spec.labels(i))
                          + ", which is not a rule; " + rule.error().message);
   return ok();
+}
+
+/// Checks that the class of the task can be stored. Names the field that takes
+/// more of the space.
+result<> check_class_size(const proto::TaskSpec& spec) {
+  if (spec.labels().empty() && spec.exec().secrets().empty())
+    return ok();
+  auto size = packed_size(label_rules_of(spec));
+  if (size <= max_packed_label_bytes)
+    return ok();
+  auto labels = packed_size({spec.labels().begin(), spec.labels().end()});
+  return bad_field(2 * labels > size ? "labels" : "exec.secrets",
+                   "is too long: label rules, node and names of secrets take "
+                     + std::to_string(size) + " bytes together; at most "
+                     + std::to_string(max_packed_label_bytes)
+                     + " are allowed, so use fewer or shorter ones");
 }
 
 result<> check_task_name(const proto::TaskSpec& spec) {
@@ -345,7 +349,9 @@ result<> check_spec(const proto::TaskSpec& spec, size_t encoded_size,
   if (auto checked = check_pauses("retry", effective_retry(spec, *kind));
       !checked)
     return checked;
-  return check_split(spec, max_payload);
+  if (auto checked = check_split(spec, max_payload); !checked)
+    return checked;
+  return check_class_size(spec);
 }
 
 } // namespace coppice

@@ -3,6 +3,7 @@
 
 #include "runtime/spec/submit_item.hpp"
 
+#include "runtime/spec/class_labels.hpp"
 #include "runtime/spec/pool_rule.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/split_spec.hpp"
@@ -19,7 +20,7 @@ namespace coppice {
 void describe_spec(const proto::TaskSpec& x, proto::SubmitCommand::Item& out) {
   out.set_kind(x.kind());
   out.set_priority(x.priority());
-  for (auto& rule : label_rules_of(x))
+  for (auto& rule : pack_class_labels(label_rules_of(x)))
     out.add_labels(std::move(rule));
   auto size = size_of(x);
   if (size.slots > 1)

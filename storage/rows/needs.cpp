@@ -3,6 +3,7 @@
 
 #include "storage/rows/needs.hpp"
 
+#include "runtime/spec/class_labels.hpp"
 #include "runtime/spec/environment.hpp"
 #include "runtime/spec/label_rules.hpp"
 #include "runtime/spec/secret_names.hpp"
@@ -14,7 +15,7 @@ namespace coppice {
 void need_table::add(const proto::ClassRow& x, uint64_t tasks) {
   proto::Need out;
   // Any new worker has the features that the other marked labels ask for.
-  for (auto& rule : x.labels())
+  for (auto& rule : unpack_class_labels({x.labels().begin(), x.labels().end()}))
     if (!rule.starts_with('@') || rule.starts_with(node_label_prefix)
         || rule.starts_with(secret_label_prefix)
         || rule.starts_with(tool_label_prefix))

@@ -359,6 +359,25 @@ CAF_TEST(labels decide who gets a task) {
   CAF_CHECK_EQUAL(special->got.size(), 1u);
 }
 
+CAF_TEST(a task with more than 16 rules needs a worker that meets them all) {
+  auto spec = noop();
+  spec.set_node("n1");
+  for (auto i = 0; i < 16; ++i)
+    spec.add_labels("rule=" + std::to_string(i));
+  submit(spec);
+  auto w = make_worker("n1");
+  w->labels = {spec.labels().begin() + 1, spec.labels().end()};
+  hello(w);
+  pull(w, 4);
+  CAF_CHECK(w->got.empty());
+  w->labels.push_back(spec.labels(0));
+  hello(w); // Labels are read once for each connection.
+  pull(w, 4);
+  CAF_CHECK_EQUAL(w->got.size(), 1u);
+  submit(spec);
+  CAF_CHECK_EQUAL(w->got.size(), 2u);
+}
+
 CAF_TEST(a heavy task is given as many slots as it weighs) {
   auto heavy = noop();
   heavy.set_weight(3);

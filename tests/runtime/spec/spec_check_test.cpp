@@ -130,6 +130,35 @@ CAF_TEST(labels are at most 16 rules) {
   refuses(exec, "labels has 17 rules; at most 16");
 }
 
+CAF_TEST(a node and capabilities and secrets use up no label rules) {
+  for (auto i = 0; i < 16; ++i)
+    exec.add_labels("zone!=" + std::to_string(i));
+  for (auto i = 0; i < 100; ++i)
+    exec.mutable_exec()->add_secrets("S" + std::to_string(i));
+  exec.set_node("n");
+  exec.mutable_exec()->set_script("ls");
+  accepts(exec);
+  exec.add_labels("gpu=yes");
+  refuses(exec, "labels has 17 rules; at most 16 are allowed");
+}
+
+CAF_TEST(the longest label rules leave space for capabilities) {
+  for (auto key = 'a'; key < 'a' + 16; ++key)
+    exec.add_labels(std::string(64, key) + "!=" + std::string(128, 'v'));
+  exec.mutable_exec()->set_preemptible(true);
+  exec.mutable_exec()->mutable_runs_in()->set_image("r.example/a");
+  accepts(exec);
+  exec.mutable_exec()->add_secrets("PASSWORD");
+  refuses(exec, "labels is too long: label rules, node and names of secrets "
+                "take 3171 bytes together; at most 3168");
+}
+
+CAF_TEST(too many secrets are not blamed on labels) {
+  for (auto i = 0; i < 300; ++i)
+    exec.mutable_exec()->add_secrets("S" + std::to_string(i));
+  refuses(exec, "exec.secrets is too long");
+}
+
 CAF_TEST(a key has at most 256 bytes of text) {
   accepts(with([](spec& x) { x.set_idempotency_key(std::string(256, 'k')); }));
   refuses(with([](spec& x) { x.set_idempotency_key(std::string(257, 'k')); }),
