@@ -4,6 +4,7 @@
 #include "config/definitions/trigger_keys.hpp"
 
 #include "config/definitions/task_keys.hpp"
+#include "runtime/spec/option_fields.hpp"
 
 #include <algorithm>
 #include <array>
@@ -62,6 +63,18 @@ toml_reader::key_readers schedule_keys(toml_reader& in, proto::Schedule& to) {
   };
 }
 
+/// Refuses the options in the section of a trigger that starts a flow.
+void refuse_task_options(toml_reader& in, const std::string& path,
+                         const toml_value& section,
+                         const proto::TaskSpec& task) {
+  constexpr auto why
+    = "this trigger starts a flow; set this option in the file of the flow";
+  for (auto& x : section.items)
+    if (has_option(task, x.name))
+      return in.refuse(path + "." + x.name, x, why);
+  in.refuse(path, section, why);
+}
+
 void read_trigger(toml_reader& in, const std::string& name, const toml_value& x,
                   proto::Trigger& out) {
   out.set_name(name);
@@ -78,9 +91,7 @@ void read_trigger(toml_reader& in, const std::string& name, const toml_value& x,
     // The jobs of a flow have labels of their own.
     out.mutable_schedule()->mutable_labels()->Swap(task.mutable_labels());
     if (task.ByteSizeLong() > 0 && !out.flow().empty())
-      in.refuse("trigger." + name, x,
-                "this trigger starts a flow; set these options in the file of "
-                "the flow");
+      refuse_task_options(in, "trigger." + name, x, task);
     out.clear_task();
   }
 }

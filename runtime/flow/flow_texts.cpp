@@ -5,6 +5,7 @@
 
 #include "runtime/fill/payload_texts.hpp"
 #include "runtime/fill/placeholders.hpp"
+#include "runtime/spec/option_fields.hpp"
 #include "runtime/spec/task_files.hpp"
 
 namespace coppice {
@@ -18,7 +19,9 @@ void visit_job_texts(const proto::FlowJob& x, const flow_text_visitor& visit) {
     visit(key + ".with." + name, text, false);
   auto task = x.task();
   for_each_text(task, [&](const char* field, std::string& text) {
-    visit(key, with_plain_names(field, text), is_split(x));
+    auto option = key_for_field(field);
+    visit(option.empty() ? key : key + '.' + std::string{option},
+          with_plain_names(field, text), is_split(x));
   });
 }
 

@@ -205,7 +205,7 @@ result<> check_new_values(const proto::Flow& x) {
   };
   visit_flow_texts(x, check);
   for (auto& job : x.jobs()) {
-    auto key = "jobs." + job.name();
+    auto key = "jobs." + job.name() + ".command";
     // What is no placeholder has been split at its blanks.
     std::string command;
     for (auto& word : job.task().exec().argv())

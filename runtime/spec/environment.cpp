@@ -4,6 +4,7 @@
 #include "runtime/spec/environment.hpp"
 
 #include "runtime/files/file_object.hpp"
+#include "runtime/spec/option_fields.hpp"
 #include "runtime/spec/secret_names.hpp"
 #include "runtime/text/name_rule.hpp"
 #include "runtime/text/spelling.hpp"
@@ -44,7 +45,8 @@ result<> check_setup_files(const proto::Environment& x) {
   for (auto* y : files_of(x))
     if (y->path().empty() || !y->job().empty()
         || (!y->tree().empty() && !is_object_id(y->tree(), object_kind::tree)))
-      return bad_environment("setup", "needs the path of a local file");
+      return bad_environment(key_of_file(x, *y),
+                             "needs the path of a local file");
   return ok();
 }
 

@@ -81,6 +81,13 @@ std::string_view key_for_field(std::string_view path) {
   return found == all.end() ? std::string_view{} : found->key;
 }
 
+const char* key_of_file(const proto::Environment& x,
+                        const proto::FileInput& file) {
+  if (x.has_setup() && &file == &x.setup())
+    return "setup";
+  return x.has_archive() && &file == &x.archive() ? "image" : "setup_input";
+}
+
 bool has_option(const proto::TaskSpec& x, std::string_view key) {
   return !key.empty() && std::ranges::any_of(option_fields(), [&](auto& field) {
     return field.key == key && has_field_at(x, field.path);

@@ -16,6 +16,11 @@ namespace coppice {
 /// Returns the key that sets the field at *path*; empty if there is none.
 std::string_view key_for_field(std::string_view path);
 
+/// Returns the key of the option that names *file*.
+/// @pre It is one of `files_of(x)`.
+const char* key_of_file(const proto::Environment& x,
+                        const proto::FileInput& file);
+
 /// Returns whether the option *key* has a value other than its default in *x*.
 bool has_option(const proto::TaskSpec& x, std::string_view key);
 

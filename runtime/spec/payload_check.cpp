@@ -83,7 +83,7 @@ result<> check_memory(const proto::ExecLimits& x) {
                      "limit grows for the next attempt");
   if (x.memory_bytes() == 0)
     return bad_field("exec.limits.memory_bytes",
-                     "is missing: memory_growth needs an initial limit");
+                     "is missing: a limit that can grow needs a first value");
   if (x.memory_max_bytes() != 0 && x.memory_max_bytes() < x.memory_bytes())
     return bad_field("exec.limits.memory_max_bytes",
                      "is less than exec.limits.memory_bytes");

@@ -21,6 +21,7 @@
 #include "runtime/trigger/firing_place.hpp"
 
 #include <algorithm>
+#include <string_view>
 #include <utility>
 
 namespace coppice {
@@ -65,6 +66,24 @@ result<> check_sample_task(proto::TaskSpec x, bool has_pieces) {
   return okay ? okay : with_option_keys(okay.error());
 }
 
+/// Checks the task of a job. Its `split_files` is one of the inputs in a spec,
+/// so that key is wrong if the error goes away without it.
+result<> check_job_task(const proto::FlowJob& x) {
+  constexpr std::string_view input_key = "input";
+  auto okay = check_sample_task(x.task(), is_split(x));
+  if (okay || !okay.error().message.starts_with(input_key))
+    return okay;
+  auto task = x.task();
+  auto& inputs = *task.mutable_exec()->mutable_files()->mutable_inputs();
+  inputs.erase(std::remove_if(inputs.begin(), inputs.end(),
+                              [](auto& y) { return y.is_split(); }),
+               inputs.end());
+  if (auto rest = check_sample_task(std::move(task), is_split(x));
+      rest || rest.error().message != okay.error().message)
+    okay.error().message.replace(0, input_key.size(), "split_files");
+  return okay;
+}
+
 result<> check_arguments(const proto::FlowJob& x, const proto::Flow& inner) {
   if (auto okay = check_parameter_names(inner, x.with()); !okay)
     return mistake("with", okay.error().message);
@@ -101,7 +120,7 @@ result<> check_new_job(const proto::Flow& flow, const proto::FlowJob& x,
     if (!okay)
       return okay;
   if (x.has_task())
-    return check_sample_task(x.task(), is_split(x));
+    return check_job_task(x);
   if (auto* inner = find(x.flow()))
     if (auto okay = check_arguments(x, *inner); !okay)
       return okay;
@@ -167,8 +186,15 @@ void warn_of_parameters(const proto::Flow& x, warning_list& out) {
   }
 }
 
-constexpr auto idle_exclude
-  = "exclude: has no effect without 'input' or 'output'";
+/// Returns the warning for excludes in a command without files; empty if it has
+/// no excludes.
+std::string idle_exclude(const proto::TaskFiles& x) {
+  if (x.excludes().empty() && x.exclude_from().empty())
+    return {};
+  return x.excludes().empty()
+           ? "exclude_from: has no effect without 'input'"
+           : "exclude: has no effect without 'input' or 'output'";
+}
 
 /// Warns only if no job has files: the patterns may come from the defaults.
 void warn_of_excludes(const proto::Flow& x, warning_list& out) {
@@ -176,9 +202,8 @@ void warn_of_excludes(const proto::Flow& x, warning_list& out) {
                           [](auto& y) { return has_files(y.task().exec()); }))
     return;
   for (auto& job : x.jobs())
-    if (auto& y = job.task().exec().files();
-        y.excludes_size() + y.exclude_from_size() > 0)
-      return out.push_back("jobs." + job.name() + "." + idle_exclude);
+    if (auto text = idle_exclude(job.task().exec().files()); !text.empty())
+      return out.push_back("jobs." + job.name() + "." + text);
 }
 
 constexpr auto idle_period = "resume_every: has no effect without 'resume'";
@@ -281,10 +306,9 @@ std::vector<std::string> warnings_of(const proto::Trigger& x) {
   warn_of_conditions("when", x.schedule().when(), out);
   if (auto okay = check_trigger_dates(x); !okay)
     out.push_back(okay.error().message);
-  if (auto& y = x.task().exec();
-      !has_files(y)
-      && y.files().excludes_size() + y.files().exclude_from_size() > 0)
-    out.emplace_back(idle_exclude);
+  if (auto text = idle_exclude(x.task().exec().files());
+      !text.empty() && !has_files(x.task().exec()))
+    out.push_back(text);
   if (x.has_task() && !x.with().empty())
     out.emplace_back(
       "with: has no effect: only a trigger that starts a flow has it");

@@ -56,6 +56,17 @@ std::string_view time_in(std::string_view key) {
            : std::string_view{};
 }
 
+/// Removes the job of a trigger's task from the key with which *text* begins.
+/// Returns whether the key belongs to that job.
+bool drop_only_job(std::string& text) {
+  auto job = std::string{"jobs."} + only_job;
+  if (!text.starts_with(job))
+    return false;
+  text.erase(0, job.size());
+  text = text.starts_with('.') ? text.substr(1) : "command" + text;
+  return true;
+}
+
 std::string result_of_only_job() {
   return std::string{"{{"} + only_job + ".result}}";
 }
@@ -283,13 +294,12 @@ result<> check_trigger(const proto::Trigger& x, const flow_finder& find) {
     // The user wrote neither this job nor a command line.
     auto text = run.error().message;
     text.resize(std::min(text.size(), text.find(": add -p ")));
-    auto job = std::string{"jobs."} + only_job;
-    if (x.has_task() && text.starts_with(job))
-      text = "command" + text.substr(std::min(text.size(), text.find(':')));
+    if (x.has_task() && drop_only_job(text))
+      return refuse(text);
     // Nobody passes parameters to a flow with a trigger of its own.
     if (x.flow() == x.name())
       return refuse("with: " + text + "; give it a default");
-    return refuse(text.starts_with("command: ") ? text : "with: " + text);
+    return refuse("with: " + text);
   }
   if (is_for_nodes(x) && uses_files(run.value()))
     return refuse(
@@ -314,7 +324,7 @@ result<> check_trigger_dates(const proto::Trigger& x) {
     flow_of(x, nullptr, made);
   auto okay = check_new_values(made);
   if (!okay)
-    okay.error().message.replace(0, okay.error().message.find(':'), "command");
+    drop_only_job(okay.error().message);
   return okay;
 }
 

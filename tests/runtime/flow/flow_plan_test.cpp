@@ -92,11 +92,12 @@ CAF_TEST(a value is there when it is needed) {
   add(x, "c", {"b"}, "{{a.state}} {{b.result}}");
   CAF_CHECK_EQUAL(plan(x), "a b c");
   x.mutable_jobs(0)->mutable_task()->mutable_exec()->add_argv("{{b.result}}");
-  CAF_CHECK_EQUAL(plan(x), "jobs.a: '{{b.result}}' may have no value yet: this "
-                           "job can start before that one has ended");
-  x.mutable_jobs(0)->mutable_task()->mutable_exec()->set_argv(1, "{{dai}}");
   CAF_CHECK_EQUAL(plan(x),
-                  "jobs.a: '{{dai}}' has no value; did you mean 'day'?");
+                  "jobs.a.command: '{{b.result}}' may have no value yet: this "
+                  "job can start before that one has ended");
+  x.mutable_jobs(0)->mutable_task()->mutable_exec()->set_argv(1, "{{dai}}");
+  CAF_CHECK_EQUAL(
+    plan(x), "jobs.a.command: '{{dai}}' has no value; did you mean 'day'?");
   x.mutable_jobs(0)->mutable_task()->mutable_exec()->set_argv(1, "{{piece}}");
   CAF_CHECK(plan(x) != "a b c");
   x.mutable_jobs(0)->set_split("3");
