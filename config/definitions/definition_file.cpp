@@ -5,12 +5,14 @@
 
 #include "config/definitions/flow_keys.hpp"
 #include "config/definitions/trigger_keys.hpp"
+#include "config/node/task_options.hpp"
 #include "runtime/flow/flow_plan.hpp"
 #include "runtime/trigger/definition_review.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "runtime/trigger/schedule.hpp"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 namespace coppice {
@@ -62,23 +64,7 @@ void add_warnings(definition_file& file) {
       add("trigger." + x.name() + "." + text);
 }
 
-} // namespace
-
-error definition_file::locate(const error& x) const {
-  // A missing key has no line, but the default for it does, or else the section
-  // that lacks it.
-  auto key = x.message.substr(0, x.message.find(": "));
-  auto found = lines.find(key);
-  if (found == lines.end() && key.starts_with("jobs."))
-    found = lines.find("defaults" + key.substr(key.rfind('.')));
-  for (; found == lines.end() && !key.empty(); found = lines.find(key))
-    key.resize(key.rfind('.') == std::string::npos ? 0 : key.rfind('.'));
-  auto line = found == lines.end() ? "" : std::to_string(found->second) + ": ";
-  return on_one_line(
-    {x.code, name + ":" + (line.empty() ? " " : line) + x.message});
-}
-
-result<> definition_file::check() const {
+result<> check_definitions(const proto::DefinitionCommand& change) {
   // The cluster may know calendars that the file does not have.
   const proto::Calendar unknown;
   std::map<std::string_view, const proto::Calendar*> own;
@@ -88,20 +74,20 @@ result<> definition_file::check() const {
     auto found = own.find(calendar);
     return found == own.end() ? &unknown : found->second;
   };
-  auto refuse = [this](const std::string& path, const error& x) {
-    return locate({x.code, path + x.message});
+  auto refuse = [](const std::string& path, const error& x) {
+    return error{x.code, path + x.message};
   };
   for (auto& x : change.put_calendars())
     if (auto okay = check_calendar(x); !okay)
-      return locate(okay.error());
+      return okay;
   for (auto& x : change.put()) {
     if (auto plan = plan_flow(x); !plan)
-      return locate(plan.error());
+      return plan.error();
     if (auto okay = check_times(x.trigger(), find); x.has_trigger() && !okay)
       return refuse("trigger.", okay.error());
     if (auto okay = check_new_definition(x, [](auto&) { return nullptr; });
         !okay)
-      return locate(okay.error());
+      return okay;
   }
   for (auto& x : change.put_triggers()) {
     auto path = "trigger." + x.name() + ".";
@@ -117,13 +103,92 @@ result<> definition_file::check() const {
   return ok();
 }
 
+std::string key_in(const error& x) {
+  return x.message.substr(0, x.message.find(": "));
+}
+
+/// Removes the value with a full key, such as `jobs.post.label`.
+void erase_key(toml_value& table, std::string_view key) {
+  auto dot = key.find('.');
+  auto found
+    = std::ranges::find(table.items, key.substr(0, dot), &toml_value::name);
+  if (found == table.items.end())
+    return;
+  if (dot == std::string_view::npos)
+    table.items.erase(found);
+  else
+    erase_key(*found, key.substr(dot + 1));
+}
+
+/// Returns whether a job adds to the option's default instead of replacing it.
+bool extends_default(std::string_view option) {
+  return std::ranges::any_of(task_option_table(), [&](auto& x) {
+    return x.key == option
+           && (x.form == task_option::shape::list
+               || x.form == task_option::shape::table);
+  });
+}
+
+/// Reads *file* again without a job's *key*, if that adds entries to a list or
+/// table from the defaults. An error that remains comes from the defaults.
+std::optional<definition_file> without_own_entries(const definition_file& file,
+                                                   const std::string& key) {
+  auto option = key.substr(key.rfind('.') + 1);
+  if (!key.starts_with("jobs.") || !extends_default(option)
+      || !file.lines.contains(key)
+      || !file.lines.contains("defaults." + option))
+    return std::nullopt;
+  auto root = parse_toml(file.text, file.name);
+  if (!root)
+    return std::nullopt;
+  erase_key(root.value(), key);
+  toml_reader in{file.name};
+  definition_file out{file.name, {}, {}, {}, {}};
+  read_root(in, root.value(), out.change);
+  out.lines = std::move(in.lines());
+  return out;
+}
+
+} // namespace
+
+error definition_file::locate(const error& x) const {
+  // A missing key has no line, but the default for it does, or else the section
+  // that lacks it.
+  auto key = key_in(x);
+  auto found = lines.find(key);
+  if (found == lines.end() && key.starts_with("jobs."))
+    found = lines.find("defaults" + key.substr(key.rfind('.')));
+  for (; found == lines.end() && !key.empty(); found = lines.find(key))
+    key.resize(key.rfind('.') == std::string::npos ? 0 : key.rfind('.'));
+  auto line = found == lines.end() ? "" : std::to_string(found->second) + ": ";
+  return on_one_line(
+    {x.code, name + ":" + (line.empty() ? " " : line) + x.message});
+}
+
+result<> definition_file::check() const {
+  return check_with(check_definitions);
+}
+
+result<> definition_file::check_with(
+  const std::function<result<>(const proto::DefinitionCommand&)>& test) const {
+  auto okay = test(change);
+  if (okay)
+    return okay;
+  auto& why = okay.error();
+  if (auto other = without_own_entries(*this, key_in(why)))
+    if (auto again = test(other->change);
+        !again && again.error().message == why.message)
+      return other->locate(why);
+  return locate(why);
+}
+
 result<definition_file> parse_definition_file(std::string_view text,
                                               const std::string& name) {
   toml_reader in{name};
   auto root = parse_toml(text, name);
   if (!root)
     return on_one_line(root.error());
-  definition_file out{name, {}, {}, {}};
+  definition_file out{name, {}, {}, {}, std::string{text}};
   read_root(in, root.value(), out.change);
   if (!in.okay())
     return on_one_line(in.okay().error());

@@ -7,6 +7,7 @@
 #include "runtime/error.hpp"
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <string>
 #include <string_view>
@@ -26,11 +27,20 @@ struct definition_file {
   /// What is probably a mistake, each with file, line and key.
   std::vector<std::string> warnings;
 
+  /// The content of the file.
+  std::string text;
+
   /// Returns *x* with file and line in front, if its text begins with a key.
   error locate(const error& x) const;
 
   /// Checks everything that needs no cluster.
   result<> check() const;
+
+  /// Runs another check, and adds file and line to its error.
+  /// @param test Its errors begin with a key. After an error it may be called
+  ///             again, to find out whether the defaults have caused it.
+  result<> check_with(
+    const std::function<result<>(const proto::DefinitionCommand&)>& test) const;
 };
 
 /// Parses definitions in TOML.

@@ -138,6 +138,23 @@ CAF_TEST(a mistake in the defaults has its key and line) {
   }
 }
 
+CAF_TEST(a list from both the defaults and a job has the line of its mistake) {
+  auto check = [](const std::string& key, const std::string& good,
+                  const std::string& bad) {
+    auto flow = [&](const std::string& in_defaults, const std::string& in_job) {
+      return "flow = 'p/f'\n[defaults]\n" + key + " = " + in_defaults + "\n"
+             + job + key + " = " + in_job;
+    };
+    check_error(flow(bad, good), "f:3: jobs.a." + key + ": ");
+    check_error(flow(good, bad), "f:6: jobs.a." + key + ": ");
+  };
+  check("label", "'a=b'", "'gpu'");
+  check("pool", "'a:1'", "'db'");
+  check("secret", "'A'", "'a b'");
+  check("output", "'a'", "'../a'");
+  check("env", "{ A = 'a' }", "{ B = '{{unknown}}' }");
+}
+
 CAF_TEST(a mistake in a job that runs a flow has its key and line) {
   for (auto& x : mistakes)
     for (auto* key :
