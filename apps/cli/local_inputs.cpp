@@ -10,6 +10,7 @@
 #include "files/tree_writer.hpp"
 #include "runtime/files/file_paths.hpp"
 #include "runtime/spec/environment.hpp"
+#include "runtime/spec/option_fields.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/text/text_decoder.hpp"
 
@@ -31,8 +32,14 @@ result<stored_files> store_input(const file_access& how,
   return !out && out.error().code == ec::not_found ? store_files(how, xs) : out;
 }
 
-error about_input(const proto::FileInput& x, const error& why) {
-  return {why.code, "input " + quote(x.path()) + ": " + why.message};
+/// @param x One of `all_inputs_of(exec)`.
+error about_input(const proto::ExecPayload& exec, const proto::FileInput& x,
+                  const error& why) {
+  auto for_environment = files_of(exec.runs_in());
+  std::string key = std::ranges::count(for_environment, &x) > 0
+                      ? key_of_file(exec.runs_in(), x)
+                      : "input";
+  return {why.code, key + " " + quote(x.path()) + ": " + why.message};
 }
 
 void warn_of_growth(context& ctx, const std::vector<scanned_file>& xs) {
@@ -59,7 +66,9 @@ result<> check_local_setup(const proto::Environment& x,
   auto text = x.has_setup()
                 ? read_user_input(base / all[0]->path(), size_t{16} << 20)
                 : std::string{};
-  return text ? check_setup_text(x, decode_lines(text.value())) : text.error();
+  if (!text)
+    return error{text.error().code, "setup: " + text.error().message};
+  return check_setup_text(x, decode_lines(text.value()));
 }
 
 /// Paths from elsewhere keep only their last part, so two may become one.
@@ -71,7 +80,7 @@ result<> check_flattened(const proto::TaskFiles& x,
       for (auto& source : find_sources(base, y.path(), {}))
         if (auto& first = paths.emplace(source.name, y.path()).first->second;
             first != y.path())
-          return usage_error("the inputs " + quote(first) + " and "
+          return usage_error("input: " + quote(first) + " and "
                              + quote(y.path()) + " would both be "
                              + quote(source.name)
                              + "; name a folder above them");
@@ -93,8 +102,8 @@ result<> local_inputs::scan(const proto::TaskSpec& x,
     return okay;
   for (auto* y : all_inputs_of(x.exec()))
     if (is_local_input(*y))
-      if (auto found = find(*y, x.exec().files(), base, warnings); !found)
-        return about_input(*y, found.error());
+      if (auto found = find(*y, x.exec(), base, warnings); !found)
+        return found.error();
   return check_flattened(x.exec().files(), base);
 }
 
@@ -115,12 +124,12 @@ exit_code local_inputs::store(context& ctx, proto::TaskSpec& x,
     auto& y = *const_cast<proto::FileInput*>(own); // A part of *x*.
     if (!is_local_input(y))
       continue;
-    auto& known = *find(y, x.exec().files(), base, warnings).value();
+    auto& known = *find(y, x.exec(), base, warnings).value();
     if (known.tree.empty()) {
       file_transfer transfer{ctx, is_quiet_ ? "" : "sending " + y.path()};
       auto stored = store_input(transfer.access(), known.files);
       if (!stored)
-        return transfer.fail(about_input(y, stored.error()));
+        return transfer.fail(about_input(x.exec(), y, stored.error()));
       warn_of_growth(ctx, known.files);
       known = {{}, stored.value().tree.id()};
     }
@@ -132,9 +141,10 @@ exit_code local_inputs::store(context& ctx, proto::TaskSpec& x,
 }
 
 result<local_inputs::input*>
-local_inputs::find(const proto::FileInput& x, const proto::TaskFiles& of,
+local_inputs::find(const proto::FileInput& x, const proto::ExecPayload& exec,
                    const std::filesystem::path& base,
                    std::vector<std::string>& warnings) {
+  auto& of = exec.files();
   std::vector<std::string> key{of.excludes().begin(), of.excludes().end()};
   key.insert(key.end(), {"", base.string(), x.path()});
   key.insert(key.end(), of.exclude_from().begin(), of.exclude_from().end());
@@ -146,13 +156,13 @@ local_inputs::find(const proto::FileInput& x, const proto::TaskFiles& of,
     auto [i, is_new] = lists_.try_emplace(file);
     if (auto read = is_new ? read_ignore_file(file, i->second) : ok(); !read) {
       lists_.erase(i);
-      return read.error();
+      return error{read.error().code, "exclude_from: " + read.error().message};
     }
     listed.push_back(&i->second);
   }
   auto found = scan_input(x.path(), of, base, std::move(listed));
   if (!found)
-    return found.error();
+    return about_input(exec, x, found.error());
   auto& said = found.value().warnings;
   warnings.insert(warnings.end(), said.begin(), said.end());
   return &(inputs_[key] = {std::move(found.value().files)});

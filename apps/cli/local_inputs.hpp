@@ -26,6 +26,7 @@ public:
   /// Looks for the inputs of *x*; needs no cluster.
   /// @param base Where relative paths begin.
   /// @param warnings Gets those of inputs that it has not seen before.
+  /// @returns An error that begins with the key or the path of an option.
   result<> scan(const proto::TaskSpec& x, const std::filesystem::path& base,
                 std::vector<std::string>& warnings);
 
@@ -40,7 +41,7 @@ private:
     std::string tree{};
   };
 
-  result<input*> find(const proto::FileInput& x, const proto::TaskFiles& of,
+  result<input*> find(const proto::FileInput& x, const proto::ExecPayload& exec,
                       const std::filesystem::path& base,
                       std::vector<std::string>& warnings);
 

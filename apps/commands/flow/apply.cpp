@@ -8,6 +8,7 @@
 #include "config/definitions/definition_file.hpp"
 #include "config/definitions/toml_limits.hpp"
 #include "config/definitions/user_input.hpp"
+#include "runtime/spec/option_fields.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/trigger/definition_review.hpp"
 #include "runtime/trigger/trigger_circles.hpp"
@@ -37,6 +38,7 @@ void declare_apply(po::options_description& x) {
 /// What the files say.
 struct apply_order {
   proto::DefinitionCommand all;
+  std::vector<definition_file> files;
   std::vector<std::string> warnings;
   bool is_strict = false;
   bool is_diff = false;
@@ -45,13 +47,18 @@ struct apply_order {
   std::map<std::string, std::string> other_files;
 };
 
-/// Calls *fun* for each task with files, with the folder of its definition and
-/// the name of that, until it returns false.
+/// Returns the folder in which the relative paths of a definition begin.
+std::filesystem::path folder_of_file(const std::string& file) {
+  auto base = std::filesystem::path{file}.parent_path();
+  return base.empty() ? "." : base;
+}
+
+/// Calls *fun* for each task with files, with the folder of its definition,
+/// until it returns false.
 template <class F>
 bool for_each_with_files(apply_order& x, F fun) {
   auto visit = [&](proto::TaskSpec& task, const std::string& file) {
-    auto base = std::filesystem::path{file}.parent_path();
-    return fun(task, base.empty() ? "." : base, file);
+    return fun(task, folder_of_file(file));
   };
   for (auto& flow : *x.all.mutable_put())
     for (auto& job : *flow.mutable_jobs())
@@ -65,16 +72,37 @@ bool for_each_with_files(apply_order& x, F fun) {
   return true;
 }
 
+/// Calls *check* for each task with files, and adds the full key to its error.
+result<> check_tasks_with_files(const proto::DefinitionCommand& x,
+                                const auto& check) {
+  result<> out = ok();
+  auto visit = [&](const std::string& section, const proto::TaskSpec& task) {
+    if (!out || !uses_files(task))
+      return;
+    if (auto okay = check(task); !okay)
+      out = usage_error(section + "." + with_option_keys(okay.error()).message);
+  };
+  for (auto& flow : x.put())
+    for (auto& job : flow.jobs())
+      visit("jobs." + job.name(), job.task());
+  for (auto& trigger : x.put_triggers())
+    visit("trigger." + trigger.name(), trigger.task());
+  return out;
+}
+
 /// Looks for the inputs, and adds their warnings.
 /// @returns Why one cannot be sent; empty if all can.
 std::string scan_inputs(apply_order& x, local_inputs& inputs) {
-  std::string out;
-  for_each_with_files(x, [&](auto& task, const auto& base, auto& file) {
-    if (auto okay = inputs.scan(task, base, x.warnings); !okay)
-      out = file + ": " + okay.error().message;
-    return out.empty();
-  });
-  return out;
+  for (auto& file : x.files) {
+    auto scan = [&](const proto::TaskSpec& task) {
+      return inputs.scan(task, folder_of_file(file.name), x.warnings);
+    };
+    auto okay = file.check_with(
+      [&](auto& change) { return check_tasks_with_files(change, scan); });
+    if (!okay)
+      return okay.error().message;
+  }
+  return {};
 }
 
 /// Refuses a `split` that names a file which exists, here or beside the
@@ -221,7 +249,7 @@ exit_code apply_all(context& ctx, apply_order order) {
     return exit_code::usage;
   known_definitions known;
   auto code = exit_code::success;
-  if (!for_each_with_files(order, [&](auto& task, const auto& base, auto&) {
+  if (!for_each_with_files(order, [&](auto& task, const auto& base) {
         code = inputs.store(ctx, task, base);
         return code == exit_code::success;
       }))
@@ -328,6 +356,7 @@ result<action> prepare_apply(const arguments& args) {
     order.all.MergeFrom(change);
     std::ranges::move(found.value().warnings,
                       std::back_inserter(order.warnings));
+    order.files.push_back(std::move(found.value()));
   }
   std::ranges::move(trigger_circles{order.all}.warnings(),
                     std::back_inserter(order.warnings));

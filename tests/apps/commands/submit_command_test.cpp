@@ -112,6 +112,28 @@ CAF_TEST(no command sends what an older cluster would ignore) {
   CAF_CHECK(run({"run", "--node=a", "--", "true"}) == exit_code::success);
 }
 
+CAF_TEST(apply names the key and the line of a local file that is missing) {
+  test::temp_folder folder;
+  auto file = folder.path() / "f.toml";
+  std::ofstream{folder.path() / "here"} << "true\n";
+  auto check = [&](const std::string& key, const std::string& rest) {
+    std::ofstream{file} << "flow = 'p/f'\n[jobs.a]\ncommand = 'x'\n"
+                        << key << " = 'missing.sif'\n"
+                        << rest;
+    CAF_CHECK(run({"apply", file.string()}) == exit_code::usage);
+    CAF_CHECK(complains("f.toml:4: jobs.a." + key + ": "));
+  };
+  check("input", "[defaults]\ninput = 'here'");
+  check("exclude_from", "input = 'here'");
+  check("setup", "");
+  check("setup_input", "setup = 'here'");
+  check("image", "");
+  std::ofstream{file} << "flow = 'p/f'\n[defaults]\ninput = 'missing'\n"
+                         "[jobs.a]\ncommand = 'x'\ninput = 'here'";
+  CAF_CHECK(run({"apply", file.string()}) == exit_code::usage);
+  CAF_CHECK(complains("f.toml:3: jobs.a.input: 'missing'"));
+}
+
 CAF_TEST(managers that report no format get what they may know) {
   CAF_CHECK(run({"run", "--in=1h", "--", "true"}) == exit_code::success);
   CAF_CHECK(run({"run", "--node=a", "--", "true"}) == exit_code::refused);
