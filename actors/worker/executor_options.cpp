@@ -6,7 +6,7 @@
 #include "actors/messages.hpp"
 #include "actors/worker/launcher_link.hpp"
 #include "runtime/spec/kind_table.hpp"
-#include "runtime/spec/label_rules.hpp"
+#include "runtime/spec/option_tables.hpp"
 #include "storage/tables/tables.hpp"
 
 #include <unistd.h>
@@ -65,9 +65,8 @@ proto::Pull pull_of(const executor_options& x) {
     out.add_labels(label);
   for (auto& label : x.tools)
     out.add_labels(label);
-  for (auto label : {runs_scripts_label, books_resources_label,
-                     moves_files_label, resumes_label, preempts_label})
-    out.add_labels(std::string{label});
+  for (auto& capability : worker_capabilities())
+    out.add_labels(std::string{capability.label});
   return out;
 }
 
