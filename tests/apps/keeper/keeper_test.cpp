@@ -4,189 +4,31 @@
 #include "apps/keeper/keeper.hpp"
 
 #include "apps/launcher/process_tree.hpp"
-#include "proto/launcher.pb.h"
-#include "runtime/os/frame.hpp"
 #include "runtime/os/unique_fd.hpp"
 #include "runtime/supervise/restart_backoff.hpp"
+#include "tests/apps/keeper/keeper_fixture.hpp"
 #include "tests/apps/test_process.hpp"
 #include "tests/support/http_socket.hpp"
-#include "tests/support/temp_folder.hpp"
 
 #include <caf/test/dsl.hpp>
 
-#include <fcntl.h>
 #include <poll.h>
 #include <sys/socket.h>
 #include <sys/un.h>
+#include <sys/wait.h>
 
 #include <filesystem>
-#include <sstream>
+#include <fstream>
 #include <thread>
 
 using namespace coppice;
+using test::launch;
+using test::node_function;
+using test::until_killed;
+using test::until_terminated;
 using namespace std::chrono_literals;
 
-namespace {
-
-using node_function = std::function<int(const node_environment&)>;
-
-// -- what runs in the node ----------------------------------------------------
-
-/// Waits for SIGTERM and returns 0.
-int until_terminated(const node_environment& x) {
-  sigset_t term;
-  sigemptyset(&term);
-  sigaddset(&term, SIGTERM);
-  sigprocmask(SIG_BLOCK, &term, nullptr);
-  static_cast<void>(!write(x.ready, "x", 1));
-  auto number = 0;
-  sigwait(&term, &number);
-  return 0;
-}
-
-/// Sleeps until the process is killed.
-int until_killed(const node_environment& x) {
-  static_cast<void>(!write(x.ready, "x", 1));
-  for (;;)
-    pause();
-}
-
-/// Makes the launcher start *script* in *folder*.
-void launch(const node_environment& x, const std::string& folder,
-            const std::string& script, const std::string& note = "") {
-  proto::LaunchRequest request;
-  auto& command = *request.mutable_start();
-  command.set_id(1);
-  command.set_note(note);
-  for (auto arg : {"/bin/sh", "-c", script.c_str()})
-    command.add_argv(arg);
-  command.set_working_folder(folder);
-  std::string frame;
-  static_cast<void>(append_frame(frame, request));
-  static_cast<void>(!write(x.launcher, frame.data(), frame.size()));
-}
-
-// -- what the tests share -----------------------------------------------------
-
-struct fixture {
-  fixture() {
-    config.node.id = "n1";
-    config.data.dir = folder.path() / "data";
-    config.origins["data.dir"] = "n1.conf:7: data.dir";
-    config.keeper.backoff_min = 1ms;
-    config.keeper.backoff_max = 10ms;
-    for (auto name : {"member", "daemon", "hidden"})
-      std::ofstream{path(std::string{name} + ".sh")}
-        << "trap '' TERM HUP INT\necho $$ > " << name
-        << "\nwhile :; do sleep 1; done\n";
-  }
-
-  /// Starts a keeper in its own process, which logs to the file *log*.
-  std::unique_ptr<test::child_process> keep(const node_function& node,
-                                            const std::string& log = "log") {
-    auto child = std::make_unique<test::child_process>([this, &node, &log] {
-      auto fd = open(path(log).c_str(), O_WRONLY | O_CREAT | O_APPEND, 0600);
-      dup2(fd, STDERR_FILENO);
-      prepare();
-      keeper_start start;
-      start.http = std::move(http);
-      start.hand_over = hand_over;
-      start.next_adopts = [] { return true; };
-      return run_keeper(config, std::move(start),
-                        [&](const node_environment& x) {
-                          add_line("starts", std::to_string(x.incarnation) + " "
-                                               + std::to_string(getpid()));
-                          return node(x);
-                        });
-    });
-    // The keeper owns it, as if it had been moved.
-    http.reset();
-    return child;
-  }
-
-  /// Starts the three stubborn scripts as a command of *x*.
-  void launch_stubborn(const node_environment& x) const {
-    launch(x, folder.path(),
-           "sh member.sh & (setsid sh daemon.sh &); (setsid env -i sh"
-           " hidden.sh &); while :; do sleep 1; done");
-  }
-
-  /// Writes "alive" or "dead" for each stubborn script that has run.
-  void report_stubborn() const {
-    for (auto name : {"member", "daemon", "hidden"}) {
-      std::ifstream in{path(name)};
-      if (pid_t pid = 0; in >> pid)
-        add_line("report", test::is_alive(pid) ? "alive" : "dead");
-    }
-  }
-
-  /// Waits until all stubborn scripts run and returns their pids.
-  std::vector<pid_t> stubborn() const {
-    std::vector<pid_t> result;
-    for (auto name : {"member", "daemon", "hidden"})
-      result.push_back(test::pid_in(path(name)));
-    return result;
-  }
-
-  std::string path(const std::string& name) const {
-    return (folder.path() / name).string();
-  }
-
-  void add_line(const std::string& file, const std::string& line) const {
-    std::ofstream{path(file), std::ios::app} << line << std::endl;
-  }
-
-  std::string contents(const std::string& file) const {
-    std::ifstream in{path(file)};
-    std::ostringstream out;
-    out << in.rdbuf();
-    return out.str();
-  }
-
-  bool has_logged(const std::string& text, const std::string& log = "log") {
-    return contents(log).find(text) != std::string::npos;
-  }
-
-  struct node_start {
-    uint64_t incarnation;
-    pid_t pid;
-  };
-
-  std::vector<node_start> starts() const {
-    std::vector<node_start> result;
-    std::istringstream in{contents("starts")};
-    for (node_start x{}; in >> x.incarnation >> x.pid;)
-      result.push_back(x);
-    return result;
-  }
-
-  /// Waits for the *n*-th start, and returns the node's pid.
-  pid_t start_number(size_t n) {
-    auto text = "node is ready";
-    CAF_REQUIRE(test::eventually([&] {
-      size_t count = 0;
-      auto log = contents("log");
-      for (auto i = log.find(text); i != std::string::npos;
-           i = log.find(text, i + 1))
-        ++count;
-      return count >= n && starts().size() >= n;
-    }));
-    return starts()[n - 1].pid;
-  }
-
-  test::temp_folder folder;
-  /// Runs in the next keeper before anything else.
-  std::function<void()> prepare = [] {};
-  /// See `keeper_start`.
-  std::function<error(keeper_estate)> hand_over;
-  node_config config;
-  /// Listening socket that the next keeper gets for its node's gateway.
-  unique_fd http;
-};
-
-} // namespace
-
-CAF_TEST_FIXTURE_SCOPE(keeper_tests, fixture)
+CAF_TEST_FIXTURE_SCOPE(keeper_tests, test::keeper_fixture)
 
 CAF_TEST(a node that stops stops its keeper) {
   auto keeper = keep([](auto&) { return 0; });
