@@ -3,7 +3,6 @@
 
 #include "apps/keeper/keeper_launcher.hpp"
 
-#include "apps/launcher/process_tree.hpp"
 #include "runtime/os/files.hpp"
 #include "tests/apps/test_process.hpp"
 #include "tests/support/skip.hpp"
@@ -98,8 +97,6 @@ CAF_TEST(the wait for children that cannot be listed ends) {
   test::child_process keeper{[this] {
     auto launcher = become_keeper();
     test::child_process command{idle};
-    // UBSan needs a descriptor for its first check of each type.
-    children_of(getpid());
     // Without descriptors, nothing in /proc can be read.
     rlimit limit{};
     getrlimit(RLIMIT_NOFILE, &limit);
