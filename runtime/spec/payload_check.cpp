@@ -82,8 +82,10 @@ result<> check_memory(const proto::ExecLimits& x) {
                      "must be from 1 to 100: the factor by which the memory "
                      "limit grows for the next attempt");
   if (x.memory_bytes() == 0)
-    return bad_field("exec.limits.memory_bytes",
-                     "is missing: a limit that can grow needs a first value");
+    return bad_field(
+      x.memory_max_bytes() != 0 ? "exec.limits.memory_max_bytes"
+                                : "exec.limits.memory_growth",
+      "needs exec.limits.memory_bytes, the first value of the limit");
   if (x.memory_max_bytes() != 0 && x.memory_max_bytes() < x.memory_bytes())
     return bad_field("exec.limits.memory_max_bytes",
                      "is less than exec.limits.memory_bytes");

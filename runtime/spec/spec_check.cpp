@@ -146,9 +146,16 @@ result<> check_start(const proto::TaskSpec& x) {
 }
 
 /// Refuses a pause above its own maximum: nobody would notice the mistake.
-result<> check_pauses(const std::string& field, const retry_rule& x) {
+result<> check_pauses(const std::string& field, const proto::RetryPolicy& given,
+                      const retry_rule& x) {
   if (x.backoff <= x.max_backoff)
     return ok();
+  if (given.has_max_backoff() && !given.has_backoff())
+    return bad_field(field + ".max_backoff",
+                     "is " + format_duration(x.max_backoff)
+                       + ", shorter than the default "
+                       + format_duration(x.backoff) + " of " + field
+                       + ".backoff; lower that, or raise this");
   return bad_field(field + ".backoff",
                    "is " + format_duration(x.backoff) + ", longer than the "
                      + format_duration(x.max_backoff) + " of " + field
@@ -309,7 +316,7 @@ result<> check_kind(const proto::KindInfo& x) {
     return checked;
   if (auto checked = check_retry("retry", x.retry()); !checked)
     return checked;
-  return check_pauses("retry", effective_retry({}, x));
+  return check_pauses("retry", x.retry(), effective_retry({}, x));
 }
 
 result<std::string> check_own_kind(const proto::KindInfo& x) {
@@ -346,7 +353,8 @@ result<> check_spec(const proto::TaskSpec& spec, size_t encoded_size,
     return checked;
   if (auto checked = check_retry("retry", spec.retry()); !checked)
     return checked;
-  if (auto checked = check_pauses("retry", effective_retry(spec, *kind));
+  if (auto checked
+      = check_pauses("retry", spec.retry(), effective_retry(spec, *kind));
       !checked)
     return checked;
   if (auto checked = check_split(spec, max_payload); !checked)
