@@ -135,10 +135,11 @@ void attempt_runner::end_upload(worker_step& step, worker_attempt& x,
                    to_string(x.key), outcome.error().message);
     withdraw(step, x, proto::PREEMPTED);
   }
+  auto is_saved = outcome && !x.checkpoints.is_replay();
   x.checkpoints.end_upload();
   transfer_chunk(step, x);
   // Do not wait for the next checkpoint: there may always be another one.
-  if (outcome && stop_evicted(step, x, x.evictions.due_when_durable()))
+  if (is_saved && stop_evicted(step, x, x.evictions.due_when_durable()))
     return;
   if (x.checkpoints.is_uploading())
     return;

@@ -74,10 +74,12 @@ void attempt_runner::handle(worker_step& step, worker_attempt& x,
                             run_checkpoint& event) {
   if (x.dropped)
     return;
+  auto is_replay = event.is_replay;
   x.checkpoints.save(std::move(event));
   transfer_chunk(step, x);
   x.evictions.reschedule(proto::PREEMPTED, eviction_list::no_deadline);
-  stop_evicted(step, x, x.evictions.due_when_named());
+  if (!is_replay)
+    stop_evicted(step, x, x.evictions.due_when_named());
 }
 
 void attempt_runner::handle(worker_step&, worker_attempt& x, run_wrote& event) {

@@ -83,6 +83,7 @@ void checkpoint_transfers::save(run_checkpoint x) {
 }
 
 void checkpoint_transfers::begin_upload(run_checkpoint x) {
+  is_replay_ = x.is_replay;
   if (x.tree)
     transfer_.emplace<checkpoint_upload>(key_, ++version_, std::move(*x.tree),
                                          std::move(x.progress));

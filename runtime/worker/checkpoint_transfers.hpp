@@ -80,6 +80,11 @@ public:
   /// @returns Whether the checkpoint is durable.
   bool confirm_chunk();
 
+  /// Returns whether the upload is a `run_checkpoint::is_replay`.
+  bool is_replay() const {
+    return is_replay_;
+  }
+
   /// Ends the upload, and begins that of the checkpoint that waits.
   void end_upload();
 
@@ -123,6 +128,8 @@ private:
   std::variant<idle, checkpoint_download, checkpoint_upload> transfer_;
 
   bool is_in_flight_ = false;
+
+  bool is_replay_ = false;
 
   std::optional<proto::CheckpointHead> head_;
 

@@ -105,8 +105,8 @@ void command_steps::on_not_started(command_step& step, attempt_end end) {
   advance(step);
 }
 
-void command_steps::on_checkpoint_named(command_step& step) {
-  has_named_ = true;
+void command_steps::on_checkpoint_named(command_step& step, bool is_replay) {
+  unread_ = is_replay ? checkpoint_source::replay : checkpoint_source::command;
   advance(step);
 }
 

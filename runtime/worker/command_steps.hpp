@@ -78,7 +78,8 @@ public:
   /// The job `fetch_inputs` or the launch has failed.
   void on_not_started(command_step& step, attempt_end end);
 
-  void on_checkpoint_named(command_step& step);
+  /// @param is_replay See `run_checkpoint`.
+  void on_checkpoint_named(command_step& step, bool is_replay);
 
   /// @param saw_oom_kill The kernel has killed some process of this machine for
   ///                     lack of memory while the command ran.
@@ -151,6 +152,8 @@ private:
     time_point held_until;
   };
 
+  enum class checkpoint_source : uint8_t { none, command, replay };
+
   // -- member functions -------------------------------------------------------
 
   void enter(command_phase next);
@@ -208,8 +211,10 @@ private:
   /// `copy_stopped` or `store_outputs`, if that is left to do before the end.
   command_job last_job_ = command_job::none;
 
-  /// The process has named a checkpoint that is not read yet.
-  bool has_named_ = false;
+  /// Who has named the checkpoint that is not read yet, and the one that the
+  /// current job reads or stores.
+  checkpoint_source unread_ = checkpoint_source::none;
+  checkpoint_source in_job_ = checkpoint_source::none;
 
   /// The newest checkpoint was given up, because the command had succeeded or
   /// was killed.

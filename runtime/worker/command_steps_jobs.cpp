@@ -32,7 +32,8 @@ bool stores_checkpoint(command_job x) {
 void command_steps::advance(command_step& step) {
   if (job_ != command_job::none)
     return;
-  if (std::exchange(has_named_, false))
+  in_job_ = std::exchange(unread_, checkpoint_source::none);
+  if (in_job_ != checkpoint_source::none)
     return begin_job(step, command_job::read_checkpoint);
   if (!has_end())
     return;
@@ -116,7 +117,8 @@ void command_steps::on_checkpoint_read(command_step& step,
   for (auto& why : problems)
     report_unsaved(step, why);
   if (bytes)
-    step.emit(run_checkpoint{std::move(*bytes), {}});
+    step.emit(run_checkpoint{
+      std::move(*bytes), {}, {}, in_job_ == checkpoint_source::replay});
   has_skipped_checkpoint_ = is_large && is_success();
   if (is_large && !is_success())
     begin_job(step, command_job::store_checkpoint);
@@ -133,7 +135,8 @@ void command_steps::on_checkpoint_stored(command_step& step,
   if (failure && is_job_cancelled_ && last_job_ != command_job::copy_stopped)
     has_skipped_checkpoint_ = true;
   if (tree)
-    step.emit(run_checkpoint{{}, {}, std::move(tree)});
+    step.emit(run_checkpoint{
+      {}, {}, std::move(tree), in_job_ == checkpoint_source::replay});
   else if (failure && !is_job_cancelled_)
     report_unsaved(step, failure->message);
   else if (!failure && is_last_copy && copies_ && !copies_->has_copy())

@@ -35,6 +35,9 @@ struct run_checkpoint {
   proto::Progress progress;
   /// Instead of *bytes*: it is in the store of files, and attached.
   std::optional<proto::StoredTree> tree{};
+  /// The command has named it before it was adopted, maybe long ago. It is
+  /// saved again, but is no answer to an eviction.
+  bool is_replay = false;
 };
 
 /// The attempt waits for files, or no longer does.

@@ -205,7 +205,8 @@ void exec_host_state::add_news(exec_attempt& x, proto::CommandNews& news) {
   for (auto& path : news.checkpoints())
     at = paths.insert(at, working_folder_of(x.start) / path) + 1;
   paths.resize(std::min(paths.size(), progress_digest::max_checkpoints));
-  x.steps.on_checkpoint_named(step);
+  // Only the summary after an adoption has a time.
+  x.steps.on_checkpoint_named(step, news.named_ms() != 0);
 }
 
 void exec_host_state::exited(exec_attempt& x, const proto::CommandExited& how) {

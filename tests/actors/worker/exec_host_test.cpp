@@ -288,6 +288,9 @@ CAF_TEST(an adopted checkpoint is saved unless it has changed since) {
     tell(digest.take_summary());
     CAF_CHECK(log->all<run_checkpoint>().empty() == (ahead < 0));
   }
+  CAF_CHECK(log->all<run_checkpoint>().at(0).is_replay);
+  line("checkpoint state");
+  CAF_CHECK(!log->all<run_checkpoint>().at(1).is_replay);
 }
 
 CAF_TEST(a checkpoint is read from the working folder and remains there) {

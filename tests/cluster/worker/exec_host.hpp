@@ -81,10 +81,10 @@ public:
     receive(id, [](auto& x, auto& step) { x.steps.on_started(step, 1); });
   }
 
-  void on_named(uint64_t id, uint64_t checkpoint) override {
-    receive(id, [checkpoint](auto& x, auto& step) {
+  void on_named(uint64_t id, uint64_t checkpoint, bool is_replay) override {
+    receive(id, [checkpoint, is_replay](auto& x, auto& step) {
       x.named = checkpoint;
-      x.steps.on_checkpoint_named(step);
+      x.steps.on_checkpoint_named(step, is_replay);
     });
   }
 

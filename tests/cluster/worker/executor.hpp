@@ -252,6 +252,10 @@ private:
   }
 
   void perform(worker_actions::stop_run& x) {
+    auto& real = world_.history[x.key];
+    require(x.why != proto::NODE_DRAINED || !real.has_old_checkpoint
+              || real.has_missed_deadline || session_.is_shutting_down(),
+            7, "a drain is content with an old checkpoint", x.key);
     to_command(x.key, [x](auto& steps, auto& step) {
       steps.on_stop(step, x.grace, x.why);
     });

@@ -23,7 +23,7 @@ public:
 
   virtual void on_started(uint64_t id) = 0;
 
-  virtual void on_named(uint64_t id, uint64_t checkpoint) = 0;
+  virtual void on_named(uint64_t id, uint64_t checkpoint, bool is_replay) = 0;
 
   virtual void on_exit(uint64_t id, const proto::CommandExited& how) = 0;
 };
@@ -59,9 +59,10 @@ public:
     auto& x = processes_.at(id);
     x.is_watched = true;
     world_.record("adopt", x.key);
+    world_.history[x.key].has_old_checkpoint = x.named > 0;
     node_->on_started(id);
     if (x.named > 0)
-      node_->on_named(id, x.named);
+      node_->on_named(id, x.named, true);
     if (x.exit)
       node_->on_exit(id, *x.exit);
   }
@@ -191,8 +192,10 @@ private:
     if (x.resumes)
       return; // The node has to find its restart files.
     x.named = checkpoint;
-    if (x.is_watched)
-      node_->on_named(id, checkpoint);
+    if (!x.is_watched)
+      return;
+    world_.history[x.key].has_old_checkpoint = false;
+    node_->on_named(id, checkpoint, false);
   }
 
   void terminate(uint64_t id) {

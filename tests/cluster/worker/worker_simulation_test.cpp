@@ -16,6 +16,7 @@
 // says
 //    why not.
 // 6. No request for a checkpoint outlives its last eviction.
+// 7. A checkpoint from before an adoption does not count as the next one.
 
 #include "tests/cluster/seed_count.hpp"
 #include "tests/cluster/worker/scenario.hpp"
@@ -30,7 +31,7 @@
 
 using namespace coppice;
 
-CAF_TEST(a worker keeps its six rules whatever happens) {
+CAF_TEST(a worker keeps its rules whatever happens) {
   std::map<std::string, uint64_t> counts;
   for (auto seed : test::seeds(test::seed_count(500))) {
     try {

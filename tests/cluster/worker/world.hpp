@@ -31,6 +31,8 @@ struct attempt_history {
   /// the manager has made durable. Checkpoints are numbered in one sequence.
   uint64_t named = 0;
   uint64_t durable = 0;
+  /// Its newest checkpoint is from before its adoption.
+  bool has_old_checkpoint = false;
   /// Its process has exited with 0 before any stop reached it.
   bool has_succeeded = false;
   /// Its exit was held, so an eviction may turn it into a stop.
