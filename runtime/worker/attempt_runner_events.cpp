@@ -137,6 +137,10 @@ void attempt_runner::handle(worker_step& step, worker_attempt& x,
   // Only managers that let commands be adopted understand such an offer.
   if (x.adoptable && x.booked.size.slots > 0)
     short_commands_.ended(x.got_slot_at, step.now);
+  // The outputs were stored before the deadline of an eviction reached them.
+  if (x.phase() == attempt_phase::storing && is_move(x.stop_reason())
+      && event.end.outcome() == proto::SUCCEEDED)
+    x.stop.reset();
   finish(step, x, std::move(event.end));
   fill_slots(step);
 }

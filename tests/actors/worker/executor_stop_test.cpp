@@ -115,6 +115,15 @@ CAF_TEST(a success that overtakes the stop is kept) {
   CAF_CHECK(reported().outcome() == proto::SUCCEEDED);
 }
 
+CAF_TEST(so are outputs that overtake the deadline of a drain) {
+  say(run_succeeded{});
+  script->drain = script->drain_commands = proto::STOP_ATTEMPTS;
+  pass(1100ms);
+  CAF_REQUIRE(run->stops.size() == 1);
+  say(run_ended{succeeded("")});
+  CAF_CHECK(reported().outcome() == proto::SUCCEEDED);
+}
+
 CAF_TEST(the end of a stopped command waits for its last checkpoint) {
   stop_node();
   refuse_saves(ec::overloaded);
