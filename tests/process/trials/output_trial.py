@@ -121,13 +121,14 @@ class Trial:
     def check_faults(self):
         """A follower outlives a restart of the manager and the death of the worker."""
         go = self.folder / "go"
-        client, _ = self.follow(f"echo attempt $COPPICE_ATTEMPT; [ -e {go} ] && exit; "
+        client, _ = self.follow(f"echo attempt $COPPICE_ATTEMPT; [ $COPPICE_ATTEMPT = 1 ] || exit 0; "
                                 f"until [ -e {go} ]; do sleep 0.05; done; echo on; sleep 60")
         assert client.stdout.readline() == "attempt 1\n"
         self.manager.kill()
         self.manager.start()
         go.touch()
-        assert client.stdout.readline() == "on\n"
+        line = client.stdout.readline()
+        assert line == "on\n", line
         self.add_worker("w2")
         self.worker.kill()
         assert (client.stdout.read(), client.wait()) == ("attempt 2\n", 0)
