@@ -68,7 +68,7 @@ CAF_TEST(a job that can never start is refused) {
   check_job("flow = 'p/g'\nlabel = 'gpu'", "error f:6: jobs.a.label: is 'gpu'");
   check_job("command = ''", "error f:5: jobs.a.command: is empty");
   check_job("command = 'x'\nmemory_max = '1GiB'",
-            "error f:4: jobs.a.memory: is missing");
+            "error f:6: jobs.a.memory_max: needs 'memory'");
   check_job("command = 'x'\nbackoff = '1m'\nmax_backoff = '2s'",
             "error f:6: jobs.a.backoff: is 1m, longer");
   check_job("command = 'x'\nsplit = 2\nmax_failed = 'some'",
