@@ -5,7 +5,7 @@ file(GLOB_RECURSE sources CONFIGURE_DEPENDS "*.cpp")
 coppice_add_layer(runtime ${sources})
 target_link_libraries(coppice_runtime
   PUBLIC coppice::proto Boost::headers spdlog::spdlog
-  PRIVATE cctz::cctz OpenSSL::Crypto)
+  PRIVATE cctz::cctz OpenSSL::Crypto xxhash::xxhash)
 
 # Their tests compute days of samples, which takes minutes without the optimiser.
 if(COPPICE_SANITIZE)

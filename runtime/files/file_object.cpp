@@ -5,7 +5,11 @@
 
 #include "runtime/sha256.hpp"
 
+#define XXH_INLINE_ALL
+#include <xxhash.h>
+
 #include <algorithm>
+#include <charconv>
 #include <utility>
 
 namespace coppice {
@@ -44,6 +48,47 @@ bool is_object_id(std::string_view id, object_kind kind) {
 
 bool is_intact(std::string_view id, std::string_view data) {
   return is_object_id(id) && id == object_id(object_kind{id[0]}, data);
+}
+
+void set_sums(proto::FileObject& x, std::string_view data) {
+  x.clear_sums();
+  for (size_t at = 0; at < data.size(); at += max_message_data) {
+    auto block = data.substr(at, max_message_data);
+    x.add_sums(XXH3_64bits(block.data(), block.size()));
+  }
+}
+
+bool matches_sums(const proto::FileObject& x, std::string_view data,
+                  uint32_t offset) {
+  proto::FileObject found;
+  set_sums(found, data);
+  auto first = static_cast<int>(offset / max_message_data);
+  return first + found.sums_size() <= x.sums_size()
+         && std::equal(found.sums().begin(), found.sums().end(),
+                       x.sums().begin() + first);
+}
+
+bool is_whole(const proto::FileObject& x, std::string_view data) {
+  return data.size() == x.size()
+         && (is_chunk_file(x) ? matches_sums(x, data)
+                              : is_intact(x.id(), data));
+}
+
+std::string chunk_name(const proto::FileObject& x) {
+  return x.id() + '.' + std::to_string(x.ticket_ms());
+}
+
+std::optional<proto::FileObject> parse_chunk_name(std::string_view name) {
+  auto id = name.substr(0, name.find('.'));
+  if (!is_object_id(id) || id.size() == name.size())
+    return std::nullopt;
+  int64_t ticket_ms = 0;
+  std::from_chars(name.data() + id.size() + 1, name.data() + name.size(),
+                  ticket_ms);
+  proto::FileObject out;
+  out.set_id(std::string{id});
+  out.set_ticket_ms(ticket_ms);
+  return chunk_name(out) == name ? std::optional{out} : std::nullopt;
 }
 
 result<std::vector<std::string>> children_of(std::string_view id,

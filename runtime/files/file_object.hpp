@@ -8,6 +8,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -19,12 +20,16 @@ namespace coppice {
 /// The letter that begins the id of an object.
 enum class object_kind : char { chunk = 'c', page = 'p', tree = 't' };
 
-/// Most data in one message, and so in an object that the managers keep: more
-/// would delay the keep-alives of the connection.
+/// Most data in one message: more would delay the keep-alives of the
+/// connection.
 inline constexpr uint32_t max_message_data = 256 << 10;
 
-/// Size of the chunks that nodes write to a bucket themselves.
-inline constexpr uint32_t bucket_chunk_bytes = 4 << 20;
+/// Size of the chunks that are sent in parts, or written to a bucket directly.
+inline constexpr uint32_t large_chunk_bytes = 4 << 20;
+
+/// Managers keep chunks of up to this size in their tables, and larger ones as
+/// files.
+inline constexpr uint32_t small_chunk_bytes = 64 << 10;
 
 /// Most objects in one message.
 inline constexpr size_t max_message_objects = 1'000;
@@ -43,6 +48,28 @@ bool is_object_id(std::string_view id, object_kind kind);
 /// Returns whether *data* is what *id* names.
 bool is_intact(std::string_view id, std::string_view data);
 
+/// Returns whether each manager keeps the data of *x* as a file.
+inline bool is_chunk_file(const proto::FileObject& x) {
+  return x.sums_size() > 0;
+}
+
+/// Gives *x* the checksums of its *data*, one for each `max_message_data`.
+void set_sums(proto::FileObject& x, std::string_view data);
+
+/// Checks whole blocks of a chunk file, many times faster than `is_intact`.
+/// @param offset Where *data* begins; a multiple of `max_message_data`.
+bool matches_sums(const proto::FileObject& x, std::string_view data,
+                  uint32_t offset = 0);
+
+/// Checks all data of *x*: by its checksums if it has any, or else by its id.
+bool is_whole(const proto::FileObject& x, std::string_view data);
+
+/// Returns "ID.TICKET", the name of a chunk's file or of its key in a bucket.
+std::string chunk_name(const proto::FileObject& x);
+
+/// Returns the id and ticket in a `chunk_name`; `nullopt` for any other text.
+std::optional<proto::FileObject> parse_chunk_name(std::string_view name);
+
 /// Returns the objects that a page or tree names, sorted and each once.
 /// Replicas count by it, so its result must never change.
 /// @returns `invalid_argument` if *data* is no such object.
@@ -51,6 +78,11 @@ result<std::vector<std::string>> children_of(std::string_view id,
 
 /// Returns the error for an object that the store does not have.
 error object_is_gone(std::string_view id);
+
+/// Returns the error for chunks that were cut for another `files.store`.
+inline error store_has_changed() {
+  return {ec::overloaded, "files.store has changed during the transfer"};
+}
 
 /// Returns the error for an object whose data differs from its id.
 error object_is_damaged(std::string_view id);

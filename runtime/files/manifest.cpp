@@ -21,15 +21,22 @@ constexpr auto too_large_text = " are more than the store takes at once (";
 /// Size at which a page is full. A piece reads one to find its item.
 constexpr size_t page_bytes = size_t{64} << 10;
 
+/// A tree can name only so many pages, so a longer manifest gets larger ones.
+constexpr size_t long_manifest_bytes = size_t{192} << 20;
+
+constexpr size_t large_page_bytes = size_t{240} << 10;
+
 /// Most chunks in one entry of a page.
 constexpr int entry_chunks = 1'000;
 
 /// Cuts a tree into pages.
 class page_writer {
 public:
+  explicit page_writer(size_t limit = page_bytes) : limit_(limit) {}
+
   /// Returns the page for something of this size.
   proto::FilePage& room_for(size_t bytes) {
-    if (bytes_ > 0 && bytes_ + bytes > page_bytes)
+    if (bytes_ > 0 && bytes_ + bytes > limit_)
       end_page();
     bytes_ += bytes + 4;
     return page_;
@@ -40,7 +47,9 @@ public:
       end_page();
     if (tree_.ByteSizeLong() > max_message_data)
       return error{ec::invalid_argument,
-                   "the list is too long: at most 200 MiB are allowed"};
+                   std::string{"the list is too long: at most "}
+                     + (limit_ == page_bytes ? "200" : "700")
+                     + " MiB are allowed"};
     out_.push_back(make_object(object_kind::tree, tree_.SerializeAsString()));
     return std::move(out_);
   }
@@ -55,6 +64,7 @@ private:
     bytes_ = 0;
   }
 
+  size_t limit_;
   proto::FileTree tree_;
   proto::FilePage page_;
   size_t bytes_ = 0;
@@ -74,7 +84,7 @@ bool is_sound_entry(const proto::FileEntry& x) {
     return chunks == 0;
   if (x.kind() != proto::FileEntry::FILE || chunks == 0)
     return x.kind() == proto::FileEntry::FILE && x.size() == 0;
-  return x.chunk_bytes() <= bucket_chunk_bytes
+  return x.chunk_bytes() <= large_chunk_bytes
          && x.size() > (chunks - 1) * x.chunk_bytes()
          && x.size() <= chunks * x.chunk_bytes();
 }
@@ -156,7 +166,10 @@ bool is_beyond_limits(const error& x) {
 result<std::vector<proto::FileObject>> encode_tree(const manifest& xs) {
   if (xs.size() > max_manifest_entries)
     return too_many_files();
-  page_writer out;
+  size_t bytes = 0;
+  for (auto& x : xs)
+    bytes += x.ByteSizeLong();
+  page_writer out{bytes > long_manifest_bytes ? large_page_bytes : page_bytes};
   for (auto part : xs) {
     google::protobuf::RepeatedPtrField<std::string> chunks;
     chunks.Swap(part.mutable_chunks());

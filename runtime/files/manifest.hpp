@@ -20,9 +20,12 @@ namespace coppice {
 using manifest = std::vector<proto::FileEntry>;
 
 /// Most entries of a manifest.
-inline constexpr size_t max_manifest_entries = 200'000;
+inline constexpr size_t max_manifest_entries = 2'000'000;
 
-/// Returns the error for more entries than that.
+/// Most entries that are held in memory where there is a choice.
+inline constexpr size_t manifest_batch_entries = 200'000;
+
+/// Returns the error for more entries than a manifest may have.
 error too_many_files();
 
 /// Returns whether the path of *x* stays inside, and its size fits its chunks.

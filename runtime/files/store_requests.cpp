@@ -36,4 +36,18 @@ std::vector<proto::Request> store_requests(std::vector<proto::FileObject> xs,
   return requests;
 }
 
+std::vector<proto::Request>
+part_requests(const std::vector<proto::FileObject>& xs) {
+  std::vector<proto::Request> requests;
+  for (auto& x : xs)
+    for (uint32_t at = 0; at < x.size(); at += max_message_data) {
+      auto& part
+        = *requests.emplace_back().mutable_store_files()->mutable_part();
+      part.set_id(x.id());
+      part.set_offset(at);
+      part.set_data(x.data().substr(at, max_message_data));
+    }
+  return requests;
+}
+
 } // namespace coppice

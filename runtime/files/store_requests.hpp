@@ -18,4 +18,8 @@ std::vector<proto::Request> touch_requests(const std::vector<std::string>& ids);
 std::vector<proto::Request> store_requests(std::vector<proto::FileObject> xs,
                                            bool is_relayed);
 
+/// Returns the requests that send the data of large chunks in parts.
+std::vector<proto::Request>
+part_requests(const std::vector<proto::FileObject>& xs);
+
 } // namespace coppice

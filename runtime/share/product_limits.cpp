@@ -3,6 +3,8 @@
 
 #include "runtime/share/product_limits.hpp"
 
+#include "runtime/text/size_text.hpp"
+
 #include <algorithm>
 #include <array>
 
@@ -49,6 +51,8 @@ void apply_change(const proto::LimitsChange& change, proto::ProductLimits& to) {
     to.clear_max_ram_bytes();
   if (reset.has_max_gpus())
     to.clear_max_gpus();
+  if (reset.has_max_file_bytes())
+    to.clear_max_file_bytes();
   to.MergeFrom(change.set());
 }
 
@@ -64,6 +68,10 @@ std::string describe(const proto::LimitsChange& x) {
       add("at most " + describe_amount(what, *most));
     else if (cap_of(x.reset(), what))
       add(std::string{"no cap on "} + names.at(static_cast<size_t>(what)));
+  if (x.set().has_max_file_bytes())
+    add("at most " + render_bytes(x.set().max_file_bytes()) + " of files");
+  else if (x.reset().has_max_file_bytes())
+    add("no cap on files");
   return out;
 }
 

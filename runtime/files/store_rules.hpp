@@ -1,0 +1,41 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/files.pb.h"
+
+#include <cstdint>
+#include <string>
+
+// The limits of the store of files, and how long it keeps what is unused.
+
+namespace coppice {
+
+/// How much more an uploader may store.
+struct store_room {
+  /// Returns the free bytes, or the largest number if nothing limits them.
+  uint64_t free_bytes() const;
+
+  /// Explains why there is no more.
+  std::string why_full() const;
+
+  const proto::StoreFilesCommand& command;
+
+  /// What the managers have, and what the uploader's product has anywhere.
+  uint64_t own_bytes = 0;
+  uint64_t product_bytes = 0;
+};
+
+/// Returns how long a superseded checkpoint is kept, given `files.grace`.
+int64_t checkpoint_grace_ms(int64_t grace_ms);
+
+/// Returns how long *x* must be unused before it is erased. That is short for a
+/// checkpoint that was stored after the last backup.
+int64_t grace_of(const proto::FileObject& x, const proto::FilesHead& head,
+                 const proto::SweepFilesCommand& rules);
+
+/// Returns how long a chunk may take from its ticket to its row.
+int64_t ticket_life_ms(const proto::FilesHead& head, int64_t grace_ms);
+
+} // namespace coppice
