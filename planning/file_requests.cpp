@@ -4,26 +4,73 @@
 #include "planning/file_requests.hpp"
 
 #include "runtime/files/file_object.hpp"
+#include "runtime/files/store_rules.hpp"
+#include "runtime/spec/spec_check.hpp"
+#include "runtime/text/size_text.hpp"
 #include "storage/query/file_query.hpp"
 
+#include <algorithm>
+#include <set>
 #include <utility>
 
 namespace coppice {
 
 namespace {
 
-result<> check_objects(const proto::StoreFilesRequest& x) {
+bool is_large_chunk(const proto::FileObject& x) {
+  return x.bucket() == 0 && x.size() > small_chunk_bytes
+         && is_object_id(x.id(), object_kind::chunk);
+}
+
+bool is_acceptable(const proto::FileObject& x, const file_policy& policy) {
+  auto is_sent_in_parts
+    = policy.has_chunk_files && is_large_chunk(x) && x.data().empty();
+  if (x.bucket() != 0 || is_sent_in_parts)
+    return x.size() <= large_chunk_bytes;
+  return x.size() == x.data().size() && x.size() <= max_message_data
+         && is_intact(x.id(), x.data());
+}
+
+result<> check_objects(const proto::StoreFilesRequest& x,
+                       const file_policy& policy) {
   if (static_cast<size_t>(x.ids_size()) > max_kept_ids
       || static_cast<size_t>(x.objects_size()) > max_message_objects)
     return error{ec::invalid_argument,
                  "one request names too many stored inputs"};
   for (auto& y : x.objects())
-    if (y.bucket() != 0
-          ? y.size() > bucket_chunk_bytes
-          : y.data().size() > max_message_data || !is_intact(y.id(), y.data()))
+    if (!is_acceptable(y, policy))
       return error{ec::invalid_argument,
                    "a chunk is too large, or was damaged on its way"};
-  return ok();
+  auto& product = x.uploader().product();
+  return product.empty() ? ok() : check_product_name(product);
+}
+
+error needs_chunks_format(const char* what) {
+  return {ec::conflict,
+          std::string{what}
+            + " needs a complete upgrade of the cluster; see 'coppice "
+              "managers' and cluster.upgrade_after"};
+}
+
+result<proto::StoreFilesCommand> command_to_store(proto::StoreFilesRequest x,
+                                                  const file_policy& policy) {
+  if (auto okay = check_objects(x, policy); !okay)
+    return okay.error();
+  proto::StoreFilesCommand out;
+  out.mutable_touch()->Swap(x.mutable_ids());
+  out.mutable_objects()->Swap(x.mutable_objects());
+  out.mutable_damaged()->Swap(x.mutable_damaged());
+  // Only a manager says that a chunk is a file.
+  for (auto& y : *out.mutable_objects())
+    y.clear_sums();
+  out.set_max_own_bytes(policy.max_own_bytes);
+  if (policy.bucket)
+    *out.mutable_bucket() = *policy.bucket;
+  if (policy.format >= chunks_format && x.has_uploader())
+    *out.mutable_uploader() = x.uploader();
+  if (policy.format < chunks_format && !out.bucket().folder().empty())
+    return needs_chunks_format("a folder as files.store");
+  return out;
 }
 
 template <class T>
@@ -37,8 +84,24 @@ result<proto::Reply> as_reply(result<T> x, T* (proto::Reply::*field)()) {
 
 } // namespace
 
+void set_limits(file_policy& x, const file_limits& given, uint64_t disk_bytes) {
+  // Without chunk files, all data goes through the log.
+  const file_policy for_log;
+  x.max_own_bytes = given.max_total.value_or(
+    std::max(for_log.max_own_bytes, x.has_chunk_files ? disk_bytes / 2 : 0));
+  if (x.bucket) {
+    x.max_tree_bytes = given.max_size.value_or(uint64_t{1} << 40);
+    return;
+  }
+  // More than the total would wait for room for ever.
+  x.max_tree_bytes
+    = std::min(given.max_size.value_or(
+                 x.has_chunk_files ? UINT64_MAX : for_log.max_tree_bytes),
+               x.max_own_bytes);
+}
+
 bool changes_files(const proto::Request& x) {
-  return x.has_store_files() || x.has_attach_files()
+  return x.has_store_files() || x.has_attach_files() || x.has_remove_outputs()
          || x.sweep_files().has_change();
 }
 
@@ -47,34 +110,90 @@ result<proto::Command> command_for_files(proto::Request x,
   proto::Command out;
   if (x.has_attach_files()) {
     *out.mutable_attach_files() = x.attach_files();
+    out.mutable_attach_files()->clear_uploader();
+  } else if (x.has_remove_outputs()) {
+    if (policy.format < chunks_format)
+      return needs_chunks_format("removing outputs");
+    if (std::cmp_greater(x.remove_outputs().tasks_size(), max_message_objects))
+      return error{ec::invalid_argument, "one request names too many tasks"};
+    *out.mutable_remove_outputs() = x.remove_outputs();
   } else if (x.has_sweep_files()) {
-    *out.mutable_sweep_files() = x.sweep_files().change();
-    out.mutable_sweep_files()->set_grace_ms(policy.grace.count());
-  } else if (auto okay = check_objects(x.store_files()); !okay) {
-    return okay.error();
+    auto& sweep = *out.mutable_sweep_files() = x.sweep_files().change();
+    sweep.set_grace_ms(policy.grace.count());
+    sweep.set_checkpoint_grace_ms(policy.format >= chunks_format
+                                    ? checkpoint_grace_ms(sweep.grace_ms())
+                                    : 0);
   } else {
-    auto& from = *x.mutable_store_files();
-    auto& to = *out.mutable_store_files();
-    to.mutable_touch()->Swap(from.mutable_ids());
-    to.mutable_objects()->Swap(from.mutable_objects());
-    to.mutable_damaged()->Swap(from.mutable_damaged());
-    to.set_max_own_bytes(policy.max_own_bytes);
-    if (policy.bucket)
-      *to.mutable_bucket() = *policy.bucket;
+    auto store = command_to_store(std::move(*x.mutable_store_files()), policy);
+    if (!store)
+      return store.error();
+    out.mutable_store_files()->Swap(&store.value());
   }
   return out;
 }
 
+std::optional<proto::ChunksRequest>
+take_chunk_files(proto::StoreFilesCommand& x, uint64_t upload,
+                 int64_t ticket_ms) {
+  if (std::ranges::none_of(x.objects(), is_large_chunk))
+    return std::nullopt;
+  proto::ChunksRequest out;
+  out.set_upload(upload);
+  std::set<std::string> seen;
+  google::protobuf::RepeatedPtrField<proto::FileObject> all;
+  all.Swap(x.mutable_objects());
+  for (auto& y : all) {
+    if (!is_large_chunk(y)) {
+      x.add_objects()->Swap(&y);
+    } else if (seen.insert(y.id()).second) {
+      auto& chunk = *out.add_commit();
+      chunk.set_id(y.id());
+      chunk.set_size(y.size());
+      chunk.set_ticket_ms(ticket_ms);
+      // Its data has been checked, unless it was sent in parts.
+      set_sums(chunk, y.data());
+      if (y.data().empty())
+        continue;
+      auto& part = *out.add_parts();
+      part.set_id(y.id());
+      part.mutable_data()->swap(*y.mutable_data());
+    }
+  }
+  return out;
+}
+
+void add_chunk_files(const proto::ChunksReply& written,
+                     proto::StoreFilesCommand& x) {
+  // Before the pages that name them.
+  auto all = written.committed();
+  all.MergeFrom(x.objects());
+  x.mutable_objects()->Swap(&all);
+  *x.mutable_holders() = written.holders();
+}
+
 result<proto::Reply> reply_for_files(const proto::Outcome& x,
-                                     const file_policy& policy) {
+                                     const file_policy& policy,
+                                     bool is_checkpoint) {
   if (auto& why = x.has_error() ? x.error() : x.files().error();
       why.code() != 0)
     return error{static_cast<ec>(why.code()), why.message()};
   proto::Reply out;
   auto& said = *out.mutable_store_files() = x.files().stored();
   said.set_max_tree_bytes(policy.max_tree_bytes);
-  said.set_grace_ms(policy.grace.count());
+  said.set_grace_ms(is_checkpoint ? checkpoint_grace_ms(policy.grace.count())
+                                  : policy.grace.count());
+  said.set_takes_parts(policy.takes_parts());
+  if (!said.bucket().folder().empty())
+    said.set_allocated_folder(said.release_bucket());
   return out;
+}
+
+std::string warn_of_full_store(uint64_t own_bytes, const file_policy& policy) {
+  if (policy.bucket || own_bytes < policy.max_own_bytes / 5 * 4)
+    return {};
+  return "the store of files has " + render_bytes(own_bytes) + " of "
+         + render_bytes(policy.max_own_bytes)
+         + " (files.max_total); 'coppice files' shows who uses it";
 }
 
 result<proto::Reply> query_files(const table_view& view,

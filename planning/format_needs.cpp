@@ -68,6 +68,9 @@ struct format_row {
 
 // clang-format off
 constexpr format_row format_rows[] = {
+  {.need = {chunks_format, "--readonly-input"},
+   .in_task = [](auto& x) { return has_readonly_inputs(x.exec().files()); },
+   .in_service = [](auto& x) { return has_readonly_inputs(x.files()); }},
   {.need = {fleets_format, "these settings of a service"},
    .in_service = has_daemon_keys},
   {.need = {fleets_format, "--setup or --image"},

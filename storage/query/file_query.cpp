@@ -37,6 +37,14 @@ std::optional<proto::StoredTree> outputs_of(const table_view& view,
   return files.outputs();
 }
 
+bool are_outputs_removed(const table_view& view, const task_id& id,
+                         const proto::TaskRow& row) {
+  if (row.state() != proto::SUCCEEDED && !has_failed(row.state()))
+    return false;
+  auto files = get_task_files(view, id);
+  return files.outputs_removed() && files.outputs_attempt() == row.attempt();
+}
+
 void add_inputs_of_services(const table_view& view,
                             proto::FileMarksReply& out) {
   for (auto& row : get_services(view))
@@ -50,6 +58,8 @@ void add_part_with_outputs(const table_view& view, const task_id& id,
                            uint32_t number, proto::OutputsReply& out) {
   auto row = get_task(view, id);
   auto tree = row ? outputs_of(view, id, *row) : std::nullopt;
+  if (row && !tree && are_outputs_removed(view, id, *row))
+    out.set_is_removed(true);
   // A job that was skipped may have the parts of an earlier round.
   if (!tree && !(row && row->has_job() && row->state() != proto::SKIPPED))
     return;
@@ -71,6 +81,8 @@ result<proto::ReadFilesReply> read_objects(const table_view& view,
     return error{ec::invalid_argument, "too many objects were asked for"};
   proto::ReadFilesReply out;
   *out.mutable_head() = get_files_head(view);
+  if (x.ranges().empty())
+    list_file_usage(view, *out.mutable_head());
   size_t room = max_message_data;
   for (auto& range : x.ranges()) {
     auto row = get_object(view, range.id());
@@ -91,6 +103,10 @@ proto::SweepFilesReply list_objects(const table_view& view,
   *out.mutable_head() = get_files_head(view);
   out.set_now_ms(get_time(view).state_ms);
   out.set_keeps_marks(get_format(view) >= checksums_format);
+  if (x.has_chunks_after())
+    for (auto& row :
+         get_chunk_files(view, x.chunks_after(), max_message_objects))
+      *out.add_objects() = std::move(row);
   auto& named = x.find();
   for (auto& id : !x.loose_after().empty()
                     ? get_loose_ids(view, x.loose_after(), max_message_objects)
@@ -148,6 +164,10 @@ result<proto::OutputsReply> find_outputs(const table_view& view,
   if (auto files = get_task_files(view, id.value());
       has_failed(row->state()) && files.has_outputs())
     *out.mutable_partial() = files.outputs();
+  out.set_is_removed(are_outputs_removed(view, id.value(), *row));
+  if (auto saved = get_checkpoint(view, id.value());
+      saved && !saved->tree().empty())
+    out.set_checkpoint_bytes(saved->size() + saved->before().size());
   if (!row->has_job() || row->state() == proto::SKIPPED)
     return out;
   auto parts = parts_of(id.value(), *row);

@@ -11,7 +11,8 @@
 
 namespace coppice {
 
-/// For the group "files". The caller fetches what is in buckets.
+/// For the group "files". The caller fetches what is in buckets and
+/// chunk files.
 /// @returns `not_found` if an object is missing.
 result<proto::ReadFilesReply> read_objects(const table_view& view,
                                            const proto::ReadFilesRequest& x);

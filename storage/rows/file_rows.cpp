@@ -122,4 +122,46 @@ std::vector<std::string> get_loose_ids(const table_view& view,
   return out;
 }
 
+void list_chunk_file(table_view& view, const proto::FileObject& x,
+                     bool is_there) {
+  if (is_there)
+    view.put(table::file_chunk, to_bytes(x.number()), x.id());
+  else
+    view.erase(table::file_chunk, to_bytes(x.number()));
+}
+
+std::vector<proto::FileObject> get_chunk_files(const table_view& view,
+                                               uint64_t after, size_t limit) {
+  std::vector<proto::FileObject> out;
+  table_cursor cursor{view, table::file_chunk};
+  for (auto row = cursor.seek(to_bytes(after) + '\0');
+       row && out.size() < limit; row = cursor.next())
+    if (auto x = get_object(view, row->second))
+      out.push_back(std::move(*x));
+  return out;
+}
+
+uint64_t get_file_usage(const table_view& view, std::string_view product) {
+  if (product.empty())
+    return 0;
+  return get_number<uint64_t>(view, table::file_usage, product).value_or(0);
+}
+
+void put_file_usage(table_view& view, std::string_view product,
+                    uint64_t bytes) {
+  if (bytes > 0)
+    view.put(table::file_usage, product, to_bytes(bytes));
+  else
+    view.erase(table::file_usage, product);
+}
+
+void list_file_usage(const table_view& view, proto::FilesHead& out) {
+  for_each_row(view, table::file_usage, {}, [&](auto product, auto) {
+    auto& x = *out.add_products();
+    x.set_name(std::string{product});
+    x.set_bytes(get_file_usage(view, product));
+    return true;
+  });
+}
+
 } // namespace coppice

@@ -55,7 +55,7 @@ void put_object(table_view& view, proto::FileObject x);
 /// Erases an object with its data.
 void erase_object(table_view& view, std::string_view id);
 
-/// Returns the data of an object; empty if it is in a bucket.
+/// Returns the data of an object; empty if it is in a bucket or a file.
 std::string_view get_object_data(const table_view& view, std::string_view id);
 
 /// Writes the data of an object, or erases it if *data* is empty.
@@ -65,5 +65,21 @@ void put_object_data(table_view& view, std::string_view id,
 /// Returns the ids of up to *limit* objects without parents, after *after*.
 std::vector<std::string> get_loose_ids(const table_view& view,
                                        std::string_view after, size_t limit);
+
+/// Adds a chunk file to the list of those, or removes it.
+void list_chunk_file(table_view& view, const proto::FileObject& x,
+                     bool is_there);
+
+/// Returns the rows of up to *limit* chunk files with numbers above *after*.
+std::vector<proto::FileObject> get_chunk_files(const table_view& view,
+                                               uint64_t after, size_t limit);
+
+/// Returns the size of the objects that a product was the first to store.
+uint64_t get_file_usage(const table_view& view, std::string_view product);
+
+void put_file_usage(table_view& view, std::string_view product, uint64_t bytes);
+
+/// Adds the usage of all products to *out*.
+void list_file_usage(const table_view& view, proto::FilesHead& out);
 
 } // namespace coppice

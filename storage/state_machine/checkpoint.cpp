@@ -192,6 +192,7 @@ void apply_attach_files(context ctx, const proto::AttachFilesRequest& command,
       return row.set_next_checkpoint(command.tree().id());
     *row.mutable_outputs() = command.tree();
     row.set_outputs_attempt(command.attempt());
+    row.clear_outputs_removed();
   });
 }
 

@@ -104,6 +104,10 @@ void apply_forget(context ctx, const proto::ForgetCommand& command,
 void apply_attach_files(context ctx, const proto::AttachFilesRequest& command,
                         proto::FilesOutcome& outcome);
 
+void apply_remove_outputs(context ctx,
+                          const proto::RemoveOutputsRequest& command,
+                          proto::FilesOutcome& outcome);
+
 // Only for the group "files".
 
 void apply_store_files(context ctx, const proto::StoreFilesCommand& command,

@@ -5,9 +5,10 @@
 // it, so a tree that is there is complete.
 
 #include "runtime/files/file_object.hpp"
-#include "runtime/text/size_text.hpp"
+#include "runtime/files/store_rules.hpp"
 #include "storage/rows/file_rows.hpp"
 #include "storage/state_machine/commands.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <optional>
@@ -23,12 +24,22 @@ constexpr int64_t backup_hold_ms = 60'000;
 /// A mark that is not in its bucket may still be on its way there.
 constexpr auto recent_marks = 8;
 
-void count_bytes(proto::FilesHead& head, const proto::FileObject& x, int sign) {
+/// With more room, the next batch of an upload fits for certain.
+constexpr uint64_t little_room_bytes = uint64_t{64} << 20;
+
+/// Adds an object to the totals and lists, or with -1 removes it.
+void count_object(table_view& view, proto::FilesHead& head,
+                  const proto::FileObject& x, int sign) {
   auto bytes = static_cast<uint64_t>(int64_t{x.size()} * sign);
   if (x.bucket() == 0)
     head.set_own_bytes(head.own_bytes() + bytes);
   else
     head.set_bucket_bytes(head.bucket_bytes() + bytes);
+  if (!x.product().empty())
+    put_file_usage(view, x.product(),
+                   get_file_usage(view, x.product()) + bytes);
+  if (is_chunk_file(x))
+    list_chunk_file(view, x, sign > 0);
 }
 
 /// Applies one `StoreFilesCommand`.
@@ -59,6 +70,10 @@ public:
                   added.error().message);
         break;
       }
+    auto left = room();
+    out.set_free_bytes(left.free_bytes());
+    if (out.free_bytes() < little_room_bytes)
+      out.set_why_full(left.why_full());
     put_files_head(ctx_.view, head_);
   }
 
@@ -95,28 +110,32 @@ private:
       return row;
     row->set_touched_ms(ctx_.now_ms);
     row->clear_unused_ms();
+    if (!command_.uploader().is_checkpoint())
+      row->clear_checkpoint_ms();
     put_object(ctx_.view, *row);
     return row;
   }
 
+  store_room room() const {
+    return {command_, head_.own_bytes(),
+            get_file_usage(ctx_.view, command_.uploader().product())};
+  }
+
   result<> check_place(const proto::FileObject& x) const {
     auto is_chunk = is_object_id(x.id(), object_kind::chunk);
+    auto is_outside = x.bucket() != 0 || is_chunk_file(x);
     if (!is_object_id(x.id())
-        || (x.bucket() == 0 ? x.size() != x.data().size()
-                            : !is_chunk || !x.data().empty()))
+        || (is_outside ? !is_chunk || !x.data().empty()
+                       : x.size() != x.data().size()))
       return error{ec::invalid_argument, "an object of the store is invalid"};
     // The collector may have deleted it.
-    if (x.bucket() != 0
-        && (x.ticket_ms() < head_.least_ticket_ms()
-            || !is_own_bucket(x.bucket())))
+    if ((is_outside && x.ticket_ms() < head_.least_ticket_ms())
+        || (x.bucket() != 0 && !is_own_bucket(x.bucket())))
       return object_is_gone(x.id());
-    if (x.bucket() == 0 && is_chunk
-        && head_.own_bytes() + x.size() > command_.max_own_bytes())
-      return error{ec::storage_failure,
-                   "the store of files is full: it has "
-                     + render_bytes(head_.own_bytes())
-                     + "; raise files.max_total, shorten history.keep, or set "
-                       "files.store"};
+    if (!is_chunk || (x.bucket() != 0 && !command_.has_bucket()))
+      return ok();
+    if (auto left = room(); x.size() > left.free_bytes())
+      return error{ec::storage_failure, left.why_full()};
     return ok();
   }
 
@@ -144,7 +163,7 @@ private:
     if (auto okay = check_place(x); !okay)
       return okay;
     if (known)
-      count_bytes(head_, *known, -1);
+      count_object(ctx_.view, head_, *known, -1);
     else if (auto okay = adopt_children(x); !okay)
       return okay;
     proto::FileObject row;
@@ -154,7 +173,15 @@ private:
     row.set_ticket_ms(x.ticket_ms());
     row.set_parents(known ? known->parents() : 0);
     row.set_touched_ms(ctx_.now_ms);
-    count_bytes(head_, row, 1);
+    row.set_product(command_.uploader().product());
+    if (command_.uploader().is_checkpoint() && !known)
+      row.set_checkpoint_ms(ctx_.now_ms);
+    if (is_chunk_file(x) && x.bucket() == 0) {
+      *row.mutable_sums() = x.sums();
+      head_.set_last_chunk(head_.last_chunk() + 1);
+      row.set_number(head_.last_chunk());
+    }
+    count_object(ctx_.view, head_, row, 1);
     put_object(ctx_.view, std::move(row));
     put_object_data(ctx_.view, x.id(), x.data());
     return ok();
@@ -206,6 +233,8 @@ void apply_sweep_files(context ctx, const proto::SweepFilesCommand& command) {
     add_mark(head, command);
   if (command.backup())
     head.set_held_ms(ctx.now_ms + std::min(command.grace_ms(), backup_hold_ms));
+  if (command.backup() && get_format(ctx.view) >= chunks_format)
+    head.set_backup_ms(ctx.now_ms);
   for (auto& id : command.used())
     if (auto row = get_object(ctx.view, id)) {
       row->clear_unused_ms();
@@ -219,9 +248,9 @@ void apply_sweep_files(context ctx, const proto::SweepFilesCommand& command) {
     if (row->unused_ms() == 0) {
       row->set_unused_ms(ctx.now_ms);
       put_object(ctx.view, std::move(*row));
-    } else if (since + command.grace_ms() <= command.began_ms()
+    } else if (since + grace_of(*row, head, command) <= command.began_ms()
                && ctx.now_ms >= head.held_ms()) {
-      count_bytes(head, *row, -1);
+      count_object(ctx.view, head, *row, -1);
       erase_with_links(ctx.view, *row);
     }
   }

@@ -79,6 +79,9 @@ void apply_command(context ctx, const proto::Command& command,
     case proto::Command::kAttachFiles:
       return apply_attach_files(ctx, command.attach_files(),
                                 *out.mutable_files());
+    case proto::Command::kRemoveOutputs:
+      return apply_remove_outputs(ctx, command.remove_outputs(),
+                                  *out.mutable_files());
     case proto::Command::KIND_NOT_SET:
       return;
   }

@@ -76,8 +76,12 @@ inline constexpr uint32_t sharing_format = 20;
 /// Adds fleets, and the keys of services for their stops, inputs and resources.
 inline constexpr uint32_t fleets_format = 21;
 
+/// Adds chunks that managers keep as files, shared folders, the products of
+/// stored objects, removed outputs, and read-only inputs.
+inline constexpr uint32_t chunks_format = 22;
+
 /// Newest format that this version knows. An entry of the log raises the tables
 /// of a group to it once all managers know it.
-inline constexpr uint32_t tables_format = fleets_format;
+inline constexpr uint32_t tables_format = chunks_format;
 
 } // namespace coppice

@@ -107,6 +107,10 @@ const char* to_string(table x) noexcept {
       return "leased";
     case table::usage:
       return "usage";
+    case table::file_chunk:
+      return "file_chunk";
+    case table::file_usage:
+      return "file_usage";
   }
   return "unknown";
 }

@@ -63,11 +63,13 @@ enum class table : uint8_t {
   file_loose,
   leased,
   usage,
+  file_chunk,
+  file_usage,
 };
 
 /// Number of tables.
 /// @relates table
-inline constexpr size_t table_count = 50;
+inline constexpr size_t table_count = 52;
 
 /// @relates table
 inline constexpr size_t to_index(table x) noexcept {
