@@ -1,0 +1,243 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "files/chunks/chunk_folder.hpp"
+
+#include "runtime/files/file_object.hpp"
+#include "runtime/os/files.hpp"
+#include "runtime/os/folder_walk.hpp"
+#include "runtime/os/unique_fd.hpp"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <ctime>
+#include <utility>
+
+namespace coppice {
+
+namespace {
+
+constexpr auto drafts_folder = "incoming";
+
+/// Most room that chunks leave free above the reserve.
+constexpr uint64_t room_for_logs = uint64_t{256} << 20;
+
+/// No sender draws this number for its upload.
+constexpr uint64_t own_upload = 0;
+
+result<std::string> read_chunk_range(const std::filesystem::path& path,
+                                     uint32_t offset, uint32_t size) {
+  unique_fd file{::open(path.c_str(), O_RDONLY | O_CLOEXEC)};
+  if (!file && errno != ENOENT && errno != EIO)
+    return file_refusal(path, "cannot be opened", errno);
+  // A disk that cannot read a block has lost it.
+  auto data = file ? read_part(file.get(), offset, size, path) : std::string{};
+  return data ? std::move(data.value()) : std::string{};
+}
+
+} // namespace
+
+std::string chunk_subfolder(unsigned number) {
+  constexpr std::string_view digits = "0123456789abcdef";
+  return {digits[number / 16 % 16], digits[number % 16]};
+}
+
+// -- writing ------------------------------------------------------------------
+
+result<> chunk_folder::check_room(uint64_t bytes) const {
+  auto kept_free = reserve_bytes_ + std::min(reserve_bytes_, room_for_logs);
+  if (free_bytes_in(dir_.parent_path()) >= kept_free + bytes)
+    return ok();
+  return error{ec::storage_failure,
+               "the disk of '" + dir_.parent_path().string()
+                 + "' has no room for files above storage.reserve; free some "
+                   "space"};
+}
+
+result<proto::ChunksReply> chunk_folder::write(const proto::ChunksRequest& x) {
+  for (auto& part : x.parts()) {
+    if (!is_object_id(part.id(), object_kind::chunk)
+        || part.offset() + part.data().size() > large_chunk_bytes)
+      return error{ec::invalid_argument, "a part of a chunk is invalid"};
+    if (auto done = write_draft(draft_of(part.id(), x.upload()), part.offset(),
+                                part.data());
+        !done)
+      return done.error();
+  }
+  proto::ChunksReply out;
+  std::set<std::filesystem::path> folders;
+  for (auto chunk : x.commit()) {
+    if (!is_object_id(chunk.id(), object_kind::chunk) || chunk.size() == 0
+        || chunk.size() > large_chunk_bytes)
+      return error{ec::invalid_argument, "a chunk is invalid"};
+    auto draft = draft_of(chunk.id(), x.upload());
+    auto data = read_chunk_range(draft, 0, chunk.size() + 1);
+    if (!data)
+      return data.error();
+    if (!is_whole(chunk, data.value()))
+      return error{ec::not_found,
+                   "parts of a chunk were lost or damaged on their way"};
+    if (!is_chunk_file(chunk))
+      set_sums(chunk, data.value());
+    if (auto done = publish(draft, chunk); !done)
+      return done.error();
+    folders.insert(path_of(chunk).parent_path());
+    *out.add_committed() = std::move(chunk);
+  }
+  for (auto& folder : folders)
+    if (auto done = sync_folder(folder); !done)
+      return done.error();
+  return out;
+}
+
+result<> chunk_folder::put(const proto::FileObject& x, std::string_view data) {
+  auto draft = draft_of(x.id(), own_upload);
+  auto done = write_draft(draft, 0, data);
+  if (done)
+    done = publish(draft, x);
+  return done ? sync_folder(path_of(x).parent_path()) : done;
+}
+
+result<> chunk_folder::take_from(chunk_folder& other,
+                                 const proto::FileObject& x) {
+  auto data = other.read(x, 0, x.size());
+  if (!data)
+    return data.error();
+  auto path = path_of(x);
+  if (make_subfolder(path.parent_path())
+      && ::link(other.path_of(x).c_str(), path.c_str()) == 0)
+    return sync_folder(path.parent_path());
+  return put(x, data.value());
+}
+
+void chunk_folder::remove(const proto::FileObject& x) {
+  ::unlink(path_of(x).c_str());
+  findings_.with([&](auto& found) { found.damaged.erase(chunk_name(x)); });
+}
+
+void chunk_folder::remove_abandoned(std::chrono::seconds age) const {
+  auto latest = std::time(nullptr) - age.count();
+  for (auto& path : entries_of(dir_ / drafts_folder))
+    if (struct stat facts{};
+        ::stat(path.c_str(), &facts) == 0 && facts.st_mtime <= latest)
+      ::unlink(path.c_str());
+}
+
+std::filesystem::path chunk_folder::draft_of(const std::string& id,
+                                             uint64_t upload) const {
+  return dir_ / drafts_folder / (id + '.' + std::to_string(upload));
+}
+
+result<> chunk_folder::write_draft(const std::filesystem::path& draft,
+                                   uint32_t offset,
+                                   std::string_view data) const {
+  auto open = [&] {
+    return unique_fd{
+      ::open(draft.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600)};
+  };
+  if (auto okay = check_room(data.size()); !okay)
+    return okay;
+  auto file = open();
+  if (!file && errno == ENOENT) {
+    if (auto made = make_subfolder(draft.parent_path()); !made)
+      return made;
+    file = open();
+  }
+  if (!file)
+    return file_refusal(draft, "cannot be created", errno);
+  auto done = write_all(file.get(), offset, data, draft);
+  // Once a chunk is complete, the disk works while the next one arrives.
+  if (offset + data.size() == large_chunk_bytes
+      || data.size() != max_message_data)
+    ::sync_file_range(file.get(), 0, 0, SYNC_FILE_RANGE_WRITE);
+  return done;
+}
+
+result<> chunk_folder::publish(const std::filesystem::path& draft,
+                               const proto::FileObject& x) {
+  auto path = path_of(x);
+  unique_fd file{::open(draft.c_str(), O_WRONLY | O_CLOEXEC)};
+  auto done = file ? sync_file(file.get(), draft)
+                   : file_refusal(draft, "cannot be opened", errno);
+  if (done)
+    done = make_subfolder(path.parent_path());
+  if (done && ::rename(draft.c_str(), path.c_str()) != 0)
+    done = file_refusal(path, "cannot be created", errno);
+  if (done)
+    findings_.with([&](auto& found) { found.damaged.erase(chunk_name(x)); });
+  else // After a failed sync, the next one would succeed without the data.
+    ::unlink(draft.c_str());
+  return done;
+}
+
+result<> chunk_folder::make_subfolder(const std::filesystem::path& path) const {
+  if (::access(path.c_str(), F_OK) == 0)
+    return ok();
+  // All at once, which takes one sync.
+  std::vector all{dir_, dir_ / drafts_folder};
+  for (unsigned i = 0; i < chunk_subfolders; ++i)
+    all.push_back(dir_ / chunk_subfolder(i));
+  for (auto& folder : all)
+    if (::mkdir(folder.c_str(), 0700) != 0 && errno != EEXIST)
+      return file_refusal(folder, "cannot be created", errno);
+  auto done = sync_folder(dir_);
+  return done ? sync_folder(dir_.parent_path()) : done;
+}
+
+// -- reading ------------------------------------------------------------------
+
+result<std::string> chunk_folder::read(const proto::FileObject& x,
+                                       uint32_t offset, uint32_t size) {
+  if (!is_object_id(x.id(), object_kind::chunk) || x.size() > large_chunk_bytes
+      || uint64_t{offset} + size > x.size())
+    return error{ec::invalid_argument, "the range of a chunk is invalid"};
+  constexpr auto block = max_message_data;
+  auto first = offset / block * block;
+  auto end = std::min((offset + size + block - 1) / block * block, x.size());
+  auto data = read_chunk_range(path_of(x), first, end - first);
+  if (!data)
+    return data;
+  if (auto& y = data.value();
+      y.size() == end - first && matches_sums(x, y, first)) {
+    y.erase(0, offset - first);
+    y.resize(size);
+    return data;
+  }
+  auto is_there = ::access(path_of(x).c_str(), F_OK) == 0;
+  findings_.with([&](auto& found) {
+    found.misses.insert(x.number());
+    if (is_there)
+      found.damaged.insert(chunk_name(x));
+  });
+  return object_is_gone(x.id());
+}
+
+bool chunk_folder::has(const proto::FileObject& x) {
+  struct stat facts {};
+  return ::stat(path_of(x).c_str(), &facts) == 0 && facts.st_size == x.size()
+         && !findings_.with(
+           [&](auto& found) { return found.damaged.contains(chunk_name(x)); });
+}
+
+std::vector<proto::FileObject> chunk_folder::list(unsigned subfolder) const {
+  std::vector<proto::FileObject> out;
+  for (auto& path : entries_of(dir_ / chunk_subfolder(subfolder)))
+    if (auto x = parse_chunk_name(path.filename().native()))
+      out.push_back(std::move(*x));
+  return out;
+}
+
+std::set<uint64_t> chunk_folder::take_misses() {
+  return findings_.with(
+    [](auto& found) { return std::exchange(found.misses, {}); });
+}
+
+std::filesystem::path chunk_folder::path_of(const proto::FileObject& x) const {
+  return dir_ / x.id().substr(1, 2) / chunk_name(x);
+}
+
+} // namespace coppice

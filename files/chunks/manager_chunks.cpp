@@ -1,0 +1,80 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "files/chunks/manager_chunks.hpp"
+
+#include "runtime/files/file_object.hpp"
+
+#include <algorithm>
+#include <vector>
+
+namespace coppice {
+
+namespace {
+
+result<std::string> fetch_from_peer(const file_access& how, uint64_t member,
+                                    const proto::FileObject& x, uint32_t offset,
+                                    uint32_t size) {
+  std::vector<proto::Request> requests;
+  for (uint32_t at = 0; at < size; at += max_message_data) {
+    auto& y = *requests.emplace_back().mutable_chunks();
+    y.set_member(member);
+    *y.mutable_read() = x;
+    y.set_offset(offset + at);
+    y.set_size(std::min(size - at, max_message_data));
+  }
+  auto replies = ask_all(how, std::move(requests));
+  if (!replies)
+    return replies.error();
+  std::string out;
+  for (auto& reply : replies.value())
+    out += reply.chunks().data();
+  // The reader of a smaller range checks the whole chunk.
+  if (out.size() != size || (size == x.size() && !is_whole(x, out)))
+    return error{ec::unreachable, "a chunk was damaged on its way"};
+  return out;
+}
+
+} // namespace
+
+manager_chunks::manager_chunks(const std::filesystem::path& data_dir,
+                               uint64_t reserve_bytes)
+  : folder(data_dir / chunks_folder_name, reserve_bytes) {
+  std::error_code err;
+  auto disk = std::filesystem::space(data_dir, err);
+  cluster.with([&](auto& x) { x.disk_bytes = err ? 0 : disk.capacity; });
+}
+
+result<std::string>
+fetch_from_peers(const file_access& how, const chunk_cluster& cluster,
+                 const proto::FileObject& x, uint32_t offset, uint32_t size) {
+  std::vector<uint64_t> peers;
+  for (auto [member, chunks_to] : cluster.peers)
+    peers.push_back(member);
+  // Spreads the load, and asks those first that should have it.
+  if (!peers.empty())
+    std::rotate(peers.begin(),
+                peers.begin()
+                  + static_cast<ptrdiff_t>(x.number() % peers.size()),
+                peers.end());
+  std::stable_partition(peers.begin(), peers.end(), [&](auto member) {
+    return cluster.chunks_of(member) >= x.number();
+  });
+  std::vector lacking{cluster.self};
+  error why{ec::unreachable,
+            "the managers that have a chunk are not connected"};
+  for (auto member : peers) {
+    auto data = fetch_from_peer(how, member, x, offset, size);
+    if (data)
+      return data;
+    if (data.error().code == ec::not_found)
+      lacking.push_back(member);
+    else
+      why.message = data.error().message;
+  }
+  auto all_lack_it = lacking.size() == peers.size() + 1;
+  return all_lack_it && cluster.is_majority(lacking) ? object_is_gone(x.id())
+                                                     : why;
+}
+
+} // namespace coppice
