@@ -84,4 +84,12 @@ bool is_one_change(const std::vector<member_record>& xs,
   return gone + come + changed == 1;
 }
 
+std::vector<uint64_t> voters_of(const std::vector<member_record>& xs) {
+  std::vector<uint64_t> out;
+  for (auto& x : xs)
+    if (x.votes)
+      out.push_back(x.id);
+  return out;
+}
+
 } // namespace coppice

@@ -39,4 +39,8 @@ result<std::vector<member_record>> decode_members(std::string_view conf);
 bool is_one_change(const std::vector<member_record>& xs,
                    const std::vector<member_record>& ys);
 
+/// Returns the ids of the members that vote.
+/// @relates member_record
+std::vector<uint64_t> voters_of(const std::vector<member_record>& xs);
+
 } // namespace coppice

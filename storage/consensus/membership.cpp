@@ -48,9 +48,13 @@ bool can_decide(const membership_facts& x, const members& xs) {
   return 2 * present > voters;
 }
 
-std::optional<members> drop(const membership_facts& x, uint64_t id) {
+/// @param successor The learner that takes its place, or 0.
+std::optional<members> drop(const membership_facts& x, uint64_t id,
+                            uint64_t successor = 0) {
   auto after = without(x.members, id);
-  if (id == x.leader || !can_decide(x, after))
+  auto votes = contains(x.members, member_record{id, true});
+  if (id == x.leader || !can_decide(x, after)
+      || (votes && !x.has_data(after, successor)))
     return std::nullopt;
   return after;
 }
@@ -78,8 +82,9 @@ std::optional<members> advance(const membership_facts& x,
       || x.match(y.id) + small_lag < x.last_index)
     return std::nullopt;
   if (auto former = predecessor(x, y.id))
-    return drop(x, *former);
-  return promoted(x.members, y.id);
+    return drop(x, *former, y.id);
+  auto after = promoted(x.members, y.id);
+  return x.has_data(after, y.id) ? std::optional{after} : std::nullopt;
 }
 
 } // namespace

@@ -57,6 +57,11 @@ struct membership_facts {
 
   /// Returns the index up to which a member has the leader's log.
   std::function<uint64_t(uint64_t)> match;
+
+  /// Returns whether these voters have the data that is kept outside the log.
+  /// Also gets the learner that is about to vote, or 0.
+  std::function<bool(const std::vector<member_record>&, uint64_t)> has_data
+    = [](auto&, auto) { return true; };
 };
 
 /// Returns the next step to a group that has every manager that can be reached

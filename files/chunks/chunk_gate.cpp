@@ -1,0 +1,32 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "files/chunks/chunk_gate.hpp"
+
+namespace coppice {
+
+namespace {
+
+/// If a goal took longer to reach, the chunks since then are waited for, too.
+constexpr auto goal_life = std::chrono::seconds{10};
+
+} // namespace
+
+bool chunk_gate::allows(const change& x, const chunk_cluster& cluster,
+                        uint64_t last_chunk, time_point now) {
+  auto is_reached = [&] {
+    std::vector<uint64_t> complete;
+    for (auto member : x.voters)
+      if (cluster.chunks_of(member) >= goal_->last_chunk)
+        complete.push_back(member);
+    return chunk_cluster{.voters = x.voters}.is_majority(complete)
+           && (x.newcomer == 0
+               || cluster.chunks_of(x.newcomer) >= goal_->last_chunk);
+  };
+  if (!goal_ || goal_->voters != cluster.voters
+      || (now - goal_->set_at > goal_life && is_reached()))
+    goal_ = {cluster.voters, last_chunk, now};
+  return is_reached();
+}
+
+} // namespace coppice

@@ -1,0 +1,99 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "files/chunks/manager_chunks.hpp"
+#include "files/file_access.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <tuple>
+#include <vector>
+
+namespace coppice {
+
+/// Makes a manager's chunk files match its rows: fetches what is missing, finds
+/// damage, and deletes the files that can never get a row. Its functions block.
+class chunk_keeper {
+public:
+  using time_point = std::chrono::steady_clock::time_point;
+
+  /// Answers from this manager's replica of the group "files".
+  using row_reader = std::function<result<proto::SweepFilesReply>(
+    const proto::SweepFilesRequest&)>;
+
+  chunk_keeper(manager_chunks_ptr chunks, row_reader rows)
+    : chunks_(std::move(chunks)),
+      rows_(std::move(rows)) {}
+
+  /// Does about a second of work at most, unless a peer is slow.
+  /// @returns Whether the next round should follow at once.
+  bool run_round(const file_access& how, time_point now);
+
+  /// Returns what this manager lacks, for `status`; empty if nothing.
+  std::string trouble() const;
+
+private:
+  using row_list = std::vector<proto::FileObject>;
+
+  result<proto::SweepFilesReply> rows_after(uint64_t number) const;
+
+  /// Starts over if a chunk that it had is gone, or a lost one may be back.
+  void look_for_losses();
+
+  /// Advances `complete_to_`.
+  /// @returns Whether it has stopped only because its time was up.
+  result<bool> fetch_missing(const file_access& how, uint64_t last_chunk);
+
+  /// Adds the missing chunks after `counted_to_` to `lacking_bytes_`.
+  result<> count_lacking(const file_access& how, uint64_t last_chunk);
+
+  /// Reports as lost those of *xs* that the leader still has a row for.
+  result<> give_up(const file_access& how, const row_list& xs);
+
+  /// Reads and verifies the next few chunks.
+  void scrub();
+
+  result<> delete_orphans(const file_access& how);
+
+  /// Forgets the lost chunks that were erased or stored again.
+  result<> review_lost();
+
+  manager_chunks_ptr chunks_;
+
+  row_reader rows_;
+
+  /// Up to this number, each chunk is here or in `lost_`.
+  uint64_t complete_to_ = 0;
+
+  /// The last chunk of the previous round. Later ones may be on their way here.
+  std::optional<uint64_t> settled_to_;
+
+  /// Size of the missing chunks from `complete_to_` up to `counted_to_`.
+  uint64_t lacking_bytes_ = 0;
+  uint64_t counted_to_ = 0;
+
+  /// Why the last round could not fetch them; empty if it could.
+  std::string obstacle_;
+
+  /// The ids of the chunks that no manager has, by number.
+  std::map<uint64_t, std::string> lost_;
+
+  size_t peers_ = 0;
+
+  uint64_t scrubbed_to_ = 0;
+
+  time_point scrub_at_;
+
+  /// The state of the store when orphans were last deleted.
+  std::tuple<int64_t, uint64_t, uint64_t> cleaned_for_;
+
+  time_point clean_at_;
+};
+
+} // namespace coppice
