@@ -5,9 +5,13 @@
 
 #include "files/s3/calls.hpp"
 #include "files/store_state.hpp"
+#include "runtime/batch.hpp"
 #include "runtime/files/bucket_mark.hpp"
+#include "runtime/files/file_object.hpp"
+#include "runtime/files/store_rules.hpp"
 #include "runtime/sha256.hpp"
 
+#include <map>
 #include <random>
 #include <set>
 #include <utility>
@@ -30,6 +34,15 @@ std::string key_of_mark(const proto::Bucket& bucket, const std::string& name) {
 
 const proto::Bucket& bucket_in(const proto::FilesHead& head, uint32_t number) {
   return head.buckets(static_cast<int>(number - 1));
+}
+
+/// Returns whether the cluster's own place in a bucket may not exist yet.
+bool is_unused(const proto::FilesHead& head, uint32_t number) {
+  return bucket_in(head, number).owner() == head.owner()
+         && (head.bucket_bytes() == 0
+             || std::ranges::count(head.marks(), number,
+                                   &proto::BucketMark::bucket)
+                  == 0);
 }
 
 result<sorted_marks> read_marks(const file_access& how,
@@ -85,7 +98,9 @@ result<> check_sole_user(const file_access& how, const proto::Bucket& bucket,
     return found.error();
   if (found.value().foreign.empty())
     return ok();
-  auto store = "s3://" + bucket.name() + '/';
+  auto store
+    = (bucket.folder().empty() ? "s3://" + bucket.name() : bucket.folder())
+      + '/';
   return error{ec::conflict,
                "another cluster uses " + store + s3::folder_of(bucket)
                  + ", so nothing is deleted there; if it is gone for good, "
@@ -127,10 +142,11 @@ result<> clean_bucket(const file_access& how, const proto::Bucket& bucket,
     auto page = s3::list_keys(bucket, token, {}, how.keys, how.is_cancelled);
     // After the list: whoever has written these keys had a mark by then.
     auto okay = page ? check_sole_user(how, bucket, number) : page.error();
-    if (okay)
-      okay = delete_orphans(how, bucket, page.value().keys, least_ticket_ms);
     if (!okay)
       return okay;
+    for (auto& keys : in_batches(page.value().keys, max_message_objects))
+      if (okay = delete_orphans(how, bucket, keys, least_ticket_ms); !okay)
+        return okay;
     token = page.value().next;
   } while (!token.empty());
   return ok();
@@ -157,8 +173,12 @@ mark_buckets(const file_access& how, std::chrono::milliseconds lasts,
     mark.set_bucket(number);
     mark.set_name(mark_name(head, number, marks_now_ms() + lasts.count(),
                             std::uniform_int_distribution<uint64_t>{}(source)));
-    if (auto okay = replace_mark(how, bucket_in(head, number), std::move(mark));
-        !okay)
+    auto okay = is_unused(head, number)
+                  ? s3::create_store(bucket_in(head, number))
+                  : ok();
+    if (okay)
+      okay = replace_mark(how, bucket_in(head, number), std::move(mark));
+    if (!okay)
       out = okay;
     else if (bucket_in(head, number).owner() == head.owner())
       if (okay = check_sole_user(how, bucket_in(head, number), number); !okay)
@@ -167,15 +187,33 @@ mark_buckets(const file_access& how, std::chrono::milliseconds lasts,
   return out;
 }
 
+result<> delete_erased(const file_access& how, const proto::FilesHead& head,
+                       const std::vector<proto::FileObject>& xs) {
+  std::map<uint32_t, std::vector<std::string>> keys;
+  for (auto& x : xs)
+    if (std::cmp_less_equal(x.bucket(), head.buckets_size())
+        && bucket_in(head, x.bucket()).owner() == head.owner())
+      keys[x.bucket()].push_back(s3::key_of(bucket_in(head, x.bucket()), x));
+  for (auto& [number, some] : keys) {
+    auto& bucket = bucket_in(head, number);
+    auto okay = check_sole_user(how, bucket, number);
+    if (okay)
+      okay = delete_orphans(how, bucket, some, head.least_ticket_ms());
+    if (!okay)
+      return okay;
+  }
+  return ok();
+}
+
 result<> clean_buckets(const file_access& how, bool former_too) {
   auto began = read_store(how);
   if (!began)
     return began.error();
-  auto& [now_ms, grace_ms, head, keeps_marks] = began.value();
+  auto& [now_ms, grace_ms, head, keeps_marks, takes_parts] = began.value();
   if (head.buckets().empty())
     return ok();
   proto::SweepFilesCommand close;
-  close.set_least_ticket_ms(now_ms - grace_ms);
+  close.set_least_ticket_ms(now_ms - ticket_life_ms(head, grace_ms));
   auto out = change_store(how, close);
   if (!out)
     return out;

@@ -19,6 +19,12 @@ result<>
 mark_buckets(const file_access& how, std::chrono::milliseconds lasts,
              const std::function<bool(const proto::Bucket&)>& is_wanted);
 
+/// Deletes those of *xs* from the cluster's own buckets that have lost their
+/// rows.
+/// @pre Each has a bucket.
+result<> delete_erased(const file_access& how, const proto::FilesHead& head,
+                       const std::vector<proto::FileObject>& xs);
+
 /// Deletes the objects in buckets that no row of the store names, and that can
 /// no longer get one.
 /// @param former_too Also those that the cluster wrote before a restore.

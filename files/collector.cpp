@@ -3,9 +3,11 @@
 
 #include "files/collector.hpp"
 
+#include "files/bucket_cleaner.hpp"
 #include "files/store_state.hpp"
 #include "runtime/batch.hpp"
 #include "runtime/files/file_object.hpp"
+#include "runtime/files/store_rules.hpp"
 #include "runtime/group_name.hpp"
 #include "runtime/stable_hash.hpp"
 
@@ -52,6 +54,14 @@ result<tree_marks> mark_all(const file_access& how) {
   return out;
 }
 
+bool is_due_at(const proto::FileObject& x, const store_state& began) {
+  proto::SweepFilesCommand rules;
+  rules.set_grace_ms(began.grace_ms);
+  rules.set_checkpoint_grace_ms(checkpoint_grace_ms(began.grace_ms));
+  return x.unused_ms() != 0
+         && x.unused_ms() + grace_of(x, began.head, rules) <= began.now_ms;
+}
+
 /// Returns the commands for those of *xs* that would change.
 std::vector<proto::SweepFilesCommand>
 judge_objects(const proto::SweepFilesReply& xs, const tree_marks& marks,
@@ -60,8 +70,8 @@ judge_objects(const proto::SweepFilesReply& xs, const tree_marks& marks,
   batch_room room{sweep_limit};
   for (auto& x : xs.objects()) {
     auto is_used = std::ranges::binary_search(marks, stable_hash(x.id()));
-    auto is_due = x.unused_ms() + began.grace_ms <= began.now_ms;
-    if (is_used ? x.unused_ms() == 0 : x.unused_ms() != 0 && !is_due)
+    if (is_used ? x.unused_ms() == 0
+                : x.unused_ms() != 0 && !is_due_at(x, began))
       continue;
     auto is_chunk = is_object_id(x.id(), object_kind::chunk);
     if (room.begins_batch(is_chunk ? x.size() / 64 : x.size()))
@@ -69,6 +79,19 @@ judge_objects(const proto::SweepFilesReply& xs, const tree_marks& marks,
     *(is_used ? out.back().add_used() : out.back().add_unused()) = x.id();
   }
   return out;
+}
+
+/// Makes the store refuse old tickets, so that chunks which have one and no row
+/// can be deleted.
+result<> close_tickets(const file_access& how, store_state& began) {
+  if (began.head.buckets().empty() && began.head.last_chunk() == 0
+      && !began.takes_parts)
+    return ok();
+  proto::SweepFilesCommand x;
+  x.set_least_ticket_ms(began.now_ms
+                        - ticket_life_ms(began.head, began.grace_ms));
+  began.head.set_least_ticket_ms(x.least_ticket_ms());
+  return change_store(how, std::move(x));
 }
 
 result<> sweep_kind(const file_access& how, object_kind kind,
@@ -87,6 +110,12 @@ result<> sweep_kind(const file_access& how, object_kind kind,
     for (auto& command : judge_objects(loose.value(), marks, began))
       if (auto okay = change_store(how, std::move(command)); !okay)
         return okay;
+    // Listing a bucket costs more, so that is rare, and finds what this misses.
+    std::vector<proto::FileObject> erased;
+    std::ranges::copy_if(xs, std::back_inserter(erased), [&](auto& x) {
+      return x.bucket() != 0 && is_due_at(x, began);
+    });
+    std::ignore = delete_erased(how, began.head, erased);
     request.set_loose_after(xs.rbegin()->id());
   }
 }
@@ -100,6 +129,8 @@ result<> collect_files(const file_access& how) {
   auto marks = mark_all(how);
   if (!marks)
     return marks.error();
+  if (auto okay = close_tickets(how, began.value()); !okay)
+    return okay;
   for (auto kind : {object_kind::tree, object_kind::page, object_kind::chunk})
     if (auto okay = sweep_kind(how, kind, marks.value(), began.value()); !okay)
       return okay;

@@ -34,7 +34,8 @@ result<store_state> read_store(const file_access& how) {
     return state.error();
   return store_state{state.value().now_ms(),
                      terms.value().store_files().grace_ms(),
-                     state.value().head(), state.value().keeps_marks()};
+                     state.value().head(), state.value().keeps_marks(),
+                     terms.value().store_files().takes_parts()};
 }
 
 } // namespace coppice

@@ -22,6 +22,9 @@ struct store_state {
   int64_t grace_ms = 0;
   proto::FilesHead head;
   bool keeps_marks = false;
+
+  /// See `StoreFilesReply`.
+  bool takes_parts = false;
 };
 
 result<store_state> read_store(const file_access& how);

@@ -4,6 +4,7 @@
 #include "config/node/data_folder.hpp"
 
 #include "config/node/replica_records.hpp"
+#include "files/chunks/chunk_folder.hpp"
 #include "runtime/os/files.hpp"
 
 #include <sys/stat.h>
@@ -68,9 +69,11 @@ result<> write_number(const fs::path& dir, const char* name, uint64_t x) {
   return replace_file(dir / name, std::to_string(x) + "\n");
 }
 
-/// Returns whether *name* may be left of a half-created data folder.
+/// Returns whether *name* may be left of a half-created data folder. Chunks
+/// prove themselves, so a new manager can start with those of a former one.
 bool is_of_creation(const std::string& name) {
-  return name == lock_file_name || name == std::string{version_file} + ".tmp";
+  return name == lock_file_name || name == chunks_folder_name
+         || name == std::string{version_file} + ".tmp";
 }
 
 /// Returns whether *name* may be left of an unfinished restore, or of a data

@@ -38,12 +38,13 @@ option unless_word(heading x, const char* value_name, const char* word,
 
 void add_file_store(std::vector<option>& xs) {
   xs.push_back(unless_word<proto::Bucket>(
-    {"files.store", "Where new files of tasks are kept: on the managers, or in "
-                    "an S3 bucket. In this section, workers only use "
-                    "files.keys and files.cache."},
-    "managers|s3://BUCKET/PREFIX", "managers",
+    {"files.store",
+     "Where new files of tasks are kept: on the managers, in an "
+     "S3 bucket, or in a folder of a shared file system. Workers "
+     "use it only to reach that folder directly."},
+    "managers|s3://BUCKET/PREFIX|/PATH", "managers",
     [](auto& x) -> auto& { return x.files.store; }, s3::parse_store,
-    [](auto& x) { return "s3://" + x.name() + '/' + x.prefix(); }));
+    s3::describe_store));
   xs.push_back(make(
     {"files.endpoint", "Address of the S3 server, if it is not Amazon's."},
     "URL|aws", "", [](auto& x) -> auto& { return x.files.endpoint; },
@@ -69,28 +70,35 @@ void add_file_store(std::vector<option>& xs) {
 
 void add_file_limits(std::vector<option>& xs) {
   constexpr size_range sizes{uint64_t{1} << 20, uint64_t{1} << 50};
-  xs.push_back(unless_word<uint64_t>(
+  auto size_or_auto = [&](heading x, auto field) {
+    xs.push_back(unless_word<uint64_t>(
+      x, "SIZE|auto", "auto", field,
+      [=](auto text) { return parse_size(text, sizes); }, show_size));
+  };
+  size_or_auto(
     {"files.max_size",
      "Maximum size of one input, one checkpoint, or the outputs of an attempt. "
-     "'auto' is 256MiB, or 100GiB in a bucket."},
-    "SIZE|auto", "auto",
-    [](auto& x) -> auto& { return x.files.max_size_bytes; },
-    [=](auto x) { return parse_size(x, sizes); }, show_size));
-  xs.push_back(size(
-    {"files.max_total", "Maximum size of all files on the managers."}, sizes,
-    [](auto& x) -> auto& { return x.files.max_total_bytes; }));
+     "'auto' is files.max_total, or 1TiB with files.store."},
+    [](auto& x) -> auto& { return x.files.max_size_bytes; });
+  size_or_auto(
+    {"files.max_total",
+     "Maximum size of all files on the managers. 'auto' is half of the "
+     "smallest manager's disk, and at least 10GiB."},
+    [](auto& x) -> auto& { return x.files.max_total_bytes; });
   xs.push_back(unless_word<std::chrono::milliseconds>(
     {"files.grace", "How long files are kept after the last task or definition "
-                    "that names them. 'auto' is 10m, or 7d in a bucket."},
+                    "that names them. 'auto' is 10m, or 7d with files.store."},
     "DURATION|auto", "auto", [](auto& x) -> auto& { return x.files.grace; },
     [](auto x) {
       return parse_duration(x,
                             {std::chrono::seconds{2}, std::chrono::days{3650}});
     },
     format_duration));
-  xs.push_back(size(
-    {"files.cache", "Disk space for the files that a worker has fetched."},
-    sizes, [](auto& x) -> auto& { return x.files.cache_bytes; }));
+  size_or_auto(
+    {"files.cache",
+     "Disk space for the files that a worker has fetched or stored. 'auto' is "
+     "a tenth of its disk, and at least 2GiB."},
+    [](auto& x) -> auto& { return x.files.cache_bytes; });
 }
 
 } // namespace
@@ -105,9 +113,12 @@ result<> check_file_options(const node_config& x) {
     return error{ec::invalid_argument, x.where(key) + ": " + why};
   };
   auto& files = x.files;
-  if (!files.store && !files.endpoint.empty())
-    return refuse("files.endpoint", "has no effect without files.store");
-  if (!files.store || !x.node.roles.manager)
+  auto is_s3 = files.store && files.store->folder().empty();
+  if (!is_s3 && !files.endpoint.empty())
+    return refuse("files.endpoint", files.store
+                                      ? "has no effect on a folder"
+                                      : "has no effect without files.store");
+  if (!is_s3 || !x.node.roles.manager)
     return ok();
   if (files.keys.empty())
     return refuse("files.store", "a manager needs files.keys for it");

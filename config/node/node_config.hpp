@@ -148,16 +148,17 @@ struct node_config {
   };
 
   struct files_section {
-    /// Absent: the managers keep the files. Has only name and prefix.
+    /// Absent: the managers keep the files. Has only name and prefix, or
+    /// folder.
     std::optional<proto::Bucket> store;
     std::string endpoint;
     std::string region = "us-east-1";
     std::filesystem::path keys;
-    /// Absent: the default of the store.
+    /// Absent: "auto".
     std::optional<uint64_t> max_size_bytes;
     std::optional<ms> grace;
-    uint64_t max_total_bytes = uint64_t{10} << 30;
-    uint64_t cache_bytes = uint64_t{2} << 30;
+    std::optional<uint64_t> max_total_bytes;
+    std::optional<uint64_t> cache_bytes;
     bool clean_restored = false;
   };
 

@@ -4,6 +4,7 @@
 #include "files/s3/calls.hpp"
 
 #include "files/s3/curl_library.hpp"
+#include "files/s3/shared_folder.hpp"
 #include "runtime/files/file_object.hpp"
 #include "runtime/os/files.hpp"
 #include "runtime/sha256.hpp"
@@ -218,7 +219,7 @@ private:
   static size_t receive(char* bytes, size_t, size_t n, void* of) {
     auto& answer = static_cast<exchange*>(of)->call_.answer;
     answer.append(bytes, n);
-    return answer.size() <= 2 * size_t{bucket_chunk_bytes} ? n : 0;
+    return answer.size() <= 2 * size_t{large_chunk_bytes} ? n : 0;
   }
 
   static size_t send(char* to, size_t, size_t room, void* of) {
@@ -282,14 +283,16 @@ result<access_keys> read_keys(const std::filesystem::path& file,
 result<> run_calls(std::vector<call>& xs,
                    const std::filesystem::path& keys_file,
                    const std::function<bool()>& is_cancelled) {
-  if (xs.empty())
-    return ok();
+  auto is_in_s3 = [](const call& x) { return x.bucket.folder().empty(); };
+  if (auto done = run_folder_calls(xs, is_cancelled);
+      !done || std::ranges::none_of(xs, is_in_s3))
+    return done;
   auto curl = load_curl();
   if (!curl)
     return curl.error();
   std::map<std::string, access_keys> keys;
   for (auto& x : xs)
-    if (auto& name = x.bucket.name(); !keys.contains(name)) {
+    if (auto& name = x.bucket.name(); is_in_s3(x) && !keys.contains(name)) {
       auto found = read_keys(keys_file, name);
       if (!found)
         return found.error();
@@ -301,8 +304,9 @@ result<> run_calls(std::vector<call>& xs,
     if (is_cancelled())
       return error{ec::deadline_exceeded, "the transfer was stopped"};
     for (; next != xs.end() && open.size() < parallel_calls; ++next)
-      open.emplace_back(*curl.value(), multi.get(), *next,
-                        keys.at(next->bucket.name()));
+      if (is_in_s3(*next))
+        open.emplace_back(*curl.value(), multi.get(), *next,
+                          keys.at(next->bucket.name()));
     if (auto okay = drive(*curl.value(), multi.get(), open); !okay)
       return okay;
   }
@@ -313,6 +317,8 @@ result<key_page> list_keys(const proto::Bucket& bucket,
                            const std::string& token, std::string_view within,
                            const std::filesystem::path& keys_file,
                            const std::function<bool()>& is_cancelled) {
+  if (!bucket.folder().empty())
+    return list_folder_keys(bucket, token, within);
   std::vector<call> list{
     {call::verb::get, bucket, list_query(bucket, token, within)}};
   auto okay = run_calls(list, keys_file, is_cancelled);

@@ -15,7 +15,7 @@
 
 namespace coppice::s3 {
 
-/// A request to a bucket, and its answer.
+/// A request to a bucket, which may be a shared folder, and its answer.
 struct call {
   enum class verb { get, put, remove };
 
@@ -54,9 +54,14 @@ result<key_page> list_keys(const proto::Bucket& bucket,
                            const std::filesystem::path& keys_file,
                            const std::function<bool()>& is_cancelled);
 
+/// Creates the owner's place in a shared folder; S3 needs none. Nothing else
+/// does, so a node where the file system is not mounted writes nothing.
+result<> create_store(const proto::Bucket& x);
+
 /// Returns whether an error is one of these calls, and not of the cluster.
 inline bool is_of_bucket(const error& x) {
-  return x.message.starts_with("S3 ") || x.message.starts_with("files.keys");
+  return x.message.starts_with("S3 ") || x.message.starts_with("files.keys")
+         || x.message.starts_with("files.store: ");
 }
 
 } // namespace coppice::s3

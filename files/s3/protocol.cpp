@@ -16,7 +16,6 @@
 #include <boost/property_tree/xml_parser.hpp>
 
 #include <algorithm>
-#include <charconv>
 #include <map>
 #include <sstream>
 
@@ -103,18 +102,31 @@ result<access_keys> parse_keys(std::string_view text, std::string_view bucket) {
 }
 
 result<proto::Bucket> parse_store(std::string_view text) {
+  if (auto folder = tidy_path(text); text.starts_with('/')
+                                     && is_inner_path(folder)
+                                     && folder == to_valid_utf8(folder)) {
+    proto::Bucket out;
+    out.set_folder('/' + folder);
+    return out;
+  }
   constexpr std::string_view scheme = "s3://";
   auto path = text.starts_with(scheme) ? tidy_path(text.substr(scheme.size()))
                                        : std::string{};
   if (!is_name(path, 512, "._-/") || !is_inner_path(path))
     return error{ec::invalid_argument,
                  in_quotes(text)
-                   + " is not s3://BUCKET/PREFIX, of A-Z a-z 0-9 . _ - /"};
+                   + " is not s3://BUCKET/PREFIX, of A-Z a-z 0-9 . _ - /, nor "
+                     "the absolute path of a folder"};
   path += '/';
   proto::Bucket out;
   out.set_name(path.substr(0, path.find('/')));
   out.set_prefix(path.substr(path.find('/') + 1));
   return out;
+}
+
+std::string describe_store(const proto::Bucket& x) {
+  return x.folder().empty() ? "s3://" + x.name() + '/' + x.prefix()
+                            : x.folder();
 }
 
 result<std::string> parse_endpoint(std::string_view text) {
@@ -141,22 +153,13 @@ std::string folder_of(const proto::Bucket& x) {
 }
 
 std::string key_of(const proto::Bucket& bucket, const proto::FileObject& x) {
-  return folder_of(bucket) + x.id() + '.' + std::to_string(x.ticket_ms());
+  return folder_of(bucket) + chunk_name(x);
 }
 
 std::optional<proto::FileObject> parse_key(const proto::Bucket& bucket,
                                            std::string_view key) {
-  auto name = key.substr(key.rfind('/') + 1);
-  auto id = name.substr(0, name.find('.'));
-  if (!is_object_id(id) || id.size() == name.size())
-    return std::nullopt;
-  int64_t ticket_ms = 0;
-  std::from_chars(name.data() + id.size() + 1, name.data() + name.size(),
-                  ticket_ms);
-  proto::FileObject out;
-  out.set_id(std::string{id});
-  out.set_ticket_ms(ticket_ms);
-  return key_of(bucket, out) == key ? std::optional{out} : std::nullopt;
+  auto out = parse_chunk_name(key.substr(key.rfind('/') + 1));
+  return out && key_of(bucket, *out) == key ? out : std::nullopt;
 }
 
 std::string list_query(const proto::Bucket& x, std::string_view token,

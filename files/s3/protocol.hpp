@@ -30,8 +30,11 @@ struct access_keys {
 /// @returns `invalid_argument`, without any of the text.
 result<access_keys> parse_keys(std::string_view text, std::string_view bucket);
 
-/// Parses s3://BUCKET or s3://BUCKET/PREFIX.
+/// Parses s3://BUCKET, s3://BUCKET/PREFIX or /PATH.
 result<proto::Bucket> parse_store(std::string_view text);
+
+/// Returns what `parse_store` reads.
+std::string describe_store(const proto::Bucket& x);
 
 /// Parses http://HOST[:PORT] or https://HOST[:PORT].
 result<std::string> parse_endpoint(std::string_view text);

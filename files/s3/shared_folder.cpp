@@ -1,0 +1,161 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "files/s3/shared_folder.hpp"
+
+#include "runtime/files/file_object.hpp"
+#include "runtime/os/files.hpp"
+#include "runtime/os/unique_fd.hpp"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdio>
+#include <cstdlib>
+#include <filesystem>
+#include <set>
+
+namespace coppice::s3 {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+/// Subfolders are named by the first two digits of the hashes.
+constexpr unsigned long last_subfolder = 0xff;
+
+result<> as_store_error(const result<>& x) {
+  if (x)
+    return x;
+  return error{ec::unreachable, "files.store: " + x.error().message};
+}
+
+fs::path home_of(const proto::Bucket& x) {
+  return fs::path{x.folder()} / x.owner();
+}
+
+/// A missing file counts as lost only if this folder is there.
+result<> check_home(const proto::Bucket& x) {
+  if (::access(home_of(x).c_str(), X_OK) == 0)
+    return ok();
+  auto why = file_refusal(home_of(x), "cannot be used", errno);
+  why.message += "; is the shared file system mounted on this node?";
+  return why;
+}
+
+fs::path path_of_key(const call& x) {
+  if (auto chunk = parse_key(x.bucket, x.target))
+    return home_of(x.bucket) / chunk->id().substr(1, 2) / chunk_name(*chunk);
+  return fs::path{x.bucket.folder()} / x.target;
+}
+
+result<> make_durable_folder(const fs::path& dir) {
+  if (::mkdir(dir.c_str(), 0700) == 0)
+    return sync_folder(dir.parent_path());
+  if (errno == EEXIST)
+    return ok();
+  return file_refusal(dir, "cannot be created", errno);
+}
+
+// A key gets its row only after this, and never other data. So it needs no
+// temporary name, and a second writer does no harm.
+result<> put_key(const call& x, const fs::path& path) {
+  if (auto made = make_durable_folder(path.parent_path()); !made)
+    return made;
+  unique_fd file{::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600)};
+  if (!file)
+    return file_refusal(path, "cannot be created", errno);
+  auto done = write_all(file.get(), 0, x.data, path);
+  return done ? sync_file(file.get(), path) : done;
+}
+
+result<> get_key(call& x, const fs::path& path) {
+  unique_fd file{::open(path.c_str(), O_RDONLY | O_CLOEXEC)};
+  struct stat facts {};
+  if (!file || ::fstat(file.get(), &facts) != 0) {
+    x.is_missing = errno == ENOENT;
+    return x.is_missing ? check_home(x.bucket)
+                        : file_refusal(path, "cannot be opened", errno);
+  }
+  uint64_t first = 0;
+  auto end = std::min<uint64_t>(static_cast<uint64_t>(facts.st_size),
+                                large_chunk_bytes + 1);
+  if (auto dash = x.range.find('-'); dash != x.range.npos) {
+    first = std::stoull(x.range);
+    end = std::stoull(x.range.substr(dash + 1)) + 1;
+  }
+  auto data = read_part(file.get(), first, end - first, path);
+  if (!data)
+    return data.error();
+  x.answer = std::move(data.value());
+  return ok();
+}
+
+result<> run_folder_call(call& x, std::set<fs::path>& written) {
+  auto path = path_of_key(x);
+  if (x.what == call::verb::get)
+    return get_key(x, path);
+  if (auto okay = check_home(x.bucket); !okay)
+    return okay;
+  if (x.what == call::verb::put) {
+    written.insert(path.parent_path());
+    return put_key(x, path);
+  }
+  if (::unlink(path.c_str()) != 0 && errno != ENOENT)
+    return file_refusal(path, "cannot be removed", errno);
+  return ok();
+}
+
+} // namespace
+
+result<> create_store(const proto::Bucket& x) {
+  return x.folder().empty() ? ok()
+                            : as_store_error(make_durable_folder(home_of(x)));
+}
+
+result<> run_folder_calls(std::vector<call>& xs,
+                          const std::function<bool()>& is_cancelled) {
+  std::set<fs::path> written;
+  for (auto& x : xs) {
+    if (x.bucket.folder().empty())
+      continue;
+    if (is_cancelled())
+      return error{ec::deadline_exceeded, "the transfer was stopped"};
+    if (auto done = run_folder_call(x, written); !done)
+      return as_store_error(done);
+  }
+  for (auto& dir : written)
+    if (auto done = sync_folder(dir); !done)
+      return as_store_error(done);
+  return ok();
+}
+
+result<key_page> list_folder_keys(const proto::Bucket& bucket,
+                                  const std::string& token,
+                                  std::string_view within) {
+  if (auto okay = check_home(bucket); !okay)
+    return as_store_error(okay).error();
+  key_page out;
+  auto number = token.empty() ? 0 : std::stoul(token);
+  do {
+    std::array<char, 20> name{};
+    std::snprintf(name.data(), name.size(), "%02lx", number++);
+    auto dir = home_of(bucket) / (within.empty() ? name.data() : within);
+    std::error_code err;
+    for (fs::directory_iterator i{dir, err}, end; !err && i != end;
+         i.increment(err))
+      out.keys.push_back(folder_of(bucket).append(within)
+                         + i->path().filename().string());
+    if (err && err != std::errc::no_such_file_or_directory)
+      return as_store_error(file_refusal(dir, "cannot be read", err.value()))
+        .error();
+  } while (within.empty() && number <= last_subfolder
+           && out.keys.size() < max_message_objects);
+  if (within.empty() && number <= last_subfolder)
+    out.next = std::to_string(number);
+  return out;
+}
+
+} // namespace coppice::s3
