@@ -23,22 +23,17 @@ chunk_cache::chunk_cache(std::filesystem::path dir, uint64_t max_bytes)
 }
 
 std::optional<std::string> chunk_cache::get(const std::string& id) {
-  std::unique_lock guard{lock_};
-  load();
-  auto place = places_.find(id);
-  if (place == places_.end())
+  if (!touch(id))
     return std::nullopt;
-  order_.splice(order_.end(), order_, place->second);
-  guard.unlock();
   if (auto data = read_file(dir_ / id); data && is_intact(id, data.value()))
     return std::move(data.value());
-  guard.lock();
+  std::lock_guard guard{lock_};
   erase(id);
   return std::nullopt;
 }
 
 void chunk_cache::put(const std::string& id, std::string_view data) {
-  if (!is_object_id(id) || !give_way(floor_ + data.size()))
+  if (!is_object_id(id) || touch(id) || !give_way(floor_ + data.size()))
     return;
   auto path = dir_ / id;
   unique_fd file{
@@ -81,13 +76,22 @@ chunk_cache::find_manifest(const std::string& tree) {
 void chunk_cache::put_manifest(const std::string& tree,
                                std::shared_ptr<const manifest> x) {
   std::lock_guard guard{lock_};
-  if (entries_ > 2 * max_manifest_entries) {
+  if (entries_ > 2 * manifest_batch_entries) {
     manifests_.clear();
     entries_ = 0;
   }
   auto size = x->size() + 1;
   if (manifests_.emplace(tree, std::move(x)).second)
     entries_ += size;
+}
+
+bool chunk_cache::touch(const std::string& id) {
+  std::lock_guard guard{lock_};
+  load();
+  auto place = places_.find(id);
+  if (place != places_.end())
+    order_.splice(order_.end(), order_, place->second);
+  return place != places_.end();
 }
 
 void chunk_cache::load() {

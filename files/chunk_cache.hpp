@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "runtime/dispatch/recent_files.hpp"
 #include "runtime/files/manifest.hpp"
 
 #include <atomic>
@@ -22,8 +23,8 @@ namespace coppice {
 /// What even the smallest file takes on most disks.
 inline constexpr uint64_t disk_block_bytes = 4'096;
 
-/// The objects that a worker has fetched last. Losing any of it costs only
-/// time, so it has no errors. Thread-safe.
+/// The objects that a worker has fetched or stored last. Losing any of it costs
+/// only time, so it has no errors. Thread-safe.
 class chunk_cache {
 public:
   using turn = std::unique_lock<std::timed_mutex>;
@@ -35,6 +36,10 @@ public:
   std::optional<std::string> get(const std::string& id);
 
   void put(const std::string& id, std::string_view data);
+
+  uint64_t max_bytes() const {
+    return max_bytes_;
+  }
 
   /// Sets how much of its disk new objects must leave free.
   void keep_free(uint64_t bytes) {
@@ -54,7 +59,21 @@ public:
 
   void put_manifest(const std::string& tree, std::shared_ptr<const manifest> x);
 
+  /// Records that all chunks of a tree have passed through it.
+  /// @param id See `recent_files::add`.
+  void add_tree(std::string_view id, uint64_t bytes) {
+    if (bytes <= max_bytes_)
+      recent->add(id, bytes);
+  }
+
+  /// What the worker tells the scheduler.
+  const std::shared_ptr<recent_files> recent = std::make_shared<recent_files>();
+
 private:
+  /// Marks an object as used last.
+  /// @returns Whether the cache has it.
+  bool touch(const std::string& id);
+
   struct entry {
     std::string id;
     uint64_t bytes = 0;

@@ -15,6 +15,7 @@
 namespace coppice {
 
 class chunk_cache;
+class environment_shelf;
 
 /// Asks the cluster, a few requests at a time and in order, and blocks until it
 /// has a reply or a refusal for each.
@@ -37,6 +38,17 @@ struct file_access {
     = [](uint64_t, uint64_t) {};
   /// Called with a clause for users when something slow begins.
   std::function<void(const std::string&)> on_stage = [](auto&) {};
+
+  proto::Uploader uploader{};
+
+  /// The option `files.store`, if that is a folder.
+  std::string shared_folder{};
+
+  /// The copies of read-only inputs. Null except on workers.
+  std::shared_ptr<environment_shelf> readonly_inputs{};
+
+  /// Whether to add what is fetched to the cache.
+  bool fills_cache = true;
 };
 
 /// @returns The first refusal, if there is one.

@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -49,6 +50,20 @@ file_stamp stamp_of(const struct stat& x);
 /// @returns False, with `errno`, if that fails.
 bool restore_attributes(int fd, const proto::FileEntry& x);
 
+/// The beginning of a growing file, as the store has it.
+struct stored_head {
+  uint64_t bytes() const {
+    return uint64_t{chunk_bytes} * chunks.size();
+  }
+
+  std::filesystem::path file;
+  std::vector<std::string> chunks;
+  uint32_t chunk_bytes = 0;
+
+  /// Set by the reader if the file no longer begins like that.
+  bool is_rewritten = false;
+};
+
 struct scanned_file {
   /// Without chunks.
   proto::FileEntry entry;
@@ -56,6 +71,9 @@ struct scanned_file {
   file_stamp stamp;
   /// If it only grows while it is read, it counts with its first length.
   bool may_grow = false;
+
+  /// If set, *from* is a copy that has a hole in place of this.
+  std::shared_ptr<stored_head> head{};
 };
 
 struct scan_rules {

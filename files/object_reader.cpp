@@ -16,14 +16,27 @@ namespace coppice {
 
 namespace {
 
-/// More than any manifest, or any batch of chunks that it describes truly.
+/// More than any batch of pages, or of chunks that a manifest describes truly.
 constexpr uint64_t most_read_bytes = uint64_t{256} << 20;
+
+/// More pages than a tree can name.
+constexpr size_t most_pages = 4'096;
 
 /// Most calls that a manager makes for one request; it must answer in time.
 constexpr size_t most_relayed = 64;
 
 error senseless_reply() {
   return {ec::protocol_violation, "the store of files sent something else"};
+}
+
+/// Returns whether the sender of *asked* reads *x* from its bucket.
+bool is_read_directly(const proto::ReadFilesRequest& asked,
+                      const proto::FilesHead& head,
+                      const proto::FileObject& x) {
+  if (x.bucket() == 0 || std::cmp_greater(x.bucket(), head.buckets_size()))
+    return false;
+  auto& folder = head.buckets(static_cast<int>(x.bucket() - 1)).folder();
+  return folder.empty() ? asked.is_direct() : folder == asked.folder();
 }
 
 result<s3::call> call_to_get(const proto::ReadFilesReply& from,
@@ -33,7 +46,7 @@ result<s3::call> call_to_get(const proto::ReadFilesReply& from,
   auto& bucket = from.head().buckets(static_cast<int>(x.bucket() - 1));
   s3::call out{.bucket = bucket, .target = s3::key_of(bucket, x)};
   auto& now = from.current();
-  if (now.name() == bucket.name()
+  if (now.name() == bucket.name() && bucket.folder().empty()
       && (now.endpoint() != bucket.endpoint()
           || now.region() != bucket.region()))
     out.former = std::exchange(out.bucket, now);
@@ -47,7 +60,8 @@ public:
 
   /// @param xs Has the ids, and gets their data.
   object_fetch(const file_access& how, object_map& xs) : how_(how), xs_(xs) {
-    // nop
+    blank_.set_is_direct(!how.keys.empty());
+    blank_.set_folder(how.shared_folder);
   }
 
   result<> run() {
@@ -69,8 +83,7 @@ private:
     if (ranges_.empty())
       room_ = batch_room{limit};
     if (room_.begins_batch(bytes))
-      ranges_.emplace_back().mutable_read_files()->set_is_direct(
-        !how_.keys.empty());
+      *ranges_.emplace_back().mutable_read_files() = blank_;
     auto& x = *ranges_.back().mutable_read_files()->add_ranges();
     x.set_id(id);
     x.set_offset(static_cast<uint32_t>(offset));
@@ -97,12 +110,17 @@ private:
                 const proto::ReadFilesReply& said, int place) {
     auto& x = said.objects(place);
     auto& data = xs_.at(range.id());
-    auto is_first = sizes_.emplace(range.id(), x.size()).second;
-    bytes_ += is_first ? x.size() : 0;
-    if (bytes_ > most_read_bytes || x.size() != sizes_.at(range.id())
+    auto [row, is_first] = rows_.try_emplace(range.id());
+    if (is_first) {
+      row->second.set_id(range.id());
+      row->second.set_size(x.size());
+      *row->second.mutable_sums() = x.sums();
+      bytes_ += x.size();
+    }
+    if (bytes_ > most_read_bytes || x.size() != row->second.size()
         || range.offset() + x.data().size() > x.size())
       return object_is_damaged(range.id());
-    if (x.bucket() != 0 && !how_.keys.empty()) {
+    if (is_read_directly(blank_, said.head(), x)) {
       auto call = call_to_get(said, x);
       if (!call)
         return call.error();
@@ -126,7 +144,7 @@ private:
   result<> check() const {
     proto::Request report;
     for (auto& [id, data] : xs_)
-      if (!is_intact(id, data))
+      if (!is_whole(rows_.at(id), data))
         report.mutable_store_files()->add_damaged(id);
     if (!report.has_store_files())
       return ok();
@@ -141,7 +159,11 @@ private:
 
   const file_access& how_;
   object_map& xs_;
-  std::map<std::string, uint32_t> sizes_;
+  /// A request without ranges.
+  proto::ReadFilesRequest blank_;
+
+  /// The sizes and checksums of the objects.
+  std::map<std::string, proto::FileObject> rows_;
   uint64_t bytes_ = 0;
   std::vector<proto::Request> ranges_;
   batch_room room_{limit};
@@ -191,7 +213,7 @@ read_objects(const file_access& how, const std::vector<std::string>& ids) {
   }
   if (auto okay = object_fetch{how, missing}.run(); !okay)
     return okay.error();
-  if (how.cache)
+  if (how.cache && how.fills_cache)
     for (auto& [id, data] : missing)
       how.cache->put(id, data);
   found.merge(missing);
@@ -212,13 +234,19 @@ read_manifests(const file_access& how, const std::vector<std::string>& trees) {
   for (auto& x : roots.value())
     ids.insert(ids.end(), x.pages().begin(), x.pages().end());
   // A tree may name the same page again and again.
-  if (ids.size() > trees.size() + most_read_bytes / max_message_data)
+  if (ids.size() > trees.size() + most_pages)
     return too_many_files();
-  auto pages = read_objects(how, ids);
-  if (!pages)
-    return pages.error();
+  std::vector<std::string> pages;
+  for (auto at = ids.begin(); at != ids.end();) {
+    auto n = std::min<ptrdiff_t>(ids.end() - at, max_message_objects);
+    auto some = read_objects(how, {at, at + n});
+    if (!some)
+      return some.error();
+    std::ranges::move(some.value(), std::back_inserter(pages));
+    at += n;
+  }
   std::vector<manifest> out;
-  auto next = std::make_move_iterator(pages.value().begin());
+  auto next = std::make_move_iterator(pages.begin());
   for (auto& x : roots.value()) {
     auto decoded = decode_manifest({next, next + x.pages_size()});
     if (!decoded)
@@ -250,18 +278,38 @@ result<std::string> read_item(const file_access& how, const std::string& tree,
   return list.items(static_cast<int>(number));
 }
 
+bool needs_relay(const proto::ReadFilesRequest& x,
+                 const proto::ReadFilesReply& reply) {
+  return std::ranges::any_of(reply.objects(), [&](auto& y) {
+    return is_chunk_file(y)
+           || (y.bucket() != 0 && !is_read_directly(x, reply.head(), y));
+  });
+}
+
 result<> relay_reads(const file_access& how, const proto::ReadFilesRequest& x,
-                     proto::ReadFilesReply& reply) {
+                     proto::ReadFilesReply& reply, const chunk_source& chunks) {
   std::vector<s3::call> calls;
   std::vector<std::pair<proto::FileObject*, size_t>> wanted;
-  size_t room = max_message_data;
+  auto room = max_message_data;
   for (auto i = 0; i < reply.objects_size(); ++i) {
     auto& object = *reply.mutable_objects(i);
+    if (is_read_directly(x, reply.head(), object))
+      continue;
     auto first = std::min(x.ranges(i).offset(), object.size());
-    auto n = std::min<size_t>(object.size() - first, room);
+    auto n = std::min(object.size() - first, room);
+    // Checksums cover whole blocks, so a part of one costs as much as all of
+    // it.
+    if (is_chunk_file(object)
+        && n < std::min(object.size() - first, max_message_data))
+      continue;
     room -= n;
-    if (object.bucket() == 0) {
-      object.mutable_data()->resize(std::min(n, object.data().size()));
+    if (is_chunk_file(object)) {
+      auto data = chunks(object, first, n);
+      if (!data)
+        return data.error();
+      object.set_data(std::move(data.value()));
+    } else if (object.bucket() == 0) {
+      object.mutable_data()->resize(std::min<size_t>(n, object.data().size()));
     } else if (n > 0 && calls.size() < most_relayed) {
       auto call = call_to_get(reply, object);
       if (!call)
@@ -271,6 +319,8 @@ result<> relay_reads(const file_access& how, const proto::ReadFilesRequest& x,
       calls.push_back(std::move(call.value()));
       wanted.emplace_back(&object, n);
     }
+    // An older worker with keys would look for a shared folder in S3.
+    object.clear_bucket();
   }
   if (auto okay = s3::run_calls(calls, how.keys, how.is_cancelled); !okay)
     return okay;

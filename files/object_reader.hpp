@@ -27,8 +27,18 @@ read_manifests(const file_access& how, const std::vector<std::string>& trees);
 result<std::string> read_item(const file_access& how, const std::string& tree,
                               uint32_t number);
 
-/// Adds the data that buckets have to the reply to *x*, as far as it fits.
+/// Returns a range of a chunk file, given its row, an offset and a size.
+/// Returns no data for a chunk that is lost.
+using chunk_source = std::function<result<std::string>(const proto::FileObject&,
+                                                       uint32_t, uint32_t)>;
+
+/// Returns whether the reply to *x* lacks data that is outside the tables, and
+/// that the caller cannot read itself.
+bool needs_relay(const proto::ReadFilesRequest& x,
+                 const proto::ReadFilesReply& reply);
+
+/// Adds that data to the reply, as far as it fits.
 result<> relay_reads(const file_access& how, const proto::ReadFilesRequest& x,
-                     proto::ReadFilesReply& reply);
+                     proto::ReadFilesReply& reply, const chunk_source& chunks);
 
 } // namespace coppice

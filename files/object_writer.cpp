@@ -8,10 +8,33 @@
 #include "runtime/files/store_requests.hpp"
 
 #include <algorithm>
+#include <random>
 #include <set>
 #include <utility>
 
 namespace coppice {
+
+namespace {
+
+/// Clients cut trees of up to this size as the HTTP API does. So an input has
+/// one id whoever sends it, which idempotency keys and definitions rely on.
+constexpr uint64_t finely_cut_bytes = uint64_t{256} << 20;
+
+/// Parts are lost if the leader changes before their chunk is committed.
+constexpr int most_part_rounds = 3;
+
+uint64_t draw_upload() {
+  std::random_device source;
+  return uint64_t{source()} << 32 | source() | 1;
+}
+
+} // namespace
+
+object_writer::object_writer(const file_access& how)
+  : how_(&how),
+    upload_(draw_upload()) {
+  // nop
+}
 
 result<object_writer> object_writer::open(const file_access& how) {
   object_writer out{how};
@@ -48,25 +71,67 @@ result<> object_writer::put(std::vector<proto::FileObject> xs) {
     auto sent = send(std::move(xs));
     return sent ? send(std::move(last)) : sent;
   }
-  if (xs.front().size() > chunk_bytes())
-    return error{ec::overloaded, "files.store has changed during the transfer"};
-  for (auto& x : xs)
-    sent_bytes_ += x.size();
-  auto uploaded = writes_to_bucket() ? upload(xs) : ok();
-  return uploaded ? send(std::move(xs)) : uploaded;
+  return put_chunks(std::move(xs));
 }
 
-uint32_t object_writer::chunk_bytes() const {
-  return writes_to_bucket() ? bucket_chunk_bytes : max_message_data;
+result<> object_writer::put_chunks(std::vector<proto::FileObject> xs) {
+  uint64_t bytes = 0;
+  for (auto& x : xs) {
+    if (x.size() > chunk_bytes(UINT64_MAX))
+      return store_has_changed();
+    bytes += x.size();
+  }
+  if (!terms_.why_full().empty() && bytes > terms_.free_bytes())
+    return error{ec::storage_failure, terms_.why_full()};
+  sent_bytes_ += bytes;
+  result<> done = ok();
+  if (writes_to_bucket()) {
+    done = upload(xs);
+  } else if (terms_.takes_parts()) {
+    auto large = std::stable_partition(xs.begin(), xs.end(), [](auto& x) {
+      return x.size() <= small_chunk_bytes;
+    });
+    done = send_in_parts(
+      {std::make_move_iterator(large), std::make_move_iterator(xs.end())});
+    xs.erase(large, xs.end());
+  }
+  return done ? send(std::move(xs)) : done;
+}
+
+result<>
+object_writer::send_in_parts(const std::vector<proto::FileObject>& xs) const {
+  std::vector<proto::FileObject> rows;
+  for (auto& x : xs) {
+    rows.emplace_back().set_id(x.id());
+    rows.back().set_size(x.size());
+  }
+  for (auto round = 1;; ++round) {
+    auto parts = ask(part_requests(xs));
+    auto done = parts ? send(rows) : parts.error();
+    if (done || done.error().code != ec::not_found || round == most_part_rounds)
+      return done;
+  }
+}
+
+uint32_t object_writer::chunk_bytes(uint64_t tree_bytes) const {
+  auto is_large = writes_to_bucket()
+                  || (terms_.takes_parts()
+                      && (how_->is_node || tree_bytes > finely_cut_bytes));
+  return is_large ? large_chunk_bytes : max_message_data;
+}
+
+const proto::Bucket& object_writer::bucket() const {
+  return terms_.has_folder() ? terms_.folder() : terms_.bucket();
 }
 
 bool object_writer::writes_to_bucket() const {
-  return terms_.has_bucket() && !how_->keys.empty();
+  return terms_.has_folder() ? bucket().folder() == how_->shared_folder
+                             : terms_.has_bucket() && !how_->keys.empty();
 }
 
 result<std::vector<std::string>>
 object_writer::touch(const std::vector<std::string>& ids) {
-  auto replies = ask_all(*how_, touch_requests(ids));
+  auto replies = ask(touch_requests(ids));
   if (!replies)
     return replies.error();
   std::vector<std::string> out;
@@ -83,8 +148,8 @@ result<> object_writer::upload(std::vector<proto::FileObject>& xs) const {
     x.set_bucket(terms_.bucket_number());
     x.set_ticket_ms(terms_.ticket_ms());
     calls.push_back({.what = s3::call::verb::put,
-                     .bucket = terms_.bucket(),
-                     .target = s3::key_of(terms_.bucket(), x),
+                     .bucket = bucket(),
+                     .target = s3::key_of(bucket(), x),
                      .data = x.data(),
                      .hash = std::string_view{x.id()}.substr(1)});
   }
@@ -95,9 +160,19 @@ result<> object_writer::upload(std::vector<proto::FileObject>& xs) const {
 }
 
 result<> object_writer::send(std::vector<proto::FileObject> xs) const {
-  auto is_relayed = terms_.has_bucket() && !writes_to_bucket();
-  auto replies = ask_all(*how_, store_requests(std::move(xs), is_relayed));
+  auto is_relayed
+    = (terms_.has_bucket() || terms_.has_folder()) && !writes_to_bucket();
+  auto replies = ask(store_requests(std::move(xs), is_relayed));
   return replies ? result<>{ok()} : replies.error();
+}
+
+result<std::vector<proto::Reply>>
+object_writer::ask(std::vector<proto::Request> xs) const {
+  for (auto& x : xs) {
+    *x.mutable_store_files()->mutable_uploader() = how_->uploader;
+    x.mutable_store_files()->set_upload(upload_);
+  }
+  return ask_all(*how_, std::move(xs));
 }
 
 } // namespace coppice

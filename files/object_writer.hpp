@@ -23,8 +23,8 @@ public:
   /// @returns `not_found` if something that they name is gone.
   result<> put(std::vector<proto::FileObject> xs);
 
-  /// Returns the size that chunks should have.
-  uint32_t chunk_bytes() const;
+  /// Returns the size that the chunks of a tree of this size should have.
+  uint32_t chunk_bytes(uint64_t tree_bytes) const;
 
   uint64_t max_tree_bytes() const {
     return terms_.max_tree_bytes();
@@ -38,21 +38,33 @@ public:
 private:
   using clock = std::chrono::steady_clock;
 
-  explicit object_writer(const file_access& how) : how_(&how) {
-    // nop
-  }
+  explicit object_writer(const file_access& how);
+
+  /// Returns where new chunks belong, if not with the managers.
+  const proto::Bucket& bucket() const;
 
   bool writes_to_bucket() const;
 
   /// Returns those of *ids* that the store lacks.
   result<std::vector<std::string>> touch(const std::vector<std::string>& ids);
 
+  result<> put_chunks(std::vector<proto::FileObject> xs);
+
+  /// Sends large chunks in parts, which the managers write to files.
+  result<> send_in_parts(const std::vector<proto::FileObject>& xs) const;
+
   /// Uploads chunks, and replaces their data by their place.
   result<> upload(std::vector<proto::FileObject>& xs) const;
 
   result<> send(std::vector<proto::FileObject> xs) const;
 
+  /// Names the uploader in requests, and sends them.
+  result<std::vector<proto::Reply>> ask(std::vector<proto::Request> xs) const;
+
   const file_access* how_;
+
+  /// See `StoreFilesRequest`.
+  uint64_t upload_;
 
   proto::StoreFilesReply terms_;
 

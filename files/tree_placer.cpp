@@ -187,7 +187,7 @@ private:
   result<std::string> next_chunk() {
     if (taken_ == fetched_.size()) {
       how_.on_progress(done_bytes_, all_bytes_);
-      batch_room room{{max_message_objects, 4 * size_t{bucket_chunk_bytes}}};
+      batch_room room{{max_message_objects, 4 * size_t{large_chunk_bytes}}};
       std::vector<std::string> ids;
       for (; next_ < wanted_.size(); ++next_) {
         auto& [entry, chunk] = wanted_[next_];

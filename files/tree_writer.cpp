@@ -3,6 +3,7 @@
 
 #include "files/tree_writer.hpp"
 
+#include "files/chunk_cache.hpp"
 #include "files/object_writer.hpp"
 #include "runtime/batch.hpp"
 #include "runtime/files/file_object.hpp"
@@ -16,18 +17,32 @@
 #include <cerrno>
 #include <cstring>
 #include <future>
+#include <numeric>
 #include <utility>
 
 namespace coppice {
 
 namespace {
 
+/// With more small files, the order in which they are stored matters.
+constexpr size_t many_small_files = 5'000;
+
+/// Positions in a list of files.
+using file_order = std::vector<size_t>;
+
+file_order path_order(const std::vector<scanned_file>& xs) {
+  file_order out(xs.size());
+  std::iota(out.begin(), out.end(), 0);
+  return out;
+}
+
 /// Cuts files into chunks, and adds their ids to a manifest.
 class chunk_cutter {
 public:
-  chunk_cutter(const std::vector<scanned_file>& xs, manifest& out,
-               uint32_t chunk_bytes)
+  chunk_cutter(const std::vector<scanned_file>& xs, file_order order,
+               manifest& out, uint32_t chunk_bytes)
     : xs_(xs),
+      order_(std::move(order)),
       out_(out),
       chunk_bytes_(chunk_bytes) {
     // nop
@@ -36,22 +51,21 @@ public:
   /// Returns the next batch; none at the end.
   result<std::vector<proto::FileObject>> next() {
     // Enough to keep a window of requests busy; two are in memory at a time.
-    const batch_limit limit{max_message_objects,
-                            size_t{4} * bucket_chunk_bytes};
+    const batch_limit limit{max_message_objects, size_t{4} * large_chunk_bytes};
     std::vector<proto::FileObject> batch;
-    for (batch_size size; at_ < xs_.size() && !size.has_reached(limit);) {
-      auto& entry = out_[at_];
+    for (batch_size size; at_ < order_.size() && !size.has_reached(limit);) {
+      auto& entry = out_[order_[at_]];
       if (offset_ == entry.size()) {
         ++at_;
         offset_ = 0;
         continue;
       }
-      auto data = read_chunk(xs_[at_]);
-      if (!data)
-        return data.error();
-      offset_ += data.value().size();
-      size += {1, data.value().size()};
-      batch.push_back(make_object(object_kind::chunk, std::move(data.value())));
+      auto chunk = cut(xs_[order_[at_]]);
+      if (!chunk)
+        return chunk.error();
+      offset_ += chunk.value().size();
+      size += {1, chunk.value().size()};
+      batch.push_back(std::move(chunk.value()));
       entry.add_chunks(batch.back().id());
       entry.set_chunk_bytes(
         static_cast<uint32_t>(std::min<uint64_t>(chunk_bytes_, entry.size())));
@@ -60,11 +74,42 @@ public:
   }
 
 private:
-  result<std::string> read_chunk(const scanned_file& x) {
-    // If it has become a pipe since, the open must not wait.
+  result<proto::FileObject> cut(const scanned_file& x) {
+    if (x.head && offset_ < x.head->bytes())
+      return cut_head(x, *x.head);
+    auto data = read_chunk(x);
+    if (!data)
+      return data.error();
+    return make_object(object_kind::chunk, std::move(data.value()));
+  }
+
+  /// Reads from the file itself. The hash proves that it has not changed there.
+  result<proto::FileObject> cut_head(const scanned_file& x, stored_head& head) {
     if (offset_ == 0)
-      file_
-        = unique_fd{::open(x.from.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC)};
+      open(head.file);
+    auto data = read_part(file_.get(), offset_, chunk_bytes_, head.file);
+    auto out = make_object(object_kind::chunk,
+                           data ? std::move(data.value()) : std::string{});
+    if (chunk_bytes_ == head.chunk_bytes
+        && out.id() == head.chunks[offset_ / chunk_bytes_])
+      return out;
+    head.is_rewritten = true;
+    return changed(x);
+  }
+
+  void open(const std::filesystem::path& path) {
+    // If it has become a pipe since, the open must not wait.
+    file_ = unique_fd{::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC)};
+  }
+
+  static error changed(const scanned_file& x) {
+    return {ec::conflict,
+            in_quotes(x.entry.path()) + " changed while it was read"};
+  }
+
+  result<std::string> read_chunk(const scanned_file& x) {
+    if (offset_ == (x.head ? x.head->bytes() : 0))
+      open(x.from);
     if (!file_ && errno != ENOENT)
       return error{ec::invalid_argument, "cannot read "
                                            + in_quotes(x.entry.path()) + ": "
@@ -79,8 +124,7 @@ private:
         || (stamp_of(facts) != x.stamp
             && !has_only_grown(x, stamp_of(facts),
                                offset_ + n == x.entry.size())))
-      return error{ec::conflict,
-                   in_quotes(x.entry.path()) + " changed while it was read"};
+      return changed(x);
     return data;
   }
 
@@ -90,21 +134,49 @@ private:
     if (!x.may_grow || now.inode != x.stamp.inode || now.size <= x.stamp.size)
       return false;
     uint64_t offset = 0;
-    return !is_last || std::ranges::all_of(out_[at_].chunks(), [&](auto& id) {
-      auto data
-        = read_part(file_.get(), std::exchange(offset, offset + chunk_bytes_),
-                    chunk_bytes_, x.from);
-      return data && is_intact(id, data.value());
-    });
+    return !is_last
+           || std::ranges::all_of(out_[order_[at_]].chunks(), [&](auto& id) {
+                auto data = read_part(
+                  file_.get(), std::exchange(offset, offset + chunk_bytes_),
+                  chunk_bytes_, x.from);
+                return data && is_intact(id, data.value());
+              });
   }
 
   const std::vector<scanned_file>& xs_;
+  file_order order_;
   manifest& out_;
   uint32_t chunk_bytes_;
   size_t at_ = 0;
   uint64_t offset_ = 0;
   unique_fd file_;
 };
+
+/// Orders many small files by their hashes, which are the keys of their rows.
+/// In any other order, each file would make the managers rewrite several pages.
+result<file_order> upload_order(const std::vector<scanned_file>& xs,
+                                manifest& entries) {
+  file_order small;
+  file_order others;
+  for (size_t i = 0; i < xs.size(); ++i) {
+    auto size = entries[i].size();
+    (size > 0 && size <= small_chunk_bytes ? small : others).push_back(i);
+  }
+  if (small.size() < many_small_files)
+    return path_order(xs);
+  chunk_cutter hasher{xs, small, entries, max_message_data};
+  auto batch = hasher.next();
+  while (batch && !batch.value().empty())
+    batch = hasher.next();
+  if (!batch)
+    return batch.error();
+  std::ranges::sort(
+    small, {}, [&](size_t i) -> auto& { return entries[i].chunks(0); });
+  for (auto i : small)
+    entries[i].clear_chunks();
+  small.insert(small.end(), others.begin(), others.end());
+  return small;
+}
 
 result<std::string> put_tree(object_writer& to,
                              result<std::vector<proto::FileObject>> pages) {
@@ -118,14 +190,23 @@ result<std::string> put_tree(object_writer& to,
 
 result<> put_chunks(const file_access& how, object_writer& to,
                     chunk_cutter& from, uint64_t all_bytes) {
+  auto read = [&] {
+    auto out = from.next();
+    // The next attempt, or the next job of its run, may need them here.
+    if (out && how.cache && all_bytes <= how.cache->max_bytes())
+      for (auto& x : out.value())
+        if (x.size() > small_chunk_bytes)
+          how.cache->put(x.id(), x.data());
+    return out;
+  };
   uint64_t done = 0;
-  auto batch = from.next();
+  auto batch = read();
   while (batch && !batch.value().empty()) {
     how.on_progress(done, all_bytes);
     for (auto& x : batch.value())
       done += x.size();
     // Reads and hashes the next one meanwhile, if it can have a thread.
-    auto next = std::async([&from] { return from.next(); });
+    auto next = std::async(read);
     if (auto okay = to.put(std::move(batch.value())); !okay)
       return okay;
     batch = next.get();
@@ -145,7 +226,11 @@ result<stored_files> store_files(const file_access& how,
   if (auto okay = check_size(entries, to.value().max_tree_bytes()); !okay)
     return okay.error();
   stored_files out{measure(entries)};
-  chunk_cutter cutter{xs, entries, to.value().chunk_bytes()};
+  auto order = upload_order(xs, entries);
+  if (!order)
+    return order.error();
+  chunk_cutter cutter{xs, std::move(order.value()), entries,
+                      to.value().chunk_bytes(out.tree.bytes())};
   if (auto okay = put_chunks(how, to.value(), cutter, out.tree.bytes()); !okay)
     return okay.error();
   auto id = put_tree(to.value(), encode_tree(entries));
@@ -153,6 +238,9 @@ result<stored_files> store_files(const file_access& how,
     return id.error();
   out.tree.set_id(id.value());
   out.sent_bytes = to.value().sent_bytes();
+  for (auto& x : entries)
+    if (x.chunks_size() > 1)
+      out.large_files.push_back(std::move(x));
   return out;
 }
 
@@ -166,7 +254,8 @@ pack_small_files(const std::vector<scanned_file>& xs) {
   *out.mutable_tree() = measure(entries);
   if (out.tree().bytes() > max_message_data / 4)
     return std::nullopt;
-  auto chunks = chunk_cutter{xs, entries, max_message_data}.next();
+  auto chunks
+    = chunk_cutter{xs, path_order(xs), entries, max_message_data}.next();
   auto pages = chunks ? encode_tree(entries) : chunks.error();
   if (!pages)
     return std::nullopt;

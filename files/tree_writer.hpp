@@ -20,6 +20,9 @@ struct stored_files {
   proto::StoredTree tree;
   /// Size of the chunks that the store lacked.
   uint64_t sent_bytes = 0;
+
+  /// The entries of the files that have several chunks.
+  manifest large_files{};
 };
 
 /// Reads files, and sends what the store lacks.

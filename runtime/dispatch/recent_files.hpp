@@ -1,0 +1,51 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/cluster.pb.h"
+#include "runtime/stable_hash.hpp"
+
+#include <atomic>
+#include <cstdint>
+#include <deque>
+#include <mutex>
+#include <string_view>
+#include <utility>
+
+namespace coppice {
+
+/// Returns the key of a tree, or of a task's outputs, in `CachedFiles`.
+inline uint64_t key_of_files(std::string_view id) {
+  return stable_hash(id);
+}
+
+/// The large trees that a worker has fetched or stored last, and so probably
+/// still has. A mistake costs only a transfer. Thread-safe.
+class recent_files {
+public:
+  /// Fetching less takes about as long as starting a command.
+  static constexpr uint64_t least_bytes = uint64_t{1} << 20;
+
+  static constexpr size_t most_trees = 64;
+
+  /// @param id That of a tree, or of the task that has these outputs.
+  void add(std::string_view id, uint64_t bytes);
+
+  /// Returns a number that changes whenever `list` does.
+  uint64_t version() const {
+    return version_;
+  }
+
+  proto::CachedFiles list() const;
+
+private:
+  mutable std::mutex lock_;
+
+  /// Keys and sizes, the oldest first.
+  std::deque<std::pair<uint64_t, uint64_t>> trees_;
+
+  std::atomic<uint64_t> version_ = 0;
+};
+
+} // namespace coppice
