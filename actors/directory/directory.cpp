@@ -61,7 +61,7 @@ caf::result<proto::Reply> directory_state::on_request(proto::Request& x) {
                              && !is_stale && is_cut_off());
         promise.deliver(std::move(reply));
       };
-  if (x.group().empty()) {
+  if (x.group().empty() || x.has_chunks()) {
     route(x, answer);
     return promise;
   }
@@ -182,7 +182,11 @@ void directory_state::on_leader(leader_address& x) {
   auto lost = known.directory && known.directory != x.directory
                 ? known.directory.address()
                 : caf::actor_addr{};
-  known = std::move(x);
+  auto former = std::exchange(known, std::move(x)).peers;
+  for (auto& [member, peer] : former)
+    if (auto i = known.peers.find(member);
+        i == known.peers.end() || i->second != peer)
+      close_questions(chunks_folder_name, peer.address());
   if (lost)
     close_questions(known.group, lost);
 }
@@ -404,6 +408,8 @@ void directory_state::answer(const lead_info& to, proto::Request x,
     case request_answerer::trigger_scheduler:
       return deliver(to.triggers, std::move(x), f);
     case request_answerer::file_desk:
+      if (x.store_files().has_uploader())
+        add_file_cap(*x.mutable_store_files()->mutable_uploader());
       return deliver(to.files, std::move(x), f);
     case request_answerer::nobody:
       break;

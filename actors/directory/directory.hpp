@@ -7,6 +7,8 @@
 #include "actors/links/peer_links.hpp"
 #include "actors/observed.hpp"
 #include "actors/replies.hpp"
+#include "files/chunks/manager_chunks.hpp"
+#include "files/chunks/peer_backlog.hpp"
 #include "runtime/health/disk_watch.hpp"
 #include "runtime/health/node_troubles.hpp"
 #include "runtime/health/stray_watch.hpp"
@@ -68,6 +70,8 @@ struct directory_options {
   /// False in a node's own cluster.
   bool keeps_files = true;
   std::shared_ptr<const disk_watch> disk = std::make_shared<disk_watch>();
+
+  manager_chunks_ptr chunks{};
 };
 
 /// The state of the DIRECTORY: handles of the actors that answer, here and on
@@ -256,12 +260,34 @@ struct directory_state {
   void keep_trees(const std::vector<std::string>& trees, const reply_handler& f,
                   const std::function<void()>& then);
 
+  /// Calls *then* if the store takes *x*, and has all that it touches.
+  void store_then(proto::Request& x, const reply_handler& f,
+                  const std::function<void()>& then);
+
   void attach_files(const proto::Request& x, const reply_handler& f);
 
   void change_definitions(const proto::Request& x, const reply_handler& f);
 
   /// Tells the store that a backup is in progress.
   void hold_files();
+
+  /// Gives an upload the cap of its product.
+  void add_file_cap(proto::Uploader& x) const;
+
+  // -- parts: chunk files (directory_chunks.cpp) ------------------------------
+
+  /// Passes a `ChunksRequest` to the disks that it is for.
+  void route_chunks(proto::Request& x, const reply_handler& f);
+
+  void ask_own_chunks(proto::Request x, const reply_handler& f);
+
+  void ask_peer_chunks(uint64_t member, proto::Request x,
+                       const reply_handler& f);
+
+  /// Has the other managers do what this one has done, and answers as soon as a
+  /// majority has.
+  void spread_chunks(proto::Request x, proto::Reply own,
+                     const reply_handler& f);
 
   // -- parts: retries (directory_retries.cpp) ---------------------------------
 
@@ -416,6 +442,15 @@ struct directory_state {
 
   /// When the store was last told of a backup.
   caf::actor_clock::time_point files_held_at;
+
+  /// Each has a thread for this manager's chunk files, from its first use on.
+  api_actor chunk_writer;
+  api_actor chunk_reader;
+
+  /// Number of requests that the writer has not answered.
+  size_t open_chunk_writes = 0;
+
+  peer_backlog chunk_backlog;
 
   /// Invalid if this is the only manager.
   peer_links_actor links;

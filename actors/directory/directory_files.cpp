@@ -4,12 +4,15 @@
 // The part of the DIRECTORY that forwards requests about files.
 
 #include "actors/directory/directory.hpp"
+#include "files/object_reader.hpp"
 #include "planning/file_requests.hpp"
 #include "runtime/files/file_object.hpp"
 #include "runtime/group_name.hpp"
 #include "runtime/service/service_settings.hpp"
+#include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "storage/rows/file_rows.hpp"
+#include "storage/rows/task_tables.hpp"
 
 #include <caf/event_based_actor.hpp>
 
@@ -26,8 +29,9 @@ constexpr auto own_read_patience = std::chrono::seconds{2};
 /// Answers one request from a replica; with an empty reply if that lacks data.
 /// Hashes prove objects, so the replica may be behind.
 caf::behavior replica_reader(caf::event_based_actor* self,
-                             const std::weak_ptr<const tables>& from) {
-  return {[self, from](const proto::Request& x) {
+                             const std::weak_ptr<const tables>& from,
+                             const manager_chunks_ptr& chunks) {
+  return {[self, from, chunks](const proto::Request& x) {
     self->quit();
     proto::Reply out;
     auto query = [&](const table_view& view, uint64_t) {
@@ -39,8 +43,14 @@ caf::behavior replica_reader(caf::event_based_actor* self,
       return proto::Reply{};
     auto& xs = out.read_files().objects();
     auto is_here = [](auto& y) { return y.bucket() == 0 && !y.damaged(); };
-    if (xs.empty() || xs[0].data().empty() || !std::ranges::all_of(xs, is_here))
-      out.Clear();
+    auto read_chunk = [&](auto& row, auto offset, auto size) {
+      return chunks ? chunks->folder.read(row, offset, size) : std::string{};
+    };
+    if (xs.empty() || !std::ranges::all_of(xs, is_here)
+        || !relay_reads({}, x.read_files(), *out.mutable_read_files(),
+                        read_chunk)
+        || xs[0].data().empty())
+      return proto::Reply{};
     return out;
   }};
 }
@@ -50,10 +60,11 @@ caf::behavior replica_reader(caf::event_based_actor* self,
 void directory_state::read_files(const proto::Request& x,
                                  const reply_handler& f) {
   auto own = leads.find(files_group);
-  if (!links || own == leads.end() || !own->second.store
+  if ((!links && !options.chunks) || own == leads.end() || !own->second.store
       || !options.disk->is_fit(self->clock().now()))
     return ask(files_group, x, f);
-  auto reader = self->spawn(replica_reader, std::weak_ptr{own->second.store});
+  auto reader = self->spawn(replica_reader, std::weak_ptr{own->second.store},
+                            options.chunks);
   self->request(caf::actor_cast<api_actor>(reader), own_read_patience, x)
     .then(
       [this, x, f](proto::Reply& reply) {
@@ -104,7 +115,12 @@ void directory_state::keep_trees(const std::vector<std::string>& trees,
   proto::Request touch;
   touch.mutable_store_files()->mutable_ids()->Assign(trees.begin(),
                                                      trees.end());
-  ask_files(touch, [f, then](proto::Reply& reply) {
+  store_then(touch, f, then);
+}
+
+void directory_state::store_then(proto::Request& x, const reply_handler& f,
+                                 const std::function<void()>& then) {
+  ask_files(x, [f, then](proto::Reply& reply) {
     if (reply.store_files().missing_size() > 0)
       reply = refusal(object_is_gone(reply.store_files().missing(0)));
     reply.has_error() ? f(reply) : then();
@@ -124,11 +140,14 @@ void directory_state::attach_files(const proto::Request& x,
   auto& tree = x.attach_files().tree().id();
   if (!x.attach_files().image().empty())
     return attach();
-  if (objects.empty() || objects.rbegin()->id() != tree)
-    return keep_trees({tree}, f, attach);
-  ask_files(store, [f, attach](proto::Reply& reply) {
-    reply.has_error() ? f(reply) : attach();
-  });
+  if (objects.empty() || objects.rbegin()->id() != tree) {
+    objects.Clear();
+    store.mutable_store_files()->add_ids(tree);
+  }
+  auto& who = *store.mutable_store_files()->mutable_uploader();
+  who = x.attach_files().uploader();
+  who.set_is_checkpoint(x.attach_files().is_checkpoint());
+  store_then(store, f, attach);
 }
 
 void directory_state::change_definitions(const proto::Request& x,
@@ -155,6 +174,18 @@ void directory_state::hold_files() {
   hold.mutable_sweep_files()->mutable_change()->set_backup(true);
   // Without a leader nothing is swept, and the next request repeats this.
   ask(files_group, std::move(hold), [](proto::Reply&) {});
+}
+
+void directory_state::add_file_cap(proto::Uploader& x) const {
+  x.clear_max_bytes();
+  if (!check_product_name(x.product()))
+    return;
+  read_cluster([&](const table_view& view) {
+    auto number = find_product(view, x.product());
+    auto row = number ? get_product(view, *number) : std::nullopt;
+    if (row && row->limits().has_max_file_bytes())
+      x.set_max_bytes(row->limits().max_file_bytes());
+  });
 }
 
 } // namespace coppice

@@ -81,7 +81,8 @@ void directory_state::set_limits(const lead_info& to,
                                  const reply_handler& f) {
   for (auto& okay :
        {check_product_name(x.product()), check_limits(x.change().set()),
-        expect_format(*to.store, sharing_format)})
+        expect_format(*to.store, limits_files(x.change()) ? chunks_format
+                                                          : sharing_format)})
     if (!okay) {
       auto reply = refusal(okay.error());
       return f(reply);

@@ -58,6 +58,8 @@ void directory_state::route(proto::Request& x, const reply_handler& f) {
     case request_scope::here: {
       if (x.has_invite() && options.is_manager)
         return invite(x, f);
+      if (x.has_chunks())
+        return route_chunks(x, f);
       auto reply = options.is_manager ? shards() : not_leader(cluster_group);
       return f(reply);
     }
@@ -120,12 +122,12 @@ void directory_state::ask_shard(proto::Request& x, const reply_handler& f) {
 }
 
 void directory_state::route_named(proto::Request& x, const reply_handler& f) {
+  if (x.backup().knows_chunks() || !x.backup().group().empty())
+    hold_files();
   if (x.has_backup() && x.backup().group().empty()) {
     auto reply = backup_groups();
     return f(reply);
   }
-  if (x.has_backup())
-    hold_files();
   // At most one of them is set.
   auto group = x.managers().of_group() + x.manager().of_group()
                + x.backup().group() + x.file_marks().group();

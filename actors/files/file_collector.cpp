@@ -5,6 +5,7 @@
 
 #include "files/bucket_cleaner.hpp"
 #include "files/collector.hpp"
+#include "files/store_state.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/os/own_thread.hpp"
 
@@ -18,11 +19,11 @@ namespace coppice {
 
 namespace {
 
-constexpr auto first_mark_pause = std::chrono::milliseconds{20};
+constexpr auto first_mark_pause = std::chrono::milliseconds{50};
 
 std::chrono::milliseconds round_pause(const file_policy& x) {
   return std::min<std::chrono::milliseconds>(x.grace / 5,
-                                             std::chrono::minutes{10});
+                                             std::chrono::minutes{2});
 }
 
 /// Marks the bucket that gets new chunks first: uploads wait for that.
@@ -30,8 +31,12 @@ result<> mark_all_buckets(const file_access& how, const file_options& x) {
   auto is_current = [&](const proto::Bucket& y) {
     auto& z = x.policy.bucket;
     return z && y.endpoint() == z->endpoint() && y.name() == z->name()
-           && y.prefix() == z->prefix();
+           && y.prefix() == z->prefix() && y.folder() == z->folder();
   };
+  // That adds the bucket to the store if it is new.
+  if (x.policy.bucket && *x.awaits_mark)
+    if (auto state = read_store(how); !state && may_pass(state.error()))
+      return state.error();
   auto done = mark_buckets(how, x.policy.grace, is_current);
   if (!how.is_cancelled())
     note_upload(*x.troubles, done);

@@ -9,6 +9,7 @@
 #include "files/s3/calls.hpp"
 #include "runtime/files/file_object.hpp"
 #include "runtime/os/own_thread.hpp"
+#include "storage/rows/file_rows.hpp"
 #include "storage/rows/task_tables.hpp"
 
 #include <algorithm>
@@ -29,8 +30,30 @@ bool has_chunk_data(const proto::FileObject& x) {
   return x.bucket() == 0 && is_object_id(x.id(), object_kind::chunk);
 }
 
-result<proto::Reply> relay_chunks(const file_access& how,
+bool asks_only_for_terms(const proto::StoreFilesRequest& x) {
+  return x.ids().empty() && x.objects().empty() && x.damaged().empty();
+}
+
+/// Reads from this manager's disk, or else from another one. Returns no data
+/// for a chunk that is lost.
+result<std::string>
+read_anywhere(const file_access& how, manager_chunks& chunks,
+              const proto::FileObject& x, uint32_t offset, uint32_t size) {
+  auto own = chunks.folder.read(x, offset, size);
+  if (own)
+    return own;
+  auto other = fetch_from_peers(how, chunks.snapshot(), x, offset, size);
+  if (other || other.error().code != ec::not_found)
+    return other;
+  if (own.error().code != ec::not_found)
+    return own;
+  return std::string{};
+}
+
+result<proto::Reply> relay_chunks(file_access how,
                                   const proto::StoreFilesCommand& x) {
+  how.uploader = x.uploader();
+  how.shared_folder = x.bucket().folder();
   auto to = object_writer::open(how);
   auto done = to ? to.value().put({x.objects().begin(), x.objects().end()})
                  : to.error();
@@ -50,6 +73,22 @@ void note_upload(node_troubles& to, const result<>& outcome) {
                                     + outcome.error().message);
 }
 
+file_policy file_options::policy_at(uint32_t format) const {
+  auto out = policy;
+  out.format = format;
+  if (chunks) {
+    out.has_chunk_files = format >= chunks_format;
+    set_limits(out, limits,
+               chunks->cluster.with(&chunk_cluster::smallest_disk));
+  }
+  return out;
+}
+
+file_desk_state::~file_desk_state() {
+  if (has_warned)
+    options.troubles->set_of(name, {});
+}
+
 caf::result<proto::Reply> file_desk_state::on_request(proto::Request& x) {
   return changes_files(x) ? change(x) : query(x);
 }
@@ -67,62 +106,161 @@ caf::result<proto::Reply> file_desk_state::change(proto::Request& x) {
   // The cluster group has the format, or there would be no files.
   if (format.value() < files_format)
     return refusal(ec::not_leader, "the store of files is being created");
-  if (x.has_store_files() && *options.awaits_mark)
+  if (*options.awaits_mark && !asks_only_for_terms(x.store_files()))
     return refusal(ec::not_leader, "the store of files is being opened");
-  auto command = command_for_files(std::move(x), options.policy);
+  auto policy = options.policy_at(format.value());
+  if (x.store_files().has_part())
+    return write_part(*x.mutable_store_files(), policy);
+  auto upload = x.store_files().upload();
+  auto command = command_for_files(std::move(x), policy);
   if (!command)
     return refusal(command.error());
-  if (auto& y = command.value().store_files();
-      y.has_bucket() && std::ranges::any_of(y.objects(), has_chunk_data)) {
+  if (std::ranges::any_of(command.value().store_files().objects(),
+                          has_chunk_data))
+    return store_objects(std::move(command.value()), upload, policy);
+  auto promise = self->make_response_promise<proto::Reply>();
+  propose(std::move(command.value()), policy, promise);
+  return promise;
+}
+
+caf::result<proto::Reply>
+file_desk_state::write_part(proto::StoreFilesRequest& x,
+                            const file_policy& policy) {
+  if (!policy.takes_parts())
+    return refusal(store_has_changed());
+  if (x.part().data().size() > max_message_data || x.upload() == 0)
+    return refusal(ec::invalid_argument, "a part of a chunk is invalid");
+  proto::ChunksRequest request;
+  request.set_upload(x.upload());
+  request.add_parts()->Swap(x.mutable_part());
+  auto promise = self->make_response_promise<proto::Reply>();
+  ask_managers(std::move(request), promise, [promise](auto&) mutable {
+    proto::Reply out;
+    out.mutable_store_files();
+    promise.deliver(std::move(out));
+  });
+  return promise;
+}
+
+caf::result<proto::Reply>
+file_desk_state::store_objects(proto::Command x, uint64_t upload,
+                               const file_policy& policy) {
+  auto& y = *x.mutable_store_files();
+  if (y.has_bucket()) {
     if (y.touch_size() > 0 || !std::ranges::all_of(y.objects(), has_chunk_data))
       return refusal(ec::invalid_argument, "chunks must be sent by themselves");
+    if (std::ranges::any_of(y.objects(),
+                            [](auto& z) { return z.data().size() < z.size(); }))
+      return refusal(store_has_changed());
     return relay([y, to = options.troubles](auto& how) {
       auto out = relay_chunks(how, y);
       note_upload(*to, out ? result<>{ok()} : out.error());
       return out;
     });
   }
+  if (auto okay = options.chunks ? options.chunks->folder.check_room(0) : ok();
+      !okay)
+    return refusal(okay.error());
   auto promise = self->make_response_promise<proto::Reply>();
-  // No deadline: the replicator is in this process, and the caller has one.
-  self->request(replicator, caf::infinite, std::move(command.value()))
+  auto files = policy.takes_parts()
+                 ? take_chunk_files(y, upload != 0 ? upload : own_uploads() | 1,
+                                    store->clock().at(self->clock().now()))
+                 : std::nullopt;
+  if (!files)
+    propose(std::move(x), policy, promise);
+  else
+    ask_managers(std::move(*files), promise,
+                 [this, x, policy, promise](auto& written) mutable {
+                   add_chunk_files(written, *x.mutable_store_files());
+                   propose(std::move(x), policy, promise);
+                 });
+  return promise;
+}
+
+void file_desk_state::ask_managers(
+  proto::ChunksRequest x, reply_promise promise,
+  const std::function<void(const proto::ChunksReply&)>& f) {
+  proto::Request request;
+  request.mutable_chunks()->Swap(&x);
+  // No deadline: the DIRECTORY is in this process, and has its own.
+  self->request(front, caf::infinite, std::move(request))
     .then(
-      [this, promise](const proto::Outcome& said) mutable {
+      [f, promise](proto::Reply& reply) mutable {
+        if (reply.has_error())
+          promise.deliver(std::move(reply));
+        else
+          f(reply.chunks());
+      },
+      [promise](const caf::error& why) mutable {
+        promise.deliver(refusal(to_error(lost_read(why))));
+      });
+}
+
+void file_desk_state::propose(proto::Command x, const file_policy& policy,
+                              reply_promise promise) {
+  auto is_checkpoint = x.store_files().uploader().is_checkpoint();
+  auto is_for_store = x.has_store_files() || x.has_sweep_files();
+  // No deadline: the replicator is in this process, and the caller has one.
+  self->request(replicator, caf::infinite, std::move(x))
+    .then(
+      [this, policy, promise, is_checkpoint,
+       is_for_store](const proto::Outcome& said) mutable {
+        if (is_for_store)
+          watch_usage();
         promise.deliver(
-          reply_or_refusal(reply_for_files(said, options.policy)));
+          reply_or_refusal(reply_for_files(said, policy, is_checkpoint)));
       },
       [promise](const caf::error& why) mutable {
         promise.deliver(refusal(to_error(unknown_outcome(why))));
       });
-  return promise;
+}
+
+void file_desk_state::watch_usage() {
+  auto text = store->read([this](const table_view& view, uint64_t) {
+    return warn_of_full_store(get_files_head(view).own_bytes(),
+                              options.policy_at(get_format(view)));
+  });
+  if (!text || (text.value().empty() && !has_warned))
+    return;
+  has_warned = !text.value().empty();
+  options.troubles->set_of(name, std::move(text.value()));
 }
 
 caf::result<proto::Reply> file_desk_state::query(const proto::Request& x) {
+  uint32_t format = 0;
   auto read = store->read([&](const table_view& view, uint64_t) {
+    format = get_format(view);
     return reply_or_refusal(query_files(view, x));
   });
   if (!read)
     return refusal(read.error());
-  if (x.has_read_files() && read.value().has_read_files()
-      && options.policy.bucket)
-    *read.value().mutable_read_files()->mutable_current()
-      = *options.policy.bucket;
-  auto is_outside = [](auto& y) { return y.bucket() != 0; };
-  if (x.read_files().is_direct()
-      || std::ranges::none_of(read.value().read_files().objects(), is_outside))
+  if (!read.value().has_read_files())
     return std::move(read.value());
-  return relay([x, found = read.value()](auto& how) -> result<proto::Reply> {
-    auto out = found;
-    if (auto okay = relay_reads(how, x.read_files(), *out.mutable_read_files());
-        !okay)
-      return okay.error();
-    return out;
+  auto& found = *read.value().mutable_read_files();
+  if (options.policy.bucket)
+    *found.mutable_current() = *options.policy.bucket;
+  else if (x.read_files().ranges().empty())
+    found.mutable_head()->set_max_own_bytes(
+      options.policy_at(format).max_own_bytes);
+  if (!needs_relay(x.read_files(), found))
+    return std::move(read.value());
+  return relay([x, rows = read.value(),
+                chunks = options.chunks](auto& how) -> result<proto::Reply> {
+    auto out = rows;
+    auto done = relay_reads(how, x.read_files(), *out.mutable_read_files(),
+                            [&](auto& row, auto offset, auto size) {
+                              return chunks ? read_anywhere(how, *chunks, row,
+                                                            offset, size)
+                                            : std::string{};
+                            });
+    return done ? result<proto::Reply>{std::move(out)} : done.error();
   });
 }
 
 caf::result<proto::Reply> file_desk_state::relay(relay_work work) {
   if (relays.size() >= max_relays)
-    return refusal(ec::overloaded, "too many transfers wait for S3; give the "
-                                   "workers files.keys");
+    return refusal(ec::overloaded, "too many transfers wait for this manager; "
+                                   "with S3, give the workers files.keys");
   if (!line)
     line.emplace(self->system(), front, file_access{{}, options.keys});
   auto number = ++last_relay;
@@ -143,6 +281,7 @@ file_desk(observed_pointer<file_desk_impl, file_desk_state> self,
   self->state.store = std::move(store);
   self->state.replicator = std::move(replicator);
   self->state.front = std::move(front);
+  self->state.watch_usage();
   return {
     [self](proto::Request& x) { return self->state.on_request(x); },
     [self](relay_done& x) { self->state.on_relayed(x); },

@@ -6,6 +6,7 @@
 #include "actors/files/file_line.hpp"
 #include "actors/group_messages.hpp"
 #include "actors/observed.hpp"
+#include "files/chunks/manager_chunks.hpp"
 #include "planning/file_requests.hpp"
 #include "runtime/health/node_troubles.hpp"
 #include "storage/tables/tables.hpp"
@@ -21,6 +22,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <random>
 
 namespace coppice {
 
@@ -35,6 +37,10 @@ using file_desk_impl = api_actor::extend<caf::reacts_to<relay_done>>;
 
 /// The options `files.*` of a manager.
 struct file_options {
+  /// Returns the policy for tables with this format.
+  file_policy policy_at(uint32_t format) const;
+
+  /// Its limits count only without *chunks*.
   file_policy policy;
   std::filesystem::path keys;
   bool cleans_restored = false;
@@ -42,6 +48,10 @@ struct file_options {
   /// Set until FILE_COLLECTOR has tried to mark the bucket.
   std::shared_ptr<std::atomic<bool>> awaits_mark
     = std::make_shared<std::atomic<bool>>(false);
+
+  file_limits limits{};
+
+  manager_chunks_ptr chunks{};
 };
 
 /// Lets `status` say whether the bucket takes uploads.
@@ -51,7 +61,11 @@ void note_upload(node_troubles& to, const result<>& outcome);
 struct file_desk_state {
   using relay_work = std::function<result<proto::Reply>(const file_access&)>;
 
+  using reply_promise = caf::typed_response_promise<proto::Reply>;
+
   explicit file_desk_state(file_desk_impl::pointer selfptr) : self(selfptr) {}
+
+  ~file_desk_state();
 
   caf::result<proto::Reply> on_request(proto::Request& x);
 
@@ -61,7 +75,24 @@ struct file_desk_state {
 
   caf::result<proto::Reply> query(const proto::Request& x);
 
-  /// Talks to a bucket in a thread, for a caller without keys.
+  caf::result<proto::Reply> write_part(proto::StoreFilesRequest& x,
+                                       const file_policy& policy);
+
+  /// Proposes a command, after its large chunks have become files.
+  caf::result<proto::Reply> store_objects(proto::Command x, uint64_t upload,
+                                          const file_policy& policy);
+
+  /// Has a majority of the managers do *x*, and then calls *f*.
+  void ask_managers(proto::ChunksRequest x, reply_promise promise,
+                    const std::function<void(const proto::ChunksReply&)>& f);
+
+  void propose(proto::Command x, const file_policy& policy,
+               reply_promise promise);
+
+  /// Lets `status` say whether the store is nearly full.
+  void watch_usage();
+
+  /// Talks to a bucket or to other managers in a thread.
   caf::result<proto::Reply> relay(relay_work work);
 
   static constexpr const char* name = "file_desk";
@@ -79,9 +110,14 @@ struct file_desk_state {
   /// Made for the first relay.
   std::optional<file_line> line;
 
-  std::map<uint64_t, caf::typed_response_promise<proto::Reply>> relays;
+  std::map<uint64_t, reply_promise> relays;
 
   uint64_t last_relay = 0;
+
+  bool has_warned = false;
+
+  /// Numbers the uploads of senders that do not.
+  std::mt19937_64 own_uploads{std::random_device{}()};
 };
 
 /// Answers the requests about files at the leader of any group: for the objects

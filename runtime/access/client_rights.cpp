@@ -17,8 +17,9 @@ request_role role_for(const proto::Request& x) {
   if (!x.services().node().empty() || x.services().reports_size() > 0
       || !x.group().empty())
     return request_role::node;
-  // The store cannot check what these say of its buckets.
+  // The store cannot check what these say.
   if (x.store_files().damaged_size() > 0
+      || x.store_files().uploader().credit_bytes() > 0
       || std::ranges::any_of(x.store_files().objects(),
                              [](auto& y) { return y.bucket() != 0; }))
     return request_role::node;

@@ -6,7 +6,8 @@
 namespace coppice::net {
 
 bool is_bulk(const proto::Request& x) {
-  return x.store_files().objects_size() > 0
+  return x.store_files().objects_size() > 0 || x.store_files().has_part()
+         || (x.has_chunks() && !x.chunks().has_read())
          || x.journal().change().has_snapshot();
 }
 
@@ -15,6 +16,7 @@ bool is_bulk(const proto::Reply& x) {
   constexpr size_t longest_head = 4 << 10;
   return x.has_read_files() || x.has_backup() || x.has_log()
          || x.has_service_log() || x.has_folder() || x.has_file_marks()
+         || !x.chunks().data().empty()
          || (x.has_journal() && x.ByteSizeLong() > longest_head);
 }
 

@@ -90,6 +90,8 @@ constexpr request_rule table[] = {
   {R::kFileMarks,     S::group,      A::file_desk,          A::file_desk,     barrier, E::none,       W::node},
   {R::kAttachFiles,   S::tasks,      A::nobody,             A::file_desk,     at_once, E::confirmed,  W::node},
   {R::kOutputs,       S::tasks,      A::nobody,             A::file_desk,     barrier, E::none,       W::viewer},
+  {R::kRemoveOutputs, S::tasks,      A::nobody,             A::file_desk,     at_once, E::confirmed,  W::op},
+  {R::kChunks,        S::here,       A::nobody,             A::nobody,        at_once, E::repeatable, W::node},
   {R::kShards,        S::here,       A::nobody,             A::nobody,        at_once, E::none,       W::viewer},
   {R::kStop,          S::here,       A::nobody,             A::nobody,        at_once, E::once,       W::admin},
 };

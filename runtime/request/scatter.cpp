@@ -156,6 +156,8 @@ std::vector<std::string> ids_of(const proto::Request& x) {
       return {x.regenerate_task().id()};
     case proto::Request::kOutputs:
       return {x.outputs().id()};
+    case proto::Request::kRemoveOutputs:
+      return {x.remove_outputs().id()};
     case proto::Request::kAttachFiles:
       return {x.attach_files().id()};
     case proto::Request::kClientLease:

@@ -1,0 +1,168 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// The part of the DIRECTORY that reads and writes the chunk files of managers.
+
+#include "actors/directory/directory.hpp"
+#include "runtime/files/file_object.hpp"
+#include "runtime/group_name.hpp"
+
+namespace coppice {
+
+namespace {
+
+/// Each may have 256 KiB, which stay in memory until the disk has taken them.
+constexpr size_t max_open_chunk_writes = 384;
+
+/// Shorter than the time in which the DIRECTORY must answer.
+constexpr auto chunks_timeout = std::chrono::seconds{20};
+
+result<proto::ChunksReply> use_chunk_folder(chunk_folder& folder,
+                                            const proto::ChunksRequest& x) {
+  if (!x.has_read())
+    return folder.write(x);
+  auto data
+    = folder.read(x.read(), x.offset(), std::min(x.size(), max_message_data));
+  if (!data)
+    return data.error();
+  proto::ChunksReply out;
+  out.set_data(std::move(data.value()));
+  return out;
+}
+
+/// Answers requests in their order. Blocks on the disk.
+api_actor::behavior_type chunk_disk(const manager_chunks_ptr& chunks) {
+  return {[chunks](const proto::Request& x) {
+    auto done = use_chunk_folder(chunks->folder, x.chunks());
+    if (!done)
+      return refusal(done.error());
+    proto::Reply out;
+    out.mutable_chunks()->Swap(&done.value());
+    return out;
+  }};
+}
+
+/// A request on its way to the other managers.
+struct chunk_spread {
+  /// Answers once it is clear whether a majority has done it.
+  void judge() {
+    if (!answer)
+      return;
+    auto possible = open;
+    possible.insert(reply.chunks().holders().begin(),
+                    reply.chunks().holders().end());
+    if (cluster.is_majority(reply.chunks().holders()))
+      std::exchange(answer, nullptr)(reply);
+    else if (!cluster.is_majority(possible))
+      std::exchange(answer, nullptr)(failure);
+  }
+
+  void take(uint64_t member, const proto::Reply& said) {
+    open.erase(member);
+    // After these, the sender knows what to do.
+    if (auto code = static_cast<ec>(said.error().code());
+        code == ec::not_found || code == ec::storage_failure)
+      failure = said;
+    if (!said.has_error())
+      reply.mutable_chunks()->add_holders(member);
+    judge();
+  }
+
+  chunk_cluster cluster;
+
+  proto::Reply reply;
+
+  directory_state::reply_handler answer;
+
+  /// The members that have not answered.
+  std::set<uint64_t> open{};
+
+  proto::Reply failure
+    = refusal(ec::overloaded, "no majority of the managers takes files");
+};
+
+} // namespace
+
+void directory_state::route_chunks(proto::Request& x, const reply_handler& f) {
+  auto member = x.chunks().member();
+  auto own
+    = options.chunks ? options.chunks->cluster.with(&chunk_cluster::self) : 0;
+  // One that has a group is from another manager, and goes no further.
+  if (own == 0 || (member != own && !x.group().empty())) {
+    auto reply = refusal(ec::unreachable,
+                         "node " + options.node + " is not that manager");
+    return f(reply);
+  }
+  if (member == own)
+    return ask_own_chunks(std::move(x), f);
+  if (member != 0)
+    return ask_peer_chunks(member, std::move(x), f);
+  auto kept = std::make_shared<proto::Request>(x);
+  ask_own_chunks(std::move(x), [this, kept, f](proto::Reply& reply) {
+    if (reply.has_error())
+      f(reply);
+    else
+      spread_chunks(std::move(*kept), std::move(reply), f);
+  });
+}
+
+void directory_state::ask_own_chunks(proto::Request x, const reply_handler& f) {
+  size_t writes = x.chunks().has_read() ? 0 : 1;
+  if (open_chunk_writes + writes > max_open_chunk_writes) {
+    auto reply = refusal(ec::overloaded, "too many files are waiting for the "
+                                         "disk of manager "
+                                           + options.node);
+    return f(reply);
+  }
+  auto& disk = writes > 0 ? chunk_writer : chunk_reader;
+  if (!disk)
+    disk = self->spawn<caf::detached + caf::linked>(chunk_disk, options.chunks);
+  open_chunk_writes += writes;
+  auto settle = [this, writes, f](proto::Reply& reply) {
+    open_chunk_writes -= writes;
+    f(reply);
+  };
+  auto lost = when_lost(x, settle);
+  // A write has no deadline, so that it counts for as long as it takes memory.
+  self
+    ->request(disk,
+              writes > 0 ? caf::duration{caf::infinite}
+                         : caf::duration{chunks_timeout},
+              std::move(x))
+    .then([settle](proto::Reply& reply) { settle(reply); }, lost);
+}
+
+void directory_state::ask_peer_chunks(uint64_t member, proto::Request x,
+                                      const reply_handler& f) {
+  auto files = leaders.find(files_group);
+  if (files == leaders.end() || !files->second.peers.contains(member)) {
+    auto reply = refusal(ec::unreachable, "a manager is not connected");
+    return f(reply);
+  }
+  x.set_group(files_group);
+  x.mutable_chunks()->set_member(member);
+  auto& peer = files->second.peers.at(member);
+  auto settle = open_question(chunks_folder_name, peer.address(), x, f);
+  auto lost = when_lost(x, settle);
+  self->request(peer, chunks_timeout, std::move(x))
+    .then([settle](proto::Reply& reply) { settle(reply); }, lost);
+}
+
+void directory_state::spread_chunks(proto::Request x, proto::Reply own,
+                                    const reply_handler& f) {
+  // With the checksums, the others need not compute SHA-256 again.
+  *x.mutable_chunks()->mutable_commit() = own.chunks().committed();
+  auto all = std::make_shared<chunk_spread>(
+    chunk_spread{options.chunks->snapshot(), std::move(own), f});
+  all->reply.mutable_chunks()->add_holders(all->cluster.self);
+  auto receivers = chunk_backlog.send(all->cluster, x.chunks().parts().empty());
+  all->open.insert(receivers.begin(), receivers.end());
+  for (auto member : receivers)
+    ask_peer_chunks(member, x, [this, all, member](proto::Reply& said) {
+      chunk_backlog.answered(member);
+      all->take(member, said);
+    });
+  all->judge();
+}
+
+} // namespace coppice
