@@ -13,6 +13,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -130,6 +131,9 @@ struct leader_address {
   std::string awaited{};
   /// See `explain_lost_data`; set only for the cluster group.
   std::string lost_data{};
+
+  /// The connected managers, by member number; set only for the group "files".
+  std::map<uint64_t, directory_actor> peers{};
 
   friend bool operator==(const leader_address&, const leader_address&)
     = default;

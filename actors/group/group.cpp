@@ -42,6 +42,7 @@ void group_state::init(group_options xs, group_contacts ys,
   options.replicate.front = api_actor{contacts.directory};
   options.observe.directory = api_actor{contacts.directory};
   options.files.troubles = options.replicate.troubles;
+  options.files.chunks = options.replicate.chunks;
   if (log_disk)
     start_replicator();
   else

@@ -5,6 +5,7 @@
 // read from the disk again.
 
 #include "actors/failed_check.hpp"
+#include "actors/files/chunk_upkeep.hpp"
 #include "actors/group/group.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/text/duration.hpp"
@@ -49,6 +50,10 @@ void group_state::start_replicator() {
   self->send(replicator, caf::actor_cast<lead_listener>(self));
   if (facts)
     self->send(replicator, *facts);
+  if (auto& x = options.replicate; x.group == files_group && x.chunks)
+    self->spawn(chunk_upkeep,
+                chunk_upkeep_options{x.chunks, store, replicator.address(),
+                                     x.front, x.troubles});
   tell_links();
   tell_directory();
 }

@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "files/chunks/chunk_gate.hpp"
 #include "storage/consensus/lag_watch.hpp"
 
 #include <caf/actor_clock.hpp>
@@ -27,6 +28,8 @@ struct replica_care {
   std::chrono::seconds mend_pause{0};
 
   lag_watch lags;
+
+  chunk_gate gate;
 
   /// The actor is ending, and must not vote meanwhile.
   bool has_lost_log = false;

@@ -64,6 +64,7 @@ result<> state_replicator_state::init(state_replicator_options xs,
   member.emplace(std::move(started.value()));
   if (auto why = store->damage())
     lose_tables(*why);
+  share_members();
   is_founder = !options.raft.voters.empty() && shard_count() == 0;
   cutter.emplace(options.max_part_bytes);
   joiner.emplace(options.max_message_bytes);
@@ -236,6 +237,11 @@ void state_replicator_state::propose_waiting() {
   flight next;
   size_t size = 0;
   for (auto& x : std::exchange(waiting, {})) {
+    if (!are_chunks_safe(x.command)) {
+      x.answer.deliver(refused(
+        {ec::not_found, "the managers have changed during the transfer"}));
+      continue;
+    }
     auto bytes = x.command.ByteSizeLong();
     if (size > 0 && size + bytes > options.pack_bytes) {
       propose_entry(std::exchange(next, {}));
@@ -413,8 +419,10 @@ void state_replicator_state::tell_listener() {
                   member->alone(), options.group};
   if (!listener)
     return;
-  if (std::exchange(roster_changed, false))
+  if (std::exchange(roster_changed, false)) {
+    share_members();
     tell_roster();
+  }
   if (told == now)
     return;
   told = now;

@@ -243,6 +243,28 @@ struct state_replicator_state {
   /// Proposes a command without waiting for the outcome.
   void propose(proto::Command x);
 
+  // Chunk files: state_replicator_chunks.cpp.
+
+  bool has_chunk_files() const {
+    return options.chunks && options.group == files_group;
+  }
+
+  /// Tells the rest of this manager who the members of "files" are.
+  void share_members();
+
+  /// Returns whether a majority of the current voters has the files of *x*.
+  bool are_chunks_safe(const proto::Command& x);
+
+  /// See `membership_facts::has_data`.
+  bool have_chunks(const std::vector<member_record>& xs, uint64_t newcomer);
+
+  /// Shows a manager as a learner until it votes in "files", and as a voter
+  /// until it has left that group.
+  void show_copying(proto::ManagersReply& out) const;
+
+  /// Returns an error if a backup by an older client would lack chunk files.
+  std::optional<error> refuse_old_backup(const proto::BackupRequest& x) const;
+
   // Transfer of tables: state_replicator_tables.cpp.
 
   /// Sends a member the part of the tables that it wants.

@@ -44,6 +44,8 @@ state_replicator_state::on_backup(const proto::BackupRequest& x) {
   if (!member->alone() && !store->damaged_chunks().empty())
     return refusal(ec::not_leader,
                    "manager " + options.node + " has damaged chunks of files");
+  if (auto why = refuse_old_backup(x))
+    return refusal(*why);
   if (backups.size() >= max_backups)
     return refusal(ec::overloaded,
                    "the maximum number of backups is running; try again later");

@@ -163,6 +163,7 @@ proto::Reply state_replicator_state::show_managers() const {
     if (own && x.name().empty()) // The only manager, named by no file.
       x.set_name(options.node);
   }
+  show_copying(out);
   return reply;
 }
 
@@ -288,6 +289,7 @@ result<> state_replicator_state::review_members() {
   if (now < reviewed + options.review || !member->ready_to_lead())
     return ok();
   reviewed = now;
+  share_members();
   auto members = member->members();
   if (!members)
     return members.as_failure();
@@ -309,6 +311,7 @@ result<> state_replicator_state::review_members() {
       facts.removed.push_back(manager_tag(x.name()));
   facts.last_index = member->last_index();
   facts.match = [this](uint64_t id) { return member->match_index(id); };
+  facts.has_data = std::bind_front(&state_replicator_state::have_chunks, this);
   // Either step may be refused for now; the next review tries again.
   auto goes = manager_tag(options.node);
   if (std::count(facts.removed.begin(), facts.removed.end(), goes) != 0) {

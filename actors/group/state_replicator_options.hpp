@@ -4,6 +4,7 @@
 #pragma once
 
 #include "actors/messages.hpp"
+#include "files/chunks/manager_chunks.hpp"
 #include "runtime/group_name.hpp"
 #include "runtime/health/disk_watch.hpp"
 #include "runtime/health/node_troubles.hpp"
@@ -55,6 +56,8 @@ struct state_replicator_options {
   std::function<result<>()> record_log = [] { return ok(); };
   /// The DIRECTORY, to fetch damaged chunks again; invalid in tests.
   api_actor front;
+
+  manager_chunks_ptr chunks;
   /// Interval between checks of timers and of the age of unflushed tables.
   std::chrono::milliseconds tick{25};
   /// The same while it `is_at_rest`.

@@ -275,6 +275,11 @@ proto::ManagerHello peer_links_state::introduction() const {
       claim.set_term(lead.term);
     }
   x.set_is_unfit(!options.disk->is_fit(self->clock().now()));
+  if (options.chunks)
+    options.chunks->cluster.with([&](const chunk_cluster& own) {
+      x.set_disk_bytes(own.disk_bytes);
+      x.set_chunks_to(own.chunks_to);
+    });
   return x;
 }
 
@@ -351,8 +356,22 @@ void peer_links_state::look_for_lost_data() {
     log::error("{}", lost_data);
 }
 
+void peer_links_state::share_chunk_news() const {
+  if (!options.chunks)
+    return;
+  options.chunks->cluster.with([this](chunk_cluster& out) {
+    out.peers.clear();
+    for (auto& [whom, x] : peers)
+      if (x.hello) {
+        out.peers[x.hello->member()] = x.hello->chunks_to();
+        out.disks[x.hello->member()] = x.hello->disk_bytes();
+      }
+  });
+}
+
 void peer_links_state::tell_leaders() {
   look_for_lost_data();
+  share_chunk_news();
   auto is_there = [](auto& x) { return x.second.hello.has_value(); };
   auto connected = std::count_if(peers.begin(), peers.end(), is_there) + 1;
   for (auto& [group, lead] : leads) {
@@ -368,6 +387,9 @@ void peer_links_state::tell_leaders() {
         now.address = to_string(x.address);
         now.directory = x.directory;
       }
+    for (auto& [whom, x] : peers)
+      if (x.hello && group == files_group)
+        now.peers.emplace(x.hello->member(), x.directory);
     if (now == told[group])
       continue;
     told[group] = now;

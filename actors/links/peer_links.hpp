@@ -6,6 +6,7 @@
 #include "actors/group_messages.hpp"
 #include "actors/observed.hpp"
 #include "config/node/node_config.hpp"
+#include "files/chunks/manager_chunks.hpp"
 #include "runtime/health/disk_watch.hpp"
 
 #include <caf/io/middleman_actor.hpp>
@@ -61,6 +62,8 @@ struct peer_links_options {
   /// All managers, including this one.
   std::vector<node_config::manager_address> managers;
   std::shared_ptr<const disk_watch> disk = std::make_shared<disk_watch>();
+
+  manager_chunks_ptr chunks;
   /// Creates a middleman that dials one peer; see `net::spawn_middleman`.
   std::function<caf::io::middleman_actor()> make_dialler;
   /// Deadline for dialling, handshake included.
@@ -172,6 +175,9 @@ struct peer_links_state {
 
   /// Updates `lost_data`, and logs a loss that is news.
   void look_for_lost_data();
+
+  /// Records what the connected managers have said about their chunk files.
+  void share_chunk_news() const;
 
   /// Tells the DIRECTORY which managers lead, if that has changed.
   void tell_leaders();

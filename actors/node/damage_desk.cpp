@@ -13,11 +13,13 @@ namespace coppice {
 damage_desk::damage_desk(std::filesystem::path dir,
                          std::shared_ptr<const disk_watch> disk,
                          std::shared_ptr<scrubber> checks,
-                         std::shared_ptr<node_troubles> troubles)
+                         std::shared_ptr<node_troubles> troubles,
+                         manager_chunks_ptr chunks)
   : dir_(std::move(dir)),
     disk_(std::move(disk)),
     checks_(std::move(checks)),
-    troubles_(std::move(troubles)) {
+    troubles_(std::move(troubles)),
+    chunks_(std::move(chunks)) {
   // nop
 }
 
@@ -34,6 +36,7 @@ void damage_desk::fill(proto::VitalsRequest& out, disk_watch::time_point now) {
   out.set_damage(damage_);
   if (!damage_.empty())
     out.set_obstacle(disk_->obstacle(now));
+  out.set_fetches_chunks(chunks_ && chunks_->snapshot().is_fetching);
   // It may not know all of its groups yet.
   if (disk_->is_catching_up())
     out.set_learns(std::max(out.learns(), 1u));

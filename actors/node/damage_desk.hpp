@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "files/chunks/manager_chunks.hpp"
 #include "proto/api.pb.h"
 #include "runtime/health/disk_watch.hpp"
 #include "runtime/health/node_troubles.hpp"
@@ -22,7 +23,8 @@ public:
   /// @param dir The data folder.
   damage_desk(std::filesystem::path dir, std::shared_ptr<const disk_watch> disk,
               std::shared_ptr<scrubber> checks,
-              std::shared_ptr<node_troubles> troubles);
+              std::shared_ptr<node_troubles> troubles,
+              manager_chunks_ptr chunks = nullptr);
 
   /// Returns whether anything has changed since the last `fill`.
   bool has_news() const;
@@ -43,6 +45,8 @@ private:
   std::shared_ptr<scrubber> checks_;
 
   std::shared_ptr<node_troubles> troubles_;
+
+  manager_chunks_ptr chunks_;
 
   /// The regeneration with a permit; 0 if none.
   uint64_t permit_ = 0;

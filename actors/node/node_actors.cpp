@@ -86,6 +86,7 @@ public:
     options.parts = tree_.root();
     options.troubles = troubles_;
     options.disk = disk_;
+    options.chunks = chunks_;
     options.strays = strays_;
     options.keys = start_.security.keys;
     options.validity = config_.tls.validity;
@@ -180,9 +181,12 @@ private:
     options.groups.replicate.troubles = troubles_;
     options.groups.regenerate.troubles = troubles_;
     options.groups.replicate.disk = disk_;
+    options.groups.replicate.chunks = chunks_;
+    chunks_->cluster.with([&x = options](auto& y) { y.self = x.member; });
     if (!config_.cluster.managers.empty()) {
       start_peers(options.member, opened.at(cluster_group));
-      damage_.emplace(config_.data.dir, disk_, options.checks, troubles_);
+      damage_.emplace(config_.data.dir, disk_, options.checks, troubles_,
+                      chunks_);
     }
     group_contacts contacts{directory_, peers_, {}, monitor_};
     manager_ = sys_.spawn(manager, std::move(options), std::move(contacts),
@@ -201,6 +205,7 @@ private:
     if (cluster.log)
       options.founders = founders_of(*cluster.log);
     options.disk = disk_;
+    options.chunks = chunks_;
     options.managers = config_.cluster.managers;
     options.make_dialler = [this, patience = options.patience] {
       return port_.make_dialler(patience);
@@ -494,6 +499,11 @@ private:
   std::atomic<bool> lacks_own_cluster_ = false;
   std::shared_ptr<node_troubles> troubles_ = std::make_shared<node_troubles>();
   std::shared_ptr<disk_watch> disk_ = std::make_shared<disk_watch>();
+
+  manager_chunks_ptr chunks_
+    = config_.node.roles.manager ? std::make_shared<manager_chunks>(
+        config_.data.dir, config_.storage.reserve_bytes)
+                                 : nullptr;
 
   std::shared_ptr<stray_watch> strays_ = std::make_shared<stray_watch>();
   /// Until REGENERATION_AGENT takes it.

@@ -87,21 +87,25 @@ regenerator_options regeneration(const node_config::regeneration_section& x) {
 file_options file_options_of(const node_config::files_section& x) {
   file_options out{
     .policy = {}, .keys = x.keys, .cleans_restored = x.clean_restored};
+  out.limits = {x.max_size_bytes, x.max_total_bytes};
   auto& policy = out.policy;
   policy.bucket = x.store;
-  if (policy.bucket) {
+  if (policy.bucket && policy.bucket->folder().empty()) {
     policy.bucket->set_endpoint(x.endpoint);
     policy.bucket->set_region(x.region);
+  }
+  if (policy.bucket) {
     policy.bucket->set_owner(make_idempotency_key().substr(0, 16));
-    policy.max_tree_bytes = uint64_t{100} << 30;
     policy.grace = std::chrono::days{7};
   }
-  policy.max_tree_bytes = x.max_size_bytes.value_or(policy.max_tree_bytes);
   policy.grace = x.grace.value_or(policy.grace);
-  policy.max_own_bytes = x.max_total_bytes;
-  if (!policy.bucket) // More would wait for room for ever.
-    policy.max_tree_bytes = std::min(policy.max_tree_bytes, x.max_total_bytes);
   return out;
+}
+
+uint64_t disk_size_of(const node_config& x) {
+  std::error_code err;
+  auto disk = std::filesystem::space(x.data.dir, err);
+  return err ? 0 : disk.capacity;
 }
 
 /// Returns the URL of a port; empty if the system chooses it.
@@ -125,10 +129,19 @@ std::string address_list(const std::vector<host_port>& xs) {
 file_access file_access_of(const node_config& x) {
   if (auto doubt = x.files.keys.empty() ? "" : s3::doubt_curl(); !doubt.empty())
     log::warn("{}: {}", x.where("files.keys"), doubt);
-  return {
-    {},
-    x.files.keys,
-    std::make_shared<chunk_cache>(x.data.dir / "cache", x.files.cache_bytes)};
+  auto disk_bytes = disk_size_of(x);
+  auto cache_bytes = x.files.cache_bytes.value_or(
+    std::max(uint64_t{2} << 30, disk_bytes / 10));
+  file_access out;
+  out.keys = x.files.keys;
+  out.cache = std::make_shared<chunk_cache>(x.data.dir / "cache", cache_bytes);
+  out.shared_folder = x.files.store ? x.files.store->folder() : "";
+  out.readonly_inputs = std::make_shared<environment_shelf>(
+    x.shared_folder() / "inputs",
+    environment_shelf::limits{x.worker.environments_keep,
+                              std::max(cache_bytes, disk_bytes / 3),
+                              x.storage.reserve_bytes, !x.worker.user.empty()});
+  return out;
 }
 
 std::shared_ptr<work_disk> work_disk_of(const node_config& x,
@@ -137,7 +150,7 @@ std::shared_ptr<work_disk> work_disk_of(const node_config& x,
     x.attempts_folder(),
     work_disk::limits{x.storage.reserve_bytes, !x.node.roles.manager,
                       size_t{3} * x.worker.slots},
-    files.cache);
+    files.cache, files.readonly_inputs);
 }
 
 std::shared_ptr<environment_shelf> environments_of(const node_config& x) {

@@ -32,6 +32,8 @@ std::string why_not_whole(const std::string& other,
     return "manager " + other + " has damage, too";
   if (said->learns() > 0 || node->regeneration)
     return "manager " + other + " is not ready yet";
+  if (said->fetches_chunks())
+    return "manager " + other + " is still copying files";
   return {};
 }
 
