@@ -4,11 +4,11 @@
 #include "files/attempt_files.hpp"
 
 #include "files/chunk_cache.hpp"
+#include "files/copies/readonly_inputs.hpp"
 #include "files/copies/work_disk.hpp"
 #include "files/object_reader.hpp"
 #include "files/object_writer.hpp"
 #include "files/tree_placer.hpp"
-#include "files/tree_writer.hpp"
 #include "runtime/files/file_paths.hpp"
 #include "runtime/spec/split_spec.hpp"
 #include "runtime/spec/task_files.hpp"
@@ -33,6 +33,8 @@ result<manifest> merge_inputs(const file_access& how,
                               const proto::ExecPayload& exec) {
   manifest out;
   for (auto& input : exec.files().inputs()) {
+    if (input.is_readonly())
+      continue;
     auto all = cached_manifest(how, input.tree());
     if (!all)
       return all.error();
@@ -51,12 +53,12 @@ result<manifest> merge_inputs(const file_access& how,
 }
 
 /// Returns the same object for the same inputs, where that is cheap.
-result<manifest_ptr> inputs_of(const file_access& how,
+result<manifest_ptr> inputs_of(const file_access& how, const attempt_place& at,
                                const proto::ExecPayload& exec,
                                bool is_resumed) {
   auto& inputs = exec.files().inputs();
-  auto is_common
-    = !is_resumed && std::ranges::none_of(inputs, &proto::FileInput::is_split);
+  auto is_common = !is_resumed && !has_readonly_inputs(exec.files())
+                   && std::ranges::none_of(inputs, &proto::FileInput::is_split);
   if (is_common && inputs.size() == 1)
     return cached_manifest(how, inputs[0].tree());
   std::string trees;
@@ -71,6 +73,10 @@ result<manifest_ptr> inputs_of(const file_access& how,
     std::erase_if(files.value(), [&](auto& x) {
       return is_resumed && is_selected(pattern, x.path());
     });
+  if (has_readonly_inputs(exec.files()))
+    if (auto done = link_readonly_inputs(how, at, exec.files(), files.value());
+        !done)
+      return done.error();
   auto out = std::make_shared<const manifest>(std::move(files.value()));
   if (is_common)
     how.cache->put_manifest(trees, out);
@@ -119,6 +125,7 @@ result<> attach_tree(const file_access& how, const attempt_place& at,
   proto::Request request;
   x.set_id(to_string(at.key.task));
   x.set_attempt(at.key.attempt);
+  *x.mutable_uploader() = how.uploader;
   *request.mutable_attach_files() = std::move(x);
   auto reply = ask_one(how, std::move(request));
   return reply ? result<>{ok()} : reply.error();
@@ -166,6 +173,30 @@ result<> store_what_fits(const file_access& how, const attempt_place& at,
   return !rest && may_pass(rest.error()) ? rest.error() : whole.error();
 }
 
+/// The success frees the task's checkpoints, so they must not prevent it.
+result<> store_with_credit(file_access how, const attempt_place& at,
+                           const std::vector<scanned_file>& xs) {
+  auto done = store_what_fits(how, at, xs);
+  if (done || done.error().code != ec::storage_failure)
+    return done;
+  proto::Request request;
+  request.mutable_outputs()->set_id(to_string(at.key.task));
+  auto reply = ask_one(how, std::move(request));
+  if (!reply || reply.value().outputs().checkpoint_bytes() == 0)
+    return done;
+  how.uploader.set_credit_bytes(reply.value().outputs().checkpoint_bytes());
+  return store_what_fits(how, at, xs);
+}
+
+/// Records the inputs that are about to pass through the cache.
+void add_cached_inputs(const file_access& how, const proto::TaskFiles& files) {
+  for (auto& x : files.inputs())
+    if (auto all = x.is_split() || x.is_readonly()
+                     ? nullptr
+                     : how.cache->find_manifest(x.tree()))
+      how.cache->add_tree(x.tree(), measure(*all).bytes());
+}
+
 /// An input can pass for an output that the command forgot to write.
 void warn_of_old_outputs(const attempt_place& at, const proto::TaskFiles& files,
                          const file_scan& scan, std::vector<std::string>& out) {
@@ -195,21 +226,32 @@ cached_manifest(const file_access& how, const std::string& tree) {
 }
 
 scan_rules rules_for(const attempt_place& at) {
-  return {.owner = at.owner ? std::optional{at.owner->user} : std::nullopt};
+  scan_rules out{.owner
+                 = at.owner ? std::optional{at.owner->user} : std::nullopt};
+  if (!at.readonly_home.empty())
+    out.ignores = [at](auto& x, bool) { return is_readonly_link(at, x.from); };
+  return out;
 }
 
-result<proto::StoredTree>
+result<stored_files>
 store_and_attach(const file_access& how, const attempt_place& at,
                  const std::vector<scanned_file>& files, bool is_checkpoint) {
-  auto stored = store_files(how, files);
+  auto marked = how;
+  marked.uploader.set_is_checkpoint(is_checkpoint);
+  auto stored = store_files(marked, files);
   if (!stored)
-    return stored.error();
+    return stored;
+  auto& tree = stored.value().tree;
   proto::AttachFilesRequest x;
   x.set_is_checkpoint(is_checkpoint);
-  *x.mutable_tree() = stored.value().tree;
+  *x.mutable_tree() = tree;
   if (auto done = attach_tree(how, at, std::move(x)); !done)
     return done.error();
-  return stored.value().tree;
+  // A later job has a tree of its own, but names the task of the outputs.
+  if (how.cache)
+    how.cache->add_tree(is_checkpoint ? tree.id() : to_string(at.key.task),
+                        tree.bytes());
+  return stored;
 }
 
 result<> fetch_inputs(const file_access& how, const attempt_place& at,
@@ -223,9 +265,10 @@ result<> fetch_inputs(const file_access& how, const attempt_place& at,
   // An item may have led a path out of the folder.
   if (auto okay = check_files(spec.exec()); !okay || !has_files(spec.exec()))
     return okay;
-  auto files = inputs_of(how, spec.exec(), is_resumed);
+  auto files = inputs_of(how, at, spec.exec(), is_resumed);
   if (!files)
     return files.error();
+  add_cached_inputs(how, spec.exec().files());
   if (at.disk && !files.value()->empty() && !resumes(spec.exec()))
     return place_in_spare(how, at, files.value());
   auto to = place_claimed(how, at, *files.value(), at.working_folder);
@@ -237,6 +280,8 @@ result<> fetch_checkpoint(const file_access& how, const attempt_place& at,
   auto files = read_manifests(how, {tree});
   auto to = files ? place_claimed(how, at, files.value().front(), at.folder)
                   : files.error();
+  if (to && how.cache)
+    how.cache->add_tree(tree, measure(files.value().front()).bytes());
   return to ? result<>{ok()} : to.error();
 }
 
@@ -265,7 +310,7 @@ result<> store_outputs(const file_access& how, const attempt_place& at,
   warn_of_old_outputs(at, files, scan.value(), warnings);
   auto done = !missing.empty() && scan.value().files.empty()
                 ? ok()
-                : store_what_fits(how, at, scan.value().files);
+                : store_with_credit(how, at, scan.value().files);
   if (missing.empty() || (!done && may_pass(done.error())))
     return done;
   return error{ec::invalid_argument,
@@ -286,8 +331,11 @@ result<proto::StoredTree> store_checkpoint(const file_access& how,
                                            const attempt_place& at,
                                            const std::filesystem::path& from) {
   auto scan = scan_files({{from, checkpoint_entry}}, rules_for(at));
-  return scan ? store_and_attach(how, at, scan.value().files, true)
-              : scan.error();
+  auto done
+    = scan ? store_and_attach(how, at, scan.value().files, true) : scan.error();
+  if (!done)
+    return done.error();
+  return done.value().tree;
 }
 
 } // namespace coppice

@@ -6,6 +6,7 @@
 #include "files/file_access.hpp"
 #include "files/file_scan.hpp"
 #include "files/target_folder.hpp"
+#include "files/tree_writer.hpp"
 #include "runtime/files/manifest.hpp"
 #include "runtime/task/attempt_key.hpp"
 
@@ -40,6 +41,9 @@ struct attempt_place {
   int64_t started_ms = 0;
   /// Null if its files need no claim, and its folder is always new.
   std::shared_ptr<work_disk> disk{};
+
+  /// Has the copies of its read-only inputs; empty if it has none.
+  std::filesystem::path readonly_home{};
 };
 
 /// @pre *how* has a cache.
@@ -73,7 +77,7 @@ bool is_missing_output(const error& x);
 bool leaves_unstored(const error& x);
 
 /// Stores files, and gives their tree to the attempt.
-result<proto::StoredTree>
+result<stored_files>
 store_and_attach(const file_access& how, const attempt_place& at,
                  const std::vector<scanned_file>& files, bool is_checkpoint);
 

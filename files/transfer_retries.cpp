@@ -5,6 +5,8 @@
 
 #include "files/file_access.hpp"
 
+#include <thread>
+
 namespace coppice {
 
 namespace {
@@ -51,6 +53,20 @@ std::optional<std::chrono::seconds> transfer_retries::failed(const error& why,
   if (!is_repeated)
     return std::nullopt;
   return is_full ? full_store_pause : transfer_pause;
+}
+
+bool transfer_retries::pause_after(const error& why,
+                                   const std::function<bool()>& is_cancelled,
+                                   const std::function<void()>& on_pause) {
+  using std::chrono::steady_clock;
+  auto pause = is_cancelled() ? std::nullopt : failed(why, steady_clock::now());
+  if (!pause)
+    return false;
+  on_pause();
+  for (auto until = steady_clock::now() + *pause;
+       steady_clock::now() < until && !is_cancelled();)
+    std::this_thread::sleep_for(std::chrono::milliseconds{50});
+  return true;
 }
 
 } // namespace coppice

@@ -7,6 +7,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <optional>
 
 namespace coppice {
@@ -14,7 +15,7 @@ namespace coppice {
 /// What an attempt moves from or to the store of files.
 enum class transfer_kind { inputs, checkpoint, outputs };
 
-/// Decides whether a worker repeats a transfer. Pure.
+/// Decides whether a worker repeats a transfer.
 class transfer_retries {
 public:
   using time_point = std::chrono::steady_clock::time_point;
@@ -31,6 +32,13 @@ public:
 
   /// Returns the pause before the next try; `nullopt` if there is none.
   std::optional<std::chrono::seconds> failed(const error& why, time_point now);
+
+  /// Does the same by the real clock, and sleeps for that pause.
+  /// @param on_pause Called before it sleeps.
+  /// @returns Whether to try again.
+  bool pause_after(
+    const error& why, const std::function<bool()>& is_cancelled,
+    const std::function<void()>& on_pause = [] {});
 
 private:
   transfer_kind kind_;

@@ -212,6 +212,7 @@ const std::map<std::string, assignment, std::less<>>& assignments() {
     {"health_command",
      [](auto& x, auto y) { return set_words(x.mutable_health_command(), y); }},
     as_for_tasks("input"),
+    as_for_tasks("readonly_input"),
     as_for_tasks("exclude"),
     as_for_tasks("exclude_from"),
     as_for_tasks("setup"),

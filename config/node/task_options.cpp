@@ -242,6 +242,14 @@ std::vector<task_option> command_options() {
        return set_text(files_in(to).add_inputs()->mutable_path(), x);
      },
      task_option::shape::list},
+    {"readonly_input", "PATH",
+     "the same for a large data set: all tasks on a worker share one copy",
+     [](spec& to, option_value x) {
+       auto& input = *files_in(to).add_inputs();
+       input.set_is_readonly(true);
+       return set_text(input.mutable_path(), x);
+     },
+     task_option::shape::list},
     {"output", "PATH", "keep this file or folder, which the command must write",
      [](spec& to, option_value x) {
        return set_text(files_in(to).add_outputs(), x);
@@ -265,7 +273,8 @@ std::vector<task_option> command_options() {
      },
      task_option::shape::list},
     {"resume_every", "TIME",
-     "time between copies of those (default 10m); 0s: only when it is stopped",
+     "time between copies of those (default 10m, or more for large files); "
+     "0s: only when it is stopped",
      [](spec& to, option_value x) {
        return set_span(files_in(to).mutable_resume_every(), x);
      }},

@@ -9,11 +9,13 @@
 namespace coppice {
 
 work_disk::work_disk(const std::filesystem::path& dir, const limits& x,
-                     std::shared_ptr<chunk_cache> cache)
+                     std::shared_ptr<chunk_cache> cache,
+                     std::shared_ptr<environment_shelf> readonly_inputs)
   : spares(dir / "spare", x.spare_folders),
     dir_(dir),
     limits_(x),
-    cache_(std::move(cache)) {
+    cache_(std::move(cache)),
+    readonly_inputs_(std::move(readonly_inputs)) {
   cache_->keep_free(limits_.reserve_bytes);
 }
 
@@ -63,6 +65,13 @@ void work_disk::release(const std::filesystem::path& attempt) {
 uint64_t work_disk::tend() {
   spares.prune(std::chrono::seconds{10});
   make_room(0);
+  auto wanted = least_wanted();
+  if (readonly_inputs_)
+    readonly_inputs_->prune(wanted);
+  return wanted;
+}
+
+uint64_t work_disk::least_wanted() {
   std::lock_guard guard{lock_};
   return refused_.empty() ? 0
                           : std::ranges::min_element(refused_, {}, [](auto& x) {

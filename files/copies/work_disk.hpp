@@ -5,6 +5,7 @@
 
 #include "files/chunk_cache.hpp"
 #include "files/copies/spare_inputs.hpp"
+#include "files/environments/environment_shelf.hpp"
 
 namespace coppice {
 
@@ -21,7 +22,8 @@ public:
   };
 
   work_disk(const std::filesystem::path& dir, const limits& x,
-            std::shared_ptr<chunk_cache> cache);
+            std::shared_ptr<chunk_cache> cache,
+            std::shared_ptr<environment_shelf> readonly_inputs = nullptr);
 
   /// Makes room for files that are about to be written, unless the attempt has
   /// a claim.
@@ -34,13 +36,21 @@ public:
   /// Forgets an attempt that has ended.
   void release(const std::filesystem::path& attempt);
 
-  /// Removes spare folders and cached chunks that are old or in the way.
+  /// Removes spare folders, read-only inputs and cached chunks that are old or
+  /// in the way.
   /// @returns The least that a waiting attempt asks for; 0 if none waits.
   uint64_t tend();
+
+  std::shared_ptr<const recent_files> recent() const {
+    return cache_->recent;
+  }
 
   spare_inputs spares;
 
 private:
+  /// Returns the least that a waiting attempt asks for; 0 if none waits.
+  uint64_t least_wanted();
+
   /// Returns the free bytes, after making room for *more* above claims and
   /// reserve.
   uint64_t make_room(uint64_t more);
@@ -48,6 +58,7 @@ private:
   const std::filesystem::path dir_;
   const limits limits_;
   const std::shared_ptr<chunk_cache> cache_;
+  const std::shared_ptr<environment_shelf> readonly_inputs_;
   std::mutex lock_;
   std::map<std::string, uint64_t> claims_;
   /// Their sum.

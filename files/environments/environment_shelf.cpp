@@ -26,6 +26,9 @@ constexpr int64_t failure_memory_ms = 600'000;
 /// Unless it is too old, the next piece of a job has this long to find one.
 constexpr int64_t least_shelf_ms = 60'000;
 
+/// One build, `ready` and `users`.
+constexpr size_t entries_of_home = 3;
+
 /// The contents of the file `ready`.
 struct ready_mark {
   explicit ready_mark(const fs::path& home) {
@@ -93,7 +96,9 @@ result<fs::path> environment_shelf::obtain(const order& x) {
 
 result<> environment_shelf::build(const order& x) const {
   auto home = dir_ / x.hash;
-  remove_folder(home);
+  auto keeps_discarded = has_users(home);
+  if (!keeps_discarded)
+    remove_folder(home);
   // Processes of a build that was cut off may still write to their own.
   auto name = std::to_string(std::random_device{}() % 1'000'000);
   auto own = target_folder::open(home / name, {});
@@ -105,9 +110,11 @@ result<> environment_shelf::build(const order& x) const {
   auto done = own ? make_folders(home / "users") : own.error();
   if (done)
     done = x.build(home / name);
-  remove_folder(done ? home / name / "build" : home);
+  remove_folder(done              ? home / name / "build"
+                : keeps_discarded ? home / name
+                                  : home);
   uint64_t bytes = 0;
-  for_each_below(home, [&](auto&, auto& facts, int) {
+  for_each_below(home / name, [&](auto&, auto& facts, int) {
     bytes += static_cast<uint64_t>(facts.st_blocks) * 512;
   });
   if (done)
@@ -116,7 +123,14 @@ result<> environment_shelf::build(const order& x) const {
               : done;
 }
 
-void environment_shelf::prune() {
+void environment_shelf::discard(const fs::path& folder) {
+  auto home = folder.parent_path().parent_path();
+  std::lock_guard guard{lock_};
+  if (ready_mark{home}.folder == folder.parent_path().filename())
+    ::unlink((home / "ready").c_str());
+}
+
+void environment_shelf::prune(uint64_t wanted_bytes) {
   auto now = wall_clock_ms();
   std::multimap<int64_t, std::pair<std::string, uint64_t>> unused;
   uint64_t bytes = 0;
@@ -132,12 +146,15 @@ void environment_shelf::prune() {
                      std::pair{home.filename().string(), mark.bytes});
   }
   for (auto& [used_ms, x] : unused) {
-    auto lacks_room = bytes > limits_.max_bytes
-                      || free_bytes_in(dir_) < limits_.reserve_bytes;
+    auto lacks_room
+      = bytes > limits_.max_bytes
+        || free_bytes_in(dir_) < limits_.reserve_bytes + wanted_bytes;
     if ((now - used_ms >= limits_.keep.count()
          || (lacks_room && now - used_ms >= least_shelf_ms))
         && remove(x.first))
       bytes -= x.second;
+    else if (entries_of(dir_ / x.first).size() > entries_of_home)
+      remove(x.first, true);
   }
   std::lock_guard guard{lock_};
   std::erase_if(failures_, [&](auto& x) {
@@ -145,15 +162,22 @@ void environment_shelf::prune() {
   });
 }
 
-bool environment_shelf::remove(const std::string& hash) {
+bool environment_shelf::remove(const std::string& hash, bool only_discarded) {
   auto home = dir_ / hash;
   std::unique_lock guard{lock_};
   if (has_users(home) || !busy_.insert(hash).second)
     return false;
   guard.unlock();
-  if (::unlink((home / "ready").c_str()) == 0 ? sync_folder(home).has_value()
-                                              : errno == ENOENT)
+  if (only_discarded) {
+    const std::set<fs::path> kept{"ready", "users", ready_mark{home}.folder};
+    for (auto& x : entries_of(home))
+      if (!kept.contains(x.filename()))
+        remove_folder(x);
+  } else if (::unlink((home / "ready").c_str()) == 0
+               ? sync_folder(home).has_value()
+               : errno == ENOENT) {
     remove_folder(home);
+  }
   guard.lock();
   busy_.erase(hash);
   return true;

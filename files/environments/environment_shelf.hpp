@@ -15,10 +15,10 @@
 
 namespace coppice {
 
-/// The environments of a worker, each in a folder with its hash as the name.
-/// One is complete if it has the file `ready`, and in use while a link in its
-/// folder `users` leads somewhere. So both facts survive a crash. Thread-safe;
-/// blocks on the disk.
+/// The environments of a worker, or its read-only inputs, each in a folder with
+/// its hash as the name. One is complete if it has the file `ready`, and in use
+/// while a link in its folder `users` leads somewhere. So both facts survive a
+/// crash. Thread-safe; blocks on the disk.
 class environment_shelf {
 public:
   struct limits {
@@ -50,8 +50,17 @@ public:
   /// Returns the folder of an environment, which it builds if need be.
   result<std::filesystem::path> obtain(const order& x);
 
+  /// Has the next `obtain` build anew. Those who use the old one keep it.
+  /// @param folder What `obtain` has returned.
+  void discard(const std::filesystem::path& folder);
+
   /// Removes what is incomplete, and what is unused and beyond the limits.
-  void prune();
+  /// @param wanted_bytes Room that an attempt is waiting for.
+  void prune(uint64_t wanted_bytes = 0);
+
+  const std::filesystem::path& dir() const {
+    return dir_;
+  }
 
 private:
   struct failure {
@@ -62,8 +71,9 @@ private:
 
   result<> build(const order& x) const;
 
+  /// @param only_discarded Keeps the current build.
   /// @returns False if it is in use.
-  bool remove(const std::string& hash);
+  bool remove(const std::string& hash, bool only_discarded = false);
 
   const std::filesystem::path dir_;
   const limits limits_;

@@ -4,6 +4,7 @@
 #include "runtime/spec/capabilities.hpp"
 
 #include "runtime/spec/environment.hpp"
+#include "runtime/spec/label_rules.hpp"
 #include "runtime/spec/option_tables.hpp"
 #include "runtime/spec/secret_names.hpp"
 
@@ -20,6 +21,9 @@ std::vector<std::string> capabilities_needed_by(const proto::TaskSpec& x) {
     = std::ranges::find_if(all, [&](auto& y) { return y.is_needed_by(x); });
   if (newest != all.end())
     out.emplace_back(newest->label);
+  // The scheduler knows preemptible classes by this one.
+  if (x.exec().preemptible() && newest->label != preempts_label)
+    out.emplace_back(preempts_label);
   if (x.exec().has_runs_in())
     std::ranges::move(labels_for(x.exec().runs_in()), std::back_inserter(out));
   for (auto& name : x.exec().secrets())

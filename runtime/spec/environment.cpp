@@ -109,6 +109,8 @@ result<> set_image(proto::Environment& to, std::string_view text) {
 result<> check_environment(const proto::Environment& x) {
   if (!x.has_setup() && !x.inputs().empty())
     return bad_environment("setup_input", "needs a setup");
+  if (std::ranges::any_of(files_of(x), &proto::FileInput::is_readonly))
+    return bad_environment("setup_input", "cannot be read-only");
   if (x.image().empty() && !x.login().empty())
     return bad_environment("image_login", "needs an image in a registry");
   if (x.has_setup() + x.has_archive() + !x.image().empty() != 1)

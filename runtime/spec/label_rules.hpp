@@ -52,6 +52,9 @@ inline constexpr std::string_view resumes_label = "@resumes=files";
 /// Label of the workers that can preempt commands, and do all of the above.
 inline constexpr std::string_view preempts_label = "@preempts=commands";
 
+/// The same for read-only inputs.
+inline constexpr std::string_view shares_inputs_label = "@shares=inputs";
+
 /// Begins the label by which the dispatcher finds a node; its name follows.
 inline constexpr std::string_view node_label_prefix = "@node=";
 

@@ -91,6 +91,7 @@ constexpr option_field option_field_rows[] = {
   {"memory_growth", "exec.limits.memory_growth",    same_result, {"memory"}},
   // Files.
   {"input",         "exec.files.inputs",            other_result},
+  {"readonly_input", "exec.files.inputs",           other_result},
   {"output",        "exec.files.outputs",           same_result},
   {"exclude",       "exec.files.excludes",          other_result, {"input", "output", "resume"}},
   {"exclude_from",  "exec.files.exclude_from",      other_result, {"input"}},
@@ -113,6 +114,9 @@ constexpr option_field option_field_rows[] = {
 };
 
 constexpr worker_capability capability_rows[] = {
+  {shares_inputs_label,
+   [](auto& x) { return has_readonly_inputs(x.exec().files()); },
+   "no connected worker knows --readonly-input; upgrade one"},
   {preempts_label,
    [](auto& x) { return x.exec().preemptible(); },
    "no connected worker knows --preemptible; upgrade one"},

@@ -71,6 +71,10 @@ bool has_files(const proto::ExecPayload& x) {
   return x.files().inputs_size() + x.files().outputs_size() > 0 || resumes(x);
 }
 
+bool has_readonly_inputs(const proto::TaskFiles& x) {
+  return std::ranges::any_of(x.inputs(), &proto::FileInput::is_readonly);
+}
+
 std::chrono::milliseconds resume_period(const proto::ExecPayload& x) {
   if (!resumes(x))
     return {};
@@ -138,6 +142,8 @@ result<> check_files(const proto::ExecPayload& exec) {
       return okay;
     if (!y.tree().empty() && !is_object_id(y.tree(), object_kind::tree))
       return bad_field("exec.files.inputs", "has an invalid id of a tree");
+    if (y.is_readonly() && y.is_split())
+      return bad_field("exec.files.inputs", "cannot be read-only and split");
   }
   for (auto& y : x.outputs())
     if (auto okay = check_pattern("exec.files.outputs", y, true); !okay)

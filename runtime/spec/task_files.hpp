@@ -19,12 +19,14 @@ namespace coppice {
 /// so works in a folder that has nothing else.
 bool has_files(const proto::ExecPayload& x);
 
+bool has_readonly_inputs(const proto::TaskFiles& x);
+
 /// Returns whether files in its folder are the checkpoint of a command.
 inline bool resumes(const proto::ExecPayload& x) {
   return x.files().resume_size() > 0;
 }
 
-/// Returns the time between copies of those files; 0 if there are none.
+/// Returns the least time between copies of those files; 0 if there are none.
 std::chrono::milliseconds resume_period(const proto::ExecPayload& x);
 
 /// Returns whether a task `resumes`, or says how to stop it.

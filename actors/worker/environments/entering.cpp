@@ -4,6 +4,7 @@
 #include "actors/worker/environments/entering.hpp"
 
 #include "actors/worker/start_command.hpp"
+#include "files/copies/readonly_inputs.hpp"
 #include "files/target_folder.hpp"
 #include "runtime/files/file_paths.hpp"
 
@@ -130,8 +131,10 @@ result<> enter_image(const fs::path& image, const container_view& view,
                            })
       && folder != "/")
     shared.push_back(folder);
-  if (auto made = make_own_folders(view.own, shared, x); !made)
-    return made;
+  auto readonly = readonly_copies_of(view.own);
+  for (auto* paths : {&shared, &readonly})
+    if (auto made = make_own_folders(view.own, *paths, x); !made)
+      return made;
   container_line line;
   auto own = view.own.string() + "/.coppice-container";
   for (auto* path : {"/tmp", "/var/tmp"})
@@ -139,6 +142,8 @@ result<> enter_image(const fs::path& image, const container_view& view,
       line.bind(own + path, path);
   for (auto& y : shared)
     line.bind(y, y);
+  for (auto& y : readonly)
+    line.bind(y, y, ",ro");
   add_own_program(view, line, x);
   std::string home = "/home/coppice";
   for (auto& y : *x.mutable_environment())

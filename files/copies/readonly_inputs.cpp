@@ -1,0 +1,263 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "files/copies/readonly_inputs.hpp"
+
+#include "files/chunk_cache.hpp"
+#include "files/copies/work_disk.hpp"
+#include "files/object_reader.hpp"
+#include "files/transfer_retries.hpp"
+#include "files/tree_placer.hpp"
+#include "runtime/os/files.hpp"
+#include "runtime/os/folder_walk.hpp"
+#include "runtime/stable_hash.hpp"
+#include "runtime/text/spelling.hpp"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <array>
+#include <map>
+#include <sstream>
+
+namespace coppice {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+/// In the folder of an attempt: the paths of its copies.
+constexpr auto copies_file = ".readonly";
+
+/// Beside a copy: the digest of its stamps, its size, and its outermost paths.
+constexpr auto facts_file = "facts";
+
+constexpr std::string_view changed_input_text
+  = "a read-only input was changed while the command ran; use --input for "
+    "files that it writes to";
+
+/// Reads texts that each end with a null byte.
+std::vector<std::string> read_texts(const fs::path& file) {
+  // The command may have put a pipe in its place.
+  std::error_code ignored;
+  auto data = is_regular_file(file, ignored) ? read_file(file) : std::string{};
+  std::vector<std::string> out;
+  std::istringstream in{data ? data.value() : ""};
+  for (std::string x; std::getline(in, x, '\0');)
+    out.push_back(x);
+  return out;
+}
+
+/// Leaves out the time of the last change of status, which a hard link alters.
+std::string digest_stamps(const fs::path& copy) {
+  uint64_t sum = 0;
+  for_each_below(copy, [&](auto&, auto& facts, int) {
+    auto stamp = stamp_of(facts);
+    const std::array<uint64_t, 4> numbers{
+      stamp.inode, static_cast<uint64_t>(stamp.size),
+      static_cast<uint64_t>(stamp.written_ns), facts.st_mode};
+    sum += stable_hash(
+      {reinterpret_cast<const char*>(numbers.data()), sizeof(numbers)});
+  });
+  return std::to_string(sum);
+}
+
+struct copy_facts {
+  explicit copy_facts(const fs::path& copy)
+    : outermost(read_texts(copy.parent_path() / facts_file)) {
+    if (outermost.size() < 2)
+      return;
+    is_unchanged = outermost[0] == digest_stamps(copy);
+    std::istringstream{outermost[1]} >> bytes;
+    outermost.erase(outermost.begin(), outermost.begin() + 2);
+  }
+
+  bool is_unchanged = false;
+  uint64_t bytes = 0;
+  std::vector<std::string> outermost;
+};
+
+/// Returns the length of the first folder in *path* for which *test* is true.
+size_t find_above(std::string_view path, const auto& test) {
+  auto i = path.find('/');
+  while (i != path.npos && !test(path.substr(0, i)))
+    i = path.find('/', i + 1);
+  return i;
+}
+
+/// The shelf removes what is incomplete, so this outlasts short outages itself.
+result<> place_patiently(file_access how, const manifest& xs,
+                         target_folder& to) {
+  transfer_retries retries{transfer_kind::inputs};
+  how.fills_cache = false;
+  how.on_progress = [&, show = how.on_progress](uint64_t done, uint64_t all) {
+    retries.progress(done);
+    show(done, all);
+  };
+  for (;;) {
+    auto done = place_files(how, xs, to);
+    if (done || !retries.pause_after(done.error(), how.is_cancelled))
+      return done;
+  }
+}
+
+result<> make_copy(const file_access& how, const attempt_place& at,
+                   const std::string& tree, const fs::path& copy) {
+  auto read = read_manifests(how, {tree});
+  if (!read)
+    return read.error();
+  auto& xs = read.value().front();
+  // It belongs to the node, and `worker.user` must be able to read it.
+  for (auto& x : xs)
+    x.set_mode((x.mode() & 0100) != 0 ? 0555 : 0444);
+  auto to = target_folder::open(copy, {});
+  auto done = !to ? to.error() : at.disk ? at.disk->claim(at.folder, xs) : ok();
+  if (done)
+    done = place_patiently(how, xs, to.value());
+  if (!done)
+    return done;
+  if (at.disk)
+    at.disk->settle(at.folder);
+  ::fchmod(to.value().top(), 0555);
+  std::error_code err;
+  for (fs::recursive_directory_iterator i{copy, err}, end; !err && i != end;
+       i.increment(err))
+    if (std::error_code ignored;
+        !i->is_symlink(ignored) && i->is_directory(ignored))
+      ::chmod(i->path().c_str(), 0555);
+  auto facts
+    = digest_stamps(copy) + '\0' + std::to_string(measure(xs).bytes()) + '\0';
+  for (auto& x : xs)
+    if (find_above(x.path(), [&](auto above) { return find_entry(xs, above); })
+        == std::string::npos)
+      facts.append(x.path()) += '\0';
+  return replace_file(copy.parent_path() / facts_file, facts);
+}
+
+/// Returns the folder of a copy that is as it was placed.
+result<std::pair<fs::path, copy_facts>> obtain_copy(const file_access& how,
+                                                    const attempt_place& at,
+                                                    const std::string& tree) {
+  environment_shelf::order order{
+    tree, at.folder,
+    [&](auto& folder) { return make_copy(how, at, tree, folder / "env"); }};
+  order.wait = [&, has_told = false]() mutable {
+    if (!std::exchange(has_told, true))
+      how.on_stage("waiting for a read-only input that is being fetched");
+    return !how.is_cancelled();
+  };
+  order.is_asked_since = [](int64_t) { return true; };
+  for (auto tries = 0; tries < 2; ++tries) {
+    auto copy = how.readonly_inputs->obtain(order);
+    if (!copy)
+      return copy.error();
+    if (copy_facts facts{copy.value()}; facts.is_unchanged)
+      return std::pair{copy.value(), std::move(facts)};
+    how.readonly_inputs->discard(copy.value());
+  }
+  return error{ec::overloaded, "another task keeps changing a read-only input"};
+}
+
+/// Returns whether *path* is what placing *x* would create.
+bool is_placed(const proto::FileEntry& x, const fs::path& path) {
+  struct stat facts {};
+  if (::lstat(path.c_str(), &facts) != 0)
+    return false;
+  return x.kind() != proto::FileEntry::FILE
+         || (std::cmp_equal(facts.st_size, x.size())
+             && stamp_of(facts).written_ns == x.written_ns());
+}
+
+/// Removes the entries that the links lead to, and adds the links.
+/// @param copies By the path of a link: the copy that it leads into.
+result<> add_links(const std::map<std::string, fs::path, std::less<>>& copies,
+                   manifest& xs) {
+  auto copy_above = [&](std::string_view path) {
+    auto is_link = [&](auto above) { return copies.contains(above); };
+    return copies.find(path.substr(0, find_above(path, is_link)));
+  };
+  manifest out;
+  for (auto& x : xs) {
+    auto link = copy_above(x.path());
+    if (link == copies.end())
+      out.push_back(std::move(x));
+    else if (!is_placed(x, link->second / x.path()))
+      return error{ec::invalid_argument,
+                   "the input " + in_quotes(x.path())
+                     + " would change the read-only input "
+                     + in_quotes(link->first)};
+  }
+  for (auto& [path, copy] : copies) {
+    proto::FileEntry link;
+    link.set_path(path);
+    link.set_kind(proto::FileEntry::LINK);
+    link.set_target(copy / path);
+    if (auto above = copy_above(path); above->first == path)
+      out.push_back(std::move(link));
+    else if (!is_placed(link, above->second / path))
+      return error{ec::invalid_argument, "the read-only input "
+                                           + in_quotes(path) + " would change "
+                                           + in_quotes(above->first)};
+  }
+  sort_manifest(out);
+  xs = std::move(out);
+  return ok();
+}
+
+} // namespace
+
+result<> link_readonly_inputs(const file_access& how, const attempt_place& at,
+                              const proto::TaskFiles& files, manifest& inputs) {
+  std::map<std::string, fs::path, std::less<>> copies;
+  std::string list;
+  for (auto& x : files.inputs()) {
+    if (!x.is_readonly())
+      continue;
+    auto found = obtain_copy(how, at, x.tree());
+    if (!found)
+      return found.error();
+    auto& [copy, facts] = found.value();
+    for (auto& path : facts.outermost)
+      copies[path] = copy;
+    list.append(copy.native()) += '\0';
+    how.cache->recent->add(x.tree(), facts.bytes);
+  }
+  auto file = at.folder / copies_file;
+  unique_fd out{
+    ::open(file.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600)};
+  auto done = out ? write_all(out.get(), 0, list, file)
+                  : file_refusal(file, "cannot be created", errno);
+  return done ? add_links(copies, inputs) : done;
+}
+
+std::vector<fs::path> readonly_copies_of(const fs::path& folder) {
+  auto all = read_texts(folder / copies_file);
+  return {all.begin(), all.end()};
+}
+
+result<> check_readonly_inputs(const attempt_place& at) {
+  if (at.readonly_home.empty())
+    return ok();
+  auto is_unchanged = [&](const fs::path& copy) {
+    return copy.parent_path().parent_path().parent_path() == at.readonly_home
+           && copy_facts{copy}.is_unchanged;
+  };
+  if (std::ranges::all_of(readonly_copies_of(at.folder), is_unchanged))
+    return ok();
+  return error{ec::invalid_argument, std::string{changed_input_text}};
+}
+
+bool is_changed_input(const error& x) {
+  return x.message == changed_input_text;
+}
+
+bool is_readonly_link(const attempt_place& at, const fs::path& path) {
+  std::error_code ignored;
+  return !at.readonly_home.empty()
+         && read_symlink(path, ignored)
+              .native()
+              .starts_with(at.readonly_home.native() + '/');
+}
+
+} // namespace coppice
