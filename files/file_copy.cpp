@@ -7,6 +7,8 @@
 #include "runtime/text/spelling.hpp"
 
 #include <fcntl.h>
+#include <linux/fs.h>
+#include <sys/ioctl.h>
 #include <sys/sendfile.h>
 #include <unistd.h>
 
@@ -16,8 +18,33 @@
 
 namespace coppice {
 
-result<> copy_scanned(const scanned_file& x, const std::filesystem::path& to,
-                      const std::function<void()>& on_part) {
+namespace {
+
+/// Copies from *at* up to *end*, or to the end of the file.
+/// @returns False, with `errno`, if that fails.
+bool copy_range(int from, int to, uint64_t at, uint64_t end,
+                const std::function<void()>& on_part) {
+  for (auto fd : {from, to})
+    if (::lseek(fd, static_cast<off_t>(at), SEEK_SET) < 0)
+      return false;
+  while (at < end) {
+    on_part();
+    auto part = std::min<uint64_t>(end - at, 16 << 20);
+    auto n = ::copy_file_range(from, nullptr, to, nullptr, part, 0);
+    if (n < 0 && errno != ENOSPC) // Such as between file systems.
+      n = ::sendfile(to, from, nullptr, part);
+    if (n <= 0)
+      return n == 0;
+    at += static_cast<uint64_t>(n);
+  }
+  return true;
+}
+
+} // namespace
+
+result<uint64_t>
+copy_scanned(const scanned_file& x, const std::filesystem::path& to,
+             const std::function<void()>& on_part, uint64_t skip_bytes) {
   auto failure = [&] {
     return error{ec::system_failure, "cannot copy " + in_quotes(x.from.string())
                                        + ": " + std::strerror(errno)};
@@ -38,21 +65,14 @@ result<> copy_scanned(const scanned_file& x, const std::filesystem::path& to,
     ::open(to.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600)};
   if (!out)
     return failure();
-  for (uint64_t at = 0; at < x.entry.size();) {
-    on_part();
-    auto part = std::min<uint64_t>(x.entry.size() - at, 16 << 20);
-    auto n = ::copy_file_range(in.get(), nullptr, out.get(), nullptr, part, 0);
-    if (n < 0 && errno != ENOSPC) // Such as between file systems.
-      n = ::sendfile(out.get(), in.get(), nullptr, part);
-    if (n < 0)
-      return failure();
-    if (n == 0)
-      break;
-    at += static_cast<uint64_t>(n);
-  }
-  if (!restore_attributes(out.get(), x.entry))
+  auto is_clone = ::ioctl(out.get(), FICLONE, in.get()) == 0;
+  if ((!is_clone
+       && !copy_range(in.get(), out.get(), skip_bytes, x.entry.size(), on_part))
+      || !restore_attributes(out.get(), x.entry))
     return failure();
-  return is_unchanged() ? result<>{ok()} : changed;
+  if (!is_unchanged())
+    return changed;
+  return is_clone ? 0 : skip_bytes;
 }
 
 } // namespace coppice

@@ -13,9 +13,13 @@ namespace coppice {
 /// Copies a regular file with its attributes to the new file *to*. Shares the
 /// blocks where the file system can.
 /// @param on_part Called before each part of 16 MiB.
-/// @returns `conflict` if it has changed since it was scanned.
-result<> copy_scanned(
+/// @param skip_bytes Unless it shares the blocks, the copy begins with a hole
+/// of
+///                   this size.
+/// @returns The size of the hole; `conflict` if the file has changed since it
+///          was scanned.
+result<uint64_t> copy_scanned(
   const scanned_file& x, const std::filesystem::path& to,
-  const std::function<void()>& on_part = [] {});
+  const std::function<void()>& on_part = [] {}, uint64_t skip_bytes = 0);
 
 } // namespace coppice

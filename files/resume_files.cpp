@@ -3,6 +3,7 @@
 
 #include "files/resume_files.hpp"
 
+#include "files/copies/readonly_inputs.hpp"
 #include "files/file_copy.hpp"
 #include "files/object_writer.hpp"
 #include "runtime/files/file_paths.hpp"
@@ -85,8 +86,12 @@ result<> make_empty_folder(const std::filesystem::path& dir) {
 /// Makes *x* stand for a copy of its file.
 result<> replace_by_copy(scanned_file& x, const std::filesystem::path& to,
                          const command_holder& hold) {
-  if (auto done = copy_scanned(x, to, [&] { hold(true); }); !done)
-    return done;
+  auto hole = copy_scanned(
+    x, to, [&] { hold(true); }, x.head ? x.head->bytes() : 0);
+  if (!hole)
+    return hole.error();
+  if (hole.value() == 0)
+    x.head = nullptr;
   struct stat facts {};
   ::stat(to.c_str(), &facts);
   x.from = to;
@@ -138,7 +143,7 @@ resume_files::saved resume_files::save_running(const file_access& how,
     return moment ? store(how, moment.value()) : moment.error();
   };
   auto out = save(false);
-  // A file that had been left alone has changed during the upload.
+  // What was not copied has changed.
   if (!out && out.error().code == ec::conflict && !how.is_cancelled())
     out = save(true);
   if (out && out.value())
@@ -166,7 +171,10 @@ result<resume_files::listing> resume_files::scan() const {
   std::vector<file_source> sources;
   for (auto& pattern : patterns_)
     for (auto& x : find_sources(at_.working_folder, pattern, {}))
-      if (auto okay = add_source(top, top / x.name, sources); !okay)
+      if (auto okay = is_readonly_link(at_, x.from)
+                        ? ok()
+                        : add_source(top, top / x.name, sources);
+          !okay)
         return okay.error();
   auto found = scan_files(sources, rules);
   if (!found)
@@ -209,8 +217,9 @@ resume_files::copy_moment(const command_holder& hold, bool copies_all) {
                     && x.stamp.written_ns < quiet_since_ns;
     if (x.entry.kind() != proto::FileEntry::FILE || (is_quiet && !copies_all))
       continue;
+    x.head = copies_all ? nullptr : head_of(x);
     lively.push_back(&x);
-    bytes += x.entry.size();
+    bytes += x.entry.size() - (x.head ? x.head->bytes() : 0);
   }
   auto done = check_room(copies_, bytes);
   for (size_t i = 0; done && i < lively.size(); ++i)
@@ -224,16 +233,34 @@ resume_files::copy_moment(const command_holder& hold, bool copies_all) {
   return out;
 }
 
+std::shared_ptr<stored_head>
+resume_files::head_of(const scanned_file& x) const {
+  auto& path = x.entry.path();
+  auto* before = find_entry(stored_, path);
+  auto known = saved_.find(path);
+  if (!before || known == saved_.end() || known->second.inode != x.stamp.inode
+      || x.entry.size() <= before->size() || rewritten_.contains(path))
+    return nullptr;
+  // The last chunk may not have been full.
+  auto& ids = before->chunks();
+  return std::make_shared<stored_head>(
+    stored_head{x.from, {ids.begin(), ids.end() - 1}, before->chunk_bytes()});
+}
+
 resume_files::saved resume_files::store(const file_access& how,
-                                        const listing& xs) const {
+                                        const listing& xs) {
   // A program may remove its restart file before it writes the next one.
   if (std::ranges::all_of(
         xs, [](auto& x) { return x.entry.kind() == proto::FileEntry::FOLDER; }))
     return {std::nullopt};
-  auto tree = store_and_attach(how, at_, xs, true);
-  if (!tree)
-    return tree.error();
-  return {std::optional{std::move(tree.value())}};
+  auto done = store_and_attach(how, at_, xs, true);
+  for (auto& x : xs)
+    if (x.head && x.head->is_rewritten)
+      rewritten_.insert(x.entry.path());
+  if (!done)
+    return done.error();
+  stored_ = std::move(done.value().large_files);
+  return {std::optional{std::move(done.value().tree)}};
 }
 
 resume_files::stamps resume_files::stamps_of(const listing& xs) {

@@ -8,6 +8,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -51,7 +52,10 @@ private:
 
   result<listing> copy_moment(const command_holder& hold, bool copies_all);
 
-  saved store(const file_access& how, const listing& xs) const;
+  /// Returns the part of a file that needs no copy if the file has only grown.
+  std::shared_ptr<stored_head> head_of(const scanned_file& x) const;
+
+  saved store(const file_access& how, const listing& xs);
 
   static stamps stamps_of(const listing& xs);
 
@@ -70,6 +74,12 @@ private:
 
   /// Those that were last captured.
   stamps captured_;
+
+  /// The large files of the checkpoint, with their chunks.
+  manifest stored_;
+
+  /// Paths of files that have changed in other ways than by growing.
+  std::set<std::string> rewritten_;
 };
 
 } // namespace coppice

@@ -5,6 +5,7 @@
 
 #include "actors/messages.hpp"
 #include "actors/worker/launcher_link.hpp"
+#include "files/copies/work_disk.hpp"
 #include "runtime/spec/kind_table.hpp"
 #include "runtime/spec/option_tables.hpp"
 #include "storage/tables/tables.hpp"
@@ -94,6 +95,8 @@ session_options session_options_of(const executor_options& x) {
   out.hello = hello_of(x);
   out.pull = pull_of(x);
   out.first_connection = x.first_connection;
+  if (x.room)
+    out.files = x.room->recent();
   out.keepalive = x.keepalive;
   out.backoff_min = x.backoff_min;
   out.backoff_max = x.backoff_max;

@@ -71,9 +71,10 @@ const Relatives = ({ task: { parent, piece } }) => html`
     ? html`<p class="text">It is a job of run <a href="#/flows/${parent}">${parent}</a>.</p>`
     : html`<p class="text">It is piece ${piece} of <a href="#/tasks/${parent}">${parent}</a>.</p>`)}`;
 
-const Checkpoint = ({ task: { checkpoint, checkpointRefused } }) => html`
+const Checkpoint = ({ task: { checkpoint, checkpointRefused, checkpointUpload } }) => html`
   ${checkpoint && html`<p class="soft">Attempt ${checkpoint.attempt} saved a checkpoint
     ${` of ${bytes(checkpoint.sizeBytes)} `}<${Ago} ms=${checkpoint.savedMs} /> ago.</p>`}
+  ${checkpointUpload && html`<p class="soft">It is ${checkpointUpload}.</p>`}
   ${checkpointRefused && html`<p>Its last checkpoint was not saved: ${checkpointRefused}</p>`}`;
 
 /** @param {{pieces?: import('../words.js').Json}} props */

@@ -174,6 +174,7 @@ void lease_book::details(const attempt_key& key,
   if (x.has_resumed_bytes())
     facts.resumed_bytes = x.resumed_bytes();
   facts.checkpoint_refused = x.checkpoint_refused();
+  facts.checkpoint_upload = x.checkpoint_upload();
   facts.peak_bytes = x.peak_memory_bytes();
 }
 
@@ -266,6 +267,15 @@ std::vector<attempt_key> lease_book::silent() const {
       for (auto& key : node.attempts)
         if (silence_of(key))
           out.push_back(key);
+  return out;
+}
+
+std::vector<attempt_key> lease_book::unsaved() const {
+  std::vector<attempt_key> out;
+  for (auto& [key, x] : entries_)
+    if (!x.facts.checkpoint_refused.empty())
+      out.push_back(key);
+  std::sort(out.begin(), out.end());
   return out;
 }
 

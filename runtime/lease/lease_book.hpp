@@ -86,6 +86,7 @@ public:
     int64_t resumed_bytes = -1;
     std::string checkpoint_refused;
     std::string transfer;
+    std::string checkpoint_upload;
     uint64_t peak_bytes = 0;
     /// Why its worker was, or must be, asked to stop it.
     std::optional<proto::Reason> stopping;
@@ -190,6 +191,9 @@ public:
 
   /// Returns the attempts that have a `silence_of`.
   std::vector<attempt_key> silent() const;
+
+  /// Returns the attempts whose last checkpoints were refused, in order.
+  std::vector<attempt_key> unsaved() const;
 
   /// Returns the attempts that *worker* holds, in order.
   std::vector<attempt_key> held_by(const worker_key& worker) const;

@@ -15,6 +15,7 @@ void merge_live(const lease_book::held* held, proto::Task& x) {
   if (!held->transfer.empty())
     x.mutable_progress()->set_message(held->transfer);
   x.set_checkpoint_refused(held->checkpoint_refused);
+  x.set_checkpoint_upload(held->checkpoint_upload);
   if (x.attempts_size() == 0)
     return;
   auto& last = *x.mutable_attempts(x.attempts_size() - 1);
@@ -26,6 +27,22 @@ void merge_live(const lease_book::held* held, proto::Task& x) {
   if (held->resumed_bytes >= 0)
     last.set_resumed_bytes(held->resumed_bytes);
   *last.mutable_progress() = held->progress;
+}
+
+void warn_of_unsaved(const lease_book& book, proto::CountsReply& out) {
+  auto all = book.unsaved();
+  if (all.empty())
+    return;
+  auto id = to_string(all.front().task);
+  auto& x = *out.add_concerns();
+  x.set_weight(proto::Concern::WARNING);
+  x.set_text("the last checkpoint of task " + id
+             + (all.size() > 1
+                  ? " and of " + std::to_string(all.size() - 1) + " more"
+                  : "")
+             + " was refused: " + book.find(all.front())->checkpoint_refused);
+  x.set_hint("coppice task " + id);
+  x.set_about("/v1/tasks/" + id);
 }
 
 } // namespace coppice

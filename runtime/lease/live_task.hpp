@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "proto/api.pb.h"
 #include "proto/task.pb.h"
 #include "runtime/lease/lease_book.hpp"
 
@@ -12,5 +13,8 @@ namespace coppice {
 /// from the tables: that it is running, and its progress.
 /// @param held What the lease book knows about that attempt, or null.
 void merge_live(const lease_book::held* held, proto::Task& x);
+
+/// Adds a warning if running tasks could not save their last checkpoints.
+void warn_of_unsaved(const lease_book& book, proto::CountsReply& out);
 
 } // namespace coppice

@@ -47,11 +47,13 @@ void attempt_table::progress(const attempt_key& key, proto::Progress progress) {
   mark_changed(key, i->second);
 }
 
-void attempt_table::transfers(const attempt_key& key, std::string what) {
+void attempt_table::transfers(const attempt_key& key, std::string what,
+                              bool is_background) {
   auto i = running_.find(key);
   if (i == running_.end())
     return;
-  i->second.transfer = std::move(what);
+  i->second.transfer = is_background ? "" : what;
+  i->second.checkpoint_upload = is_background ? std::move(what) : "";
   mark_changed(key, i->second);
 }
 
@@ -244,6 +246,8 @@ proto::AttemptReport attempt_table::status_of(const attempt_key& key,
   out.set_peak_memory_bytes(x.peak_bytes);
   if (!x.transfer.empty())
     out.set_transfer(x.transfer);
+  if (!x.checkpoint_upload.empty())
+    out.set_checkpoint_upload(x.checkpoint_upload);
   return out;
 }
 

@@ -60,7 +60,9 @@ public:
   void wrote(const attempt_key& key, proto::OutputEnd x);
 
   /// Records which files an attempt waits for; empty: none.
-  void transfers(const attempt_key& key, std::string what);
+  /// @param is_background It does not wait for them: they are a checkpoint.
+  void transfers(const attempt_key& key, std::string what,
+                 bool is_background = false);
 
   /// Records why the last checkpoint was not saved; empty if it was.
   void checkpoint_refused(const attempt_key& key, const std::string& why);
@@ -154,6 +156,7 @@ private:
     std::optional<proto::OutputEnd> output;
     std::string checkpoint_refused;
     std::string transfer;
+    std::string checkpoint_upload;
     uint64_t peak_bytes = 0;
     /// Whether *output* must still be reported.
     bool has_written = false;

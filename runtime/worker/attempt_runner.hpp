@@ -102,6 +102,9 @@ public:
   /// The manager has acknowledged the report *number*.
   void on_acknowledged(worker_step& step, uint64_t number);
 
+  /// See `Pull.awaits_store`. Empty while only a few attempts wait.
+  std::set<uint32_t> products_awaiting_store() const;
+
   // -- stops (attempt_runner_stops.cpp) ---------------------------------------
 
   void on_stop_orders(worker_step& step, const proto::StopAttempts& x);

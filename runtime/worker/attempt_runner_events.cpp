@@ -98,11 +98,15 @@ void attempt_runner::handle(worker_step& step, worker_attempt& x,
   withdraw(step, x, proto::TASK_REGENERATED);
 }
 
-void attempt_runner::handle(worker_step&, worker_attempt& x,
+void attempt_runner::handle(worker_step& step, worker_attempt& x,
                             run_transfers& event) {
   if (event.is_last_checkpoint && x.phase() != attempt_phase::storing)
     x.enter(attempt_phase::checkpointing);
-  table_.transfers(x.key, std::move(event.what));
+  table_.transfers(x.key, std::move(event.what), event.is_background);
+  // Tasks without files need the slot, and the leader sends no more with them.
+  if (event.awaits_store && !std::exchange(x.awaits_store, true)
+      && x.booked.size.slots > 0)
+    free_slot_early(step, x);
 }
 
 void attempt_runner::handle(worker_step& step, worker_attempt& x,
@@ -151,13 +155,26 @@ void attempt_runner::free_slot_early(worker_step& step, worker_attempt& x) {
   auto is_storing
     = [](auto& y) { return y.second.phase() == attempt_phase::storing; };
   if (!x.adoptable || x.spec->exec().files().outputs().empty()
-      || std::ranges::count_if(attempts_, is_storing)
-           > max_storing_per_slot * options_.slots)
+      || (!x.awaits_store
+          && std::ranges::count_if(attempts_, is_storing)
+               > max_storing_per_slot * options_.slots))
     return;
   return_slot(step, x);
   x.booked = 0;
   short_commands_.ended(x.got_slot_at, step.now);
   on_slots(step);
+}
+
+std::set<uint32_t> attempt_runner::products_awaiting_store() const {
+  std::set<uint32_t> out;
+  int64_t n = 0;
+  for (auto& [key, x] : attempts_)
+    if (x.awaits_store) {
+      out.insert(key.task.product);
+      ++n;
+    }
+  return n >= max_storing_per_slot * options_.slots ? out
+                                                    : std::set<uint32_t>{};
 }
 
 void attempt_runner::finish(worker_step& step, worker_attempt& x,

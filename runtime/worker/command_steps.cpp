@@ -36,7 +36,8 @@ void command_steps::on_start(command_step& step) {
   auto& exec = spec_->exec();
   if (is_adopted_) {
     if (resumes(exec))
-      copies_.emplace(resume_period(exec), false);
+      copies_.emplace(resume_period(exec), false,
+                      !exec.files().has_resume_every());
     // The evictions of an earlier incarnation have ended with it.
     if (!is_stopped())
       on_request_withdrawn(step);
@@ -163,7 +164,8 @@ void command_steps::accept_exit(command_step& step, const process_exit& exit) {
     stop_ = proto::REASON_UNSPECIFIED;
     step.emit(run_succeeded{});
   }
-  if (is_success() && !exec.files().outputs().empty())
+  if (is_success()
+      && (!exec.files().outputs().empty() || has_readonly_inputs(exec.files())))
     last_job_ = command_job::store_outputs;
   if (copies_)
     plan_last_copy(step, exit.how);

@@ -92,7 +92,12 @@ public:
   // -- jobs -------------------------------------------------------------------
 
   /// @param text What the job is doing, for users.
-  void on_job_progress(command_step& step, std::string text);
+  /// @param lacks_room The job waits because the store is full.
+  void on_job_progress(command_step& step, std::string text,
+                       bool lacks_room = false);
+
+  /// The process is paused for a copy of its restart files, or continues.
+  void on_pause(command_step& step, bool is_paused);
 
   /// @param spec With the item of a piece filled in.
   void on_inputs_fetched(command_step& step, spec_ptr spec,

@@ -67,10 +67,20 @@ void command_steps::cancel_job(command_step& step) {
     step.add(command_actions::cancel_job{});
 }
 
-void command_steps::on_job_progress(command_step& step, std::string text) {
-  // A command that continues beside its checkpoint can still stall.
-  if (!stores_checkpoint(job_) || has_end())
-    step.emit(run_transfers{std::move(text), stores_checkpoint(job_)});
+void command_steps::on_job_progress(command_step& step, std::string text,
+                                    bool lacks_room) {
+  auto is_checkpoint = stores_checkpoint(job_);
+  step.emit(run_transfers{
+    .what = std::move(text),
+    .is_last_checkpoint = is_checkpoint && has_end(),
+    // A command that continues beside its checkpoint can still stall.
+    .is_background = is_checkpoint && !has_end(),
+    .awaits_store = lacks_room && job_ == command_job::store_outputs});
+}
+
+void command_steps::on_pause(command_step& step, bool is_paused) {
+  if (copies_)
+    copies_->record_pause(step.now, is_paused);
 }
 
 void command_steps::end_transfer(command_step& step) {
@@ -89,7 +99,8 @@ void command_steps::on_inputs_fetched(command_step& step, spec_ptr spec,
   lacks_checkpoint_ = lacks_checkpoint;
   if (resumes(spec_->exec()))
     copies_.emplace(resume_period(spec_->exec()),
-                    has_stored_checkpoint_ && !lacks_checkpoint);
+                    has_stored_checkpoint_ && !lacks_checkpoint,
+                    !spec_->exec().files().has_resume_every());
   launch(step);
 }
 

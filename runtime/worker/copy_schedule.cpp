@@ -6,6 +6,9 @@
 #include "runtime/text/duration.hpp"
 #include "runtime/text/utf8.hpp"
 
+#include <algorithm>
+#include <utility>
+
 namespace coppice {
 
 void copy_schedule::start(time_point now, bool is_adopted) {
@@ -15,8 +18,18 @@ void copy_schedule::start(time_point now, bool is_adopted) {
   due_at_ = is_adopted ? now : now + period_;
 }
 
+void copy_schedule::record_pause(time_point now, bool is_paused) {
+  auto since = paused_at_.value_or(now);
+  paused_ += now - since;
+  paused_at_ = is_paused ? std::optional{now} : std::nullopt;
+}
+
 void copy_schedule::record(time_point now, bool is_new,
                            const std::optional<error>& failure) {
+  if (auto paused = std::exchange(paused_, {});
+      may_lengthen_ && paused.count() > 0)
+    period_ = std::max<std::chrono::milliseconds>(
+      least_period_, std::chrono::ceil<std::chrono::seconds>(100 * paused));
   due_at_ = now + period_;
   has_copy_ = has_copy_ || is_new;
   failure_ = failure;

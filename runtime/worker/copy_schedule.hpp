@@ -19,13 +19,21 @@ public:
 
   /// @param period Time between copies; 0 for none.
   /// @param has_copy Whether the task has a checkpoint already.
-  copy_schedule(std::chrono::milliseconds period, bool has_copy)
-    : period_(period),
-      has_copy_(has_copy) {}
+  /// @param may_lengthen Whether the period grows until the pauses for copies
+  ///                     take at most 1 % of the time.
+  copy_schedule(std::chrono::milliseconds period, bool has_copy,
+                bool may_lengthen = false)
+    : least_period_(period),
+      period_(period),
+      has_copy_(has_copy),
+      may_lengthen_(may_lengthen) {}
 
   /// Records the start of the command. One that is adopted is copied at once,
   /// since it may have had no copy for long.
   void start(time_point now, bool is_adopted);
+
+  /// Records that the command is paused for a copy, or continues.
+  void record_pause(time_point now, bool is_paused);
 
   /// Records the end of a copy.
   /// @param is_new Whether it has made a new checkpoint.
@@ -48,9 +56,17 @@ public:
   std::string describe_overdue(time_point now) const;
 
 private:
+  std::chrono::milliseconds least_period_;
   std::chrono::milliseconds period_;
 
   bool has_copy_;
+  bool may_lengthen_;
+
+  /// Set while the command is paused.
+  std::optional<time_point> paused_at_;
+
+  /// Sum of the pauses for the current copy.
+  time_point::duration paused_{0};
 
   time_point due_at_ = time_point::max();
 

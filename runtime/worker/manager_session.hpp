@@ -4,6 +4,7 @@
 #pragma once
 
 #include "proto/cluster.pb.h"
+#include "runtime/dispatch/recent_files.hpp"
 #include "runtime/task/search_pauses.hpp"
 #include "runtime/worker/attempt_runner.hpp"
 #include "runtime/worker/worker_step.hpp"
@@ -24,6 +25,8 @@ struct session_options {
   proto::Hello hello;
   proto::Pull pull;
   uint64_t first_connection = 1;
+
+  std::shared_ptr<const recent_files> files = std::make_shared<recent_files>();
   /// The ends that an earlier incarnation has saved.
   std::vector<proto::FinishCommand::Item> saved_ends;
   std::chrono::milliseconds keepalive{1'000};
@@ -128,6 +131,9 @@ private:
     /// Number of the last assignments received.
     uint64_t last_assignments = 0;
     std::optional<pull_state> last_pull{};
+
+    /// Version of the `recent_files` that the manager has.
+    uint64_t files_version = 0;
   };
 
   struct shutdown {

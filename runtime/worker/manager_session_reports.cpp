@@ -114,6 +114,11 @@ void manager_session::send_pull(worker_step& step) {
   write_holdings(held, x);
   for (auto [product, were_short] : runner_.take_recent_ends())
     (*x.mutable_ended())[product] = were_short;
+  if (auto version = options_.files->version();
+      std::exchange(link_.files_version, version) != version)
+    *x.mutable_cached() = options_.files->list();
+  for (auto product : runner_.products_awaiting_store())
+    x.add_awaits_store(product);
   x.set_seen(link_.last_assignments);
   x.set_connection(link_.number);
   link_.last_pull.emplace(slots, std::move(reserved.line), reserved.is_shared,
@@ -124,9 +129,10 @@ void manager_session::send_pull(worker_step& step) {
 
 bool manager_session::is_pull_outdated(const worker_step& step) const {
   auto reserved = runner_.reservations();
-  return link_.last_pull
-         != pull_state{runner_.offer(step), std::move(reserved.line),
-                       reserved.is_shared, link_.last_assignments};
+  return link_.files_version != options_.files->version()
+         || link_.last_pull
+              != pull_state{runner_.offer(step), std::move(reserved.line),
+                            reserved.is_shared, link_.last_assignments};
 }
 
 } // namespace coppice

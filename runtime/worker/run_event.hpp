@@ -46,6 +46,12 @@ struct run_transfers {
   std::string what;
   /// Its command has ended, and this is the checkpoint that it has left.
   bool is_last_checkpoint = false;
+
+  /// It does not wait: its command runs while this checkpoint is stored.
+  bool is_background = false;
+
+  /// Its outputs wait until the store has room.
+  bool awaits_store = false;
 };
 
 /// The command has succeeded before any stop reached it, so moving the attempt

@@ -118,6 +118,9 @@ public:
   time_point slot_deadline;
   time_point got_slot_at;
 
+  /// Its outputs have found the store full.
+  bool awaits_store = false;
+
   // -- stopping ---------------------------------------------------------------
 
   eviction_list evictions;

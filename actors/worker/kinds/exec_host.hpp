@@ -78,6 +78,9 @@ struct transfer_news {
   bool is_trouble = false;
   /// The text stands by itself.
   bool is_stage = false;
+
+  /// The store or the disk is full.
+  bool lacks_room = false;
 };
 
 /// From the thread of a transfer, at its end.

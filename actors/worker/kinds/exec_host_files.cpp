@@ -5,6 +5,8 @@
 
 #include "actors/worker/kinds/exec_host.hpp"
 #include "actors/worker/kinds/small_file.hpp"
+#include "files/copies/readonly_inputs.hpp"
+#include "files/environments/environment_shelf.hpp"
 #include "files/folder_reader.hpp"
 #include "runtime/files/manifest.hpp"
 #include "runtime/lease/attempt_end.hpp"
@@ -12,7 +14,7 @@
 #include "runtime/os/spare_threads.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/task_files.hpp"
-#include "runtime/text/size_text.hpp"
+#include "runtime/text/transfer_meter.hpp"
 #include "runtime/text/utf8.hpp"
 
 #include <algorithm>
@@ -44,30 +46,27 @@ void run_transfer(const caf::actor_addr& host, uint64_t id,
                   transfer_retries retries, file_access how,
                   const attempt_place& at,
                   const exec_host_state::transfer_work& work) {
+  transfer_meter meter;
   how.on_progress = [&](uint64_t done, uint64_t all) {
     retries.progress(done);
-    if (done > 0)
-      send_if_alive(host, transfer_news{id, render_bytes(done) + " of "
-                                              + render_bytes(all)});
+    if (auto text = meter.advance(done, all, transfer_clock::now()); done > 0)
+      send_if_alive(host, transfer_news{id, std::move(text)});
   };
   how.on_stage = [&](auto& text) {
     send_if_alive(host, transfer_news{id, text, false, true});
   };
   transfer_done out{id};
-  for (;;) {
+  auto show_failure = [&] {
+    send_if_alive(
+      host, transfer_news{id, out.failure->message, true, out.lacks_environment,
+                          out.failure->code == ec::storage_failure});
+  };
+  do {
     auto done = work(how, at, out);
     out.failure = done ? std::nullopt : std::optional{done.error()};
-    auto pause = done || how.is_cancelled()
-                   ? std::nullopt
-                   : retries.failed(done.error(), transfer_clock::now());
-    if (!pause)
-      break;
-    send_if_alive(host, transfer_news{id, done.error().message, true,
-                                      out.lacks_environment});
-    for (auto until = transfer_clock::now() + *pause;
-         transfer_clock::now() < until && !how.is_cancelled();)
-      std::this_thread::sleep_for(std::chrono::milliseconds{50});
-  }
+  } while (
+    out.failure
+    && retries.pause_after(*out.failure, how.is_cancelled, show_failure));
   send_if_alive(host, std::move(out));
 }
 
@@ -95,9 +94,12 @@ result<> fetch_all(const file_access& how, const attempt_place& at,
   }
 }
 
-/// Stores the outputs, and marks the folder for as long as the store lacks any.
+/// Checks the read-only inputs, and stores the outputs. Marks the folder for as
+/// long as the store lacks any.
 result<> store_marked(const file_access& how, const attempt_place& at,
                       const proto::TaskFiles& files, transfer_done& out) {
+  if (auto okay = check_readonly_inputs(at); !okay || files.outputs().empty())
+    return okay;
   auto mark = at.folder / unstored_entry;
   auto note = files;
   note.clear_inputs();
@@ -132,6 +134,8 @@ result<> prepare_environment(preparation x, const file_access& how,
 
 proto::FinishCommand::Item end_without_outputs(const task_id& id,
                                                const error& why) {
+  if (is_changed_input(why))
+    return failed("bad_input", why.message);
   auto text = why.message;
   if (is_beyond_limits(why))
     text += "; 'coppice get " + to_string(id) + "' fetches them from the node";
@@ -220,8 +224,10 @@ void exec_host_state::begin_transfer(exec_attempt& x,
   const transfer_retries retries{transfer_kind_of(what.job), x.steps.has_end()};
   // The next attempt may be waiting for a folder with inputs.
   auto gathers = x.start.spec->exec().files().inputs().empty();
-  auto run = [=, host = self->address(), how = access_for(x.cancel, gathers),
-              at = place_of(x), work = work_of(x, what.job)] {
+  auto how = access_for(x.cancel, gathers);
+  how.uploader.set_product(std::string{effective_product(*x.start.spec)});
+  auto run = [=, host = self->address(), at = place_of(x),
+              work = work_of(x, what.job)] {
     run_transfer(host, id, retries, how, at, work);
   };
   if (!run_in_spare_thread(run))
@@ -239,6 +245,9 @@ attempt_place exec_host_state::place_of(const exec_attempt& x) const {
                     {},          x.process.at_ms(), options.room};
   if (auto& user = options.commands.rights.user)
     out.owner = {user->ids.uid(), user->ids.gid()};
+  if (auto& shelf = options.files.readonly_inputs;
+      shelf && has_readonly_inputs(x.start.spec->exec().files()))
+    out.readonly_home = shelf->dir();
   return out;
 }
 
@@ -265,7 +274,7 @@ void exec_host_state::on_transfer_news(exec_attempt& x,
                          1'024);
   x.held_up = news.is_trouble ? text : "";
   show_trouble(x);
-  x.steps.on_job_progress(step, std::move(text));
+  x.steps.on_job_progress(step, std::move(text), news.lacks_room);
 }
 
 void exec_host_state::on_transfer_done(exec_attempt& x, transfer_done& done) {

@@ -71,6 +71,7 @@ void exec_host_state::on_hold(exec_attempt& x, bool is_held) {
   if (is_held)
     order.pause.set_ms(std::chrono::milliseconds{hold_lease}.count());
   self->send(options.launcher, std::move(order));
+  x.steps.on_pause(step, is_held);
   // A long pause is no stall.
   if (std::exchange(x.is_paused, is_held))
     say(x, run_transfers{is_held ? "paused while its files are copied" : ""});

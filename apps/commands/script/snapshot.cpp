@@ -26,8 +26,10 @@ error cannot_copy(const scanned_file& x) {
 }
 
 result<> copy_entry(const scanned_file& x, const std::filesystem::path& to) {
-  if (x.entry.kind() == proto::FileEntry::FILE)
-    return copy_scanned(x, to);
+  if (x.entry.kind() == proto::FileEntry::FILE) {
+    auto done = copy_scanned(x, to);
+    return done ? result<>{ok()} : done.error();
+  }
   auto failed = x.entry.kind() == proto::FileEntry::LINK
                   ? ::symlink(x.entry.target().c_str(), to.c_str())
                   : ::mkdir(to.c_str(), x.entry.mode() | 0700);
