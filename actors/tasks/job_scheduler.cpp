@@ -170,6 +170,7 @@ void job_scheduler_state::on_pull(proto::Pull& x, worker_actor& from) {
   auto& w = i->second;
   if (!added && w.connection != x.connection()) {
     queue.withdraw(key); // Its savings ended with the connection.
+    queue.forget_files(key);
     i->second = worker{};
     added = true;
   }
@@ -185,6 +186,7 @@ void job_scheduler_state::on_pull(proto::Pull& x, worker_actor& from) {
   read_clock();
   refresh_offer(key);
   queue.hear_holdings(key, w.credit.held());
+  queue.hear_files(key, x);
   for (auto& end : x.ended())
     queue.hear_end(end.first, end.second);
   queue.hear(key, read_saving_news(x));
@@ -248,6 +250,7 @@ void job_scheduler_state::on_down(const caf::down_msg& x) {
     if (i->second.handle.address() == x.source) {
       queue.withdraw(i->first);
       queue.hear_holdings(i->first, {});
+      queue.forget_files(i->first);
       i = workers.erase(i);
     } else {
       ++i;

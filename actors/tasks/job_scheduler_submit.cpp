@@ -224,7 +224,8 @@ job_scheduler_state::accept(std::string bytes, const product_routes& products) {
       return zone.error();
   if (starts_later(spec) || spec.has_split() || spec.has_flow()
       || !item.trees.empty() || is_settling()
-      || queue.shares().is_capped(item.product.number()))
+      || queue.shares().is_capped(item.product.number())
+      || queue.awaits_store(item.product.number()))
     return item; // Not for a worker, or not yet.
   auto known = classes.find(needs_of(spec));
   if (known != classes.end()) {

@@ -3,9 +3,12 @@
 
 #include "actors/tasks/table_queue_reader.hpp"
 
+#include "runtime/dispatch/recent_files.hpp"
 #include "runtime/task/retry_policy.hpp"
 #include "storage/query/task_query.hpp"
+#include "storage/rows/file_rows.hpp"
 #include "storage/rows/share_rows.hpp"
+#include "storage/rows/spec_reader.hpp"
 #include "storage/rows/task_tables.hpp"
 
 #include <algorithm>
@@ -41,6 +44,32 @@ std::vector<std::string> table_queue_reader::failed_on(const task_id& id) {
     if (x.outcome() == proto::FAILED && !is_move(x.reason()))
       out.push_back(x.node());
   return out;
+}
+
+std::vector<uint64_t> table_queue_reader::files_of(const task_id& id) {
+  auto row = get_task(view_, id);
+  if (!row)
+    return {};
+  std::vector<uint64_t> out;
+  auto files = get_task_files(view_, id);
+  if (!files.checkpoint().empty())
+    out.push_back(key_of_files(files.checkpoint()));
+  if (is_piece(*row))
+    files = get_task_files(view_, job_of(id, *row));
+  for (auto& tree : files.inputs())
+    out.push_back(key_of_files(tree));
+  if (auto spec = row->in_run() && !files.inputs().empty()
+                    ? spec_reader{}.read(view_, id)
+                    : std::nullopt)
+    for (auto& input : spec->exec().files().inputs())
+      if (!input.job_id().empty())
+        out.push_back(key_of_files(input.job_id()));
+  return out;
+}
+
+bool table_queue_reader::has_outputs(const task_id& id) {
+  auto spec = spec_reader{}.read(view_, id);
+  return spec && !spec->exec().files().outputs().empty();
 }
 
 uint32_t table_queue_reader::next_attempt(const task_id& id) const {

@@ -43,6 +43,10 @@ public:
 
   std::vector<std::string> failed_on(const task_id& id) override;
 
+  std::vector<uint64_t> files_of(const task_id& id) override;
+
+  bool has_outputs(const task_id& id) override;
+
   /// Returns the number of the attempt that a lease of a waiting task starts.
   uint32_t next_attempt(const task_id& id) const;
 

@@ -174,6 +174,7 @@ proto::Reply task_tracker_state::count(const proto::CountsRequest& x) const {
   return read_tables(*store, [&](const table_view& view, proto::Reply& reply) {
     auto& out = *reply.mutable_counts() = count_work(view, wall_clock_ms());
     warn_of_held_alerts(view, {state_now(), wall_clock_ms()}, out);
+    warn_of_unsaved(book, out);
     if (x.by_product())
       count_products(view, state_now(), out);
     return ok();

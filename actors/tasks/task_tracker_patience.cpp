@@ -6,6 +6,7 @@
 #include "actors/tasks/task_tracker.hpp"
 #include "runtime/health/patience.hpp"
 #include "runtime/os/log.hpp"
+#include "runtime/os/wall_clock.hpp"
 #include "runtime/task/task_state.hpp"
 #include "storage/query/task_query.hpp"
 

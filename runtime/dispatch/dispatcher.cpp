@@ -169,9 +169,10 @@ void dispatcher::pick_one(queue_reader& queue, class_state& x, uint32_t product,
   shares_.count_served(product);
   count_picked(x, product, true);
   task_id id{product, at.binding, at.sequence};
-  if (auto avoided = queue.failed_on(id); !avoided.empty())
-    if (auto* other = best_worker(x, false, avoided))
-      worker = other;
+  auto avoided = queue.failed_on(id);
+  if (auto* other = avoided.empty() ? nullptr : best_worker(x, false, avoided))
+    worker = other;
+  worker = nearest_worker(queue, x, id, worker, avoided);
   reserve(*worker, x.size);
   COPPICE_ASSERT(!in_flight(id));
   flights_.emplace(id, flight{x.at.task_class, at, worker->key});

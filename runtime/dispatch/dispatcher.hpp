@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "proto/cluster.pb.h"
 #include "runtime/dispatch/dispatcher_state.hpp"
 #include "runtime/dispatch/why_waiting.hpp"
 #include "runtime/share/move_plan.hpp"
@@ -31,6 +32,7 @@ namespace coppice {
 /// that they would get is left free, and their own leader takes it.
 ///
 /// A task goes to a node on which it has failed only if no other has room.
+/// Among idle workers, it prefers the one that has most of its files.
 ///
 /// Large tasks cannot starve: a class that is overtaken gets a
 /// `saving`, like the reservation in EASY backfilling (D. Lifka, The ANL/IBM SP
@@ -109,6 +111,12 @@ public:
   /// Replaces what products hold on a worker, including the assignments that
   /// were sent. The worker need not have an offer.
   void hear_holdings(const worker_key& worker, holdings held);
+
+  /// Records what a pull of *worker* says about files.
+  void hear_files(const worker_key& worker, const proto::Pull& x);
+
+  /// Forgets that.
+  void forget_files(const worker_key& worker);
 
   /// Records that a task of *product* has ended on its worker.
   void hear_end(uint32_t product, bool was_short);
@@ -214,6 +222,11 @@ public:
   std::optional<pool_limit> full_pool(queue_reader& queue, uint32_t product,
                                       uint32_t task_class) const;
 
+  /// Returns whether a worker holds many outputs of *product* for which the
+  /// store has no room. Its tasks with outputs then wait, as they would only
+  /// add more.
+  bool awaits_store(uint32_t product) const;
+
 private:
   // -- member types -----------------------------------------------------------
 
@@ -255,6 +268,18 @@ private:
 
   /// Explains why a class waits although workers match it.
   void explain_room(const class_state& x, why_waiting& out) const;
+
+  // -- files (dispatcher_files.cpp)
+  // ----------------------------------------------
+
+  /// Returns the worker that has most of a task's files, among *best* and the
+  /// idle ones that are as suitable.
+  worker_state* nearest_worker(queue_reader& queue, const class_state& x,
+                               const task_id& id, worker_state* best,
+                               const std::vector<std::string>& avoided);
+
+  /// Returns whether the next task of *product* in *x* must wait for the store.
+  bool waits_for_store(queue_reader& queue, class_state& x, uint32_t product);
 
   // -- savings (dispatcher_savings.cpp) ---------------------------------------
 
@@ -338,8 +363,8 @@ private:
   /// Returns the first product of a ready class.
   uint32_t next_product(class_state& x);
 
-  /// Sets a product aside if its pools are full or its caps are reached.
-  /// Returns whether it did.
+  /// Sets a product aside if its pools or the store are full, or its caps are
+  /// reached. Returns whether it did.
   bool set_aside(queue_reader& queue, class_state& x, uint32_t product);
 
   /// Records that the next task of *product* in *x* is above a cap.
@@ -440,6 +465,10 @@ private:
   std::map<profile_key, profile> profiles_;
 
   std::map<worker_key, worker_state> workers_;
+
+  /// The last lists that were not empty; see `Pull`.
+  std::map<worker_key, proto::CachedFiles> cached_;
+  std::map<worker_key, std::set<uint32_t>> awaiting_store_;
 
   /// Nodes that tasks ask for by name. Only they need a profile of their own.
   std::set<std::string> named_;

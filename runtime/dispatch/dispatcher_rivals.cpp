@@ -44,7 +44,8 @@ proto::Demand dispatcher::demand(queue_reader& queue) {
     ready_product place{after, rank};
     auto next = next_waiting(queue, number, rank.product, place);
     if (!next || yields_cap(rank.product, x.size, *next)
-        || full_pool(queue, rank.product, number))
+        || full_pool(queue, rank.product, number)
+        || waits_for_store(queue, x, rank.product))
       continue;
     auto& item = *out.add_items();
     item.set_product(rank.product);

@@ -114,9 +114,10 @@ bool dispatcher::set_aside(queue_reader& queue, class_state& x,
     drop_product(x, product);
     return true;
   }
-  if (shares_.allows(product, x.size))
+  if (!shares_.allows(product, x.size))
+    wait_for_cap(queue, x, product);
+  else if (!waits_for_store(queue, x, product))
     return false;
-  wait_for_cap(queue, x, product);
   skip(x, product);
   return true;
 }

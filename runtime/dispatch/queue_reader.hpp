@@ -56,6 +56,15 @@ public:
   virtual std::vector<std::string> failed_on(const task_id&) {
     return {};
   }
+
+  /// Returns the `key_of_files` of all that a task would fetch.
+  virtual std::vector<uint64_t> files_of(const task_id&) {
+    return {};
+  }
+
+  virtual bool has_outputs(const task_id&) {
+    return false;
+  }
 };
 
 /// Counts the tasks of *product* in *task_class* that come before *position*,

@@ -79,6 +79,35 @@ CAF_TEST(a task returns to where it has failed only for lack of room) {
   CAF_CHECK(picks[0].worker == n2 && picks[1].worker == n1);
 }
 
+CAF_TEST(a task prefers the worker with its files but does not wait for it) {
+  aut.offer(n1, exec, {}, slot_offer{5});
+  aut.offer(n2, exec, {}, slot_offer{1});
+  proto::Pull pull;
+  (*pull.mutable_cached()->mutable_bytes())[7] = 1'000;
+  aut.hear_files(n2, pull);
+  add(1, 1, 2);
+  queue.files = {{1, {7}}, {2, {7}}};
+  auto picks = aut.pick_all(queue, 10);
+  CAF_REQUIRE(picks.size() == 2);
+  CAF_CHECK(picks[0].worker == n2 && picks[1].worker == n1);
+}
+
+CAF_TEST(a full store holds back only tasks with outputs) {
+  aut.offer(n1, exec, {}, slot_offer{5});
+  aut.define_class(2, "exec", {});
+  proto::Pull pull;
+  pull.add_awaits_store(1);
+  aut.hear_files(n1, pull);
+  add(1, 1, 1);
+  add(1, 2, 1);
+  add(2, 1, 1);
+  queue.files = {{1, {}}, {3, {}}};
+  CAF_CHECK_EQUAL(aut.pick_all(queue, 10).size(), 2u);
+  CAF_CHECK(!aut.in_flight({1, 1, 1}));
+  aut.hear_files(n1, {});
+  CAF_CHECK_EQUAL(aut.pick_all(queue, 10).size(), 1u);
+}
+
 CAF_TEST(a script waits for a worker that runs scripts) {
   aut.offer({"old", 1}, exec, {}, slot_offer{5});
   aut.define_class(2, "exec", {std::string{runs_scripts_label}});

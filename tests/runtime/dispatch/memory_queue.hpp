@@ -43,6 +43,17 @@ public:
     return failures[id.sequence];
   }
 
+  std::vector<uint64_t> files_of(const task_id& id) override {
+    return files[id.sequence];
+  }
+
+  bool has_outputs(const task_id& id) override {
+    return files.contains(id.sequence);
+  }
+
+  /// By sequence number. These tasks also have outputs.
+  std::map<uint64_t, std::vector<uint64_t>> files;
+
   /// Nodes on which tasks have failed, by sequence number.
   std::map<uint64_t, std::vector<std::string>> failures;
 

@@ -1,0 +1,86 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// The part of the dispatcher that takes the files of tasks into account.
+
+#include "runtime/dispatch/dispatcher.hpp"
+
+#include <algorithm>
+
+namespace coppice {
+
+namespace {
+
+uint64_t count_cached_bytes(const proto::CachedFiles& cached,
+                            const std::vector<uint64_t>& keys) {
+  uint64_t out = 0;
+  for (auto key : keys)
+    if (auto i = cached.bytes().find(key); i != cached.bytes().end())
+      out += i->second;
+  return out;
+}
+
+} // namespace
+
+void dispatcher::hear_files(const worker_key& worker, const proto::Pull& x) {
+  if (x.has_cached())
+    cached_[worker] = x.cached();
+  if (x.awaits_store().empty())
+    awaiting_store_.erase(worker);
+  else
+    awaiting_store_[worker]
+      = {x.awaits_store().begin(), x.awaits_store().end()};
+}
+
+void dispatcher::forget_files(const worker_key& worker) {
+  cached_.erase(worker);
+  awaiting_store_.erase(worker);
+}
+
+dispatcher::worker_state*
+dispatcher::nearest_worker(queue_reader& queue, const class_state& x,
+                           const task_id& id, worker_state* best,
+                           const std::vector<std::string>& avoided) {
+  // Room that was kept for the task must be used.
+  if (cached_.empty() || x.kind != "exec" || x.saved.on == best)
+    return best;
+  auto keys = queue.files_of(id);
+  if (keys.empty())
+    return best;
+  auto is_suitable = [&, first = best](const worker_state& w) {
+    auto wastes_gpus = x.size.gpus == 0 && w.offered.total.gpus > 0
+                       && first->offered.total.gpus == 0;
+    return &w == first
+           || (x.matching.contains(w.what) && w.room.fits(x.size)
+               && w.room.idle.covers(x.size) && !wastes_gpus
+               && !is_cleared_against(x, w)
+               && std::ranges::count(avoided, w.key.node) == 0);
+  };
+  uint64_t most = 0;
+  for (auto& [key, cached] : cached_) {
+    auto bytes = count_cached_bytes(cached, keys);
+    auto i = bytes > 0 && bytes >= most ? workers_.find(key) : workers_.end();
+    if (i != workers_.end() && is_suitable(i->second)
+        && (bytes > most || most_free{x.size.scarcest()}(&i->second, best))) {
+      best = &i->second;
+      most = bytes;
+    }
+  }
+  return best;
+}
+
+bool dispatcher::awaits_store(uint32_t product) const {
+  return std::ranges::any_of(
+    awaiting_store_, [&](auto& x) { return x.second.contains(product); });
+}
+
+bool dispatcher::waits_for_store(queue_reader& queue, class_state& x,
+                                 uint32_t product) {
+  if (x.is_foreign() || !awaits_store(product))
+    return false;
+  auto place = x.ready.at(product);
+  auto next = next_waiting(queue, x.at.task_class, product, place);
+  return next && queue.has_outputs({product, next->binding, next->sequence});
+}
+
+} // namespace coppice
