@@ -6,6 +6,7 @@
 #include "apps/keeper/keeper_lock.hpp"
 #include "config/node/data_folder.hpp"
 #include "config/node/replica_records.hpp"
+#include "files/chunks/chunk_folder.hpp"
 #include "runtime/text/printable.hpp"
 #include "storage/backup/backup_file.hpp"
 #include "storage/check/group_check.hpp"
@@ -39,6 +40,22 @@ int report_group(const std::string& group, const std::optional<error>& damage,
   return damage ? found_damage : found_whole;
 }
 
+/// Prints a line if there are chunk files, and returns the exit code for it.
+/// @param read Reads and verifies one.
+int check_chunks(const closed_tables& in, const auto& read) {
+  auto rows = list_chunk_files(in);
+  // The line of the group has said why.
+  if (!rows || rows.value().empty())
+    return found_whole;
+  auto& missing = rows.value();
+  auto all = missing.size();
+  std::erase_if(missing, [&](auto& x) { return read(x).has_value(); });
+  auto text = missing.empty() ? "whole, " + std::to_string(all) + " files"
+                              : describe_missing(in, missing);
+  std::printf("chunks: %s\n", text.c_str());
+  return missing.empty() ? found_whole : found_damage;
+}
+
 int check_data(const fs::path& dir) {
   auto recorded = read_replica_records(dir).groups;
   auto groups = recorded;
@@ -64,7 +81,11 @@ int check_data(const fs::path& dir) {
       return refuse_check(found.error().message);
     code |= report_group(group, found.value().damage(), found.value().tables);
   }
-  return code;
+  chunk_folder chunks{dir / chunks_folder_name};
+  return code
+         | check_chunks(tables_in_folder(dir / groups_folder_name,
+                                         {groups.begin(), groups.end()}),
+                        [&](auto& x) { return chunks.read(x, 0, x.size()); });
 }
 
 int check_backup(const fs::path& file) {
@@ -81,6 +102,13 @@ int check_backup(const fs::path& file) {
     auto found = backup.value().check(i);
     code |= report_group(names[i], found.damage(), found);
   }
+  auto& from = backup.value();
+  auto of_chunks
+    = check_chunks({names, std::bind_front(&backup_file::check, &from)},
+                   [&](auto& x) { return from.read_chunk(x); });
+  if (!from.header().without_files())
+    return code | of_chunks;
+  std::printf("it was made with --without-files\n");
   return code;
 }
 
@@ -88,7 +116,7 @@ void print_check_help() {
   std::printf(
     "Reads all of a backup, or all groups in the data folder of a stopped\n"
     "manager, and prints a line for each group: whole, or what is damaged.\n"
-    "Changes nothing.\n\n"
+    "Names the tasks whose stored files are missing. Changes nothing.\n\n"
     "Usage: coppice check PATH\n\n"
     "Exit codes: 0 all is whole; 1 something is damaged, or the file is no\n"
     "backup that this version can restore; 2 wrong usage, or PATH cannot be\n"

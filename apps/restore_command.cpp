@@ -9,6 +9,7 @@
 #include "config/node/data_folder.hpp"
 #include "config/node/options.hpp"
 #include "config/node/replica_records.hpp"
+#include "files/chunks/chunk_folder.hpp"
 #include "storage/backup/backup_file.hpp"
 #include "storage/backup/remains.hpp"
 #include "storage/backup/restore_group.hpp"
@@ -75,11 +76,18 @@ result<restore_plan> parse_restore(std::vector<std::string> args) {
   return x;
 }
 
+/// Gives a folder the chunk file of a row.
+/// @returns `not_found` if the source lacks it.
+using chunk_restorer
+  = std::function<result<>(chunk_folder&, const proto::FileObject&)>;
+
 /// Creates a data folder that becomes visible only once it is complete.
 class restore {
 public:
-  restore(const restore_source& from, const node_config& config)
+  restore(const restore_source& from, chunk_restorer chunks,
+          const node_config& config)
     : from_(from),
+      restore_chunk_(std::move(chunks)),
       config_(config) {
     // nop
   }
@@ -96,7 +104,11 @@ public:
     // A node may have started in the meantime.
     if (auto done = check_restorable(dir); !done)
       return done;
+    std::error_code ignored;
+    auto had_chunks = fs::exists(dir / chunks_folder_name, ignored);
     auto done = fill();
+    if (!done && !had_chunks)
+      fs::remove_all(dir / chunks_folder_name, ignored);
     if (done)
       give_away();
     else
@@ -106,6 +118,11 @@ public:
 
   const restore_counts& counts() const noexcept {
     return counts_;
+  }
+
+  /// Says which stored files the source lacks; empty if it has all.
+  const std::string& missing_files() const noexcept {
+    return missing_files_;
   }
 
 private:
@@ -165,14 +182,36 @@ private:
       counts_.unfinished += counts.value().unfinished;
       counts_.interrupted += counts.value().interrupted;
     }
-    return finish_restore(config_.data.dir);
+    auto done = fill_chunks(tables_in_folder(groups.value(), names));
+    return done ? finish_restore(config_.data.dir) : done;
+  }
+
+  result<> fill_chunks(const closed_tables& restored) {
+    auto rows = list_chunk_files(restored);
+    if (!rows)
+      return rows.error();
+    chunk_folder to{config_.data.dir / chunks_folder_name};
+    std::vector<proto::FileObject> missing;
+    for (auto& x : rows.value()) {
+      // The user may have kept the folder of chunks.
+      auto done = to.read(x, 0, x.size()) ? ok() : restore_chunk_(to, x);
+      if (!done && done.error().code != ec::not_found)
+        return done;
+      if (!done)
+        missing.push_back(std::move(x));
+    }
+    if (!missing.empty())
+      missing_files_ = describe_missing(restored, missing);
+    return ok();
   }
 
   const restore_source& from_;
+  chunk_restorer restore_chunk_;
 
   const node_config& config_;
 
   restore_counts counts_;
+  std::string missing_files_;
 };
 
 std::string count(uint64_t n, const char* what) {
@@ -229,15 +268,19 @@ void print_restore_help() {
 }
 
 template <class Source>
-int restore_from(const result<Source>& from, const node_config& config) {
+int restore_from(const result<Source>& from, chunk_restorer chunks,
+                 const node_config& config) {
   if (!from)
     return refuse_restore(from.error().message);
-  restore work{from.value(), config};
+  restore work{from.value(), std::move(chunks), config};
   if (auto done = work.run(); !done)
     return refuse_restore(config.where("data.dir") + ": "
                           + done.error().message);
   describe(from.value());
   report(config, work.counts());
+  if (!work.missing_files().empty())
+    std::fprintf(stderr, "coppice restore: warning: %s\n",
+                 work.missing_files().c_str());
   return 0;
 }
 
@@ -270,12 +313,19 @@ int run_restore_command(const std::vector<std::string>& args) {
       return refuse_restore(lock.error().message);
     tables_options options;
     options.environment.map_size_bytes = config.value().storage.map_size_bytes;
-    return restore_from(remains::open(x.file / groups_folder_name,
-                                      read_replica_records(x.file).groups,
-                                      options),
-                        config.value());
+    chunk_folder chunks{x.file / chunks_folder_name};
+    return restore_from(
+      remains::open(x.file / groups_folder_name,
+                    read_replica_records(x.file).groups, options),
+      [&](auto& to, auto& row) { return to.take_from(chunks, row); },
+      config.value());
   }
-  return restore_from(backup_file::open(x.file), config.value());
+  auto backup = backup_file::open(x.file);
+  auto copy_chunk = [&](chunk_folder& to, const proto::FileObject& row) {
+    auto data = backup.value().read_chunk(row);
+    return data ? to.put(row, data.value()) : data.error();
+  };
+  return restore_from(backup, copy_chunk, config.value());
 }
 
 } // namespace coppice

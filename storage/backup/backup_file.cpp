@@ -3,6 +3,7 @@
 
 #include "storage/backup/backup_file.hpp"
 
+#include "runtime/files/file_object.hpp"
 #include "runtime/key_codec.hpp"
 #include "runtime/os/files.hpp"
 #include "storage/backup/backup_layout.hpp"
@@ -192,15 +193,28 @@ private:
     return ok();
   }
 
+  /// Skips the data of a chunk.
+  result<> pass_chunk(const proto::FileObject& x) {
+    if (auto done = check_sum("a chunk's head"); !done)
+      return done;
+    if (x.size() > to_.size_ - at_)
+      return take(x.size()).as_failure();
+    to_.chunks_[x.id()] = std::exchange(at_, at_ + x.size());
+    return ok();
+  }
+
   result<> read_end() {
     auto head = read_head("the end");
+    for (; head && head.value().has_chunk(); head = read_head("the end"))
+      if (auto done = pass_chunk(head.value().chunk()); !done)
+        return done;
     if (!head)
       return head.as_failure();
     if (auto done = check_sum("the end"); !done)
       return done;
     auto& x = head.value().end();
     if (!head.value().has_end() || x.groups() != to_.groups_.size()
-        || x.bytes() != bytes_)
+        || x.bytes() != bytes_ || x.chunks() != to_.chunks_.size())
       return damaged("its end does not match its contents");
     if (at_ != to_.size_)
       return damaged("it has data after its end");
@@ -244,10 +258,20 @@ std::vector<std::string> backup_file::group_names() const {
   return {header_.groups().begin(), header_.groups().end()};
 }
 
-file_findings backup_file::check(size_t group) const {
+file_findings backup_file::check(size_t group, const check_step& step) const {
   return check_file(file_within(fd_.get(), places_[group].first,
-                                groups_[group].size(), file_,
-                                checksums_format));
+                                groups_[group].size(), file_, checksums_format),
+                    step);
+}
+
+result<std::string> backup_file::read_chunk(const proto::FileObject& x) const {
+  auto i = chunks_.find(x.id());
+  auto data = i == chunks_.end() || x.size() > large_chunk_bytes
+                ? std::string{}
+                : read_part(fd_.get(), i->second, x.size(), file_);
+  if (!data || !is_whole(x, data.value()))
+    return object_is_gone(x.id());
+  return data;
 }
 
 result<> backup_file::extract(size_t group, const fs::path& to) const {

@@ -7,11 +7,13 @@
 #include "runtime/error.hpp"
 #include "runtime/os/unique_fd.hpp"
 #include "runtime/sha256.hpp"
+#include "storage/backup/chunk_census.hpp"
 #include "storage/backup/restore_source.hpp"
 #include "storage/lmdb/file_check.hpp"
 
 #include <cstdint>
 #include <filesystem>
+#include <map>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -63,6 +65,10 @@ public:
   /// @returns `invalid_argument` unless it has the announced number of bytes.
   result<> end_group();
 
+  /// Writes a chunk file, after the last group.
+  /// @param x Its row.
+  result<> add_chunk(const proto::FileObject& x, std::string_view data);
+
   /// Makes the backup durable and gives it its name.
   /// @returns `conflict` if a file of that name exists by now.
   result<> finish();
@@ -73,6 +79,10 @@ public:
   uint64_t size() const noexcept {
     return size_;
   }
+
+  /// Returns the groups that are complete. Valid until the writer moves or
+  /// ends.
+  closed_tables written_tables() const;
 
 private:
   backup_writer(std::filesystem::path file, bool replace, unique_fd fd);
@@ -101,11 +111,14 @@ private:
 
   proto::BackupEnd end_;
 
+  /// The complete groups, and where their bytes begin.
+  std::vector<std::pair<proto::BackupGroup, uint64_t>> groups_;
+
+  /// The last group that was begun.
+  proto::BackupGroup group_;
+
   /// Where the unfinished group begins; 0 if there is none.
   uint64_t group_at_ = 0;
-
-  /// Number of bytes that the group must have.
-  uint64_t expected_ = 0;
 
   /// Number of bytes that the group still lacks.
   uint64_t missing_ = 0;
@@ -116,7 +129,7 @@ class backup_file : public restore_source {
 public:
   // -- constructors, destructors, and assignment operators --------------------
 
-  /// Reads all of *file*, and changes nothing.
+  /// Reads all of *file* except the data of chunks, and changes nothing.
   /// @returns `system_failure` if it cannot be read; `corrupt_store` if it is
   ///          no backup, is damaged or incomplete, or a newer version wrote it.
   static result<backup_file> open(const std::filesystem::path& file);
@@ -143,7 +156,11 @@ public:
 
   /// Checks the tables of a group. The sums of a backup show only what has
   /// happened to it since it was made.
-  file_findings check(size_t group) const;
+  file_findings check(size_t group, const check_step& step = {}) const;
+
+  /// Returns the data of a chunk file, given its row.
+  /// @returns `not_found` if the backup lacks it, or it is damaged.
+  result<std::string> read_chunk(const proto::FileObject& x) const;
 
 private:
   friend class backup_reader;
@@ -160,6 +177,9 @@ private:
 
   /// Where the bytes of each group begin, and their checksum.
   std::vector<std::pair<uint64_t, std::string>> places_;
+
+  /// Where the data of each chunk begins, by its id.
+  std::map<std::string, uint64_t> chunks_;
 };
 
 } // namespace coppice

@@ -5,6 +5,7 @@
 #include "runtime/os/files.hpp"
 #include "storage/backup/backup_file.hpp"
 #include "storage/backup/backup_layout.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <fcntl.h>
 #include <sys/file.h>
@@ -113,10 +114,11 @@ result<> backup_writer::begin_group(const proto::BackupGroup& x) {
       return file_refusal(part(), "cannot be truncated", errno);
     size_ = group_at_;
     sum_ = sha256{};
-    end_.set_bytes(end_.bytes() - (expected_ - missing_));
+    end_.set_bytes(end_.bytes() - (group_.size() - missing_));
   }
   group_at_ = size_;
-  expected_ = missing_ = x.size();
+  group_ = x;
+  missing_ = x.size();
   proto::BackupSection head;
   *head.mutable_group() = x;
   return write_head(head);
@@ -134,11 +136,40 @@ result<> backup_writer::end_group() {
   if (missing_ != 0)
     return error{ec::invalid_argument,
                  "a group has fewer bytes than announced"};
+  groups_.emplace_back(group_, size_ - group_.size());
   if (auto done = write_sum(); !done)
     return done;
   group_at_ = 0;
   end_.set_groups(end_.groups() + 1);
   return ok();
+}
+
+result<> backup_writer::add_chunk(const proto::FileObject& x,
+                                  std::string_view data) {
+  proto::BackupSection head;
+  head.mutable_chunk()->set_id(x.id());
+  head.mutable_chunk()->set_size(static_cast<uint32_t>(data.size()));
+  auto done = write_head(head);
+  if (done)
+    done = write_sum();
+  // The checksums in its row cover the data, and are far quicker to compute.
+  if (done)
+    done = write_all(fd_.get(), size_, data, part());
+  size_ += data.size();
+  end_.set_chunks(end_.chunks() + 1);
+  return done;
+}
+
+closed_tables backup_writer::written_tables() const {
+  closed_tables out{{}, [this](size_t i, const check_step& step) {
+                      auto& [group, at] = groups_[i];
+                      return check_file(file_within(fd_.get(), at, group.size(),
+                                                    part(), checksums_format),
+                                        step);
+                    }};
+  for (auto& [group, at] : groups_)
+    out.groups.push_back(group.name());
+  return out;
 }
 
 result<> backup_writer::finish() {

@@ -43,9 +43,9 @@ public:
     for (auto i = tables_.begin(); done && i != tables_.end(); ++i) {
       auto from = step.from.find(i->first);
       if (from != step.from.end())
-        done = check_table(i->first, from->second, step.bytes_per_table);
+        done = check_table(i->first, from->second, step);
       else if (step.from.empty())
-        done = check_table(i->first, {}, step.bytes_per_table);
+        done = check_table(i->first, {}, step);
     }
     return done;
   }
@@ -136,16 +136,22 @@ private:
   }
 
   result<> check_table(const std::string& name, const std::string& from,
-                       size_t bytes) {
+                       const check_step& step) {
     auto& tree = tables_.at(name);
     lmdb_table table{name, tree.flags};
     tree_walk::visitor check = [&](const node& x) -> result<> {
       if (x.is_table)
         return damaged("a row of the table '" + printable(name)
                        + "' is invalid");
-      return check_row(table, x.key, x.value);
+      auto bad_before = out_.bad_rows.size();
+      auto done = check_row(table, x.key, x.value);
+      if (done && step.visit && out_.bad_rows.size() == bad_before)
+        step.visit(name, x.key,
+                   std::string_view{x.value}.substr(
+                     mark_.covers(table, x.key) ? row_checksum_bytes : 0));
+      return done;
     };
-    auto rest = tree_walk{pages_, tree, check}.run(from, bytes);
+    auto rest = tree_walk{pages_, tree, check}.run(from, step.bytes_per_table);
     if (!rest)
       return rest.error();
     if (rest.value())

@@ -25,10 +25,17 @@ namespace coppice {
 /// Empty before and after a pass.
 using check_position = std::map<std::string, std::string>;
 
+/// Gets the table, key and value of a row.
+using row_visitor
+  = std::function<void(std::string_view, std::string_view, std::string_view)>;
+
 /// A part of a pass over a file; by default all of it.
 struct check_step {
   check_position from{};
   size_t bytes_per_table = std::numeric_limits<size_t>::max();
+
+  /// Called with the intact rows, in the order of table names and keys.
+  row_visitor visit{};
 };
 
 /// A step that is short enough for a start, and for an open transaction.

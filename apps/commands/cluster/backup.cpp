@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "apps/cli/command_list.hpp"
+#include "apps/commands/cluster/backup_chunks.hpp"
 #include "apps/render/render.hpp"
 #include "apps/render/text.hpp"
 #include "runtime/group_name.hpp"
@@ -36,6 +37,7 @@ constexpr size_t backup_window = 8;
 struct backup_plan {
   std::string file;
   bool force = false;
+  bool without_files = false;
 };
 
 /// Fetches a backup, group by group.
@@ -47,10 +49,11 @@ public:
 
   /// @returns `exit_code::success`, or the exit code of the process; the reason
   ///          has then been printed.
-  exit_code run() {
+  exit_code run(bool without_files) {
     proto::BackupHeader header;
     header.set_made_ms(now_ms());
     header.set_version(COPPICE_VERSION);
+    header.set_without_files(without_files);
     proto::Reply reply;
     if (!ask({}, reply))
       return code_;
@@ -67,7 +70,9 @@ public:
       = [](auto& xs) { return std::ranges::count(xs, files_group); };
     if (has_files(reply.backup().groups()) > has_files(header.groups()))
       refuse("the cluster has got its first files meanwhile; try again");
-    else
+    else if (!without_files)
+      code_ = back_up_chunks(ctx_, out_, lost_files);
+    if (code_ == exit_code::success)
       keep(out_.finish());
     groups_ = header.groups_size();
     return code_;
@@ -79,10 +84,14 @@ public:
            + render_bytes(out_.size());
   }
 
+  /// Says which files no manager has any more; empty if there are none.
+  std::string lost_files;
+
 private:
   client::call_ptr begin(const proto::BackupRequest& x) {
     proto::Request request;
     *request.mutable_backup() = x;
+    request.mutable_backup()->set_knows_chunks(true);
     return ctx_.cluster().begin(std::move(request));
   }
 
@@ -220,24 +229,29 @@ exit_code back_up(context& ctx, const backup_plan& x) {
     return exit_code::usage;
   }
   fetcher work{ctx, out.value()};
-  auto code = work.run();
+  auto code = work.run(x.without_files);
   if (code != exit_code::success)
     return code;
   auto took = std::chrono::duration_cast<std::chrono::milliseconds>(clock::now()
                                                                     - begin);
   ctx.out << printable(x.file) << ": " << work.summary() << ", in "
           << render_duration(took.count()) << "\n";
-  return code;
+  if (work.lost_files.empty())
+    return code;
+  ctx.complain("the backup has all that the cluster has, but "
+               + work.lost_files);
+  return exit_code::refused;
 }
 
 void declare_backup(po::options_description& x) {
-  x.add_options()("force", "replace FILE if it exists");
+  x.add_options()("force", "replace FILE if it exists")(
+    "without-files", "leave out the data of stored files above 64 KiB");
 }
 
 result<action> prepare_backup(const arguments& args) {
   if (auto okay = expect_words(args, 1, 1, "file"); !okay)
     return okay.error();
-  backup_plan x{args.words[0], args.has("force")};
+  backup_plan x{args.words[0], args.has("force"), args.has("without-files")};
   return action{[x](context& ctx) { return back_up(ctx, x); }};
 }
 

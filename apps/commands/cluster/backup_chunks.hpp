@@ -1,0 +1,17 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "apps/cli/command.hpp"
+#include "storage/backup/backup_file.hpp"
+
+#include <string>
+
+namespace coppice {
+
+/// Adds the chunk files that the groups in a backup name. Reports what fails.
+/// @param lost Gets a sentence about those that no manager has any more.
+exit_code back_up_chunks(context& ctx, backup_writer& out, std::string& lost);
+
+} // namespace coppice
