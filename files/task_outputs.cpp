@@ -66,6 +66,7 @@ private:
         out_.has_pieces = x.has_pieces();
         out_.partial_tree = x.partial().id();
       }
+      out_.is_removed = out_.is_removed || x.is_removed();
       auto okay = x.has_tree() ? add_tree(folder, x.tree()) : ok();
       for (auto& part : x.parts())
         if (!part.has_tree())
@@ -98,7 +99,8 @@ private:
     }
     folders_.clear();
     unread_files_ = 0;
-    if (out_.files.size() <= max_manifest_entries)
+    if (out_.files.size()
+        <= (overflow_ ? manifest_batch_entries : max_manifest_entries))
       return ok();
     if (!overflow_)
       return too_many_files();
@@ -154,6 +156,9 @@ result<> gather_input(const file_access& how, proto::FileInput& x,
                  : read_outputs(how, x.job_id(), x.path());
   if (!found)
     return found.error();
+  if (found.value().is_removed)
+    return error{ec::invalid_argument,
+                 "the outputs of that job were removed; run the flow again"};
   // Only a list of pieces may be empty.
   if (auto& y = found.value();
       y.is_missed || (y.has_succeeded && !y.has_outputs && !y.has_pieces))

@@ -21,11 +21,14 @@ struct task_outputs {
   bool has_outputs = false;
   /// The task has succeeded and has outputs, but the pattern names none.
   bool is_missed = false;
+  /// A user has removed some or all of them.
+  bool is_removed = false;
+
   /// See `OutputsReply`; not among *files*.
   std::string partial_tree;
 };
 
-/// Takes outputs away while more are found than a manifest can have.
+/// Takes outputs away whenever many have been found.
 using output_sink = std::function<result<>(manifest)>;
 
 /// Returns the outputs that *pattern* selects; see `is_selected`. It is for the

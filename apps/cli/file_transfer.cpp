@@ -6,7 +6,6 @@
 #include "actors/replies.hpp"
 #include "apps/render/text.hpp"
 #include "runtime/link/request_window.hpp"
-#include "runtime/text/size_text.hpp"
 
 #include <deque>
 #include <utility>
@@ -38,13 +37,15 @@ std::vector<proto::Reply> ask_in_window(client& cluster, request_window& window,
 
 } // namespace
 
-file_transfer::file_transfer(context& ctx, std::string what)
+file_transfer::file_transfer(context& ctx, std::string what,
+                             std::string_view product)
   : ctx_(ctx),
     what_(std::move(what)),
     show_at_(std::chrono::steady_clock::now() + std::chrono::seconds{1}) {
   access_.ask = [this, window = request_window{}](auto xs) mutable {
     return ask_in_window(ctx_.cluster(), window, std::move(xs), is_unanswered_);
   };
+  access_.uploader.set_product(std::string{product});
   access_.on_progress = std::bind_front(&file_transfer::show, this);
 }
 
@@ -64,12 +65,12 @@ exit_code file_transfer::fail(const error& why) {
 
 void file_transfer::show(uint64_t done, uint64_t all) {
   auto now = std::chrono::steady_clock::now();
+  auto progress = meter_.advance(done, all, now);
   if (what_.empty() || now < show_at_)
     return;
   auto screen = ctx_.err_screen();
   show_at_ = now + std::chrono::milliseconds{screen.is_terminal ? 200 : 5'000};
-  auto line
-    = printable(what_) + ": " + render_bytes(done) + " of " + render_bytes(all);
+  auto line = printable(what_) + ": " + progress;
   clear_line();
   has_open_line_ = screen.is_terminal;
   ctx_.err << (has_open_line_ ? clip(line, screen.columns - 1) : line + '\n')

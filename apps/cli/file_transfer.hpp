@@ -5,6 +5,7 @@
 
 #include "apps/cli/command.hpp"
 #include "files/file_access.hpp"
+#include "runtime/text/transfer_meter.hpp"
 
 #include <chrono>
 #include <string>
@@ -16,7 +17,8 @@ namespace coppice {
 class file_transfer {
 public:
   /// @param what Such as "sending data.csv"; empty to show nothing.
-  file_transfer(context& ctx, std::string what);
+  /// @param product The one that is charged for what it stores.
+  file_transfer(context& ctx, std::string what, std::string_view product = {});
 
   file_transfer(const file_transfer&) = delete;
 
@@ -44,6 +46,7 @@ private:
 
   std::chrono::steady_clock::time_point show_at_;
 
+  transfer_meter meter_;
   bool has_open_line_ = false;
 
   /// No manager has answered a request.

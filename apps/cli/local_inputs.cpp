@@ -108,7 +108,8 @@ result<> local_inputs::scan(const proto::TaskSpec& x,
 }
 
 exit_code local_inputs::store(context& ctx, proto::TaskSpec& x,
-                              const std::filesystem::path& base) {
+                              const std::filesystem::path& base,
+                              std::string_view product) {
   auto code = exit_code::success;
   if (!uses_files(x))
     return code;
@@ -126,7 +127,8 @@ exit_code local_inputs::store(context& ctx, proto::TaskSpec& x,
       continue;
     auto& known = *find(y, x.exec(), base, warnings).value();
     if (known.tree.empty()) {
-      file_transfer transfer{ctx, is_quiet_ ? "" : "sending " + y.path()};
+      file_transfer transfer{ctx, is_quiet_ ? "" : "sending " + y.path(),
+                             product};
       auto stored = store_input(transfer.access(), known.files);
       if (!stored)
         return transfer.fail(about_input(x.exec(), y, stored.error()));

@@ -31,8 +31,9 @@ public:
                 std::vector<std::string>& warnings);
 
   /// Stores the inputs of *x*. Reports what goes wrong.
+  /// @param product The one that is charged for them; empty for none.
   exit_code store(context& ctx, proto::TaskSpec& x,
-                  const std::filesystem::path& base);
+                  const std::filesystem::path& base, std::string_view product);
 
 private:
   struct input {

@@ -204,6 +204,7 @@ std::string render_managers(const proto::ManagersReply& x) {
     if (y.role() == proto::Manager::LEADER)
       last = y.match_index();
   std::vector<std::vector<std::string>> rows;
+  std::string notes;
   for (auto& y : x.managers()) {
     // Followers do not know how far the others have come.
     auto known = y.match_index() != 0 && last != 0;
@@ -213,12 +214,14 @@ std::string render_managers(const proto::ManagersReply& x) {
                     known ? std::to_string(y.match_index()) : "-",
                     known ? std::to_string(lag) : "-",
                     y.address().empty() ? "-" : y.address()});
+    if (y.copies_files())
+      notes += printable(y.name()) + " is still copying the stored files\n";
   }
   return render_table({"MANAGER", "ROLE", "STATE", "INDEX", "LAG", "ADDRESS"},
                       rows)
          + "term " + std::to_string(x.term()) + ", committed up to "
          + std::to_string(x.commit_index()) + ", as " + printable(x.node())
-         + " knows\n";
+         + " knows\n" + notes;
 }
 
 std::string render_products(const proto::ProductsReply& x) {

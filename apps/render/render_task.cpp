@@ -67,6 +67,8 @@ void add_checkpoint(page& out, const proto::Task& x, unix_ms now) {
                             + std::to_string(saved.attempt()));
   if (!x.checkpoint_refused().empty())
     out.add("checkpoint", "the last was refused: " + x.checkpoint_refused());
+  if (!x.checkpoint_upload().empty())
+    out.add("checkpoint", x.checkpoint_upload());
 }
 
 std::string span_text(uint64_t ms) {

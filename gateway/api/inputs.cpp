@@ -28,12 +28,15 @@ namespace {
 class store_stream : public stream {
 public:
   /// @pre *xs* is not empty.
-  explicit store_stream(std::vector<proto::Request> xs) {
+  store_stream(std::vector<proto::Request> xs, std::string product)
+    : product_(std::move(product)) {
     send(std::move(xs));
   }
 
   proto::Request next() final {
-    return requests_.back();
+    auto out = requests_.back();
+    out.mutable_store_files()->mutable_uploader()->set_product(product_);
+    return out;
   }
 
   step on_reply(const proto::Reply& x) final {
@@ -58,6 +61,8 @@ protected:
   proto::StoredInput answer_;
 
 private:
+  std::string product_;
+
   /// The next one is at the back.
   std::vector<proto::Request> requests_;
 };
@@ -65,8 +70,9 @@ private:
 /// Asks for the chunks of some files, and stores their tree if all are there.
 class input_stream : public store_stream {
 public:
-  input_stream(manifest files, bool only_checks)
-    : store_stream(touch_requests(only_checks ? ids{} : chunks_of(files))),
+  input_stream(manifest files, bool only_checks, std::string product)
+    : store_stream(touch_requests(only_checks ? ids{} : chunks_of(files)),
+                   std::move(product)),
       files_(std::move(files)),
       only_checks_(only_checks) {
     // nop
@@ -100,6 +106,11 @@ private:
   bool only_checks_;
 };
 
+/// The store checks the name.
+std::string charged_product(const call& x) {
+  return std::string{x.parameter("product").value_or("")};
+}
+
 result<stream_ptr> open_input(const call& x) {
   proto::InputFiles body;
   if (auto read = from_json(x.body, body); !read)
@@ -109,8 +120,8 @@ result<stream_ptr> open_input(const call& x) {
   auto files = check ? read_input_files(body, !check.value()) : check.error();
   if (!files)
     return files.error();
-  return stream_ptr{
-    std::make_unique<input_stream>(std::move(files.value()), check.value())};
+  return stream_ptr{std::make_unique<input_stream>(
+    std::move(files.value()), check.value(), charged_product(x))};
 }
 
 /// Reads a body without blanks and escapes, several times faster than
@@ -148,8 +159,8 @@ result<stream_ptr> open_chunks(const call& x) {
   std::vector<proto::FileObject> chunks;
   for (auto& data : *body.mutable_chunks())
     chunks.push_back(make_object(object_kind::chunk, std::move(data)));
-  return stream_ptr{
-    std::make_unique<store_stream>(store_requests(std::move(chunks), true))};
+  return stream_ptr{std::make_unique<store_stream>(
+    store_requests(std::move(chunks), true), charged_product(x))};
 }
 
 } // namespace
@@ -159,8 +170,10 @@ void add_input_routes(std::vector<route>& xs) {
     return xs.emplace_back(route{
       "POST", path, operation, {}, body_use::required, serve, proto::OPERATOR});
   };
-  add("/v1/inputs", "storeInput", {open_input}).parameters = {{"check"}};
-  add("/v1/inputs/chunks", "storeChunks", {open_chunks});
+  add("/v1/inputs", "storeInput", {open_input}).parameters
+    = {{"check"}, {"product"}};
+  add("/v1/inputs/chunks", "storeChunks", {open_chunks}).parameters
+    = {{"product"}};
 }
 
 } // namespace coppice::api

@@ -365,6 +365,27 @@ void add_instances(metrics_page& out, const cluster_numbers& cluster) {
     add_memory(out, xs, *cluster.memory);
 }
 
+// -- files --------------------------------------------------------------------
+
+size_t add_file_store(metrics_page& out, const proto::FilesHead& all,
+                      size_t most) {
+  out.family("coppice_files_bytes", "gauge", "Size of the stored files.");
+  out.add(metric_label("place", "managers"), sample_of(all.own_bytes()));
+  out.add(metric_label("place", "buckets"), sample_of(all.bucket_bytes()));
+  if (all.max_own_bytes() > 0)
+    out.single("coppice_files_limit_bytes", "gauge",
+               "The most that the managers store (files.max_total).",
+               sample_of(all.max_own_bytes()));
+  std::vector<labelled<proto::FilesHead::Product>> xs;
+  for (auto& x : all.products())
+    xs.push_back({metric_label("product", x.name()), &x});
+  auto left_out = keep_first(xs, most, [](auto& x) { return ~x.of->bytes(); });
+  add_gauges(out, xs, "coppice_files_product_bytes",
+             "Size of the files that a product has stored.",
+             [](auto& x) { return sample_of(x.of->bytes()); });
+  return left_out;
+}
+
 // -- regenerations ------------------------------------------------------------
 
 void add_regenerations(metrics_page& out, const proto::RegenerationsReply& x) {
@@ -409,6 +430,8 @@ std::string render_cluster(const cluster_numbers& x, size_t most) {
     left_out["triggers"] = add_triggers(out, *x.triggers, most);
   if (x.services)
     add_instances(out, x);
+  if (x.files)
+    left_out["files"] = add_file_store(out, *x.files, most);
   if (x.regenerations)
     add_regenerations(out, *x.regenerations);
   out.family("coppice_cluster_left_out", "gauge",

@@ -47,6 +47,9 @@ void cluster_reading::take(proto::Reply said) {
     case proto::Reply::kRegenerations:
       numbers_.regenerations = std::move(*said.mutable_regenerations());
       return;
+    case proto::Reply::kReadFiles:
+      numbers_.files = said.read_files().head();
+      return;
     default:
       return;
   }
@@ -69,6 +72,10 @@ void cluster_reading::ask_leaders(const proto::ShardsReply& x) {
   memory.set_points(1);
   if (std::ranges::all_of(x.shards(), is_led))
     next_.emplace_back().mutable_counts()->set_by_product(true);
+  auto files = std::ranges::find(x.shards(), std::string{files_group},
+                                 &proto::Shard::group);
+  if (files != x.shards().end() && is_led(*files))
+    next_.emplace_back().mutable_read_files();
 }
 
 void cluster_reading::take_triggers(proto::TriggersReply& page) {

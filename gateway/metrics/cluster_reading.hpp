@@ -25,6 +25,8 @@ struct cluster_numbers {
   /// The latest memory of each instance.
   std::optional<proto::HistoryReply> memory;
   std::optional<proto::RegenerationsReply> regenerations;
+
+  std::optional<proto::FilesHead> files;
 };
 
 /// Collects the numbers of a cluster. Pure: it says what to ask, and the caller

@@ -124,7 +124,7 @@ struct limit_option {
   void (*set)(proto::ProductLimits&, uint64_t);
 };
 
-constexpr std::array<limit_option, 4> limit_options{{
+constexpr std::array<limit_option, 5> limit_options{{
   {"share", "its weight among products that wait (default 1)", 1,
    [](auto& x, auto n) { x.set_share(static_cast<uint32_t>(n)); }},
   {"max-slots", "the most slots that it may hold, or none", 0,
@@ -133,6 +133,8 @@ constexpr std::array<limit_option, 4> limit_options{{
    [](auto& x, auto n) { x.set_max_ram_bytes(n); }},
   {"max-gpus", "the most GPUs that it may hold, or none", 0,
    [](auto& x, auto n) { x.set_max_gpus(static_cast<uint32_t>(n)); }},
+  {"max-files", "the most that it may have in the store of files, or none",
+   std::nullopt, [](auto& x, auto n) { x.set_max_file_bytes(n); }},
 }};
 
 void declare_limits(po::options_description& x) {
@@ -162,8 +164,10 @@ result<proto::LimitsChange> read_limits(const arguments& args) {
 exit_code set_limits(context& ctx, const proto::Request& request) {
   proto::Reply reply;
   auto code = exit_code::success;
-  if (!ctx.expect_format({sharing_format, "shares"}, code)
-      || !ctx.ask(request, reply, code))
+  auto need = limits_files(request.limits().change())
+                ? format_need{chunks_format, "--max-files"}
+                : format_need{sharing_format, "shares"};
+  if (!ctx.expect_format(need, code) || !ctx.ask(request, reply, code))
     return code;
   proto::LimitsChange all;
   *all.mutable_set() = reply.bind().product().limits();
@@ -178,8 +182,8 @@ result<action> prepare_product(const arguments& args) {
     return change.error();
   auto sets = !args.words.empty() && args.words[0] == "set";
   if (sets != (change.value().ByteSizeLong() > 0))
-    return usage_error(
-      "'set PRODUCT' goes with --share, --max-slots, --max-ram or --max-gpus");
+    return usage_error("'set PRODUCT' goes with --share, --max-slots, "
+                       "--max-ram, --max-gpus or --max-files");
   if (!sets)
     return prepare_bind(args);
   if (auto okay = expect_words(args, 2, 2, "the product"); !okay)

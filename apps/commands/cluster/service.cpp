@@ -109,7 +109,7 @@ result<action> prepare_apply(const std::string& file, bool waits,
     }
     for (auto& x : xs) {
       auto task = task_options_of(x);
-      if (auto code = inputs->store(ctx, task, base);
+      if (auto code = inputs->store(ctx, task, base, "");
           code != exit_code::success)
         return code;
       set_task_options(task, x);

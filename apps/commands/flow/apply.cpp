@@ -9,6 +9,7 @@
 #include "config/definitions/toml_limits.hpp"
 #include "config/definitions/user_input.hpp"
 #include "runtime/spec/option_fields.hpp"
+#include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/trigger/definition_review.hpp"
 #include "runtime/trigger/trigger_circles.hpp"
@@ -53,21 +54,25 @@ std::filesystem::path folder_of_file(const std::string& file) {
   return base.empty() ? "." : base;
 }
 
-/// Calls *fun* for each task with files, with the folder of its definition,
-/// until it returns false.
+/// Calls *fun* for each task with files, with the folder and the product of its
+/// definition, until it returns false.
 template <class F>
 bool for_each_with_files(apply_order& x, F fun) {
-  auto visit = [&](proto::TaskSpec& task, const std::string& file) {
-    return fun(task, folder_of_file(file));
-  };
+  auto visit
+    = [&](proto::TaskSpec& task, const std::string& name, const auto& files) {
+        auto slash = name.find('/');
+        return fun(task, folder_of_file(files.at(name)),
+                   slash == name.npos ? std::string{default_product}
+                                      : name.substr(0, slash));
+      };
   for (auto& flow : *x.all.mutable_put())
     for (auto& job : *flow.mutable_jobs())
       if (uses_files(job.task())
-          && !visit(*job.mutable_task(), x.flow_files.at(flow.name())))
+          && !visit(*job.mutable_task(), flow.name(), x.flow_files))
         return false;
   for (auto& trigger : *x.all.mutable_put_triggers())
     if (uses_files(trigger.task())
-        && !visit(*trigger.mutable_task(), x.other_files.at(trigger.name())))
+        && !visit(*trigger.mutable_task(), trigger.name(), x.other_files))
       return false;
   return true;
 }
@@ -249,10 +254,11 @@ exit_code apply_all(context& ctx, apply_order order) {
     return exit_code::usage;
   known_definitions known;
   auto code = exit_code::success;
-  if (!for_each_with_files(order, [&](auto& task, const auto& base) {
-        code = inputs.store(ctx, task, base);
-        return code == exit_code::success;
-      }))
+  if (!for_each_with_files(
+        order, [&](auto& task, const auto& base, const auto& product) {
+          code = inputs.store(ctx, task, base, product);
+          return code == exit_code::success;
+        }))
     return code;
   if (!ctx.expect_format(format_needed_by(all), code))
     return code;

@@ -5,6 +5,7 @@
 
 #include "apps/render/json.hpp"
 #include "runtime/json/json_cutter.hpp"
+#include "runtime/spec/spec_check.hpp"
 #include "runtime/text/text_decoder.hpp"
 
 #include <algorithm>
@@ -78,7 +79,8 @@ void bulk_submit::add(size_t line, const std::string& text) {
     ctx_.complain(line_range(line, line) + spec.error().message);
     return;
   }
-  if (inputs_.store(ctx_, spec.value(), ".") != exit_code::success) {
+  if (inputs_.store(ctx_, spec.value(), ".", effective_product(spec.value()))
+      != exit_code::success) {
     ++refused_;
     return;
   }

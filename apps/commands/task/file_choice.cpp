@@ -89,6 +89,10 @@ result<file_choice> choose_files(context& ctx, const file_access& how,
   if (!found)
     return found.error();
   auto& x = found.value();
+  if (x.is_removed && x.files.empty())
+    return error{ec::not_found, "the outputs of " + what.id + " were removed"};
+  if (x.is_removed)
+    ctx.complain("warning: the outputs of some parts were removed");
   if (x.is_missed)
     return error{ec::not_found,
                  "no output of " + what.id + " matches " + quote(what.pattern)};

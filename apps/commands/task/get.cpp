@@ -9,6 +9,7 @@
 #include "apps/cli/file_transfer.hpp"
 #include "apps/cli/job_names.hpp"
 #include "apps/commands/task/file_choice.hpp"
+#include "apps/commands/task/store_usage.hpp"
 #include "apps/render/json.hpp"
 #include "apps/render/text.hpp"
 #include "files/file_scan.hpp"
@@ -115,21 +116,6 @@ result<> write_files(context& ctx, const file_access& how,
   return done ? to.value().sync() : done;
 }
 
-exit_code show_store(context& ctx, bool json) {
-  proto::Request request;
-  request.mutable_read_files();
-  proto::Reply reply;
-  if (auto code = exit_code::success; !ctx.ask(std::move(request), reply, code))
-    return code;
-  auto& x = reply.read_files().head();
-  if (json)
-    ctx.out << to_json(x) << '\n';
-  else
-    ctx.out << render_bytes(x.own_bytes()) << " on the managers, "
-            << render_bytes(x.bucket_bytes()) << " in buckets\n";
-  return exit_code::success;
-}
-
 result<get_order> read_get_order(const arguments& args) {
   if (auto okay = expect_words(args, 1, 2, "a task id"); !okay)
     return okay.error();
@@ -153,7 +139,20 @@ result<get_order> read_get_order(const arguments& args) {
   return out;
 }
 
+result<action> prepare_removal(const arguments& args) {
+  if (args.words.size() != 1 || args.has("attempt"))
+    return usage_error("--remove takes a task id, and frees all its outputs");
+  if (auto okay = expect_task_id(args.words[0]); !okay)
+    return okay.error();
+  return with_tasks({args.words[0]},
+                    [json = args.has("json")](context& ctx, auto& ids) {
+                      return free_outputs(ctx, ids[0], json);
+                    });
+}
+
 result<action> prepare_files(const arguments& args) {
+  if (args.has("remove"))
+    return prepare_removal(args);
   if (args.words.empty() && !args.has("attempt"))
     return action{[json = args.has("json")](context& ctx) {
       return show_store(ctx, json);
@@ -209,7 +208,8 @@ void declare_attempt(boost::program_options::options_description& x) {
 
 void declare_files(boost::program_options::options_description& x) {
   declare_attempt(x);
-  x.add_options()("json", "print a JSON object for each file");
+  x.add_options()("json", "print a JSON object for each file")(
+    "remove", "delete all outputs of the task, once it and its run have ended");
 }
 
 void declare_get(boost::program_options::options_description& x) {
@@ -251,12 +251,12 @@ exit_code get_outputs(context& ctx, const get_order& what) {
 
 const command files_command_info{
   .name = "files",
-  .brief = "list the output files of a task",
+  .brief = "list or remove the output files of a task",
   .synopsis = "[options] [ID [PATH]]",
   .text
   = "Those of a distributed job or a run are in a folder for each piece or\n"
     "job that has succeeded. PATH selects a file or folder, and may have\n"
-    "wildcards. Without an id, it prints the size of all stored files.\n"
+    "wildcards. Without an id, it prints how much each product has stored.\n"
     "\n"
     "Example: coppice files 1.1.42/work '*.csv'\n",
   .declare = declare_files,

@@ -12,6 +12,7 @@
 #include "apps/render/render.hpp"
 #include "runtime/files/file_paths.hpp"
 #include "runtime/flow/task_warnings.hpp"
+#include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/task_resources.hpp"
 
 #include <algorithm>
@@ -119,7 +120,8 @@ bool submit_run(context& ctx, run_order what, proto::SubmitReply::Item& item,
 }
 
 exit_code send_files(context& ctx, run_order& what) {
-  return local_inputs{what.quiet}.store(ctx, what.spec, ".");
+  return local_inputs{what.quiet}.store(ctx, what.spec, ".",
+                                        effective_product(what.spec));
 }
 
 exit_code follow_to_end(context& ctx, const run_order& what, std::string& id) {

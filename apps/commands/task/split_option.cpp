@@ -9,6 +9,7 @@
 #include "files/tree_writer.hpp"
 #include "runtime/os/unique_fd.hpp"
 #include "runtime/spec/item_list.hpp"
+#include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/split_spec.hpp"
 #include "runtime/text/utf8.hpp"
 #include "storage/tables/formats.hpp"
@@ -46,7 +47,7 @@ exit_code store_long_list(context& ctx, proto::TaskSpec& spec) {
   if (auto code = exit_code::success;
       !ctx.expect_format({files_format, "so many items"}, code))
     return code;
-  file_transfer transfer{ctx, ""};
+  file_transfer transfer{ctx, "", effective_product(spec)};
   auto done = check_items(spec.split());
   if (done)
     done = store_items(transfer.access(), *spec.mutable_split());

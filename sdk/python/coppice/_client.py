@@ -70,7 +70,7 @@ class Client:
         spec = copy.deepcopy(spec)
         if self._product and not spec.get("product"):
             spec["product"] = self._product
-        store_inputs(self._gateways, spec.get("exec", {}))
+        store_inputs(self._gateways, spec)
         return self.task(self._once(target("tasks"), spec, spec.pop("idempotencyKey", None))["id"])
 
     def start(self, flow: str, parameters: Mapping[str, object] | None = None, *, key: str | None = None) -> Task:

@@ -42,6 +42,7 @@ class TaskOptions(KindOptions, total=False):
 
 class CommandOptions(TaskOptions, total=False):
     input: AnyPath | Iterable[AnyPath] | None
+    readonly_input: AnyPath | Iterable[AnyPath] | None
     output: AnyPath | Iterable[AnyPath] | None
     exclude: str | Iterable[str] | None
     exclude_from: AnyPath | Iterable[AnyPath] | None
@@ -95,6 +96,7 @@ FIELDS: dict[str, tuple[str, Callable[[Any], object]]] = {
     "delay": ("delay", duration),
     "at": ("notBefore", lambda x: datetime.astimezone(x, timezone.utc).isoformat()),
     "input": ("exec.files.inputs", lambda xs: [{"path": x} for x in words(xs)]),
+    "readonly_input": ("exec.files.inputs", lambda xs: [{"path": x, "isReadonly": True} for x in words(xs)]),
     "output": ("exec.files.outputs", words),
     "exclude": ("exec.files.excludes", words),
     "exclude_from": ("exec.files.excludeFrom", words),
@@ -133,7 +135,7 @@ def fields_of(options: Mapping[str, object], allowed: Collection[str]) -> Json:
         for parent in parents:
             place = place.setdefault(parent, {})
         try:
-            place[last] = convert(value)
+            place[last] = place[last] + convert(value) if last in place else convert(value)  # Both kinds of input.
         except (TypeError, ValueError) as why:
             raise (TypeError if isinstance(why, TypeError) else ValueError)(f"{name}: {why}") from None
     return complete(spec)

@@ -50,13 +50,13 @@ def batches(places: list[Place]) -> Iterator[list[Place]]:
         yield batch
 
 
-def send_batches(gateways: Gateways, places: list[Place]) -> None:
+def send_batches(gateways: Gateways, product: str, places: list[Place]) -> None:
     """Sends for up to TOUCH_SECONDS. While the link is quick, a second thread helps."""
     def work() -> None:
         try:
             while not failures and time.monotonic() < until and (batch := next(pending, None)):
                 began, texts = time.monotonic(), b'","'.join(base64.b64encode(read_chunk(*x)) for x in batch)
-                gateways.ask(target("inputs", "chunks"), b'{"chunks":["' + texts + b'"]}')
+                gateways.ask(target("inputs", "chunks", product=product), b'{"chunks":["' + texts + b'"]}')
                 if not helper.ident and time.monotonic() - began < 1:
                     with contextlib.suppress(RuntimeError):  # No thread starts while the program ends.
                         helper.start()
@@ -82,9 +82,9 @@ class Input:
         self.files = [x.entry() for x in self.found]
         self.places: dict[str, Place] = {}
 
-    def offer(self, check: bool = False) -> Json:
+    def offer(self, product: str, check: bool = False) -> Json:
         try:
-            return self.gateways.ask(target("inputs", check=check), {"files": self.files})
+            return self.gateways.ask(target("inputs", check=check, product=product), {"files": self.files})
         except Refused as why:
             raise Refused(f"input {self.path!r}: {why}", why.code) from None
 
@@ -96,8 +96,13 @@ class Input:
                 self.places[digest] = x, offset
 
 
-def store_inputs(gateways: Gateways, command: Json) -> list[Input]:
-    """Adds the tree to each input of an ExecPayload, and to the files of its environment."""
+def product_of(task: Json) -> str:
+    return str(task.get("product") or "default")
+
+
+def store_inputs(gateways: Gateways, task: Json) -> list[Input]:
+    """Adds the tree to each input of a TaskSpec, and to the files of its environment."""
+    command, product = task.get("exec", {}), product_of(task)
     files, runs_in = command.get("files", {}), command.get("runsIn", {})
     named = [*files.get("inputs", []), *runs_in.get("inputs", []), runs_in.get("setup"), runs_in.get("archive")]
     wanted = [x for x in named if x and "tree" not in x]
@@ -107,22 +112,22 @@ def store_inputs(gateways: Gateways, command: Json) -> list[Input]:
     inputs = [Input(gateways, x["path"], walk(x["path"], some, sieve)) for x, some in zip(wanted, sources)]
     sieve.warn()
     for x in inputs:
-        x.offer(check=True)
+        x.offer(product, check=True)
     for x in inputs:
         x.add_hashes()
-    for spec, tree in zip(wanted, send_chunks(gateways, inputs)):
+    for spec, tree in zip(wanted, send_chunks(gateways, product, inputs)):
         spec["tree"] = tree
     return inputs
 
 
-def send_chunks(gateways: Gateways, inputs: list[Input]) -> list[str]:
+def send_chunks(gateways: Gateways, product: str, inputs: list[Input]) -> list[str]:
     """Returns the trees, once nothing is missing."""
     counts: list[int] = []
     while len(counts) < 4 or min(counts[-3:]) < min(counts[:-3]):
-        answers = [x.offer() for x in inputs]
+        answers = [x.offer(product) for x in inputs]
         missing = {digest: x.places[digest] for x, said in zip(inputs, answers) for digest in said.get("missing", [])}
         if not missing:
             return [x["tree"] for x in answers]
         counts.append(len(missing))
-        send_batches(gateways, list(missing.values()))
+        send_batches(gateways, product, list(missing.values()))
     raise Error("the inputs do not stay in the store: they keep changing, or files.grace is too short")

@@ -24,7 +24,7 @@ from .._gateways import target
 from .._options import command_spec
 from .._scan import Found
 from .._task import Task
-from .._upload import Input, send_chunks, store_inputs
+from .._upload import Input, product_of, send_chunks, store_inputs
 from .._values import Json
 from . import remote
 from .call import Call
@@ -69,7 +69,7 @@ class Sender:
         """Sends what all calls have in common."""
         spec, command = copy.deepcopy(self.given), self.given["exec"]
         files = [sorted((y["path"], y.get("chunks"), y.get("target")) for y in x.files)
-                 for x in store_inputs(self.gateways, spec["exec"])]
+                 for x in store_inputs(self.gateways, spec)]
         settings = [command.get(x) for x in ("argv", "runsIn", "secrets")], sorted(command.get("env", {}).items())
         basis = hashlib.sha256(ascii((files, settings)).encode()).hexdigest()
         if self.basis not in ("", basis):
@@ -81,7 +81,7 @@ class Sender:
     def store(self, files: Mapping[str, str | Path]) -> Json:
         found = (Found(str(x), PurePosixPath(remote.HOME, name), os.stat(x)) for name, x in files.items())
         (some := Input(self.gateways, "the arguments", found)).add_hashes()
-        return {"path": remote.HOME, "tree": send_chunks(self.gateways, [some])[0]}
+        return {"path": remote.HOME, "tree": send_chunks(self.gateways, product_of(self.given), [some])[0]}
 
     def inputs_for(self, blobs: set[Blob]) -> list[Json]:
         """The largest are inputs by themselves, so that each is read once."""
