@@ -1,0 +1,199 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// Managers crash, lose their disks and are replaced during uploads and
+// collection. COPPICE_SEEDS=N runs more seeds.
+
+#include "files/collector.hpp"
+#include "runtime/os/files.hpp"
+#include "tests/files/simulated_managers.hpp"
+#include "tests/support/seeds.hpp"
+
+#include <caf/test/unit_test.hpp>
+
+using namespace coppice;
+using namespace coppice::test;
+
+namespace {
+
+class chunk_world : public simulated_managers {
+public:
+  explicit chunk_world(uint32_t seed) {
+    rng.seed(seed);
+    loss = 25;
+    before = [this](auto&) -> result<> {
+      if (rng() % 3 == 0)
+        disturb();
+      return ok();
+    };
+  }
+
+  /// @returns Whether no acknowledged file was lost.
+  bool run(int steps) {
+    for (auto i = 0; i < steps; ++i) {
+      if (auto what = rng() % 8; what < 2)
+        upload();
+      else if (what == 2)
+        collect();
+      else
+        disturb();
+      if (!all_have_a_copy())
+        return false;
+    }
+    return true;
+  }
+
+  /// Lets everything settle, and checks that each manager has exactly the
+  /// chunks of the files in use.
+  void check_end() {
+    before = [](auto&) -> result<> { return ok(); };
+    for (auto round = 0; round < 8; ++round) {
+      for (auto& [id, x] : managers)
+        if (!is_up(id))
+          start(id);
+      review_members();
+      pass(60'000);
+      collect();
+      for (auto [id, votes] : members)
+        run_keeper(id);
+    }
+    demand(is_settled(), "all managers vote");
+    for (auto [id, votes] : members) {
+      size_t n = 0;
+      for (unsigned i = 0; i < chunk_subfolders; ++i)
+        n += managers.at(id).chunks->folder.list(i).size();
+      demand(n == kept_.size(),
+             "a manager has each chunk in use, and no other");
+    }
+    for (auto& [name, data] : kept_)
+      demand(unwrap(read_objects(worker_access(), {id_of(data)})).at(0) == data,
+             "a file is as it was stored");
+  }
+
+  int replacements = 0;
+  int uploads = 0;
+
+private:
+  static std::string id_of(const std::string& data) {
+    return object_id(object_kind::chunk, data);
+  }
+
+  /// Each file replaces an earlier one, which the collector then removes.
+  void upload() {
+    temp_folder folder;
+    auto data = std::to_string(rng());
+    data.resize(rng() % 4 == 0 ? 300'000 : 70'000, 'x');
+    write_text(folder.path() / "file", data);
+    auto stored = store_files(
+      worker_access(), unwrap(scan_files({{folder.path(), ""}}, {})).files);
+    if (!stored)
+      return;
+    proto::Command x;
+    auto& trigger = *x.mutable_definition()->add_put_triggers();
+    trigger.set_name("p/" + std::to_string(rng() % 8));
+    auto& files_of_task
+      = *trigger.mutable_task()->mutable_exec()->mutable_files();
+    files_of_task.add_inputs()->set_tree(stored.value().tree.id());
+    demand(!cluster.run(x).definition().has_error(), "the trigger is stored");
+    kept_[trigger.name()] = data;
+    ++uploads;
+  }
+
+  void collect() {
+    std::ignore = collect_files(worker_access());
+  }
+
+  uint64_t any_manager() {
+    return std::next(managers.begin(),
+                     static_cast<ptrdiff_t>(rng() % managers.size()))
+      ->first;
+  }
+
+  void disturb() {
+    auto id = any_manager();
+    switch (rng() % 12) {
+      case 0:
+        return crash(id);
+      case 1:
+        return pass(static_cast<int64_t>(rng() % 12'000));
+      case 2:
+        return replace(id);
+      case 3:
+      case 4:
+      case 5:
+        return review_members();
+      default:
+        return is_up(id) ? run_keeper(id) : start(id);
+    }
+  }
+
+  /// Returns whether `coppice managers` would show three voters and no other.
+  bool is_settled() const {
+    return members.size() == 3 && std::ranges::all_of(members, [this](auto& x) {
+             return x.votes && managers.contains(x.id)
+                    && std::ranges::count(removed, tag_of(x.id)) == 0;
+           });
+  }
+
+  void replace(uint64_t id) {
+    // A manager that has left is switched off for good.
+    std::erase_if(managers, [this](auto& x) {
+      return std::ranges::count(removed, tag_of(x.first)) > 0
+             && std::ranges::count(members, x.first, &member_record::id) == 0;
+    });
+    if (!is_settled() || managers.size() != 3 || !managers.contains(id))
+      return;
+    ++replacements;
+    auto way = rng() % 3;
+    if (way < 2)
+      lose_disk(id);
+    if (way > 0)
+      removed.push_back(tag_of(id));
+    add_disk(way == 0 ? tag_of(id) : ++last_tag_);
+  }
+
+  bool all_have_a_copy() {
+    return std::ranges::all_of(kept_, [this](auto& x) {
+      auto row = files.read(
+        [&](auto& view) { return get_object(view, id_of(x.second)); });
+      return row && !row->damaged()
+             && std::ranges::any_of(managers, [&](auto& y) {
+                  return chunk_folder{y.second.dir / chunks_folder_name}.has(
+                    *row);
+                });
+    });
+  }
+
+  /// The data of the files in use, by their triggers.
+  std::map<std::string, std::string> kept_;
+
+  uint32_t last_tag_ = 3;
+};
+
+} // namespace
+
+CAF_TEST(no acknowledged file is lost while managers are replaced) {
+  auto* more = std::getenv("COPPICE_SEEDS");
+  auto replacements = 0;
+  auto uploads = 0;
+  for (auto seed : seeds(more ? static_cast<uint32_t>(std::stoul(more)) : 4)) {
+    CAF_MESSAGE("seed " << seed);
+    chunk_world world{seed};
+    demand(world.run(300), "a file is lost with seed " + std::to_string(seed));
+    world.check_end();
+    replacements += world.replacements;
+    uploads += world.uploads;
+  }
+  CAF_MESSAGE(replacements << " replacements, " << uploads << " uploads");
+  CAF_CHECK(replays() || (replacements >= 10 && uploads >= 40));
+}
+
+CAF_TEST(the simulation loses files without the gate) {
+  auto is_lost = false;
+  for (uint32_t seed = 1; seed <= 20 && !is_lost; ++seed) {
+    chunk_world world{seed};
+    world.has_gate = false;
+    is_lost = !world.run(300);
+  }
+  CAF_CHECK(is_lost);
+}
