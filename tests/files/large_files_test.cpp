@@ -1,0 +1,275 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// Chunk files, the limits of the store, and transfers that are avoided.
+
+#include "files/attempt_files.hpp"
+#include "files/chunk_cache.hpp"
+#include "files/collector.hpp"
+#include "files/copies/readonly_inputs.hpp"
+#include "files/environments/environment_shelf.hpp"
+#include "files/output_removal.hpp"
+#include "files/resume_files.hpp"
+#include "files/task_outputs.hpp"
+#include "runtime/os/files.hpp"
+#include "runtime/os/folder_walk.hpp"
+#include "tests/files/simulated_managers.hpp"
+
+#include <caf/test/unit_test.hpp>
+
+using namespace coppice;
+using namespace coppice::test;
+
+namespace fs = std::filesystem;
+
+namespace {
+
+constexpr size_t mib = size_t{1} << 20;
+
+struct large_fixture : simulated_managers {
+  large_fixture() {
+    fs::create_directories(work);
+    how.cache = std::make_shared<chunk_cache>(top / "cache", 64 * mib);
+    how.readonly_inputs = std::make_shared<environment_shelf>(
+      top / "inputs", environment_shelf::limits{});
+  }
+
+  ~large_fixture() {
+    remove_folder(top / "inputs");
+  }
+
+  result<stored_files> store_as(const file_access& who, const fs::path& path) {
+    return store_files(who,
+                       unwrap(scan_files({{path, path.filename()}}, {})).files);
+  }
+
+  result<stored_files> store_text(const std::string& text) {
+    write_text(top / "file", text);
+    return store_as(how, top / "file");
+  }
+
+  result<> store_output(const char* name) {
+    proto::TaskFiles named;
+    named.add_outputs(name);
+    std::vector<std::string> warnings;
+    return store_outputs(how, at, named, warnings);
+  }
+
+  /// Returns the place of a new attempt with these inputs.
+  result<attempt_place> start_with(const std::string& readonly,
+                                   const std::string& ordinary = "") {
+    auto dir = top / ("attempt-" + std::to_string(++attempts));
+    attempt_place out{at.key, dir, dir / "work", {}, 0, {}, top / "inputs"};
+    proto::TaskSpec spec;
+    for (auto& tree : {readonly, ordinary})
+      if (!tree.empty()) {
+        auto& input = *spec.mutable_exec()->mutable_files()->add_inputs();
+        input.set_path("data");
+        input.set_tree(tree);
+        input.set_is_readonly(tree == readonly);
+      }
+    auto done = fetch_inputs(how, out, spec);
+    return done ? result<attempt_place>{out} : done.error();
+  }
+
+  /// Returns whether a tree is still there after this long without a use.
+  bool outlasts(const std::string& tree, int64_t ms) {
+    unwrap(collect_files(how));
+    pass(ms);
+    unwrap(collect_files(how));
+    return read_manifests(access(), {tree}).has_value();
+  }
+
+  temp_folder folder;
+  fs::path top = folder.path();
+  fs::path work = top / "attempt/work";
+  proto::TaskRef task = shard.leased_task();
+  attempt_place at{{machine::key(task), 1}, work.parent_path(), work, {}};
+  file_access how = worker_access();
+  int attempts = 0;
+};
+
+} // namespace
+
+CAF_TEST_FIXTURE_SCOPE(large_files_tests, large_fixture)
+
+CAF_TEST(only chunks above 64 KiB leave the tables) {
+  for (auto size : {small_chunk_bytes, small_chunk_bytes + 1}) {
+    const std::string text(size, 'x');
+    auto id = object_id(object_kind::chunk, text);
+    unwrap(store_text(text));
+    auto in_tables = files.read(
+      [&](auto& view) { return get_object_data(view, id).size(); });
+    CAF_CHECK_EQUAL(in_tables, size == small_chunk_bytes ? size : 0);
+    CAF_CHECK(unwrap(read_objects(worker_access(), {id})).at(0) == text);
+  }
+}
+
+CAF_TEST(a client gives an input the same id before and after an upgrade) {
+  write_text(top / "file", std::string(mib, 'x'));
+  memory_cluster older;
+  auto client = worker_access();
+  client.is_node = false;
+  CAF_CHECK_EQUAL(unwrap(store_as(client, top / "file")).tree.id(),
+                  unwrap(store_as(older.access(), top / "file")).tree.id());
+}
+
+CAF_TEST(limits follow the disk but never fall below those of the log) {
+  constexpr uint64_t gib = uint64_t{1} << 30;
+  set_limits(policy, {}, 1'000 * gib);
+  CAF_CHECK(policy.max_own_bytes == 500 * gib
+            && policy.max_tree_bytes == 500 * gib);
+  set_limits(policy, {}, gib);
+  CAF_CHECK(policy.max_own_bytes == 10 * gib);
+  set_limits(policy, {gib, 2 * gib}, 1'000 * gib);
+  CAF_CHECK(policy.max_own_bytes == 2 * gib && policy.max_tree_bytes == gib);
+  CAF_CHECK(warn_of_full_store(gib * 3 / 2, policy).empty());
+  CAF_CHECK(!warn_of_full_store(gib * 7 / 4, policy).empty());
+}
+
+CAF_TEST(a cap stops only its product) {
+  how.uploader.set_product("lab");
+  how.uploader.set_max_bytes(150'000);
+  CAF_CHECK(store_text(std::string(100'000, 'a')));
+  auto refused = store_text(std::string(100'000, 'b'));
+  CAF_CHECK(!refused
+            && refused.error().message.find("product lab")
+                 != std::string::npos);
+  how.uploader.Clear();
+  CAF_CHECK(store_text(std::string(100'000, 'b')));
+}
+
+CAF_TEST(a superseded checkpoint goes within minutes unless a backup has it) {
+  policy.grace = std::chrono::days{7};
+  how.uploader.set_is_checkpoint(true);
+  auto in_backup = unwrap(store_text("first")).tree.id();
+  pass(1);
+  proto::Request hold;
+  hold.mutable_sweep_files()->mutable_change()->set_backup(true);
+  unwrap(answer(hold));
+  pass(1);
+  auto later = unwrap(store_text("second")).tree.id();
+  how.uploader.Clear();
+  auto input = unwrap(store_text("third")).tree.id();
+  CAF_CHECK(!outlasts(later, 300'000));
+  CAF_CHECK(outlasts(in_backup, 300'000) && outlasts(input, 300'000));
+}
+
+CAF_TEST(outputs can be removed once the task has ended) {
+  write_text(work / "out", std::string(100'000, 'x'));
+  unwrap(store_output("out"));
+  auto id = to_string(at.key.task);
+  auto remove = [&](const proto::Request& x) -> result<proto::Reply> {
+    return x.has_remove_outputs() ? reply_for_files(
+             shard.run(unwrap(command_for_files(x, policy))), policy)
+                                  : answer(x);
+  };
+  proto::Request early;
+  early.mutable_remove_outputs()->set_id(id);
+  CAF_CHECK(remove(early).error().code == ec::conflict);
+  shard.finish(task, 1, proto::SUCCEEDED);
+  auto client = access();
+  client.ask = [&](auto xs) { return std::vector{unwrap(remove(xs.at(0)))}; };
+  CAF_CHECK_EQUAL(unwrap(remove_outputs(client, id)).bytes(), 100'000u);
+  CAF_CHECK(unwrap(read_outputs(access(), id, "")).is_removed);
+  outlasts("", 60'000);
+  CAF_CHECK_EQUAL(stored_bytes(), 0u);
+}
+
+CAF_TEST(many small files are stored in the order of their rows) {
+  for (auto i = 0; i < 5'000; ++i)
+    write_text(top / "many" / std::to_string(i), std::to_string(i));
+  std::vector<std::string> ids;
+  before = [&](const proto::Request& x) -> result<> {
+    for (auto& y : x.store_files().objects())
+      if (is_object_id(y.id(), object_kind::chunk))
+        ids.push_back(y.id());
+    return ok();
+  };
+  auto tree = unwrap(store_as(how, top / "many")).tree.id();
+  CAF_CHECK(ids.size() == 5'000 && std::ranges::is_sorted(ids));
+  auto all = unwrap(read_manifests(how, {tree})).front();
+  CAF_CHECK_EQUAL(find_entry(all, "many/42")->chunks(0),
+                  object_id(object_kind::chunk, "42"));
+}
+
+CAF_TEST(a worker keeps what it has stored) {
+  write_text(work / "out", std::string(2 * mib, 'x'));
+  unwrap(store_output("out"));
+  CAF_CHECK(
+    how.cache->get(object_id(object_kind::chunk, std::string(2 * mib, 'x'))));
+  CAF_CHECK(how.cache->recent->list().bytes().contains(
+    key_of_files(to_string(at.key.task))));
+}
+
+CAF_TEST(only the end of a growing file is copied) {
+  proto::TaskFiles named;
+  named.add_resume("log");
+  resume_files saver{at, named};
+  std::string text(4 * mib + 10, 'a');
+  // Returns the bytes that the last copy takes on the disk.
+  auto save = [&] {
+    write_text(work / "log", text);
+    uint64_t copied = 0;
+    auto tree = unwrap(saver.save_running(how, [&](bool) {
+      if (struct stat facts{};
+          ::stat((top / "attempt-copy/0").c_str(), &facts) == 0)
+        copied = static_cast<uint64_t>(facts.st_blocks) * 512;
+    }));
+    unwrap(fetch(tree.value().id(), top / "out", how));
+    CAF_CHECK(unwrap(read_file(top / "out/work/log")) == text);
+    return copied;
+  };
+  save();
+  text += "more";
+  auto of_growth = save();
+  // Where the copy shares its blocks, they all count.
+  CAF_CHECK(of_growth < mib || of_growth >= text.size());
+  CAF_MESSAGE("the copy took " << of_growth << " bytes");
+  text[0] = 'b';
+  text += "more";
+  save();
+  text += "more";
+  CAF_CHECK_GREATER(save(), 4 * mib);
+}
+
+CAF_TEST(tasks share one copy of a read - only input) {
+  write_text(top / "data/sub/a", "text");
+  auto tree = unwrap(store_as(how, top / "data")).tree.id();
+  auto first = unwrap(start_with(tree));
+  auto second = unwrap(start_with(tree));
+  auto file = first.working_folder / "data/sub/a";
+  CAF_CHECK(fs::equivalent(file, second.working_folder / "data/sub/a"));
+  CAF_CHECK(fs::status(file).permissions() == fs::perms{0444});
+  CAF_CHECK(check_readonly_inputs(first));
+  auto scan
+    = unwrap(scan_files({{first.working_folder, ""}}, rules_for(first)));
+  CAF_CHECK(scan.files.empty());
+  CAF_MESSAGE("a change fails those who have used it, and no later task");
+  fs::permissions(file, fs::perms::owner_all);
+  write_text(file, "spoilt");
+  auto third = unwrap(start_with(tree));
+  CAF_CHECK_EQUAL(unwrap(read_file(third.working_folder / "data/sub/a")),
+                  "text");
+  CAF_CHECK(check_readonly_inputs(third));
+  CAF_CHECK(is_changed_input(check_readonly_inputs(second).error()));
+}
+
+CAF_TEST(another input may repeat a read - only one but not change it) {
+  write_text(top / "data/a", "text");
+  auto shared = unwrap(store_as(how, top / "data")).tree.id();
+  write_text(top / "code", "code");
+  auto both
+    = unwrap(scan_files({{top / "data", "data"}, {top / "code", "code"}}, {}));
+  auto place = unwrap(
+    start_with(shared, unwrap(store_files(how, both.files)).tree.id()));
+  CAF_CHECK(fs::is_symlink(place.working_folder / "data")
+            && fs::exists(place.working_folder / "code"));
+  write_text(top / "data/b", "new");
+  auto refused
+    = start_with(shared, unwrap(store_as(how, top / "data")).tree.id());
+  CAF_CHECK(!refused
+            && refused.error().message.find("'data/b'") != std::string::npos);
+}
+
+CAF_TEST_FIXTURE_SCOPE_END()
