@@ -113,6 +113,8 @@ endforeach()
 foreach(store managers imitation)
   coppice_add_test(process.files_trial_${store} COMMAND trials/files_trial.py ${coppice} ${store})
 endforeach()
+coppice_add_test(process.large_files_trial
+  COMMAND trials/large_files_trial.py ${coppice} --megabytes 96 --replacements 3)
 # promtool is there if scripts/install-prometheus has run.
 coppice_add_test(process.monitoring_trial
   COMMAND trials/monitoring_trial.py ${coppice} "${PROJECT_SOURCE_DIR}/build/prometheus")

@@ -251,7 +251,24 @@ struct fixture : stored_data {
     }));
     CAF_CHECK_EQUAL(node.stop(), 0);
   }
+
+  /// The output of 1.1.1 and the read-only input of 1.1.3 are chunk files.
+  void check_format_22() {
+    start();
+    check_tasks(formats / "22/tasks.json", 3);
+    auto got = node.data().parent_path() / "got";
+    CAF_CHECK_EQUAL(coppice({"get", "1.1.1", "--to", got.string()}).code, 0);
+    CAF_CHECK_EQUAL(std::filesystem::file_size(got / "large"), 5'000'000u);
+    CAF_CHECK(coppice({"get", "1.1.2"}).err.ends_with("were removed\n"));
+    CAF_CHECK(says({"files"}, "lab      4.9 MiB  1.0 GiB"));
+    CAF_CHECK_EQUAL(coppice({"retry", "1.1.3"}).code, 0);
+    CAF_CHECK_EQUAL(coppice({"watch", "1.1.3"}).code, 0);
+    CAF_CHECK(says({"logs", "1.1.3"}, "shared"));
+    CAF_CHECK_EQUAL(node.stop(), 0);
+  }
 };
+
+constexpr int64_t format_22_at = 1'798'662'473;
 
 constexpr int64_t format_21_at = 1'798'593'233;
 
@@ -457,6 +474,18 @@ CAF_TEST(a backup of format 21 opens whole) {
   set_date(format_21_at);
   restore(formats / "21/backup.coppice.zst");
   check_format_21();
+}
+
+CAF_TEST(a data folder of format 22 opens whole) {
+  set_date(format_22_at);
+  unpack(formats / "22/data.tar.zst");
+  check_format_22();
+}
+
+CAF_TEST(a backup of format 22 opens whole) {
+  set_date(format_22_at);
+  restore(formats / "22/backup.coppice.zst");
+  check_format_22();
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

@@ -23,7 +23,7 @@ from clocked_cluster import eventually
 
 BLOCK = 4096
 FAULTS = ["flipped", "flipped", "zeroed", "halved", "emptied", "missing"]
-STORED = ["groups/*/tables/data.mdb", "groups/*/log/data.mdb", "groups/*/log/wal"]
+STORED = ["groups/*/tables/data.mdb", "groups/*/log/data.mdb", "groups/*/log/wal", "chunks/??/*"]
 OTHERS = ["VERSION", "member", "incarnation", "keeper.lock", "replicas/*", "view/*", "held/*",
           "groups/*/*/lock.mdb"]
 SCRUB_SECONDS = 6.5
@@ -39,7 +39,7 @@ class Fault:
         self.pattern = self.chance.choice(STORED if self.chance.random() < 0.8 else OTHERS)
         self.when = self.chance.choice(["killed", "stopped", "running"][:3 if self.pattern in STORED else 2])
         self.hits_leader = self.chance.random() < 0.5
-        self.file = None
+        self.file = self.before = None
 
     def __str__(self):
         return f"seed {self.seed}: {self.file} {self.kind} while {self.when}"
@@ -50,7 +50,7 @@ class Fault:
         return self.file.parent.parent.name if self.pattern.startswith("groups") else "cluster"
 
     def strike(self):
-        data = self.file.read_bytes()
+        data = self.before = self.file.read_bytes()
         if self.kind == "missing" or not data:
             return self.file.unlink()
         if self.kind in ("halved", "emptied"):
@@ -108,8 +108,10 @@ def try_three(cluster, fault):
     assert cluster.has_file(), "the file cannot be had"
     if "cannot be used" in node.log():
         eventually(cluster.regenerations, "a regeneration", pause=0.2)
+    elif fault.pattern.startswith("chunks"):
+        eventually(lambda: fault.file.exists() and fault.file.read_bytes() == fault.before, "the new chunk", pause=0.2)
     elif "damaged chunks" in node.log():
-        eventually(lambda: stored_cluster.has_all_chunks(fault.file), "the new chunk", pause=0.2)
+        eventually(lambda: stored_cluster.has_small_chunk(fault.file), "the new chunk", pause=0.2)
     eventually(cluster.is_whole, "three whole managers", pause=0.2)
     rows = cluster.regenerations()
     assert [(x["node"], x["outcome"]) for x in rows] in ([], [(node.name, "REGENERATED")]), rows

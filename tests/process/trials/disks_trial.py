@@ -16,7 +16,7 @@ import sys
 
 import s3_servers
 from clocked_cluster import eventually, free_ports
-from stored_cluster import BLOB, cluster, has_all_chunks
+from stored_cluster import BLOB, SMALL, cluster, has_small_chunk
 
 BINARY = sys.argv[1]
 
@@ -199,11 +199,15 @@ def chunk():
     with cluster(BINARY) as trial:
         trial.start()
         trial.fill()
-        file = trial.folder / trial.leader("files").name / "groups/files/tables/data.mdb"
-        eventually(lambda: has_all_chunks(file), "a flush")
-        rot(file, BLOB[:16], bytes(16))
+        data = trial.folder / trial.leader("files").name
+        file = data / "groups/files/tables/data.mdb"
+        eventually(lambda: has_small_chunk(file), "a flush")
+        rot(file, SMALL[:16], bytes(16))
+        large = next(x for x in data.glob("chunks/??/*") if x.stat().st_size == len(BLOB))
+        rot(large, BLOB[:16], bytes(16))
         assert trial.has_file()
-        eventually(lambda: has_all_chunks(file) and trial.is_whole(), "the new chunk", pause=0.2)
+        eventually(lambda: has_small_chunk(file) and large.read_bytes() == BLOB and trial.is_whole(), "the new chunks",
+                   pause=0.2)
         assert not trial.regenerations()
 
 

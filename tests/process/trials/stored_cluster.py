@@ -14,13 +14,13 @@ import tempfile
 
 from clocked_cluster import Node, eventually, free_ports
 
+# The managers keep one in files, and the other in their tables.
 BLOB = random.Random(0).randbytes(600_000)
-CHUNK = 256 << 10
+SMALL = random.Random(1).randbytes(60_000)
 
 
-def has_all_chunks(file):
-    data = file.read_bytes()
-    return all(BLOB[at:at + CHUNK] in data for at in range(0, len(BLOB), CHUNK))
+def has_small_chunk(file):
+    return SMALL in file.read_bytes()
 
 
 class Cluster:
@@ -71,13 +71,16 @@ class Cluster:
     def fill(self):
         self.submit(300)
         (self.folder / "blob").write_bytes(BLOB)
-        self.with_file = self.ask("run", "--wait", "--input=blob", "--output=copy", "--", "cp", "blob", "copy").strip()
+        (self.folder / "small").write_bytes(SMALL)
+        self.with_file = self.ask("run", "--wait", "--input=blob", "--input=small", "--output=copy", "--output=small",
+                                  "--", "cp", "blob", "copy").strip()
 
     def has_file(self):
         shutil.rmtree(self.folder / "got", ignore_errors=True)
         if self.run("get", self.with_file, "--to=got").returncode != 0:
             return False
         assert (self.folder / "got/copy").read_bytes() == BLOB, "the file has changed"
+        assert (self.folder / "got/small").read_bytes() == SMALL, "the small file has changed"
         return True
 
     def tasks_of(self, node):
