@@ -11,12 +11,14 @@ import random
 import time
 from collections.abc import Callable, Iterator
 
+from file_work import large_in_coppice, large_in_restic, large_in_rsync, small_in_coppice
 from processes import figures_of, free_port, idle_cost, output_of, seconds_of, server
 
 SLOTS = 4
 TASKS = 200_000
 STARTS = 100
 COMMANDS = 2_000
+LARGE_MIB = 1_024
 CALLS = {"tiny": 2_000, "pandas": 200, "array": 50, "call": 30}
 
 
@@ -94,6 +96,8 @@ def coppice(setup: Setup, name: str, binary: pathlib.Path, terms: str) -> System
         "results": commands("--", "/bin/sh", "-c", "coppice result {{piece}}"),
         "code": commands("--input=input", "--", "/bin/true", files=449, size=6_000_000),
         "data": commands("--input=input", "--", "/bin/true", files=1, size=200_000_000),
+        "large": lambda: large_in_coppice(binary, setup.count(LARGE_MIB) << 20),
+        "small": lambda: small_in_coppice(binary, 10 * setup.count(10_000)),
         "failover": driven("failover", 5), "idle": idle, **{x: functools.partial(calls, x) for x in CALLS}})
 
 
@@ -144,5 +148,10 @@ def peers(setup: Setup) -> list[System]:
         System("Dask", lambda: output_of("/usr/bin/python3", "-c", "import dask; print(dask.__version__)").strip(),
                "A local cluster of processes with one thread each; the array is scattered. Nothing is durable.",
                {x: functools.partial(map_in_python, setup, "dask", x) for x in CALLS}),
+        System("rsync", version_of("rsync"), "`rsync --fsync` to three local folders. Nothing is named by its hash.",
+               {"large": lambda: large_in_rsync(setup.count(LARGE_MIB) << 20)}),
+        System("restic", lambda: output_of("restic", "version").partition(" compiled")[0],
+               "Three local repositories, without compression. It also encrypts.",
+               {"large": lambda: large_in_restic(setup.count(LARGE_MIB) << 20)}),
         starter("xargs", setup.count(COMMANDS), "xargs", f"-P{SLOTS}", "-n1", "/bin/true"),
         starter("GNU parallel", setup.count(1_000), "parallel", f"-j{SLOTS}", "--ungroup", "/bin/true")]
