@@ -158,7 +158,9 @@ result<> gather_input(const file_access& how, proto::FileInput& x,
     return found.error();
   if (found.value().is_removed)
     return error{ec::invalid_argument,
-                 "the outputs of that job were removed; run the flow again"};
+                 "the outputs of that job were removed; to make them again: "
+                 "coppice retry RUN --from "
+                   + x.job()};
   // Only a list of pieces may be empty.
   if (auto& y = found.value();
       y.is_missed || (y.has_succeeded && !y.has_outputs && !y.has_pieces))

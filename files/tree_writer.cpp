@@ -9,6 +9,7 @@
 #include "runtime/files/file_object.hpp"
 #include "runtime/os/files.hpp"
 #include "runtime/os/unique_fd.hpp"
+#include "runtime/text/size_text.hpp"
 #include "runtime/text/spelling.hpp"
 
 #include <fcntl.h>
@@ -231,8 +232,13 @@ result<stored_files> store_files(const file_access& how,
     return order.error();
   chunk_cutter cutter{xs, std::move(order.value()), entries,
                       to.value().chunk_bytes(out.tree.bytes())};
-  if (auto okay = put_chunks(how, to.value(), cutter, out.tree.bytes()); !okay)
+  if (auto okay = put_chunks(how, to.value(), cutter, out.tree.bytes());
+      !okay) {
+    if (okay.error().code == ec::storage_failure)
+      okay.error().message
+        += " (these files have " + render_bytes(out.tree.bytes()) + ')';
     return okay.error();
+  }
   auto id = put_tree(to.value(), encode_tree(entries));
   if (!id)
     return id.error();

@@ -38,7 +38,8 @@ error about_input(const proto::ExecPayload& exec, const proto::FileInput& x,
   auto for_environment = files_of(exec.runs_in());
   std::string key = std::ranges::count(for_environment, &x) > 0
                       ? key_of_file(exec.runs_in(), x)
-                      : "input";
+                    : x.is_readonly() ? "readonly_input"
+                                      : "input";
   return {why.code, key + " " + quote(x.path()) + ": " + why.message};
 }
 

@@ -68,7 +68,7 @@ void add_checkpoint(page& out, const proto::Task& x, unix_ms now) {
   if (!x.checkpoint_refused().empty())
     out.add("checkpoint", "the last was refused: " + x.checkpoint_refused());
   if (!x.checkpoint_upload().empty())
-    out.add("checkpoint", x.checkpoint_upload());
+    out.add("transfer", x.checkpoint_upload());
 }
 
 std::string span_text(uint64_t ms) {

@@ -22,7 +22,8 @@ def spent_by(servers: list[int]) -> tuple[float, float]:
     written, seconds = ended.ru_oublock * 512, ended.ru_utime + ended.ru_stime
     for pid in {x.parent.parent for server_pid in servers for x in threads_below(server_pid)}:
         written += int((pid / "io").read_text().partition("\nwrite_bytes:")[2].split()[0])
-        seconds += sum(map(int, (pid / "stat").read_text().rpartition(")")[2].split()[11:13])) / os.sysconf("SC_CLK_TCK")
+        ticks = (pid / "stat").read_text().rpartition(")")[2].split()[11:13]
+        seconds += sum(map(int, ticks)) / os.sysconf("SC_CLK_TCK")
     return written, seconds
 
 

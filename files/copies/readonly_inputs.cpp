@@ -34,8 +34,8 @@ constexpr auto copies_file = ".readonly";
 constexpr auto facts_file = "facts";
 
 constexpr std::string_view changed_input_text
-  = "a read-only input was changed while the command ran; use --input for "
-    "files that it writes to";
+  = "this or another task has changed a read-only input, or made a hard link "
+    "to it; a task that does so needs --input";
 
 /// Reads texts that each end with a null byte.
 std::vector<std::string> read_texts(const fs::path& file) {
@@ -49,14 +49,13 @@ std::vector<std::string> read_texts(const fs::path& file) {
   return out;
 }
 
-/// Leaves out the time of the last change of status, which a hard link alters.
+/// Uses the ctime, which no command can set back.
 std::string digest_stamps(const fs::path& copy) {
   uint64_t sum = 0;
   for_each_below(copy, [&](auto&, auto& facts, int) {
-    auto stamp = stamp_of(facts);
-    const std::array<uint64_t, 4> numbers{
-      stamp.inode, static_cast<uint64_t>(stamp.size),
-      static_cast<uint64_t>(stamp.written_ns), facts.st_mode};
+    const std::array<int64_t, 4> numbers{static_cast<int64_t>(facts.st_ino),
+                                         facts.st_size, facts.st_ctim.tv_sec,
+                                         facts.st_ctim.tv_nsec};
     sum += stable_hash(
       {reinterpret_cast<const char*>(numbers.data()), sizeof(numbers)});
   });
@@ -254,10 +253,14 @@ bool is_changed_input(const error& x) {
 
 bool is_readonly_link(const attempt_place& at, const fs::path& path) {
   std::error_code ignored;
-  return !at.readonly_home.empty()
-         && read_symlink(path, ignored)
-              .native()
-              .starts_with(at.readonly_home.native() + '/');
+  auto target = at.readonly_home.empty() ? "" : read_symlink(path, ignored);
+  if (!target.native().starts_with(at.readonly_home.native() + '/'))
+    return false;
+  // Links that the command has made are elsewhere.
+  auto own = weakly_canonical(path.parent_path(), ignored) / path.filename();
+  auto name
+    = own.lexically_relative(weakly_canonical(at.working_folder, ignored));
+  return target.native().ends_with("/env/" + name.native());
 }
 
 } // namespace coppice

@@ -30,8 +30,7 @@ result<> check_readonly_inputs(const attempt_place& at);
 /// Returns whether *x* is the error of that check.
 bool is_changed_input(const error& x);
 
-/// Returns whether *path* is a link to a copy, which no other worker can
-/// follow.
+/// Returns whether *path* is one of the links that `link_readonly_inputs` adds.
 bool is_readonly_link(const attempt_place& at,
                       const std::filesystem::path& path);
 

@@ -136,8 +136,9 @@ result<> check_files(const proto::ExecPayload& exec) {
       return bad_field(field, "has more than 64 paths; name a folder, or use "
                               "a pattern in quotes");
   for (auto& y : x.inputs()) {
-    if (auto okay
-        = check_pattern("exec.files.inputs", y.path(), !y.job().empty());
+    if (auto okay = check_pattern(y.is_readonly() ? "readonly_input"
+                                                  : "exec.files.inputs",
+                                  y.path(), !y.job().empty());
         !okay)
       return okay;
     if (!y.tree().empty() && !is_object_id(y.tree(), object_kind::tree))

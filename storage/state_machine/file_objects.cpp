@@ -61,9 +61,12 @@ public:
         row->set_damaged(true);
         put_object(ctx_.view, std::move(*row));
       }
+    uint64_t repairs = 0;
     for (auto& id : command_.touch())
-      if (auto row = touch(id); !row || must_be_replaced(*row))
+      if (auto row = touch(id); !row || must_be_replaced(*row)) {
         out.add_missing(id);
+        repairs += is_repair(row) ? row->size() : 0;
+      }
     for (auto& x : command_.objects())
       if (auto added = add(x); !added) {
         set_error(*outcome.mutable_error(), added.error().code,
@@ -72,8 +75,10 @@ public:
       }
     auto left = room();
     out.set_free_bytes(left.free_bytes());
-    if (out.free_bytes() < little_room_bytes)
+    if (out.free_bytes() < little_room_bytes) {
       out.set_why_full(left.why_full());
+      out.set_free_bytes(out.free_bytes() + repairs);
+    }
     put_files_head(ctx_.view, head_);
   }
 
@@ -121,7 +126,12 @@ private:
             get_file_usage(ctx_.view, command_.uploader().product())};
   }
 
-  result<> check_place(const proto::FileObject& x) const {
+  /// A lost chunk file still counts as stored, so its repair needs no room.
+  static bool is_repair(const std::optional<proto::FileObject>& known) {
+    return known && is_chunk_file(*known);
+  }
+
+  result<> check_place(const proto::FileObject& x, bool needs_room) const {
     auto is_chunk = is_object_id(x.id(), object_kind::chunk);
     auto is_outside = x.bucket() != 0 || is_chunk_file(x);
     if (!is_object_id(x.id())
@@ -132,7 +142,7 @@ private:
     if ((is_outside && x.ticket_ms() < head_.least_ticket_ms())
         || (x.bucket() != 0 && !is_own_bucket(x.bucket())))
       return object_is_gone(x.id());
-    if (!is_chunk || (x.bucket() != 0 && !command_.has_bucket()))
+    if (!is_chunk || !needs_room || (x.bucket() != 0 && !command_.has_bucket()))
       return ok();
     if (auto left = room(); x.size() > left.free_bytes())
       return error{ec::storage_failure, left.why_full()};
@@ -160,7 +170,7 @@ private:
     auto known = touch(x.id());
     if (known && !must_be_replaced(*known))
       return ok();
-    if (auto okay = check_place(x); !okay)
+    if (auto okay = check_place(x, !is_repair(known)); !okay)
       return okay;
     if (known)
       count_object(ctx_.view, head_, *known, -1);

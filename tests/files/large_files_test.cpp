@@ -17,6 +17,8 @@
 
 #include <caf/test/unit_test.hpp>
 
+#include <thread>
+
 using namespace coppice;
 using namespace coppice::test;
 
@@ -110,8 +112,9 @@ CAF_TEST(a client gives an input the same id before and after an upgrade) {
   memory_cluster older;
   auto client = worker_access();
   client.is_node = false;
-  CAF_CHECK_EQUAL(unwrap(store_as(client, top / "file")).tree.id(),
-                  unwrap(store_as(older.access(), top / "file")).tree.id());
+  auto before_upgrade
+    = unwrap(store_as(older.access(), top / "file")).tree.id();
+  CAF_CHECK(unwrap(store_as(client, top / "file")).tree.id() == before_upgrade);
 }
 
 CAF_TEST(limits follow the disk but never fall below those of the log) {
@@ -137,6 +140,17 @@ CAF_TEST(a cap stops only its product) {
                  != std::string::npos);
   how.uploader.Clear();
   CAF_CHECK(store_text(std::string(100'000, 'b')));
+}
+
+CAF_TEST(a lost chunk can be stored again in a full store) {
+  const std::string text(100'000, 'a');
+  policy.max_own_bytes = 150'000;
+  unwrap(store_text(text));
+  proto::Request lost;
+  lost.mutable_store_files()->add_damaged(object_id(object_kind::chunk, text));
+  unwrap(answer(lost));
+  CAF_CHECK(unwrap(store_text(text)).sent_bytes == text.size());
+  CAF_CHECK(!store_text(std::string(100'000, 'b')));
 }
 
 CAF_TEST(a superseded checkpoint goes within minutes unless a backup has it) {
@@ -245,9 +259,17 @@ CAF_TEST(tasks share one copy of a read - only input) {
   auto scan
     = unwrap(scan_files({{first.working_folder, ""}}, rules_for(first)));
   CAF_CHECK(scan.files.empty());
+  fs::copy_symlink(first.working_folder / "data", first.working_folder / "own");
+  scan = unwrap(scan_files({{first.working_folder, ""}}, rules_for(first)));
+  CAF_CHECK(scan.files.size() == 1 && scan.warnings.size() == 1);
   CAF_MESSAGE("a change fails those who have used it, and no later task");
+  // Longer than a tick of the clock for files.
+  std::this_thread::sleep_for(std::chrono::milliseconds{20});
+  auto written = fs::last_write_time(file);
   fs::permissions(file, fs::perms::owner_all);
-  write_text(file, "spoilt");
+  write_text(file, "test");
+  fs::last_write_time(file, written);
+  fs::permissions(file, fs::perms{0444});
   auto third = unwrap(start_with(tree));
   CAF_CHECK_EQUAL(unwrap(read_file(third.working_folder / "data/sub/a")),
                   "text");

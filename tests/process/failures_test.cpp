@@ -19,6 +19,7 @@ namespace {
 struct fixture : one_node {
   fixture()
     : one_node({{"node.roles", std::string{"manager"}},
+                {"files.max_size", std::string{"256MiB"}},
                 {"lease.duration", std::string{"3s"}}}),
       worker(folder.path(), "w2",
              {{"node.roles", std::string{"worker"}},

@@ -91,7 +91,7 @@ class LossyProxy(http.server.BaseHTTPRequestHandler):
     """Passes each request to the next gateway, and cuts every other answer in half."""
 
     def do_GET(self):
-        self.server.paths.append(self.path)
+        self.server.paths.append(self.path.partition("?")[0])
         gateway = list(shared_cluster().gateways.values())[len(self.server.paths) % 3]
         with contextlib.closing(http.client.HTTPConnection(gateway)) as to:
             to.request(self.command, self.path, self.rfile.read(int(self.headers.get("Content-Length", 0))),

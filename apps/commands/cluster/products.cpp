@@ -122,6 +122,7 @@ struct limit_option {
   /// Absent for a size.
   std::optional<uint64_t> least;
   void (*set)(proto::ProductLimits&, uint64_t);
+  uint64_t least_bytes = least_ram_bytes;
 };
 
 constexpr std::array<limit_option, 5> limit_options{{
@@ -134,7 +135,7 @@ constexpr std::array<limit_option, 5> limit_options{{
   {"max-gpus", "the most GPUs that it may hold, or none", 0,
    [](auto& x, auto n) { x.set_max_gpus(static_cast<uint32_t>(n)); }},
   {"max-files", "the most that it may have in the store of files, or none",
-   std::nullopt, [](auto& x, auto n) { x.set_max_file_bytes(n); }},
+   std::nullopt, [](auto& x, auto n) { x.set_max_file_bytes(n); }, 1'024},
 }};
 
 void declare_limits(po::options_description& x) {
@@ -153,7 +154,7 @@ result<proto::LimitsChange> read_limits(const arguments& args) {
       continue;
     }
     auto n = x.least ? parse_count(text, {*x.least, max_share})
-                     : parse_size(text, {least_ram_bytes, most_ram_bytes});
+                     : parse_size(text, {x.least_bytes, most_ram_bytes});
     if (!n)
       return usage_error(std::string{"--"} + x.flag + ": " + n.error().message);
     x.set(*out.mutable_set(), n.value());

@@ -106,7 +106,7 @@ result<file_choice> choose_files(context& ctx, const file_access& how,
     ctx.complain("warning: " + what.id
                  + " has not succeeded; these are the "
                    "outputs of the parts that have");
-  return file_choice{std::move(x.files)};
+  return file_choice{std::move(x.files), std::nullopt, x.is_removed};
 }
 
 } // namespace coppice

@@ -56,6 +56,7 @@ const std::vector<mistake> mistakes{
   {"gpus", "1", "env = { CUDA_VISIBLE_DEVICES = '0' }"},
   {"input", "'a/**'"},
   {"input", list_of(65, "a")},
+  {"readonly_input", "'a/**'"},
   {"output", "'../x'"},
   {"output", "'{{unknown}}'"},
   {"exclude", "'**'", "output = 'o'"},

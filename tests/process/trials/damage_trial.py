@@ -144,7 +144,9 @@ def try_one(cluster, fault):
         assert len(re.findall("this manager: |were set aside", node.log())) == 1, "the damage is not named once"
         return "named the file, and went on without it"
     assert found == cluster.tasks, "tasks are lost"
-    assert cluster.has_file() or "damaged chunks" in node.log(), "the file cannot be had"
+    if not cluster.has_file():
+        eventually(lambda: "damaged chunks" in node.log(), "the reason why the file cannot be had")
+        return "named the file, and went on without it"
     return "harmless"
 
 

@@ -178,6 +178,7 @@ class Trial:
         require(self.ask("/s/web/locked", "")[0] == 401, "web refuses")
         self.do("trigger", "fire", "etl/load")
         self.do("trigger", "fire", "etl/tidy", "--wait")
+        self.do("run", "--wait", "--product=saves", "--output=out", "--", "sh", "-c", "echo >out")
         self.do("run", "--product=etl", "--label=gpu=yes", "--", "true")
         self.do("run", "--product=etl", "--", "sleep", "600")
         page = self.await_metrics({
@@ -186,7 +187,7 @@ class Trial:
             'node_disk_reserve_bytes{node="c"}': 1 << 20,
             'tasks_waiting{product="etl"}': 1, 'tasks_running{product="etl"}': 1,
             'tasks_oldest_waiting_seconds{product="etl"}': None,
-            'tasks_ended_total{product="etl",outcome="failed"}': 1,
+            'tasks_ended_total{product="etl",outcome="failed"}': 1, 'files_product_bytes{product="saves"}': None,
             'trigger_last_run_failed{product="etl",trigger="etl/load"}': 1,
             'trigger_last_success_timestamp_seconds{product="etl",trigger="etl/load"}': 0,
             'trigger_last_success_timestamp_seconds{product="etl",trigger="etl/tidy"}': None,

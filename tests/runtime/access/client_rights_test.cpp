@@ -52,7 +52,7 @@ CAF_TEST(each role may send these requests and no others) {
   may.insert({"submit", "cancel", "retry", "retry_latest", "hold",
               "lease_tasks", "client_lease", "release", "drain", "service",
               "regenerate", "change_flows", "fire", "emit", "start_flow",
-              "store_files", "folder", "regenerate_task"});
+              "store_files", "folder", "regenerate_task", "remove_outputs"});
   CAF_CHECK(allowed_to(proto::OPERATOR) == may);
   may.insert({"forget_node", "manager", "backup", "bind", "tokens", "token",
               "part", "stop_node", "stop", "invite", "trust", "limits"});
