@@ -254,8 +254,6 @@ struct fixture : stored_data {
 
   /// The output of 1.1.1 and the read-only input of 1.1.3 are chunk files.
   void check_format_22() {
-    // With libfaketime, the times of a read-only input would keep changing.
-    ::setenv("NO_FAKE_STAT", "1", 1); // NOLINT(concurrency-mt-unsafe)
     start();
     check_tasks(formats / "22/tasks.json", 3);
     auto got = node.data().parent_path() / "got";
@@ -270,7 +268,7 @@ struct fixture : stored_data {
   }
 };
 
-constexpr int64_t format_22_at = 1'798'662'473;
+constexpr int64_t format_22_at = 1'798'670'769;
 
 constexpr int64_t format_21_at = 1'798'593'233;
 
