@@ -94,6 +94,7 @@ def replace(given):
                     if turn % 3 == 0:
                         old.kill()
                         shutil.rmtree(trial.folder / old.name)
+                        set_managers(old, trial.nodes)
                         old.start()
                     else:
                         swap_manager(trial, old, f"n{turn}", settings, is_dead=turn % 3 == 2)
@@ -113,11 +114,15 @@ def replace(given):
         return f"{len(kept)} files"
 
 
+def set_managers(node, managers):
+    others = re.sub(r"cluster.managers = .*\n", "", node.conf.read_text())
+    node.conf.write_text(f"{others}cluster.managers = {','.join(f'{x.name}={x.address}' for x in managers)}\n")
+
+
 def swap_manager(trial, old, name, settings, is_dead):
     others = [x for x in trial.nodes if x is not old]
     new = add_node(trial, name, {"raft.election_timeout": "400ms", **settings})
-    with open(new.conf, "a", encoding="utf-8") as conf:
-        conf.write(f"cluster.managers = {','.join(f'{x.name}={x.address}' for x in [*others, new])}\n")
+    set_managers(new, [*others, new])
     if is_dead:
         old.kill()
         trial.ask("manager", "remove", old.name, "--patience=30s")
