@@ -80,6 +80,10 @@ inline constexpr uint32_t fleets_format = 21;
 /// stored objects, removed outputs, and read-only inputs.
 inline constexpr uint32_t chunks_format = 22;
 
+/// Adds offers of work that a node still has, details of checkpoints, and exit
+/// codes that continue a task.
+inline constexpr uint32_t offers_format = 22;
+
 /// Newest format that this version knows. An entry of the log raises the tables
 /// of a group to it once all managers know it.
 inline constexpr uint32_t tables_format = chunks_format;
