@@ -68,6 +68,8 @@ struct format_row {
 
 // clang-format off
 constexpr format_row format_rows[] = {
+  {.need = {offers_format, "--continue-on"},
+   .in_task = [](auto& x) { return !x.exec().continue_on().empty(); }},
   {.need = {chunks_format, "--readonly-input"},
    .in_task = [](auto& x) { return has_readonly_inputs(x.exec().files()); },
    .in_service = [](auto& x) { return has_readonly_inputs(x.files()); }},

@@ -91,6 +91,21 @@ result<> add_final_errors(spec& to, option_value text) {
   return ok();
 }
 
+/// Adds exit codes that are separated by commas.
+result<> add_continue_codes(spec& to, option_value text) {
+  std::istringstream in{text + ","};
+  for (std::string part; std::getline(in, part, ',');) {
+    auto number = trim(part);
+    auto code = parse_count(
+      std::string{number.substr(number.starts_with("exit_") ? 5 : 0)},
+      {1, 255});
+    if (!code)
+      return refuse_value(text, "is not an exit code from 1 to 255");
+    to.mutable_exec()->add_continue_on(static_cast<uint32_t>(code.value()));
+  }
+  return ok();
+}
+
 proto::ExecLimits& limits_in(spec& x) {
   return *x.mutable_exec()->mutable_limits();
 }
@@ -278,6 +293,10 @@ std::vector<task_option> command_options() {
      [](spec& to, option_value x) {
        return set_span(files_in(to).mutable_resume_every(), x);
      }},
+    {"continue_on", "CODE",
+     "exit code that means: I have saved, start me again; it uses up no "
+     "attempt if the command saved something new",
+     add_continue_codes, task_option::shape::list},
     {"stop_signal", "NAME",
      "signal that tells it to stop, e.g. INT or USR1 (default TERM)",
      [](spec& to, option_value x) {

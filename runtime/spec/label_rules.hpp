@@ -55,6 +55,9 @@ inline constexpr std::string_view preempts_label = "@preempts=commands";
 /// The same for read-only inputs.
 inline constexpr std::string_view shares_inputs_label = "@shares=inputs";
 
+/// The same for `--continue-on`.
+inline constexpr std::string_view continues_label = "@continues=commands";
+
 /// Begins the label by which the dispatcher finds a node; its name follows.
 inline constexpr std::string_view node_label_prefix = "@node=";
 

@@ -45,6 +45,22 @@ result<> check_node(const proto::TaskSpec& spec) {
                              + ", which is not the name of a node");
 }
 
+result<> check_continue_on(const proto::TaskSpec& spec) {
+  auto& codes = spec.exec().continue_on();
+  if (codes.size() > 255)
+    return bad_field("exec.continue_on", "has more than 255 exit codes");
+  for (auto code : codes) {
+    auto text = std::to_string(code);
+    if (code < 1 || code > 255)
+      return bad_field("exec.continue_on",
+                       "has " + text + "; an exit code must be from 1 to 255");
+    if (std::ranges::count(spec.retry().final_errors(), "exit_" + text) > 0)
+      return bad_field("exec.continue_on",
+                       "has " + text + ", which is also a final error");
+  }
+  return ok();
+}
+
 constexpr bool same_result = false;
 constexpr bool other_result = true;
 
@@ -100,6 +116,7 @@ constexpr option_field option_field_rows[] = {
   // Stopping.
   {"stop_signal",   "exec.stop_signal",             same_result, {}, check_stop},
   {"stop_timeout",  "timeouts.stop",                same_result},
+  {"continue_on",   "exec.continue_on",             same_result, {}, check_continue_on},
   {"preemptible",   "exec.preemptible",             same_result},
   // The environment of a command.
   {"env",           "exec.env",                     other_result},
@@ -114,6 +131,9 @@ constexpr option_field option_field_rows[] = {
 };
 
 constexpr worker_capability capability_rows[] = {
+  {continues_label,
+   [](auto& x) { return !x.exec().continue_on().empty(); },
+   "no connected worker knows --continue-on; upgrade one"},
   {shares_inputs_label,
    [](auto& x) { return has_readonly_inputs(x.exec().files()); },
    "no connected worker knows --readonly-input; upgrade one"},

@@ -83,6 +83,11 @@ std::chrono::milliseconds resume_period(const proto::ExecPayload& x) {
            : std::chrono::minutes{10};
 }
 
+bool saves_when_stopped(const proto::TaskSpec& x) {
+  return !x.exec().stop_signal().empty() || x.timeouts().has_stop()
+         || resume_period(x.exec()).count() == 0;
+}
+
 bool has_resume_options(const proto::TaskSpec& x) {
   return resumes(x.exec()) || !x.exec().stop_signal().empty()
          || x.timeouts().has_stop();

@@ -29,6 +29,9 @@ inline bool resumes(const proto::ExecPayload& x) {
 /// Returns the least time between copies of those files; 0 if there are none.
 std::chrono::milliseconds resume_period(const proto::ExecPayload& x);
 
+/// Returns whether a command is expected to save when it is told to stop.
+bool saves_when_stopped(const proto::TaskSpec& x);
+
 /// Returns whether a task `resumes`, or says how to stop it.
 bool has_resume_options(const proto::TaskSpec& x);
 

@@ -37,6 +37,8 @@ const char* describe(proto::Reason x) noexcept {
       return "its node was stopped";
     case proto::NODE_DRAINED:
       return "its node is drained";
+    case proto::CONTINUED:
+      return "it asked to be started again";
     case proto::PREEMPTED:
       return "it moved aside";
     case proto::TASK_REGENERATED:

@@ -67,6 +67,9 @@ proto::FinishCommand::Item end_of_command(const proto::CommandExited& x,
     end = failed("exit_" + number,
                  "the command ended with exit status " + number + hint);
     end.set_exit_status(x.code());
+    if (std::ranges::count(exec.continue_on(), static_cast<uint32_t>(x.code()))
+        > 0)
+      end.set_reason(proto::CONTINUED);
   }
   end.set_peak_memory_bytes(peak_of(x, exec));
   end.set_cpu_ms(

@@ -52,6 +52,7 @@ class CommandOptions(TaskOptions, total=False):
     image_login: str | None
     resume: AnyPath | Iterable[AnyPath] | None
     resume_every: Time | None
+    continue_on: int | Iterable[int] | None
     stop_signal: str | signal.Signals | None
     stop_timeout: Time | None
     preemptible: bool | None
@@ -106,6 +107,7 @@ FIELDS: dict[str, tuple[str, Callable[[Any], object]]] = {
     "image_login": ("exec.runsIn.login", word),
     "resume": ("exec.files.resume", words),
     "resume_every": ("exec.files.resumeEvery", duration),
+    "continue_on": ("exec.continueOn", lambda xs: [int(x) for x in words(xs)]),
     "stop_signal": ("exec.stopSignal", lambda x: x.name if isinstance(x, signal.Signals) else word(x)),
     "stop_timeout": ("timeouts.stop", duration),
     "preemptible": ("exec.preemptible", lambda x: x),

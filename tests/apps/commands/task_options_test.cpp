@@ -58,6 +58,7 @@ const std::map<std::string, std::string> samples{{"priority", "-3"},
                                                  {"image_login", "LOGIN"},
                                                  {"resume", "state"},
                                                  {"resume_every", "90s"},
+                                                 {"continue_on", "85"},
                                                  {"stop_signal", "sigusr1"},
                                                  {"preemptible", "true"},
                                                  {"stop_timeout", "2m"}};

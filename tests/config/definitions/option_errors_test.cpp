@@ -66,6 +66,7 @@ const std::vector<mistake> mistakes{
   {"resume", "'{{unknown}}'"},
   {"resume", list_of(65, "a")},
   {"resume_every", "'often'"},
+  {"continue_on", "256"},
   {"stop_signal", "'KILL'"},
   {"stop_timeout", "'2d'"},
   {"preemptible", "'maybe'"},
