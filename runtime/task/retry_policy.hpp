@@ -18,6 +18,10 @@ namespace coppice {
 /// were regenerated without a user's request. Stored rows depend on it.
 inline constexpr uint32_t max_spared_attempts = 100;
 
+/// After this many restarts in a row without progress, `status` names a task.
+/// Stored rows depend on it.
+inline constexpr uint32_t min_futile_restarts = 3;
+
 /// Returns whether an attempt was stopped only to go on in another one. That is
 /// never a try.
 inline bool is_move(proto::Reason why) {

@@ -6,6 +6,7 @@
 #include "runtime/spec/kind_table.hpp"
 #include "runtime/task/retry_policy.hpp"
 #include "storage/query/task_query.hpp"
+#include "storage/rows/reusable_work.hpp"
 #include "storage/rows/spared_attempts.hpp"
 #include "storage/rows/spec_reader.hpp"
 #include "storage/rows/task_tables.hpp"
@@ -122,7 +123,7 @@ std::optional<stake> get_stake(const table_view& view, const attempt_key& key,
   stake out{row->leased_ms() - leaderless, row->task_class()};
   if (auto head = get_checkpoint(view, key.task);
       head && head->attempt() == key.attempt)
-    out.since_ms = std::max(out.since_ms, head->saved_ms() - shift_ms);
+    out.since_ms = std::max(out.since_ms, written_ms_of(*head) - shift_ms);
   auto spec = read_rules(view, key.task, *row);
   auto kind = get_kind(view, spec.kind()).value_or(proto::KindInfo{});
   auto tries

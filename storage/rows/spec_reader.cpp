@@ -4,8 +4,10 @@
 #include "storage/rows/spec_reader.hpp"
 
 #include "runtime/spec/spec_check.hpp"
+#include "runtime/task/attempt_ref.hpp"
 #include "storage/rows/codec.hpp"
 #include "storage/rows/task_tables.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <utility>
 
@@ -94,11 +96,23 @@ proto::TaskSpec read_rules(const table_view& view, const task_id& id,
   return rules.value_or(proto::TaskSpec{});
 }
 
-void limit_memory(proto::TaskSpec& spec, const proto::LeaseOutcome::Item& x) {
-  if (x.memory_bytes() > 0 && spec.has_exec())
-    spec.mutable_exec()->mutable_limits()->set_memory_bytes(x.memory_bytes());
-  if (x.ram_bytes() > 0 && spec.has_exec())
-    spec.mutable_exec()->mutable_resources()->set_ram_bytes(x.ram_bytes());
+void describe_assignment(const table_view& view, const attempt_key& key,
+                         const proto::LeaseOutcome::Item& lease,
+                         proto::TaskSpec& spec, proto::Assignment& out) {
+  if (lease.memory_bytes() > 0 && spec.has_exec())
+    spec.mutable_exec()->mutable_limits()->set_memory_bytes(
+      lease.memory_bytes());
+  if (lease.ram_bytes() > 0 && spec.has_exec())
+    spec.mutable_exec()->mutable_resources()->set_ram_bytes(lease.ram_bytes());
+  assign_ref(*out.mutable_ref(), key);
+  spec.SerializeToString(out.mutable_spec());
+  if (spec.exec().resources().ram_bytes() > 0)
+    out.set_may_regenerate(!lease.is_left_alone()
+                           && spec.retry().attempts() != 1
+                           && get_format(view) >= resume_format);
+  if (lease.has_checkpoint())
+    *out.mutable_checkpoint() = lease.checkpoint();
+  out.set_reusable_from(lease.reusable_from());
 }
 
 } // namespace coppice

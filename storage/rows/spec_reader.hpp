@@ -4,8 +4,10 @@
 #pragma once
 
 #include "proto/api.pb.h"
+#include "proto/cluster.pb.h"
 #include "proto/command.pb.h"
 #include "runtime/spec/split_spec.hpp"
+#include "runtime/task/attempt_key.hpp"
 #include "runtime/task/task_id.hpp"
 #include "storage/tables/table_view.hpp"
 
@@ -52,8 +54,10 @@ private:
 proto::TaskSpec read_rules(const table_view& view, const task_id& id,
                            const proto::TaskRow& row);
 
-/// Overrides the memory limit of a spec for one attempt.
-/// @param bytes 0 keeps the limit of the spec.
-void limit_memory(proto::TaskSpec& spec, const proto::LeaseOutcome::Item& x);
+/// Fills in the assignment for a lease that was granted.
+/// @param spec That of the task. It gets the memory limits of this attempt.
+void describe_assignment(const table_view& view, const attempt_key& key,
+                         const proto::LeaseOutcome::Item& lease,
+                         proto::TaskSpec& spec, proto::Assignment& out);
 
 } // namespace coppice

@@ -259,6 +259,8 @@ enum class task_list : uint8_t {
   unlisted = 7,
   /// Runs in their first round that started because another one failed.
   alerts = 8,
+  /// Tasks with at least `min_futile_restarts`.
+  restarting = 9,
 };
 
 void put_listed(table_view& view, task_list where, const task_id& id);

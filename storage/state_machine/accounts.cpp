@@ -4,6 +4,7 @@
 // Who holds and has used what, and who did what to a task.
 
 #include "runtime/share/owner.hpp"
+#include "storage/rows/reusable_work.hpp"
 #include "storage/state_machine/commands.hpp"
 #include "storage/tables/formats.hpp"
 
@@ -58,7 +59,7 @@ void account_for_end(context ctx, const task_id& id, const proto::TaskRow& row,
   if (!has_succeeded) {
     auto head = get_checkpoint(ctx.view, id);
     x.lost_ms = head && head->attempt() == row.attempt()
-                  ? x.began_ms + x.held_ms - head->saved_ms()
+                  ? x.began_ms + x.held_ms - written_ms_of(*head)
                   : x.held_ms;
   }
   spread_usage(x, ctx.effects.usage);

@@ -5,8 +5,11 @@
 
 #include "runtime/health/regeneration/regeneration_rules.hpp"
 #include "runtime/task/lost_time.hpp"
+#include "runtime/task/retry_policy.hpp"
 #include "storage/rows/regeneration_tables.hpp"
+#include "storage/rows/reusable_work.hpp"
 #include "storage/state_machine/commands.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <string>
@@ -49,14 +52,60 @@ int64_t work_in(context ctx, const task_id& id,
   if (!saver || !keeps_accounts(ctx))
     return 0;
   return std::max<int64_t>(
-    x.saved_ms() - std::max(x.before().saved_ms(), saver->leased_ms()), 0);
+    written_ms_of(x) - std::max(written_ms_of(x.before()), saver->leased_ms()),
+    0);
+}
+
+/// Counts a failure against the current checkpoint, and swaps it with the other
+/// one if that may do better.
+/// @returns Whether the task has fallen back to the older one.
+bool blame_checkpoint(context ctx, const task_id& id, proto::TaskRow& row,
+                      proto::CheckpointHead head) {
+  auto next = head.before();
+  if (get_format(ctx.view) < offers_format) {
+    put_checkpoint(ctx.view, id, next);
+    return true;
+  }
+  // After an orderly stop the files are whole, so the cause is likely
+  // elsewhere. The same holds once the older checkpoint has failed, too.
+  auto is_trusted = head.info().is_orderly() || next.is_fallback();
+  head.set_failures(head.failures() + 1);
+  if (!head.is_fallback() && is_trusted && head.failures() < 2) {
+    put_checkpoint(ctx.view, id, head);
+    return false;
+  }
+  head.clear_before();
+  head.clear_failures();
+  next.set_is_fallback(!head.is_fallback());
+  *next.mutable_before() = head;
+  put_checkpoint(ctx.view, id, next);
+  // Their folders may have the very files that are to blame.
+  row.set_discarded_until(row.attempt());
+  return next.is_fallback();
 }
 
 } // namespace
 
-void drop_checkpoints(context ctx, const task_id& id) {
+void drop_checkpoints(context ctx, const task_id& id, proto::TaskRow& row) {
   erase_checkpoint(ctx.view, id);
   erase_chunks(ctx.view, id, [](auto&) { return true; });
+  if (get_format(ctx.view) >= offers_format)
+    row.set_discarded_until(last_number(row));
+}
+
+bool has_saved_progress(context ctx, const task_id& id,
+                        const proto::TaskRow& row) {
+  auto head = get_checkpoint(ctx.view, id);
+  return head && head->attempt() == row.attempt() && head->is_progress();
+}
+
+void set_futile_restarts(context ctx, const task_id& id, proto::TaskRow& row,
+                         uint32_t n) {
+  if (n >= min_futile_restarts)
+    put_listed(ctx.view, task_list::restarting, id);
+  else if (row.futile_restarts() >= min_futile_restarts)
+    erase_listed(ctx.view, task_list::restarting, id);
+  row.set_futile_restarts(n);
 }
 
 void settle_work(context ctx, const task_id& id, proto::TaskRow& row,
@@ -67,14 +116,16 @@ void settle_work(context ctx, const task_id& id, proto::TaskRow& row,
   auto has_saved = head && head->attempt() == row.attempt();
   auto has_progress = has_saved && head->is_progress();
   // By the date, because commands work on while there is no leader.
-  auto safe_ms = std::max(lease_date_of(row), has_saved ? head->saved_ms() : 0);
-  if (head && head->has_before() && !has_progress
-      && may_blame_checkpoint(out)) {
-    put_checkpoint(ctx.view, id, head->before());
+  auto safe_ms
+    = std::max(lease_date_of(row), has_saved ? written_ms_of(*head) : 0);
+  if (head && head->has_before() && !has_progress && may_blame_checkpoint(out)
+      && !item.taken_over().is_ahead()
+      && blame_checkpoint(ctx, id, row, *head)) {
     out.set_fell_back(true);
     safe_ms -= work_in(ctx, id, *head);
   }
-  if (safe_ms < out.ended_ms()) {
+  if (safe_ms < out.ended_ms()
+      && !(has_progress && out.reason() == proto::CONTINUED)) {
     out.set_lost_ms(static_cast<uint64_t>(out.ended_ms() - safe_ms));
     count_lost(ctx.view, cause_of_loss(out), out.lost_ms());
   }
@@ -85,7 +136,11 @@ void settle_work(context ctx, const task_id& id, proto::TaskRow& row,
   if (out.reason() != proto::TASK_REGENERATED)
     return;
   record_regeneration(ctx, id, out, item.regeneration(), has_progress);
-  if (item.regeneration().cause() != proto::ASKED) {
+  // A node that has adopted the command while it stopped does not know the
+  // cause.
+  auto is_unknown
+    = !item.has_regeneration() && get_format(ctx.view) >= offers_format;
+  if (item.regeneration().cause() != proto::ASKED && !is_unknown) {
     row.set_spared(row.spared() + 1);
     row.set_stopped_in_vain(!has_progress);
     grow_ram(ctx, id, row);

@@ -134,8 +134,10 @@ void retry_fresh(context ctx, const task_id& id,
                        + " has no checkpoint of its own; use --fresh with its "
                        + (row->job().flow() ? "jobs" : "pieces"));
   retry(ctx, id, out);
-  if (!out.has_error())
-    drop_checkpoints(ctx, id);
+  if (auto row = out.has_error() ? std::nullopt : load_task(ctx, id)) {
+    drop_checkpoints(ctx, id, *row);
+    store_task(ctx, id, *row);
+  }
 }
 
 /// Retries a run that has ended, and replaces its spec if that succeeds.
@@ -214,14 +216,17 @@ void hold(context ctx, const task_id& id, bool resume,
     out.set_task_class(row->task_class());
 }
 
-void wake(context ctx, const task_id& id, proto::WakeOutcome::Item& out) {
+void wake(context ctx, const task_id& id, bool ends_node_wait,
+          proto::WakeOutcome::Item& out) {
   auto row = load_task(ctx, id);
   if (!row || row->state() != proto::WAITING || row->due_ms() == 0
       || row->paused())
     return;
   // State time may have stood still. A task with a date is placed again anyway,
   // since the clock may have been set.
-  if (row->due_ms() > ctx.now_ms && row->not_before_ms() == 0)
+  auto is_released = ends_node_wait && row->reason() == proto::NODE_STOPPED
+                     && row->due_ms() != never_due_ms;
+  if (row->due_ms() > ctx.now_ms && row->not_before_ms() == 0 && !is_released)
     return;
   leave_waiting(ctx, id, *row);
   enter_waiting(ctx, id, *row);
@@ -282,7 +287,7 @@ void apply_hold(context ctx, const proto::HoldCommand& command,
 void apply_wake(context ctx, const proto::WakeCommand& command,
                 proto::WakeOutcome& outcome) {
   for (auto& id : command.ids())
-    wake(ctx, to_id(id), *outcome.add_items());
+    wake(ctx, to_id(id), command.ends_node_wait(), *outcome.add_items());
 }
 
 } // namespace coppice::state_machine

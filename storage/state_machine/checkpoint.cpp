@@ -50,10 +50,13 @@ std::optional<uint64_t> staged_size(context ctx, const task_id& id,
   return size;
 }
 
+/// Outputs among restart files do not count.
 /// @pre The chunks of both are stored.
 bool has_same_content(context ctx, const task_id& id,
                       const proto::CheckpointHead& x,
                       const proto::CheckpointHead& y) {
+  if (x.info().digest() != 0 && y.info().digest() != 0)
+    return x.info().digest() == y.info().digest();
   if (x.tree() != y.tree() || x.size() != y.size() || x.chunks() != y.chunks())
     return false;
   for (uint32_t i = 0; i < x.chunks(); ++i)
@@ -75,6 +78,13 @@ void succeed_checkpoint(context ctx, const task_id& id, bool keeps_last,
     return;
   *head.mutable_before() = is_same ? last->before() : *last;
   head.mutable_before()->clear_before();
+  if (is_same) {
+    head.set_failures(last->failures());
+    head.set_is_fallback(last->is_fallback());
+  } else {
+    head.mutable_before()->clear_failures();
+    head.mutable_before()->clear_is_fallback();
+  }
 }
 
 /// Makes the checkpoint that *command* ends the current one.
@@ -90,6 +100,15 @@ void make_current(context ctx, const task_id& id,
   head.set_saved_ms(ctx.date_ms);
   if (command.has_progress())
     *head.mutable_progress() = bounded(command.progress());
+  if (command.has_info() && get_format(ctx.view) >= offers_format) {
+    auto& info = *head.mutable_info() = command.info();
+    // Only the age counts: the clock of the worker may be wrong.
+    if (info.written_ms() > 0 && command.sent_ms() > info.written_ms())
+      info.set_written_ms(std::max<int64_t>(
+        ctx.date_ms - (command.sent_ms() - info.written_ms()), 1));
+    else
+      info.clear_written_ms();
+  }
   if (get_format(ctx.view) >= resume_format)
     succeed_checkpoint(ctx, id, command.keeps_last(), head);
   put_checkpoint(ctx.view, id, head);

@@ -387,11 +387,31 @@ void change_last_runs(context ctx, const proto::DefinitionCommand& command);
 
 // -- what becomes of the work of an attempt (attempt_work.cpp) ----------------
 
-/// Erases all checkpoints of a task.
-void drop_checkpoints(context ctx, const task_id& id);
+/// Erases all checkpoints of a task, and discards the work that nodes have of
+/// it.
+void drop_checkpoints(context ctx, const task_id& id, proto::TaskRow& row);
+
+/// Leases a waiting task to a node that has offered work for it, if that is
+/// usable.
+bool accept_offer(context ctx, proto::TaskRow& row,
+                  const proto::WorkOffer& offer, std::string_view node_name,
+                  uint32_t node, uint64_t incarnation);
+
+/// Records in *out* what it has taken over, and that this work was not lost.
+void record_takeover(context ctx, const task_id& id, const proto::TakenOver& x,
+                     proto::Attempt& out);
+
+/// Returns whether the current attempt of a task has saved something new.
+bool has_saved_progress(context ctx, const task_id& id,
+                        const proto::TaskRow& row);
+
+/// Sets `TaskRow::futile_restarts`, and updates the list of such tasks.
+void set_futile_restarts(context ctx, const task_id& id, proto::TaskRow& row,
+                         uint32_t n);
 
 /// Records what an attempt that did not succeed has lost, and its regeneration.
-/// Falls back to the checkpoint before if the current one may have failed it.
+/// Changes to the task's other checkpoint if the current one may have failed
+/// it.
 /// @pre The tables have `resume_format`, and *row* is not `touch`ed yet.
 void settle_work(context ctx, const task_id& id, proto::TaskRow& row,
                  const proto::FinishCommand::Item& item, proto::Attempt& out);

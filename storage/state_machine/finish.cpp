@@ -4,6 +4,7 @@
 #include "runtime/spec/kind_table.hpp"
 #include "runtime/spec/task_resources.hpp"
 #include "runtime/task/retry_policy.hpp"
+#include "runtime/text/duration.hpp"
 #include "runtime/text/utf8.hpp"
 #include "storage/rows/spared_attempts.hpp"
 #include "storage/rows/spec_reader.hpp"
@@ -185,8 +186,17 @@ void follow_failure(context ctx, const task_id& id, proto::TaskRow& row,
   if (item.error().code() == out_of_memory_code
       && get_format(ctx.view) >= resources_format)
     grow_ram(ctx, id, row);
-  if (!counts(ctx, item))
-    return wait_again(ctx, id, row, uncounted_pause(row));
+  auto has_offers = get_format(ctx.view) >= offers_format;
+  if (has_offers && row.reason() == proto::CONTINUED
+      && has_saved_progress(ctx, id, row))
+    return wait_again(ctx, id, row, {});
+  if (!counts(ctx, item)) {
+    const std::chrono::milliseconds node_wait{
+      has_offers
+        ? std::min<uint64_t>(item.node_wait_ms(), max_stated_duration.count())
+        : 0};
+    return wait_again(ctx, id, row, std::max(uncounted_pause(row), node_wait));
+  }
   // The spec is decoded only after a failure, which is rare.
   auto spec = read_rules(ctx.view, id, row);
   auto rule = effective_retry(
@@ -206,6 +216,19 @@ void follow_failure(context ctx, const task_id& id, proto::TaskRow& row,
     wait_again(ctx, id, row, next.delay);
   else
     end_task(ctx, id, row, proto::FAILED, next.reason);
+}
+
+/// Does the same, and counts restarts that cost no try and achieve nothing.
+void follow_restart(context ctx, const task_id& id, proto::TaskRow& row,
+                    const finish_item& item) {
+  auto tries = row.tries();
+  follow_failure(ctx, id, row, item);
+  if (!item.started() || get_format(ctx.view) < offers_format)
+    return;
+  auto is_futile = row.state() == proto::WAITING && row.tries() == tries
+                   && !item.taken_over().is_ahead()
+                   && !has_saved_progress(ctx, id, row);
+  set_futile_restarts(ctx, id, row, is_futile ? row.futile_restarts() + 1 : 0);
 }
 
 /// Erases what no later attempt can use: all checkpoints of a task that
@@ -245,6 +268,28 @@ void refuse(context ctx, const task_id& id,
     count_fenced(ctx, item.reporter());
 }
 
+/// Records a success whose lease has expired as a new attempt, if the task is
+/// still waiting.
+bool accept_late_success(context ctx, proto::TaskRow& row,
+                         const finish_item& item,
+                         proto::FinishOutcome::Item& out) {
+  proto::WorkOffer offer;
+  *offer.mutable_id() = item.id();
+  offer.set_attempt(item.attempt());
+  offer.set_has_command(true);
+  auto node = find_node(ctx.view, item.reporter());
+  if (item.outcome() != proto::SUCCEEDED || !node
+      || !accept_offer(ctx, row, offer, item.reporter(), node->number,
+                       node->incarnation))
+    return false;
+  auto end = item;
+  end.set_held_ms(0); // The earlier attempt has been counted.
+  if (!end.has_taken_over())
+    end.mutable_taken_over()->set_attempt(item.attempt());
+  end_attempt(ctx, to_id(item.id()), row, end, item.reporter(), out);
+  return true;
+}
+
 void finish(context ctx, const finish_item& item,
             proto::FinishOutcome::Item& out) {
   auto id = to_id(item.id());
@@ -254,6 +299,9 @@ void finish(context ctx, const finish_item& item,
                 && row->attempt() == item.attempt();
   if (is_run && end_run(ctx, id, *row, item))
     return out.set_state(row->state());
+  if (row && row->state() == proto::WAITING && item.may_be_late()
+      && accept_late_success(ctx, *row, item, out))
+    return;
   if (!row || row->state() != proto::LEASED || row->attempt() != item.attempt()
       || row->has_job())
     return refuse(ctx, id, row, item, out);
@@ -292,8 +340,14 @@ void end_attempt(context ctx, const task_id& id, proto::TaskRow& row,
       std::string{utf8_prefix(item.warning(), max_message_bytes)});
     warn_wholes(ctx, id, row, attempt);
   }
+  if ((item.has_taken_over() || item.has_unsaved_work())
+      && get_format(ctx.view) >= offers_format) {
+    attempt.set_has_unsaved_work(item.has_unsaved_work());
+    if (item.has_taken_over())
+      record_takeover(ctx, id, item.taken_over(), attempt);
+  }
   if (outcome == proto::FAILED) {
-    follow_failure(ctx, id, row, item);
+    follow_restart(ctx, id, row, item);
   } else {
     // Each of these has started, or it would not have come this far.
     row.set_tries(row.tries() + 1);

@@ -2,7 +2,9 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "runtime/task/retry_policy.hpp"
+#include "storage/rows/reusable_work.hpp"
 #include "storage/state_machine/commands.hpp"
+#include "storage/tables/formats.hpp"
 
 namespace coppice::state_machine {
 
@@ -12,12 +14,21 @@ void lease(context ctx, const proto::LeaseCommand::Item& item, uint32_t node,
            proto::LeaseOutcome::Item& out) {
   auto id = to_id(item.id());
   auto row = load_task(ctx, id);
-  // A task is in the queue if and only if it waits and is not in a pause.
-  if (!row || row->state() != proto::WAITING || row->due_ms() != 0
-      || item.attempt() != last_number(*row) + 1 || !has_place(ctx, id, *row))
+  if (!row || item.attempt() != last_number(*row) + 1)
     return;
-  leave_waiting(ctx, id, *row);
-  start_attempt(ctx, id, *row, node, item.incarnation());
+  if (item.has_offer()) {
+    if (to_id(item.offer().id()) != id
+        || !accept_offer(ctx, *row, item.offer(), item.node(), node,
+                         item.incarnation()))
+      return;
+  } else {
+    // A task is in the queue if and only if it waits and is not in a pause.
+    if (row->state() != proto::WAITING || row->due_ms() != 0
+        || !has_place(ctx, id, *row))
+      return;
+    leave_waiting(ctx, id, *row);
+    start_attempt(ctx, id, *row, node, item.incarnation());
+  }
   out.set_granted(true);
   out.set_first_leased_ms(row->first_leased_ms());
   out.set_memory_bytes(row->memory_bytes());
@@ -25,9 +36,12 @@ void lease(context ctx, const proto::LeaseCommand::Item& item, uint32_t node,
   out.set_is_left_alone(row->stopped_in_vain()
                         || row->spared() >= max_spared_attempts);
   // The first attempt of a task has no checkpoint to resume from.
-  if (row->attempt() > 1)
-    if (auto head = get_checkpoint(ctx.view, id))
-      *out.mutable_checkpoint() = std::move(*head);
+  if (row->attempt() == 1)
+    return;
+  if (auto head = get_checkpoint(ctx.view, id))
+    *out.mutable_checkpoint() = std::move(*head);
+  if (get_format(ctx.view) >= offers_format)
+    out.set_reusable_from(first_reusable_attempt(ctx.view, id, *row));
 }
 
 } // namespace

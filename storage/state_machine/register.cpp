@@ -19,7 +19,8 @@ constexpr size_t max_adopted_bytes = 32;
 
 bool is_sane(const proto::RegisterCommand& x) {
   auto most = max_register_bytes
-              + max_adopted_bytes * static_cast<size_t>(x.adopted_size());
+              + max_adopted_bytes * static_cast<size_t>(x.adopted_size())
+              + x.offers().ByteSizeLong();
   return !x.node().empty() && x.node().size() <= max_node_bytes
          && x.incarnation() != 0 && x.ByteSizeLong() <= most
          && std::all_of(x.kinds().begin(), x.kinds().end(), [](auto& kind) {
@@ -109,6 +110,8 @@ void apply_register(context ctx, const proto::RegisterCommand& command,
   put_node(ctx.view, std::move(node));
   for (auto& kind : command.kinds())
     add_kind(ctx, kind);
+  if (command.has_offers())
+    apply_lease(ctx, command.offers(), *outcome.mutable_offers());
 }
 
 } // namespace coppice::state_machine

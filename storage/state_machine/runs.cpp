@@ -31,7 +31,7 @@ bool is_open(context ctx, const task_id& run, const proto::TaskRow& row,
 
 /// Erases what earlier attempts have left: the next one begins from scratch.
 void forget_progress(context ctx, const task_id& id, proto::TaskRow& row) {
-  drop_checkpoints(ctx, id);
+  drop_checkpoints(ctx, id, row);
   row.clear_warning();
   // A run keeps the ids of its jobs; a distributed job gets new pieces.
   if (row.job().flow())

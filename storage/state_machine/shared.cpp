@@ -189,6 +189,7 @@ void end_task(context ctx, const task_id& id, proto::TaskRow& row,
     erase_listed(ctx.view, task_list::alerts, id);
     tell_run(ctx, id);
   }
+  set_futile_restarts(ctx, id, row, 0);
   row.set_reason(reason);
   row.set_due_ms(0);
   row.set_paused(false);

@@ -4,6 +4,7 @@
 // What becomes of the work of attempts that end.
 
 #include "runtime/task/retry_policy.hpp"
+#include "storage/query/work_offers.hpp"
 #include "storage/rows/file_rows.hpp"
 #include "storage/rows/regeneration_tables.hpp"
 #include "storage/rows/task_counts.hpp"
@@ -47,7 +48,7 @@ struct fixture : test::machine {
     return "t" + std::string(64, name);
   }
 
-  void save_tree(char name) {
+  void save_tree(char name, const proto::CheckpointInfo& info = {}) {
     edit([&](auto& view) {
       change_task_files(view, key(id),
                         [&](auto& x) { x.set_next_checkpoint(tree(name)); });
@@ -59,6 +60,8 @@ struct fixture : test::machine {
     x.set_version(++version);
     x.set_tree(tree(name));
     x.set_keeps_last(true);
+    *x.mutable_info() = info;
+    x.set_sent_ms(worker_clock_ms);
     CAF_REQUIRE(!run(command).checkpoint().has_error());
   }
 
@@ -86,6 +89,30 @@ struct fixture : test::machine {
   std::vector<proto::RegenerationRow> regenerations() const {
     return read([](auto& view) { return get_regenerations(view); });
   }
+
+  /// Returns whether a node gets a lease for the work of an attempt.
+  bool offer(uint32_t number, bool has_command,
+             const std::string& node = "n1") {
+    proto::Command command;
+    auto& x = *command.mutable_lease()->add_items();
+    *x.mutable_id() = *x.mutable_offer()->mutable_id() = id;
+    x.set_attempt(attempt + 1);
+    x.set_node(node);
+    x.set_incarnation(1);
+    x.mutable_offer()->set_attempt(number);
+    x.mutable_offer()->set_has_command(has_command);
+    leased = run(command).lease().items(0);
+    attempt += leased.granted() ? 1 : 0;
+    return leased.granted();
+  }
+
+  std::string warnings() const {
+    proto::CountsReply out;
+    read([&](auto& view) { warn_of_futile_restarts(view, now_ms, out); });
+    return out.concerns().empty() ? "" : out.concerns(0).text();
+  }
+
+  static constexpr int64_t worker_clock_ms = 50'000;
 
   proto::TaskRef id;
   uint32_t attempt = 0;
@@ -251,6 +278,147 @@ CAF_TEST(an earlier format gets the rows that earlier versions write) {
     CAF_CHECK((last.lost_ms() > 0) == is_new
               && last.warning().empty() != is_new);
   }
+}
+
+CAF_TEST(time is lost from when the files were written) {
+  use_format(offers_format);
+  begin();
+  now_ms += 60'000;
+  proto::CheckpointInfo info;
+  info.set_written_ms(worker_clock_ms - 9'000);
+  save_tree('a', info);
+  end(proto::NODE_DRAINED);
+  CAF_CHECK_EQUAL(attempts(id).back().lost_ms(), 9'000u);
+}
+
+CAF_TEST(a task returns to the newer checkpoint if the older fails too) {
+  use_format(offers_format);
+  proto::RetryPolicy often;
+  often.set_attempts(10);
+  for (auto is_orderly : {false, true}) {
+    begin(often);
+    proto::CheckpointInfo info;
+    info.set_is_orderly(is_orderly);
+    save_tree('a', info);
+    save_tree('b', info);
+    end(proto::NODE_DRAINED);
+    std::string starts;
+    for (auto i = 0; i < 6; ++i) {
+      starts += leased.checkpoint().tree().back();
+      end(proto::ATTEMPT_FAILED);
+    }
+    CAF_CHECK_EQUAL(starts, is_orderly ? "bbabba" : "babbab");
+  }
+}
+
+CAF_TEST(a failure from newer files on the node blames no checkpoint) {
+  use_format(offers_format);
+  begin();
+  save_tree('a');
+  save_tree('b');
+  end(proto::NODE_DRAINED);
+  auto x = failure(proto::ATTEMPT_FAILED);
+  x.mutable_taken_over()->set_attempt(1);
+  x.mutable_taken_over()->set_is_ahead(true);
+  end(x);
+  CAF_CHECK(leased.checkpoint().tree() == tree('b'));
+}
+
+CAF_TEST(
+  a command that continues uses a try unless its restart files have changed) {
+  use_format(offers_format);
+  begin();
+  proto::CheckpointInfo info;
+  for (auto name : {'a', 'b', 'c', 'd'}) {
+    info.set_digest(static_cast<uint64_t>(name));
+    save_tree(name, info);
+    CAF_CHECK(finish(failure(proto::CONTINUED)).due_ms() == 0);
+    lease(id, ++attempt);
+  }
+  CAF_CHECK(row(id).tries() == 0);
+  save_tree('e', info); // Only its outputs differ.
+  end(proto::CONTINUED);
+  CAF_CHECK(row(id).tries() == 1);
+}
+
+CAF_TEST(an offer counts until a later attempt has saved) {
+  use_format(offers_format);
+  enrol("n2", 1);
+  begin();
+  now_ms += 5'000;
+  CAF_CHECK(!offer(1, true));
+  finish(failure(proto::LEASE_EXPIRED));
+  CAF_CHECK(!offer(1, true, "n2"));
+  CAF_CHECK(offer(1, true) && leased.reusable_from() == 1);
+  CAF_CHECK(attempts(id).front().lost_ms() == 0);
+  save_text("a");
+  finish(failure(proto::NODE_GONE));
+  CAF_CHECK(!offer(1, false));
+  CAF_CHECK(offer(2, false) && leased.reusable_from() == 2);
+}
+
+CAF_TEST(a cancelled task uses an offer after a retry unless that is fresh) {
+  use_format(offers_format);
+  for (auto is_fresh : {false, true}) {
+    begin();
+    finish(failure(proto::NODE_GONE));
+    cancel(id);
+    CAF_CHECK(!offer(1, false));
+    proto::Command command;
+    *command.mutable_retry()->add_ids() = id;
+    command.mutable_retry()->set_fresh(is_fresh);
+    run(command);
+    CAF_CHECK(offer(1, false) != is_fresh);
+  }
+}
+
+CAF_TEST(a late success ends a waiting task once and keeps its outputs) {
+  use_format(offers_format);
+  begin();
+  edit([&](auto& view) {
+    change_task_files(view, key(id), [](auto& x) {
+      x.mutable_outputs()->set_id(tree('o'));
+      x.set_outputs_attempt(1);
+    });
+  });
+  finish(failure(proto::LEASE_EXPIRED));
+  auto x = ending(id, 1, proto::SUCCEEDED);
+  CAF_CHECK(finish(x).fenced());
+  x.set_may_be_late(true);
+  CAF_CHECK(finish(x).state() == proto::SUCCEEDED);
+  CAF_CHECK(finish(x).fenced() && attempts(id).back().continues() == 1);
+  CAF_CHECK(read([&](auto& view) {
+              return get_task_files(view, key(id));
+            }).outputs_attempt()
+            == 2);
+}
+
+CAF_TEST(a task waits for the node that has its work until that is written off) {
+  use_format(offers_format);
+  begin();
+  auto x = failure(proto::NODE_STOPPED);
+  x.set_has_unsaved_work(true);
+  x.set_node_wait_ms(60'000);
+  CAF_CHECK(finish(x).due_ms() == now_ms + 60'000);
+  proto::Command command;
+  *command.mutable_wake() = read(
+    [&](auto& view) { return end_waits_for(view, {"n1"}, now_ms + 60'000); });
+  run(command);
+  CAF_CHECK(queued(id));
+}
+
+CAF_TEST(status names a task that keeps restarting without progress) {
+  use_format(offers_format);
+  begin();
+  for (uint32_t i = 0; i < min_futile_restarts; ++i) {
+    CAF_CHECK_EQUAL(warnings(), "");
+    end(proto::NODE_STOPPED);
+  }
+  CAF_CHECK(warnings().starts_with("task 1.1.1 has restarted 3 times"));
+  save_text("a");
+  CAF_CHECK_EQUAL(warnings(), "");
+  end(proto::NODE_STOPPED);
+  CAF_CHECK(row(id).futile_restarts() == 0);
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

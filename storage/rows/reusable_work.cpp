@@ -1,0 +1,40 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "storage/rows/reusable_work.hpp"
+
+#include "runtime/task/attempt_ref.hpp"
+#include "storage/rows/file_rows.hpp"
+#include "storage/rows/task_tables.hpp"
+
+#include <algorithm>
+
+namespace coppice {
+
+uint32_t first_reusable_attempt(const table_view& view, const task_id& id,
+                                const proto::TaskRow& row) {
+  auto head = get_checkpoint(view, id);
+  auto files = get_task_files(view, id);
+  return std::max(
+    {row.discarded_until() + 1, row.numbered_after() + 1,
+     head ? head->attempt() : 0,
+     files.outputs_attempt() + (files.outputs_removed() ? 1 : 0)});
+}
+
+bool is_usable_offer(const table_view& view, const proto::TaskRow& row,
+                     const proto::WorkOffer& offer, std::string_view node) {
+  auto id = to_attempt_key(offer.id(), offer.attempt()).task;
+  if (row.state() != proto::WAITING || row.has_job()
+      || row.due_ms() == never_due_ms
+      || offer.attempt() < first_reusable_attempt(view, id, row))
+    return false;
+  auto ended = get_attempt(view, id, offer.attempt());
+  if (!ended || ended->node() != node)
+    return false;
+  auto why = ended->reason();
+  return why == proto::NODE_GONE || why == proto::LEASE_EXPIRED
+         || (!offer.has_command()
+             && (why == proto::NODE_STOPPED || ended->has_unsaved_work()));
+}
+
+} // namespace coppice

@@ -1,0 +1,32 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/command.pb.h"
+#include "runtime/task/task_id.hpp"
+#include "storage/tables/table_view.hpp"
+
+#include <cstdint>
+#include <string_view>
+
+// Which work of earlier attempts a node may use for a task.
+
+namespace coppice {
+
+/// Returns the first attempt whose folder or command may be taken over: no
+/// later attempt has saved anything, and the task has not been reset since.
+uint32_t first_reusable_attempt(const table_view& view, const task_id& id,
+                                const proto::TaskRow& row);
+
+/// Returns whether a task would be leased to *node* for its offer, ahead of the
+/// queue. Pools, caps and labels are not checked.
+bool is_usable_offer(const table_view& view, const proto::TaskRow& row,
+                     const proto::WorkOffer& offer, std::string_view node);
+
+/// Returns when the command wrote a checkpoint, Unix time in milliseconds.
+inline int64_t written_ms_of(const proto::CheckpointHead& x) {
+  return x.info().written_ms() != 0 ? x.info().written_ms() : x.saved_ms();
+}
+
+} // namespace coppice
