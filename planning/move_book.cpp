@@ -70,9 +70,15 @@ move_book::weigh(const table_view& view, const attempt_key& key,
       || !lease.checkpoint_refused.empty())
     return std::nullopt;
   auto spec = specs_.read(view, key.task).value_or(proto::TaskSpec{});
-  // Neither loses work, but a script's next checkpoint may be far off.
-  if (resumes(spec.exec()) || get_checkpoint(view, key.task))
-    out.stake_ms = resumes(spec.exec()) ? 0 : 1;
+  if (resumes(spec.exec())) {
+    auto since_write = now_ms + row.changed_shift_ms() - lease.written_ms;
+    out.stake_ms = saves_when_stopped(spec)
+                     ? 0
+                     : std::clamp<int64_t>(since_write, 0, out.stake_ms);
+  } else if (get_checkpoint(view, key.task)) {
+    out.stake_ms
+      = 1; // It loses no work, but its next checkpoint may be far off.
+  }
   auto told = told_.find(key);
   if (told == told_.end())
     return out;

@@ -342,20 +342,11 @@ void job_scheduler_state::leased(lease_round& round, proto::Outcome& outcome) {
         continue;
       if (!specs.read(view, pick.id, spec))
         continue; // The view failed; the lease will expire.
-      limit_memory(spec, said);
       auto& to = out[pick.worker];
+      describe_assignment(view, {pick.id, attempt}, said, spec,
+                          *to.message.add_items());
       add_lease(to, pick.id, attempt, pick.worker, spec,
                 said.first_leased_ms());
-      auto* assignment = to.message.add_items();
-      *assignment->mutable_ref()->mutable_task() = to_ref(pick.id);
-      assignment->mutable_ref()->set_attempt(attempt);
-      spec.SerializeToString(assignment->mutable_spec());
-      if (spec.exec().resources().ram_bytes() > 0)
-        assignment->set_may_regenerate(!said.is_left_alone()
-                                       && spec.retry().attempts() != 1
-                                       && get_format(view) >= resume_format);
-      if (said.has_checkpoint())
-        *assignment->mutable_checkpoint() = said.checkpoint();
     }
   });
   if (!read)

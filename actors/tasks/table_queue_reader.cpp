@@ -41,7 +41,8 @@ std::vector<std::string> table_queue_reader::failed_on(const task_id& id) {
   constexpr size_t most = 8;
   std::vector<std::string> out;
   for (auto& x : attempts_before(view_, id, next_attempt(id), most))
-    if (x.outcome() == proto::FAILED && !is_move(x.reason()))
+    if (x.outcome() == proto::FAILED && !is_move(x.reason())
+        && x.reason() != proto::CONTINUED)
       out.push_back(x.node());
   return out;
 }
@@ -51,6 +52,8 @@ std::vector<uint64_t> table_queue_reader::files_of(const task_id& id) {
   if (!row)
     return {};
   std::vector<uint64_t> out;
+  if (row->attempt() > 0)
+    out.push_back(key_of_files(unsaved_work_id(id)));
   auto files = get_task_files(view_, id);
   if (!files.checkpoint().empty())
     out.push_back(key_of_files(files.checkpoint()));

@@ -261,6 +261,7 @@ void task_tracker_state::on_lead(const lead_change& x) {
 void task_tracker_state::on_nodes(const node_news& x) {
   cluster_time = x.time;
   std::vector<verdict> lost;
+  std::set<std::string> written_off;
   auto read = store->read([&](const table_view& view, uint64_t) {
     for (auto& row : *x.rows) {
       auto card = decode_card(row.card);
@@ -270,6 +271,8 @@ void task_tracker_state::on_nodes(const node_news& x) {
         node_rows.erase(row.start.node);
       else
         (node_rows[row.start.node] = row).card = std::string{};
+      if (row.hold || row.state == node_state::forgotten)
+        written_off.insert(row.start.node);
       book.restarting(row.start.node, is_restarting(row), self->clock().now());
       if (!proves_end(row))
         continue;
@@ -287,6 +290,7 @@ void task_tracker_state::on_nodes(const node_news& x) {
     log::warn("{} gives up {} attempts: their nodes are gone", options.group,
               lost.size());
   give_up(lost);
+  stop_waiting_for(written_off);
 }
 
 void task_tracker_state::on_tick() {
@@ -398,7 +402,10 @@ task_tracker(observed_pointer<task_tracker_impl, task_tracker_state> self,
     [self](const undelivered_leases& xs) { self->state.on_undelivered(xs); },
     [self](const overdue_tasks& xs) { self->state.on_overdue(xs); },
     [self](const lead_change& x) { self->state.on_lead(x); },
-    [self](const cluster_facts& x) { self->state.shards = x.shards; },
+    [self](const cluster_facts& x) {
+      self->state.shards = x.shards;
+      self->state.caps = x.limits;
+    },
     [self](const node_news& x) { self->state.on_nodes(x); },
     [self](local_job_scheduler_actor& x) {
       self->state.scheduler = std::move(x);

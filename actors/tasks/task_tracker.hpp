@@ -307,6 +307,23 @@ struct task_tracker_state {
   /// Says how long *key* will be waited for, if its node is silent.
   std::optional<std::string> explain_wait(const attempt_key& key) const;
 
+  // -- parts: offers (task_tracker_offers.cpp) --------------------------------
+
+  void add_offers(const proto::Hello& x, proto::RegisterCommand& out);
+
+  /// Adds the leases granted for offers to the book, to *held* and to the
+  /// welcome.
+  void grant_offers(const proto::LeaseCommand& proposed,
+                    const proto::LeaseOutcome& outcome,
+                    std::set<attempt_key>& held, proto::Welcome& out);
+
+  bool is_drained(const std::string& node) const;
+
+  /// Returns how long a task waits for the node that reports this end.
+  uint64_t node_wait_ms(const proto::FinishCommand::Item& x);
+
+  void stop_waiting_for(const std::set<std::string>& nodes);
+
   // -- parts: workers ---------------------------------------------------------
 
   worker* find_worker(const std::string& node, uint64_t incarnation);
@@ -331,13 +348,15 @@ struct task_tracker_state {
   void give_up_older(const worker_key& x);
 
   proto::Welcome welcome(const proto::Hello& x, const worker_actor& from,
+                         const proto::LeaseCommand& offers,
                          const proto::RegisterOutcome& said);
 
   /// Forgets older incarnations of the node: the tables say that they are dead.
   void bury_older(const worker_key& x);
 
   /// Compares what a node holds with what is leased to it.
-  void reconcile(const proto::Hello& x, proto::Welcome& out);
+  void reconcile(const proto::Hello& x, const std::set<attempt_key>& held,
+                 proto::Welcome& out);
 
   // -- parts: history ---------------------------------------------------------
 
@@ -451,6 +470,8 @@ struct task_tracker_state {
 
   /// Number of shards in the cluster.
   uint32_t shards = 1;
+
+  limits_by_product caps;
 
   /// Whether this manager leads, as it does when the TASK_TRACKER starts.
   bool leading = true;

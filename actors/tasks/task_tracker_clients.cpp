@@ -15,6 +15,7 @@
 #include "runtime/task/task_state.hpp"
 #include "storage/query/held_alerts.hpp"
 #include "storage/query/run_jobs.hpp"
+#include "storage/query/work_offers.hpp"
 #include "storage/rows/share_rows.hpp"
 #include "storage/rows/spec_reader.hpp"
 #include "storage/rows/task_counts.hpp"
@@ -163,6 +164,8 @@ proto::Reply task_tracker_state::explain(const proto::ExplainRequest& x) {
         out.add_lines(std::move(line));
       if (auto line = explain_wait({id.value(), task.value().attempt()}))
         out.add_lines(std::move(*line));
+      if (auto line = explain_node_wait(view, task.value()); !line.empty())
+        out.add_lines(std::move(line));
       for (auto& line : explain_run(view, task.value()))
         out.add_lines(std::move(line));
       *out.mutable_task() = std::move(task.value());
@@ -175,6 +178,7 @@ proto::Reply task_tracker_state::count(const proto::CountsRequest& x) const {
     auto& out = *reply.mutable_counts() = count_work(view, wall_clock_ms());
     warn_of_held_alerts(view, {state_now(), wall_clock_ms()}, out);
     warn_of_unsaved(book, out);
+    warn_of_futile_restarts(view, state_now(), out);
     if (x.by_product())
       count_products(view, state_now(), out);
     return ok();

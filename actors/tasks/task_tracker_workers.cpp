@@ -10,6 +10,7 @@
 #include "runtime/lease/lease_rules.hpp"
 #include "runtime/lease/reconcile.hpp"
 #include "runtime/os/log.hpp"
+#include "runtime/text/duration.hpp"
 #include "storage/query/task_query.hpp"
 #include "storage/rows/task_tables.hpp"
 #include "storage/tables/formats.hpp"
@@ -150,16 +151,19 @@ void task_tracker_state::register_node(
   out.set_slots(x->slots());
   out.set_host(x->host());
   out.set_pid(x->pid());
+  add_offers(*x, out);
+  auto offers = out.offers();
   propose(std::move(command),
-          [this, x, from, promise](proto::Outcome& outcome) mutable {
+          [this, x, from, offers, promise](proto::Outcome& outcome) mutable {
             if (outcome.has_error())
               *outcome.mutable_register_()->mutable_error() = outcome.error();
-            promise.deliver(welcome(*x, from, outcome.register_()));
+            promise.deliver(welcome(*x, from, offers, outcome.register_()));
           });
 }
 
 proto::Welcome task_tracker_state::welcome(const proto::Hello& x,
                                            const worker_actor& from,
+                                           const proto::LeaseCommand& offers,
                                            const proto::RegisterOutcome& said) {
   proto::Welcome result;
   result.set_lease_ms(options.lease.count());
@@ -184,7 +188,12 @@ proto::Welcome task_tracker_state::welcome(const proto::Hello& x,
              true, wall_clock_ms(), x.format()};
   self->monitor(from);
   book.heard({x.node(), x.incarnation()}, self->clock().now());
-  reconcile(x, result);
+  std::set<attempt_key> held;
+  for (auto& ref : x.holds())
+    held.insert(to_attempt_key(ref));
+  grant_offers(offers, said.offers(), held, result);
+  reconcile(x, held, result);
+  stop_waiting_for({x.node()});
   log::info("{} accepted node {} (incarnation {}, {} slots); attempts: {} "
             "released, {} held, {} missing, {} obsolete",
             options.group, x.node(), x.incarnation(), x.slots(),
@@ -199,6 +208,7 @@ proto::FinishCommand task_tracker_state::take_last_words(proto::Hello& x) {
   worker_key who{x.node(), x.incarnation()};
   for (auto& item : *ended.mutable_items()) {
     item.set_reporter(x.node());
+    item.set_node_wait_ms(node_wait_ms(item)); // Until its offers are decided.
     // Keeps it from being given up. If this end is lost, the node reports it
     // again.
     auto key = to_attempt_key(item.id(), item.attempt());
@@ -229,10 +239,9 @@ void task_tracker_state::bury_older(const worker_key& x) {
   }
 }
 
-void task_tracker_state::reconcile(const proto::Hello& x, proto::Welcome& out) {
-  std::set<attempt_key> held;
-  for (auto& ref : x.holds())
-    held.insert(to_attempt_key(ref));
+void task_tracker_state::reconcile(const proto::Hello& x,
+                                   const std::set<attempt_key>& held,
+                                   proto::Welcome& out) {
   leased_attempts leased;
   // The node has only missed the acknowledgement; that is not counted.
   std::set<attempt_key> reported;
@@ -303,8 +312,10 @@ caf::result<proto::ReportAck> task_tracker_state::on_report(proto::Report& x) {
     return renew(std::move(ack));
   proto::FinishCommand ended;
   ended.mutable_items()->Swap(x.mutable_finishes());
-  for (auto& item : *ended.mutable_items())
+  for (auto& item : *ended.mutable_items()) {
     item.set_reporter(x.node());
+    item.set_node_wait_ms(node_wait_ms(item));
+  }
   auto promise = self->make_response_promise<proto::ReportAck>();
   propose_ends(std::move(ended),
                [ack, promise](proto::Outcome& outcome) mutable {
@@ -322,7 +333,11 @@ void task_tracker_state::add_orders(const std::string& node,
     return;
   auto now = cluster_time->at(self->clock().now());
   out.set_drain(drain_order(task_hold(i->second), now));
-  out.set_drain_commands(drain_order(i->second.hold, now));
+  auto& hold = i->second.hold;
+  out.set_drain_commands(drain_order(hold, now));
+  if (hold)
+    out.set_drain_left_ms(hold->deadline_ms == 0 ? max_stated_duration.count()
+                                                 : hold->deadline_ms - now);
 }
 
 /// An answer lets a worker continue with what it holds. A leader that was

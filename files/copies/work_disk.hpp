@@ -41,7 +41,7 @@ public:
   /// @returns The least that a waiting attempt asks for; 0 if none waits.
   uint64_t tend();
 
-  std::shared_ptr<const recent_files> recent() const {
+  std::shared_ptr<recent_files> recent() const {
     return cache_->recent;
   }
 

@@ -4,6 +4,7 @@
 // The part of the dispatcher that takes the files of tasks into account.
 
 #include "runtime/dispatch/dispatcher.hpp"
+#include "runtime/dispatch/recent_files.hpp"
 
 #include <algorithm>
 
@@ -47,20 +48,21 @@ dispatcher::nearest_worker(queue_reader& queue, const class_state& x,
   auto keys = queue.files_of(id);
   if (keys.empty())
     return best;
-  auto is_suitable = [&, first = best](const worker_state& w) {
+  auto is_suitable = [&, first = best](const worker_state& w, uint64_t bytes) {
     auto wastes_gpus = x.size.gpus == 0 && w.offered.total.gpus > 0
                        && first->offered.total.gpus == 0;
     return &w == first
            || (x.matching.contains(w.what) && w.room.fits(x.size)
                && w.room.idle.covers(x.size) && !wastes_gpus
                && !is_cleared_against(x, w)
-               && std::ranges::count(avoided, w.key.node) == 0);
+               && (bytes >= unsaved_work_bytes
+                   || std::ranges::count(avoided, w.key.node) == 0));
   };
   uint64_t most = 0;
   for (auto& [key, cached] : cached_) {
     auto bytes = count_cached_bytes(cached, keys);
     auto i = bytes > 0 && bytes >= most ? workers_.find(key) : workers_.end();
-    if (i != workers_.end() && is_suitable(i->second)
+    if (i != workers_.end() && is_suitable(i->second, bytes)
         && (bytes > most || most_free{x.size.scarcest()}(&i->second, best))) {
       best = &i->second;
       most = bytes;

@@ -18,6 +18,12 @@ void recent_files::add(std::string_view id, uint64_t bytes) {
     ++version_;
 }
 
+void recent_files::remove(std::string_view id) {
+  auto key = key_of_files(id);
+  std::lock_guard guard{lock_};
+  version_ += std::erase_if(trees_, [&](auto& x) { return x.first == key; });
+}
+
 proto::CachedFiles recent_files::list() const {
   proto::CachedFiles out;
   std::lock_guard guard{lock_};

@@ -5,6 +5,7 @@
 
 #include "proto/cluster.pb.h"
 #include "runtime/stable_hash.hpp"
+#include "runtime/task/task_id.hpp"
 
 #include <atomic>
 #include <cstdint>
@@ -20,6 +21,15 @@ inline uint64_t key_of_files(std::string_view id) {
   return stable_hash(id);
 }
 
+/// Returns the id of a folder in which a task has work that the store does not
+/// have.
+inline std::string unsaved_work_id(const task_id& id) {
+  return "unsaved " + to_string(id);
+}
+
+/// The size under which such a folder is listed: it outweighs any transfer.
+inline constexpr uint64_t unsaved_work_bytes = uint64_t{1} << 60;
+
 /// The large trees that a worker has fetched or stored last, and so probably
 /// still has. A mistake costs only a transfer. Thread-safe.
 class recent_files {
@@ -31,6 +41,8 @@ public:
 
   /// @param id That of a tree, or of the task that has these outputs.
   void add(std::string_view id, uint64_t bytes);
+
+  void remove(std::string_view id);
 
   /// Returns a number that changes whenever `list` does.
   uint64_t version() const {

@@ -175,6 +175,8 @@ void lease_book::details(const attempt_key& key,
     facts.resumed_bytes = x.resumed_bytes();
   facts.checkpoint_refused = x.checkpoint_refused();
   facts.checkpoint_upload = x.checkpoint_upload();
+  facts.drain_wait = x.drain_wait();
+  facts.written_ms = x.written_ms();
   facts.peak_bytes = x.peak_memory_bytes();
 }
 

@@ -87,6 +87,8 @@ public:
     std::string checkpoint_refused;
     std::string transfer;
     std::string checkpoint_upload;
+    std::string drain_wait;
+    int64_t written_ms = 0;
     uint64_t peak_bytes = 0;
     /// Why its worker was, or must be, asked to stop it.
     std::optional<proto::Reason> stopping;

@@ -16,6 +16,7 @@ void merge_live(const lease_book::held* held, proto::Task& x) {
     x.mutable_progress()->set_message(held->transfer);
   x.set_checkpoint_refused(held->checkpoint_refused);
   x.set_checkpoint_upload(held->checkpoint_upload);
+  x.set_drain_wait(held->drain_wait);
   if (x.attempts_size() == 0)
     return;
   auto& last = *x.mutable_attempts(x.attempts_size() - 1);

@@ -1,0 +1,112 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// The part of the TASK_TRACKER that uses work which a node still has.
+
+#include "actors/tasks/task_tracker.hpp"
+#include "runtime/health/patience.hpp"
+#include "runtime/lease/judgement.hpp"
+#include "runtime/os/log.hpp"
+#include "storage/query/work_offers.hpp"
+#include "storage/rows/spec_reader.hpp"
+#include "storage/tables/formats.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace coppice {
+
+// -- offers -------------------------------------------------------------------
+
+void task_tracker_state::add_offers(const proto::Hello& x,
+                                    proto::RegisterCommand& out) {
+  if (x.offers().empty() || !expect_format(*store, offers_format))
+    return;
+  std::set<attempt_key> held;
+  for (auto& ref : x.holds())
+    held.insert(to_attempt_key(ref));
+  auto read = store->read([&](const table_view& view, uint64_t) {
+    *out.mutable_offers()
+      = leases_for_offers(view, x, caps, is_drained(x.node()));
+  });
+  if (!read)
+    log::error("{} cannot read the tasks for which node {} has work: {}",
+               options.group, x.node(), to_string(read.error()));
+  // The welcome that accepted an offer may have been lost.
+  proto::FinishCommand missing;
+  for (auto& item : out.offers().items()) {
+    auto key = to_attempt_key(item.id(), item.attempt() - 1);
+    auto* lease = book.find(key);
+    if (lease && lease->worker == worker_key{x.node(), x.incarnation()}
+        && !held.contains(key))
+      *missing.add_items() = judge_missing(key, lease);
+  }
+  judge(std::move(missing));
+}
+
+void task_tracker_state::grant_offers(const proto::LeaseCommand& proposed,
+                                      const proto::LeaseOutcome& outcome,
+                                      std::set<attempt_key>& held,
+                                      proto::Welcome& out) {
+  spec_reader specs;
+  auto read = store->read([&](const table_view& view, uint64_t) {
+    out.set_takes_offers(get_format(view) >= offers_format);
+    for (auto i = 0; i < outcome.items_size(); ++i) {
+      auto& item = proposed.items(i);
+      auto& lease = outcome.items(i);
+      auto key = to_attempt_key(item.id(), item.attempt());
+      auto spec = lease.granted() ? specs.read(view, key.task) : std::nullopt;
+      if (!spec)
+        continue;
+      describe_assignment(view, key, lease, *spec, *out.add_accepted());
+      const worker_key who{item.node(), item.incarnation()};
+      auto times = effective_clocks(
+        *spec, get_kind(view, spec->kind()).value_or(proto::KindInfo{}));
+      book.grant(key, who, times, total_left(times, lease.first_leased_ms()),
+                 self->clock().now());
+      watch(key, who);
+      held.erase({key.task, item.offer().attempt()});
+      held.insert(key);
+    }
+  });
+  if (!read)
+    log::error("{} cannot read the tasks that it leased: {}", options.group,
+               to_string(read.error()));
+}
+
+// -- waiting for a node -------------------------------------------------------
+
+bool task_tracker_state::is_drained(const std::string& node) const {
+  auto row = node_rows.find(node);
+  return row != node_rows.end() && row->second.hold.has_value();
+}
+
+uint64_t task_tracker_state::node_wait_ms(const proto::FinishCommand::Item& x) {
+  if (!x.has_unsaved_work() || x.reason() != proto::NODE_STOPPED
+      || fleet_nodes.contains(x.reporter()) || is_drained(x.reporter()))
+    return 0;
+  auto work = read_stake(to_attempt_key(x.id(), x.attempt()));
+  if (!work)
+    return 0;
+  auto wait = patience_for(
+    std::chrono::milliseconds{state_now() - work->since_ms},
+    node_prospect::away, true, {options.lease, options.patience});
+  return static_cast<uint64_t>(wait.count());
+}
+
+void task_tracker_state::stop_waiting_for(const std::set<std::string>& nodes) {
+  if (nodes.empty() || !leading)
+    return;
+  auto until_ms
+    = state_now() + std::max(options.lease, options.patience).count();
+  auto found = store->read([&](const table_view& view, uint64_t) {
+    return end_waits_for(view, nodes, until_ms);
+  });
+  if (found)
+    wake(std::move(found.value()));
+  else
+    log::error("{} cannot read which tasks wait for a node: {}", options.group,
+               to_string(found.error()));
+}
+
+} // namespace coppice

@@ -1,0 +1,160 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "storage/query/work_offers.hpp"
+
+#include "runtime/share/holdings.hpp"
+#include "runtime/spec/class_labels.hpp"
+#include "runtime/spec/label_rules.hpp"
+#include "runtime/task/attempt_ref.hpp"
+#include "runtime/task/reason_text.hpp"
+#include "runtime/task/task_state.hpp"
+#include "storage/rows/reusable_work.hpp"
+#include "storage/rows/share_rows.hpp"
+#include "storage/rows/task_tables.hpp"
+
+#include <algorithm>
+#include <limits>
+#include <vector>
+
+namespace coppice {
+
+namespace {
+
+/// Maximum number of rows that one question reads.
+constexpr size_t max_offer_rows = 2'000;
+
+bool has_labels_for(const proto::Hello& x, const proto::ClassRow& needs) {
+  std::vector<std::string> labels{x.labels().begin(), x.labels().end()};
+  labels.insert(labels.end(), x.abilities().begin(), x.abilities().end());
+  labels.push_back(std::string{node_label_prefix} + x.node());
+  return std::ranges::all_of(
+    unpack_class_labels({needs.labels().begin(), needs.labels().end()}),
+    [&](auto& text) {
+      auto rule = parse_class_rule(text);
+      return rule && labels_match({&rule.value(), 1}, labels);
+    });
+}
+
+bool waits_for_node(const table_view& view, const task_id& id,
+                    const proto::TaskRow& row) {
+  auto last = row.state() == proto::WAITING
+                  && row.reason() == proto::NODE_STOPPED && row.due_ms() != 0
+                  && row.due_ms() != never_due_ms
+                ? get_attempt(view, id, row.attempt())
+                : std::nullopt;
+  return last && last->has_unsaved_work();
+}
+
+/// Returns whether the current attempt is doing better than those before it.
+bool has_recovered(const table_view& view, const task_id& id,
+                   const proto::TaskRow& row, int64_t now_ms) {
+  if (row.state() != proto::LEASED)
+    return false;
+  auto head = get_checkpoint(view, id);
+  auto last = get_attempt(view, id, row.attempt() - 1);
+  return (head && head->attempt() == row.attempt() && head->is_progress())
+         || (last
+             && now_ms - row.leased_ms()
+                  > 2 * (last->ended_ms() - last->leased_ms()) + 10'000);
+}
+
+} // namespace
+
+proto::LeaseCommand
+leases_for_offers(const table_view& view, const proto::Hello& x,
+                  const limits_by_product& limits, bool is_drained) {
+  proto::LeaseCommand out;
+  auto node = find_node(view, x.node());
+  holdings added;
+  uint32_t folders = 0;
+  for (auto& offer : x.offers()) {
+    auto id = to_attempt_key(offer.id(), offer.attempt()).task;
+    auto row = node ? get_task(view, id) : std::nullopt;
+    if (!row || (!offer.has_command() && (is_drained || folders == x.slots()))
+        || static_cast<size_t>(out.items_size()) == max_offer_rows)
+      continue;
+    // Registering the node ends such a lease, unless the node still holds it.
+    auto is_leased_here
+      = row->state() == proto::LEASED && row->node() == node->number;
+    auto needs = get_class(view, row->task_class());
+    if (!needs || !has_labels_for(x, *needs)
+        || (!is_leased_here && !is_usable_offer(view, *row, offer, x.node())))
+      continue;
+    if (auto caps = limits.find(id.product);
+        caps != limits.end() && !is_leased_here) {
+      const resources size{std::max(needs->weight(), 1u), needs->ram_mib(),
+                           needs->gpus()};
+      auto held
+        = from_room(get_leased(view, id.product).room()) + added[id.product];
+      if (exceeded_cap(caps->second, held, size))
+        continue;
+      added[id.product] += size;
+    }
+    folders += offer.has_command() ? 0 : 1;
+    auto& item = *out.add_items();
+    *item.mutable_id() = offer.id();
+    item.set_attempt(last_number(*row) + 1);
+    item.set_node(x.node());
+    item.set_incarnation(x.incarnation());
+    *item.mutable_offer() = offer;
+  }
+  return out;
+}
+
+proto::WakeCommand end_waits_for(const table_view& view,
+                                 const std::set<std::string>& nodes,
+                                 int64_t until_ms) {
+  std::set<uint32_t> numbers;
+  for (auto& name : nodes)
+    if (auto node = find_node(view, name))
+      numbers.insert(node->number);
+  proto::WakeCommand out;
+  out.set_ends_node_wait(true);
+  for (auto& x : get_due(view, until_ms, max_offer_rows))
+    if (auto row = get_task(view, x.id); row && numbers.contains(row->node())
+                                         && waits_for_node(view, x.id, *row))
+      assign_ref(*out.add_ids(), x.id);
+  return out;
+}
+
+std::string explain_node_wait(const table_view& view, const proto::Task& x) {
+  auto id = parse_task_id(x.id());
+  auto row = id ? get_task(view, id.value()) : std::nullopt;
+  auto node = row && waits_for_node(view, id.value(), *row)
+                ? get_node(view, row->node())
+                : std::nullopt;
+  if (!node)
+    return {};
+  return "it waits for node " + node->name()
+         + ", which has work that the store does not have; 'coppice drain "
+         + node->name() + "' ends the wait";
+}
+
+void warn_of_futile_restarts(const table_view& view, int64_t now_ms,
+                             proto::CountsReply& out) {
+  constexpr task_id last{std::numeric_limits<uint32_t>::max(), 0, 0};
+  std::vector<std::pair<task_id, proto::TaskRow>> all;
+  for (auto& id :
+       get_listed(view, task_list::restarting, {}, last, max_offer_rows))
+    if (auto row = get_task(view, id);
+        row && !row->paused() && !has_recovered(view, id, *row, now_ms))
+      all.emplace_back(id, std::move(*row));
+  if (all.empty())
+    return;
+  auto id = to_string(all.front().first);
+  auto& row = all.front().second;
+  auto& x = *out.add_concerns();
+  x.set_weight(proto::Concern::WARNING);
+  x.set_text(
+    "task " + id + " has restarted " + std::to_string(row.futile_restarts())
+    + " times in a row without saving progress; the last time, "
+    + describe(row.reason())
+    + (all.size() > 1
+         ? "; " + std::to_string(all.size() - 1) + " more tasks keep restarting"
+         : ""));
+  x.set_hint("coppice task " + id);
+  x.set_about("/v1/tasks/" + id);
+}
+
+} // namespace coppice

@@ -1,0 +1,40 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/api.pb.h"
+#include "proto/cluster.pb.h"
+#include "runtime/share/product_limits.hpp"
+#include "storage/tables/table_view.hpp"
+
+#include <cstdint>
+#include <set>
+#include <string>
+
+// What a leader reads to decide about work that nodes still have.
+
+namespace coppice {
+
+/// Returns the leases to propose for the offers in a hello: those whose labels
+/// and caps allow it. The state machine decides whether the work is usable.
+/// @param is_drained The node must not start anything.
+proto::LeaseCommand
+leases_for_offers(const table_view& view, const proto::Hello& x,
+                  const limits_by_product& limits, bool is_drained);
+
+/// Returns a command that ends the waits for any of *nodes*.
+/// @param until_ms State time by which all such waits end.
+proto::WakeCommand end_waits_for(const table_view& view,
+                                 const std::set<std::string>& nodes,
+                                 int64_t until_ms);
+
+/// Explains to users that a task waits for a node; empty if it does not.
+std::string explain_node_wait(const table_view& view, const proto::Task& x);
+
+/// Adds a warning if tasks keep restarting without progress.
+/// @param now_ms State time.
+void warn_of_futile_restarts(const table_view& view, int64_t now_ms,
+                             proto::CountsReply& out);
+
+} // namespace coppice
