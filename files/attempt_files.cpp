@@ -124,7 +124,7 @@ result<> attach_tree(const file_access& how, const attempt_place& at,
                      proto::AttachFilesRequest x) {
   proto::Request request;
   x.set_id(to_string(at.key.task));
-  x.set_attempt(at.key.attempt);
+  x.set_attempt(at.number ? at.number->load() : at.key.attempt);
   *x.mutable_uploader() = how.uploader;
   *request.mutable_attach_files() = std::move(x);
   auto reply = ask_one(how, std::move(request));
@@ -254,8 +254,7 @@ store_and_attach(const file_access& how, const attempt_place& at,
   return stored;
 }
 
-result<> fetch_inputs(const file_access& how, const attempt_place& at,
-                      proto::TaskSpec& spec, bool is_resumed) {
+result<> complete_spec(const file_access& how, proto::TaskSpec& spec) {
   if (auto& list = spec.split().stored_items(); !list.empty()) {
     auto item = read_item(how, list, piece_number(spec));
     if (!item)
@@ -263,7 +262,12 @@ result<> fetch_inputs(const file_access& how, const attempt_place& at,
     give_item(spec, item.value());
   }
   // An item may have led a path out of the folder.
-  if (auto okay = check_files(spec.exec()); !okay || !has_files(spec.exec()))
+  return check_files(spec.exec());
+}
+
+result<> fetch_inputs(const file_access& how, const attempt_place& at,
+                      proto::TaskSpec& spec, bool is_resumed) {
+  if (auto okay = complete_spec(how, spec); !okay || !has_files(spec.exec()))
     return okay;
   auto files = inputs_of(how, at, spec.exec(), is_resumed);
   if (!files)

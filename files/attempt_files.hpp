@@ -10,6 +10,7 @@
 #include "runtime/files/manifest.hpp"
 #include "runtime/task/attempt_key.hpp"
 
+#include <atomic>
 #include <filesystem>
 #include <optional>
 #include <string>
@@ -44,13 +45,19 @@ struct attempt_place {
 
   /// Has the copies of its read-only inputs; empty if it has none.
   std::filesystem::path readonly_home{};
+  /// If set, replaces the number in *key*: a new attempt may take the command
+  /// over.
+  std::shared_ptr<const std::atomic<uint32_t>> number{};
 };
 
 /// @pre *how* has a cache.
 result<std::shared_ptr<const manifest>>
 cached_manifest(const file_access& how, const std::string& tree);
 
-/// Completes the spec of a piece, and fetches its inputs.
+/// Fills in the item of a piece, and checks the paths of its files.
+result<> complete_spec(const file_access& how, proto::TaskSpec& spec);
+
+/// Does the same, and fetches the inputs.
 /// @param is_resumed Leaves out the inputs that are among its files to resume
 ///                   from: its checkpoint says what has become of them.
 /// @pre *how* has a cache.

@@ -65,7 +65,7 @@ struct stored_head {
 };
 
 struct scanned_file {
-  /// Without chunks.
+  /// Without chunks, unless the store has them and the file need not be read.
   proto::FileEntry entry;
   std::filesystem::path from;
   file_stamp stamp;
@@ -74,6 +74,8 @@ struct scanned_file {
 
   /// If set, *from* is a copy that has a hole in place of this.
   std::shared_ptr<stored_head> head{};
+  /// It is stored after the others, so that it cannot take their space.
+  bool is_optional = false;
 };
 
 struct scan_rules {

@@ -33,35 +33,8 @@ constexpr int64_t mapped_lag_ms = 60'000;
 
 constexpr int max_captures = 5;
 
-/// Links in a row that a named path may lead through.
-constexpr int max_link_depth = 8;
-
 /// Disk space that the copies leave to the commands.
 constexpr uint64_t spare_bytes = uint64_t{64} << 20;
-
-/// Adds *path* under the name that it really has below *top*, and if it is a
-/// link to something there, that too.
-result<> add_source(const std::filesystem::path& top,
-                    std::filesystem::path path, std::vector<file_source>& out) {
-  for (auto depth = 0; depth < max_link_depth; ++depth) {
-    std::error_code err;
-    auto real = std::filesystem::weakly_canonical(path.parent_path(), err)
-                / path.filename();
-    auto name = real.lexically_normal().lexically_relative(top).string();
-    if (name.empty() || !stays_inside(name))
-      return error{ec::invalid_argument,
-                   in_quotes(path.string())
-                     + " is outside the command's folder"};
-    if (!std::filesystem::exists(std::filesystem::symlink_status(real, err)))
-      break;
-    out.push_back({real, join_paths(work_entry, tidy_path(name)), true});
-    auto target = std::filesystem::read_symlink(real, err);
-    if (err)
-      break;
-    path = real.parent_path() / target;
-  }
-  return ok();
-}
 
 result<> check_room(const std::filesystem::path& dir, uint64_t bytes) {
   std::error_code err;
@@ -101,24 +74,33 @@ result<> replace_by_copy(scanned_file& x, const std::filesystem::path& to,
 
 } // namespace
 
-resume_files::resume_files(attempt_place at, const proto::TaskFiles& files)
+resume_files::resume_files(attempt_place at, proto::TaskFiles files,
+                           uint64_t initial_digest)
   : at_(std::move(at)),
-    patterns_(files.resume().begin(), files.resume().end()),
-    copies_(at_.folder.string() + "-copy") {
+    files_(std::move(files)),
+    copies_(at_.folder.string() + "-copy"),
+    initial_digest_(initial_digest) {
   // nop
 }
 
-void resume_files::note_start() {
-  if (auto found = scan())
+void resume_files::mark_as_saved() {
+  if (auto found = scan(true)) {
     first_ = saved_ = stamps_of(found.value());
+    saved_digest_ = digest_restart_files(found.value());
+  }
 }
 
 result<> resume_files::check_fit(const file_access& how) const {
-  auto found = scan();
+  return check_fit(how, false);
+}
+
+result<> resume_files::check_fit(const file_access& how,
+                                 bool adds_outputs) const {
+  auto found = scan(adds_outputs);
   // A running command may remove what is being scanned.
   for (auto i = 1;
        i < max_captures && !found && !is_beyond_limits(found.error()); ++i)
-    found = scan();
+    found = scan(adds_outputs);
   if (!found)
     return found.error().message.ends_with(std::strerror(ENOENT))
              ? result<>{ok()}
@@ -134,60 +116,75 @@ result<> resume_files::check_fit(const file_access& how) const {
 
 resume_files::saved resume_files::save_running(const file_access& how,
                                                const command_holder& hold) {
-  if (auto now = scan(); now && stamps_of(now.value()) == saved_)
-    return {std::nullopt};
-  if (auto fits = check_fit(how); !fits)
-    return fits.error();
-  auto save = [&](bool copies_all) -> saved {
-    auto moment = capture(hold, copies_all);
-    return moment ? store(how, moment.value()) : moment.error();
-  };
-  auto out = save(false);
-  // What was not copied has changed.
-  if (!out && out.error().code == ec::conflict && !how.is_cancelled())
-    out = save(true);
-  if (out && out.value())
-    saved_ = std::move(captured_);
-  std::error_code ignored;
-  std::filesystem::remove_all(copies_, ignored);
-  return out;
+  return save_what_fits(how, [&](bool adds_outputs) -> saved {
+    if (auto now = scan(adds_outputs);
+        now
+        && (stamps_of(now.value()) == saved_
+            || !is_worth_saving(now.value(), adds_outputs)))
+      return {std::nullopt};
+    if (auto fits = check_fit(how, adds_outputs); !fits)
+      return fits.error();
+    auto save = [&](bool copies_all) -> saved {
+      auto moment = capture(hold, {adds_outputs, copies_all});
+      return moment ? store(how, std::move(moment.value()), adds_outputs)
+                    : moment.error();
+    };
+    auto out = save(false);
+    // What was not copied has changed.
+    if (!out && out.error().code == ec::conflict && !how.is_cancelled())
+      out = save(true);
+    if (out && out.value())
+      saved_ = std::move(captured_);
+    std::error_code ignored;
+    std::filesystem::remove_all(copies_, ignored);
+    return out;
+  });
 }
 
 resume_files::saved resume_files::save_ended(const file_access& how) {
-  auto found = scan();
-  if (!found)
-    return found.error();
-  if (stamps_of(found.value()) == first_)
-    return {std::nullopt};
-  return store(how, found.value());
+  return save_what_fits(how, [&](bool adds_outputs) -> saved {
+    auto found = scan(adds_outputs);
+    if (!found)
+      return found.error();
+    if (stamps_of(found.value()) == first_)
+      return {std::nullopt};
+    return store(how, std::move(found.value()), adds_outputs);
+  });
 }
 
-result<resume_files::listing> resume_files::scan() const {
-  auto rules = rules_for(at_);
-  rules.top = {at_.working_folder, work_entry};
-  rules.follows = false;
-  std::error_code ignored;
-  auto top = std::filesystem::weakly_canonical(at_.working_folder, ignored);
-  std::vector<file_source> sources;
-  for (auto& pattern : patterns_)
-    for (auto& x : find_sources(at_.working_folder, pattern, {}))
-      if (auto okay = is_readonly_link(at_, x.from)
-                        ? ok()
-                        : add_source(top, top / x.name, sources);
-          !okay)
-        return okay.error();
-  auto found = scan_files(sources, rules);
-  if (!found)
-    return found.error();
-  return std::move(found.value().files);
+resume_files::saved
+resume_files::save_what_fits(const file_access& how,
+                             const std::function<saved(bool)>& save) {
+  outputs_failure_.clear();
+  auto out = save(true);
+  if (out || files_.outputs().empty() || how.is_cancelled())
+    return out;
+  // After any other failure, the next try may well store everything.
+  if (auto code = out.error().code; code != ec::invalid_argument
+                                    && code != ec::storage_failure
+                                    && code != ec::conflict)
+    return out;
+  outputs_failure_ = out.error().message;
+  return save(false);
+}
+
+bool resume_files::is_worth_saving(const listing& xs, bool adds_outputs) const {
+  // A program may remove its restart file before it writes the next one.
+  auto digest = digest_restart_files(xs);
+  return digest != 0 && digest != initial_digest_
+         && (adds_outputs || digest != saved_digest_);
+}
+
+result<resume_files::listing> resume_files::scan(bool adds_outputs) const {
+  return scan_restart_files(at_, files_, adds_outputs);
 }
 
 result<resume_files::listing> resume_files::capture(const command_holder& hold,
-                                                    bool copies_all) {
-  auto out = copy_moment(hold, copies_all);
+                                                    capture_rules rules) {
+  auto out = copy_moment(hold, rules);
   for (auto i = 1; i < max_captures && !out && out.error().code == ec::conflict;
        ++i)
-    out = copy_moment(hold, copies_all);
+    out = copy_moment(hold, rules);
   if (std::error_code ignored; !out)
     std::filesystem::remove_all(copies_, ignored);
   hold(false);
@@ -197,12 +194,12 @@ result<resume_files::listing> resume_files::capture(const command_holder& hold,
 // The pause only makes success likely. The proof of one moment is that all
 // stamps are the same before and after the copy.
 result<resume_files::listing>
-resume_files::copy_moment(const command_holder& hold, bool copies_all) {
+resume_files::copy_moment(const command_holder& hold, capture_rules rules) {
   if (auto made = make_empty_folder(copies_); !made)
     return made.error();
   hold(true);
   std::this_thread::sleep_for(settling_time);
-  auto out = scan();
+  auto out = scan(rules.adds_outputs);
   if (!out)
     return out;
   auto before = stamps_of(out.value());
@@ -213,11 +210,13 @@ resume_files::copy_moment(const command_holder& hold, bool copies_all) {
   uint64_t bytes = 0;
   for (auto& x : out.value()) {
     auto known = saved_.find(x.entry.path());
-    auto is_quiet = known != saved_.end() && known->second == x.stamp
-                    && x.stamp.written_ns < quiet_since_ns;
-    if (x.entry.kind() != proto::FileEntry::FILE || (is_quiet && !copies_all))
+    auto is_quiet
+      = (x.is_optional || (known != saved_.end() && known->second == x.stamp))
+        && x.stamp.written_ns < quiet_since_ns;
+    if (x.entry.kind() != proto::FileEntry::FILE
+        || (is_quiet && !rules.copies_all))
       continue;
-    x.head = copies_all ? nullptr : head_of(x);
+    x.head = rules.copies_all ? nullptr : head_of(x);
     lively.push_back(&x);
     bytes += x.entry.size() - (x.head ? x.head->bytes() : 0);
   }
@@ -227,7 +226,8 @@ resume_files::copy_moment(const command_holder& hold, bool copies_all) {
   if (!done)
     return done.error();
   hold(true);
-  if (auto after = scan(); !after || stamps_of(after.value()) != before)
+  if (auto after = scan(rules.adds_outputs);
+      !after || stamps_of(after.value()) != before)
     return error{ec::conflict, "its files change even while it is paused"};
   captured_ = std::move(before);
   return out;
@@ -247,27 +247,41 @@ resume_files::head_of(const scanned_file& x) const {
     stored_head{x.from, {ids.begin(), ids.end() - 1}, before->chunk_bytes()});
 }
 
-resume_files::saved resume_files::store(const file_access& how,
-                                        const listing& xs) {
-  // A program may remove its restart file before it writes the next one.
-  if (std::ranges::all_of(
-        xs, [](auto& x) { return x.entry.kind() == proto::FileEntry::FOLDER; }))
+void resume_files::add_stored_chunks(scanned_file& x) const {
+  auto known = saved_.find(x.entry.path());
+  if (!x.is_optional || known == saved_.end() || known->second != x.stamp
+      || x.stamp.written_ns >= stored_quiet_ns_)
+    return;
+  if (auto* before = find_entry(stored_, x.entry.path())) {
+    *x.entry.mutable_chunks() = before->chunks();
+    x.entry.set_chunk_bytes(before->chunk_bytes());
+  }
+}
+
+resume_files::saved resume_files::store(const file_access& how, listing xs,
+                                        bool adds_outputs) {
+  if (!is_worth_saving(xs, adds_outputs))
     return {std::nullopt};
+  auto quiet_ns = (wall_clock_ms() - mapped_lag_ms) * 1'000'000;
+  for (auto& x : xs)
+    add_stored_chunks(x);
   auto done = store_and_attach(how, at_, xs, true);
   for (auto& x : xs)
     if (x.head && x.head->is_rewritten)
       rewritten_.insert(x.entry.path());
+  if (!done && done.error().code == ec::not_found)
+    stored_.clear(); // Their chunks may be the ones that are gone.
   if (!done)
     return done.error();
   stored_ = std::move(done.value().large_files);
-  return {std::optional{std::move(done.value().tree)}};
-}
-
-resume_files::stamps resume_files::stamps_of(const listing& xs) {
-  stamps out;
-  for (auto& x : xs)
-    out.emplace_hint(out.end(), x.entry.path(), x.stamp);
-  return out;
+  stored_quiet_ns_ = quiet_ns;
+  saved_digest_ = digest_restart_files(xs);
+  checkpoint out{std::move(done.value().tree), {}};
+  out.info.set_digest(saved_digest_);
+  out.info.set_written_ms(last_written_ms(xs));
+  if (adds_outputs)
+    *out.info.mutable_outputs() = files_.outputs();
+  return {std::optional{std::move(out)}};
 }
 
 } // namespace coppice

@@ -42,8 +42,9 @@ std::optional<std::chrono::seconds> transfer_retries::failed(const error& why,
   if ((why.code == ec::not_found && kind_ != transfer_kind::inputs)
       || (why.code == ec::conflict && kind_ == transfer_kind::outputs))
     is_repeated = ++races_ < max_store_races;
-  else if (kind_ == transfer_kind::outputs)
-    is_repeated = may_pass(why);
+  else if (kind_
+           == transfer_kind::outputs) // It may get a new lease, or is dropped.
+    is_repeated = may_pass(why) || why.code == ec::fenced;
   else if (is_last_)
     is_repeated
       = may_pass(why) && now < *stuck_since_ + last_checkpoint_patience;

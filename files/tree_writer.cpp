@@ -56,7 +56,7 @@ public:
     std::vector<proto::FileObject> batch;
     for (batch_size size; at_ < order_.size() && !size.has_reached(limit);) {
       auto& entry = out_[order_[at_]];
-      if (offset_ == entry.size()) {
+      if (offset_ == entry.size() || xs_[order_[at_]].entry.chunks_size() > 0) {
         ++at_;
         offset_ = 0;
         continue;
@@ -230,6 +230,8 @@ result<stored_files> store_files(const file_access& how,
   auto order = upload_order(xs, entries);
   if (!order)
     return order.error();
+  std::stable_partition(order.value().begin(), order.value().end(),
+                        [&](size_t i) { return !xs[i].is_optional; });
   chunk_cutter cutter{xs, std::move(order.value()), entries,
                       to.value().chunk_bytes(out.tree.bytes())};
   if (auto okay = put_chunks(how, to.value(), cutter, out.tree.bytes());
@@ -245,7 +247,7 @@ result<stored_files> store_files(const file_access& how,
   out.tree.set_id(id.value());
   out.sent_bytes = to.value().sent_bytes();
   for (auto& x : entries)
-    if (x.chunks_size() > 1)
+    if (x.size() > small_chunk_bytes)
       out.large_files.push_back(std::move(x));
   return out;
 }

@@ -69,17 +69,17 @@ struct fixture : memory_cluster {
     }));
   }
 
-  resume_files resuming(std::initializer_list<const char*> paths) const {
-    proto::TaskFiles files;
+  resume_files resuming(std::initializer_list<const char*> paths,
+                        proto::TaskFiles files = {}) const {
     for (auto* x : paths)
       files.add_resume(x);
     resume_files made{at, files};
-    made.note_start();
+    made.mark_as_saved();
     return made;
   }
 
   std::string text_in(const resume_files::saved& tree, const char* name) {
-    unwrap(fetch(unwrap(tree).value().id(), out, access()));
+    unwrap(fetch(unwrap(tree).value().tree.id(), out, access()));
     return unwrap(read_file(out / "work" / name));
   }
 
@@ -142,8 +142,9 @@ CAF_TEST(a link to resume from brings what it points to) {
   write_text(work / "real/state", "s");
   fs::create_symlink(work / "epoch-7", work / "latest");
   fs::create_symlink("real", work / "way");
-  CAF_CHECK_EQUAL(paths_of(unwrap(files.save_ended(access())).value().id()),
-                  "work/epoch-7 work/latest>epoch-7 work/real/state ");
+  CAF_CHECK_EQUAL(
+    paths_of(unwrap(files.save_ended(access())).value().tree.id()),
+    "work/epoch-7 work/latest>epoch-7 work/real/state ");
   fs::remove(work / "latest");
   fs::create_symlink("/etc/passwd", work / "latest");
   CAF_CHECK(!files.check_fit(access()));
@@ -277,6 +278,53 @@ CAF_TEST(a file that changes or goes during a fetch is named) {
   write_text(work / "shrunk", "1");
   CAF_CHECK(get(listed) && from.flaws.size() == 3);
   CAF_CHECK(std::distance(fs::directory_iterator{out}, {}) == 3);
+}
+
+CAF_TEST(a checkpoint has the outputs so far but they are no progress) {
+  proto::TaskFiles named;
+  named.add_outputs("frames");
+  named.add_outputs("later");
+  named.add_excludes("*.tmp");
+  auto files = resuming({"state"}, named);
+  fs::create_directory(work / "frames");
+  write_text(work / "frames/1", "1");
+  write_text(work / "frames/2.tmp", "2");
+  CAF_CHECK(!unwrap(files.save_running(access(), no_hold)));
+  write_text(work / "state", "1");
+  auto first = unwrap(files.save_running(access(), no_hold)).value();
+  CAF_CHECK_EQUAL(paths_of(first.tree.id()),
+                  "work/frames work/frames/1 work/state ");
+  CAF_CHECK(first.info.outputs_size() == 2);
+  write_text(work / "frames/2", "2");
+  auto second = files.save_ended(access());
+  CAF_CHECK(unwrap(second).value().info.digest() == first.info.digest());
+  CAF_CHECK_EQUAL(text_in(second, "frames/2"), "2");
+}
+
+CAF_TEST(restart files are saved alone if the outputs do not fit) {
+  policy.max_own_bytes = 150'000;
+  proto::TaskFiles named;
+  named.add_outputs("big");
+  auto files = resuming({"state"}, named);
+  write_text(work / "big", std::string(200'000, 'b'));
+  write_text(work / "state", std::string(100'000, 's'));
+  auto saved = unwrap(files.save_ended(access())).value();
+  CAF_CHECK_EQUAL(paths_of(saved.tree.id()), "work/state ");
+  CAF_CHECK(saved.info.outputs().empty() && !files.outputs_failure().empty());
+}
+
+CAF_TEST(an old output is read once) {
+  proto::TaskFiles named;
+  named.add_outputs("old");
+  auto files = resuming({"state"}, named);
+  auto written = fs::file_time_type::clock::now() - std::chrono::hours{1};
+  for (auto text : {'a', 'b'}) {
+    write_text(work / "old", std::string(100'000, text));
+    fs::last_write_time(work / "old", written);
+    write_text(work / "state", std::string(text, 's'));
+    CAF_CHECK(text_in(files.save_running(access(), no_hold), "old")
+              == std::string(100'000, 'a'));
+  }
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

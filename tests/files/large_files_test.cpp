@@ -230,7 +230,7 @@ CAF_TEST(only the end of a growing file is copied) {
           ::stat((top / "attempt-copy/0").c_str(), &facts) == 0)
         copied = static_cast<uint64_t>(facts.st_blocks) * 512;
     }));
-    unwrap(fetch(tree.value().id(), top / "out", how));
+    unwrap(fetch(tree.value().tree.id(), top / "out", how));
     CAF_CHECK(unwrap(read_file(top / "out/work/log")) == text);
     return copied;
   };
