@@ -48,12 +48,6 @@ std::optional<file_id> to_file_id(const struct stat& x) {
   return file_id{x.st_dev, x.st_ino};
 }
 
-void add_children(const std::string& thread, std::vector<pid_t>& out) {
-  std::istringstream in{read_all(thread + "/children")};
-  for (pid_t child = 0; in >> child;)
-    out.push_back(child);
-}
-
 /// Reaps the children that have ended, but not for ever if they keep coming.
 /// @returns Whether the caller may still have children.
 bool reap_children() {
@@ -65,41 +59,6 @@ bool reap_children() {
 }
 
 } // namespace
-
-std::vector<pid_t> children_of(pid_t pid) {
-  std::vector<pid_t> result;
-  auto tasks = proc_folder(pid) + "/task/";
-  for (auto& task : names_in(tasks))
-    add_children(tasks + task, result);
-  return result;
-}
-
-std::vector<pid_t> own_children() {
-  std::vector<pid_t> result;
-  add_children("/proc/thread-self", result);
-  return result;
-}
-
-std::vector<pid_t> with_descendants(std::vector<pid_t> xs) {
-  for (size_t i = 0; i < xs.size(); ++i)
-    for (auto child : children_of(xs[i]))
-      xs.push_back(child);
-  return xs;
-}
-
-std::vector<std::string> files_written_by(pid_t pid) {
-  std::vector<std::string> result;
-  auto folder = proc_folder(pid) + "/fd/";
-  for (auto& name : names_in(folder)) {
-    // The permissions of the link tell how the file was opened.
-    struct stat facts {};
-    std::error_code ignored;
-    if (lstat((folder + name).c_str(), &facts) == 0
-        && (facts.st_mode & S_IWUSR) != 0)
-      result.push_back(std::filesystem::read_symlink(folder + name, ignored));
-  }
-  return result;
-}
 
 bool kill_tree(pid_t pid) {
   // Listed before the kill, which makes them children of the subreaper.

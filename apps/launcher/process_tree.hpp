@@ -3,6 +3,8 @@
 
 #pragma once
 
+#include "runtime/os/process_info.hpp"
+
 #include <sys/types.h>
 
 #include <initializer_list>
@@ -15,18 +17,6 @@
 // their main thread may ask for its own children.
 
 namespace coppice {
-
-/// Returns the children of *pid*, zombies included; none if it is gone.
-std::vector<pid_t> children_of(pid_t pid);
-
-/// Returns the children of the caller, faster than `children_of`.
-std::vector<pid_t> own_children();
-
-/// Returns *xs* and all their descendants, parents before their children.
-std::vector<pid_t> with_descendants(std::vector<pid_t> xs);
-
-/// Returns the paths of what *pid* has open for writing.
-std::vector<std::string> files_written_by(pid_t pid);
 
 /// Sends SIGKILL to *pid* and all its descendants. May miss processes that are
 /// forked in the meantime.

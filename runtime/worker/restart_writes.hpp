@@ -1,0 +1,73 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include <array>
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace coppice {
+
+/// Learns from polls when a command writes its restart files, and decides how
+/// long a drain waits for the next write. Pure.
+///
+/// A file is *busy* in a poll if it has changed or is open for writing. A write
+/// ends with the first poll in which no file is busy. Files that have been busy
+/// for half of the command's time, such as a log or a database, are left out.
+class restart_writes {
+public:
+  using time_point = std::chrono::steady_clock::time_point;
+
+  using duration = time_point::duration;
+
+  /// Maximum wait for a command whose interval is not known.
+  static constexpr std::chrono::minutes max_first_wait{15};
+
+  explicit restart_writes(time_point started)
+    : started_(started),
+      last_write_(started) {}
+
+  /// @returns Whether this is a good moment to stop the command: a write has
+  /// ended,
+  ///          or it writes all the time.
+  bool record_poll(time_point now, const std::vector<std::string>& busy);
+
+  /// Returns when a drain that begins *now* gives up waiting; at most *limit*.
+  time_point end_of_wait(time_point now, time_point limit) const;
+
+  /// Returns the expected time of the next write, if there is one.
+  std::optional<time_point> next_write(time_point now) const;
+
+private:
+  struct busy_span {
+    time_point first;
+    time_point last;
+  };
+
+  bool is_most_of_run(time_point since, time_point now) const;
+
+  duration interval() const;
+
+  time_point started_;
+
+  std::map<std::string, busy_span> busy_;
+
+  /// Set during a write.
+  std::optional<time_point> writing_since_;
+
+  bool has_constant_files_ = false;
+
+  uint64_t writes_ = 0;
+
+  time_point last_write_;
+
+  /// The times between the last three writes.
+  std::array<duration, 2> gaps_{};
+};
+
+} // namespace coppice
