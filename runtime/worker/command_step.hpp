@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "proto/launcher.pb.h"
 #include "proto/task.pb.h"
 #include "runtime/worker/run_event.hpp"
 
@@ -33,13 +34,19 @@ enum class command_job : uint8_t {
   store_outputs,
 };
 
+/// What a command starts from.
+struct command_origin {
+  /// The checkpoint could not be fetched, so it starts from scratch.
+  bool lacks_checkpoint = false;
+  /// For its folder. With a success, there is no command to run.
+  proto::FolderRecord record{};
+  std::optional<proto::TakenOver> taken_over{};
+};
+
 namespace command_actions {
 
 /// Prepares the folder, and passes the command to the launcher.
-struct launch {
-  /// The checkpoint could not be fetched, so the command starts from scratch.
-  bool lacks_checkpoint = false;
-};
+struct launch {};
 
 struct stop_process {
   std::chrono::milliseconds grace;
@@ -57,6 +64,14 @@ struct cancel_job {};
 
 /// Checks whether the restart files fit into the file store.
 struct check_fit {};
+
+/// Finds out which restart files are being written.
+struct poll_files {};
+
+/// Writes `command_steps::record` into the folder.
+struct write_record {};
+
+struct remove_record {};
 
 /// Writes the file `checkpoint-wanted`.
 struct write_request {};
@@ -84,7 +99,9 @@ struct emit {
 using command_action
   = std::variant<command_actions::launch, command_actions::stop_process,
                  command_actions::begin_job, command_actions::cancel_job,
-                 command_actions::check_fit, command_actions::write_request,
+                 command_actions::check_fit, command_actions::poll_files,
+                 command_actions::write_record, command_actions::remove_record,
+                 command_actions::write_request,
                  command_actions::remove_request, command_actions::write_note,
                  command_actions::set_timer, command_actions::emit>;
 
@@ -101,7 +118,11 @@ struct command_step {
   }
 
   std::chrono::steady_clock::time_point now;
-  std::vector<command_action> actions;
+
+  /// Unix time in milliseconds.
+  int64_t wall_ms = 0;
+
+  std::vector<command_action> actions{};
 };
 
 } // namespace coppice

@@ -11,6 +11,7 @@
 #include "runtime/spec/task_files.hpp"
 #include "runtime/task/retry_policy.hpp"
 #include "runtime/worker/command_end.hpp"
+#include "runtime/worker/folder_rules.hpp"
 
 #include <csignal>
 #include <utility>
@@ -22,8 +23,18 @@ command_steps::command_steps(const worker_actions::start_run& start,
   : spec_(start.spec),
     holds_exits_(holds_exits),
     is_adopted_(start.is_adopted),
-    has_stored_checkpoint_(!start.checkpoint_trees.empty()),
-    stop_(start.stop) {}
+    has_previous_folder_(start.previous > 0),
+    has_stored_checkpoint_(!start.checkpoints.empty()
+                           && !start.checkpoints[0].tree().empty()),
+    stop_(start.stop) {
+  if (is_adopted_ && start.note)
+    origin_ = origin_of_adopted(*start.note);
+  else if (!start.is_exclusive && has_files(spec_->exec()))
+    origin_.record.set_work_id(work_id_of(*spec_));
+  if (!start.checkpoints.empty())
+    *origin_.record.mutable_missing_outputs()
+      = outputs_missing_in(start.checkpoints[0].info(), spec_->exec().files());
+}
 
 void command_steps::enter(command_phase next) {
   COPPICE_AUDIT(next > phase_);
@@ -44,7 +55,7 @@ void command_steps::on_start(command_step& step) {
     return enter(command_phase::launching);
   }
   if (!exec.files().inputs().empty() || exec.has_runs_in() || resumes(exec)
-      || spec_->has_split() || has_stored_checkpoint_)
+      || spec_->has_split() || has_stored_checkpoint_ || has_previous_folder_)
     return begin_job(step, command_job::fetch_inputs);
   // An item may have led an output out of the folder.
   if (auto okay = check_files(exec); !okay)
@@ -54,7 +65,10 @@ void command_steps::on_start(command_step& step) {
 
 void command_steps::launch(command_step& step) {
   enter(command_phase::launching);
-  step.add(command_actions::launch{lacks_checkpoint_});
+  // Its files are valid again only after an orderly stop.
+  if (copies_ && resume_period(spec_->exec()).count() == 0)
+    step.add(command_actions::remove_record{});
+  step.add(command_actions::launch{});
 }
 
 void command_steps::on_stop(command_step& step, std::chrono::milliseconds grace,
@@ -63,18 +77,21 @@ void command_steps::on_stop(command_step& step, std::chrono::milliseconds grace,
   if (is_success() && is_move(why) && grace.count() > 0)
     return;
   stop_ = why;
+  end_write_wait(step);
   is_killed_ = is_killed_ || grace.count() == 0;
   if (must_cancel_job())
     cancel_job(step);
   step.add(command_actions::stop_process{grace, why});
 }
 
-void command_steps::on_checkpoint_request(command_step& step) {
+void command_steps::on_checkpoint_request(command_step& step,
+                                          time_point may_wait_until) {
   if (phase_ == command_phase::exit_held)
     return release_exit(step, true);
   if (copies_) {
     check_fit_at_ = time_point::max();
-    step.add(command_actions::check_fit{});
+    if (!begin_write_wait(step, may_wait_until))
+      step.add(command_actions::check_fit{});
   } else if (resumes(spec_->exec())) {
     step.emit(run_may_stop{});
   } else {
@@ -85,6 +102,7 @@ void command_steps::on_checkpoint_request(command_step& step) {
 
 void command_steps::on_request_withdrawn(command_step& step) {
   check_fit_at_ = time_point::max();
+  end_write_wait(step);
   is_checkpoint_wanted_ = false;
   step.add(command_actions::remove_request{});
 }
@@ -95,7 +113,12 @@ void command_steps::on_started(command_step& step, int64_t at_ms) {
   enter(command_phase::running);
   if (copies_)
     copies_->start(step.now, is_adopted_);
-  step.emit(run_started{at_ms, lacks_checkpoint_});
+  if (copies_ && !saves_when_stopped(*spec_)) {
+    auto age_ms = is_adopted_ ? std::max<int64_t>(step.wall_ms - at_ms, 0) : 0;
+    writes_.emplace(step.now - std::chrono::milliseconds{age_ms});
+    poll_at_ = step.now;
+  }
+  step.emit(run_started{at_ms, origin_.lacks_checkpoint, origin_.taken_over});
 }
 
 void command_steps::on_not_started(command_step& step, attempt_end end) {
@@ -115,12 +138,8 @@ void command_steps::on_tick(command_step& step) {
   // A node that stops may ask for a checkpoint before it hears of the exit.
   if (held_exit_ && step.now >= held_exit_->held_until)
     return release_exit(step, is_stopped() || is_checkpoint_wanted_);
-  if (!copies_ || phase_ > command_phase::running || is_stopped())
-    return;
-  if (step.now >= check_fit_at_)
-    on_checkpoint_request(step);
-  if (job_ == command_job::none && copies_->is_due(step.now))
-    begin_job(step, command_job::copy_running);
+  if (copies_ && phase_ <= command_phase::running && !is_stopped())
+    check_restart_timers(step);
 }
 
 std::string command_steps::describe_overdue(time_point now) const {
@@ -154,21 +173,23 @@ void command_steps::accept_exit(command_step& step, const process_exit& exit) {
     step.add(command_actions::write_note{std::move(text)});
   end_ = end_of_command(exit.how, exec);
   enter(command_phase::last_checkpoint);
+  end_write_wait(step);
   // Either the command itself was killed, or a process that it waited for.
   if (exit.saw_oom_kill && end_.exit_status() == 128 + SIGKILL)
     end_.set_out_of_memory(true);
-  if (!end_.warning().empty())
-    step.add(command_actions::write_note{"warning: " + end_.warning()});
   if (end_.outcome() == proto::SUCCEEDED && exit.how.is_unstopped()
       && !is_killed_ && (!is_stopped() || is_move(stop_))) {
     stop_ = proto::REASON_UNSPECIFIED;
     step.emit(run_succeeded{});
   }
-  if (is_success()
-      && (!exec.files().outputs().empty() || has_readonly_inputs(exec.files())))
-    last_job_ = command_job::store_outputs;
+  if (is_success())
+    warn_of_missing_outputs(record(), end_);
+  if (!end_.warning().empty())
+    step.add(command_actions::write_note{"warning: " + end_.warning()});
   if (copies_)
     plan_last_copy(step, exit.how);
+  if (is_success())
+    plan_outputs(step);
   if (job_ != command_job::none && job_ != command_job::read_checkpoint) {
     // No attempt will need the checkpoint, unless the outputs fail.
     if (is_success() && (last_job_ == command_job::none || copies_))
@@ -178,19 +199,15 @@ void command_steps::accept_exit(command_step& step, const process_exit& exit) {
   advance(step);
 }
 
-void command_steps::plan_last_copy(command_step& step,
-                                   const proto::CommandExited& how) {
-  has_skipped_checkpoint_ = is_killed_ || is_success();
-  if (is_killed_ || (!is_stopped() && !how.stopped()))
+void command_steps::plan_outputs(command_step& step) {
+  auto& files = spec_->exec().files();
+  if (!files.outputs().empty() || has_readonly_inputs(files))
+    last_job_ = command_job::store_outputs;
+  if (files.outputs().empty() || record().work_id() == 0)
     return;
-  if (how.exceeded_ram())
-    return report_unsaved(step,
-                          "the command ran out of memory before it had ended");
-  if (how.was_killed())
-    return report_unsaved(step,
-                          "the command did not end within its --stop-timeout");
-  last_job_ = command_job::copy_stopped;
-  cancel_job(step);
+  // The job writes the record, once it has checked the read-only inputs.
+  *origin_.record.mutable_success() = end_;
+  step.emit(run_left_folder{folder_ = folder_use::unsaved_work});
 }
 
 } // namespace coppice

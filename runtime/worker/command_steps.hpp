@@ -8,6 +8,7 @@
 #include "runtime/error.hpp"
 #include "runtime/worker/command_step.hpp"
 #include "runtime/worker/copy_schedule.hpp"
+#include "runtime/worker/restart_writes.hpp"
 #include "runtime/worker/worker_step.hpp"
 
 #include <chrono>
@@ -64,7 +65,12 @@ public:
   void on_stop(command_step& step, std::chrono::milliseconds grace,
                proto::Reason why);
 
-  void on_checkpoint_request(command_step& step);
+  /// @param may_wait_until See `request_checkpoint`.
+  void on_checkpoint_request(command_step& step,
+                             time_point may_wait_until = {});
+
+  /// A new attempt has taken over the command.
+  void on_renumbered(command_step& step);
 
   void on_request_withdrawn(command_step& step);
 
@@ -86,6 +92,11 @@ public:
   void on_exit(command_step& step, const proto::CommandExited& how,
                bool saw_oom_kill);
 
+  /// Answers `poll_files`.
+  /// @param busy See `restart_writes`.
+  void on_files_polled(command_step& step,
+                       const std::vector<std::string>& busy);
+
   /// Call it at least twice a second.
   void on_tick(command_step& step);
 
@@ -101,7 +112,7 @@ public:
 
   /// @param spec With the item of a piece filled in.
   void on_inputs_fetched(command_step& step, spec_ptr spec,
-                         bool lacks_checkpoint);
+                         command_origin origin);
 
   /// @param problems Why newer files could not be read.
   /// @param is_large There is a checkpoint, but it belongs in the file store.
@@ -111,9 +122,12 @@ public:
 
   /// Ends any of the three jobs that store a checkpoint.
   /// @param tree Absent if there was nothing new.
+  /// @param omits_outputs The outputs could not be stored with the restart
+  /// files.
   void on_checkpoint_stored(command_step& step,
                             std::optional<proto::StoredTree> tree,
-                            const std::optional<error>& failure);
+                            const std::optional<error>& failure,
+                            bool omits_outputs = false);
 
   /// @param failure Replaces the success.
   void on_outputs_stored(command_step& step,
@@ -145,6 +159,18 @@ public:
     return stop_ != proto::REASON_UNSPECIFIED;
   }
 
+  const command_origin& origin() const {
+    return origin_;
+  }
+
+  const proto::FolderRecord& record() const {
+    return origin_.record;
+  }
+
+  bool has_unsaved_work() const {
+    return folder_ == folder_use::unsaved_work;
+  }
+
   /// See `copy_schedule`.
   std::string describe_overdue(time_point now) const;
 
@@ -171,8 +197,26 @@ private:
   /// Decides what the exit means, and what is left to store.
   void accept_exit(command_step& step, const process_exit& exit);
 
+  /// Plans to store the outputs of a command that has succeeded.
+  void plan_outputs(command_step& step);
+
+  // -- restart files (command_steps_restart_files.cpp) ------------------------
+
   /// Decides whether to save the restart files that the process has left.
   void plan_last_copy(command_step& step, const proto::CommandExited& how);
+
+  /// Records what the folder is good for, on the disk and with the EXECUTOR.
+  void leave_folder(command_step& step, folder_use use);
+
+  /// Polls, copies or stops waiting, whichever is due.
+  void check_restart_timers(command_step& step);
+
+  /// @returns Whether a drain waits for the next write.
+  bool begin_write_wait(command_step& step, time_point limit);
+
+  void end_write_wait(command_step& step);
+
+  // -- jobs -------------------------------------------------------------------
 
   /// Unless a job runs, begins the next one or ends the attempt.
   void advance(command_step& step);
@@ -202,10 +246,17 @@ private:
 
   bool is_adopted_;
 
+  bool has_previous_folder_;
+
   /// It resumes from a checkpoint in the file store.
   bool has_stored_checkpoint_;
 
-  bool lacks_checkpoint_ = false;
+  command_origin origin_;
+
+  folder_use folder_ = folder_use::none;
+
+  /// The process has ended without being killed.
+  bool is_orderly_ = false;
 
   command_phase phase_ = command_phase::fetching;
 
@@ -241,6 +292,20 @@ private:
 
   /// Only with `--resume`, once the inputs are there.
   std::optional<copy_schedule> copies_;
+
+  /// Only with `--resume`, once the process runs.
+  std::optional<restart_writes> writes_;
+
+  /// When the last poll began, and when the next does; never during one.
+  time_point polled_at_;
+
+  time_point poll_at_ = time_point::max();
+
+  /// When the EXECUTOR was last told of a write.
+  time_point write_reported_at_;
+
+  /// Set while a drain waits for the next write.
+  std::optional<time_point> write_wait_end_;
 
   /// When to repeat `check_fit`.
   time_point check_fit_at_ = time_point::max();

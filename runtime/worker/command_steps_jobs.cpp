@@ -91,15 +91,26 @@ void command_steps::end_transfer(command_step& step) {
 // -- inputs and outputs -------------------------------------------------------
 
 void command_steps::on_inputs_fetched(command_step& step, spec_ptr spec,
-                                      bool lacks_checkpoint) {
+                                      command_origin origin) {
+  spec_ = std::move(spec);
+  origin_ = std::move(origin);
+  if (origin_.taken_over && is_stopped())
+    leave_folder(step, origin_.taken_over->is_ahead() ? folder_use::unsaved_work
+                                                      : folder_use::saved_work);
   if (is_stopped())
     return on_not_started(step, refused_by_node("it was stopped"));
   end_transfer(step);
-  spec_ = std::move(spec);
-  lacks_checkpoint_ = lacks_checkpoint;
+  if (record().has_success()) {
+    end_ = record().success();
+    enter(command_phase::last_checkpoint);
+    step.emit(run_started{step.wall_ms, false, origin_.taken_over});
+    step.emit(run_succeeded{});
+    plan_outputs(step);
+    return advance(step);
+  }
   if (resumes(spec_->exec()))
     copies_.emplace(resume_period(spec_->exec()),
-                    has_stored_checkpoint_ && !lacks_checkpoint,
+                    has_stored_checkpoint_ && !origin_.lacks_checkpoint,
                     !spec_->exec().files().has_resume_every());
   launch(step);
 }
@@ -107,6 +118,12 @@ void command_steps::on_inputs_fetched(command_step& step, spec_ptr spec,
 void command_steps::on_outputs_stored(command_step& step,
                                       std::optional<attempt_end> failure) {
   end_transfer(step);
+  // The outputs stay useful if only a stop or a limit of the store was in the
+  // way.
+  if (!failure && !is_stopped() && has_unsaved_work())
+    step.emit(run_left_folder{folder_ = folder_use::none});
+  else if (failure && !is_stopped() && !failure->is_final())
+    leave_folder(step, folder_use::none);
   if (failure && is_stopped()) {
     end_ = stopped(stop_, {});
   } else if (failure) {
@@ -138,20 +155,28 @@ void command_steps::on_checkpoint_read(command_step& step,
 
 void command_steps::on_checkpoint_stored(command_step& step,
                                          std::optional<proto::StoredTree> tree,
-                                         const std::optional<error>& failure) {
+                                         const std::optional<error>& failure,
+                                         bool omits_outputs) {
   auto is_last_copy = job_ == command_job::copy_stopped;
   end_transfer(step);
   if (copies_)
     copies_->record(step.now, tree.has_value(), failure);
   if (failure && is_job_cancelled_ && last_job_ != command_job::copy_stopped)
     has_skipped_checkpoint_ = true;
-  if (tree)
-    step.emit(run_checkpoint{
-      {}, {}, std::move(tree), in_job_ == checkpoint_source::replay});
-  else if (failure && !is_job_cancelled_)
+  auto has_no_files = !failure && is_last_copy && !copies_->has_copy();
+  if (is_last_copy && !failure && !omits_outputs && has_unsaved_work())
+    leave_folder(step,
+                 has_no_files ? folder_use::none : folder_use::saved_work);
+  if (tree) {
+    run_checkpoint saved{
+      {}, {}, std::move(tree), in_job_ == checkpoint_source::replay};
+    saved.info.emplace().set_is_orderly(is_last_copy && is_orderly_);
+    step.emit(std::move(saved));
+  } else if (failure && !is_job_cancelled_) {
     report_unsaved(step, failure->message);
-  else if (!failure && is_last_copy && copies_ && !copies_->has_copy())
+  } else if (has_no_files) {
     report_unsaved(step, "the command has written none of its --resume files");
+  }
   advance(step);
 }
 

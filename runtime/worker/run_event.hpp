@@ -22,6 +22,8 @@ struct run_started {
   int64_t at_ms = 0;
   /// Its checkpoint is lost, so it starts from scratch.
   bool lacks_checkpoint = false;
+  /// Absent unless it has the files of an earlier attempt.
+  std::optional<proto::TakenOver> taken_over{};
 };
 
 /// The attempt has made progress.
@@ -38,6 +40,8 @@ struct run_checkpoint {
   /// The command has named it before it was adopted, maybe long ago. It is
   /// saved again, but is no answer to an eviction.
   bool is_replay = false;
+  /// Only for a command.
+  std::optional<proto::CheckpointInfo> info{};
 };
 
 /// The attempt waits for files, or no longer does.
@@ -60,6 +64,28 @@ struct run_succeeded {};
 
 /// Answers `ask_for_checkpoint`: the attempt is saved when it is stopped.
 struct run_may_stop {};
+
+/// A drain waits for the next restart files of the command, or no longer does.
+struct run_delays_drain {
+  /// For users; empty at the end.
+  std::string what;
+};
+
+/// The command has just written its restart files.
+struct run_wrote_restart_files {};
+
+/// What a later attempt can use of a folder.
+enum class folder_use : uint8_t {
+  none,
+  /// Only what the store has, too.
+  saved_work,
+  unsaved_work,
+};
+
+/// Nothing of the command runs, and this is what its folder is good for.
+struct run_left_folder {
+  folder_use use = folder_use::none;
+};
 
 /// The attempt is about to run out of memory.
 struct run_worn {
@@ -91,7 +117,8 @@ struct run_event {
   using content
     = std::variant<run_started, run_progressed, run_checkpoint, run_wrote,
                    run_used, run_unsaved, run_transfers, run_succeeded,
-                   run_may_stop, run_worn, run_ended>;
+                   run_may_stop, run_delays_drain, run_wrote_restart_files,
+                   run_left_folder, run_worn, run_ended>;
 
   attempt_key key;
   content what;
