@@ -66,6 +66,31 @@ void attempt_table::wrote(const attempt_key& key, proto::OutputEnd x) {
   mark_changed(key, i->second);
 }
 
+void attempt_table::delays_drain(const attempt_key& key, std::string what) {
+  auto i = running_.find(key);
+  if (i == running_.end())
+    return;
+  i->second.drain_wait = std::move(what);
+  mark_changed(key, i->second);
+}
+
+void attempt_table::wrote_restart_files(const attempt_key& key, int64_t at_ms) {
+  auto i = running_.find(key);
+  if (i == running_.end())
+    return;
+  i->second.written_ms = at_ms;
+  mark_changed(key, i->second);
+}
+
+void attempt_table::renumber(const attempt_key& from, const attempt_key& to) {
+  auto& x = running_.at(to) = running_.at(from);
+  refuse(from);
+  x.changed = false;
+  x.fresh = false;
+  x.has_written = x.output.has_value();
+  started(to, x.started_ms, x.resumed_bytes);
+}
+
 void attempt_table::used(const attempt_key& key, uint64_t peak_bytes) {
   auto i = running_.find(key);
   if (i == running_.end())
@@ -185,6 +210,12 @@ std::vector<proto::FinishCommand::Item> attempt_table::unacknowledged() const {
   return result;
 }
 
+const proto::FinishCommand::Item*
+attempt_table::end_of(const attempt_key& key) const {
+  auto i = finished_.find(key);
+  return i == finished_.end() ? nullptr : &i->second;
+}
+
 bool attempt_table::holds(const attempt_key& key) const {
   return running_.contains(key) || finished_.contains(key);
 }
@@ -248,6 +279,9 @@ proto::AttemptReport attempt_table::status_of(const attempt_key& key,
     out.set_transfer(x.transfer);
   if (!x.checkpoint_upload.empty())
     out.set_checkpoint_upload(x.checkpoint_upload);
+  if (!x.drain_wait.empty())
+    out.set_drain_wait(x.drain_wait);
+  out.set_written_ms(x.written_ms);
   return out;
 }
 

@@ -67,6 +67,16 @@ public:
   /// Records why the last checkpoint was not saved; empty if it was.
   void checkpoint_refused(const attempt_key& key, const std::string& why);
 
+  /// Records what a drain waits for; empty: nothing.
+  void delays_drain(const attempt_key& key, std::string what);
+
+  /// Records when a command wrote its restart files, Unix time in milliseconds.
+  void wrote_restart_files(const attempt_key& key, int64_t at_ms);
+
+  /// Moves what is known of a running attempt to *to*, and refuses *from*.
+  /// @pre *to* was just admitted.
+  void renumber(const attempt_key& from, const attempt_key& to);
+
   /// Records the most memory that an attempt has used so far.
   void used(const attempt_key& key, uint64_t peak_bytes);
 
@@ -108,6 +118,9 @@ public:
 
   /// Returns the ends that are not acknowledged, ordered by attempt.
   std::vector<proto::FinishCommand::Item> unacknowledged() const;
+
+  /// Returns the end of *key* if that is not acknowledged; else null.
+  const proto::FinishCommand::Item* end_of(const attempt_key& key) const;
 
   /// Returns whether *key* is held, running or finished.
   bool holds(const attempt_key& key) const;
@@ -157,6 +170,8 @@ private:
     std::string checkpoint_refused;
     std::string transfer;
     std::string checkpoint_upload;
+    std::string drain_wait;
+    int64_t written_ms = 0;
     uint64_t peak_bytes = 0;
     /// Whether *output* must still be reported.
     bool has_written = false;

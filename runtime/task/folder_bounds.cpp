@@ -57,6 +57,10 @@ std::vector<attempt_key> folders_to_remove(std::vector<kept_folder> xs,
   std::erase_if(xs, [&](auto& x) {
     return remove_if(x, now_ms - x.ended_ms > bounds.keep.count());
   });
+  constexpr int64_t unsaved_work_ms = 3'600'000;
+  for (auto& x : xs)
+    x.has_outputs
+      |= x.has_unsaved_work && now_ms - x.ended_ms < unsaved_work_ms;
   auto all = by_worth(std::move(xs));
   auto count = all.size();
   size_t plain = 0;

@@ -35,6 +35,9 @@ struct kept_folder {
   int64_t ended_ms = 0;
   /// Its command has succeeded, and the store may lack its outputs.
   bool has_outputs = false;
+  /// A later attempt can use work in it that the store does not have. For an
+  /// hour, it then counts like a folder with outputs.
+  bool has_unsaved_work = false;
 };
 
 struct disk_room {

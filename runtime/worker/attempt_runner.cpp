@@ -42,6 +42,9 @@ void attempt_runner::assign(worker_step& step, const proto::Assignment& what,
   auto kind = options_.kinds.find(spec->kind());
   if (kind == options_.kinds.end())
     return reject(step, key, "the node cannot run tasks of this kind");
+  if (what.reusable_from() > 0 && spec->kind() == "exec"
+      && take_over(step, key, what.reusable_from()))
+    return;
   if (uploads_end_)
     return reject(step, key, "the node is stopping");
   if (drain_ != proto::NO_DRAIN)
@@ -60,6 +63,7 @@ void attempt_runner::assign(worker_step& step, const proto::Assignment& what,
   x.adoptable = can_adopt && x.is_command() && !x.exclusive
                 && !x.spec->exec().ends_with_node();
   x.may_regenerate = what.may_regenerate();
+  x.reusable_from = what.reusable_from();
   x.booked.size = size_of(*x.spec);
   x.slot_deadline = step.now + options_.slot_patience;
   x.checkpoints.resume_from(what.checkpoint());
@@ -192,7 +196,11 @@ void attempt_runner::start_or_block(worker_step& step, worker_attempt& x) {
   x.enter(attempt_phase::preparing);
   worker_actions::start_run what;
   what.checkpoint = x.checkpoints.take_bytes();
-  what.checkpoint_trees = x.checkpoints.trees();
+  what.checkpoints = x.checkpoints.heads();
+  if (auto folder = options_.folders.find(x.key.task);
+      folder != options_.folders.end() && x.reusable_from > 0
+      && folder->second.attempt >= x.reusable_from)
+    what.previous = folder->second.attempt;
   if (options_.pool->has_gpus())
     what.devices = x.booked.devices;
   if (x.adoptable) {
@@ -267,6 +275,8 @@ proto::AttemptNote attempt_runner::note_of(const worker_attempt& x) const {
     *spec.mutable_exec()->mutable_limits() = exec.limits();
   if (auto& exec = x.spec->exec(); exec.has_resources())
     *spec.mutable_exec()->mutable_resources() = exec.resources();
+  *spec.mutable_exec()->mutable_continue_on() = x.spec->exec().continue_on();
+  spec.mutable_exec()->set_stop_signal(x.spec->exec().stop_signal());
   for (auto& device : x.booked.devices)
     out.add_devices(device);
   return out;

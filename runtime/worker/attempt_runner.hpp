@@ -38,6 +38,8 @@ struct runner_options {
   std::map<std::string, proto::KindInfo> kinds;
   /// The kinds whose attempts have a folder.
   std::set<std::string> kinds_with_folder;
+  /// What earlier incarnations have left.
+  reusable_folders folders;
   std::function<uint64_t()> next_launch_id;
   std::chrono::milliseconds term_grace{10'000};
   std::chrono::milliseconds stop_budget{15'000};
@@ -145,6 +147,24 @@ public:
   void on_chunk_saved(worker_step& step, const attempt_key& key,
                       const proto::CheckpointOutcome& outcome);
 
+  // -- offers (attempt_runner_offers.cpp)
+  // --------------------------------------
+
+  /// Adds the commands and folders whose work the store does not have.
+  void add_offers(proto::Hello& x) const;
+
+  /// Returns whether a lease was lost whose command a new hello would offer.
+  bool needs_hello() const {
+    return needs_hello_;
+  }
+
+  /// Makes the folders with unsaved work durable, unless a process may still
+  /// write to them.
+  void sync_folders(worker_step& step) const;
+
+  /// Returns the attempt that a `run_event` with this key is about.
+  attempt_key current_key(const attempt_key& run_key) const;
+
   // -- reports ----------------------------------------------------------------
 
   /// See `attempt_table::fill`.
@@ -207,6 +227,29 @@ private:
   /// Returns what the next incarnation needs to adopt *x*.
   proto::AttemptNote note_of(const worker_attempt& x) const;
 
+  // -- offers -----------------------------------------------------------------
+
+  /// Gives a new attempt the command or the success of an earlier one, if this
+  /// node has that.
+  /// @returns Whether it did.
+  bool take_over(worker_step& step, const attempt_key& key,
+                 uint32_t reusable_from);
+
+  void take_over_command(worker_step& step, worker_attempt& x,
+                         const attempt_key& key);
+
+  void take_over_success(worker_step& step, const attempt_key& from,
+                         const attempt_key& key);
+
+  void move_remains(worker_step& step, const attempt_key& from,
+                    const attempt_key& to);
+
+  /// Drops an attempt, unless its command is worth an offer first.
+  void on_lease_lost(worker_step& step, const attempt_key& key);
+
+  /// Records what the folder of an attempt that has ended is good for.
+  void remember_folder(const worker_attempt& x);
+
   // -- events and ends --------------------------------------------------------
 
   void handle(worker_step& step, worker_attempt& x, run_started& event);
@@ -226,6 +269,13 @@ private:
   void handle(worker_step& step, worker_attempt& x, run_succeeded& event);
 
   void handle(worker_step& step, worker_attempt& x, run_may_stop& event);
+
+  void handle(worker_step& step, worker_attempt& x, run_delays_drain& event);
+
+  void handle(worker_step& step, worker_attempt& x,
+              run_wrote_restart_files& event);
+
+  void handle(worker_step& step, worker_attempt& x, run_left_folder& event);
 
   void handle(worker_step& step, worker_attempt& x, run_worn& event);
 
@@ -257,8 +307,8 @@ private:
   void stop(worker_step& step, worker_attempt& x, proto::Reason why);
 
   /// Returns how long an attempt may take to stop.
-  std::chrono::milliseconds grace_of(const worker_attempt& x,
-                                     time_point now) const;
+  std::chrono::milliseconds grace_of(const worker_step& step,
+                                     const worker_attempt& x) const;
 
   /// Kills an attempt, and reports nothing.
   void drop(worker_step& step, attempt_key key);
@@ -270,8 +320,9 @@ private:
   // -- evictions --------------------------------------------------------------
 
   /// Asks an attempt for a checkpoint, and stops it once that is saved.
+  /// @param may_wait_until See `request_checkpoint`.
   void evict(worker_step& step, worker_attempt& x, proto::Reason why,
-             time_point deadline);
+             time_point deadline, time_point may_wait_until = {});
 
   /// Withdraws an eviction, and with the last one the request for a checkpoint.
   static void withdraw(worker_step& step, worker_attempt& x, proto::Reason why);
@@ -282,7 +333,7 @@ private:
                   proto::RegenerationRow why);
 
   /// Returns until when a stopping node waits for a checkpoint of *x*.
-  time_point shutdown_deadline(const worker_attempt& x, time_point now,
+  time_point shutdown_deadline(const worker_step& step, const worker_attempt& x,
                                time_point uploads_end) const;
 
   /// Stops the attempts whose evictions have reached their deadlines.
@@ -311,6 +362,7 @@ private:
 
   // -- member variables -------------------------------------------------------
 
+  /// Its `folders` are kept up to date.
   runner_options options_;
 
   attempt_table table_;
@@ -334,6 +386,17 @@ private:
   /// The manager's last orders: in general, and for adoptable commands.
   proto::DrainOrder drain_ = proto::NO_DRAIN;
   proto::DrainOrder drain_commands_ = proto::NO_DRAIN;
+
+  /// Deadline of a user's drain; in the past if there is none.
+  time_point drain_deadline_;
+
+  /// The current keys of attempts by their `run_key`, where these differ.
+  std::map<attempt_key, attempt_key> renumbered_;
+
+  /// See `Welcome`.
+  bool leader_takes_offers_ = false;
+
+  bool needs_hello_ = false;
 
   std::chrono::nanoseconds lease_end_ = std::chrono::nanoseconds::max();
 

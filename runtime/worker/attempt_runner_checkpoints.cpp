@@ -15,6 +15,9 @@ namespace coppice {
 
 void attempt_runner::on_connected(worker_step& step,
                                   const proto::Welcome& welcome) {
+  leader_takes_offers_ = welcome.takes_offers();
+  for (auto& x : welcome.accepted())
+    assign(step, x, true);
   for (auto& ref : welcome.missing())
     drop(step, to_attempt_key(ref));
   for (auto& ref : welcome.obsolete())
@@ -35,6 +38,7 @@ void attempt_runner::on_connected(worker_step& step,
 
 void attempt_runner::on_disconnected(worker_step& step) {
   is_connected_ = false;
+  needs_hello_ = false;
   table_.connection_lost();
   reserve(step, {});
 }
@@ -48,6 +52,8 @@ void attempt_runner::transfer_chunk(worker_step& step, worker_attempt& x) {
   if (!chunk)
     return;
   chunk->set_keeps_last(resumes(x.spec->exec()));
+  if (chunk->has_info())
+    chunk->set_sent_ms(step.wall_ms);
   worker_actions::save_chunk out{x.key, {}};
   out.request.set_node(options_.node);
   *out.request.mutable_chunk() = std::move(*chunk);
@@ -115,10 +121,9 @@ void attempt_runner::on_chunk_saved(worker_step& step, const attempt_key& key,
   switch (auto code = static_cast<ec>(outcome.error().code())) {
     case ec::fenced:
       step.write_log(log::level::warn,
-                     "stops attempt {}: it is no longer the current one",
+                     "finds that attempt {} is no longer the current one",
                      to_string(key));
-      x->checkpoints.cancel_uploads();
-      return drop(step, key);
+      return on_lease_lost(step, key);
     case ec::overloaded:
       return x->checkpoints.retry_chunk(); // At the next tick.
     default:
@@ -135,7 +140,9 @@ void attempt_runner::end_upload(worker_step& step, worker_attempt& x,
                    to_string(x.key), outcome.error().message);
     withdraw(step, x, proto::PREEMPTED);
   }
-  auto is_saved = outcome && !x.checkpoints.is_replay();
+  if (!outcome && x.folder == folder_use::saved_work)
+    x.folder = folder_use::unsaved_work;
+  auto is_saved = outcome && !x.checkpoints.is_replay() && !x.delays_drain;
   x.checkpoints.end_upload();
   transfer_chunk(step, x);
   // Do not wait for the next checkpoint: there may always be another one.

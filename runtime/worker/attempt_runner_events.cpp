@@ -47,7 +47,7 @@ void mark_stopped(proto::FinishCommand::Item& end, proto::Reason why,
 void attempt_runner::on_run_event(worker_step& step, run_event event) {
   // An exclusive attempt may have stopped itself before any timer has fired.
   check_lease(step);
-  if (auto* x = find(event.key))
+  if (auto* x = find(current_key(event.key)))
     std::visit([&](auto& what) { handle(step, *x, what); }, event.what);
 }
 
@@ -61,6 +61,9 @@ void attempt_runner::handle(worker_step& step, worker_attempt& x,
                       std::max<int64_t>(step.wall_ms - event.at_ms, 0)};
   if (event.lacks_checkpoint)
     x.checkpoints.set_resumed_bytes(-1);
+  if (event.taken_over && !x.taken_over)
+    x.taken_over = std::move(event.taken_over);
+  options_.folders.erase(x.key.task);
   table_.started(x.key, event.at_ms, x.checkpoints.resumed_bytes());
   step.add(worker_actions::schedule_flush{});
 }
@@ -124,6 +127,22 @@ void attempt_runner::handle(worker_step& step, worker_attempt& x,
 void attempt_runner::handle(worker_step& step, worker_attempt& x,
                             run_may_stop&) {
   stop_evicted(step, x, x.evictions.due_when_durable());
+}
+
+void attempt_runner::handle(worker_step&, worker_attempt& x,
+                            run_delays_drain& event) {
+  x.delays_drain = !event.what.empty();
+  table_.delays_drain(x.key, std::move(event.what));
+}
+
+void attempt_runner::handle(worker_step& step, worker_attempt& x,
+                            run_wrote_restart_files&) {
+  table_.wrote_restart_files(x.key, step.wall_ms);
+}
+
+void attempt_runner::handle(worker_step&, worker_attempt& x,
+                            run_left_folder& event) {
+  x.folder = event.use;
 }
 
 void attempt_runner::handle(worker_step& step, worker_attempt& x,
@@ -212,6 +231,12 @@ void attempt_runner::report_end(worker_step& step, const worker_attempt& x,
       &= held <= prefetch::short_time;
   }
   end.set_resumed_bytes(x.checkpoints.resumed_bytes());
+  if (x.taken_over)
+    *end.mutable_taken_over() = *x.taken_over;
+  if (end.outcome() == proto::SUCCEEDED)
+    end.set_may_be_late(x.is_command() && !x.exclusive);
+  else
+    end.set_has_unsaved_work(x.folder == folder_use::unsaved_work);
   table_.finish(x.key, std::move(end));
   step.add(worker_actions::schedule_flush{});
 }
@@ -221,6 +246,8 @@ void attempt_runner::erase(worker_step& step, worker_attempt& x) {
   if (x.dropped)
     release(step, {key});
   return_slot(step, x);
+  remember_folder(x);
+  renumbered_.erase(x.run_key);
   attempts_.erase(key);
   step.add(worker_actions::schedule_flush{});
   auto i = attempts_.lower_bound({key.task, 0});

@@ -4,6 +4,7 @@
 // Drains, preemptions, regenerations and shutdowns: "save, then stop".
 
 #include "runtime/spec/task_files.hpp"
+#include "runtime/text/duration.hpp"
 #include "runtime/worker/attempt_runner.hpp"
 
 #include <algorithm>
@@ -15,6 +16,9 @@ namespace {
 
 /// How long an evicted attempt that has never saved gets for a checkpoint.
 constexpr std::chrono::milliseconds first_save_patience{2'000};
+
+/// Delays of acknowledgements move the deadline of a drain by less than this.
+constexpr std::chrono::seconds deadline_tolerance{5};
 
 const char* describe_drain_order(proto::DrainOrder x) {
   switch (x) {
@@ -39,20 +43,22 @@ void attempt_runner::shut_down(worker_step& step) {
   for (auto& [key, x] : attempts_)
     if (!is_handed_over(step, x))
       evict(step, x, proto::NODE_STOPPED,
-            shutdown_deadline(x, step.now, *uploads_end_));
+            shutdown_deadline(step, x, *uploads_end_));
   stop_overdue(step);
 }
 
 attempt_runner::time_point
-attempt_runner::shutdown_deadline(const worker_attempt& x, time_point now,
+attempt_runner::shutdown_deadline(const worker_step& step,
+                                  const worker_attempt& x,
                                   time_point uploads_end) const {
+  auto now = step.now;
   if (x.phase() == attempt_phase::storing && !x.stop)
     return uploads_end;
   // A command with --resume saves when it is stopped.
   if (!x.is_command() || x.phase() != attempt_phase::running || x.stop
       || resumes(x.spec->exec()))
     return now;
-  auto latest = uploads_end - std::min(grace_of(x, now), options_.term_grace);
+  auto latest = uploads_end - std::min(grace_of(step, x), options_.term_grace);
   return x.checkpoints.has_saved()
            ? latest
            : std::min(latest, now + first_save_patience);
@@ -62,10 +68,19 @@ void attempt_runner::on_drain_orders(worker_step& step,
                                      const proto::ReportAck& ack) {
   auto general = ack.drain();
   auto for_commands = step.can_hand_over ? ack.drain_commands() : general;
+  const std::chrono::milliseconds left{
+    std::clamp<int64_t>(ack.drain_left_ms(), 0, max_stated_duration.count())};
+  // A drain without a deadline has the same time left in each acknowledgement.
+  auto deadline
+    = left == max_stated_duration ? time_point::max() : step.now + left;
+  auto is_replaced
+    = left.count() > 0
+      && std::chrono::abs(deadline - drain_deadline_) > deadline_tolerance;
   if (!proto::DrainOrder_IsValid(general)
       || !proto::DrainOrder_IsValid(for_commands)
-      || (general == drain_ && for_commands == drain_commands_))
+      || (general == drain_ && for_commands == drain_commands_ && !is_replaced))
     return;
+  drain_deadline_ = deadline;
   drain_commands_ = for_commands;
   if (std::exchange(drain_, general) != general)
     step.write_log(log::level::info, "{}", describe_drain_order(general));
@@ -76,7 +91,8 @@ void attempt_runner::on_drain_orders(worker_step& step,
     else if (order == proto::STOP_ATTEMPTS || x.is_waiting_to_run())
       evict(step, x, proto::NODE_DRAINED, step.now);
     else
-      evict(step, x, proto::NODE_DRAINED, eviction_list::no_deadline);
+      evict(step, x, proto::NODE_DRAINED, eviction_list::no_deadline,
+            step.now + left / 2);
   }
   stop_overdue(step);
   step.add(worker_actions::schedule_flush{}); // The offer has changed.
@@ -104,10 +120,15 @@ void attempt_runner::regenerate(worker_step& step, worker_attempt& x,
 // -- what they have in common -------------------------------------------------
 
 void attempt_runner::evict(worker_step& step, worker_attempt& x,
-                           proto::Reason why, time_point deadline) {
+                           proto::Reason why, time_point deadline,
+                           time_point may_wait_until) {
+  // The other evictions do not wait.
+  if (x.evictions.contains(proto::PREEMPTED)
+      || x.evictions.contains(proto::TASK_REGENERATED))
+    may_wait_until = {};
   x.evictions.add(why, deadline);
   if (x.is_working() && deadline > step.now)
-    step.add(worker_actions::request_checkpoint{x.key});
+    step.add(worker_actions::request_checkpoint{x.key, true, may_wait_until});
 }
 
 void attempt_runner::withdraw(worker_step& step, worker_attempt& x,
@@ -138,7 +159,7 @@ bool attempt_runner::stop_evicted(worker_step& step, worker_attempt& x,
 bool attempt_runner::is_handed_over(const worker_step& step,
                                     const worker_attempt& x) {
   return step.is_restarting && step.can_hand_over && x.adoptable
-         && x.phase() >= attempt_phase::running && !x.dropped && !x.stop;
+         && x.phase() >= attempt_phase::running && !x.dropped && !x.abandoned;
 }
 
 bool attempt_runner::is_idle(const worker_step& step) const {

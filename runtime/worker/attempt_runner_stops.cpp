@@ -37,7 +37,7 @@ void attempt_runner::on_stop_orders(worker_step& step,
     auto key = to_attempt_key(ref);
     auto* attempt = find(key);
     if (x.reason() == proto::LEASE_EXPIRED)
-      drop(step, key);
+      on_lease_lost(step, key);
     else if (x.reason() != proto::PREEMPTED
              && x.reason() != proto::TASK_REGENERATED)
       stop(step, key, x.reason());
@@ -75,7 +75,7 @@ void attempt_runner::stop(worker_step& step, worker_attempt& x,
                       error{ec::deadline_exceeded,
                             "the attempt was stopped before it was stored"});
   }
-  auto grace = grace_of(x, step.now);
+  auto grace = grace_of(step, x);
   auto give_up_at = step.now + grace + abandon_delay;
   if (order.give_up_at <= give_up_at)
     return;
@@ -83,17 +83,21 @@ void attempt_runner::stop(worker_step& step, worker_attempt& x,
   step.add(worker_actions::stop_run{x.key, grace, order.reason});
 }
 
-std::chrono::milliseconds attempt_runner::grace_of(const worker_attempt& x,
-                                                   time_point now) const {
+std::chrono::milliseconds
+attempt_runner::grace_of(const worker_step& step,
+                         const worker_attempt& x) const {
   using std::chrono::milliseconds;
   if (x.phase() == attempt_phase::storing)
     return milliseconds{0};
-  if (!x.spec->timeouts().has_stop())
-    return options_.term_grace;
+  if (!x.spec->timeouts()
+         .has_stop()) // Without any, its restart files would not be saved.
+    return std::max(options_.term_grace,
+                    milliseconds{resumes(x.spec->exec()) ? 1 : 0});
   auto asked = to_milliseconds(x.spec->timeouts().stop());
-  if (!uploads_end_)
+  if (!uploads_end_ || is_handed_over(step, x))
     return asked;
-  auto left = std::chrono::duration_cast<milliseconds>(*uploads_end_ - now);
+  auto left
+    = std::chrono::duration_cast<milliseconds>(*uploads_end_ - step.now);
   return std::min(asked, std::max(left, options_.term_grace));
 }
 
@@ -108,6 +112,10 @@ void attempt_runner::drop(worker_step& step, attempt_key key) {
     return release(step, {key});
   if (std::exchange(x->dropped, true))
     return;
+  if (x->checkpoints.is_uploading() && x->folder != folder_use::none)
+    x->folder = folder_use::unsaved_work;
+  if (x->checkpoints.is_uploading())
+    x->checkpoints.cancel_uploads();
   if (x->was_started() && x->phase() != attempt_phase::flushing)
     step.add(worker_actions::stop_run{key, {}, proto::NODE_STOPPED});
   else
@@ -134,7 +142,7 @@ void attempt_runner::check_lease(worker_step& step) {
 void attempt_runner::abandon_overdue(worker_step& step) {
   auto is_out_of_time = uploads_end_ && step.now >= *uploads_end_;
   for (auto& [key, x] : attempts_) {
-    if (x.abandoned || x.dropped)
+    if (x.abandoned || x.dropped || is_handed_over(step, x))
       continue;
     if (x.stop && step.now >= x.stop->give_up_at
         && !(x.awaits_checkpoint() && may_finish_saving(x, x.stop->reason))) {
@@ -146,10 +154,11 @@ void attempt_runner::abandon_overdue(worker_step& step) {
       if (is_move(x.stop->reason)
           && (x.is_command() || x.checkpoints.is_uploading()))
         table_.checkpoint_refused(key, "the attempt did not end in time");
-    } else if (is_out_of_time && x.awaits_checkpoint()
-               && !is_handed_over(step, x)) {
+    } else if (is_out_of_time && x.awaits_checkpoint()) {
+      if (x.folder != folder_use::none)
+        x.folder = folder_use::unsaved_work;
       step.write_log(log::level::warn,
-                     "loses the last checkpoint of {}: the node stops",
+                     "cannot store the last checkpoint of {}: the node stops",
                      to_string(key));
       table_.checkpoint_refused(
         key, "its node stopped before it was stored (keeper.stop_timeout)");

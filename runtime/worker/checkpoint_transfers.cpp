@@ -62,12 +62,12 @@ std::optional<std::string> checkpoint_transfers::take_bytes() {
   return std::exchange(bytes_, std::nullopt);
 }
 
-std::vector<std::string> checkpoint_transfers::trees() const {
-  std::vector<std::string> out;
-  if (head_ && !head_->tree().empty())
-    out.push_back(head_->tree());
+std::vector<proto::CheckpointHead> checkpoint_transfers::heads() const {
+  std::vector<proto::CheckpointHead> out;
+  if (head_ && resumed_bytes_ >= 0)
+    out.push_back(*head_);
   if (head_ && head_->has_before())
-    out.push_back(head_->before().tree());
+    out.push_back(head_->before());
   return out;
 }
 
@@ -84,6 +84,7 @@ void checkpoint_transfers::save(run_checkpoint x) {
 
 void checkpoint_transfers::begin_upload(run_checkpoint x) {
   is_replay_ = x.is_replay;
+  info_ = std::move(x.info);
   if (x.tree)
     transfer_.emplace<checkpoint_upload>(key_, ++version_, std::move(*x.tree),
                                          std::move(x.progress));
@@ -96,7 +97,11 @@ std::optional<proto::CheckpointCommand> checkpoint_transfers::take_chunk() {
   auto* upload = std::get_if<checkpoint_upload>(&transfer_);
   if (!upload || std::exchange(is_in_flight_, true))
     return std::nullopt;
-  return upload->chunk();
+  auto out = upload->chunk();
+  out.set_attempt(key_.attempt);
+  if (out.last() && info_)
+    *out.mutable_info() = *info_;
+  return out;
 }
 
 bool checkpoint_transfers::confirm_chunk() {
@@ -121,6 +126,11 @@ void checkpoint_transfers::continue_after(uint32_t version) {
 }
 
 // -- both directions ----------------------------------------------------------
+
+void checkpoint_transfers::renumber(const attempt_key& key) {
+  key_ = key;
+  restart();
+}
 
 void checkpoint_transfers::restart() {
   is_in_flight_ = false;

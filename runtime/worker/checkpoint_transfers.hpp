@@ -43,8 +43,9 @@ public:
   /// Returns the downloaded checkpoint, once.
   std::optional<std::string> take_bytes();
 
-  /// Returns the checkpoints in the file store, newest first.
-  std::vector<std::string> trees() const;
+  /// Returns the checkpoint to resume from, and then the other one if it is
+  /// kept.
+  std::vector<proto::CheckpointHead> heads() const;
 
   /// Returns the size of the checkpoint; -1 if it starts from scratch.
   int64_t resumed_bytes() const {
@@ -106,6 +107,9 @@ public:
     is_in_flight_ = false;
   }
 
+  /// Continues as another attempt. An upload starts over.
+  void renumber(const attempt_key& key);
+
   /// Prepares for a new connection. An upload starts over, because nobody knows
   /// how much of it has arrived.
   void restart();
@@ -130,6 +134,9 @@ private:
   bool is_in_flight_ = false;
 
   bool is_replay_ = false;
+
+  /// Of the current upload.
+  std::optional<proto::CheckpointInfo> info_;
 
   std::optional<proto::CheckpointHead> head_;
 

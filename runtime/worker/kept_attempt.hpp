@@ -6,8 +6,10 @@
 #include "proto/launcher.pb.h"
 #include "runtime/dispatch/slot_pool.hpp"
 #include "runtime/spec/task_resources.hpp"
+#include "runtime/task/task_id.hpp"
 
 #include <cstdint>
+#include <map>
 
 namespace coppice {
 
@@ -25,5 +27,14 @@ struct kept_attempt {
   /// Why it was told to stop, if it was.
   proto::Reason stop = proto::REASON_UNSPECIFIED;
 };
+
+/// The latest folder of a task on this node that a later attempt can use.
+struct reusable_folder {
+  uint32_t attempt = 0;
+  /// It has work that the store does not have.
+  bool is_unsaved = false;
+};
+
+using reusable_folders = std::map<task_id, reusable_folder>;
 
 } // namespace coppice

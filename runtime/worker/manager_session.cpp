@@ -40,6 +40,11 @@ void manager_session::on_manager_found(worker_step& step) {
   auto hello = options_.hello;
   hello.set_connection(link_.number);
   runner_.table().fill(hello);
+  runner_.add_offers(hello);
+  for (auto& label : options_.pull.labels())
+    if (!hello.offers().empty()
+        && std::ranges::count(hello.labels(), label) == 0)
+      hello.add_abilities(label);
   for (auto& end : options_.saved_ends)
     *hello.add_finishes() = end;
   step.add(worker_actions::send_hello{std::move(hello)});
@@ -178,6 +183,8 @@ void manager_session::quit_if_done(worker_step& step) {
                    n);
   saved_count_ = 0;
   save_ends(step);
+  if (!step.is_restarting)
+    runner_.sync_folders(step);
   step.add(worker_actions::quit{});
 }
 

@@ -31,11 +31,17 @@ void manager_session::on_tick(worker_step& step) {
       send_report(step);
     if (step.now - pulled_at_ >= keepalive_interval())
       send_pull(step);
+  } else if (shutdown_ && !step.is_restarting) {
+    // Uploads are unlikely to succeed, and the power may not last until the
+    // end.
+    runner_.sync_folders(step);
   }
   quit_if_done(step);
 }
 
 void manager_session::on_flush(worker_step& step) {
+  if (runner_.needs_hello())
+    reconnect(step, {});
   auto is_idle = runner_.attempts().empty() && link_.reports_in_flight == 0;
   auto delay = flushed_at_ + min_flush_interval - step.now;
   if (!is_connected()) {

@@ -37,7 +37,10 @@ public:
 
   // -- constructors, destructors, and assignment operators --------------------
 
-  explicit worker_attempt(const attempt_key& id) : key(id), checkpoints(id) {}
+  explicit worker_attempt(const attempt_key& id)
+    : key(id),
+      run_key(id),
+      checkpoints(id) {}
 
   // -- phases -----------------------------------------------------------------
 
@@ -95,6 +98,13 @@ public:
            && !stop && !dropped;
   }
 
+  /// Returns whether a new attempt could take over its command.
+  bool has_command_to_offer() const {
+    return (phase_ == attempt_phase::running
+            || phase_ == attempt_phase::storing)
+           && is_command() && !exclusive && !stop && !dropped && !abandoned;
+  }
+
   /// Returns why it was told to stop; unspecified if it was not.
   proto::Reason stop_reason() const {
     return stop ? stop->reason : proto::REASON_UNSPECIFIED;
@@ -102,7 +112,14 @@ public:
 
   // -- from its assignment ----------------------------------------------------
 
-  const attempt_key key;
+  /// Changes if a new attempt takes over its command.
+  attempt_key key;
+
+  /// The key in the events of its function or command.
+  const attempt_key run_key;
+
+  /// See `Assignment`.
+  uint32_t reusable_from = 0;
   std::shared_ptr<const proto::TaskSpec> spec;
   bool exclusive = false;
   /// The launcher keeps its command for the next incarnation.
@@ -131,6 +148,19 @@ public:
   bool dropped = false;
   /// Its end was reported although it has not ended. It keeps its slot.
   bool abandoned = false;
+
+  /// A drain waits for its next restart files.
+  bool delays_drain = false;
+
+  // -- its work on this node
+  // ----------------------------------------------------
+
+  std::optional<proto::TakenOver> taken_over;
+
+  folder_use folder = folder_use::none;
+
+  /// The node has reconnected to offer its command.
+  bool was_offered = false;
 
   // -- checkpoints ------------------------------------------------------------
 

@@ -32,9 +32,10 @@ struct start_run {
   std::shared_ptr<const proto::TaskSpec> spec;
   /// Last checkpoint of the earlier attempts.
   std::optional<std::string> checkpoint;
-  /// The same if it is in the store of files, and the one before if that is
-  /// kept; only for a command.
-  std::vector<std::string> checkpoint_trees;
+  /// For a command: that checkpoint, and the other one if that is kept.
+  std::vector<proto::CheckpointHead> checkpoints;
+  /// The earlier attempt whose folder it may take over; 0: none.
+  uint32_t previous = 0;
   /// Its GPUs; absent on a node that offers none.
   std::optional<std::vector<std::string>> devices;
   /// It must stop by itself when the lease ends.
@@ -60,6 +61,20 @@ struct request_checkpoint {
   attempt_key key;
   /// False withdraws the request.
   bool is_wanted = true;
+  /// Until then, a command may be left to write its restart files once more.
+  std::chrono::steady_clock::time_point may_wait_until{};
+};
+
+/// The command of an attempt, or its success, belongs to a new attempt from now
+/// on.
+struct renumber_run {
+  attempt_key from;
+  attempt_key to;
+};
+
+/// Makes the folders of attempts valid beyond a restart of the machine.
+struct sync_folders {
+  std::vector<attempt_key> keys;
 };
 
 /// Tells an attempt that its last checkpoint is durable, or why it is not.
@@ -154,7 +169,8 @@ namespace coppice {
 
 using worker_action = std::variant<
   worker_actions::start_run, worker_actions::stop_run,
-  worker_actions::request_checkpoint, worker_actions::confirm_checkpoint,
+  worker_actions::request_checkpoint, worker_actions::renumber_run,
+  worker_actions::sync_folders, worker_actions::confirm_checkpoint,
   worker_actions::release_attempts, worker_actions::schedule_search,
   worker_actions::send_hello, worker_actions::accept_manager,
   worker_actions::disconnect, worker_actions::send_report,
