@@ -3,6 +3,8 @@
 
 #include "actors/worker/executor.hpp"
 
+#include "actors/worker/inherited_folders.hpp"
+#include "files/copies/work_disk.hpp"
 #include "runtime/group_name.hpp"
 #include "runtime/os/boot_time.hpp"
 #include "runtime/os/log.hpp"
@@ -41,11 +43,21 @@ void executor_state::init(executor_options xs) {
   paths = {options.data_dir, options.work_dir, options.secrets, options.room,
            options.shard == 0 ? options.environments : nullptr};
   std::vector<attempt_key> adopted;
-  for (auto& x : options.kept)
+  auto takeovers = read_takeovers(paths);
+  for (auto& x : options.kept) {
+    if (auto i = takeovers.find(to_attempt_key(x.note.ref()));
+        i != takeovers.end())
+      x.note.mutable_ref()->set_attempt(i->second.attempt);
     adopted.push_back(to_attempt_key(x.note.ref()));
+  }
   auto settings = session_options_of(options);
   settings.saved_ends = read_last_words(paths.data_dir);
-  retire_attempt_folders(paths, adopted, settings.saved_ends);
+  strays_killed = retire_attempt_folders(paths, adopted, settings.saved_ends);
+  auto runner_settings = runner_options_of(options);
+  runner_settings.folders = find_reusable_folders(paths);
+  for (auto& [task, folder] : runner_settings.folders)
+    if (folder.is_unsaved && options.room)
+      options.room->recent()->add(unsaved_work_id(task), unsaved_work_bytes);
   files = options.threads ? self->spawn<caf::detached>(executor_files, paths)
                           : self->spawn(executor_files, paths);
   starters = options.starters;
@@ -53,7 +65,7 @@ void executor_state::init(executor_options xs) {
     if (x.run)
       starters[x.info.name()]
         = function_starter(self->system(), x.info.name(), x.run);
-  runner = std::make_unique<attempt_runner>(runner_options_of(options));
+  runner = std::make_unique<attempt_runner>(std::move(runner_settings));
   session = std::make_unique<manager_session>(std::move(settings), *runner);
   self->send(self, caf::tick_atom::value);
   handle([this] { session->start(step, std::exchange(options.kept, {})); });

@@ -112,6 +112,10 @@ struct executor_state {
 
   void perform(worker_actions::confirm_checkpoint& x);
 
+  void perform(worker_actions::renumber_run& x);
+
+  void perform(worker_actions::sync_folders& x);
+
   void perform(worker_actions::release_attempts& x);
 
   void perform(worker_actions::announce_slots& x);
@@ -178,6 +182,9 @@ struct executor_state {
   attempt_paths paths;
 
   executor_files_actor files;
+
+  /// See `retire_attempt_folders`.
+  std::shared_future<void> strays_killed;
 
   std::map<std::string, run_starter> starters;
 

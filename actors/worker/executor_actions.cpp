@@ -4,6 +4,8 @@
 // The part of the EXECUTOR that performs actions on its own node.
 
 #include "actors/worker/executor.hpp"
+#include "actors/worker/folder_record.hpp"
+#include "actors/worker/inherited_folders.hpp"
 #include "actors/worker/kinds/sleep.hpp"
 #include "runtime/lease/attempt_end.hpp"
 #include "runtime/os/log.hpp"
@@ -53,6 +55,14 @@ void executor_state::perform(worker_actions::start_run& x) {
   static_cast<worker_actions::start_run&>(what) = std::move(x);
   what.folder = paths.folder(key);
   what.log_file = paths.log_file(key);
+  if (what.is_adopted) {
+    what.folder = follow_takeover(what.folder);
+    what.log_file = follow_takeover(what.log_file);
+  }
+  if (what.previous > 0) {
+    what.previous_places = paths.places_of({key.task, what.previous});
+    what.strays_killed = strays_killed;
+  }
   what.output = options.output;
   what.tells_all_output = options.tells_all_output;
   what.has_store = options.has_store;
@@ -73,7 +83,7 @@ void executor_state::perform(worker_actions::stop_run& x) {
 void executor_state::perform(worker_actions::request_checkpoint& x) {
   auto* control = control_of(x.key);
   if (control && x.is_wanted)
-    control->ask_for_checkpoint();
+    control->ask_for_checkpoint(x.may_wait_until);
   else if (control)
     control->withdraw_request();
 }
@@ -81,6 +91,27 @@ void executor_state::perform(worker_actions::request_checkpoint& x) {
 void executor_state::perform(worker_actions::confirm_checkpoint& x) {
   if (auto* control = control_of(x.key))
     control->checkpoint_saved(x.outcome);
+}
+
+void executor_state::perform(worker_actions::renumber_run& x) {
+  if (auto linked = link_takeover(paths, x.from, x.to); !linked)
+    log::warn("{} cannot pass on the folder and the log of {}: {}", label(),
+              to_string(x.from), linked.error().message);
+  if (auto entry = controls.extract(x.from)) {
+    entry.key() = x.to;
+    entry.mapped()->renumber(x.to.attempt);
+    controls.insert(std::move(entry));
+  }
+}
+
+void executor_state::perform(worker_actions::sync_folders& x) {
+  std::vector<std::filesystem::path> folders;
+  for (auto& key : x.keys)
+    for (auto& place : paths.places_of(key))
+      folders.push_back(place);
+  if (auto synced = sync_recorded_folders(folders); !synced)
+    log::warn("{} cannot sync the work that the store does not have: {}",
+              label(), synced.error().message);
 }
 
 void executor_state::perform(worker_actions::release_attempts& x) {
@@ -98,7 +129,7 @@ run_control* executor_state::control_of(const attempt_key& key) {
 
 void executor_state::on_run_event(run_event x) {
   if (std::holds_alternative<run_ended>(x.what))
-    controls.erase(x.key);
+    controls.erase(runner->current_key(x.key));
   runner->on_run_event(step, std::move(x));
 }
 

@@ -4,7 +4,7 @@
 #include "actors/worker/executor_files.hpp"
 
 #include "actors/replies.hpp"
-#include "actors/worker/stray_processes.hpp"
+#include "actors/worker/folder_record.hpp"
 #include "actors/worker/task_run.hpp"
 #include "files/attempt_files.hpp"
 #include "files/copies/work_disk.hpp"
@@ -14,7 +14,6 @@
 #include "runtime/os/folder_walk.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/os/output_guard.hpp"
-#include "runtime/os/own_thread.hpp"
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -38,9 +37,6 @@ namespace coppice {
 namespace {
 
 constexpr uint64_t max_log_part = 256 << 10;
-
-/// Holds folders of earlier incarnations until they are removed.
-constexpr const char* retired = "attempts.old";
 
 /// Calls *f* with each entry of *folder*; skips what cannot be read.
 template <class F>
@@ -145,36 +141,6 @@ fs::path attempt_paths::removal_mark() const {
   return logs() / "removed-until";
 }
 
-void retire_attempt_folders(const attempt_paths& paths,
-                            const std::vector<attempt_key>& adopted,
-                            const last_words& ends) {
-  const std::set<attempt_key> running{adopted.begin(), adopted.end()};
-  std::set<attempt_key> succeeded;
-  for (auto& x : ends)
-    if (x.outcome() == proto::SUCCEEDED)
-      succeeded.insert(to_attempt_key(x.id(), x.attempt()));
-  // One level deeper, because an earlier removal may not have finished.
-  auto to = paths.work() / retired / std::to_string(wall_clock_ms());
-  auto attempts = paths.work() / "attempts";
-  std::set<std::string> ended;
-  for_each_entry(attempts, [&](const fs::path& from) {
-    std::error_code err;
-    auto key = parse_folder_name(from.filename());
-    if (key && running.contains(*key))
-      return;
-    ended.insert(from.filename());
-    if (key && !succeeded.contains(*key) && shelve_folder(from, paths.shelf()))
-      return;
-    fs::create_directories(to, err);
-    fs::rename(from, to / from.filename(), err);
-    if (err)
-      log::warn("executor cannot remove the old attempt {}: {}", from.string(),
-                err.message());
-  });
-  if (!ended.empty())
-    std::ignore = run_in_own_thread([=] { kill_strays(attempts, ended); });
-}
-
 // -- executor_files_state -----------------------------------------------------
 
 proto::Reply executor_files_state::read(const read_log& x) const {
@@ -227,7 +193,7 @@ proto::Reply executor_files_state::read(const read_log& x) const {
 
 proto::Reply executor_files_state::read(const read_attempt_folder& x) const {
   std::error_code err;
-  auto folder = paths.folder(x.key);
+  auto folder = follow_takeover(paths.folder(x.key));
   if (!fs::exists(folder, err))
     folder = kept->path_of(x.key);
   if (!fs::exists(folder, err))
@@ -250,7 +216,9 @@ void executor_files_state::release(const release_folders& xs) {
     for (auto& key : *keys) {
       // Its output ages from now on, no matter when the attempt last wrote.
       set_changed(paths.log_file(key), wall_clock_ms());
-      auto folder = paths.folder(key);
+      auto folder = follow_takeover(paths.folder(key));
+      if (folder != paths.folder(key))
+        ::unlink(paths.folder(key).c_str());
       if (paths.room)
         paths.room->spares.take_back(folder / work_entry,
                                      keys == &xs.succeeded);
@@ -273,6 +241,9 @@ void executor_files_state::prune(folder_bounds bounds) {
 
 old_logs executor_files_state::find(const find_old_logs& x) const {
   std::set<attempt_key> running{x.running.begin(), x.running.end()};
+  for (auto& key : x.running)
+    running.insert(
+      {key.task, attempt_of(follow_takeover(paths.log_file(key)))});
   std::vector<kept_log> ended;
   for_each_entry(paths.logs(), [&](const fs::path& folder) {
     auto task = parse_task_id(folder.filename().string());
@@ -309,7 +280,7 @@ void executor_files_state::remove_some(remove_logs& x) const {
 executor_files_actor::behavior_type executor_files(
   observed_pointer<executor_files_actor, executor_files_state> self,
   attempt_paths paths) {
-  remove_folder(paths.work() / retired);
+  remove_folder(paths.retired());
   self->state.kept.emplace(paths.shelf());
   self->state.paths = std::move(paths);
   return {

@@ -6,7 +6,6 @@
 #include "actors/messages.hpp"
 #include "actors/observed.hpp"
 #include "actors/worker/kept_folders.hpp"
-#include "actors/worker/last_words.hpp"
 #include "runtime/os/secret_store.hpp"
 #include "runtime/task/attempt_key.hpp"
 #include "runtime/task/log_bounds.hpp"
@@ -47,6 +46,16 @@ struct attempt_paths {
   /// Returns where the folders of those that did not succeed go then.
   std::filesystem::path shelf() const {
     return work() / "kept";
+  }
+
+  /// Returns both places for the folder of an attempt that did not succeed.
+  std::vector<std::filesystem::path> places_of(const attempt_key& x) const {
+    return {folder(x), shelf() / attempt_folder_name(x)};
+  }
+
+  /// Returns where folders of earlier incarnations are until they are removed.
+  std::filesystem::path retired() const {
+    return work() / "attempts.old";
   }
 
   /// Returns the folder of all output.
@@ -157,14 +166,6 @@ struct executor_files_state {
 executor_files_actor::behavior_type executor_files(
   observed_pointer<executor_files_actor, executor_files_state> self,
   attempt_paths paths);
-
-/// Moves the folders of an earlier incarnation out of the way, so that new ones
-/// can be made at once.
-/// @param adopted Attempts whose folders stay.
-/// @param ends What is known to have become of the others.
-void retire_attempt_folders(const attempt_paths& paths,
-                            const std::vector<attempt_key>& adopted,
-                            const last_words& ends);
 
 } // namespace coppice
 

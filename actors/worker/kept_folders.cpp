@@ -3,6 +3,7 @@
 
 #include "actors/worker/kept_folders.hpp"
 
+#include "actors/worker/folder_record.hpp"
 #include "files/attempt_files.hpp"
 #include "files/folder_reader.hpp"
 #include "runtime/lease/lease_rules.hpp"
@@ -32,12 +33,12 @@ std::optional<attempt_key> parse_folder_name(const std::string& name) {
   return key ? std::optional{key.value()} : std::nullopt;
 }
 
-bool shelve_folder(const fs::path& folder, const fs::path& shelf) {
+bool shelve_folder(const fs::path& folder, const fs::path& place) {
   std::error_code err;
-  fs::create_directories(shelf, err);
+  fs::create_directories(place.parent_path(), err);
   // It ages from now on, no matter when the attempt last wrote.
   ::utimensat(AT_FDCWD, folder.c_str(), nullptr, AT_SYMLINK_NOFOLLOW);
-  fs::rename(folder, shelf / folder.filename(), err);
+  fs::rename(folder, place, err);
   return !err;
 }
 
@@ -50,7 +51,7 @@ kept_folders::kept_folders(fs::path shelf) : shelf_(std::move(shelf)) {
 }
 
 void kept_folders::add(const attempt_key& key, const fs::path& folder) {
-  if (shelve_folder(folder, shelf_))
+  if (shelve_folder(folder, path_of(key)))
     enter(key);
   else
     remove_folder(folder);
@@ -61,15 +62,23 @@ void kept_folders::prune(const folder_bounds& bounds) {
     return;
   std::error_code err;
   auto disk = fs::space(shelf_, err);
-  std::vector<kept_folder> xs;
-  for (auto& [key, x] : all_)
-    xs.push_back(x);
-  for (auto& key :
-       folders_to_remove(std::move(xs), bounds, {disk.capacity, disk.available},
-                         wall_clock_ms())) {
+  auto find_excess = [&] {
+    std::vector<kept_folder> xs;
+    for (auto& [key, x] : all_)
+      xs.push_back(x);
+    return folders_to_remove(std::move(xs), bounds,
+                             {disk.capacity, disk.available}, wall_clock_ms());
+  };
+  if (find_excess().empty())
+    return;
+  // Later attempts may have taken some over.
+  std::erase_if(all_, [&](auto& x) { return !exists(path_of(x.first), err); });
+  for (auto& key : find_excess()) {
     if (all_.extract(key).mapped().has_outputs)
       log::warn("executor removes the folder of {}, with the outputs in it",
                 to_string(key));
+    // First, so that no attempt takes over a part of the folder.
+    remove_record(path_of(key));
     remove_folder(path_of(key));
   }
 }
@@ -89,6 +98,8 @@ void kept_folders::enter(const attempt_key& key) {
   if (!has_work || ::lstat(path_of(key).c_str(), &facts) != 0)
     return remove_folder(path_of(key));
   out.ended_ms = stamp_of(facts).written_ns / 1'000'000;
+  auto record = read_record(path_of(key));
+  out.has_unsaved_work = record && !record->is_saved();
   all_[key] = out;
 }
 

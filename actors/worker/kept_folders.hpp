@@ -17,10 +17,11 @@ std::string attempt_folder_name(const attempt_key& x);
 
 std::optional<attempt_key> parse_folder_name(const std::string& name);
 
-/// Moves the folder of an attempt that has just ended into *shelf*.
+/// Moves the folder of an attempt that has just ended to its *place* in the
+/// shelf.
 /// @returns Whether that was possible.
 bool shelve_folder(const std::filesystem::path& folder,
-                   const std::filesystem::path& shelf);
+                   const std::filesystem::path& place);
 
 /// The folders of attempts that did not succeed. Blocks on the disk.
 class kept_folders {
