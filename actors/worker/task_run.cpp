@@ -53,7 +53,7 @@ public:
     shared_->changed.notify_all();
   }
 
-  void ask_for_checkpoint() override {
+  void ask_for_checkpoint(std::chrono::steady_clock::time_point) override {
     std::lock_guard guard{shared_->mutex};
     shared_->checkpoint_wanted = true;
   }

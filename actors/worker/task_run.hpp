@@ -20,6 +20,7 @@
 #include <chrono>
 #include <filesystem>
 #include <functional>
+#include <future>
 #include <memory>
 #include <string>
 #include <utility>
@@ -42,7 +43,13 @@ public:
   virtual void stop(std::chrono::milliseconds grace, proto::Reason why) = 0;
 
   /// Asks the attempt to save a checkpoint soon; it may ignore that.
-  virtual void ask_for_checkpoint() = 0;
+  /// @param may_wait_until See `request_checkpoint`.
+  virtual void
+  ask_for_checkpoint(std::chrono::steady_clock::time_point may_wait_until)
+    = 0;
+
+  /// Tells a command the number of the attempt that has taken it over.
+  virtual void renumber(uint32_t) {}
 
   /// Undoes `ask_for_checkpoint`.
   virtual void withdraw_request() = 0;
@@ -59,6 +66,10 @@ struct run_start : worker_actions::start_run {
   bool has_store = true;
   /// A folder of its own; created by whoever needs it.
   std::filesystem::path folder;
+  /// Where the folder of the attempt *previous* may be; see `previous_folder`.
+  std::vector<std::filesystem::path> previous_places;
+  /// See `retire_attempt_folders`.
+  std::shared_future<void> strays_killed;
   /// Only for a command: its setup or its image, once that is ready.
   std::filesystem::path environment;
   /// File for its output; created by whoever needs it.

@@ -153,7 +153,7 @@ public:
     run_->stops.push_back(grace);
   }
 
-  void ask_for_checkpoint() override {
+  void ask_for_checkpoint(std::chrono::steady_clock::time_point) override {
     ++run_->wanted_checkpoints;
   }
 

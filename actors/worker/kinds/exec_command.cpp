@@ -98,7 +98,7 @@ proto::StartCommand command_for(const run_start& start,
   add_variable(x, "COPPICE_TASK_ID", to_string(start.key.task));
   add_variable(x, "COPPICE_ATTEMPT", std::to_string(start.key.attempt));
   add_variable(x, "COPPICE_CHECKPOINT",
-               (start.checkpoint || !start.checkpoint_trees.empty())
+               (start.checkpoint || !start.checkpoints.empty())
                    && !resumes(exec)
                  ? (start.folder / "checkpoint").string()
                  : "");

@@ -44,8 +44,13 @@ public:
     caf::anon_send(host_, std::move(x));
   }
 
-  void ask_for_checkpoint() override {
-    caf::anon_send(host_, want_checkpoint{id_});
+  void
+  ask_for_checkpoint(std::chrono::steady_clock::time_point until) override {
+    caf::anon_send(host_, want_checkpoint{id_, true, until});
+  }
+
+  void renumber(uint32_t attempt) override {
+    caf::anon_send(host_, renumber_command{id_, attempt});
   }
 
   void withdraw_request() override {
@@ -101,7 +106,8 @@ void exec_host_state::on_start(start_exec& what) {
       return;
     x.oom_kills = x.start.note->oom_kills();
     if (auto& exec = x.start.spec->exec(); resumes(exec))
-      x.resume = std::make_shared<resume_files>(place_of(x), exec.files());
+      x.resume = std::make_shared<resume_files>(
+        place_of(x), exec.files(), x.steps.record().initial_digest());
     self->send(options.launcher,
                adopt_command{id, caf::actor_cast<launch_observer>(self)});
   });
@@ -135,6 +141,7 @@ void exec_host_state::on_checkpoint_read(exec_attempt& x,
                                          checkpoint_read& read) {
   auto& content = read.content;
   x.large_checkpoint = std::move(content.large);
+  x.checkpoint_info = std::move(read.info);
   x.steps.on_checkpoint_read(step, std::move(content.bytes), content.problems,
                              !x.large_checkpoint.empty());
 }
@@ -146,6 +153,7 @@ void exec_host_state::on_tick() {
   next_tick = time_point::max();
   auto first = time_point::max();
   step.now = now;
+  step.wall_ms = wall_clock_ms();
   for (auto i = attempts.begin(); i != attempts.end();) {
     auto& x = (i++)->second;
     if (x.look_at <= now) {
@@ -251,7 +259,7 @@ exec_host(observed_pointer<exec_host_actor, exec_host_state> self,
     [st](const want_checkpoint& x) {
       st->handle(x.id, [&](auto& y) {
         if (x.is_wanted)
-          y.steps.on_checkpoint_request(st->step);
+          y.steps.on_checkpoint_request(st->step, x.may_wait_until);
         else
           y.steps.on_request_withdrawn(st->step);
       });
@@ -280,6 +288,16 @@ exec_host(observed_pointer<exec_host_actor, exec_host_state> self,
       st->handle(x.id, [&](auto& y) {
         y.steps.on_fit_checked(st->step, x.failure,
                                x.failure && may_pass(*x.failure));
+      });
+    },
+    [st](const files_polled& x) {
+      st->handle(x.id,
+                 [&](auto& y) { y.steps.on_files_polled(st->step, x.busy); });
+    },
+    [st](const renumber_command& x) {
+      st->handle(x.id, [&](auto& y) {
+        *y.number = x.attempt;
+        y.steps.on_renumbered(st->step);
       });
     },
     [st](const memory_read& x) { st->on_memory_read(x); },

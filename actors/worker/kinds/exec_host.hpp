@@ -8,16 +8,19 @@
 #include "actors/worker/environments/preparation.hpp"
 #include "actors/worker/kinds/checkpoint_file.hpp"
 #include "actors/worker/kinds/exec_command.hpp"
+#include "actors/worker/kinds/first_files.hpp"
 #include "actors/worker/launcher_link.hpp"
 #include "actors/worker/output_watch.hpp"
 #include "actors/worker/task_run.hpp"
 #include "actors/worker/task_run_log.hpp"
 #include "files/attempt_files.hpp"
+#include "files/restart_poll.hpp"
 #include "files/resume_files.hpp"
 #include "files/transfer_retries.hpp"
 #include "runtime/guarded.hpp"
 #include "runtime/health/disk_watch.hpp"
 #include "runtime/os/memory_meter.hpp"
+#include "runtime/os/wall_clock.hpp"
 #include "runtime/task/leak_watch.hpp"
 #include "runtime/worker/command_steps.hpp"
 
@@ -51,6 +54,20 @@ struct want_checkpoint {
   uint64_t id = 0;
   /// False withdraws the request.
   bool is_wanted = true;
+  /// See `request_checkpoint`.
+  std::chrono::steady_clock::time_point may_wait_until{};
+};
+
+/// A new attempt has taken over a command.
+struct renumber_command {
+  uint64_t id = 0;
+  uint32_t attempt = 0;
+};
+
+/// From the thread that has polled the restart files.
+struct files_polled {
+  uint64_t id = 0;
+  std::vector<std::string> busy;
 };
 
 /// Tells why a checkpoint of a command is not durable.
@@ -63,6 +80,7 @@ struct checkpoint_refused {
 struct checkpoint_read {
   uint64_t id = 0;
   checkpoint_content content;
+  proto::CheckpointInfo info{};
 };
 
 /// From the thread that has measured the commands.
@@ -89,13 +107,13 @@ struct transfer_done {
   std::optional<error> failure{};
   /// For the log of the attempt.
   std::vector<std::string> notes{};
-  /// After its inputs: the complete spec, and whether the checkpoint is lost.
-  std::shared_ptr<proto::TaskSpec> spec{};
-  bool lacks_checkpoint = false;
-  /// Also after its inputs, if it has files to resume from.
-  std::shared_ptr<resume_files> resume{};
+  /// After its inputs.
+  first_files placed{};
   /// After a checkpoint; absent if there was nothing new.
   std::optional<proto::StoredTree> tree{};
+  /// After a copy of its restart files.
+  std::optional<proto::CheckpointInfo> info{};
+  bool omits_outputs = false;
   /// Before its inputs, if it has one.
   std::filesystem::path environment{};
   /// Whether *failure* is that of its environment.
@@ -125,6 +143,7 @@ using exec_host_actor = launch_observer::extend<
   caf::reacts_to<checkpoint_read>, caf::reacts_to<memory_read>,
   caf::reacts_to<transfer_news>, caf::reacts_to<transfer_done>,
   caf::reacts_to<hold_command>, caf::reacts_to<fit_checked>,
+  caf::reacts_to<files_polled>, caf::reacts_to<renumber_command>,
   caf::reacts_to<caf::tick_atom>>;
 
 /// Start options of the EXEC_HOST.
@@ -183,6 +202,16 @@ struct exec_attempt {
   proto::Progress progress;
   /// Only with `--resume`, once the inputs are there.
   std::shared_ptr<resume_files> resume;
+  /// Made for the first poll.
+  std::shared_ptr<restart_poll> poll;
+
+  /// See `attempt_place`.
+  std::shared_ptr<std::atomic<uint32_t>> number
+    = std::make_shared<std::atomic<uint32_t>>(start.key.attempt);
+
+  /// About the checkpoint that a job has last read or copied.
+  proto::CheckpointInfo checkpoint_info;
+
   /// For the next job `read_checkpoint`.
   checkpoint_files named;
   /// For the next job `store_checkpoint`.
@@ -225,6 +254,7 @@ struct exec_host_state {
   void handle(uint64_t id, F f) {
     if (auto* x = find(id)) {
       step.now = self->clock().now();
+      step.wall_ms = wall_clock_ms();
       f(*x);
       perform_actions(*x);
     }
@@ -242,6 +272,12 @@ struct exec_host_state {
   void perform(exec_attempt& x, command_actions::cancel_job& what);
 
   void perform(exec_attempt& x, command_actions::check_fit& what);
+
+  void perform(exec_attempt& x, command_actions::poll_files& what);
+
+  void perform(exec_attempt& x, command_actions::write_record& what);
+
+  void perform(exec_attempt& x, command_actions::remove_record& what);
 
   void perform(exec_attempt& x, command_actions::write_request& what);
 
@@ -392,3 +428,5 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::transfer_news)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::transfer_done)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::hold_command)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::fit_checked)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::files_polled)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::renumber_command)

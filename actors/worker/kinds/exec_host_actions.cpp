@@ -3,6 +3,7 @@
 
 // The part of the EXEC_HOST that performs the actions of `command_steps`.
 
+#include "actors/worker/folder_record.hpp"
 #include "actors/worker/kinds/exec_host.hpp"
 #include "actors/worker/kinds/small_file.hpp"
 #include "files/copies/work_disk.hpp"
@@ -28,6 +29,17 @@ std::filesystem::path request_file_of(const exec_attempt& x) {
   return x.start.folder / "checkpoint-wanted";
 }
 
+/// Adds what `command_steps` does not know of a checkpoint.
+void describe_checkpoint(const exec_attempt& x, run_checkpoint& out) {
+  out.progress = x.progress;
+  auto& info = out.info ? *out.info : out.info.emplace();
+  info.set_written_ms(x.checkpoint_info.written_ms());
+  info.set_digest(x.checkpoint_info.digest());
+  for (auto& pattern : x.checkpoint_info.outputs())
+    if (std::ranges::count(x.steps.record().missing_outputs(), pattern) == 0)
+      info.add_outputs(pattern);
+}
+
 } // namespace
 
 void exec_host_state::perform_actions(exec_attempt& x) {
@@ -43,7 +55,7 @@ void exec_host_state::perform_actions(exec_attempt& x) {
 
 // -- the process --------------------------------------------------------------
 
-void exec_host_state::perform(exec_attempt& x, command_actions::launch& what) {
+void exec_host_state::perform(exec_attempt& x, command_actions::launch&) {
   auto command = prepare_command(x.start, options.commands);
   x.start.checkpoint.reset();
   if (!command)
@@ -69,8 +81,12 @@ void exec_host_state::perform(exec_attempt& x, command_actions::launch& what) {
       *note->mutable_spec()->mutable_exec()->mutable_files() = exec.files();
     note->mutable_spec()->mutable_exec()->set_folder(
       x.start.spec->exec().folder());
-    if (what.lacks_checkpoint)
+    auto& origin = x.steps.origin();
+    if (origin.lacks_checkpoint)
       note->set_resumed_bytes(-1);
+    *note->mutable_record() = origin.record;
+    if (origin.taken_over)
+      *note->mutable_taken_over() = *origin.taken_over;
     command.value().set_note(note->SerializeAsString());
   }
   self->send(options.launcher,
@@ -103,6 +119,15 @@ void exec_host_state::perform(exec_attempt& x,
     note_in_log(x, "checkpoint-wanted cannot be removed: " + failure.message());
 }
 
+void exec_host_state::perform(exec_attempt& x, command_actions::write_record&) {
+  write_record(x.start.folder, x.steps.record());
+}
+
+void exec_host_state::perform(exec_attempt& x,
+                              command_actions::remove_record&) {
+  remove_record(x.start.folder);
+}
+
 void exec_host_state::perform(exec_attempt& x,
                               command_actions::write_note& what) {
   note_in_log(x, what.text);
@@ -132,10 +157,22 @@ void exec_host_state::read_checkpoint(exec_attempt& x) {
   x.named.folder = x.start.folder;
   if (auto& user = options.commands.rights.user)
     x.named.owner = user->ids.uid();
-  auto read = [id = x.start.launch_id, files = std::exchange(x.named, {}),
-               host = caf::actor_cast<exec_host_actor>(self)] {
-    caf::anon_send(host, checkpoint_read{id, read_checkpoint_files(files)});
-  };
+  // Outputs that it has written once need no further scan.
+  auto& unwritten = x.checkpoint_info.written_ms() != 0
+                      ? x.checkpoint_info.outputs()
+                      : x.start.spec->exec().files().outputs();
+  auto read
+    = [id = x.start.launch_id, files = std::exchange(x.named, {}),
+       at = place_of(x),
+       patterns = std::vector<std::string>{unwritten.begin(), unwritten.end()},
+       now_ms = step.wall_ms, host = caf::actor_cast<exec_host_actor>(self)] {
+        checkpoint_read out{id, read_checkpoint_files(files)};
+        out.info.set_written_ms(files.named_ms != 0 ? files.named_ms : now_ms);
+        // The next attempt starts in a new folder, so it misses any others.
+        for (auto& pattern : find_unwritten_outputs(at, patterns))
+          out.info.add_outputs(pattern);
+        caf::anon_send(host, std::move(out));
+      };
   // A file on a dead network mount must not hold up the other commands.
   if (!options.threads || !run_in_own_thread(read))
     read();
@@ -145,7 +182,7 @@ void exec_host_state::read_checkpoint(exec_attempt& x) {
 
 void exec_host_state::perform(exec_attempt& x, command_actions::emit& what) {
   if (auto* saved = std::get_if<run_checkpoint>(&what.event))
-    saved->progress = x.progress;
+    describe_checkpoint(x, *saved);
   if (std::holds_alternative<run_unsaved>(what.event))
     x.leak = {}; // If it keeps growing, that is worth another try.
   if (auto* ended = std::get_if<run_ended>(&what.event))
@@ -170,6 +207,10 @@ void exec_host_state::clean_up(exec_attempt& x,
   if (!options.room)
     return;
   options.room->release(x.start.folder);
+  if (auto id = x.start.key.task; x.steps.has_unsaved_work())
+    options.room->recent()->add(unsaved_work_id(id), unsaved_work_bytes);
+  else if (x.start.previous > 0)
+    options.room->recent()->remove(unsaved_work_id(id));
   // Until its end is durable, the next incarnation would store the outputs
   // again.
   auto& exec = x.start.spec->exec();

@@ -3,6 +3,7 @@
 
 // The part of the EXEC_HOST that moves the files of commands.
 
+#include "actors/worker/folder_record.hpp"
 #include "actors/worker/kinds/exec_host.hpp"
 #include "actors/worker/kinds/small_file.hpp"
 #include "files/copies/readonly_inputs.hpp"
@@ -70,36 +71,17 @@ void run_transfer(const caf::actor_addr& host, uint64_t id,
   send_if_alive(host, std::move(out));
 }
 
-/// Fetches the inputs, and the first of the checkpoints *trees* that is intact.
-/// Better to start over than not at all.
-result<> fetch_all(const file_access& how, const attempt_place& at,
-                   const proto::TaskSpec& spec,
-                   const std::vector<std::string>& trees, transfer_done& out) {
-  out.notes.clear();
-  for (size_t i = 0;; ++i) {
-    out.spec = std::make_shared<proto::TaskSpec>(spec);
-    out.lacks_checkpoint = i > 0 && i == trees.size();
-    auto done = fetch_inputs(how, at, *out.spec, i < trees.size());
-    if (!done || i == trees.size())
-      return done;
-    done = fetch_checkpoint(how, at, trees[i]);
-    if (done || may_pass(done.error()))
-      return done;
-    remove_folder(resumes(spec.exec()) ? at.working_folder
-                                       : at.folder / checkpoint_entry);
-    out.notes.push_back((i + 1 < trees.size()
-                           ? "it starts from the checkpoint before its last: "
-                           : "it starts without its checkpoint: ")
-                        + done.error().message);
-  }
-}
-
 /// Checks the read-only inputs, and stores the outputs. Marks the folder for as
 /// long as the store lacks any.
 result<> store_marked(const file_access& how, const attempt_place& at,
-                      const proto::TaskFiles& files, transfer_done& out) {
+                      const proto::TaskFiles& files, proto::FolderRecord record,
+                      transfer_done& out) {
   if (auto okay = check_readonly_inputs(at); !okay || files.outputs().empty())
     return okay;
+  record.set_working_folder(at.working_folder);
+  // Another try must not undo a sync.
+  if (auto known = read_record(at.folder); !known || !known->has_success())
+    write_record(at.folder, std::move(record));
   auto mark = at.folder / unstored_entry;
   auto note = files;
   note.clear_inputs();
@@ -147,19 +129,17 @@ proto::FinishCommand::Item end_without_outputs(const task_id& id,
 }
 
 result<> fetch_for_start(const file_access& how, const attempt_place& at,
-                         const proto::TaskSpec& spec,
-                         const std::vector<std::string>& trees,
+                         const file_origins& from,
                          const std::optional<preparation>& environment,
                          transfer_done& out) {
   auto done
     = environment ? prepare_environment(*environment, how, at, out) : ok();
-  if (done)
-    done = fetch_all(how, at, spec, trees, out);
-  if (done && resumes(spec.exec())) {
-    out.resume = std::make_shared<resume_files>(at, out.spec->exec().files());
-    out.resume->note_start();
-  }
-  return done;
+  auto placed = done ? place_first_files(how, at, from) : done.error();
+  if (!placed)
+    return placed.error();
+  out.placed = std::move(placed.value());
+  out.notes = out.placed.notes;
+  return ok();
 }
 
 result<> store_large_checkpoint(const file_access& how, const attempt_place& at,
@@ -179,17 +159,19 @@ exec_host_state::transfer_work exec_host_state::work_of(exec_attempt& x,
   auto& spec = x.start.spec;
   switch (job) {
     case command_job::fetch_inputs:
-      return [spec, trees = x.start.checkpoint_trees,
+      return [from = file_origins{spec, x.start.checkpoints, x.steps.record(),
+                                  x.start.previous, x.start.previous_places,
+                                  x.start.strays_killed},
               environment = preparation_of(x)](auto& how, auto& at, auto& out) {
-        return fetch_for_start(how, at, *spec, trees, environment, out);
+        return fetch_for_start(how, at, from, environment, out);
       };
     case command_job::store_checkpoint:
       return [from = x.large_checkpoint](auto& how, auto& at, auto& out) {
         return store_large_checkpoint(how, at, from, out);
       };
     case command_job::store_outputs:
-      return [spec](auto& how, auto& at, auto& out) {
-        return store_marked(how, at, spec->exec().files(), out);
+      return [spec, record = x.steps.record()](auto& how, auto& at, auto& out) {
+        return store_marked(how, at, spec->exec().files(), record, out);
       };
     default:
       return copy_work(x, job);
@@ -243,6 +225,7 @@ file_access exec_host_state::access_for(cancel_flag cancel, bool gathers) {
 attempt_place exec_host_state::place_of(const exec_attempt& x) const {
   attempt_place out{x.start.key, x.start.folder,    working_folder_of(x.start),
                     {},          x.process.at_ms(), options.room};
+  out.number = x.number;
   if (auto& user = options.commands.rights.user)
     out.owner = {user->ids.uid(), user->ids.gid()};
   if (auto& shelf = options.files.readonly_inputs;
@@ -285,7 +268,10 @@ void exec_host_state::on_transfer_done(exec_attempt& x, transfer_done& done) {
       on_inputs_done(x, done);
       break;
     case transfer_kind::checkpoint:
-      x.steps.on_checkpoint_stored(step, std::move(done.tree), done.failure);
+      if (done.info)
+        x.checkpoint_info = std::move(*done.info);
+      x.steps.on_checkpoint_stored(step, std::move(done.tree), done.failure,
+                                   done.omits_outputs);
       break;
     case transfer_kind::outputs:
       x.steps.on_outputs_stored(step, done.failure
@@ -302,12 +288,12 @@ void exec_host_state::on_inputs_done(exec_attempt& x, transfer_done& done) {
   if (done.failure)
     return x.steps.on_not_started(
       step, end_without_inputs(*done.failure, !done.lacks_environment));
-  x.start.spec = std::move(done.spec);
+  x.start.spec = std::move(done.placed.spec);
   x.start.environment = std::move(done.environment);
-  if (done.lacks_checkpoint)
-    x.start.checkpoint_trees.clear();
-  x.resume = std::move(done.resume);
-  x.steps.on_inputs_fetched(step, x.start.spec, done.lacks_checkpoint);
+  if (done.placed.origin.lacks_checkpoint)
+    x.start.checkpoints.clear();
+  x.resume = std::move(done.placed.resume);
+  x.steps.on_inputs_fetched(step, x.start.spec, std::move(done.placed.origin));
 }
 
 } // namespace coppice

@@ -5,6 +5,7 @@
 
 #include "actors/worker/kinds/exec_host.hpp"
 #include "runtime/os/own_thread.hpp"
+#include "runtime/os/spare_threads.hpp"
 
 #include <utility>
 
@@ -29,10 +30,19 @@ command_holder holder_for(caf::actor_addr host, uint64_t id) {
   };
 }
 
-result<> pass_tree(resume_files::saved tree, transfer_done& out) {
-  if (!tree)
-    return tree.error();
-  out.tree = std::move(tree.value());
+result<> pass_tree(resume_files::saved saved, const resume_files& files,
+                   transfer_done& out) {
+  if (!saved)
+    return saved.error();
+  out.omits_outputs = !files.outputs_failure().empty();
+  if (!saved.value())
+    return ok();
+  out.tree = std::move(saved.value()->tree);
+  out.info = std::move(saved.value()->info);
+  if (out.omits_outputs)
+    out.notes.push_back(
+      "warning: the checkpoint has its restart files, but not its outputs: "
+      + files.outputs_failure());
   return ok();
 }
 
@@ -42,12 +52,12 @@ exec_host_state::transfer_work exec_host_state::copy_work(const exec_attempt& x,
                                                           command_job job) {
   if (job == command_job::copy_stopped)
     return [files = x.resume](auto& how, auto&, auto& out) {
-      return pass_tree(files->save_ended(how), out);
+      return pass_tree(files->save_ended(how), *files, out);
     };
   return
     [files = x.resume, hold = holder_for(self->address(), x.start.launch_id)](
       auto& how, auto&, auto& out) {
-      return pass_tree(files->save_running(how, hold), out);
+      return pass_tree(files->save_running(how, hold), *files, out);
     };
 }
 
@@ -61,6 +71,18 @@ void exec_host_state::perform(exec_attempt& x, command_actions::check_fit&) {
   };
   if (!run_in_own_thread(check))
     self->send(self, fit_checked{id, no_thread_for_files()});
+}
+
+void exec_host_state::perform(exec_attempt& x, command_actions::poll_files&) {
+  auto id = x.start.launch_id;
+  if (!x.poll)
+    x.poll = std::make_shared<restart_poll>(
+      place_of(x), x.start.spec->exec().files(), x.process.pid());
+  auto run = [id, host = self->address(), poll = x.poll] {
+    send_if_alive(host, files_polled{id, poll->find_busy()});
+  };
+  if (!options.threads || !run_in_spare_thread(run))
+    run();
 }
 
 void exec_host_state::on_hold(exec_attempt& x, bool is_held) {

@@ -360,7 +360,7 @@ CAF_TEST(bad lines are noted once and harm nobody) {
 
 CAF_TEST(the request for a checkpoint is a file until it is withdrawn) {
   launch();
-  control->ask_for_checkpoint();
+  control->ask_for_checkpoint({});
   consume_messages();
   CAF_CHECK(exists(start.folder / "checkpoint-wanted"));
   control->withdraw_request();

@@ -220,7 +220,7 @@ CAF_TEST(a function sees a request for a checkpoint until it is withdrawn) {
     return before && !x.checkpoint_wanted() ? "seen" : "missed";
   });
   await<run_checkpoint>();
-  control->ask_for_checkpoint();
+  control->ask_for_checkpoint({});
   control->checkpoint_saved(ok());
   await<run_checkpoint>();
   control->withdraw_request();

@@ -1,0 +1,134 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "actors/worker/kinds/first_files.hpp"
+
+#include "actors/worker/folder_record.hpp"
+#include "runtime/os/folder_walk.hpp"
+#include "runtime/os/wall_clock.hpp"
+#include "runtime/spec/task_files.hpp"
+#include "runtime/worker/folder_rules.hpp"
+
+#include <chrono>
+#include <utility>
+
+namespace coppice {
+
+namespace {
+
+std::optional<proto::FolderRecord>
+find_usable_record(const file_origins& from) {
+  constexpr std::chrono::seconds max_kill_time{10};
+  if (from.previous == 0
+      || (from.strays_killed.valid()
+          && from.strays_killed.wait_for(max_kill_time)
+               != std::future_status::ready))
+    return std::nullopt;
+  return peek_record(from.previous_places, from.record.work_id());
+}
+
+/// Places the files of the previous attempt.
+/// @returns Whether there were any. If not, the working folder is empty.
+result<bool> place_previous(const file_access& how, const attempt_place& at,
+                            const file_origins& from, first_files& out) {
+  auto record = find_usable_record(from);
+  if (!record)
+    return false;
+  out.spec = std::make_shared<proto::TaskSpec>(*from.spec);
+  auto done = record->has_success() ? complete_spec(how, *out.spec)
+                                    : fetch_inputs(how, at, *out.spec, true);
+  if (!done)
+    return done.error();
+  if (record->has_success() ? !take_working_folder(from.previous_places, at)
+                            : !take_restart_files(from.previous_places, at,
+                                                  out.spec->exec().files())) {
+    remove_folder(at.working_folder);
+    return false;
+  }
+  record->clear_is_synced();
+  out.origin.record = std::move(*record);
+  out.origin.taken_over.emplace().set_attempt(from.previous);
+  return true;
+}
+
+/// Places the first checkpoint that is intact. Better to start over than not at
+/// all.
+result<> place_stored(const file_access& how, const attempt_place& at,
+                      const file_origins& from, first_files& out) {
+  auto& heads = from.checkpoints;
+  for (size_t i = 0;; ++i) {
+    out.spec = std::make_shared<proto::TaskSpec>(*from.spec);
+    out.origin = {i > 0 && i == heads.size(), from.record};
+    out.origin.record.clear_missing_outputs();
+    auto done = fetch_inputs(how, at, *out.spec, i < heads.size());
+    if (!done || i == heads.size())
+      return done;
+    *out.origin.record.mutable_missing_outputs()
+      = outputs_missing_in(heads[i].info(), out.spec->exec().files());
+    done = heads[i].tree().empty() ? ok()
+                                   : fetch_checkpoint(how, at, heads[i].tree());
+    if (done || may_pass(done.error()))
+      return done;
+    remove_folder(resumes(from.spec->exec()) ? at.working_folder
+                                             : at.folder / checkpoint_entry);
+    out.notes.push_back((i + 1 < heads.size()
+                           ? "it starts from the checkpoint before its last: "
+                           : "it starts without its checkpoint: ")
+                        + done.error().message);
+  }
+}
+
+/// Compares the restart files with what the store has, and prepares to save
+/// them.
+void watch_restart_files(const attempt_place& at, const file_origins& from,
+                         first_files& out) {
+  auto& files = out.spec->exec().files();
+  auto& [lacks_checkpoint, record, taken_over] = out.origin;
+  auto found = scan_restart_files(at, files, false);
+  auto digest = found ? digest_restart_files(found.value()) : 0;
+  auto has_checkpoint = !from.checkpoints.empty() && !lacks_checkpoint;
+  if (taken_over) {
+    taken_over->set_until_ms(found ? last_written_ms(found.value()) : 0);
+    taken_over->set_is_ahead(!has_checkpoint
+                             || from.checkpoints[0].info().digest() != digest);
+  } else if (!has_checkpoint) {
+    record.set_initial_digest(digest);
+  }
+  out.resume
+    = std::make_shared<resume_files>(at, files, record.initial_digest());
+  if (!taken_over || (record.is_saved() && !taken_over->is_ahead()))
+    out.resume->mark_as_saved();
+  record.clear_is_saved();
+}
+
+} // namespace
+
+result<first_files> place_first_files(const file_access& how,
+                                      const attempt_place& at,
+                                      const file_origins& from) {
+  first_files out;
+  auto has_previous = place_previous(how, at, from, out);
+  if (!has_previous)
+    return has_previous.error();
+  if (auto done
+      = has_previous.value() ? ok() : place_stored(how, at, from, out);
+      !done)
+    return done.error();
+  auto& record = out.origin.record;
+  auto number = std::to_string(from.previous);
+  if (record.has_success()) {
+    out.origin.taken_over->set_until_ms(wall_clock_ms());
+    out.origin.taken_over->set_is_ahead(true);
+    out.notes.push_back("the command has succeeded in attempt " + number
+                        + "; this attempt only stores its outputs");
+  } else if (resumes(out.spec->exec())) {
+    watch_restart_files(at, from, out);
+  } else {
+    return out;
+  }
+  record.set_working_folder(at.working_folder);
+  write_record(at.folder, record);
+  return out;
+}
+
+} // namespace coppice

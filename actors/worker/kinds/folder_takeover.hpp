@@ -1,0 +1,35 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "files/attempt_files.hpp"
+#include "proto/launcher.pb.h"
+
+#include <filesystem>
+#include <optional>
+#include <vector>
+
+// How an attempt gets the files that an earlier one has left on this node. All
+// functions block on the disk.
+
+namespace coppice {
+
+/// The places where the folder of that attempt may be, in the order in which it
+/// moves through them.
+using previous_folder = std::vector<std::filesystem::path>;
+
+/// Returns the record of that folder, if it is usable for this work.
+std::optional<proto::FolderRecord> peek_record(const previous_folder& from,
+                                               uint64_t work_id);
+
+/// Moves what a command that has succeeded left into the working folder.
+/// @returns Whether that worked. The old folder is gone either way.
+bool take_working_folder(const previous_folder& from, const attempt_place& at);
+
+/// Moves the restart files and outputs over the inputs in the working folder.
+/// @returns False if there are none, or if only a part was moved.
+bool take_restart_files(const previous_folder& from, const attempt_place& at,
+                        const proto::TaskFiles& files);
+
+} // namespace coppice

@@ -1,0 +1,96 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "actors/worker/kinds/folder_takeover.hpp"
+
+#include "actors/worker/folder_record.hpp"
+#include "actors/worker/inherited_folders.hpp"
+#include "runtime/os/files.hpp"
+#include "runtime/worker/folder_rules.hpp"
+#include "tests/support/temp_folder.hpp"
+
+#include <caf/test/unit_test.hpp>
+
+#include <fstream>
+
+using namespace coppice;
+
+namespace fs = std::filesystem;
+
+namespace {
+
+struct fixture {
+  fixture() {
+    fs::create_directories(old / "work/frames");
+    for (auto* name : {"state", "frames/1", "lock"})
+      std::ofstream{old / "work" / name} << name;
+    fs::create_symlink(old / "work/state", old / "work/latest");
+    files.add_resume("latest");
+    files.add_outputs("frames");
+    record.set_work_id(7);
+    record.set_working_folder(old / "work");
+    write_record(old, record);
+  }
+
+  std::string text_of(const char* name) const {
+    auto text = read_file(at.working_folder / name);
+    return text ? text.value() : "missing";
+  }
+
+  test::temp_folder top;
+  attempt_paths paths{top.path()};
+  attempt_key first{{1, 1, 1}, 1};
+  attempt_key second{{1, 1, 1}, 2};
+  fs::path old = paths.folder(first);
+  attempt_place at{
+    second, paths.folder(second), paths.folder(second) / "work", {}};
+  proto::TaskFiles files;
+  proto::FolderRecord record;
+};
+
+} // namespace
+
+CAF_TEST_FIXTURE_SCOPE(folder_takeover_tests, fixture)
+
+CAF_TEST(a new attempt gets restart files and outputs and nothing else) {
+  retire_attempt_folders(paths, {}, {}).wait();
+  CAF_CHECK(find_reusable_folders(paths).at(first.task).is_unsaved);
+  CAF_CHECK(!peek_record(paths.places_of(first), 8));
+  CAF_CHECK(peek_record(paths.places_of(first), 7).has_value());
+  CAF_REQUIRE(take_restart_files(paths.places_of(first), at, files));
+  CAF_CHECK_EQUAL(text_of("latest") + text_of("frames/1") + text_of("lock"),
+                  "stateframes/1missing");
+  CAF_CHECK(find_reusable_folders(paths).empty());
+}
+
+CAF_TEST(outputs without restart files are not taken) {
+  fs::remove(old / "work/latest");
+  CAF_CHECK(!take_restart_files(paths.places_of(first), at, files));
+}
+
+CAF_TEST(a folder that is being pruned is not taken) {
+  remove_record(old);
+  CAF_CHECK(!take_working_folder(paths.places_of(first), at));
+}
+
+CAF_TEST(after a restart of the machine only a synced folder is intact) {
+  auto written = read_record(old).value();
+  CAF_CHECK(is_intact(written, written.boot_id()));
+  CAF_CHECK(!is_intact(written, "another") && !is_intact(record, ""));
+  CAF_REQUIRE(sync_recorded_folders(paths.places_of(first)).has_value());
+  CAF_CHECK(is_intact(read_record(old).value(), "another"));
+}
+
+CAF_TEST(a folder follows the attempt that has taken over its command) {
+  const attempt_key third{first.task, 3};
+  CAF_REQUIRE(link_takeover(paths, first, second)
+              && link_takeover(paths, second, third));
+  CAF_CHECK(read_takeovers(paths).at(first) == third);
+  CAF_CHECK(follow_takeover(paths.log_file(third)) == paths.log_file(first));
+  CAF_CHECK(!retire_attempt_folders(paths, {third}, {}).valid());
+  retire_attempt_folders(paths, {}, {}).wait();
+  CAF_CHECK(find_reusable_folders(paths).at(first.task).attempt == 3);
+  CAF_CHECK(fs::is_empty(old.parent_path()));
+}
+
+CAF_TEST_FIXTURE_SCOPE_END()
