@@ -76,7 +76,7 @@ std::string drain_note(const proto::Node& x, unix_ms now) {
   out += std::to_string(x.leased())
          + (x.leased() == 1 ? " attempt runs on it and moves"
                             : " attempts run on it and move")
-         + " at the next checkpoint";
+         + " at the next checkpoint or restart file";
   auto deadline = x.drain_deadline_ms();
   if (deadline == 0)
     return out + ".";

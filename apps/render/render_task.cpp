@@ -69,6 +69,7 @@ void add_checkpoint(page& out, const proto::Task& x, unix_ms now) {
     out.add("checkpoint", "the last was refused: " + x.checkpoint_refused());
   if (!x.checkpoint_upload().empty())
     out.add("transfer", x.checkpoint_upload());
+  out.add("drain", printable(x.drain_wait()));
 }
 
 std::string span_text(uint64_t ms) {
@@ -144,6 +145,8 @@ std::string attempt_outcome(const proto::Attempt& x) {
 }
 
 std::string resumed_text(const proto::Attempt& x) {
+  if (x.continues() > 0)
+    return "attempt " + std::to_string(x.continues());
   // Proto3 has no "absent" here: it is 0 for an attempt that has not ended.
   return x.resumed_bytes() > 0
            ? render_bytes(static_cast<uint64_t>(x.resumed_bytes()))

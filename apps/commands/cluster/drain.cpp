@@ -7,6 +7,7 @@
 #include "runtime/service/drain_progress.hpp"
 #include "runtime/text/duration.hpp"
 
+#include <set>
 #include <thread>
 #include <utility>
 
@@ -51,9 +52,27 @@ const proto::Node* look(context& ctx, const std::string& node,
   return nullptr;
 }
 
+/// Prints what the drain waits for, once for each task in *reported*.
+/// @returns False after an error message.
+bool print_waits(context& ctx, const std::string& node,
+                 std::set<std::string>& reported, exit_code& code) {
+  proto::Request request;
+  request.mutable_list()->set_node(node);
+  request.mutable_list()->set_newest_first(true);
+  proto::Reply reply;
+  if (!ctx.ask(std::move(request), reply, code))
+    return false;
+  for (auto& x : reply.list().tasks())
+    if (!x.drain_wait().empty() && reported.insert(x.id()).second)
+      ctx.out << "task " << printable(x.id()) << ": "
+              << printable(x.drain_wait()) << std::endl;
+  return true;
+}
+
 exit_code await_empty(context& ctx, const std::string& node) {
   auto code = exit_code::success;
   std::string moving;
+  std::set<std::string> reported;
   auto moved = std::chrono::steady_clock::now();
   for (;; std::this_thread::sleep_for(drain_pause)) {
     proto::Reply nodes;
@@ -63,6 +82,8 @@ exit_code await_empty(context& ctx, const std::string& node) {
     auto* x = look(ctx, node, nodes, code);
     if (!x
         || (x->leased() == 0 && !ctx.ask(std::move(request), services, code)))
+      return code;
+    if (x->leased() > 0 && !print_waits(ctx, node, reported, code))
       return code;
     auto left = find_left(node, nodes.nodes(), services.services());
     if (x->leased() == 0 && left.moving.empty()) {
@@ -128,6 +149,7 @@ const command drain_command_info{
   = "The node gets no more tasks, even after a restart. Running tasks are\n"
     "asked for a checkpoint, and resume from it on another node. A task that\n"
     "saves none runs to its end, or until the deadline if you set one.\n"
+    "A task with --resume moves after it has next written its restart files.\n"
     "Draining a node again replaces the deadline. 'coppice release NODE' ends\n"
     "the drain.\n"
     "\n"
