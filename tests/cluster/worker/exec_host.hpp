@@ -39,7 +39,8 @@ public:
   /// Ends the incarnation: what is in flight to it is lost.
   void end() {
     is_alive_ = false;
-    commands_.clear();
+    for (auto& [id, x] : std::exchange(commands_, {}))
+      world_.history[x.start.key].was_interrupted = true;
   }
 
   // -- the EXECUTOR -----------------------------------------------------------
@@ -60,7 +61,7 @@ public:
     if (i == commands_.end())
       return;
     auto& x = i->second;
-    command_step step{world_.now(), {}};
+    command_step step{world_.now()};
     f(x, step);
     for (auto& action : step.actions)
       std::visit([&](auto& what) { perform(x, what); }, action);
@@ -129,9 +130,11 @@ private:
   void perform(command& x, command_actions::launch&) {
     require(!is_drained && (!is_regenerating || x.start.note), 3,
             "a command is launched on a drained node", x.start.key);
-    if (x.start.note)
+    if (x.start.note) {
       *x.start.note->mutable_spec()->mutable_exec()->mutable_files()
         = x.start.spec->exec().files();
+      *x.start.note->mutable_record() = x.steps.record();
+    }
     ask_launcher([this, start = x.start] { launcher_.launch(start); });
   }
 
@@ -148,6 +151,8 @@ private:
       x.in_job = world_.next_checkpoint();
     if (what.job != command_job::read_checkpoint)
       report_progress(x);
+    if (what.job == command_job::store_outputs)
+      write_record(x, x.steps.record());
     if (what.is_cancelled)
       end_job(x, 0ms, true);
     else
@@ -168,6 +173,23 @@ private:
     });
   }
 
+  void perform(command& x, command_actions::poll_files&) {
+    world_.after(world_.duration(3ms, 50ms), [this, id = x.start.launch_id] {
+      handle(id, [&](auto& y, auto& step) {
+        y.steps.on_files_polled(
+          step, std::vector<std::string>(launcher_.take_write(id), "state"));
+      });
+    });
+  }
+
+  void perform(command& x, command_actions::write_record&) {
+    write_record(x, x.steps.record());
+  }
+
+  void perform(command& x, command_actions::remove_record&) {
+    world_.records.erase(world_.history.first_of(x.start.key));
+  }
+
   void perform(command& x, command_actions::write_request&) {
     launcher_.set_request(x.start.launch_id, true);
   }
@@ -185,6 +207,9 @@ private:
   }
 
   void perform(command& x, command_actions::emit& what) {
+    if (auto* wait = std::get_if<run_delays_drain>(&what.event);
+        wait && !wait->what.empty())
+      world_.record("drain waits", x.start.key);
     emit_({x.start.key, std::move(what.event)});
   }
 
@@ -197,7 +222,7 @@ private:
   }
 
   void report_progress(command& x) {
-    command_step step{world_.now(), {}};
+    command_step step{world_.now()};
     x.steps.on_job_progress(step, "working");
     for (auto& action : step.actions)
       perform(x, std::get<command_actions::emit>(action));
@@ -221,7 +246,8 @@ private:
     switch (x.steps.job()) {
       case command_job::fetch_inputs:
         return fails ? x.steps.on_not_started(step, failure)
-                     : x.steps.on_inputs_fetched(step, x.start.spec, false);
+                     : x.steps.on_inputs_fetched(step, x.start.spec,
+                                                 place_files(x));
       case command_job::read_checkpoint:
         return on_read(x, step, fails);
       case command_job::store_outputs:
@@ -233,6 +259,36 @@ private:
         x.steps.on_checkpoint_stored(
           step, fails ? std::nullopt : std::optional{tree}, failure_if(fails));
     }
+  }
+
+  void write_record(command& x, const proto::FolderRecord& record) {
+    if (record.work_id() != 0)
+      world_.records[world_.history.first_of(x.start.key)] = record;
+  }
+
+  command_origin place_files(command& x) {
+    command_origin out{.record = x.steps.record()};
+    const attempt_key previous{x.start.key.task, x.start.previous};
+    if (auto found
+        = world_.records.extract(world_.history.first_of(previous))) {
+      auto& before = world_.history[previous];
+      out.record = found.mapped();
+      out.taken_over.emplace().set_attempt(previous.attempt);
+      require(
+        !before.has_failed || before.was_exit_held || before.was_interrupted, 9,
+        "the files of a command that has failed are used", x.start.key);
+      require(!out.record.has_success() || before.has_succeeded, 9,
+              "a success is taken over that did not happen", x.start.key);
+      // If it is stopped already, the success stays in its folder for the next.
+      world_.history[x.start.key].has_succeeded = out.record.has_success();
+      world_.history[x.start.key].has_missed_deadline |= x.steps.is_stopped();
+      world_.record(out.record.has_success() ? "take outputs"
+                                             : "take restart files",
+                    x.start.key);
+    }
+    if (out.taken_over || resumes(x.start.spec->exec()))
+      write_record(x, out.record);
+    return out;
   }
 
   void on_read(command& x, command_step& step, bool fails) {

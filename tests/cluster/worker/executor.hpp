@@ -123,6 +123,14 @@ private:
     x.kinds["exec"].set_exclusive(machine_.is_exclusive);
     x.kinds_with_folder = {"exec"};
     x.next_launch_id = [this] { return ++machine_.last_launch_id; };
+    auto adopted = machine_.processes.kept();
+    for (auto& [first, record] : world_.records) {
+      auto key = world_.history.last_of(first);
+      if (std::ranges::none_of(adopted, [&](auto& y) {
+            return to_attempt_key(y.note.ref()) == key;
+          }))
+        x.folders[key.task] = {key.attempt, !record.is_saved()};
+    }
     x.term_grace = machine_.term_grace;
     x.stop_budget = machine_.stop_budget;
     return x;
@@ -253,6 +261,7 @@ private:
 
   void perform(worker_actions::stop_run& x) {
     auto& real = world_.history[x.key];
+    real.was_interrupted = true;
     require(x.why != proto::NODE_DRAINED || !real.has_old_checkpoint
               || real.has_missed_deadline || session_.is_shutting_down(),
             7, "a drain is content with an old checkpoint", x.key);
@@ -265,13 +274,23 @@ private:
     world_.record(x.is_wanted ? "request" : "withdraw", x.key);
     to_command(x.key, [x](auto& steps, auto& step) {
       if (x.is_wanted)
-        steps.on_checkpoint_request(step);
+        steps.on_checkpoint_request(step, x.may_wait_until);
       else
         steps.on_request_withdrawn(step);
     });
   }
 
+  void perform(worker_actions::renumber_run& x) {
+    world_.record("take command", x.to);
+    world_.history.take_over(x.from, x.to);
+    launch_ids_[x.to] = launch_ids_.at(x.from);
+    to_command(x.to,
+               [](auto& steps, auto& step) { steps.on_renumbered(step); });
+  }
+
   void perform(worker_actions::release_attempts& x) {
+    for (auto& key : x.succeeded)
+      world_.records.erase(world_.history.first_of(key));
     for (auto id : x.launch_ids)
       machine_.processes.forget(id);
   }
@@ -317,7 +336,19 @@ private:
   void perform(worker_actions::send_hello& x) {
     ask([this, x] { return machine_.leader.on_hello(x.request); },
         [this, sent = step_.boot_time](auto& welcome) {
+          std::vector<attempt_key> due;
+          for (auto& lease : welcome.accepted())
+            for (auto& [key, y] : runner_.attempts())
+              if (key.task == to_attempt_key(lease.ref()).task
+                  && key.attempt >= lease.reusable_from()
+                  && y.phase() == attempt_phase::running && y.is_working())
+                due.push_back({key.task, lease.ref().attempt()});
           session_.on_welcome(step_, welcome, sent);
+          for (auto& key : due)
+            if (auto i = runner_.attempts().find(key); !machine_.is_exclusive)
+              require(i == runner_.attempts().end() || i->second.run_key != key,
+                      8, "a command is started again although it still runs",
+                      key);
         });
   }
 

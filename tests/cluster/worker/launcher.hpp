@@ -48,6 +48,7 @@ public:
     x.note = start.note;
     x.resumes = resumes(start.spec->exec());
     x.saves_regularly = !x.resumes && world_.chance.permille(250);
+    x.writes_regularly = x.resumes && world_.chance.permille(600);
     x.polls_request = !x.resumes && world_.chance.permille(600);
     node_->on_started(id);
     auto length = world_.fault(150) ? 90s : world_.duration(4s, 20s);
@@ -95,6 +96,12 @@ public:
       x->is_checkpoint_wanted = is_wanted;
   }
 
+  /// Returns whether it has written its restart files since the last call.
+  bool take_write(uint64_t id) {
+    auto* x = find_running(id);
+    return x && std::exchange(x->has_written, false);
+  }
+
   bool has_request(uint64_t id) {
     auto* x = find_running(id);
     return x && x->is_checkpoint_wanted;
@@ -123,8 +130,11 @@ public:
   std::vector<kept_attempt> kept() const {
     std::vector<kept_attempt> out;
     for (auto& [id, x] : processes_)
-      if (x.note)
+      if (x.note) {
         out.push_back({id, *x.note, x.stop});
+        assign_ref(*out.back().note.mutable_ref(),
+                   world_.history.last_of(x.key));
+      }
     return out;
   }
 
@@ -139,6 +149,8 @@ private:
     std::optional<proto::AttemptNote> note;
     bool resumes = false;
     bool saves_regularly = false;
+    bool writes_regularly = false;
+    bool has_written = false;
     bool polls_request = false;
     bool is_checkpoint_wanted = false;
     bool is_watched = true;
@@ -182,6 +194,7 @@ private:
         return;
       if (x->saves_regularly || (x->polls_request && x->is_checkpoint_wanted))
         save(id, *x);
+      x->has_written |= x->writes_regularly && world_.chance.permille(300);
       iterate(id);
     });
   }
@@ -231,6 +244,7 @@ private:
     world_.record("exit " + std::to_string(how.code()), x->key);
     world_.history[x->key].has_succeeded
       = how.code() == 0 && how.is_unstopped();
+    world_.history[x->key].has_failed = how.code() == 1 && how.is_unstopped();
     x->exit = how;
     if (x->is_watched)
       node_->on_exit(id, how);

@@ -63,8 +63,15 @@ public:
     x.is_cancelled = x.is_cancelled || why == proto::CANCEL_REQUESTED;
     if (why == proto::STALLED)
       world_.history[key].has_missed_deadline = true;
-    x.is_leased = why != proto::LEASE_EXPIRED;
+    if (why == proto::LEASE_EXPIRED)
+      x.lose_lease();
     return out;
+  }
+
+  /// Gives up the attempts of a node that is silent.
+  void lose_patience() {
+    for (auto& [key, is_cancelled] : leases())
+      tasks_.at(key.task).lose_lease();
   }
 
   bool is_done() const {
@@ -86,8 +93,16 @@ public:
       held.insert(to_attempt_key(ref));
     auto differences = reconcile(held, leases());
     for (auto& key : differences.missing) {
-      tasks_.at(key.task).is_leased = false;
+      tasks_.at(key.task).lose_lease();
       assign_ref(*out.add_missing(), key);
+    }
+    out.set_takes_offers(true);
+    for (auto& offer : hello.offers()) {
+      auto id = to_attempt_key(offer.id(), offer.attempt()).task;
+      if (!tasks_.at(id).can_use(offer.attempt()) || world_.fault(100))
+        continue;
+      std::erase(differences.obsolete, attempt_key{id, offer.attempt()});
+      assign(id, *out.add_accepted());
     }
     for (auto& key : differences.obsolete)
       assign_ref(*out.add_obsolete(), key);
@@ -108,15 +123,8 @@ public:
     auto free = static_cast<int>(pull.free()) + (world_.fault(100) ? 1 : 0);
     proto::Assignments out;
     for (auto& [id, x] : tasks_) {
-      if (!x.is_waiting() || out.items_size() == free)
-        continue;
-      x.is_leased = true;
-      x.staged_version = 0;
-      auto& item = *out.add_items();
-      assign_ref(*item.mutable_ref(), {id, ++x.attempt});
-      item.set_spec(x.spec.SerializeAsString());
-      *item.mutable_checkpoint() = x.head;
-      world_.record("assign", {id, x.attempt});
+      if (x.is_waiting() && out.items_size() < free)
+        assign(id, *out.add_items());
     }
     out.set_can_adopt(true);
     if (out.items().empty())
@@ -131,6 +139,8 @@ public:
     proto::ReportAck out;
     out.set_drain(drain);
     out.set_drain_commands(drain_commands);
+    if (drain_commands != proto::NO_DRAIN)
+      out.set_drain_left_ms(max_stated_duration.count());
     return out;
   }
 
@@ -154,6 +164,7 @@ public:
     require(!chunk.tree().empty() || x->staged.size() == chunk.size(), 5,
             "a checkpoint is incomplete", key);
     x->checkpoint = x->staged;
+    x->head.set_attempt(key.attempt);
     x->head.set_tree(chunk.tree());
     x->head.set_size(chunk.size());
     x->head.set_chunks(chunk.chunk() + 1);
@@ -182,7 +193,19 @@ private:
       return !is_leased && !is_cancelled && !has_succeeded;
     }
 
+    bool can_use(uint32_t offered) const {
+      return is_waiting() && offered >= head.attempt()
+             && interrupted.contains(offered);
+    }
+
+    void lose_lease() {
+      is_leased = false;
+      interrupted.insert(attempt);
+    }
+
     proto::TaskSpec spec;
+    /// The attempts that were lost, or stopped with their node.
+    std::set<uint32_t> interrupted;
     uint32_t attempt = 0;
     bool is_leased = false;
     bool is_cancelled = false;
@@ -203,6 +226,17 @@ private:
     return out;
   }
 
+  void assign(const task_id& id, proto::Assignment& out) {
+    auto& x = tasks_.at(id);
+    x.is_leased = true;
+    x.staged_version = 0;
+    assign_ref(*out.mutable_ref(), {id, ++x.attempt});
+    out.set_spec(x.spec.SerializeAsString());
+    *out.mutable_checkpoint() = x.head;
+    out.set_reusable_from(std::max(x.head.attempt(), 1u));
+    world_.record("assign", {id, x.attempt});
+  }
+
   leased_attempts leases() const {
     leased_attempts out;
     for (auto& [id, x] : tasks_)
@@ -219,8 +253,14 @@ private:
   void finish(const attempt_end& end) {
     auto key = to_attempt_key(end.id(), end.attempt());
     auto* x = find_leased(key);
+    if (!x && end.may_be_late() && tasks_.at(key.task).can_use(key.attempt)) {
+      world_.record("late success", key);
+      x = &tasks_.at(key.task);
+    }
     if (!x)
       return;
+    if (end.reason() == proto::NODE_STOPPED)
+      x->interrupted.insert(key.attempt);
     world_.record("end " + proto::Reason_Name(end.reason()), key);
     x->is_leased = false;
     x->has_succeeded = end.outcome() == proto::SUCCEEDED;

@@ -95,6 +95,8 @@ private:
   void disconnect() {
     machine_.offline_until = world_.now() + world_.duration(1s, 30s);
     node().lose_connection();
+    if (world_.chance.permille(400))
+      machine_.leader.lose_patience();
   }
 
   void shut_down() {

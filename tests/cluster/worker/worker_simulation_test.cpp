@@ -13,10 +13,12 @@
 // 4. An eviction without a passed deadline never discards a success, except
 //    after a held exit.
 // 5. A checkpoint named before a move is durable before the end, or the end
-// says
-//    why not.
+//    says why not.
 // 6. No request for a checkpoint outlives its last eviction.
 // 7. A checkpoint from before an adoption does not count as the next one.
+// 8. A command whose offer is accepted is not started again.
+// 9. No attempt takes over the files of a command that has failed by itself, or
+//    a success that did not happen.
 
 #include "tests/cluster/seed_count.hpp"
 #include "tests/cluster/worker/scenario.hpp"
@@ -51,6 +53,7 @@ CAF_TEST(a worker keeps its rules whatever happens) {
   for (auto* what :
        {"end COMPLETED", "end NODE_DRAINED", "end NODE_STOPPED",
         "end PREEMPTED", "end TASK_REGENERATED", "end CANCEL_REQUESTED",
-        "adopt", "withdraw", "durable", "kill"})
+        "adopt", "withdraw", "durable", "kill", "drain waits", "take command",
+        "take outputs", "take restart files", "late success"})
     CAF_CHECK(counts[what] > 0);
 }

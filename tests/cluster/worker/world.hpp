@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "proto/launcher.pb.h"
 #include "runtime/task/attempt_ref.hpp"
 #include "tests/cluster/invariants.hpp"
 #include "tests/cluster/simulated_network.hpp"
@@ -41,6 +42,44 @@ struct attempt_history {
   bool has_missed_deadline = false;
   /// The node has given up waiting for its process.
   bool is_abandoned = false;
+  /// Its process has failed, although nothing stopped it.
+  bool has_failed = false;
+  /// The node has ended, or has told it to stop, before it knew how the process
+  /// ended.
+  bool was_interrupted = false;
+};
+
+/// Attempts that have taken over a command share its history.
+class attempt_histories {
+public:
+  attempt_history& operator[](const attempt_key& key) {
+    return all_[first_of(key)];
+  }
+
+  /// Returns the attempt that has started the command.
+  attempt_key first_of(const attempt_key& key) const {
+    auto i = firsts_.find(key);
+    return i == firsts_.end() ? key : i->second;
+  }
+
+  /// Returns the last attempt that has taken it over.
+  attempt_key last_of(const attempt_key& first) const {
+    auto out = first;
+    for (auto& [key, x] : firsts_)
+      if (x == first)
+        out = key;
+    return out;
+  }
+
+  void take_over(const attempt_key& from, const attempt_key& to) {
+    (*this)[from].has_missed_deadline |= all_[to].has_missed_deadline;
+    firsts_[to] = first_of(from);
+  }
+
+private:
+  std::map<attempt_key, attempt_history> all_;
+
+  std::map<attempt_key, attempt_key> firsts_;
 };
 
 class world {
@@ -97,7 +136,10 @@ public:
 
   bool has_faults = true;
 
-  std::map<attempt_key, attempt_history> history;
+  attempt_histories history;
+
+  /// The records in the folders, by the attempts that have made the folders.
+  std::map<attempt_key, proto::FolderRecord> records;
 
   std::map<std::string, uint64_t> counts;
 
