@@ -9,6 +9,8 @@ Commands take a step each second and write it into a ledger; half of them save c
   impatient  the same with lease.patience = 0s
   spare      a fourth worker has room: each attempt that is given up must have had its time
   deaths     two machines die for good: each task must still end once
+  untidy     programs with --resume that save seldom, go through drains, preemptions, restarts of workers and a
+             shutdown of everything: each output must be complete, and the goodput 0.99 or more
 """
 
 import argparse
@@ -25,7 +27,7 @@ import clocked_cluster
 import switched_cluster
 from clocked_cluster import eventually
 
-PARTS = ["full", "impatient", "spare", "deaths"]
+PARTS = ["full", "impatient", "spare", "deaths", "untidy"]
 SLOTS = 4
 COMMAND = """#!/bin/sh
 step=$(cat "${COPPICE_CHECKPOINT:-/dev/null}")
@@ -37,6 +39,18 @@ while [ "${step:=0}" -lt "$STEPS" ]; do
   echo $step >new; mv new state; echo "checkpoint state" >&"$COPPICE_PROGRESS_FD"; note save
 done
 note end
+"""
+
+# It dies of SIGTERM without saving, and its helper ignores that signal. Its output grows, and repeats what it repeats.
+UNTIDY = """#!/bin/sh
+(trap '' TERM INT; while sleep 1; do date; done >monitor.log) &
+step=$(cat state 2>/dev/null)
+while [ "${step:=0}" -lt "$STEPS" ]; do
+  sleep 1; step=$((step + 1)); echo "step $COPPICE_ATTEMPT $(date +%s.%N)" >>"$LEDGERS/$COPPICE_TASK_ID"
+  echo $step >>trajectory; mkdir -p frames; echo $step >frames/$step
+  [ $((step % SAVE_AFTER)) != 0 ] || { echo $step >new; mv new state; }
+done
+kill -9 $!
 """
 
 Line = collections.namedtuple("Line", "what attempt time")
@@ -146,7 +160,7 @@ class Part:
         run = sum(line.what == "step" for x in tasks for line in self.ledger(x))
         goodput = len(tasks) * self.steps / run
         assert all(x["state"] == "SUCCEEDED" for x in tasks), tasks
-        assert self.name != "full" or goodput >= 0.99, f"goodput {goodput:.3f}: {tasks}"
+        assert self.name not in ("full", "untidy") or goodput >= 0.99, f"goodput {goodput:.3f}: {tasks}"
         assert self.name == "full" or lost, "no attempt was lost, so this part shows nothing"
         if self.name == "spare":
             for task, attempt, following in lost:
@@ -155,7 +169,7 @@ class Part:
             assert all([line.what for line in self.ledger(x)].count("end") == 1 for x in tasks), tasks
         faults = ", ".join(f"{n} {what}" for what, n in self.faults.items())
         return (f"{self.name}: {len(tasks) * self.steps} steps needed / {run} run = {goodput:.3f}; "
-                f"{len(lost)} attempts given up; {faults}")
+                f"{len(lost)} attempts ended early; {faults}")
 
     def run(self):
         try:
@@ -168,9 +182,62 @@ class Part:
             self.cluster.kill()
 
 
+class UntidyPart(Part):
+    """Only a drain waits for the next restart file. Each other fault costs each task that it hits half an interval."""
+
+    def __init__(self, given, folder, name):
+        super().__init__(given, folder, name)
+        self.steps = given.seconds * 5
+
+    def begin(self):
+        for node in self.cluster.nodes:
+            node.start()
+        self.await_nodes()
+        script = self.folder / "command"
+        script.write_text(UNTIDY)
+        (self.folder / "urgent").write_text("sleep 2\n")
+        for i in range(3 * SLOTS):
+            self.ids.append(self.ask(
+                "run", f"--script={script}", "--resume=state", "--output=frames", "--output=trajectory",
+                "--preemptible", f"--env=LEDGERS={self.folder}/ledgers", f"--env=STEPS={self.steps}",
+                f"--env=SAVE_AFTER={6 + i % 3 * 3}").strip())
+
+    def disturb(self):
+        kinds = ["drains"] * 8 + ["preemptions"] * 3 + ["restarts of a worker"] * 2 + ["shutdowns of everything"]
+        self.chance.shuffle(kinds)
+        for kind in kinds:
+            time.sleep(self.chance.uniform(0.3, 1) * self.steps / len(kinds))
+            self.await_nodes()
+            worker = self.chance.choice(self.cluster.workers)
+            if kind == "drains":
+                self.ask("drain", worker.name, "--wait")
+                self.ask("release", worker.name)
+            elif kind == "preemptions":
+                self.ask("run", "--wait", "--priority=9", f"--script={self.folder}/urgent")
+            else:
+                nodes = [worker] if kind == "restarts of a worker" else self.cluster.nodes
+                for node in nodes:
+                    node.keeper.terminate()
+                for node in nodes:
+                    node.forget()
+                for node in nodes:
+                    node.start()
+            self.faults[kind] += 1
+
+    def judge(self):
+        expected = {str(x + 1) for x in range(self.steps)}
+        for task in self.tasks():
+            assert "warning" not in task, task
+            got = self.folder / "got" / task["id"]
+            self.ask("get", task["id"], f"--to={got}")
+            assert {x.name for x in (got / "frames").iterdir() if x.read_text() == f"{x.name}\n"} == expected, task
+            assert set((got / "trajectory").read_text().split()) == expected, task
+        return super().judge()
+
+
 def run(given, folder):
     with concurrent.futures.ThreadPoolExecutor(len(PARTS)) as pool:
-        parts = [pool.submit(Part(given, folder, name).run) for name in given.parts]
+        parts = [pool.submit((UntidyPart if x == "untidy" else Part)(given, folder, x).run) for x in given.parts]
         for part in sorted(parts, key=lambda x: x.exception() is not None):  # Failures last.
             print(part.result(), flush=True)
     return True

@@ -168,7 +168,7 @@ def check_strays(trial):
 
 
 def check_fallback(trial):
-    """After a copy of a half-written file, the one before counts."""
+    """After two failures from a half-written file, the one before counts."""
     name = trial.shell("""test -e state && exec grep whole state
         echo whole >state; until $TASK $COPPICE_TASK_ID | grep -q ^checkpoint; do sleep 0.1; done
         echo half >state; echo ready; sleep 1000""", "--resume=state", "--resume-every=200ms", "--backoff=10ms",
@@ -176,7 +176,7 @@ def check_fallback(trial):
     trial.log(name, 1)
     trial.ask("regenerate", name)
     task = trial.ended(name)
-    assert task["state"] == "SUCCEEDED" and task["attempts"][1]["fellBack"], task
+    assert task["state"] == "SUCCEEDED" and task["attempts"][2]["fellBack"], task
 
 
 def check_no_copy(trial):

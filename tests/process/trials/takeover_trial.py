@@ -1,0 +1,267 @@
+#!/usr/bin/env python3
+# SPDX-FileCopyrightText: 2026 The Coppice contributors
+# SPDX-License-Identifier: BSD-3-Clause
+"""Shows that a resumed task has all its outputs, and uses the work that is still on its worker's disk.
+
+Each check has a cluster of its own: one manager, and workers. They run side by side.
+"""
+
+import argparse
+import concurrent.futures
+import contextlib
+import json
+import os
+import pathlib
+import shlex
+import signal
+import subprocess
+import sys
+import uuid
+
+import clocked_cluster
+from clocked_cluster import PATIENCE, Node, eventually
+
+# Writes a frame for each step, and its restart file every EVERY steps. At step PAUSE it waits for the file `go`.
+FRAMES = """
+n=$(cat state 2>/dev/null || echo 0); mkdir -p frames
+while [ $n -lt 30 ]; do
+  while [ $n = "${PAUSE:-10}" ] && [ ! -e $TOP/go ]; do touch $TOP/paused; sleep 0.05; done
+  sleep "${STEP:-0.01}"; n=$((n + 1)); echo frame $n >frames/$n; echo $n >>$TOP/ledger
+  [ $((n % ${EVERY:-1})) != 0 ] || { echo $n >new; mv new state; $AFTER_SAVE; }
+done
+"""
+RESUME = ["--resume=state", "--output=frames"]
+PORTS = clocked_cluster.free_ports()
+
+
+class Check:
+    def __init__(self, binary, folder, ports):
+        self.binary, self.top, self.ports, self.nodes = binary, folder, iter(ports), []
+        folder.mkdir()
+        self.manager = self.node("a", {"node.roles": "manager", "lease.patience": "0s"})
+
+    def node(self, name, settings):
+        own = {"lease.duration": "3s", "keepalive.interval": "200ms", "keeper.stop_timeout": "8s",
+               "task.term_grace": "500ms", "files.max_size": "1MiB"}
+        node = Node(self.binary, self.top, name, next(self.ports), own | settings)
+        node.fakes_time = False
+        self.nodes.append(node)
+        return node
+
+    def worker(self, name, settings=None):
+        return self.node(name, {"node.roles": "worker", "worker.managers": self.manager.address, **(settings or {})})
+
+    def start(self, *nodes):
+        for node in nodes:
+            node.start()
+        eventually(lambda: self.run("nodes").stdout.count(" healthy ") >= sum(bool(x.keeper) for x in self.nodes),
+                   "all nodes", pause=0.1)
+
+    def run(self, *words):
+        return subprocess.run([self.binary, *map(str, words)], cwd=self.top, capture_output=True, text=True,
+                              env={**os.environ, "COPPICE_ADDRESS": self.manager.address}, timeout=3 * PATIENCE)
+
+    def ask(self, *words):
+        done = self.run(*words)
+        assert done.returncode == 0, (words, done)
+        return done.stdout.strip()
+
+    def submit(self, *options, script=FRAMES):
+        self.id = self.ask("run", f"--env=TOP={self.top}", "--backoff=10ms", *options, "--", "sh", "-c", script)
+
+    def task(self):
+        return json.loads(self.ask("task", "--json", self.id))
+
+    def await_file(self, name):
+        eventually((self.top / name).exists, name)
+
+    def steps(self):
+        ledger = self.top / "ledger"
+        return len(ledger.read_text().split()) if ledger.exists() else 0
+
+    def finish(self, steps=30):
+        """Checks that the task succeeds with all its frames, after so many steps."""
+        (self.top / "go").touch()
+        done = self.run("watch", self.id)
+        task = self.task()
+        assert done.returncode == 0 and "warning" not in task, task
+        self.ask("get", self.id, "--to=got")
+        frames = {x.name: x.read_text() for x in (self.top / "got/frames").iterdir()}
+        assert frames == {str(n): f"frame {n}\n" for n in range(1, 31)}, (frames, task)
+        assert self.steps() == steps, (self.steps(), task)
+        return task
+
+    def node_process(self, name):
+        return next(int(x["pid"]) for x in map(json.loads, self.ask("nodes", "--json").splitlines())
+                    if x["name"] == name)
+
+
+def check_drain(x):
+    """A drain waits for the next restart file, and the outputs move with it."""
+    first, second = x.worker("v"), x.worker("w")
+    x.start(x.manager, first)
+    x.submit(*RESUME, "--env=EVERY=10", "--env=STEP=0.3", "--env=PAUSE=-1", "--env=AFTER_SAVE=sleep 1.5")
+    eventually(x.steps, "a step")
+    x.start(second)
+    eventually(lambda: x.steps() >= 12, "the first restart file")
+    assert "waits for its next restart files" in x.ask("drain", "v", "--wait")
+    assert [y["node"] for y in x.finish()["attempts"]] == ["v", "w"]
+
+
+def check_continue(x):
+    """An exit code continues the task without a try, as long as it makes progress."""
+    x.start(x.manager, x.worker("w"))
+    x.submit(*RESUME, "--continue-on=85", "--attempts=1", "--env=EVERY=7", "--env=AFTER_SAVE=exit 85")
+    assert x.finish()["attempt"] == 5
+    x.submit("--resume=state", "--continue-on=85", "--attempts=2", script="test -e state || echo >state; exit 85")
+    assert x.run("watch", x.id).returncode != 0 and x.task()["attempt"] == 3
+
+
+def check_script_warns(x):
+    """A script with `coppice checkpoint` starts in a new folder, so its earlier outputs are missing."""
+    x.start(x.manager, x.worker("w"))
+    for early, warns in ("true", False), ("echo >out", True):
+        x.submit("--output=out", "--continue-on=85", script=f"""test -n "$COPPICE_CHECKPOINT" && exec touch out
+            {early}; echo >state; coppice checkpoint state; exit 85""")
+        x.ask("watch", x.id)
+        assert ("written to 'out'" in x.task().get("warning", "")) == warns, x.task()
+
+
+def check_too_large(x):
+    """A task waits for the stopped node that has restart files which the store refuses."""
+    first, second = x.worker("v"), x.worker("w")
+    x.manager.conf.write_text(x.manager.conf.read_text().replace("duration = 3s", "duration = 60s"))
+    x.start(x.manager, first)
+    x.submit(*RESUME, "--resume=big", script="test -e big || head -c 2M /dev/urandom >big" + FRAMES)
+    x.await_file("paused")
+    x.start(second)
+    assert first.stop() == 0
+    assert "waits for node v" in x.ask("explain", x.id)
+    x.start(first)
+    x.finish()
+
+
+def check_kill(x):
+    """After a kill of the whole node, the next attempt has the files as they were."""
+    worker = x.worker("w")
+    x.start(x.manager, worker)
+    x.submit(*RESUME)
+    x.await_file("paused")
+    worker.kill()
+    x.start(worker)
+    x.finish()
+
+
+def check_finished(x):
+    """A command that has succeeded while the cluster was shut down does not run again."""
+    worker = x.worker("w")
+    x.start(x.manager, worker)
+    x.submit("--output=frames", script=FRAMES + "touch $TOP/done")
+    x.await_file("paused")
+    x.manager.stop()
+    (x.top / "go").touch()
+    eventually(lambda: list(x.top.glob("w/work/*/attempts/*/.coppice-outputs")), "the upload")
+    assert worker.stop() == 0
+    x.start(x.manager, worker)
+    assert x.finish()["attempts"][-1]["continues"] == 1
+
+
+def check_running(x):
+    """A command whose lease has expired becomes a new attempt, which the next incarnation adopts."""
+    x.start(x.manager, x.worker("w"))
+    x.submit("--output=frames", script="echo begins" + FRAMES)
+    x.await_file("paused")
+    pid = x.node_process("w")
+    os.kill(pid, signal.SIGSTOP)
+    eventually(lambda: x.task()["state"] == "WAITING", "the end of the lease", pause=0.1)
+    os.kill(pid, signal.SIGCONT)
+    attempt = eventually(lambda: (task := x.task())["state"] == "RUNNING" and task["attempt"], "a new attempt")
+    x.ask("regenerate", "w", "--wait")
+    assert x.finish()["attempt"] == attempt > 1 and x.ask("logs", x.id) == "begins"
+
+
+@contextlib.contextmanager
+def own_disk(x):
+    """Yields a worker on an ext4 file system, and a function that reboots its machine without a sync."""
+    image, disk, boot_id = x.top / "image", x.top / "disk", x.top / "boot_id"
+    disk.mkdir()
+    worker = x.worker("w", {"data.dir": disk / "w"})
+    script = f'mount --bind {boot_id} /proc/sys/kernel/random/boot_id && exec "$@"'
+    worker.prefix = ["unshare", "--mount", "sh", "-c", script, "-"]
+    mount = f"mount -o loop {image} {disk}"
+
+    def shell(line):
+        subprocess.run(line, shell=True, check=True, env={"PATH": "/usr/sbin:/usr/bin"})
+
+    def cut_power():
+        # The journal has the names of new files, but their data is not written.
+        shell(f"xfs_io -f -c fsync {disk}/journal && xfs_io -x -c shutdown {disk}")
+        worker.kill()
+        eventually(lambda: subprocess.run(["umount", "-q", disk]).returncode == 0, "the unmount", pause=0.1)
+        shell(mount)
+        boot_id.write_text(f"{uuid.uuid4()}\n")
+
+    boot_id.write_text(f"{uuid.uuid4()}\n")
+    shell(f"truncate -s 512M {image} && mkfs.ext4 -q {image} && {mount}")
+    try:
+        yield worker, cut_power
+    finally:
+        worker.kill()
+        shell(f"umount --lazy {shlex.quote(str(disk))}")
+
+
+def check_power_cut(x):
+    """After a power cut the files on the disk may be empty, so the task starts from the store."""
+    with own_disk(x) as (worker, cut_power):
+        x.start(x.manager, worker)
+        x.submit(*RESUME, "--env=AFTER_SAVE=sync state")
+        x.await_file("paused")
+        cut_power()
+        assert any(y.stat().st_size == 0 for y in x.top.glob("disk/w/work/*/attempts/*/work/frames/*"))
+        x.start(worker)
+        x.finish(steps=40)
+
+
+def check_reboot(x):
+    """Files that the node has synced when it stopped are used after a reboot."""
+    with own_disk(x) as (worker, cut_power):
+        x.start(x.manager, worker)
+        x.submit(*RESUME)
+        x.await_file("paused")
+        x.manager.stop()
+        assert worker.stop() == 0
+        cut_power()
+        x.start(x.manager, worker)
+        x.finish()
+
+
+CHECKS = [check_drain, check_running, check_finished, check_too_large, check_continue, check_script_warns, check_kill]
+
+
+def run(given, folder):
+    def try_out(check, ports):
+        x = Check(given.binary, folder / check.__name__, ports)
+        try:
+            check(x)
+        except BaseException:
+            print(*(f"-- {check.__name__}, {y.name}\n{y.log()[-2500:]}" for y in x.nodes), sep="\n")
+            raise
+        finally:
+            for node in x.nodes:
+                node.kill()
+        return f"right: {check.__doc__}"
+
+    checks = [check_power_cut, check_reboot] if given.power_cuts else CHECKS
+    # The mount namespace of one worker would keep the disk of another mounted.
+    with concurrent.futures.ThreadPoolExecutor(1 if given.power_cuts else 4) as pool:
+        all_done = [pool.submit(try_out, x, [next(PORTS) for _ in range(3)]) for x in checks]
+        for done in sorted(all_done, key=lambda x: x.exception() is not None):  # Failures last.
+            print(done.result(), flush=True)
+    return True
+
+
+if __name__ == "__main__":
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("binary", type=lambda x: pathlib.Path(x).resolve())
+    parser.add_argument("--power-cuts", action="store_true", help="only those; needs root, loop devices and xfs_io")
+    sys.exit(clocked_cluster.try_out(run, parser.parse_args(), "coppice-takeover-"))
