@@ -52,12 +52,21 @@ result<manifest> merge_inputs(const file_access& how,
   return out;
 }
 
+/// Returns whether *path*, or a folder above it, is left out of the outputs.
+bool is_in_excluded(const proto::TaskFiles& files, std::filesystem::path path) {
+  for (; !files.excludes().empty() && !path.empty(); path = path.parent_path())
+    for (auto& pattern : files.excludes())
+      if (is_excluded(pattern, path))
+        return true;
+  return false;
+}
+
 /// Returns the same object for the same inputs, where that is cheap.
 result<manifest_ptr> inputs_of(const file_access& how, const attempt_place& at,
                                const proto::ExecPayload& exec,
-                               bool is_resumed) {
+                               const path_patterns& replaced) {
   auto& inputs = exec.files().inputs();
-  auto is_common = !is_resumed && !has_readonly_inputs(exec.files())
+  auto is_common = replaced.empty() && !has_readonly_inputs(exec.files())
                    && std::ranges::none_of(inputs, &proto::FileInput::is_split);
   if (is_common && inputs.size() == 1)
     return cached_manifest(how, inputs[0].tree());
@@ -69,10 +78,14 @@ result<manifest_ptr> inputs_of(const file_access& how, const attempt_place& at,
   auto files = merge_inputs(how, exec);
   if (!files)
     return files.error();
-  for (auto& pattern : exec.files().resume())
+  for (auto& pattern : replaced) {
+    // A checkpoint has no outputs that are excluded.
+    auto is_output = std::ranges::count(exec.files().resume(), pattern) == 0;
     std::erase_if(files.value(), [&](auto& x) {
-      return is_resumed && is_selected(pattern, x.path());
+      return is_selected(pattern, x.path())
+             && !(is_output && is_in_excluded(exec.files(), x.path()));
     });
+  }
   if (has_readonly_inputs(exec.files()))
     if (auto done = link_readonly_inputs(how, at, exec.files(), files.value());
         !done)
@@ -266,10 +279,10 @@ result<> complete_spec(const file_access& how, proto::TaskSpec& spec) {
 }
 
 result<> fetch_inputs(const file_access& how, const attempt_place& at,
-                      proto::TaskSpec& spec, bool is_resumed) {
+                      proto::TaskSpec& spec, const path_patterns& replaced) {
   if (auto okay = complete_spec(how, spec); !okay || !has_files(spec.exec()))
     return okay;
-  auto files = inputs_of(how, at, spec.exec(), is_resumed);
+  auto files = inputs_of(how, at, spec.exec(), replaced);
   if (!files)
     return files.error();
   add_cached_inputs(how, spec.exec().files());

@@ -50,6 +50,8 @@ struct attempt_place {
   std::shared_ptr<const std::atomic<uint32_t>> number{};
 };
 
+using path_patterns = std::vector<std::string>;
+
 /// @pre *how* has a cache.
 result<std::shared_ptr<const manifest>>
 cached_manifest(const file_access& how, const std::string& tree);
@@ -58,11 +60,13 @@ cached_manifest(const file_access& how, const std::string& tree);
 result<> complete_spec(const file_access& how, proto::TaskSpec& spec);
 
 /// Does the same, and fetches the inputs.
-/// @param is_resumed Leaves out the inputs that are among its files to resume
-///                   from: its checkpoint says what has become of them.
+/// @param replaced Restart files and outputs that a checkpoint has. Inputs
+/// among them
+///                 are left out, because the command may have removed them.
 /// @pre *how* has a cache.
 result<> fetch_inputs(const file_access& how, const attempt_place& at,
-                      proto::TaskSpec& spec, bool is_resumed = false);
+                      proto::TaskSpec& spec,
+                      const path_patterns& replaced = {});
 
 result<> fetch_checkpoint(const file_access& how, const attempt_place& at,
                           const std::string& tree);

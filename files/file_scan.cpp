@@ -163,7 +163,8 @@ private:
     entry.set_mode(facts.st_mode & 0777);
     if (S_ISDIR(facts.st_mode)) {
       entry.set_kind(proto::FileEntry::FOLDER);
-      folders_.push_back(x);
+      if (rules_.enters_folders)
+        folders_.push_back(x);
     } else if (S_ISLNK(facts.st_mode)) {
       if (auto okay = read_link(x, entry); !okay)
         return okay;

@@ -88,6 +88,8 @@ struct scan_rules {
   std::optional<file_source> top{};
   /// Whether links among the sources are followed.
   bool follows = true;
+  /// Whether what is in the folders among the sources is listed.
+  bool enters_folders = true;
   /// Leaves more out of what nobody has named; gets whether that is a folder.
   std::function<bool(const file_source&, bool)> ignores{};
 };

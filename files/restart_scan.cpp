@@ -5,11 +5,16 @@
 
 #include "files/copies/readonly_inputs.hpp"
 #include "runtime/files/file_paths.hpp"
+#include "runtime/os/files.hpp"
+#include "runtime/os/unique_fd.hpp"
 #include "runtime/stable_hash.hpp"
 #include "runtime/text/spelling.hpp"
 
+#include <fcntl.h>
+
 #include <algorithm>
 #include <iterator>
+#include <tuple>
 
 namespace coppice {
 
@@ -17,6 +22,9 @@ namespace {
 
 /// Links in a row that a named path may lead through.
 constexpr int max_link_depth = 8;
+
+/// Larger restart files count as changed whenever they are written.
+constexpr uint64_t max_compared_bytes = uint64_t{16} << 20;
 
 /// Adds *path* under the name that it really has below *top*, and if it is a
 /// link to something there, that too.
@@ -78,9 +86,59 @@ result<scanned_files> scan_patterns(const attempt_place& at,
   auto found = scan_files(sources, rules);
   if (!found)
     return found.error();
-  for (auto& x : found.value().files)
-    x.is_optional = are_outputs;
   return std::move(found.value().files);
+}
+
+/// Lists the folders and links on the way to the patterns, without their
+/// contents. Programs create them when they start from scratch, and count on
+/// them later.
+result<scanned_files> scan_parents(const attempt_place& at,
+                                   const proto::TaskFiles& files) {
+  std::error_code ignored;
+  auto top = std::filesystem::weakly_canonical(at.working_folder, ignored);
+  std::vector<file_source> sources;
+  for (auto* patterns : {&files.resume(), &files.outputs()})
+    for (auto& pattern : *patterns) {
+      auto path = tidy_path(pattern);
+      for (auto end = path.find('/'); end != path.npos;
+           end = path.find('/', end + 1))
+        for (auto& x : find_sources(at.working_folder, path.substr(0, end), {}))
+          if (is_directory(x.from, ignored) && !is_readonly_link(at, x.from))
+            std::ignore
+              = add_source(top, top / x.name, sources); // It may lead out.
+    }
+  auto rules = rules_for(at);
+  rules.top = {at.working_folder, work_entry};
+  rules.follows = false;
+  rules.enters_folders = false;
+  auto found = scan_files(sources, rules);
+  if (!found)
+    return found.error();
+  return std::move(found.value().files);
+}
+
+/// Returns both lists in one; what is in both comes from *first*.
+scanned_files merge_lists(scanned_files first, scanned_files optional) {
+  for (auto& x : optional)
+    x.is_optional = true;
+  scanned_files out;
+  std::set_union(
+    std::move_iterator{first.begin()}, std::move_iterator{first.end()},
+    std::move_iterator{optional.begin()}, std::move_iterator{optional.end()},
+    std::back_inserter(out), [](const auto& x, const auto& y) {
+      return x.entry.path() < y.entry.path();
+    });
+  return out;
+}
+
+/// Returns the hash of a file's content; its time if it cannot be read.
+uint64_t hash_content(const scanned_file& x) {
+  // If it has become a pipe since, the open must not wait.
+  const unique_fd file{
+    ::open(x.from.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC)};
+  auto data = read_part(file.get(), 0, x.entry.size(), x.from);
+  return data ? stable_hash(data.value())
+              : static_cast<uint64_t>(x.entry.written_ns());
 }
 
 bool is_restart_file(const scanned_file& x) {
@@ -93,30 +151,35 @@ result<scanned_files> scan_restart_files(const attempt_place& at,
                                          const proto::TaskFiles& files,
                                          bool adds_outputs) {
   auto own = scan_patterns(at, files, false);
-  if (!own || !adds_outputs || files.outputs().empty())
+  if (!own || !adds_outputs)
     return own;
   auto outputs = scan_patterns(at, files, true);
-  if (!outputs)
-    return outputs;
-  scanned_files out;
-  std::set_union(std::move_iterator{own.value().begin()},
-                 std::move_iterator{own.value().end()},
-                 std::move_iterator{outputs.value().begin()},
-                 std::move_iterator{outputs.value().end()},
-                 std::back_inserter(out), [](const auto& x, const auto& y) {
-                   return x.entry.path() < y.entry.path();
-                 });
-  return out;
+  auto parents = outputs ? scan_parents(at, files) : outputs.error();
+  if (!parents)
+    return parents;
+  return merge_lists(
+    std::move(own.value()),
+    merge_lists(std::move(outputs.value()), std::move(parents.value())));
 }
 
 uint64_t digest_restart_files(const scanned_files& xs) {
-  uint64_t out = 0;
+  uint64_t bytes = 0;
   for (auto& x : xs)
-    if (auto& y = x.entry; is_restart_file(x))
-      out = stable_hash(std::to_string(out) + ' ' + std::to_string(y.size())
-                        + ' ' + std::to_string(y.written_ns()) + ' ' + y.path()
-                        + '\0' + y.target())
-            | 1;
+    bytes += is_restart_file(x) ? x.entry.size() : 0;
+  uint64_t out = 0;
+  for (auto& x : xs) {
+    if (!is_restart_file(x))
+      continue;
+    auto& entry = x.entry;
+    auto version = entry.size() == 0 ? 0
+                   : bytes <= max_compared_bytes
+                     ? hash_content(x)
+                     : static_cast<uint64_t>(entry.written_ns());
+    out = stable_hash(std::to_string(out) + ' ' + std::to_string(entry.size())
+                      + ' ' + std::to_string(version) + ' ' + entry.path()
+                      + '\0' + entry.target())
+          | 1;
+  }
   return out;
 }
 

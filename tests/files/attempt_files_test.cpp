@@ -221,7 +221,9 @@ CAF_TEST(an input that the command has removed stays away) {
   input.set_tree(unwrap(store(out)).tree.id());
   auto how = access();
   how.cache = std::make_shared<chunk_cache>(folder.path() / "cache", 1 << 20);
-  unwrap(fetch_inputs(how, at, spec, true));
+  unwrap(fetch_inputs(how, at, spec,
+                      {spec.exec().files().resume().begin(),
+                       spec.exec().files().resume().end()}));
   CAF_CHECK(fs::exists(work / "program") && !fs::exists(work / "todo"));
 }
 
@@ -299,6 +301,34 @@ CAF_TEST(a checkpoint has the outputs so far but they are no progress) {
   auto second = files.save_ended(access());
   CAF_CHECK(unwrap(second).value().info.digest() == first.info.digest());
   CAF_CHECK_EQUAL(text_in(second, "frames/2"), "2");
+}
+
+CAF_TEST(a checkpoint has the folders and links on the way to its outputs) {
+  proto::TaskFiles named;
+  named.add_outputs("empty/log");
+  named.add_outputs("link/log");
+  auto files = resuming({"state"}, named);
+  for (auto* name : {"empty", "real"})
+    fs::create_directory(work / name);
+  fs::create_symlink("real", work / "link");
+  for (auto* name : {"state", "empty/other", "link/log"})
+    write_text(work / name, "1");
+  CAF_CHECK_EQUAL(
+    paths_of(unwrap(files.save_ended(access())).value().tree.id()),
+    "work/empty work/link>real work/real work/real/log work/state ");
+}
+
+CAF_TEST(writing the same restart files again is no progress) {
+  auto digest_with = [&](const char* text, int hours) {
+    write_text(work / "state", text);
+    fs::last_write_time(work / "state", fs::file_time_type::clock::now()
+                                          - std::chrono::hours{hours});
+    proto::TaskFiles named;
+    named.add_resume("state");
+    return digest_restart_files(unwrap(scan_restart_files(at, named, false)));
+  };
+  CAF_CHECK(digest_with("a", 1) == digest_with("a", 2));
+  CAF_CHECK(digest_with("a", 1) != digest_with("b", 1));
 }
 
 CAF_TEST(restart files are saved alone if the outputs do not fit) {

@@ -261,6 +261,10 @@ void exec_host_state::on_transfer_news(exec_attempt& x,
 }
 
 void exec_host_state::on_transfer_done(exec_attempt& x, transfer_done& done) {
+  // One warning is enough while checkpoints keep leaving out the outputs.
+  if (auto& last = x.checkpoint_info;
+      done.omits_outputs && last.digest() != 0 && last.outputs().empty())
+    done.notes.clear();
   for (size_t i = 0; i < std::min<size_t>(done.notes.size(), 10); ++i)
     note_in_log(x, done.notes[i]);
   switch (transfer_kind_of(x.steps.job())) {

@@ -27,6 +27,18 @@ find_usable_record(const file_origins& from) {
   return peek_record(from.previous_places, from.record.work_id());
 }
 
+/// Places the inputs that lie beside the restart files and *outputs*.
+result<> place_other_inputs(
+  const file_access& how, const attempt_place& at, proto::TaskSpec& spec,
+  const google::protobuf::RepeatedPtrField<std::string>& outputs) {
+  auto& resume = spec.exec().files().resume();
+  path_patterns replaced{resume.begin(), resume.end()};
+  // The checkpoint of a script has no outputs.
+  if (!resume.empty())
+    replaced.insert(replaced.end(), outputs.begin(), outputs.end());
+  return fetch_inputs(how, at, spec, replaced);
+}
+
 /// Places the files of the previous attempt.
 /// @returns Whether there were any. If not, the working folder is empty.
 result<bool> place_previous(const file_access& how, const attempt_place& at,
@@ -35,8 +47,10 @@ result<bool> place_previous(const file_access& how, const attempt_place& at,
   if (!record)
     return false;
   out.spec = std::make_shared<proto::TaskSpec>(*from.spec);
-  auto done = record->has_success() ? complete_spec(how, *out.spec)
-                                    : fetch_inputs(how, at, *out.spec, true);
+  auto done = complete_spec(how, *out.spec);
+  if (done && !record->has_success())
+    done = place_other_inputs(how, at, *out.spec,
+                              out.spec->exec().files().outputs());
   if (!done)
     return done.error();
   if (record->has_success() ? !take_working_folder(from.previous_places, at)
@@ -60,8 +74,12 @@ result<> place_stored(const file_access& how, const attempt_place& at,
     out.spec = std::make_shared<proto::TaskSpec>(*from.spec);
     out.origin = {i > 0 && i == heads.size(), from.record};
     out.origin.record.clear_missing_outputs();
-    auto done = fetch_inputs(how, at, *out.spec, i < heads.size());
-    if (!done || i == heads.size())
+    if (i == heads.size())
+      return fetch_inputs(how, at, *out.spec);
+    auto done = complete_spec(how, *out.spec);
+    if (done)
+      done = place_other_inputs(how, at, *out.spec, heads[i].info().outputs());
+    if (!done)
       return done;
     *out.origin.record.mutable_missing_outputs()
       = outputs_missing_in(heads[i].info(), out.spec->exec().files());

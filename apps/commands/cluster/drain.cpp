@@ -62,10 +62,16 @@ bool print_waits(context& ctx, const std::string& node,
   proto::Reply reply;
   if (!ctx.ask(std::move(request), reply, code))
     return false;
-  for (auto& x : reply.list().tasks())
-    if (!x.drain_wait().empty() && reported.insert(x.id()).second)
-      ctx.out << "task " << printable(x.id()) << ": "
-              << printable(x.drain_wait()) << std::endl;
+  for (auto& x : reply.list().tasks()) {
+    auto text
+      = x.checkpoint_refused().empty()
+          ? x.drain_wait()
+          : "its last checkpoint was refused: " + x.checkpoint_refused();
+    if (!text.empty() && reported.insert(x.id()).second)
+      ctx.out << "task " << printable(x.id()) << ": " << printable(text)
+              << '\n';
+  }
+  ctx.out.flush();
   return true;
 }
 

@@ -152,7 +152,7 @@ def move(given):
         task = shell(trial, f"""
             if [ -e state/sum ]; then exec sha256sum -c state/sum; fi
             mkdir state; head -c {given.megabytes}M /dev/urandom >state/model; sha256sum state/model >state/sum
-            echo ready; exec sleep 3600""", "--resume=state")
+            echo ready; exec sleep 3600""", "--resume=state", "--stop-timeout=10s")
         patience = 60 + given.megabytes // 4
         eventually(lambda: "ready" in trial.run("logs", task).stdout, "the restart files", patience, 0.2)
         victim = trial.leader("files")

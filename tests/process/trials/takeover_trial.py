@@ -113,8 +113,25 @@ def check_continue(x):
     x.start(x.manager, x.worker("w"))
     x.submit(*RESUME, "--continue-on=85", "--attempts=1", "--env=EVERY=7", "--env=AFTER_SAVE=exit 85")
     assert x.finish()["attempt"] == 5
-    x.submit("--resume=state", "--continue-on=85", "--attempts=2", script="test -e state || echo >state; exit 85")
+    x.submit("--resume=state", "--continue-on=85", "--attempts=2", script="echo >state; exit 85")
     assert x.run("watch", x.id).returncode != 0 and x.task()["attempt"] == 3
+
+
+def check_removed_input(x):
+    """An input among the outputs that the command has removed stays away, here and on another node."""
+    (x.top / "inbox").mkdir()
+    for name in "abc":
+        (x.top / "inbox" / name).touch()
+    x.start(x.manager, x.worker("v"))
+    x.submit("--resume=state", "--input=inbox", "--output=inbox", "--continue-on=85", "--stop-timeout=1s", script="""
+        echo >>state; case $COPPICE_ATTEMPT in 1) rm inbox/a; exit 85;; 2) rm inbox/b; touch $TOP/paused; sleep 99; esac
+        """)
+    x.await_file("paused")
+    x.start(x.worker("w"))
+    x.ask("drain", "v")
+    x.ask("watch", x.id)
+    x.ask("get", x.id, "--to=got")
+    assert [y.name for y in (x.top / "got/inbox").iterdir()] == ["c"]
 
 
 def check_script_warns(x):
@@ -235,7 +252,8 @@ def check_reboot(x):
         x.finish()
 
 
-CHECKS = [check_drain, check_running, check_finished, check_too_large, check_continue, check_script_warns, check_kill]
+CHECKS = [check_drain, check_running, check_finished, check_too_large, check_continue, check_script_warns, check_kill,
+          check_removed_input]
 
 
 def run(given, folder):
