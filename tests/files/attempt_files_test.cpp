@@ -144,7 +144,8 @@ CAF_TEST(a link to resume from brings what it points to) {
   fs::create_symlink("real", work / "way");
   CAF_CHECK_EQUAL(
     paths_of(unwrap(files.save_ended(access())).value().tree.id()),
-    "work/epoch-7 work/latest>epoch-7 work/real/state ");
+    "work/epoch-7 work/latest>epoch-7 work/real work/real/state "
+    "work/way>real ");
   fs::remove(work / "latest");
   fs::create_symlink("/etc/passwd", work / "latest");
   CAF_CHECK(!files.check_fit(access()));

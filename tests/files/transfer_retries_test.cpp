@@ -43,7 +43,8 @@ CAF_TEST(outputs wait for the store but not for files that keep changing) {
   for (auto at = 0s; at < 100h; at += 10h)
     CAF_CHECK(repeats(x, ec::unreachable, at)
               && repeats(x, ec::storage_failure, at));
-  CAF_CHECK(!repeats(x, ec::fenced, 100h)
+  // A new attempt may take the command over.
+  CAF_CHECK(repeats(x, ec::fenced, 100h)
             && !repeats(x, ec::invalid_argument, 100h));
   CAF_CHECK(repeats(x, ec::conflict, 100h) && repeats(x, ec::not_found, 100h));
   CAF_CHECK(!repeats(x, ec::conflict, 100h));
