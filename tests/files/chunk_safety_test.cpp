@@ -154,7 +154,7 @@ private:
 
   bool all_have_a_copy() {
     return std::ranges::all_of(kept_, [this](auto& x) {
-      auto row = files.read(
+      auto row = files_group.read(
         [&](auto& view) { return get_object(view, id_of(x.second)); });
       return row && !row->damaged()
              && std::ranges::any_of(managers, [&](auto& y) {

@@ -242,7 +242,7 @@ CAF_TEST(no race loses a file that a row names and nothing is left at the end) {
     world.collect_twice();
     CAF_CHECK(world.stored_bytes() == 0);
     for (auto& [row, value] :
-         world.files.read([](auto& view) { return dump(view); }))
+         world.files_group.read([](auto& view) { return dump(view); }))
       demand(row.starts_with("meta/"), "the store has no " + row);
   }
 }

@@ -100,7 +100,7 @@ CAF_TEST(only chunks above 64 KiB leave the tables) {
     const std::string text(size, 'x');
     auto id = object_id(object_kind::chunk, text);
     unwrap(store_text(text));
-    auto in_tables = files.read(
+    auto in_tables = files_group.read(
       [&](auto& view) { return get_object_data(view, id).size(); });
     CAF_CHECK_EQUAL(in_tables, size == small_chunk_bytes ? size : 0);
     CAF_CHECK(unwrap(read_objects(worker_access(), {id})).at(0) == text);

@@ -32,7 +32,7 @@ inline void write_text(const std::filesystem::path& file,
 class memory_cluster {
 public:
   memory_cluster() {
-    for (auto* x : {&cluster, &shard, &files})
+    for (auto* x : {&cluster, &shard, &files_group})
       x->edit([](auto& view) { put_format(view, files_format); });
     proto::Command first;
     first.mutable_shard()->add_founders(1);
@@ -71,8 +71,9 @@ public:
     }
     auto& group
       = x.file_marks().group() == cluster_group ? cluster
-        : x.has_file_marks() || x.has_outputs() || x.has_attach_files() ? shard
-                                                                        : files;
+        : x.has_file_marks() || x.has_outputs() || x.has_attach_files()
+          ? shard
+          : files_group;
     if (result<proto::Reply> out = proto::Reply{}; !changes_files(x)) {
       group.read([&](auto& view) { out = query_files(view, x); });
       return out;
@@ -83,7 +84,7 @@ public:
   }
 
   void pass(int64_t ms) {
-    for (auto* x : {&cluster, &shard, &files})
+    for (auto* x : {&cluster, &shard, &files_group})
       x->now_ms += ms;
   }
 
@@ -99,13 +100,13 @@ public:
   }
 
   uint64_t stored_bytes() const {
-    return files.read(
+    return files_group.read(
       [](auto& view) { return get_files_head(view).own_bytes(); });
   }
 
   machine cluster;
   machine shard;
-  machine files;
+  machine files_group;
   file_policy policy;
   /// Called for each request, which it may refuse.
   std::function<result<>(const proto::Request&)> before

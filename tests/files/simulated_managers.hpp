@@ -30,7 +30,7 @@ public:
   };
 
   simulated_managers() {
-    for (auto* x : {&cluster, &shard, &files})
+    for (auto* x : {&cluster, &shard, &files_group})
       x->edit([](auto& view) { put_format(view, chunks_format); });
     policy.format = chunks_format;
     policy.has_chunk_files = true;
@@ -52,7 +52,7 @@ public:
     auto& x = managers.at(id);
     x.chunks = std::make_shared<manager_chunks>(x.dir, 0);
     x.keeper = std::make_unique<chunk_keeper>(x.chunks, [this](auto& request) {
-      return files.read(
+      return files_group.read(
         [&](auto& view) { return list_objects(view, request); });
     });
   }
@@ -92,7 +92,8 @@ public:
     facts.match = [](uint64_t) { return uint64_t{0}; };
     if (has_gate)
       facts.has_data = [this](auto& after, uint64_t newcomer) {
-        auto head = files.read([](auto& view) { return get_files_head(view); });
+        auto head
+          = files_group.read([](auto& view) { return get_files_head(view); });
         return gate_.allows({voters_of(after), newcomer}, view_of(leader),
                             head.last_chunk(), now());
       };
@@ -139,7 +140,8 @@ private:
   }
 
   chunk_gate::time_point now() const {
-    return chunk_gate::time_point{} + std::chrono::milliseconds{files.now_ms};
+    return chunk_gate::time_point{}
+           + std::chrono::milliseconds{files_group.now_ms};
   }
 
   /// Tells a manager what the others say about themselves.
@@ -234,8 +236,8 @@ private:
                                      bool is_interrupted) {
     auto command = unwrap(command_for_files(x, policy));
     auto& store = *command.mutable_store_files();
-    if (auto large
-        = take_chunk_files(store, x.store_files().upload() | 1, files.now_ms)) {
+    if (auto large = take_chunk_files(store, x.store_files().upload() | 1,
+                                      files_group.now_ms)) {
       auto written = spread(*large);
       if (!written)
         return written.error();
@@ -246,7 +248,7 @@ private:
       if (!elect() || !view_of(leader).is_majority(store.holders()))
         return no_majority();
     }
-    return reply_for_files(files.run(command), policy);
+    return reply_for_files(files_group.run(command), policy);
   }
 
   temp_folder top_;

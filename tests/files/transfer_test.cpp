@@ -212,7 +212,7 @@ CAF_TEST(what cannot be stored is named) {
 CAF_TEST(a damaged chunk is found and can be stored again) {
   write_text(in / "a", "some text");
   auto id = tree();
-  files.edit([](auto& view) {
+  files_group.edit([](auto& view) {
     put_object_data(view, object_id(object_kind::chunk, "some text"),
                     "some test");
   });
