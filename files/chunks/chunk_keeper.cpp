@@ -97,14 +97,20 @@ void chunk_keeper::look_for_losses() {
            && (rows.value().objects().empty()
                || rows.value().objects(0).number() != number);
   });
-  if (!misses.empty())
-    log::error("this manager: missing or damaged chunks of files in '{}': {}",
-               chunks_->folder.dir().string(), misses.size());
+  log_losses(misses);
   auto peers = chunks_->snapshot().peers.size();
   auto has_new_peer = peers > std::exchange(peers_, peers);
   // One missing file may mean many.
   if (!misses.empty() || (has_new_peer && !lost_.empty()))
     complete_to_ = counted_to_ = lacking_bytes_ = 0;
+}
+
+void chunk_keeper::log_losses(const std::set<uint64_t>& numbers) {
+  if (numbers.empty())
+    return;
+  log::error("this manager: missing or damaged chunks of files in '{}': {}",
+             chunks_->folder.dir().string(), numbers.size());
+  logged_ = numbers;
 }
 
 result<bool> chunk_keeper::fetch_missing(const file_access& how,
@@ -182,12 +188,16 @@ result<> chunk_keeper::give_up(const file_access& how, const row_list& xs) {
   if (!current)
     return current.error();
   proto::Request report;
+  std::set<uint64_t> news;
   for (auto& x : current.value().objects())
     if (numbers.contains(x.number())) {
       lost_[x.number()] = x.id();
       if (!x.damaged())
         report.mutable_store_files()->add_damaged(x.id());
+      if (!x.damaged() && !logged_.contains(x.number()))
+        news.insert(x.number());
     }
+  log_losses(news);
   if (!report.has_store_files())
     return ok();
   auto reply = ask_one(how, std::move(report));

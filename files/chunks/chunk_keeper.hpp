@@ -11,6 +11,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <tuple>
 #include <vector>
@@ -53,6 +54,8 @@ private:
   /// Adds the missing chunks after `counted_to_` to `lacking_bytes_`.
   result<> count_lacking(const file_access& how, uint64_t last_chunk);
 
+  void log_losses(const std::set<uint64_t>& numbers);
+
   /// Reports as lost those of *xs* that the leader still has a row for.
   result<> give_up(const file_access& how, const row_list& xs);
 
@@ -83,6 +86,9 @@ private:
 
   /// The ids of the chunks that no manager has, by number.
   std::map<uint64_t, std::string> lost_;
+
+  /// The chunks that the last line in the log has counted.
+  std::set<uint64_t> logged_;
 
   size_t peers_ = 0;
 
