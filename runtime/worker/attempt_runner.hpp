@@ -235,6 +235,10 @@ private:
   bool take_over(worker_step& step, const attempt_key& key,
                  uint32_t reusable_from);
 
+  /// Returns whether a new attempt could take over the command of *key*, or its
+  /// success.
+  bool has_offer(const attempt_key& key) const;
+
   void take_over_command(worker_step& step, worker_attempt& x,
                          const attempt_key& key);
 

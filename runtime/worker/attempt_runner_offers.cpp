@@ -53,15 +53,24 @@ void attempt_runner::on_lease_lost(worker_step& step, const attempt_key& key) {
 
 // -- taking over --------------------------------------------------------------
 
+bool attempt_runner::has_offer(const attempt_key& key) const {
+  if (auto i = attempts_.find(key); i != attempts_.end())
+    return i->second.has_command_to_offer();
+  auto* end = table_.end_of(key);
+  return end && end->may_be_late();
+}
+
 bool attempt_runner::take_over(worker_step& step, const attempt_key& key,
                                uint32_t reusable_from) {
-  const attempt_key from{key.task, table_.latest(key.task)};
-  if (from.attempt < reusable_from || from.attempt >= key.attempt)
+  attempt_key from{key.task, table_.latest(key.task)};
+  if (from.attempt >= key.attempt)
+    return false;
+  // Later assignments may have been rejected without touching the command.
+  while (from.attempt >= reusable_from && !has_offer(from))
+    --from.attempt;
+  if (from.attempt < reusable_from)
     return false;
   auto* x = find(from);
-  auto* end = table_.end_of(from);
-  if (x ? !x->has_command_to_offer() : !end || !end->may_be_late())
-    return false;
   if (!admit(step, key)) {
     drop(step, from); // The new attempt was stopped before it arrived.
     return true;

@@ -35,7 +35,12 @@ using namespace coppice;
 
 CAF_TEST(a worker keeps its rules whatever happens) {
   std::map<std::string, uint64_t> counts;
-  for (auto seed : test::seeds(test::seed_count(500))) {
+  auto seeds = test::seeds(test::seed_count(500));
+  // A rejected assignment lies between a command and the attempt that takes it
+  // over, which one seed in thousands shows.
+  if (!test::replays())
+    seeds.insert(seeds.end(), {4056, 4829, 8383, 8725});
+  for (auto seed : seeds) {
     try {
       for (auto& [what, n] : test::worker_simulation::scenario{seed}.run())
         counts[what] += n;
