@@ -84,8 +84,12 @@ inline constexpr uint32_t chunks_format = 22;
 /// codes that continue a task.
 inline constexpr uint32_t offers_format = 22;
 
+/// Adds changes of tasks, rules for the node of their next attempt, the time
+/// that they are kept, and pieces that get a row before their turn.
+inline constexpr uint32_t changes_format = 23;
+
 /// Newest format that this version knows. An entry of the log raises the tables
 /// of a group to it once all managers know it.
-inline constexpr uint32_t tables_format = chunks_format;
+inline constexpr uint32_t tables_format = changes_format;
 
 } // namespace coppice

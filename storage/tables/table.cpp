@@ -111,6 +111,8 @@ const char* to_string(table x) noexcept {
       return "file_chunk";
     case table::file_usage:
       return "file_usage";
+    case table::change:
+      return "change";
   }
   return "unknown";
 }

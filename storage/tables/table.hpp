@@ -65,11 +65,12 @@ enum class table : uint8_t {
   usage,
   file_chunk,
   file_usage,
+  change,
 };
 
 /// Number of tables.
 /// @relates table
-inline constexpr size_t table_count = 52;
+inline constexpr size_t table_count = 53;
 
 /// @relates table
 inline constexpr size_t to_index(table x) noexcept {
