@@ -117,6 +117,7 @@ toml_reader::key_readers flow_reader::keys() {
     {"result", in_.text([&](auto x) { flow.set_result(x); })},
     {"parameters", in_.texts_by_name(*flow.mutable_parameters())},
     {"timeout", in_.duration(shortest, [&] { return flow.mutable_timeout(); })},
+    {"keep", in_.duration(shortest, [&] { return flow.mutable_keep(); })},
     {"attempts", in_.count(1, 1'000, [&](auto x) { flow.set_attempts(x); })},
     {"priority", priority_key(in_, [&](auto x) { flow.set_priority(x); })},
     {"runs", in_.count(1, 1'000'000, [&](auto x) { flow.set_runs(x); })},

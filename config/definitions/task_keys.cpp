@@ -6,6 +6,7 @@
 #include "config/node/command_words.hpp"
 #include "config/node/task_options.hpp"
 #include "runtime/flow/task_warnings.hpp"
+#include "runtime/spec/option_defaults.hpp"
 #include "runtime/text/spelling.hpp"
 
 #include <utility>

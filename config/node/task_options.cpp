@@ -183,6 +183,10 @@ std::vector<task_option> retry_options() {
      [](spec& to, option_value x) {
        return set_span(to.mutable_timeouts()->mutable_stall(), x);
      }},
+    {"keep", "TIME",
+     "keep the task and its outputs this long after its end, if that is longer "
+     "than history.keep, e.g. 90d",
+     [](spec& to, option_value x) { return set_span(to.mutable_keep(), x); }},
     {"no_answer", "TIME",
      "give an attempt up when its node is silent this long, or for "
      "lease.duration if that is longer, whatever work is at stake",
@@ -281,6 +285,13 @@ std::vector<task_option> command_options() {
        return set_text(files_in(to).add_exclude_from(), x);
      },
      task_option::shape::list},
+    {"gitignore", "",
+     "leave out of inputs what their .gitignore files name, in subfolders too",
+     [](spec& to, option_value x) {
+       return set_parsed(parse_bool(x),
+                         [&](auto y) { files_in(to).set_gitignore(y); });
+     },
+     task_option::shape::flag},
     {"resume", "PATH",
      "save this file or folder, which the next attempt finds in place",
      [](spec& to, option_value x) {
@@ -367,14 +378,6 @@ std::vector<task_option> command_options() {
   return out;
 }
 
-/// Returns how many attempts it takes to reach the most memory.
-uint32_t count_ram_sizes(const proto::TaskResources& x) {
-  uint32_t n = 1;
-  for (auto at = x.ram_bytes(); next_ram(x, at) > at; at = next_ram(x, at))
-    ++n;
-  return n;
-}
-
 bool labels_contradict(const std::string& x, const std::string& y) {
   auto a = parse_label_rule(x);
   auto b = parse_label_rule(y);
@@ -422,25 +425,6 @@ const std::vector<task_option>& task_option_table() {
     return out;
   }();
   return all;
-}
-
-void complete_options(proto::TaskSpec& x) {
-  if (auto& y = x.exec().runs_in(); y.setup().path() + y.image() == "none")
-    x.mutable_exec()->clear_runs_in();
-  if (auto& limits = x.exec().limits();
-      limits.memory_max_bytes() > 0 && limits.memory_growth() == 0)
-    limits_in(x).set_memory_growth(2);
-  // Other kinds have a maximum of their own.
-  static const auto built_in = built_in_kinds();
-  auto* kind = built_in.find(x.kind());
-  if (!kind)
-    return;
-  auto rule = effective_retry(x, *kind);
-  if (auto n = count_ram_sizes(x.exec().resources());
-      x.retry().attempts() == 0 && n > rule.attempts)
-    x.mutable_retry()->set_attempts(n);
-  if (!x.retry().has_max_backoff() && rule.backoff > rule.max_backoff)
-    *x.mutable_retry()->mutable_max_backoff() = x.retry().backoff();
 }
 
 void drop_overruled(const proto::TaskSpec& defaults, proto::TaskSpec& x) {

@@ -44,10 +44,6 @@ struct task_option {
 
 const std::vector<task_option>& task_option_table();
 
-/// Sets the defaults that depend on other options. Call it after all options
-/// and the kind are set.
-void complete_options(proto::TaskSpec& x);
-
 /// Removes the labels and pools from *defaults* that the later ones in *x*
 /// contradict.
 /// @pre The labels and pools of *x* begin with those of *defaults*.

@@ -61,6 +61,9 @@ inline constexpr std::string_view continues_label = "@continues=commands";
 /// Begins the label by which the dispatcher finds a node; its name follows.
 inline constexpr std::string_view node_label_prefix = "@node=";
 
+/// Begins the rule of a class that avoids the node whose name follows.
+inline constexpr std::string_view other_node_prefix = "@node!=";
+
 /// Checks the label of a node: `key=value`, with the same characters.
 /// @returns `ec::invalid_argument` if *text* is anything else.
 result<> check_node_label(std::string_view text);

@@ -4,6 +4,7 @@
 #include "runtime/spec/option_fields.hpp"
 
 #include "runtime/invariant.hpp"
+#include "runtime/spec/field_paths.hpp"
 
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/message.h>
@@ -14,37 +15,6 @@
 namespace coppice {
 
 namespace {
-
-/// Returns the field of *x* with which *path* begins, and removes its name from
-/// *path*.
-const google::protobuf::FieldDescriptor*
-take_field(const google::protobuf::Message& x, std::string_view& path) {
-  auto name = path.substr(0, path.find('.'));
-  path.remove_prefix(std::min(path.size(), name.size() + 1));
-  auto* field = x.GetDescriptor()->FindFieldByName(std::string{name});
-  COPPICE_ASSERT(field != nullptr);
-  return field;
-}
-
-bool has_field_at(const google::protobuf::Message& x, std::string_view path) {
-  auto* field = take_field(x, path);
-  auto& access = *x.GetReflection();
-  if (!path.empty())
-    return has_field_at(access.GetMessage(x, field), path);
-  return field->is_repeated() ? access.FieldSize(x, field) > 0
-                              : access.HasField(x, field);
-}
-
-/// Creates the messages along *path*, so that a missing one and an emptied one
-/// compare equal. Never changes the type of the payload.
-void clear_field_at(google::protobuf::Message& x, std::string_view path) {
-  auto* field = take_field(x, path);
-  auto& access = *x.GetReflection();
-  if (path.empty())
-    access.ClearField(&x, field);
-  else if (field->containing_oneof() == nullptr || access.HasField(x, field))
-    clear_field_at(*access.MutableMessage(&x, field), path);
-}
 
 bool is_option_key(std::string_view word) {
   return !word.empty()

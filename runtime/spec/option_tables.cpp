@@ -45,6 +45,10 @@ result<> check_node(const proto::TaskSpec& spec) {
                              + ", which is not the name of a node");
 }
 
+result<> check_keep(const proto::TaskSpec& spec) {
+  return spec.has_keep() ? check_duration("keep", spec.keep()) : ok();
+}
+
 result<> check_continue_on(const proto::TaskSpec& spec) {
   auto& codes = spec.exec().continue_on();
   if (codes.size() > 255)
@@ -76,7 +80,7 @@ constexpr option_field option_field_rows[] = {
   {"text",          "text",                         other_result},
   {"split",         "split.count",                  other_result},
   {"split",         "split.items",                  other_result},
-  {"max_failed",    "split.max_failed",             other_result},
+  {"max_failed",    "split.max_failed",             same_result},
   // Where and when it runs.
   {"priority",      "priority",                     same_result, {}, check_priority},
   {"label",         "labels",                       same_result},
@@ -85,6 +89,7 @@ constexpr option_field option_field_rows[] = {
   {"pool",          "pools",                        same_result, {}, check_pools},
   {"",              "not_before",                   same_result},
   {"",              "delay",                        same_result},
+  {"keep",          "keep",                         same_result, {}, check_keep},
   // Retries and timeouts.
   {"",              "retry",                        same_result},
   {"attempts",      "retry.attempts",               same_result},
@@ -111,6 +116,7 @@ constexpr option_field option_field_rows[] = {
   {"output",        "exec.files.outputs",           same_result},
   {"exclude",       "exec.files.excludes",          other_result, {"input", "output", "resume"}},
   {"exclude_from",  "exec.files.exclude_from",      other_result, {"input"}},
+  {"gitignore",     "exec.files.gitignore",         same_result, {"input"}},
   {"resume",        "exec.files.resume",            other_result},
   {"resume_every",  "exec.files.resume_every",      same_result, {"resume"}},
   // Stopping.

@@ -35,6 +35,8 @@ void describe_spec(const proto::TaskSpec& x, proto::SubmitCommand::Item& out) {
                           + round_up);
     out.set_delay_ms(to_milliseconds(x.delay()).count());
   }
+  if (x.has_keep())
+    out.set_keep_ms(to_milliseconds(x.keep()).count());
   if (x.has_flow())
     out.set_jobs(static_cast<uint32_t>(x.flow().flow().jobs_size()));
   if (x.has_split()) {

@@ -1,0 +1,42 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "runtime/spec/option_defaults.hpp"
+
+#include "runtime/spec/kind_table.hpp"
+#include "runtime/spec/task_resources.hpp"
+
+namespace coppice {
+
+namespace {
+
+/// Returns how many attempts it takes to reach the most memory.
+uint32_t count_ram_sizes(const proto::TaskResources& x) {
+  uint32_t n = 1;
+  for (auto at = x.ram_bytes(); next_ram(x, at) > at; at = next_ram(x, at))
+    ++n;
+  return n;
+}
+
+} // namespace
+
+void complete_options(proto::TaskSpec& x) {
+  if (auto& y = x.exec().runs_in(); y.setup().path() + y.image() == "none")
+    x.mutable_exec()->clear_runs_in();
+  if (auto& limits = x.exec().limits();
+      limits.memory_max_bytes() > 0 && limits.memory_growth() == 0)
+    x.mutable_exec()->mutable_limits()->set_memory_growth(2);
+  // Other kinds have a maximum of their own.
+  static const auto built_in = built_in_kinds();
+  auto* kind = built_in.find(x.kind());
+  if (!kind)
+    return;
+  auto rule = effective_retry(x, *kind);
+  if (auto n = count_ram_sizes(x.exec().resources());
+      x.retry().attempts() == 0 && n > rule.attempts)
+    x.mutable_retry()->set_attempts(n);
+  if (!x.retry().has_max_backoff() && rule.backoff > rule.max_backoff)
+    *x.mutable_retry()->mutable_max_backoff() = x.retry().backoff();
+}
+
+} // namespace coppice

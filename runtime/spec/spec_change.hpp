@@ -1,0 +1,56 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+// What a `SpecChange` does to a spec.
+
+#include "proto/task.pb.h"
+#include "runtime/error.hpp"
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace coppice {
+
+/// Returns whether a change names the option *key*.
+bool changes_option(const proto::SpecChange& x, std::string_view key);
+
+/// Returns whether a running attempt follows a change of this option.
+bool applies_at_once(std::string_view key);
+
+/// Returns the name that changes have for an option of `coppice run`.
+std::string_view change_key_of(std::string_view key);
+
+/// Checks that the options can be changed in tasks like *spec*, and that no
+/// other option has a value. The values are left to `check_spec`.
+/// @returns `invalid_argument`
+result<> check_change(const proto::SpecChange& x, const proto::TaskSpec& spec);
+
+/// Replaces the options. Variables and inputs replace only those with the same
+/// name or path.
+/// @pre `check_change` accepts it.
+void apply_change(const proto::SpecChange& x, proto::TaskSpec& spec);
+
+/// Returns the change with the placeholders filled in for a piece of *job*.
+proto::SpecChange change_for_piece(proto::SpecChange x,
+                                   const proto::TaskSpec& job, uint32_t piece);
+
+/// Returns the options of *x* whose values differ between the two specs.
+std::vector<std::string> changed_options(const proto::SpecChange& x,
+                                         const proto::TaskSpec& before,
+                                         const proto::TaskSpec& after);
+
+/// Describes those options on one line: "timeout 1h -> 2h, output a -> b".
+std::string describe_change(const proto::SpecChange& x,
+                            const proto::TaskSpec& before,
+                            const proto::TaskSpec& after);
+
+/// Returns whether such a description has the option *key*.
+bool describes_option(const std::string& text, const std::string& key);
+
+/// Reads a change from a spec in JSON that has only the fields to change.
+result<proto::SpecChange> read_change(std::string_view json);
+
+} // namespace coppice
