@@ -3,6 +3,7 @@
 
 #include "files/attempt_files.hpp"
 
+#include "files/changed_inputs.hpp"
 #include "files/chunk_cache.hpp"
 #include "files/copies/readonly_inputs.hpp"
 #include "files/copies/work_disk.hpp"
@@ -52,15 +53,6 @@ result<manifest> merge_inputs(const file_access& how,
   return out;
 }
 
-/// Returns whether *path*, or a folder above it, is left out of the outputs.
-bool is_in_excluded(const proto::TaskFiles& files, std::filesystem::path path) {
-  for (; !files.excludes().empty() && !path.empty(); path = path.parent_path())
-    for (auto& pattern : files.excludes())
-      if (is_excluded(pattern, path))
-        return true;
-  return false;
-}
-
 /// Returns the same object for the same inputs, where that is cheap.
 result<manifest_ptr> inputs_of(const file_access& how, const attempt_place& at,
                                const proto::ExecPayload& exec,
@@ -78,14 +70,9 @@ result<manifest_ptr> inputs_of(const file_access& how, const attempt_place& at,
   auto files = merge_inputs(how, exec);
   if (!files)
     return files.error();
-  for (auto& pattern : replaced) {
-    // A checkpoint has no outputs that are excluded.
-    auto is_output = std::ranges::count(exec.files().resume(), pattern) == 0;
-    std::erase_if(files.value(), [&](auto& x) {
-      return is_selected(pattern, x.path())
-             && !(is_output && is_in_excluded(exec.files(), x.path()));
-    });
-  }
+  std::erase_if(files.value(), [&](auto& x) {
+    return is_covered_input(exec.files(), replaced, x.path());
+  });
   if (has_readonly_inputs(exec.files()))
     if (auto done = link_readonly_inputs(how, at, exec.files(), files.value());
         !done)
@@ -293,12 +280,10 @@ result<> fetch_inputs(const file_access& how, const attempt_place& at,
 }
 
 result<> fetch_checkpoint(const file_access& how, const attempt_place& at,
-                          const std::string& tree) {
-  auto files = read_manifests(how, {tree});
-  auto to = files ? place_claimed(how, at, files.value().front(), at.folder)
-                  : files.error();
+                          const std::string& tree, const manifest& files) {
+  auto to = place_claimed(how, at, files, at.folder);
   if (to && how.cache)
-    how.cache->add_tree(tree, measure(files.value().front()).bytes());
+    how.cache->add_tree(tree, measure(files).bytes());
   return to ? result<>{ok()} : to.error();
 }
 

@@ -68,8 +68,9 @@ result<> fetch_inputs(const file_access& how, const attempt_place& at,
                       proto::TaskSpec& spec,
                       const path_patterns& replaced = {});
 
+/// @param files Those of the checkpoint *tree*.
 result<> fetch_checkpoint(const file_access& how, const attempt_place& at,
-                          const std::string& tree);
+                          const std::string& tree, const manifest& files);
 
 /// Stores the outputs, and gives them to the attempt. If some are missing or
 /// too large, it does that with the others before it fails.

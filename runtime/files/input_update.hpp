@@ -1,0 +1,38 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+// How a checkpoint follows inputs that have changed since it was saved.
+
+#include "runtime/files/manifest.hpp"
+
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace coppice {
+
+struct input_versions {
+  /// The inputs that the folder of the checkpoint began with.
+  manifest before;
+  manifest after;
+};
+
+struct input_update {
+  /// Paths that were replaced, added or removed.
+  std::vector<std::string> updated;
+  /// Paths that the command has changed in another way. They stay as they are.
+  std::vector<std::string> conflicts;
+};
+
+/// Replaces the copies of inputs in a checkpoint where the inputs differ.
+/// @param folder The folder in *checkpoint* that the inputs were placed in.
+/// @param is_covered Whether the checkpoint would have a file of this path.
+input_update
+update_inputs(const input_versions& inputs, std::string_view folder,
+              const std::function<bool(const std::string&)>& is_covered,
+              manifest& checkpoint);
+
+} // namespace coppice
