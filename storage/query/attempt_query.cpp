@@ -5,6 +5,7 @@
 
 #include "runtime/spec/kind_table.hpp"
 #include "runtime/task/retry_policy.hpp"
+#include "storage/query/late_pieces.hpp"
 #include "storage/query/task_query.hpp"
 #include "storage/rows/reusable_work.hpp"
 #include "storage/rows/spared_attempts.hpp"
@@ -30,6 +31,7 @@ lease_view to_lease(const table_view& view, const live_attempt& x) {
   out.worker.incarnation = row->incarnation();
   out.first_leased_ms = row->first_leased_ms();
   out.cancel_requested = row->cancel_requested();
+  out.must_restart = row->must_restart();
   if (auto job = is_piece(*row) ? get_parent(view, x.id, *row) : std::nullopt)
     out.cancel_requested |= job->cancel_requested();
   auto spec = read_rules(view, x.id, *row);
@@ -57,6 +59,14 @@ std::vector<lease_view> get_leases(const table_view& view) {
   return out;
 }
 
+std::optional<lease_view> get_lease(const table_view& view,
+                                    const attempt_key& key) {
+  auto row = get_task(view, key.task);
+  if (!row || row->state() != proto::LEASED || row->attempt() != key.attempt)
+    return std::nullopt;
+  return to_lease(view, {row->node(), key.task, key.attempt});
+}
+
 std::vector<lease_view> get_leases_of(const table_view& view,
                                       std::string_view node) {
   std::vector<lease_view> out;
@@ -72,6 +82,9 @@ locate_attempt(const table_view& view, const task_id& id, uint32_t attempt) {
   if (run_memo memo; !row && run_jobs::find_unreached(view, id, memo))
     return error{ec::not_found, "task " + to_string(id)
                                   + " is a job that has not started yet"};
+  if (!row && find_late_piece(view, id))
+    return error{ec::not_found,
+                 "task " + to_string(id) + " has not started yet"};
   if (!row)
     return no_such_task(id);
   if (row->has_job())

@@ -9,6 +9,7 @@
 #include "runtime/service/service_settings.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/task/task_state.hpp"
+#include "storage/rows/change_rows.hpp"
 #include "storage/rows/definition_tables.hpp"
 #include "storage/rows/file_rows.hpp"
 #include "storage/rows/service_tables.hpp"
@@ -141,7 +142,8 @@ proto::FileMarksReply list_marks(const table_view& view,
   }
   for_each_task_files(view, x.after(), [&](auto key, auto& row) {
     std::vector trees{row.outputs().id(), row.checkpoint(),
-                      row.next_checkpoint(), row.checkpoint_before()};
+                      row.next_checkpoint(), row.checkpoint_before(),
+                      row.checkpoint_discarded()};
     trees.insert(trees.end(), row.inputs().begin(), row.inputs().end());
     return add(key, row.ByteSizeLong(), trees);
   });
@@ -170,6 +172,12 @@ result<proto::OutputsReply> find_outputs(const table_view& view,
     out.set_checkpoint_bytes(saved->size() + saved->before().size());
   if (!row->has_job() || row->state() == proto::SKIPPED)
     return out;
+  if (out.has_pieces() && get_change(view, id.value()).has_other_outputs()) {
+    auto spec
+      = spec_reader{}.read(view, id.value()).value_or(proto::TaskSpec{});
+    *out.mutable_required() = spec.exec().files().outputs();
+    out.set_succeeded(row->job().succeeded());
+  }
   auto parts = parts_of(id.value(), *row);
   auto first = std::min(x.after(), parts.count);
   auto end = std::min(first + rows_for_files, parts.count);

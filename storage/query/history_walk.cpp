@@ -47,25 +47,28 @@ bool history_walk::walk_on(const table_view& view, int64_t last_ms,
                            budget& left, history_step& out) {
   auto found = false;
   auto begin = after_;
-  for_each_task(view, begin, 0,
-                [&](const task_id& id, const proto::TaskRow& row) {
-                  found = true;
-                  --left.rows;
-                  if (row.submitted_ms() > last_ms) {
-                    after_ = end_of_binding(id);
-                    return false;
-                  }
-                  after_ = id;
-                  auto is_due = [last_ms](const proto::TaskRow& x) {
-                    return has_ended(x.state()) && x.changed_ms() <= last_ms;
-                  };
-                  auto whole = get_whole(view, id, row);
-                  if (!whole || is_due(*whole)) {
-                    out.due.push_back(id);
-                    --left.ids;
-                  }
-                  return !left.is_spent();
-                });
+  auto extra_ms = [this](const proto::TaskRow& x) {
+    return std::max<int64_t>(x.keep_ms() - limits_.keep.count(), 0);
+  };
+  for_each_task(
+    view, begin, 0, [&](const task_id& id, const proto::TaskRow& row) {
+      found = true;
+      --left.rows;
+      if (row.submitted_ms() > last_ms) {
+        after_ = end_of_binding(id);
+        return false;
+      }
+      after_ = id;
+      auto is_due = [&](const proto::TaskRow& x) {
+        return has_ended(x.state()) && x.changed_ms() + extra_ms(x) <= last_ms;
+      };
+      auto whole = get_whole(view, id, row);
+      if (!whole || is_due(*whole)) {
+        out.due.push_back(id);
+        --left.ids;
+      }
+      return !left.is_spent();
+    });
   return found;
 }
 

@@ -42,7 +42,8 @@ struct history_step {
 /// ids are in order of submission, and a task ends after it was submitted. So
 /// once a task was submitted too recently, none after it can be due.
 ///
-/// Old tasks that have not ended are skipped, and read again by each walk.
+/// Old tasks that have not ended, or are kept longer, are read again by each
+/// walk.
 class history_walk {
 public:
   // -- constructors, destructors, and assignment operators --------------------

@@ -3,11 +3,16 @@
 
 #include "storage/query/task_query.hpp"
 
+#include "runtime/lease/cause.hpp"
+#include "runtime/spec/spec_change.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/task/task_state.hpp"
+#include "runtime/text/duration.hpp"
 #include "storage/query/cause_query.hpp"
+#include "storage/query/late_pieces.hpp"
 #include "storage/query/run_jobs.hpp"
 #include "storage/query/task_assembly.hpp"
+#include "storage/rows/change_rows.hpp"
 #include "storage/rows/task_tables.hpp"
 
 #include <algorithm>
@@ -158,6 +163,55 @@ void add_usage(const table_view& view, const task_id& id,
   out.mutable_median()->set_cpu_ms(times[times.size() / 2]);
 }
 
+/// Adds the changes of a task, and those of the distributed job of a piece.
+void add_changes(const table_view& view, const task_id& id,
+                 const proto::TaskRow& row, proto::Task& out) {
+  auto& all = *out.mutable_actions();
+  all.MergeFrom(get_change(view, id).history());
+  auto of_job
+    = is_piece(row) ? get_change(view, job_of(id, row)) : proto::ChangeRow{};
+  for (auto& x : of_job.history())
+    if (row.state() != proto::SUCCEEDED || x.at_ms() <= out.changed_ms())
+      *all.Add() = x;
+  // A retry with options changes the task first.
+  auto order = [](auto& x) {
+    return std::pair{x.at_ms(), x.kind() != proto::TaskAction::CHANGED};
+  };
+  std::stable_sort(all.begin(), all.end(),
+                   [&](auto& x, auto& y) { return order(x) < order(y); });
+}
+
+/// Warns if the outputs were changed after the successful attempt had begun.
+void warn_of_old_outputs(proto::Task& x) {
+  if (x.state() != proto::SUCCEEDED || x.has_pieces() || x.attempts().empty())
+    return;
+  for (auto& y : x.actions())
+    if (y.at_ms() > x.attempts().rbegin()->leased_ms()
+        && describes_option(y.what(), "output"))
+      return x.set_warning(
+        "its attempt began before the outputs were changed, and stored the old "
+        "ones; for a day, 'coppice get "
+        + x.id() + " --attempt=last' finds other files");
+}
+
+std::string describe_node_rule(const table_view& view, const task_id& id,
+                               const proto::TaskRow& row) {
+  auto& x = row.node_rule();
+  auto node = get_node(view, x.node()).value_or(proto::NodeRow{}).name();
+  if (x.is_wanted())
+    return "it waits for node " + node
+           + ", which has the files of its finished command";
+  const std::chrono::milliseconds left{x.until_ms() - get_time(view).state_ms};
+  auto last = get_attempt(view, id, row.attempt()).value_or(proto::Attempt{});
+  last.clear_node();
+  return "it has failed only on " + node
+         + ", so it saves its last try for another node, for at most "
+         + format_duration(std::chrono::ceil<std::chrono::minutes>(
+           std::max(left, std::chrono::milliseconds(1))))
+         + "; the last error: "
+         + cause_in_attempt({}, last, describe_failure(last)).text();
+}
+
 void add_cause(proto::Cause x, proto::Task& out) {
   out.set_cause(std::move(*x.mutable_text()));
   out.set_cause_id(std::move(*x.mutable_id()));
@@ -176,6 +230,8 @@ proto::Task assemble(const table_view& view, const task_id& id,
     out.set_kind(task_class->kind());
   copy_row(view, row, out);
   add_latest(view, id, row, out);
+  if (row.has_node_rule() && row.state() == proto::WAITING)
+    out.set_node_wait(describe_node_rule(view, id, row));
   if (has_ended(row.state()) && row.state() != proto::SUCCEEDED)
     add_cause(find_cause(view, id, row), out);
   if (row.has_job())
@@ -201,6 +257,15 @@ void name_work(const table_view& view, const task_id& id, spec_reader& specs,
   }
 }
 
+int64_t removal_date(const table_view& view, const task_id& id,
+                     std::chrono::milliseconds keep) {
+  auto row = get_task(view, outermost_of(view, id));
+  if (!row || !has_ended(row->state()))
+    return 0;
+  return to_date(view,
+                 row->changed_ms() + std::max(keep.count(), row->keep_ms()));
+}
+
 result<proto::Task> read_task(const table_view& view, const task_id& id,
                               bool full) {
   run_memo memo;
@@ -213,6 +278,8 @@ result<proto::Task> read_task(const table_view& view, const task_id& id,
   if (!row) {
     if (auto job = run_jobs::find_unreached(view, id, memo))
       return std::move(*job);
+    if (auto piece = find_late_piece(view, id))
+      return describe_late_piece(view, id, *piece);
     return no_such_task(id);
   }
   auto out = assemble(view, id, *row);
@@ -229,10 +296,12 @@ result<proto::Task> read_task(const table_view& view, const task_id& id,
     *out.mutable_spec() = std::move(*spec);
   }
   *out.mutable_actions() = actions_on(view, id, *row);
+  add_changes(view, id, *row, out);
   if (out.has_pieces())
     add_usage(view, id, *row, *out.mutable_pieces());
   for (auto& attempt : get_attempts(view, id))
     *out.add_attempts() = std::move(attempt);
+  warn_of_old_outputs(out);
   if (row->state() == proto::LEASED)
     *out.add_attempts() = open_attempt(view, *row);
   if (auto head = get_checkpoint(view, id)) {

@@ -34,6 +34,12 @@ result<proto::Task> read_task(const table_view& view, const task_id& id,
 result<proto::Task> read_task(const table_view& view, const task_id& id,
                               bool full, run_memo& memo);
 
+/// Returns `Task::removal_ms`; 0 until the task, and all that it is part of,
+/// have ended.
+/// @param keep The option `history.keep`.
+int64_t removal_date(const table_view& view, const task_id& id,
+                     std::chrono::milliseconds keep);
+
 /// Called for each task of a list before its state is checked: adds what only
 /// the leader's memory knows.
 using task_amendment = std::function<void(const task_id&, proto::Task&)>;
@@ -59,10 +65,15 @@ struct lease_view {
   clocks limits;
   int64_t first_leased_ms = 0;
   bool cancel_requested = false;
+  bool must_restart = false;
 };
 
 /// Returns all leases.
 std::vector<lease_view> get_leases(const table_view& view);
+
+/// Returns the lease of an attempt, if it has one.
+std::optional<lease_view> get_lease(const table_view& view,
+                                    const attempt_key& key);
 
 /// Returns the leases of one node.
 std::vector<lease_view> get_leases_of(const table_view& view,

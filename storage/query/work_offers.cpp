@@ -97,6 +97,7 @@ leases_for_offers(const table_view& view, const proto::Hello& x,
     item.set_attempt(last_number(*row) + 1);
     item.set_node(x.node());
     item.set_incarnation(x.incarnation());
+    item.set_task_class(is_leased_here ? 0 : row->task_class());
     *item.mutable_offer() = offer;
   }
   return out;

@@ -93,11 +93,16 @@ void erase_chunks(
   const std::function<bool(const checkpoint_name&)>& condemned) {
   std::vector<std::string_view> keys;
   for_each_chunk(view, id, [&](auto key, auto& name) {
-    if (condemned(name))
+    if (name != discarded_name && condemned(name))
       keys.push_back(key);
   });
   for (auto key : keys)
     view.erase(table::checkpoint_chunk, key);
+}
+
+void erase_discarded_chunks(table_view& view, const task_id& id) {
+  for (uint32_t i = 0; get_chunk(view, id, discarded_name, i); ++i)
+    view.erase(table::checkpoint_chunk, chunk_key(id, discarded_name, i));
 }
 
 } // namespace coppice

@@ -88,6 +88,11 @@ std::vector<task_id> get_listed(const table_view& view, task_list where,
   return out;
 }
 
+std::vector<task_id> get_listed(const table_view& view, task_list where,
+                                const id_range& ids) {
+  return get_listed(view, where, ids.before(), ids.last(), ids.count);
+}
+
 uint32_t get_pool(const table_view& view, uint32_t product,
                   std::string_view name) {
   return get_number<uint32_t>(view, table::pool, pool_key(product, name))

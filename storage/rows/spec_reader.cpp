@@ -20,7 +20,7 @@ namespace {
 /// Total size of specs beyond which the cache is cleared.
 constexpr size_t max_cached_bytes = size_t{16} << 20;
 
-/// Returns a spec as it was submitted. A damaged one is a failure of the view.
+/// Returns a spec as it is stored. A damaged one is a failure of the view.
 std::optional<proto::TaskSpec> read_submitted(const table_view& view,
                                               const task_id& id) {
   return get_message<proto::TaskSpec>(view, table::spec, to_bytes(id));
@@ -68,7 +68,8 @@ spec_reader::found_piece spec_reader::find_piece(const table_view& view,
   // A job of a run that starts from scratch gets a new spec and new pieces.
   auto first = parts_of(job, *parent).first;
   found_piece out{nullptr, static_cast<uint32_t>(id.sequence - first.sequence)};
-  auto known = jobs_.find(first);
+  const std::pair key{first, parent->spec_revision()};
+  auto known = jobs_.find(key);
   if (known == jobs_.end()) {
     auto spec = read_submitted(view, job);
     if (!spec)
@@ -78,7 +79,7 @@ spec_reader::found_piece spec_reader::find_piece(const table_view& view,
       jobs_.clear();
       bytes_ = spec->ByteSizeLong();
     }
-    known = jobs_.emplace(first, std::move(*spec)).first;
+    known = jobs_.emplace(key, std::move(*spec)).first;
   }
   out.job = &known->second;
   return out;
@@ -86,7 +87,7 @@ spec_reader::found_piece spec_reader::find_piece(const table_view& view,
 
 proto::TaskSpec read_rules(const table_view& view, const task_id& id,
                            const proto::TaskRow& row) {
-  auto job = is_piece(row) ? job_of(id, row) : id;
+  auto job = is_piece(row) && !row.has_own_spec() ? job_of(id, row) : id;
   auto encoded = get_spec(view, job);
   if (!encoded)
     return {};

@@ -42,8 +42,8 @@ private:
 
   found_piece find_piece(const table_view& view, const task_id& id);
 
-  /// Distributed jobs by their first pieces.
-  std::map<task_id, split_spec> jobs_;
+  /// Distributed jobs by their first pieces, and the revisions of their specs.
+  std::map<std::pair<task_id, uint32_t>, split_spec> jobs_;
 
   /// Total size of their specs.
   size_t bytes_ = 0;

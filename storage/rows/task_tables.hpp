@@ -53,7 +53,7 @@ std::optional<proto::TaskRow> get_task(const table_view& view,
 
 void put_task(table_view& view, const task_id& id, const proto::TaskRow& x);
 
-/// Returns the encoded `TaskSpec` as it was submitted. A piece has none.
+/// Returns the encoded `TaskSpec`. A piece has none, unless it was changed.
 std::optional<std::string_view> get_spec(const table_view& view,
                                          const task_id& id);
 
@@ -261,6 +261,10 @@ enum class task_list : uint8_t {
   alerts = 8,
   /// Tasks with at least `min_futile_restarts`.
   restarting = 9,
+  /// Pieces that have a spec of their own.
+  changed_pieces = 10,
+  /// Waiting tasks that have a `NodeRule`.
+  node_rules = 11,
 };
 
 void put_listed(table_view& view, task_list where, const task_id& id);
@@ -274,6 +278,10 @@ void erase_listed(table_view& view, task_list where, const task_id& id);
 std::vector<task_id> get_listed(const table_view& view, task_list where,
                                 const task_id& after, const task_id& last,
                                 size_t limit);
+
+/// Returns all tasks of a list among *ids*.
+std::vector<task_id> get_listed(const table_view& view, task_list where,
+                                const id_range& ids);
 
 // -- pools --------------------------------------------------------------------
 
@@ -426,6 +434,11 @@ struct checkpoint_name {
   auto operator<=>(const checkpoint_name&) const = default;
 };
 
+/// The name under which the chunks of `ChangeRow::discarded` are stored.
+inline constexpr checkpoint_name discarded_name{};
+
+void erase_discarded_chunks(table_view& view, const task_id& id);
+
 /// Returns the head of the current checkpoint.
 std::optional<proto::CheckpointHead> get_checkpoint(const table_view& view,
                                                     const task_id& id);
@@ -446,7 +459,8 @@ void put_chunk(table_view& view, const task_id& id, const checkpoint_name& name,
 /// Returns the newest checkpoint of a task that has a chunk, complete or not.
 checkpoint_name last_staged(const table_view& view, const task_id& id);
 
-/// Erases the chunks of a task's checkpoints that *condemned* returns true for.
+/// Erases the chunks of a task's checkpoints that *condemned* returns true for,
+/// except those of a discarded checkpoint.
 void erase_chunks(table_view& view, const task_id& id,
                   const std::function<bool(const checkpoint_name&)>& condemned);
 

@@ -1,6 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
+#include "storage/rows/change_rows.hpp"
 #include "storage/rows/codec.hpp"
 #include "storage/rows/failed_rows.hpp"
 #include "storage/rows/task_tables.hpp"
@@ -112,6 +113,7 @@ void erase_task(table_view& view, const task_id& id) {
   if (auto spec = get_spec(view, id))
     erase_key(view, id, *spec);
   erase_attempts(view, id);
+  erase_changes(view, id);
   // Most tasks have none, and each erasure costs a row of the overlay.
   if (get_checkpoint(view, id))
     erase_checkpoint(view, id);

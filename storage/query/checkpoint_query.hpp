@@ -1,0 +1,17 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/api.pb.h"
+#include "runtime/error.hpp"
+#include "storage/tables/table_view.hpp"
+
+namespace coppice {
+
+/// Reads a checkpoint that a task has, or has set aside.
+/// @returns `not_found` if there is none.
+result<proto::CheckpointReply>
+read_checkpoint(const table_view& view, const proto::CheckpointRequest& x);
+
+} // namespace coppice
