@@ -13,6 +13,7 @@
 #include "storage/rows/task_tables.hpp"
 #include "storage/state_machine/state_machine.hpp"
 
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <string>
@@ -82,6 +83,11 @@ void apply_cancel(context ctx, const proto::CancelCommand& command,
 
 void apply_retry(context ctx, const proto::RetryCommand& command,
                  proto::RetryOutcome& outcome);
+
+void apply_task_change(context ctx, const proto::ChangeCommand& command,
+                       proto::ChangeOutcome& outcome);
+
+void apply_lift_rules(context ctx, const proto::LiftRulesCommand& command);
 
 void apply_hold(context ctx, const proto::HoldCommand& command,
                 proto::HoldOutcome& outcome);
@@ -210,6 +216,9 @@ proto::TaskState cancel_job(context ctx, const task_id& id);
 /// Returns the waiting pieces: as many as the row of the job counts.
 std::vector<task_id> waiting_pieces(context ctx, const task_id& id,
                                     const proto::TaskRow& row);
+
+/// Gives rows to the `late_pieces` of a command, if their jobs can have any.
+void add_late_pieces(context ctx, const proto::Command& command);
 
 /// Takes the next step of a job whose pieces run.
 void continue_job(context ctx, const task_id& id, proto::TaskRow& row);
@@ -357,6 +366,14 @@ int64_t due_if_resumed(context ctx, const proto::TaskRow& row);
 /// Makes the retry policy of a task count from zero.
 void forget_tries(proto::TaskRow& row);
 
+/// Makes the leader read the whole queue of a waiting task again.
+void announce_queue(context ctx, const task_id& id, const proto::TaskRow& row);
+
+/// Explains why a task cannot be retried.
+/// @param is_fresh Without its checkpoints.
+std::optional<error> why_not_retried(context ctx, const task_id& id,
+                                     bool is_fresh);
+
 /// Queues an ended task again, with fresh tries.
 void queue_again(context ctx, const task_id& id, proto::TaskRow& row);
 
@@ -391,6 +408,9 @@ void change_last_runs(context ctx, const proto::DefinitionCommand& command);
 /// it.
 void drop_checkpoints(context ctx, const task_id& id, proto::TaskRow& row);
 
+/// Keeps a copy of the current checkpoint that users can still fetch.
+void set_checkpoint_aside(context ctx, const task_id& id);
+
 /// Leases a waiting task to a node that has offered work for it, if that is
 /// usable.
 bool accept_offer(context ctx, proto::TaskRow& row,
@@ -404,6 +424,10 @@ void record_takeover(context ctx, const task_id& id, const proto::TakenOver& x,
 /// Returns whether the current attempt of a task has saved something new.
 bool has_saved_progress(context ctx, const task_id& id,
                         const proto::TaskRow& row);
+
+/// Returns whether a failure is no try, because the disk of its node was full.
+bool is_disks_fault(context ctx, const proto::TaskRow& row,
+                    const proto::FinishCommand::Item& item);
 
 /// Sets `TaskRow::futile_restarts`, and updates the list of such tasks.
 void set_futile_restarts(context ctx, const task_id& id, proto::TaskRow& row,
@@ -420,10 +444,57 @@ void settle_work(context ctx, const task_id& id, proto::TaskRow& row,
 void warn_wholes(context ctx, const task_id& id, const proto::TaskRow& row,
                  const proto::Attempt& x);
 
+// -- changed specs (task_needs.cpp) -------------------------------------------
+
+/// Returns whether a submitted task is within the limits of rows and keys.
+bool has_sane_class(const proto::SubmitCommand::Item& x);
+
+proto::ClassRow class_needed_by(const proto::SubmitCommand::Item& x);
+
+/// Returns whether two encoded specs are equal.
+bool is_same_spec(std::string_view a, std::string_view b);
+
+/// Returns what rows take from the spec in *x*.
+proto::TaskNeeds needs_of(context ctx, const proto::SubmitCommand::Item& x);
+
+/// Gives a task the class of its current spec, if it does not have that yet.
+/// @pre It is in no queue, and holds no lease.
+void update_needs(context ctx, const task_id& id, proto::TaskRow& row);
+
+/// Keeps these trees in the store, beside those that the task has.
+void add_input_trees(context ctx, const task_id& id,
+                     const google::protobuf::RepeatedPtrField<std::string>& xs);
+
+/// Records that a job keeps its progress although its turn has another spec.
+/// @pre The old spec is still stored.
+void continue_with_spec(context ctx, const task_id& id, proto::TaskRow& row,
+                        const proto::SubmitCommand::Item& x);
+
+// -- rules for the next node (node_rules.cpp) ---------------------------------
+// The task must be in no queue, and hold no lease.
+
+/// Saves the last try of a task for another node, if all its tries have failed
+/// on the node of this attempt.
+void avoid_failing_node(context ctx, const task_id& id, proto::TaskRow& row,
+                        const proto::FinishCommand::Item& item,
+                        std::chrono::milliseconds total_timeout);
+
+/// Binds a task to the node on which its command has succeeded, if the next
+/// attempt may be able to store the outputs from there.
+void prefer_node_with_outputs(context ctx, const task_id& id,
+                              proto::TaskRow& row);
+
+/// Gives a task its usual class back.
+void end_node_rule(context ctx, const task_id& id, proto::TaskRow& row);
+
 // -- memory (memory.cpp) ------------------------------------------------------
 
 /// Raises the address space limit of the next attempt.
 void grow_memory(context ctx, const task_id& id, proto::TaskRow& row);
+
+/// Sets the RAM of the next attempt above that of its spec, with its class.
+void set_grown_ram(context ctx, const task_id& id, proto::TaskRow& row,
+                   uint64_t bytes);
 
 /// Gives the next attempt more RAM, if its spec allows. That changes its class.
 /// @pre The task is in no queue.

@@ -21,7 +21,7 @@ bool is_due(context ctx, const task_id& id, int64_t keep_ms) {
   if (row && row->parent() != 0)
     return !get_parent(ctx.view, id, *row);
   return row && has_ended(row->state())
-         && ctx.now_ms - row->changed_ms() >= keep_ms;
+         && ctx.now_ms - row->changed_ms() >= std::max(keep_ms, row->keep_ms());
 }
 
 /// What stays of a run that a trigger started, so that it does not start again.

@@ -16,6 +16,10 @@ void lease(context ctx, const proto::LeaseCommand::Item& item, uint32_t node,
   auto row = load_task(ctx, id);
   if (!row || item.attempt() != last_number(*row) + 1)
     return;
+  // The node was chosen before a change.
+  if (item.task_class() != 0 && item.task_class() != row->task_class()
+      && get_format(ctx.view) >= changes_format)
+    return;
   if (item.has_offer()) {
     if (to_id(item.offer().id()) != id
         || !accept_offer(ctx, *row, item.offer(), item.node(), node,

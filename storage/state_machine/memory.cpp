@@ -34,7 +34,15 @@ void grow_ram(context ctx, const task_id& id, proto::TaskRow& row) {
   auto had = std::max(row.ram_bytes(), asked.ram_bytes());
   if (next_ram(asked, had) == had)
     return;
-  row.set_ram_bytes(next_ram(asked, had));
+  set_grown_ram(ctx, id, row, next_ram(asked, had));
+}
+
+void set_grown_ram(context ctx, const task_id& id, proto::TaskRow& row,
+                   uint64_t bytes) {
+  auto needs = get_class(ctx.view, row.task_class());
+  if (!needs)
+    return;
+  row.set_ram_bytes(bytes);
   needs->set_ram_mib(ram_to_book(row.ram_bytes()));
   row.set_task_class(intern_class(ctx.view, *needs));
   auto* whole = is_piece(row) ? find_whole(ctx, id, row) : nullptr;

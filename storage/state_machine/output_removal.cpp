@@ -75,6 +75,7 @@ void apply_remove_outputs(context ctx,
       continue;
     change_task_files(ctx.view, task.value(), [](auto& files) {
       files.clear_outputs();
+      files.clear_checkpoint_discarded();
       files.set_outputs_removed(true);
     });
     for (auto& [part, row] : chain)

@@ -145,18 +145,7 @@ void place_again(context ctx, const task_id& id, proto::TaskRow& row) {
   // The total clock starts over with the next attempt.
   row.set_first_leased_ms(row.always() ? ctx.now_ms : 0);
   enter_waiting(ctx, id, row, due);
-  // Parts need not be in the class of the whole. Without a position, the whole
-  // queue is read again.
-  auto& ready = ctx.effects.ready;
-  auto is_told = std::ranges::any_of(ready, [&](auto& x) {
-    return x.product() == id.product && x.task_class() == row.task_class()
-           && !x.has_first();
-  });
-  if (row.due_ms() != 0 || row.has_job() || is_told)
-    return;
-  auto& x = *ready.Add();
-  x.set_product(id.product);
-  x.set_task_class(row.task_class());
+  announce_queue(ctx, id, row);
 }
 
 void hold_parts(context ctx, const task_id& id) {

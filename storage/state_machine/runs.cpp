@@ -4,6 +4,7 @@
 // Runs of flows: the leader decides what becomes of each job. These rules hold
 // whatever it proposes, even if that arrives twice or late.
 
+#include "storage/rows/change_rows.hpp"
 #include "storage/state_machine/commands.hpp"
 #include "storage/tables/formats.hpp"
 
@@ -31,6 +32,8 @@ bool is_open(context ctx, const task_id& run, const proto::TaskRow& row,
 
 /// Erases what earlier attempts have left: the next one begins from scratch.
 void forget_progress(context ctx, const task_id& id, proto::TaskRow& row) {
+  if (get_format(ctx.view) >= changes_format)
+    set_checkpoint_aside(ctx, id);
   drop_checkpoints(ctx, id, row);
   row.clear_warning();
   // A run keeps the ids of its jobs; a distributed job gets new pieces.
@@ -54,6 +57,9 @@ std::optional<decided_job> begin_turn(context ctx, const task_id& run,
   if (!above || !is_open(ctx, run, *above, turn))
     return std::nullopt;
   decided_job out{parts_of(run, *above).at(turn.job()), {}};
+  // The spec of this turn does not have a change that a user has made since.
+  if (get_change(ctx.view, out.id).number() > turn.changes())
+    return std::nullopt;
   auto& row = out.row;
   if (auto known = load_task(ctx, out.id)) {
     if (!has_ended(known->state()) || known->round() >= turn.round())

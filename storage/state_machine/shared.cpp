@@ -95,6 +95,8 @@ void start_attempt(context ctx, const task_id& id, proto::TaskRow& row,
     row.set_first_leased_ms(ctx.now_ms);
   row.set_node(node);
   row.set_incarnation(incarnation);
+  if (row.has_node_rule())
+    erase_listed(ctx.view, task_list::node_rules, id);
   if (node != 0) {
     put_live(ctx.view, {node, id, row.attempt()});
     count_in_pools(ctx, id, row, true);
@@ -145,12 +147,26 @@ int64_t due_if_resumed(context ctx, const proto::TaskRow& row) {
   return due > ctx.now_ms ? due : 0;
 }
 
+void announce_queue(context ctx, const task_id& id, const proto::TaskRow& row) {
+  auto& ready = ctx.effects.ready;
+  auto is_told = std::ranges::any_of(ready, [&](auto& x) {
+    return x.product() == id.product && x.task_class() == row.task_class()
+           && !x.has_first();
+  });
+  if (row.due_ms() != 0 || row.has_job() || is_told)
+    return;
+  auto& x = *ready.Add();
+  x.set_product(id.product);
+  x.set_task_class(row.task_class());
+}
+
 void forget_tries(proto::TaskRow& row) {
   row.clear_tries();
   row.clear_spared();
   row.clear_stopped_in_vain();
   row.clear_was_preempted();
   row.clear_stays();
+  row.clear_full_disks();
 }
 
 void queue_again(context ctx, const task_id& id, proto::TaskRow& row) {
@@ -161,6 +177,8 @@ void queue_again(context ctx, const task_id& id, proto::TaskRow& row) {
   row.set_first_leased_ms(0);
   row.set_cancel_requested(false);
   touch(ctx, row);
+  update_needs(ctx, id, row);
+  prefer_node_with_outputs(ctx, id, row);
   enter_waiting(ctx, id, row);
   if (auto* job = find_whole(ctx, id, row))
     row.set_round(job->attempt());
@@ -177,6 +195,7 @@ void leave_waiting(context ctx, const task_id& id, const proto::TaskRow& row) {
 
 void end_task(context ctx, const task_id& id, proto::TaskRow& row,
               proto::TaskState state, proto::Reason reason) {
+  end_node_rule(ctx, id, row);
   change_state(ctx, id, row, state);
   if (row.pooled())
     erase_listed(ctx.view, task_list::pooled, id);

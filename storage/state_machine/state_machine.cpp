@@ -82,6 +82,11 @@ void apply_command(context ctx, const proto::Command& command,
     case proto::Command::kRemoveOutputs:
       return apply_remove_outputs(ctx, command.remove_outputs(),
                                   *out.mutable_files());
+    case proto::Command::kChange:
+      return apply_task_change(ctx, command.change(), *out.mutable_change());
+    case proto::Command::kLiftRules:
+      out.mutable_lift_rules();
+      return apply_lift_rules(ctx, command.lift_rules());
     case proto::Command::KIND_NOT_SET:
       return;
   }
@@ -134,6 +139,7 @@ std::vector<proto::Outcome> apply(table_view& view, uint64_t,
     context ctx{view, now, date, effects};
     auto& command = entry.commands(static_cast<int>(i));
     read_author(ctx, command);
+    add_late_pieces(ctx, command);
     apply_command(ctx, command, outcomes[i]);
     continue_wholes(ctx);
     store_accounts(ctx);

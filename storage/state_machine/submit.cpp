@@ -2,15 +2,13 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "runtime/flow/flow_plan.hpp"
-#include "runtime/spec/pool_rule.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/split_spec.hpp"
 #include "runtime/text/duration.hpp"
-#include "runtime/text/message_text.hpp"
+#include "storage/rows/change_rows.hpp"
 #include "storage/rows/file_rows.hpp"
 #include "storage/state_machine/commands.hpp"
-
-#include <google/protobuf/util/message_differencer.h>
+#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <cstdlib>
@@ -21,16 +19,6 @@ namespace {
 
 using item_type = proto::SubmitCommand::Item;
 
-/// Returns whether two encoded specs are equal: protobuf writes the entries of
-/// a map in any order.
-bool is_same_spec(std::string_view a, std::string_view b) {
-  proto::TaskSpec x;
-  proto::TaskSpec y;
-  return a == b
-         || (parse_message(x, a) && parse_message(y, b)
-             && google::protobuf::util::MessageDifferencer::Equals(x, y));
-}
-
 std::string_view product_of(const item_type& x) {
   return x.product().empty() ? default_product : std::string_view{x.product()};
 }
@@ -40,24 +28,19 @@ std::string_view product_of(const item_type& x) {
 bool is_sane(const item_type& x) {
   auto runs = x.turn().skipped() == proto::REASON_UNSPECIFIED;
   return x.product().size() <= max_product_bytes && runs != x.kind().empty()
-         && x.kind().size() <= max_kind_bytes
-         && x.labels_size() <= static_cast<int>(max_labels)
-         && std::all_of(
-           x.labels().begin(), x.labels().end(),
-           [](auto& label) { return label.size() <= max_label_bytes; })
-         && x.idempotency_key().size() <= max_key_bytes
-         && x.spec().size() <= max_spec_bytes && x.delay_ms() >= 0
-         && x.delay_ms() <= max_stated_duration.count()
-         && x.not_before_ms() >= 0 && x.not_before_ms() <= max_time_ms
-         && x.priority() <= max_priority && x.priority() >= -max_priority
+         && has_sane_class(x) && x.idempotency_key().size() <= max_key_bytes
+         && x.delay_ms() >= 0 && x.delay_ms() <= max_stated_duration.count()
          && x.product_number() != 0 && x.binding() != 0
          && x.binding() <= x.newest_binding() && x.pieces() <= max_pieces
-         && x.jobs() <= static_cast<uint32_t>(max_jobs)
-         && x.pools_size() <= max_pools
-         && std::all_of(x.pools().begin(), x.pools().end(), [](auto& pool) {
-              return !pool.name().empty()
-                     && pool.name().size() <= max_pool_bytes;
-            });
+         && x.jobs() <= static_cast<uint32_t>(max_jobs);
+}
+
+/// Returns the spec that a task was submitted with.
+std::string original_spec(const table_view& view, const task_id& id) {
+  auto changed = get_change(view, id);
+  return changed.original_spec().empty()
+           ? std::string{get_spec(view, id).value_or("")}
+           : changed.original_spec();
 }
 
 /// Applies the items of one command.
@@ -120,12 +103,7 @@ private:
 
   uint32_t class_number(const item_type& item) {
     if (!has_same_class(item)) {
-      class_row_.set_kind(item.kind());
-      class_row_.set_weight(item.weight());
-      class_row_.set_ram_mib(item.ram_mib());
-      class_row_.set_gpus(item.gpus());
-      *class_row_.mutable_labels() = item.labels();
-      *class_row_.mutable_pools() = item.pools();
+      class_row_ = class_needed_by(item);
       class_ = intern_class(ctx_.view, class_row_);
     }
     return class_;
@@ -135,7 +113,7 @@ private:
               proto::SubmitOutcome::Item& out) {
     // A flow may have changed since, so its run is identified by the key alone.
     if (!item.has_jobs()
-        && !is_same_spec(get_spec(ctx_.view, id).value_or(""), item.spec()))
+        && !is_same_spec(original_spec(ctx_.view, id), item.spec()))
       return set_error(*out.mutable_error(), ec::conflict,
                        "idempotency key '" + item.idempotency_key()
                          + "' of product '" + std::string{product_of(item)}
@@ -158,6 +136,7 @@ private:
     if (item.is_alert() && item.has_jobs() && keeps_accounts(ctx_))
       insert_listed(view, task_list::alerts, id);
     describe(item, row);
+    row.set_keep_ms(item.keep_ms());
     touch(ctx_, row);
     row.set_submitted_ms(row.changed_ms());
     row.set_submitted_shift_ms(row.changed_shift_ms());
@@ -187,6 +166,12 @@ private:
       parts.set_given_ms(ctx_.now_ms);
       parts.set_given_shift_ms(ctx_.date_ms - ctx_.now_ms);
     }
+    row.clear_is_outdated();
+    if (!turn.anew() && get_format(ctx_.view) >= changes_format)
+      continue_with_spec(ctx_, job->id, row, item);
+    else
+      change_task_files(ctx_.view, job->id,
+                        [&](auto& x) { *x.mutable_inputs() = item.trees(); });
     begin(item, job->id, row, out);
   }
 
@@ -207,8 +192,7 @@ private:
   void begin(const item_type& item, const task_id& id, proto::TaskRow& row,
              proto::SubmitOutcome::Item& out) {
     put_spec(ctx_.view, id, item.spec());
-    // Only a job of a run may have had another spec.
-    if (item.trees_size() > 0 || item.has_turn())
+    if (item.trees_size() > 0 && !item.has_turn())
       change_task_files(ctx_.view, id,
                         [&](auto& x) { *x.mutable_inputs() = item.trees(); });
     set_id(*out.mutable_id(), id);
