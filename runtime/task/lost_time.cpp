@@ -20,6 +20,8 @@ std::string_view cause_of_loss(const proto::Attempt& x) {
       return "node_silent";
     case proto::NODE_STOPPED:
       return "node_stopped";
+    case proto::OPTIONS_CHANGED:
+      return "changed";
     case proto::PREEMPTED:
       return "preempted";
     case proto::TASK_REGENERATED:

@@ -39,6 +39,8 @@ const char* describe(proto::Reason x) noexcept {
       return "its node is drained";
     case proto::CONTINUED:
       return "it asked to be started again";
+    case proto::OPTIONS_CHANGED:
+      return "it was restarted with other options";
     case proto::PREEMPTED:
       return "it moved aside";
     case proto::TASK_REGENERATED:

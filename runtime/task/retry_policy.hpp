@@ -18,6 +18,15 @@ namespace coppice {
 /// were regenerated without a user's request. Stored rows depend on it.
 inline constexpr uint32_t max_spared_attempts = 100;
 
+/// Most failures of a task that are no try because a disk was full. Stored rows
+/// depend on it.
+inline constexpr uint32_t max_full_disks = 10;
+
+/// How long a task waits for another node before its last try, or for an absent
+/// node that has its outputs. Stored rows depend on it.
+inline constexpr std::chrono::milliseconds max_node_rule_wait
+  = std::chrono::minutes{15};
+
 /// After this many restarts in a row without progress, `status` names a task.
 /// Stored rows depend on it.
 inline constexpr uint32_t min_futile_restarts = 3;
@@ -26,7 +35,8 @@ inline constexpr uint32_t min_futile_restarts = 3;
 /// never a try.
 inline bool is_move(proto::Reason why) {
   return why == proto::NODE_STOPPED || why == proto::NODE_DRAINED
-         || why == proto::TASK_REGENERATED || why == proto::PREEMPTED;
+         || why == proto::TASK_REGENERATED || why == proto::PREEMPTED
+         || why == proto::OPTIONS_CHANGED;
 }
 
 /// When a failed attempt is followed by another one: a `proto::RetryPolicy`

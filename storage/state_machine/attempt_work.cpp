@@ -6,6 +6,8 @@
 #include "runtime/health/regeneration/regeneration_rules.hpp"
 #include "runtime/task/lost_time.hpp"
 #include "runtime/task/retry_policy.hpp"
+#include "storage/rows/change_rows.hpp"
+#include "storage/rows/file_rows.hpp"
 #include "storage/rows/regeneration_tables.hpp"
 #include "storage/rows/reusable_work.hpp"
 #include "storage/state_machine/commands.hpp"
@@ -93,10 +95,35 @@ void drop_checkpoints(context ctx, const task_id& id, proto::TaskRow& row) {
     row.set_discarded_until(last_number(row));
 }
 
+void set_checkpoint_aside(context ctx, const task_id& id) {
+  auto head = get_checkpoint(ctx.view, id);
+  if (!head)
+    return;
+  head->clear_before();
+  erase_discarded_chunks(ctx.view, id);
+  for (uint32_t i = 0; i < head->chunks(); ++i)
+    put_chunk(
+      ctx.view, id, discarded_name, i,
+      std::string{get_chunk(ctx.view, id, {head->attempt(), head->version()}, i)
+                    .value_or("")});
+  change_task_files(ctx.view, id, [&](auto& row) {
+    row.set_checkpoint_discarded(head->tree());
+  });
+  auto changed = get_change(ctx.view, id);
+  *changed.mutable_discarded() = std::move(*head);
+  put_change(ctx.view, id, changed);
+}
+
 bool has_saved_progress(context ctx, const task_id& id,
                         const proto::TaskRow& row) {
   auto head = get_checkpoint(ctx.view, id);
   return head && head->attempt() == row.attempt() && head->is_progress();
+}
+
+bool is_disks_fault(context ctx, const proto::TaskRow& row,
+                    const proto::FinishCommand::Item& item) {
+  return item.is_disk_full() && row.full_disks() < max_full_disks
+         && get_format(ctx.view) >= changes_format;
 }
 
 void set_futile_restarts(context ctx, const task_id& id, proto::TaskRow& row,
@@ -119,7 +146,7 @@ void settle_work(context ctx, const task_id& id, proto::TaskRow& row,
   auto safe_ms
     = std::max(lease_date_of(row), has_saved ? written_ms_of(*head) : 0);
   if (head && head->has_before() && !has_progress && may_blame_checkpoint(out)
-      && !item.taken_over().is_ahead()
+      && !item.taken_over().is_ahead() && !is_disks_fault(ctx, row, item)
       && blame_checkpoint(ctx, id, row, *head)) {
     out.set_fell_back(true);
     safe_ms -= work_in(ctx, id, *head);

@@ -3,6 +3,7 @@
 
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/task_files.hpp"
+#include "runtime/text/duration.hpp"
 #include "runtime/text/message_text.hpp"
 #include "storage/rows/file_rows.hpp"
 #include "storage/rows/run_progress.hpp"
@@ -89,20 +90,9 @@ const char* hint_for(const proto::TaskRow& row) {
 }
 
 void retry(context ctx, const task_id& id, proto::RetryOutcome::Item& out) {
+  if (auto why = why_not_retried(ctx, id, false))
+    return set_error(*out.mutable_error(), why->code, why->message);
   auto row = load_task(ctx, id);
-  // A piece whose job is gone is about to be forgotten.
-  if (!row || (row->parent() != 0 && !find_whole(ctx, id, *row)))
-    return set_unknown(*out.mutable_error(), id);
-  // The failed jobs of a run may run again while the rest goes on.
-  auto failed = row->state() == proto::LEASED && row->job().flow()
-                && row->job().failed() > 0;
-  if (!has_ended(row->state()) && !failed)
-    return set_error(*out.mutable_error(), ec::conflict,
-                     "task " + to_string(id) + " has not ended");
-  if (row->state() == proto::SUCCEEDED)
-    return set_error(*out.mutable_error(), ec::conflict,
-                     "task " + to_string(id)
-                       + " has already succeeded: " + hint_for(*row));
   if (row->job().flow() || row->in_run()) {
     begin_next_round(ctx, row->in_run() ? job_of(id, *row) : id, false);
     return;
@@ -115,9 +105,10 @@ void retry(context ctx, const task_id& id, proto::RetryOutcome::Item& out) {
       begin_next_round(ctx, job_of(parent, *job), false);
       return;
     }
-    if (job->cancel_requested() && job->state() == proto::LEASED)
-      return set_error(*out.mutable_error(), ec::conflict,
-                       "its job " + to_string(parent) + " is being cancelled");
+    // The job queues this piece when it begins.
+    if (job->state() == proto::WAITING
+        && get_format(ctx.view) >= changes_format)
+      return;
     if (job->state() != proto::LEASED)
       begin_round(ctx, parent, *job, false);
   }
@@ -128,16 +119,12 @@ void retry(context ctx, const task_id& id, proto::RetryOutcome::Item& out) {
 /// Retries a task without its checkpoints.
 void retry_fresh(context ctx, const task_id& id,
                  proto::RetryOutcome::Item& out) {
-  if (auto row = load_task(ctx, id); row && row->has_job())
-    return set_error(*out.mutable_error(), ec::invalid_argument,
-                     "task " + to_string(id)
-                       + " has no checkpoint of its own; use --fresh with its "
-                       + (row->job().flow() ? "jobs" : "pieces"));
+  if (auto why = why_not_retried(ctx, id, true))
+    return set_error(*out.mutable_error(), why->code, why->message);
+  auto row = load_task(ctx, id);
+  drop_checkpoints(ctx, id, *row);
+  store_task(ctx, id, *row);
   retry(ctx, id, out);
-  if (auto row = out.has_error() ? std::nullopt : load_task(ctx, id)) {
-    drop_checkpoints(ctx, id, *row);
-    store_task(ctx, id, *row);
-  }
 }
 
 /// Retries a run that has ended, and replaces its spec if that succeeds.
@@ -161,13 +148,16 @@ void renew(context ctx, const proto::RetryCommand& command,
   if (out.has_error())
     return;
   put_spec(ctx.view, id, command.spec());
-  if (proto::TaskSpec spec; get_format(ctx.view) >= files_format
-                            && parse_message(spec, command.spec()))
+  proto::TaskSpec spec;
+  if (get_format(ctx.view) >= files_format
+      && parse_message(spec, command.spec()))
     change_task_files(ctx.view, id, [trees = trees_of(spec)](auto& x) {
       x.mutable_inputs()->Assign(trees.begin(), trees.end());
     });
   auto& run = ctx.effects.jobs.at(id);
   run.mutable_job()->set_renewed(run.attempt());
+  run.mutable_job()->set_keeps_progress(command.keeps_progress());
+  run.set_keep_ms(to_milliseconds(spec.keep()).count());
 }
 
 /// Explains why a task cannot be paused or resumed.
@@ -244,6 +234,33 @@ void sign_all(context ctx, const auto& command, const auto& outcome,
 }
 
 } // namespace
+
+std::optional<error> why_not_retried(context ctx, const task_id& id,
+                                     bool is_fresh) {
+  auto name = "task " + to_string(id);
+  auto row = load_task(ctx, id);
+  if (is_fresh && row && row->has_job())
+    return error{ec::invalid_argument,
+                 name + " has no checkpoint of its own; use --fresh with its "
+                   + (row->job().flow() ? "jobs" : "pieces")};
+  auto* whole = row ? find_whole(ctx, id, *row) : nullptr;
+  // A piece whose job is gone is about to be forgotten.
+  if (!row || (row->parent() != 0 && !whole))
+    return no_such_task(id);
+  // The failed jobs of a run may run again while the rest goes on.
+  auto failed = row->state() == proto::LEASED && row->job().flow()
+                && row->job().failed() > 0;
+  if (!has_ended(row->state()) && !failed)
+    return error{ec::conflict, name + " has not ended"};
+  if (row->state() == proto::SUCCEEDED)
+    return error{ec::conflict,
+                 name + " has already succeeded: " + hint_for(*row)};
+  if (is_piece(*row) && whole->cancel_requested()
+      && whole->state() == proto::LEASED)
+    return error{ec::conflict, "its job " + to_string(job_of(id, *row))
+                                 + " is being cancelled"};
+  return std::nullopt;
+}
 
 void apply_cancel(context ctx, const proto::CancelCommand& command,
                   proto::CancelOutcome& outcome) {

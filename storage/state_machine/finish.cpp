@@ -165,7 +165,8 @@ std::chrono::milliseconds uncounted_pause(const proto::TaskRow& row) {
   // preempted task waits for room.
   if (row.reason() == proto::NODE_DRAINED
       || (row.reason() == proto::PREEMPTED && row.was_preempted())
-      || row.reason() == proto::TASK_REGENERATED)
+      || row.reason() == proto::TASK_REGENERATED
+      || row.reason() == proto::OPTIONS_CHANGED)
     return {};
   auto uncounted
     = attempt_count(row) - std::min(row.tries(), attempt_count(row));
@@ -173,6 +174,33 @@ std::chrono::milliseconds uncounted_pause(const proto::TaskRow& row) {
   for (uint32_t i = 1; i < uncounted && pause < max_uncounted_pause; ++i)
     pause *= 2;
   return std::min(pause, max_uncounted_pause);
+}
+
+/// Applies the retry policy to a failure that may count as a try.
+void follow_try(context ctx, const task_id& id, proto::TaskRow& row,
+                const finish_item& item) {
+  // The spec is decoded only after a failure, which is rare.
+  auto spec = read_rules(ctx.view, id, row);
+  auto kind = get_kind(ctx.view, spec.kind()).value_or(proto::KindInfo{});
+  auto rule = effective_retry(spec, kind);
+  auto& code = item.error().code();
+  if (is_mishap(item) && std::ranges::count(rule.final_errors, code) == 0
+      && (has_earned_try(ctx.view, id, row, spec)
+          || (item.is_spared() && get_format(ctx.view) >= fleets_format))) {
+    row.set_spared(row.spared() + 1);
+    return wait_again(ctx, id, row, min_uncounted_pause);
+  }
+  row.set_tries(row.tries() + 1);
+  if (item.is_final() && get_format(ctx.view) >= resume_format)
+    return end_task(ctx, id, row, proto::FAILED, proto::FINAL_ERROR);
+  auto next = decide_retry(rule, row.tries(), code, id);
+  if (next.again && row.tries() + 1 == rule.attempts && item.avoid_ms() > 0
+      && get_format(ctx.view) >= changes_format)
+    avoid_failing_node(ctx, id, row, item, effective_clocks(spec, kind).total);
+  if (next.again)
+    wait_again(ctx, id, row, next.delay);
+  else
+    end_task(ctx, id, row, proto::FAILED, next.reason);
 }
 
 void follow_failure(context ctx, const task_id& id, proto::TaskRow& row,
@@ -197,25 +225,11 @@ void follow_failure(context ctx, const task_id& id, proto::TaskRow& row,
         : 0};
     return wait_again(ctx, id, row, std::max(uncounted_pause(row), node_wait));
   }
-  // The spec is decoded only after a failure, which is rare.
-  auto spec = read_rules(ctx.view, id, row);
-  auto rule = effective_retry(
-    spec, get_kind(ctx.view, spec.kind()).value_or(proto::KindInfo{}));
-  auto& code = item.error().code();
-  if (is_mishap(item) && std::ranges::count(rule.final_errors, code) == 0
-      && (has_earned_try(ctx.view, id, row, spec)
-          || (item.is_spared() && get_format(ctx.view) >= fleets_format))) {
-    row.set_spared(row.spared() + 1);
-    return wait_again(ctx, id, row, min_uncounted_pause);
+  if (is_disks_fault(ctx, row, item)) {
+    row.set_full_disks(row.full_disks() + 1);
+    return wait_again(ctx, id, row, uncounted_pause(row));
   }
-  row.set_tries(row.tries() + 1);
-  if (item.is_final() && get_format(ctx.view) >= resume_format)
-    return end_task(ctx, id, row, proto::FAILED, proto::FINAL_ERROR);
-  auto next = decide_retry(rule, row.tries(), code, id);
-  if (next.again)
-    wait_again(ctx, id, row, next.delay);
-  else
-    end_task(ctx, id, row, proto::FAILED, next.reason);
+  follow_try(ctx, id, row, item);
 }
 
 /// Does the same, and counts restarts that cost no try and achieve nothing.
@@ -245,6 +259,25 @@ void sweep_checkpoints(context ctx, const task_id& id, bool succeeded) {
   });
 }
 
+/// Prepares the class of a task whose lease has been counted as ended.
+void settle_class(context ctx, const task_id& id, proto::TaskRow& row,
+                  const finish_item& item) {
+  // An attempt that did not start has not used up the rule.
+  if (row.has_node_rule() && !item.started())
+    put_listed(ctx.view, task_list::node_rules, id);
+  else
+    end_node_rule(ctx, id, row);
+  update_needs(ctx, id, row);
+}
+
+/// Workers know a restart for a change only as a preemption.
+finish_item as_restart(finish_item x) {
+  x.set_reason(proto::OPTIONS_CHANGED);
+  x.mutable_error()->set_code("options_changed");
+  x.mutable_error()->set_message("a user asked for that with --now");
+  return x;
+}
+
 /// Handles a report on an attempt that is not the current one.
 void refuse(context ctx, const task_id& id,
             const std::optional<proto::TaskRow>& row, const finish_item& item,
@@ -257,6 +290,8 @@ void refuse(context ctx, const task_id& id,
       // A result that arrives after somebody else has ended the attempt is not
       // a repetition: it was not accepted, and its sender must know.
       auto ended = get_attempt(ctx.view, id, item.attempt());
+      if (ended && ended->reason() == proto::OPTIONS_CHANGED)
+        ended->set_reason(proto::PREEMPTED);
       if (ended && ended->outcome() == outcome_of(item)
           && ended->reason() == reason_of(item)
           && (item.reporter().empty() || item.reporter() == ended->node()))
@@ -321,6 +356,11 @@ void finish(context ctx, const finish_item& item,
 void end_attempt(context ctx, const task_id& id, proto::TaskRow& row,
                  const proto::FinishCommand::Item& item,
                  std::string_view node_name, proto::FinishOutcome::Item& out) {
+  if (row.must_restart()) {
+    row.clear_must_restart();
+    if (item.reason() == proto::PREEMPTED)
+      return end_attempt(ctx, id, row, as_restart(item), node_name, out);
+  }
   auto attempt = to_attempt(ctx, row, item, node_name);
   if (item.peak_memory_bytes() > 0
       && get_format(ctx.view) >= resources_format) {
@@ -331,6 +371,7 @@ void end_attempt(context ctx, const task_id& id, proto::TaskRow& row,
   erase_live(ctx.view, {row.node(), id, row.attempt()});
   count_in_pools(ctx, id, row, false);
   account_for_end(ctx, id, row, item);
+  settle_class(ctx, id, row, item);
   auto outcome = outcome_of(item);
   if (outcome != proto::SUCCEEDED && get_format(ctx.view) >= resume_format)
     settle_work(ctx, id, row, item, attempt);

@@ -36,6 +36,21 @@ void end_waiting(context ctx, const task_id& id, const proto::TaskRow& job,
   }
 }
 
+/// Returns the row of a piece that has never been queued.
+proto::TaskRow new_piece(context ctx, const task_id& job_id,
+                         const proto::TaskRow& job) {
+  auto row = new_part(ctx, job_id, job);
+  row.set_round(job.attempt());
+  row.set_reason(proto::NEW);
+  row.set_priority(job.priority());
+  row.set_task_class(job.task_class());
+  row.set_pooled(job.pooled());
+  row.set_memory_bytes(job.memory_bytes());
+  row.set_spec_revision(job.spec_revision());
+  touch(ctx, row);
+  return row;
+}
+
 /// Queues pieces of a job.
 class piece_queue {
 public:
@@ -73,21 +88,19 @@ private:
     if (!row || row->round() == row_.attempt())
       return; // A user has queued it in this round.
     queue_again(ctx_, piece, *row);
-    tell(piece, row->task_class());
+    if (row->has_own_spec())
+      announce_queue(ctx_, piece, *row);
+    else
+      tell(piece, row->task_class());
   }
 
   /// Queues the next piece that has never been queued.
   void begin() {
     auto piece = pieces_.at(job_.begun());
     job_.set_begun(job_.begun() + 1);
-    auto row = new_part(ctx_, id_, row_);
-    row.set_round(row_.attempt());
-    row.set_reason(proto::NEW);
-    row.set_priority(row_.priority());
-    row.set_task_class(row_.task_class());
-    row.set_pooled(row_.pooled());
-    row.set_memory_bytes(row_.memory_bytes());
-    touch(ctx_, row);
+    if (job_.has_late_pieces() && get_task(ctx_.view, piece))
+      return;
+    auto row = new_piece(ctx_, id_, row_);
     enter_waiting(ctx_, piece, row);
     put_task(ctx_.view, piece, row);
     tell(piece, row.task_class());
@@ -190,7 +203,39 @@ std::vector<task_id> waiting_pieces(context ctx, const task_id& id,
       out.push_back(x.id);
     }
   }
+  // These may have any class and priority.
+  std::set<task_id> found{out.begin(), out.end()};
+  for (auto list : {task_list::changed_pieces, task_list::node_rules})
+    for (auto& piece : get_listed(ctx.view, list, pieces))
+      if (auto x = get_task(ctx.view, piece);
+          x && x->state() == proto::WAITING && found.insert(piece).second)
+        out.push_back(piece);
   return out;
+}
+
+void add_late_pieces(context ctx, const proto::Command& command) {
+  for (auto& x : command.late_pieces()) {
+    auto job_id = to_id(x.job());
+    const task_id id{job_id.product, job_id.binding, x.piece()};
+    auto job = load_task(ctx, job_id);
+    if (!job || job->job().flow() || !parts_of(job_id, *job).contains(id)
+        || get_task(ctx.view, id) || get_format(ctx.view) < changes_format)
+      continue;
+    // No piece may wait before its job has begun, but a cancel ends it at once.
+    auto is_early
+      = job->state() == proto::WAITING && command.has_cancel()
+        && std::ranges::count(command.cancel().ids(), id, to_id) > 0;
+    if (!is_early && (job->state() != proto::LEASED || job->job().closed()))
+      continue;
+    job->mutable_job()->set_has_late_pieces(true);
+    store_task(ctx, job_id, *job);
+    auto row = new_piece(ctx, job_id, *job);
+    if (is_early)
+      row.set_round(last_number(*job) + 1);
+    enter_waiting(ctx, id, row);
+    put_task(ctx.view, id, row);
+    announce_queue(ctx, id, row);
+  }
 }
 
 void continue_job(context ctx, const task_id& id, proto::TaskRow& row) {

@@ -5,6 +5,7 @@
 // date. Users begin the next one when they want jobs to run again.
 
 #include "storage/state_machine/commands.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <utility>
 #include <vector>
@@ -65,7 +66,9 @@ void leave_out(context ctx, const task_id& run, uint32_t place,
 
 void take_back(context ctx, const task_id& id, proto::TaskRow& row) {
   end_task(ctx, id, row, proto::CANCELLED, proto::RETRY_REQUESTED);
-  row.set_wish(proto::ANEW);
+  // It still starts from scratch if a job before it runs again.
+  row.set_wish(get_format(ctx.view) >= changes_format ? proto::GO_ON
+                                                      : proto::ANEW);
   store_task(ctx, id, row);
 }
 
