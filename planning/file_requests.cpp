@@ -7,6 +7,7 @@
 #include "runtime/files/store_rules.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/text/size_text.hpp"
+#include "storage/query/checkpoint_query.hpp"
 #include "storage/query/file_query.hpp"
 
 #include <algorithm>
@@ -204,6 +205,9 @@ result<proto::Reply> query_files(const table_view& view,
                     &reply::mutable_read_files);
   if (x.has_outputs())
     return as_reply(find_outputs(view, x.outputs()), &reply::mutable_outputs);
+  if (x.has_checkpoint())
+    return as_reply(read_checkpoint(view, x.checkpoint()),
+                    &reply::mutable_checkpoint);
   if (x.has_file_marks())
     return as_reply(
       result<proto::FileMarksReply>{list_marks(view, x.file_marks())},

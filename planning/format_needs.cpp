@@ -68,6 +68,9 @@ struct format_row {
 
 // clang-format off
 constexpr format_row format_rows[] = {
+  {.need = {changes_format, "--keep"},
+   .in_task = [](auto& x) { return x.has_keep(); },
+   .in_change = [](auto& x) { return any_of(x.put(), &proto::Flow::has_keep); }},
   {.need = {offers_format, "--continue-on"},
    .in_task = [](auto& x) { return !x.exec().continue_on().empty(); }},
   {.need = {chunks_format, "--readonly-input"},

@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-#include "planning/runs/job_ends.hpp"
+#include "planning/job_ends.hpp"
 
 #include "runtime/task/result_list.hpp"
 

@@ -1,0 +1,84 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "planning/changes/change_notes.hpp"
+
+#include "runtime/spec/spec_change.hpp"
+#include "runtime/spec/task_files.hpp"
+#include "runtime/task/task_state.hpp"
+#include "runtime/text/duration.hpp"
+#include "storage/rows/spec_reader.hpp"
+
+namespace coppice {
+
+namespace {
+
+/// Names the changed options that a running attempt does not follow.
+std::string later_options(const proto::SpecChange& change,
+                          const proto::TaskSpec& before,
+                          const proto::TaskSpec& after) {
+  std::string out;
+  for (auto& key : changed_options(change, before, after))
+    if (!applies_at_once(key))
+      out += (out.empty() ? "" : ", ") + key;
+  return out;
+}
+
+/// Warns if the run of a job would time out before the job does.
+std::string note_run_timeout(const table_view& view, const change_target& x,
+                             const proto::TaskSpec& after) {
+  auto row = x.row.in_run() ? get_parent(view, x.id, x.row) : std::nullopt;
+  if (!row)
+    return {};
+  auto run = job_of(x.id, x.row);
+  auto limit = to_milliseconds(read_rules(view, run, *row).timeouts().total());
+  auto own = to_milliseconds(after.timeouts().total());
+  if (limit.count() == 0 || (own.count() > 0 && own <= limit))
+    return {};
+  return "its run has a timeout of " + format_duration(limit)
+         + "; to extend that: coppice change " + to_string(run)
+         + " --timeout TIME";
+}
+
+} // namespace
+
+std::vector<std::string>
+change_notes(const table_view& view, const proto::ChangeRequest& request,
+             const change_target& x, const proto::TaskSpec& after) {
+  std::vector<std::string> out;
+  auto& job = x.row.job();
+  auto later = later_options(request.change(), x.spec, after);
+  auto is_running = x.row.state() == proto::LEASED && !job.flow()
+                    && (!x.row.has_job() || job.leased() > 0);
+  if (is_running && !later.empty() && !request.now())
+    out.push_back(
+      "from the next attempt on: " + later
+      + (x.spec.has_exec() ? "; --now saves and restarts what runs" : ""));
+  if (is_running && !request.now()
+      && changes_option(request.change(), "output"))
+    out.emplace_back("an attempt that runs stores the old outputs; for a day "
+                     "after its success, "
+                     "'coppice get' with --attempt=last finds other files");
+  if (changes_option(request.change(), "command")
+      && !changes_option(request.change(), "script")
+      && !after.exec().script().empty())
+    out.emplace_back("the words after -- are arguments of its script; --script "
+                     "'' removes that");
+  if (is_running && request.now() && !x.row.has_job() && !resumes(x.spec.exec())
+      && !get_checkpoint(view, x.id))
+    out.emplace_back("it has neither --resume nor a checkpoint so far, so a "
+                     "restart may begin from scratch");
+  if (!later.empty() && !job.flow() && job.succeeded() > 0)
+    out.push_back("the pieces that have succeeded do not run again: "
+                  + std::to_string(job.succeeded()));
+  if (has_ended(x.row.state()) && x.row.state() != proto::SUCCEEDED
+      && !request.retry())
+    out.push_back("it has ended; to run it again: coppice retry "
+                  + to_string(x.id));
+  if (changes_option(request.change(), "timeout"))
+    if (auto note = note_run_timeout(view, x, after); !note.empty())
+      out.push_back(note);
+  return out;
+}
+
+} // namespace coppice

@@ -1,0 +1,46 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+// What the leader of a shard proposes and answers when a user changes a task.
+
+#include "proto/api.pb.h"
+#include "runtime/error.hpp"
+#include "storage/tables/table_view.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+namespace coppice {
+
+struct change_terms {
+  /// The option `task.max_payload`, in bytes.
+  size_t max_payload = 0;
+  /// Unix time in milliseconds.
+  int64_t date_ms = 0;
+};
+
+struct change_plan {
+  /// Has no kind if there is nothing to do.
+  proto::Command command;
+  proto::ChangeReply reply;
+};
+
+/// Checks a change, and makes the new specs of the task and of its parts.
+result<change_plan> plan_change(const table_view& view, proto::ChangeRequest x,
+                                const change_terms& terms);
+
+/// The checkpoints that new inputs must fit.
+struct input_change {
+  proto::TaskFiles before;
+  proto::TaskFiles after;
+  /// That of the task, or those of its first pieces that have one.
+  std::vector<proto::CheckpointHead> checkpoints;
+};
+
+result<input_change> find_input_change(const table_view& view,
+                                       const proto::ChangeRequest& x);
+
+} // namespace coppice
