@@ -6,9 +6,11 @@
 #include "files/object_reader.hpp"
 #include "files/tree_writer.hpp"
 #include "runtime/files/file_paths.hpp"
+#include "runtime/fill/placeholders.hpp"
 #include "runtime/spec/split_spec.hpp"
 #include "runtime/text/spelling.hpp"
 
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -67,6 +69,11 @@ private:
         out_.partial_tree = x.partial().id();
       }
       out_.is_removed = out_.is_removed || x.is_removed();
+      if (!x.required().empty() && request.outputs().after() == 0)
+        out_.mixed_jobs.push_back({id,
+                                   folder,
+                                   {x.required().begin(), x.required().end()},
+                                   x.succeeded()});
       auto okay = x.has_tree() ? add_tree(folder, x.tree()) : ok();
       for (auto& part : x.parts())
         if (!part.has_tree())
@@ -149,6 +156,42 @@ result<> split_by_files(const file_access& how, const manifest& xs,
   return out.ByteSizeLong() > most_listed_bytes ? store_items(how, out) : ok();
 }
 
+/// Splits a path below *folder* into a piece and the rest; both are empty for
+/// any other path.
+std::pair<std::string_view, std::string_view> in_piece(std::string_view folder,
+                                                       std::string_view path) {
+  if (!folder.empty() && !path.starts_with(std::string{folder} + '/'))
+    return {};
+  path.remove_prefix(folder.empty() ? 0 : folder.size() + 1);
+  auto slash = path.find('/');
+  return {path.substr(0, slash),
+          slash == path.npos ? "" : path.substr(slash + 1)};
+}
+
+/// Checks that all pieces have stored an output if *wanted* has a part of it.
+result<> check_all_pieces(const file_access& how, const mixed_job& job,
+                          const std::string& output, const manifest& wanted) {
+  auto any_piece = fill_in(output, [](auto) { return std::string_view{"*"}; });
+  auto& pattern = any_piece ? any_piece.value() : output;
+  if (std::ranges::none_of(wanted, [&](auto& x) {
+        auto rest = in_piece(job.folder, x.path()).second;
+        return !rest.empty() && is_selected(pattern, rest);
+      }))
+    return ok();
+  auto all = read_outputs(how, job.id, pattern);
+  if (!all)
+    return all.error();
+  std::set<std::string_view> pieces;
+  for (auto& x : all.value().files)
+    pieces.insert(in_piece("", x.path()).first);
+  if (pieces.size() >= job.succeeded)
+    return ok();
+  return error{ec::invalid_argument,
+               std::to_string(job.succeeded - pieces.size()) + " of its "
+                 + std::to_string(job.succeeded) + " pieces ran with other "
+                 + "outputs, and have not stored " + in_quotes(output)};
+}
+
 result<> gather_input(const file_access& how, proto::FileInput& x,
                       proto::TaskSpec& job) {
   auto found = x.job_id().empty() // It has not had its turn.
@@ -166,6 +209,12 @@ result<> gather_input(const file_access& how, proto::FileInput& x,
       y.is_missed || (y.has_succeeded && !y.has_outputs && !y.has_pieces))
     return error{ec::invalid_argument, "that job has no such output"};
   auto& files = found.value().files;
+  for (auto& mixed : found.value().mixed_jobs)
+    for (auto& output : mixed.required)
+      if (auto okay = check_all_pieces(how, mixed, output, files); !okay)
+        return error{okay.error().code, okay.error().message
+                                          + "; to run all again: coppice retry "
+                                          + "RUN --from " + x.job()};
   for (auto& file : files)
     file.set_path(join_paths(x.job(), file.path()));
   auto tree = store_manifest(how, files);

@@ -11,6 +11,17 @@
 
 namespace coppice {
 
+/// A distributed job whose outputs were changed, so that some of its pieces may
+/// have stored other ones.
+struct mixed_job {
+  std::string id;
+  /// Of its outputs among all.
+  std::string folder;
+  /// See `OutputsReply`.
+  std::vector<std::string> required;
+  uint32_t succeeded = 0;
+};
+
 /// Outputs of a task, or of all its parts.
 struct task_outputs {
   /// Those of a part are in a folder with its name: JOB/PIECE/PATH.
@@ -26,6 +37,8 @@ struct task_outputs {
 
   /// See `OutputsReply`; not among *files*.
   std::string partial_tree;
+
+  std::vector<mixed_job> mixed_jobs;
 };
 
 /// Takes outputs away whenever many have been found.

@@ -3,7 +3,8 @@
 
 #include "planning/runs/run_proposals.hpp"
 
-#include "planning/runs/job_ends.hpp"
+#include "planning/changes/change_target.hpp"
+#include "planning/job_ends.hpp"
 #include "planning/runs/run_ends.hpp"
 #include "runtime/event/failed_events.hpp"
 #include "runtime/lease/cause.hpp"
@@ -13,6 +14,7 @@
 #include "runtime/text/utf8.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "storage/query/cause_query.hpp"
+#include "storage/rows/change_rows.hpp"
 #include "storage/tables/formats.hpp"
 
 #include <optional>
@@ -48,9 +50,12 @@ job_turn run_proposals::make_turn(const job_decision& x, size_t& work) const {
   turn.set_round(run.attempt());
   turn.set_job(x.job);
   turn.set_skipped(x.skipped);
+  turn.set_changes(get_change_count(view));
   if (x.skipped != proto::REASON_UNSPECIFIED)
     return out;
-  auto spec = maker.make(x.job, end_reader(view, parts_of(id, run)), work);
+  auto jobs = parts_of(id, run);
+  auto spec = maker.make(x.job, end_reader(view, jobs), work,
+                         changes_of_job(view, id, jobs.at(x.job)));
   if (!spec) {
     refuse(turn, spec.error().message);
   } else if (!spec.value()) {

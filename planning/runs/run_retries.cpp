@@ -9,6 +9,9 @@
 #include "storage/query/run_jobs.hpp"
 #include "storage/rows/spec_reader.hpp"
 #include "storage/rows/task_tables.hpp"
+#include "storage/tables/formats.hpp"
+
+#include <google/protobuf/util/message_differencer.h>
 
 #include <map>
 #include <optional>
@@ -133,6 +136,7 @@ result<proto::RetryCommand> plan_retry(const table_view& view,
   proto::RetryCommand out;
   add_retried(id.value(), out);
   out.set_round(row.value().attempt());
+  out.set_keeps_progress(x.keep_progress());
   out.set_spec(spec.value().SerializeAsString());
   if (auto okay = add_named_jobs(view, id.value(), x, out); !okay)
     return okay.error();
@@ -170,8 +174,16 @@ bool has_other_work(const table_view& view, const task_id& job,
                     const std::string& spec) {
   auto before = spec_reader{}.read(view, job);
   proto::TaskSpec now;
-  return !before || !parse_message(now, spec)
-         || !may_keep_progress(std::move(*before), std::move(now));
+  if (!before || !parse_message(now, spec))
+    return true;
+  using google::protobuf::util::MessageDifferencer;
+  // In earlier formats, pieces keep the options with which they first waited.
+  if (now.has_split() && get_format(view) < changes_format)
+    return !MessageDifferencer::Equals(*before, now);
+  auto run = find_outer_run(view, job);
+  if (run && run->row.job().keeps_progress())
+    return !has_same_shape(*before, now);
+  return !may_keep_progress(std::move(*before), std::move(now));
 }
 
 } // namespace coppice

@@ -10,6 +10,7 @@
 #include "runtime/flow/nested_flows.hpp"
 #include "runtime/flow/run_dates.hpp"
 #include "runtime/spec/payload_check.hpp"
+#include "runtime/text/duration.hpp"
 #include "runtime/text/spelling.hpp"
 
 #include <algorithm>
@@ -86,6 +87,21 @@ result<> set_parameters(const flow_parameters& given, proto::FlowRun& out) {
   return ok();
 }
 
+/// Jobs are removed with their run, so the longest time counts.
+void set_keep(proto::TaskSpec& run) {
+  auto raise = [&](const google::protobuf::Duration& x) {
+    if (to_milliseconds(x) > to_milliseconds(run.keep()))
+      *run.mutable_keep() = x;
+  };
+  auto add = [&](const proto::Flow& flow) {
+    raise(flow.keep());
+    for (auto& job : flow.jobs())
+      raise(job.task().keep());
+  };
+  add(run.flow().flow());
+  std::ranges::for_each(run.flow().flows(), add);
+}
+
 bool flow_needs_zone(const proto::Flow& x) {
   // Each script has the date in its environment.
   auto found = std::ranges::any_of(x.jobs(), [](auto& job) {
@@ -158,6 +174,7 @@ start_flow(const proto::Flow& x, const flow_parameters& given,
     return okay.error();
   if (auto okay = add_nested(find, run); !okay)
     return okay.error();
+  set_keep(out);
   return out;
 }
 

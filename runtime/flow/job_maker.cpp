@@ -12,6 +12,7 @@
 #include "runtime/flow/run_dates.hpp"
 #include "runtime/json/json_syntax.hpp"
 #include "runtime/spec/item_list.hpp"
+#include "runtime/spec/spec_change.hpp"
 #include "runtime/spec/split_spec.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/task/task_state.hpp"
@@ -55,6 +56,16 @@ result<proto::Split> make_split(const std::string& text, text_filler& with) {
   auto is_list = trim_json(text).starts_with('[') && is_json_value(text);
   auto filled = is_list ? with.fill_json(text) : with.fill(text);
   return filled ? parse_split(filled.value()) : filled.error();
+}
+
+proto::FlowJob with_changes(proto::FlowJob x,
+                            const std::vector<proto::SpecChange>& changes) {
+  for (auto& change : changes) {
+    apply_change(change, *x.mutable_task());
+    if (changes_option(change, "start"))
+      x.clear_not_before();
+  }
+  return x;
 }
 
 } // namespace
@@ -136,19 +147,34 @@ result<std::vector<run_graph::rule>> job_maker::rules() const {
 }
 
 result<std::optional<proto::TaskSpec>>
-job_maker::make(uint32_t place, const job_end_reader& read,
-                size_t& work) const {
+job_maker::make(uint32_t place, const job_end_reader& read, size_t& work,
+                const std::vector<proto::SpecChange>& changes) const {
   values known{*this, read};
   text_filler with{std::ref(known), max_bytes_};
-  auto out = make_job(job(place), with);
+  auto is_run = !job(place).flow().empty();
+  auto out = changes.empty() || is_run
+               ? make_job(job(place), with)
+               : make_job(with_changes(job(place), changes), with);
+  if (out && out.value() && is_run)
+    for (auto& x : changes)
+      apply_change(x, *out.value());
   if (out && out.value() && has_files(out.value()->exec()))
     name_sources(read, *out.value()->mutable_exec()->mutable_files());
   work += with.spent() + run_.event().size();
   if (out && out.value())
     work += out.value()->ByteSizeLong();
-  else if (!out && !job(place).flow().empty())
+  else if (!out && is_run)
     work += run_bytes_; // It may have copied all nested flows in vain.
   return out;
+}
+
+result<> job_maker::fill_change(proto::SpecChange& x,
+                                const job_end_reader& read,
+                                bool has_pieces) const {
+  using pass = text_filler::pass;
+  values known{*this, read};
+  return text_filler{std::ref(known), max_bytes_}.fill_payload(
+    *x.mutable_values(), has_pieces ? pass::job : pass::only);
 }
 
 result<std::optional<proto::TaskSpec>>

@@ -64,9 +64,16 @@ public:
 
   /// Returns the spec of a job, or `nullopt` if its conditions do not hold.
   /// @param work Grows by the number of bytes handled, whatever the outcome.
+  /// @param changes What users have changed in the job since its definition.
   /// @returns An error if a value is missing, too large, or makes no sense.
   result<std::optional<proto::TaskSpec>>
-  make(uint32_t place, const job_end_reader& read, size_t& work) const;
+  make(uint32_t place, const job_end_reader& read, size_t& work,
+       const std::vector<proto::SpecChange>& changes = {}) const;
+
+  /// Fills in the placeholders of a change, as in the definition of a job.
+  /// @param has_pieces The placeholders of pieces stay.
+  result<> fill_change(proto::SpecChange& x, const job_end_reader& read,
+                       bool has_pieces) const;
 
   /// Returns the result of the run; empty if it needs that of a job which has
   /// not succeeded.

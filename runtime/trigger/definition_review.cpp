@@ -190,7 +190,7 @@ void warn_of_parameters(const proto::Flow& x, warning_list& out) {
 /// no excludes.
 std::string idle_exclude(const proto::TaskFiles& x) {
   if (x.excludes().empty() && x.exclude_from().empty())
-    return {};
+    return x.gitignore() ? "gitignore: has no effect without 'input'" : "";
   return x.excludes().empty()
            ? "exclude_from: has no effect without 'input'"
            : "exclude: has no effect without 'input' or 'output'";

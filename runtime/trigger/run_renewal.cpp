@@ -7,7 +7,9 @@
 #include "runtime/flow/flow_start.hpp"
 #include "runtime/flow/nested_flows.hpp"
 #include "runtime/spec/option_fields.hpp"
+#include "runtime/spec/task_files.hpp"
 #include "runtime/stable_hash.hpp"
+#include "runtime/text/duration.hpp"
 #include "runtime/text/spelling.hpp"
 #include "runtime/trigger/firing.hpp"
 
@@ -229,18 +231,26 @@ result<proto::TaskSpec> renew_run(const proto::TaskSpec& run,
   out.set_priority(made.value().priority());
   *out.mutable_retry() = made.value().retry();
   *out.mutable_timeouts() = made.value().timeouts();
+  if (to_milliseconds(made.value().keep()) > to_milliseconds(out.keep()))
+    *out.mutable_keep() = made.value().keep();
   out.mutable_flow()->mutable_flow()->Swap(from.mutable_flow());
   out.mutable_flow()->mutable_flows()->Swap(from.mutable_flows());
   out.mutable_flow()->mutable_parameters()->swap(*from.mutable_parameters());
   return out;
 }
 
+bool has_same_shape(const proto::TaskSpec& before, const proto::TaskSpec& now) {
+  auto& x = before.split();
+  auto& y = now.split();
+  return before.kind() == now.kind() && before.has_split() == now.has_split()
+         && x.count() == y.count() && x.stored_items() == y.stored_items()
+         && std::ranges::equal(x.items(), y.items())
+         && resumes(before.exec()) == resumes(now.exec());
+}
+
 bool may_keep_progress(proto::TaskSpec before, proto::TaskSpec now) {
-  // Pieces get all their options when they first wait.
-  if (!now.has_split()) {
-    keep_only_work(before);
-    keep_only_work(now);
-  }
+  keep_only_work(before);
+  keep_only_work(now);
   return google::protobuf::util::MessageDifferencer::Equals(before, now);
 }
 

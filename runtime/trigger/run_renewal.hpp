@@ -36,4 +36,8 @@ result<proto::TaskSpec> renew_run(const proto::TaskSpec& run,
 /// although its spec changes.
 bool may_keep_progress(proto::TaskSpec before, proto::TaskSpec now);
 
+/// Returns whether a job could use its progress at all: it has the same kind,
+/// the same pieces, and the same way to save.
+bool has_same_shape(const proto::TaskSpec& before, const proto::TaskSpec& now);
+
 } // namespace coppice

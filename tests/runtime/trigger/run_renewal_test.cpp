@@ -166,9 +166,14 @@ CAF_TEST(a job keeps its progress while it does the same work) {
   CAF_CHECK(!may_keep_progress(before, now));
   before.mutable_split()->set_count(2);
   now = before;
-  CAF_CHECK(may_keep_progress(before, now));
   now.add_labels("gpu=yes");
-  CAF_CHECK(!may_keep_progress(before, now));
+  now.mutable_exec()->mutable_resources()->set_ram_bytes(1 << 30);
+  now.mutable_split()->set_max_failed("1");
+  CAF_CHECK(may_keep_progress(before, now));
+  now.mutable_exec()->set_argv(0, "new");
+  CAF_CHECK(!may_keep_progress(before, now) && has_same_shape(before, now));
+  now.mutable_split()->set_count(3);
+  CAF_CHECK(!has_same_shape(before, now));
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()
