@@ -13,6 +13,7 @@
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/task_resources.hpp"
 #include "storage/query/task_query.hpp"
+#include "storage/rows/change_rows.hpp"
 #include "storage/rows/task_tables.hpp"
 #include "storage/tables/formats.hpp"
 
@@ -61,6 +62,9 @@ struct job_scheduler_state::lease_round {
   std::vector<dispatcher::pick> picks;
   /// Numbers of the attempts, one for each pick.
   std::vector<uint32_t> attempts;
+
+  /// Number of changes in the shard when they were picked.
+  uint64_t changes = 0;
 };
 
 // -- initialization -----------------------------------------------------------
@@ -70,7 +74,8 @@ result<> job_scheduler_state::init(job_scheduler_options xs,
                                    state_replicator_actor log,
                                    local_task_tracker_actor task_tracker) {
   options = xs;
-  settled_at = self->clock().now() + xs.settling;
+  leads_since = self->clock().now();
+  settled_at = leads_since + xs.settling;
   if (xs.facts)
     on_facts(*xs.facts);
   bad_nodes = quarantine{xs.bad_nodes};
@@ -87,6 +92,8 @@ result<> job_scheduler_state::init(job_scheduler_options xs,
       products.insert(waiting.product);
     }
     inherited_products = products.size();
+    if (has_node_rules(view))
+      schedule_review();
   });
 }
 
@@ -236,6 +243,8 @@ void job_scheduler_state::on_nodes(const node_news& x) {
     // share of nodes that may be quarantined.
     if (row.state == node_state::left || row.state == node_state::forgotten)
       bad_nodes.release(row.start.node);
+    if (row.state == node_state::forgotten)
+      recovered_ms.erase(row.start.node);
     refresh_offer(row.start);
   }
   if (is_first)
@@ -301,12 +310,16 @@ void job_scheduler_state::on_dispatch() {
   auto read = store->read([&](const table_view& view, uint64_t) {
     table_queue_reader reader{view, queue, pools_clear_to};
     round->picks = queue.pick_all(reader, options.max_leases);
+    round->changes = get_change_count(view);
     ask_other_shards(view, reader.unclear());
+    if (!review_scheduled && has_node_rules(view))
+      schedule_review();
     for (auto& pick : round->picks) {
       auto* item = items.add_items();
       *item->mutable_id() = to_ref(pick.id);
       item->set_attempt(reader.next_attempt(pick.id));
       round->attempts.push_back(item->attempt());
+      item->set_task_class(pick.task_class);
       item->set_node(pick.worker.node);
       item->set_incarnation(pick.worker.incarnation);
     }
@@ -332,7 +345,9 @@ void job_scheduler_state::leased(lease_round& round, proto::Outcome& outcome) {
   deliveries out;
   auto again = false;
   proto::TaskSpec spec;
+  undelivered_leases outdated;
   auto read = store->read([&](const table_view& view, uint64_t) {
+    auto has_changes = get_change_count(view) != round.changes;
     for (auto i = 0; i < n; ++i) {
       auto& pick = round.picks[static_cast<size_t>(i)];
       auto& said = outcome.lease().items(i);
@@ -340,6 +355,11 @@ void job_scheduler_state::leased(lease_round& round, proto::Outcome& outcome) {
       again |= queue.settled(pick.id, said.granted());
       if (!said.granted())
         continue;
+      // The worker may not suit the new spec.
+      if (has_changes && has_newer_spec(view, pick.id)) {
+        outdated.items.emplace_back(pick.id, attempt);
+        continue;
+      }
       if (!specs.read(view, pick.id, spec))
         continue; // The view failed; the lease will expire.
       auto& to = out[pick.worker];
@@ -353,10 +373,24 @@ void job_scheduler_state::leased(lease_round& round, proto::Outcome& outcome) {
     log::error("{} cannot read the tasks that it leased: {}", options.group,
                to_string(read.error()));
   deliver(out);
+  return_leases(round, std::move(outdated));
   tell_savings();
   on_ready(ready_after(outcome));
   if (again)
     schedule_dispatch();
+}
+
+void job_scheduler_state::return_leases(const lease_round& round,
+                                        undelivered_leases xs) {
+  if (xs.items.empty())
+    return;
+  self->send(tracker, std::move(xs));
+  // The dispatcher has counted them against the offers.
+  for (auto& pick : round.picks)
+    if (auto w = workers.find(pick.worker); w != workers.end()) {
+      refresh_offer(pick.worker);
+      queue.hear_holdings(pick.worker, w->second.credit.held());
+    }
 }
 
 void job_scheduler_state::add_lease(delivery& to, const task_id& task,
@@ -365,7 +399,7 @@ void job_scheduler_state::add_lease(delivery& to, const task_id& task,
                                     int64_t first_leased_ms) {
   if (bad_nodes.judge(who.node, self->clock().now())
       == quarantine::standing::trial_due)
-    bad_nodes.begin_trial(who.node, task);
+    bad_nodes.begin_trial(who.node, task, self->clock().now());
   backlogs[task.product].started();
   auto* kind = kinds.find(spec.kind());
   to.sizes.push_back(size_of(spec));

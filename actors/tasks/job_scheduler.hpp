@@ -6,6 +6,7 @@
 #include "actors/observed.hpp"
 #include "actors/tasks/table_queue_reader.hpp"
 #include "actors/tasks/task_messages.hpp"
+#include "planning/node_rule_review.hpp"
 #include "runtime/batch.hpp"
 #include "runtime/dispatch/dispatcher.hpp"
 #include "runtime/dispatch/worker_credit.hpp"
@@ -174,7 +175,7 @@ struct job_scheduler_state {
   /// Learns which nodes are bad.
   void on_ends(const attempt_ends& xs);
 
-  /// Checks again whether trials are due.
+  /// Checks again whether trials are due, and rules to be lifted.
   void on_review();
 
   /// Lists the nodes as the TASK_TRACKER does, and marks the quarantined ones.
@@ -217,6 +218,14 @@ struct job_scheduler_state {
   /// Updates the offers of quarantined nodes to what they may have.
   /// @param why Why some may be released, as a clause for the log.
   void review(const std::string& why);
+
+  void schedule_review();
+
+  /// Lifts the rules of tasks that wait in vain for a node; see `NodeRule`.
+  void review_node_rules();
+
+  node_rule_info info_for_rule(const proto::TaskRow& row,
+                               const std::string& node);
 
   /// Returns the nodes that are up and could run tasks of a class.
   std::set<std::string> able_nodes(uint32_t task_class) const;
@@ -280,6 +289,9 @@ struct job_scheduler_state {
 
   void leased(lease_round& round, proto::Outcome& outcome);
 
+  /// Ends leases of *round* that no worker is told of.
+  void return_leases(const lease_round& round, undelivered_leases xs);
+
   void lease_failed(lease_round& round, const std::string& why);
 
   /// Sends what was leased, first to the TASK_TRACKER, then to the workers.
@@ -335,6 +347,15 @@ struct job_scheduler_state {
 
   /// Incarnation of each node that is down.
   std::map<std::string, uint64_t> down;
+
+  node_rule_review rule_review;
+
+  /// When an attempt last succeeded on a node after a failure there, Unix time
+  /// in milliseconds.
+  std::map<std::string, int64_t> recovered_ms;
+
+  /// When this leader began.
+  caf::actor_clock::time_point leads_since;
 
   /// Nodes that are drained or being regenerated.
   std::set<std::string> drained;

@@ -6,6 +6,7 @@
 #include "actors/replies.hpp"
 #include "actors/tasks/job_scheduler.hpp"
 #include "runtime/os/log.hpp"
+#include "runtime/os/wall_clock.hpp"
 #include "storage/rows/task_tables.hpp"
 
 #include <algorithm>
@@ -38,6 +39,7 @@ void job_scheduler_state::on_end(const attempt_end& x) {
   auto now = self->clock().now();
   switch (x.says) {
     case node_evidence::good:
+      recovered_ms[x.node] = wall_clock_ms();
       bad_nodes.succeeded(x.node);
       return review("an attempt succeeded on it");
     case node_evidence::nothing:
@@ -47,8 +49,12 @@ void job_scheduler_state::on_end(const attempt_end& x) {
       break;
   }
   auto able = store->read([&](const table_view& view, uint64_t) {
-    auto row = get_task(view, x.task);
-    return row ? able_nodes(row->task_class()).size() : 0;
+    auto row = get_task(view, x.task).value_or(proto::TaskRow{});
+    if (row.has_node_rule())
+      schedule_review();
+    return able_nodes(row.has_node_rule() ? row.node_rule().usual_class()
+                                          : row.task_class())
+      .size();
   });
   if (!able)
     return;
@@ -83,13 +89,22 @@ void job_scheduler_state::review(const std::string& why) {
               why);
     i = quarantined.erase(i);
   }
-  if (!quarantined.empty() && !std::exchange(review_scheduled, true))
+  if (!quarantined.empty())
+    schedule_review();
+}
+
+void job_scheduler_state::schedule_review() {
+  if (!std::exchange(review_scheduled, true))
     self->delayed_send(self, review_pause, atom::review::value);
 }
 
 void job_scheduler_state::on_review() {
   review_scheduled = false;
-  review(""); // Repeats while any node is quarantined.
+  for (auto& node : quarantined)
+    bad_nodes.release_after_long_trial(node, self->clock().now());
+  // Both repeat while they have something to watch.
+  review("its trial has run for longer than quarantine.fast");
+  review_node_rules();
 }
 
 std::set<std::string>

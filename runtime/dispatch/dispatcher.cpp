@@ -65,8 +65,9 @@ void dispatcher::define_class(uint32_t task_class, const std::string& kind,
     if (x.matches(what.kinds, what.labels))
       x.matching.insert(&what);
   for (auto& label : labels)
-    if (label.starts_with(node_label_prefix))
-      single_out(label.substr(node_label_prefix.size()));
+    if (label.starts_with(node_label_prefix)
+        || label.starts_with(other_node_prefix))
+      single_out(label.substr(label.find('=') + 1));
 }
 
 void dispatcher::set_limits(limits_by_product xs) {
@@ -265,7 +266,10 @@ bool dispatcher::settled(const task_id& id, bool granted) {
   count_picked(task_class, id.product, false);
   if (!granted)
     mark_ready(id.product, x.task_class, x.position);
-  return !task_class.pools.empty() || shares_.is_capped(id.product);
+  if (x.moved_to)
+    mark_ready(id.product, x.moved_to->first, x.moved_to->second);
+  return x.moved_to || !task_class.pools.empty()
+         || shares_.is_capped(id.product);
 }
 
 // -- properties ---------------------------------------------------------------

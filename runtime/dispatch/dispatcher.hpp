@@ -153,7 +153,7 @@ public:
   /// again, and the task is considered again if it still waits. Unknown ids are
   /// ignored.
   /// @returns Whether other tasks may start now, because this one counted
-  ///          twice for a pool or a cap until then.
+  ///          twice for a pool or a cap until then, or is in another queue.
   bool settled(const task_id& id, bool granted);
 
   /// Returns the workers whose savings have changed since the last call. Tell
@@ -394,7 +394,7 @@ private:
   /// before it.
   std::optional<queue_position>
   next_waiting(queue_reader& queue, uint32_t task_class, uint32_t product,
-               ready_product& x) const;
+               ready_product& x);
 
   /// Returns the product and position of the next task of a class that is not
   /// in flight.

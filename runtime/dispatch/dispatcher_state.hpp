@@ -206,6 +206,9 @@ struct flight {
   worker_key worker;
   /// The saving that it has used, or 0.
   uint64_t saving = 0;
+
+  /// Its class and position, if a user has changed them since it was picked.
+  std::optional<std::pair<uint32_t, queue_position>> moved_to{};
 };
 
 } // namespace coppice::dispatching

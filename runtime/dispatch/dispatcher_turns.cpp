@@ -141,12 +141,16 @@ bool dispatcher::has_several_classes(uint32_t product) const {
 
 std::optional<queue_position>
 dispatcher::next_waiting(queue_reader& queue, uint32_t task_class,
-                         uint32_t product, ready_product& x) const {
+                         uint32_t product, ready_product& x) {
   while (auto found = queue.first_after(product, task_class, x.after)) {
-    if (!in_flight({product, found->binding, found->sequence})) {
+    auto picked = flights_.find({product, found->binding, found->sequence});
+    if (picked == flights_.end()) {
       x.after = just_before(*found);
       return found;
     }
+    if (auto& y = picked->second;
+        y.task_class != task_class || y.position != *found)
+      y.moved_to = {task_class, *found};
     x.after = found;
   }
   return std::nullopt;

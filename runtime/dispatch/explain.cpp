@@ -57,6 +57,8 @@ void explain_waiting(const proto::Task& x, int64_t now_ms,
   else
     out.push_back("it has been in the queue for "
                   + span(x.changed_ms(), now_ms));
+  if (!x.node_wait().empty())
+    out.push_back(x.node_wait());
   if (x.attempt() > 0)
     out.push_back(
       "attempt " + std::to_string(x.attempt())

@@ -22,7 +22,7 @@ bool quarantine::failed(const failure& x, size_t workers, time_point now) {
   auto is_trial = i != records_.end() && i->second.trial == x.task;
   if (is_trial)
     i->second.trial.reset();
-  if (x.ran_for > limits_.fast)
+  if (x.ran_for > limits_.fast || bad_tasks_.contains(x.task))
     return false;
   if (is_trial) {
     i->second.evidence.back().why = x.why;
@@ -50,9 +50,19 @@ void quarantine::ended(const std::string& node, const task_id& task) {
     i->second.trial.reset();
 }
 
-void quarantine::begin_trial(const std::string& node, const task_id& task) {
-  if (auto i = records_.find(node); i != records_.end())
+void quarantine::begin_trial(const std::string& node, const task_id& task,
+                             time_point now) {
+  if (auto i = records_.find(node); i != records_.end()) {
     i->second.trial = task;
+    i->second.trial_began = now;
+  }
+}
+
+bool quarantine::release_after_long_trial(const std::string& node,
+                                          time_point now) {
+  auto i = records_.find(node);
+  return i != records_.end() && i->second.trial
+         && now - i->second.trial_began > limits_.fast && release(node);
 }
 
 bool quarantine::release(const std::string& node) {
@@ -121,8 +131,10 @@ std::vector<std::string> quarantine::explain(const std::string& node,
 bool quarantine::add_evidence(const failure& x) {
   if (auto other = tasks_.find(x.task); other != tasks_.end()) {
     // If it fails on two nodes, the task is to blame; twice on one counts once.
-    if (auto blamed = other->second; blamed != x.node)
+    if (auto blamed = other->second; blamed != x.node) {
       drop_evidence(blamed, x.task);
+      blame_task(x.task);
+    }
     return false;
   }
   auto& evidence = records_[x.node].evidence;
@@ -133,6 +145,16 @@ bool quarantine::add_evidence(const failure& x) {
   evidence.push_back(x);
   tasks_.emplace(x.task, x.node);
   return true;
+}
+
+void quarantine::blame_task(const task_id& task) {
+  constexpr size_t max_bad_tasks = 10'000;
+  bad_tasks_.insert(task);
+  bad_task_order_.push_back(task);
+  if (bad_task_order_.size() <= max_bad_tasks)
+    return;
+  bad_tasks_.erase(bad_task_order_.front());
+  bad_task_order_.pop_front();
 }
 
 void quarantine::drop_evidence(const std::string& node, const task_id& task) {

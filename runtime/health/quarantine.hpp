@@ -8,10 +8,12 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <optional>
 #include <string>
 #include <unordered_map>
+#include <unordered_set>
 #include <vector>
 
 namespace coppice {
@@ -35,7 +37,8 @@ struct quarantine_limits {
 /// Pure; owned by whoever assigns attempts to nodes. Time is passed in. A node
 /// is quarantined when several different tasks in a row failed fast on it
 /// without a success in between. After a back-off it gets one attempt as a
-/// trial. A success releases it, and so can users.
+/// trial. A success releases it, and so do a trial that runs for long and
+/// users.
 ///
 /// The tasks may be to blame instead. A task that also fails fast on another
 /// node is no evidence against either, and releases a node that was quarantined
@@ -88,7 +91,12 @@ public:
   void ended(const std::string& node, const task_id& task);
 
   /// Records that an attempt of *task* is the trial that was due on *node*.
-  void begin_trial(const std::string& node, const task_id& task);
+  void begin_trial(const std::string& node, const task_id& task,
+                   time_point now);
+
+  /// Releases *node* if its trial has run for too long to fail fast.
+  /// @returns Whether it did.
+  bool release_after_long_trial(const std::string& node, time_point now);
 
   /// Releases *node*, because a user asked for it or because it is gone.
   /// @returns Whether it was quarantined.
@@ -121,12 +129,15 @@ private:
     std::chrono::milliseconds backoff{0};
     time_point until;
     std::optional<task_id> trial;
+    time_point trial_began;
   };
 
   // -- member functions -------------------------------------------------------
 
   /// Returns whether *x* speaks against its node.
   bool add_evidence(const failure& x);
+
+  void blame_task(const task_id& task);
 
   void drop_evidence(const std::string& node, const task_id& task);
 
@@ -143,6 +154,10 @@ private:
 
   /// Nodes that the tasks are evidence against.
   std::unordered_map<task_id, std::string> tasks_;
+
+  /// The latest tasks that have failed fast on two nodes.
+  std::unordered_set<task_id> bad_tasks_;
+  std::deque<task_id> bad_task_order_;
 
   size_t quarantined_ = 0;
 };

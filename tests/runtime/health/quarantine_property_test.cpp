@@ -51,7 +51,7 @@ struct cluster {
       return;
     task_id id{1, 1, task};
     if (at == standing::trial_due) {
-      aut.begin_trial(name, id);
+      aut.begin_trial(name, id, now);
       CAF_REQUIRE(aut.judge(name, now) == standing::on_trial);
     }
     if (worker < bad_nodes) {

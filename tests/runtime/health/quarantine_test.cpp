@@ -73,7 +73,7 @@ CAF_TEST(a trial that succeeds releases) {
   close();
   now += 30s;
   CAF_CHECK(judge() == standing::trial_due);
-  aut.begin_trial("n1", {1, 1, 50});
+  aut.begin_trial("n1", {1, 1, 50}, now);
   CAF_CHECK(judge() == standing::on_trial);
   CAF_CHECK(!aut.until("n1"));
   CAF_CHECK(aut.succeeded("n1"));
@@ -89,7 +89,7 @@ CAF_TEST(a trial that fails fast doubles the pause up to a limit) {
     CAF_CHECK(judge() == standing::closed);
     now += 1s;
     CAF_CHECK(judge() == standing::trial_due);
-    aut.begin_trial("n1", {1, 1, 50});
+    aut.begin_trial("n1", {1, 1, 50}, now);
     CAF_CHECK(!fail(50));
   }
   CAF_CHECK(judge() == standing::closed);
@@ -98,14 +98,30 @@ CAF_TEST(a trial that fails fast doubles the pause up to a limit) {
 CAF_TEST(a trial that proves nothing is followed by another one) {
   close();
   now += 30s;
-  aut.begin_trial("n1", {1, 1, 50});
+  aut.begin_trial("n1", {1, 1, 50}, now);
   aut.ended("n1", {1, 1, 49});
   CAF_CHECK(judge() == standing::on_trial);
   aut.ended("n1", {1, 1, 50});
   CAF_CHECK(judge() == standing::trial_due);
-  aut.begin_trial("n1", {1, 1, 51});
+  aut.begin_trial("n1", {1, 1, 51}, now);
   fail(51, "n1", 60s);
   CAF_CHECK(judge() == standing::trial_due);
+}
+
+CAF_TEST(a trial that runs for long releases its node) {
+  close();
+  now += 30s;
+  CAF_CHECK(!aut.release_after_long_trial("n1", now));
+  aut.begin_trial("n1", {1, 1, 50}, now);
+  CAF_CHECK(!aut.release_after_long_trial("n1", now + 5s));
+  CAF_CHECK(aut.release_after_long_trial("n1", now + 6s));
+  CAF_CHECK(judge() == standing::open);
+}
+
+CAF_TEST(tasks that fail on three nodes close none) {
+  for (uint64_t task = 1; task < 20; ++task)
+    for (auto* node : {"n2", "n3", "n1"})
+      CAF_CHECK(!fail(task, node));
 }
 
 CAF_TEST(what was begun before the quarantine does not prolong it) {
