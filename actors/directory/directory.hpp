@@ -297,6 +297,9 @@ struct directory_state {
   /// Sends the current definitions of a run's flow to its shard.
   void retry_latest(const proto::Request& x, const reply_handler& f);
 
+  /// Changes a task, once its shard has accepted the files that *x* names.
+  void change_task(proto::Request& x, const reply_handler& f);
+
   /// Asks the leader for flows, with those that they run, and for triggers. The
   /// reply lists all of them as flows.
   void ask_definitions(const std::set<std::string>& flow_names,

@@ -1,11 +1,13 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// The part of the DIRECTORY that retries runs: their shards have the flows that
-// they were made from, and the cluster group has the current ones.
+// The part of the DIRECTORY that retries and changes tasks. The shard of a run
+// has the flow that it was made from, and the cluster group has the current
+// one.
 
 #include "actors/directory/directory.hpp"
 #include "runtime/group_name.hpp"
+#include "runtime/spec/task_files.hpp"
 #include "runtime/trigger/run_renewal.hpp"
 
 #include <map>
@@ -83,6 +85,16 @@ void directory_state::retry_latest(const proto::Request& x,
     auto& flow = run.flow().name();
     ask_definitions({flow}, {run.trigger().empty() ? flow : run.trigger()},
                     forward);
+  });
+}
+
+void directory_state::change_task(proto::Request& x, const reply_handler& f) {
+  if (trees_of(x.change().change().values()).empty())
+    return route_ids(x, f);
+  proto::Request check;
+  *check.mutable_check_change() = x.change();
+  route_ids(check, [this, x, f](proto::Reply& reply) mutable {
+    return reply.has_error() ? f(reply) : route_ids(x, f);
   });
 }
 

@@ -78,6 +78,7 @@ void directory_state::route(proto::Request& x, const reply_handler& f) {
     case request_scope::tasks:
       return x.has_retry()          ? retry(x, f)
              : x.has_retry_latest() ? retry_latest(x, f)
+             : x.has_change()       ? change_task(x, f)
              : x.has_attach_files() ? attach_files(x, f)
                                     : route_ids(x, f);
     case request_scope::submit:

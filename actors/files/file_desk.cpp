@@ -4,11 +4,14 @@
 #include "actors/files/file_desk.hpp"
 
 #include "actors/replies.hpp"
+#include "files/changed_inputs.hpp"
 #include "files/object_reader.hpp"
 #include "files/object_writer.hpp"
 #include "files/s3/calls.hpp"
+#include "planning/changes/change_plan.hpp"
 #include "runtime/files/file_object.hpp"
 #include "runtime/os/own_thread.hpp"
+#include "runtime/spec/task_files.hpp"
 #include "storage/rows/file_rows.hpp"
 #include "storage/rows/task_tables.hpp"
 
@@ -48,6 +51,19 @@ read_anywhere(const file_access& how, manager_chunks& chunks,
   if (own.error().code != ec::not_found)
     return own;
   return std::string{};
+}
+
+/// Makes the store keep trees until a row names them.
+result<> touch_trees(const file_access& how,
+                     const std::vector<std::string>& trees) {
+  proto::Request request;
+  request.mutable_store_files()->mutable_ids()->Assign(trees.begin(),
+                                                       trees.end());
+  auto reply = ask_one(how, std::move(request));
+  if (!reply)
+    return reply.error();
+  auto& missing = reply.value().store_files().missing();
+  return missing.empty() ? result<>{ok()} : object_is_gone(missing[0]);
 }
 
 result<proto::Reply> relay_chunks(file_access how,
@@ -90,7 +106,27 @@ file_desk_state::~file_desk_state() {
 }
 
 caf::result<proto::Reply> file_desk_state::on_request(proto::Request& x) {
+  if (x.has_check_change())
+    return check_change(x.check_change());
   return changes_files(x) ? change(x) : query(x);
+}
+
+caf::result<proto::Reply>
+file_desk_state::check_change(const proto::ChangeRequest& x) {
+  auto found = store->read([&](const table_view& view, uint64_t) {
+    return find_input_change(view, x);
+  });
+  if (!found || !found.value())
+    return refusal(found ? found.value().error() : found.error());
+  return relay([trees = trees_of(x.change().values()),
+                inputs = std::move(found.value().value())](
+                 auto& how) -> result<proto::Reply> {
+    auto okay = touch_trees(how, trees);
+    for (auto& head : inputs.checkpoints)
+      if (okay)
+        okay = check_new_inputs(how, head, {inputs.before, inputs.after});
+    return okay ? result<proto::Reply>{proto::Reply{}} : okay.error();
+  });
 }
 
 void file_desk_state::on_relayed(relay_done& x) {

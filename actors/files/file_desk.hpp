@@ -75,6 +75,9 @@ struct file_desk_state {
 
   caf::result<proto::Reply> query(const proto::Request& x);
 
+  /// Checks that new inputs are stored, and fit the checkpoints of the task.
+  caf::result<proto::Reply> check_change(const proto::ChangeRequest& x);
+
   caf::result<proto::Reply> write_part(proto::StoreFilesRequest& x,
                                        const file_policy& policy);
 

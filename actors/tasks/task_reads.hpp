@@ -39,7 +39,9 @@ proto::Reply list_reply(const tables& from, const proto::ListRequest& x,
 
 /// Shows tasks by their ids.
 /// @param amend Adds what is not in the tables.
+/// @param keep The option `history.keep`; 0 if it is not known.
 proto::Reply get_reply(const tables& from, const proto::GetRequest& x,
-                       const task_amendment& amend);
+                       const task_amendment& amend,
+                       std::chrono::milliseconds keep = {});
 
 } // namespace coppice

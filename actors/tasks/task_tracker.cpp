@@ -163,6 +163,7 @@ void task_tracker_state::finished(const attempt_key& key,
   }
   // Repeated or not, the attempt has ended.
   book.erase(key);
+  changes.restarts.erase(key);
   if (fate.state() == proto::WAITING)
     waits(key.task, fate.due_ms());
 }
@@ -241,6 +242,8 @@ void task_tracker_state::on_granted(granted_leases& xs) {
     book.grant(key, who, x.limits, total_left(x.limits, x.first_leased_ms),
                self->clock().now());
     watch(key, who);
+    if (self->clock().now() < changes.recent_until)
+      follow_change(key);
   }
 }
 

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "actors/observed.hpp"
+#include "actors/tasks/change_queue.hpp"
 #include "actors/tasks/task_messages.hpp"
 #include "actors/tasks/task_tracker_options.hpp"
 #include "planning/move_book.hpp"
@@ -103,7 +104,7 @@ struct task_tracker_state {
   explicit task_tracker_state(task_tracker_impl::pointer selfptr)
     : self(selfptr) {}
 
-  /// Refuses the waits: CAF would leave them unanswered.
+  /// Refuses the waits and the changes: CAF would leave them unanswered.
   ~task_tracker_state();
 
   task_tracker_state(const task_tracker_state&) = delete;
@@ -198,6 +199,26 @@ struct task_tracker_state {
   /// *otherwise* if that is not known.
   proto::Reply kept_output_or(const task_id& id, const proto::LogRequest& x,
                               proto::Reply otherwise) const;
+
+  // -- handlers: changes (task_tracker_changes.cpp) ---------------------------
+
+  caf::result<proto::Reply> on_change(proto::Request& x);
+
+  /// Answers the first requests, up to one that needs a command.
+  void propose_next_change();
+
+  /// @param reply The answer if the change was applied.
+  void on_changed(const task_id& id, const proto::Outcome& outcome,
+                  proto::Reply reply);
+
+  /// Makes the attempts of a task, or of its pieces, follow the tables.
+  /// @returns Whether one of them is being stopped.
+  bool follow_change(const task_id& id);
+
+  void follow_change(const attempt_key& key);
+
+  /// Tells a worker to save and stop an attempt, if that is due.
+  void order_restart(const attempt_key& key);
 
   // -- handlers: regenerations (task_tracker_regenerations.cpp) ---------------
 
@@ -331,6 +352,9 @@ struct task_tracker_state {
   void stop_attempt(const worker_key& where, const attempt_key& key,
                     proto::Reason why);
 
+  /// Adds what only the leader knows to an end that *node* reports.
+  void complete_end(const std::string& node, proto::FinishCommand::Item& x);
+
   /// Takes the ends that older incarnations of the node left to be reported.
   proto::FinishCommand take_last_words(proto::Hello& x);
 
@@ -389,9 +413,14 @@ struct task_tracker_state {
   void stop_cancelled(const task_id& id, const proto::CancelOutcome::Item& said,
                       proto::Reason why);
 
+  /// Makes *out* give rows to those of *ids* that are late pieces.
+  result<> name_late_pieces(const std::vector<task_id>& ids,
+                            proto::Command& out) const;
+
   /// Proposes a retry, and answers for each of its tasks.
   caf::result<proto::Reply> propose_retry(result<proto::RetryCommand> x,
-                                          const std::string& by);
+                                          const std::string& by,
+                                          const std::string& warning = {});
 
   /// Proposes *x* and answers with what *f* makes of the outcome, or with its
   /// error.
@@ -426,6 +455,8 @@ struct task_tracker_state {
   hello_order hellos;
 
   move_book moves;
+
+  change_queue changes;
 
   /// Date of the last entry before this leader, Unix time in milliseconds.
   int64_t inherited_date_ms = 0;

@@ -6,6 +6,7 @@
 #include "actors/replies.hpp"
 #include "actors/tasks/task_reads.hpp"
 #include "actors/tasks/task_tracker.hpp"
+#include "planning/runs/renewal_warnings.hpp"
 #include "planning/runs/run_retries.hpp"
 #include "runtime/dispatch/explain.hpp"
 #include "runtime/lease/lease_rules.hpp"
@@ -14,6 +15,7 @@
 #include "runtime/share/owner.hpp"
 #include "runtime/task/task_state.hpp"
 #include "storage/query/held_alerts.hpp"
+#include "storage/query/late_pieces.hpp"
 #include "storage/query/run_jobs.hpp"
 #include "storage/query/work_offers.hpp"
 #include "storage/rows/share_rows.hpp"
@@ -106,6 +108,8 @@ caf::result<proto::Reply> task_tracker_state::on_request(proto::Request& x) {
       return retry(x.retry(), owner_named_by(x.by()));
     case proto::Request::kRetryLatest:
       return retry(x.retry_latest(), owner_named_by(x.by()));
+    case proto::Request::kChange:
+      return on_change(x);
     case proto::Request::kHold:
       return hold(x.hold(), owner_named_by(x.by()));
     case proto::Request::kExplain:
@@ -232,6 +236,12 @@ caf::result<proto::Reply> task_tracker_state::change(proto::Command x,
   return promise;
 }
 
+result<> task_tracker_state::name_late_pieces(const std::vector<task_id>& ids,
+                                              proto::Command& out) const {
+  return store->read(
+    [&](const table_view& view, uint64_t) { add_late_pieces(view, ids, out); });
+}
+
 void task_tracker_state::stop_cancelled(const task_id& id,
                                         const proto::CancelOutcome::Item& said,
                                         proto::Reason why) {
@@ -262,6 +272,8 @@ task_tracker_state::cancel(const proto::CancelRequest& x,
   command.set_by(by);
   command.mutable_cancel()->set_now(x.now());
   add_refs(*command.mutable_cancel()->mutable_ids(), ids.value());
+  if (auto named = name_late_pieces(ids.value(), command); !named)
+    return refusal(named.error());
   return change(
     std::move(command),
     [this, ids = ids.value()](proto::Outcome& outcome, proto::Reply& reply) {
@@ -298,6 +310,8 @@ caf::result<proto::Reply> task_tracker_state::hold(const proto::HoldRequest& x,
   command.set_by(by);
   command.mutable_hold()->set_resume(x.resume());
   add_refs(*command.mutable_hold()->mutable_ids(), ids.value());
+  if (auto named = name_late_pieces(ids.value(), command); !named)
+    return refusal(named.error());
   return change(
     std::move(command),
     [this, ids = ids.value()](proto::Outcome& outcome, proto::Reply& reply) {
@@ -328,19 +342,26 @@ task_tracker_state::retry(const proto::RetryRequest& x, const std::string& by) {
 caf::result<proto::Reply>
 task_tracker_state::retry(const proto::RetryLatestRequest& x,
                           const std::string& by) {
-  if (auto known = expect_format(*store, scripts_format); !known)
+  if (auto known = expect_format(*store, x.keep_progress() ? changes_format
+                                                           : scripts_format);
+      !known)
     return refusal(known.error());
+  std::string warning;
   auto planned = store->read([&](const table_view& view, uint64_t) {
-    return plan_retry(view, x, options.max_payload_bytes);
+    auto out = plan_retry(view, x, options.max_payload_bytes);
+    if (out)
+      warning = warn_of_renewal(view, out.value());
+    return out;
   });
   if (!planned)
     return refusal(planned.error());
-  return propose_retry(std::move(planned.value()), by);
+  return propose_retry(std::move(planned.value()), by, warning);
 }
 
 caf::result<proto::Reply>
 task_tracker_state::propose_retry(result<proto::RetryCommand> x,
-                                  const std::string& by) {
+                                  const std::string& by,
+                                  const std::string& warning) {
   if (!x)
     return refusal(x.error());
   std::vector<task_id> ids;
@@ -350,25 +371,27 @@ task_tracker_state::propose_retry(result<proto::RetryCommand> x,
   proto::Command command;
   command.set_by(by);
   *command.mutable_retry() = std::move(x.value());
-  return change(
-    std::move(command),
-    [this, ids, keeps_specs](proto::Outcome& outcome, proto::Reply& reply) {
-      std::vector<ready_queue> ready;
-      auto& out = *reply.mutable_retry();
-      answer_items(ids, outcome.retry().items(), *out.mutable_items(),
-                   [&](const task_id& id, const auto& said, auto&) {
-                     if (!said.has_error())
-                       ready.push_back({id.product, said.task_class()});
-                   });
-      mark_ready(ready);
-      if (!keeps_specs)
-        return;
-      auto read = store->read(
-        [&](const table_view& view, uint64_t) { add_origins(view, out); });
-      if (!read)
-        log::error("{} cannot read the runs that were retried: {}",
-                   options.group, to_string(read.error()));
-    });
+  return change(std::move(command), [this, ids, keeps_specs,
+                                     warning](proto::Outcome& outcome,
+                                              proto::Reply& reply) {
+    std::vector<ready_queue> ready;
+    auto& out = *reply.mutable_retry();
+    answer_items(ids, outcome.retry().items(), *out.mutable_items(),
+                 [&](const task_id& id, const auto& said, auto& item) {
+                   if (said.has_error())
+                     return;
+                   ready.push_back({id.product, said.task_class()});
+                   item.set_warning(warning);
+                 });
+    mark_ready(ready);
+    if (!keeps_specs)
+      return;
+    auto read = store->read(
+      [&](const table_view& view, uint64_t) { add_origins(view, out); });
+    if (!read)
+      log::error("{} cannot read the runs that were retried: {}", options.group,
+                 to_string(read.error()));
+  });
 }
 
 } // namespace coppice

@@ -30,18 +30,21 @@ void drop_ended(const table_view& view, std::vector<task_id>& open) {
 
 task_tracker_state::~task_tracker_state() {
   refuse_waits();
+  for (auto& x : changes.requests)
+    x.promise.deliver(refusal(ec::deadline_exceeded,
+                              "the leader of " + options.group + " changes"));
 }
 
 caf::result<proto::Reply> task_tracker_state::get(proto::GetRequest& x) {
   if (x.wait_ms() == 0 || !leading
       || waits_for_ends.size() >= options.max_waits)
-    return get_reply(*store, x, live_amendment());
+    return get_reply(*store, x, live_amendment(), options.history.keep);
   auto open = parse_ids(x.ids());
   auto can_wait = open && store->read([&](const table_view& view, uint64_t) {
     drop_ended(view, open.value());
   });
   if (!can_wait || open.value().empty())
-    return get_reply(*store, x, live_amendment());
+    return get_reply(*store, x, live_amendment(), options.history.keep);
   // The barrier has passed: a later reply includes even more.
   auto promise = self->make_response_promise<proto::Reply>();
   self->delayed_send(
@@ -76,8 +79,8 @@ void task_tracker_state::review_waits() {
 
 void task_tracker_state::answer_wait(uint64_t number) {
   if (auto x = waits_for_ends.extract(number))
-    x.mapped().promise.deliver(
-      get_reply(*store, x.mapped().request, live_amendment()));
+    x.mapped().promise.deliver(get_reply(
+      *store, x.mapped().request, live_amendment(), options.history.keep));
 }
 
 void task_tracker_state::refuse_waits() {

@@ -10,6 +10,7 @@
 #include "runtime/lease/lease_rules.hpp"
 #include "runtime/lease/reconcile.hpp"
 #include "runtime/os/log.hpp"
+#include "runtime/task/retry_policy.hpp"
 #include "runtime/text/duration.hpp"
 #include "storage/query/task_query.hpp"
 #include "storage/rows/task_tables.hpp"
@@ -207,8 +208,7 @@ proto::FinishCommand task_tracker_state::take_last_words(proto::Hello& x) {
   ended.mutable_items()->Swap(x.mutable_finishes());
   worker_key who{x.node(), x.incarnation()};
   for (auto& item : *ended.mutable_items()) {
-    item.set_reporter(x.node());
-    item.set_node_wait_ms(node_wait_ms(item)); // Until its offers are decided.
+    complete_end(x.node(), item); // Tasks wait until its offers are decided.
     // Keeps it from being given up. If this end is lost, the node reports it
     // again.
     auto key = to_attempt_key(item.id(), item.attempt());
@@ -246,8 +246,11 @@ void task_tracker_state::reconcile(const proto::Hello& x,
   // The node has only missed the acknowledgement; that is not counted.
   std::set<attempt_key> reported;
   auto read = store->read([&](const table_view& view, uint64_t) {
-    for (auto& lease : get_leases_of(view, x.node()))
+    for (auto& lease : get_leases_of(view, x.node())) {
       leased[{lease.task, lease.attempt}] = lease.cancel_requested;
+      if (lease.must_restart)
+        changes.restarts.insert({lease.task, lease.attempt});
+    }
     for (auto& key : held)
       if (leased.contains(key))
         add_saved(view, key, out);
@@ -305,6 +308,8 @@ caf::result<proto::ReportAck> task_tracker_state::on_report(proto::Report& x) {
     book.started(key, report.started_ms(), now);
     book.transfers(key, report.transfer(), now);
     book.details(key, report);
+    if (!changes.restarts.empty())
+      order_restart(key);
     if (report.has_progress())
       book.progress(key, std::move(*report.mutable_progress()), now);
   }
@@ -312,10 +317,8 @@ caf::result<proto::ReportAck> task_tracker_state::on_report(proto::Report& x) {
     return renew(std::move(ack));
   proto::FinishCommand ended;
   ended.mutable_items()->Swap(x.mutable_finishes());
-  for (auto& item : *ended.mutable_items()) {
-    item.set_reporter(x.node());
-    item.set_node_wait_ms(node_wait_ms(item));
-  }
+  for (auto& item : *ended.mutable_items())
+    complete_end(x.node(), item);
   auto promise = self->make_response_promise<proto::ReportAck>();
   propose_ends(std::move(ended),
                [ack, promise](proto::Outcome& outcome) mutable {
@@ -324,6 +327,22 @@ caf::result<proto::ReportAck> task_tracker_state::on_report(proto::Report& x) {
                  promise.deliver(std::move(ack));
                });
   return promise;
+}
+
+void task_tracker_state::complete_end(const std::string& node,
+                                      proto::FinishCommand::Item& x) {
+  x.set_reporter(node);
+  if (x.outcome() == proto::SUCCEEDED)
+    return;
+  x.set_node_wait_ms(node_wait_ms(x));
+  auto may_be_node = evidence_of(x) == node_evidence::bad && !x.out_of_memory()
+                     && !client_of(node) && workers.size() > 1;
+  x.set_avoid_ms(may_be_node ? max_node_rule_wait.count() : 0);
+  // The worker knows the limits only as they were at the start.
+  if (auto* held = book.find(to_attempt_key(x.id(), x.attempt()));
+      held
+      && (x.reason() == proto::TOTAL_TIMEOUT || x.reason() == proto::STALLED))
+    x.mutable_error()->set_message(describe_timeout(x.reason(), held->limits));
 }
 
 void task_tracker_state::add_orders(const std::string& node,

@@ -6,10 +6,15 @@
 #include "proto/task.pb.h"
 
 #include <string>
+#include <string_view>
 
 // The one sentence that says why work failed.
 
 namespace coppice {
+
+/// Ends the error message of a command whose files have filled its disk.
+inline constexpr std::string_view filled_disk_hint
+  = "; it has filled the disk of its node";
 
 /// Returns what ended an attempt: "exit 1", or the message of its error.
 std::string describe_failure(const proto::Attempt& x);

@@ -128,6 +128,7 @@ node_evidence evidence_of(const item_type& x) {
   auto by_itself = x.reason() == proto::REASON_UNSPECIFIED
                    || x.reason() == proto::ATTEMPT_FAILED;
   return x.outcome() == proto::FAILED && by_itself && x.started()
+             && !x.is_disk_full()
            ? node_evidence::bad
            : node_evidence::nothing;
 }

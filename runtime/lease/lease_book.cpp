@@ -54,13 +54,8 @@ void lease_book::grant(const attempt_key& key, const worker_key& worker,
   auto at = to_book(now);
   auto& x = entries_[key];
   join(key, x, worker, at);
-  x.facts.limits = limits;
-  auto& is_patient = x.facts.limits.is_patient;
-  is_patient = is_patient && limits_.patience > limits_.lease;
-  x.facts.patience
-    = is_patient ? limits_.patience : std::max(limits_.lease, limits.no_answer);
+  set_clocks(x, limits, total_left, at);
   x.changed = at;
-  x.total = limits.total.count() > 0 ? at + bounded(total_left) : never;
   x.wake = next_deadline(x).at;
   wakes_.emplace(x.wake, key);
 }
@@ -70,6 +65,22 @@ void lease_book::adopt(const attempt_key& key, const worker_key& worker,
                        std::chrono::milliseconds total_left, time_point now) {
   grant(key, worker, limits, total_left, now);
   entries_.at(key).facts.adopted = true;
+}
+
+void lease_book::change_limits(const attempt_key& key, clocks limits,
+                               std::chrono::milliseconds total_left,
+                               time_point now) {
+  auto i = entries_.find(key);
+  if (i == entries_.end() || i->second.facts.stopping || i->second.facts.ended)
+    return;
+  auto& x = i->second;
+  auto at = to_book(now);
+  // The worker goes by the spec that the attempt began with.
+  limits.stop = x.facts.limits.stop;
+  if (limits.stall != x.facts.limits.stall)
+    x.changed = at;
+  set_clocks(x, limits, total_left, at);
+  schedule(key, x);
 }
 
 bool lease_book::hand_over(const attempt_key& key, const worker_key& to,
@@ -333,6 +344,17 @@ lease_book::book_time lease_book::to_book(time_point now) const {
   // Bounded: the rest of a long gap is the observer's own delay.
   auto passed = std::min<nanoseconds>(now - *ticked_, 2 * limits_.tick);
   return now_ + passed;
+}
+
+void lease_book::set_clocks(entry& x, const clocks& limits,
+                            std::chrono::milliseconds total_left,
+                            book_time at) const {
+  x.facts.limits = limits;
+  auto& is_patient = x.facts.limits.is_patient;
+  is_patient = is_patient && limits_.patience > limits_.lease;
+  x.facts.patience
+    = is_patient ? limits_.patience : std::max(limits_.lease, limits.no_answer);
+  x.total = limits.total.count() > 0 ? at + bounded(total_left) : never;
 }
 
 lease_book::book_time lease_book::silent_since(const entry& x) {

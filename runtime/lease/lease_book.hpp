@@ -116,6 +116,11 @@ public:
              const clocks& limits, std::chrono::milliseconds total_left,
              time_point now);
 
+  /// Replaces the clocks of an attempt, unless it is being stopped. A stall
+  /// clock that changes starts over. Unknown keys are ignored.
+  void change_limits(const attempt_key& key, clocks limits,
+                     std::chrono::milliseconds total_left, time_point now);
+
   /// Moves a running attempt to a later incarnation of its node. Its silence
   /// starts anew, and its other clocks go on.
   /// @returns False if it is not watched, has ended, or is not with *to* or an
@@ -253,6 +258,9 @@ private:
             book_time at);
 
   void leave(const attempt_key& key, entry& x);
+
+  void set_clocks(entry& x, const clocks& limits,
+                  std::chrono::milliseconds total_left, book_time at) const;
 
   static book_time silent_since(const entry& x);
 

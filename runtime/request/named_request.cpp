@@ -34,6 +34,8 @@ std::string& task_field(proto::Request& x, int place) {
       return *x.mutable_hold()->mutable_ids(place);
     case proto::Request::kRetryLatest:
       return *x.mutable_retry_latest()->mutable_id();
+    case proto::Request::kChange:
+      return *x.mutable_change()->mutable_id();
     case proto::Request::kExplain:
       return *x.mutable_explain()->mutable_id();
     case proto::Request::kFolder:

@@ -44,6 +44,8 @@ request_effect effect_of(const proto::Request& x) {
     return request_effect::confirmed;
   if (x.part().inspect() || x.part().has_trace())
     return request_effect::none;
+  if (x.change().retry())
+    return request_effect::once;
   // A second move may lead to a third place.
   if (x.service().has_move())
     return request_effect::once;
@@ -119,7 +121,7 @@ bool was_untouched(const proto::Request& x, const error& why) {
   // A leader that is deposed in the middle of these says `deadline_exceeded`.
   return why.code == ec::not_leader
          && (rule_of(x.kind_case()).effect == request_effect::once
-             || x.service().has_move());
+             || x.service().has_move() || x.change().retry());
 }
 
 proto::Request at_node(proto::Request x, const std::string& node) {

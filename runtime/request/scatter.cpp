@@ -146,6 +146,12 @@ std::vector<std::string> ids_of(const proto::Request& x) {
       return strings(x.hold().ids());
     case proto::Request::kRetryLatest:
       return {x.retry_latest().id()};
+    case proto::Request::kChange:
+      return {x.change().id()};
+    case proto::Request::kCheckChange:
+      return {x.check_change().id()};
+    case proto::Request::kCheckpoint:
+      return {x.checkpoint().id()};
     case proto::Request::kExplain:
       return {x.explain().id()};
     case proto::Request::kLog:

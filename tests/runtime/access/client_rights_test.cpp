@@ -49,10 +49,13 @@ CAF_TEST(each role may send these requests and no others) {
               "renew",    "read_files",  "outputs",       "task_regenerations",
               "usage",    "sign_in"});
   CAF_CHECK(allowed_to(proto::VIEWER) == may);
-  may.insert({"submit", "cancel", "retry", "retry_latest", "hold",
-              "lease_tasks", "client_lease", "release", "drain", "service",
-              "regenerate", "change_flows", "fire", "emit", "start_flow",
-              "store_files", "folder", "regenerate_task", "remove_outputs"});
+  may.insert({"submit",         "cancel",     "retry",
+              "retry_latest",   "hold",       "lease_tasks",
+              "client_lease",   "release",    "drain",
+              "service",        "regenerate", "change_flows",
+              "fire",           "emit",       "start_flow",
+              "store_files",    "folder",     "regenerate_task",
+              "remove_outputs", "change",     "checkpoint"});
   CAF_CHECK(allowed_to(proto::OPERATOR) == may);
   may.insert({"forget_node", "manager", "backup", "bind", "tokens", "token",
               "part", "stop_node", "stop", "invite", "trust", "limits"});
