@@ -118,8 +118,8 @@ void executor_state::perform(worker_actions::release_attempts& x) {
   if (!x.launch_ids.empty())
     options.forget(std::move(x.launch_ids));
   if (!x.succeeded.empty() || !x.others.empty())
-    self->send(files,
-               release_folders{std::move(x.succeeded), std::move(x.others)});
+    self->send(files, release_folders{std::move(x.succeeded),
+                                      std::move(x.others), std::move(x.specs)});
 }
 
 run_control* executor_state::control_of(const attempt_key& key) {

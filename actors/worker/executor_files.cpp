@@ -10,10 +10,12 @@
 #include "files/copies/work_disk.hpp"
 #include "files/environments/environment_shelf.hpp"
 #include "files/folder_reader.hpp"
+#include "files/unnamed_files.hpp"
 #include "runtime/error.hpp"
 #include "runtime/os/folder_walk.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/os/output_guard.hpp"
+#include "runtime/spec/task_files.hpp"
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -200,8 +202,9 @@ proto::Reply executor_files_state::read(const read_attempt_folder& x) const {
     return refusal(ec::not_found,
                    "the node has no folder of attempt "
                      + std::to_string(x.key.attempt)
-                     + ": it has succeeded, has written nothing there, or is "
-                       "beyond worker.folders_keep or worker.folders_max");
+                     + ": it has written nothing but outputs, has succeeded "
+                       "more than a day ago, or is beyond worker.folders_keep "
+                       "or worker.folders_max");
   auto found = read_folder(folder, x.what);
   if (!found)
     return refusal(found.error());
@@ -212,23 +215,38 @@ proto::Reply executor_files_state::read(const read_attempt_folder& x) const {
 }
 
 void executor_files_state::release(const release_folders& xs) {
-  for (auto* keys : {&xs.succeeded, &xs.others})
-    for (auto& key : *keys) {
-      // Its output ages from now on, no matter when the attempt last wrote.
-      set_changed(paths.log_file(key), wall_clock_ms());
-      auto folder = follow_takeover(paths.folder(key));
-      if (folder != paths.folder(key))
-        ::unlink(paths.folder(key).c_str());
-      if (paths.room)
-        paths.room->spares.take_back(folder / work_entry,
-                                     keys == &xs.succeeded);
-      if (::rmdir(folder.c_str()) == 0) // Most are empty.
-        continue;
-      if (keys == &xs.succeeded)
-        remove_folder(folder);
-      else
-        kept->add(key, folder);
-    }
+  for (auto& key : xs.succeeded) {
+    auto spec = xs.specs.find(key);
+    release(key, true, spec == xs.specs.end() ? nullptr : spec->second.get());
+  }
+  for (auto& key : xs.others)
+    release(key, false, nullptr);
+}
+
+void executor_files_state::release(const attempt_key& key, bool has_succeeded,
+                                   const proto::TaskSpec* spec) {
+  // Its output ages from now on, no matter when the attempt last wrote.
+  set_changed(paths.log_file(key), wall_clock_ms());
+  auto folder = follow_takeover(paths.folder(key));
+  if (folder != paths.folder(key))
+    ::unlink(paths.folder(key).c_str());
+  auto is_removed = ::rmdir(folder.c_str()) == 0; // Most are empty.
+  auto has_unnamed_files
+    = spec && !is_removed
+      && !find_unnamed_files(
+            has_files(spec->exec()) ? folder / work_entry : folder,
+            spec->exec().files(), paths.room ? paths.room->cache() : nullptr, 1)
+            .empty();
+  auto is_kept = !has_succeeded || has_unnamed_files;
+  if (paths.room)
+    paths.room->spares.take_back(folder / work_entry, !is_kept);
+  if (is_removed || ::rmdir(folder.c_str()) == 0)
+    return;
+  if (!is_kept)
+    return remove_folder(folder);
+  if (has_succeeded)
+    mark_as_succeeded(folder);
+  kept->add(key, folder);
 }
 
 void executor_files_state::prune(folder_bounds bounds) {

@@ -43,7 +43,7 @@ struct attempt_paths {
   /// Returns the folder of an attempt until its end is acknowledged.
   std::filesystem::path folder(const attempt_key& x) const;
 
-  /// Returns where the folders of those that did not succeed go then.
+  /// Returns where the folders that are kept go then.
   std::filesystem::path shelf() const {
     return work() / "kept";
   }
@@ -92,6 +92,9 @@ struct release_folders {
   std::vector<attempt_key> succeeded;
   /// These are kept.
   std::vector<attempt_key> others;
+
+  /// These successes are kept, too, if they have files that are not outputs.
+  std::map<attempt_key, std::shared_ptr<const proto::TaskSpec>> specs{};
 };
 
 /// Removes kept folders that are beyond the bounds.
@@ -139,6 +142,10 @@ struct executor_files_state {
   proto::Reply read(const read_attempt_folder& x) const;
 
   void release(const release_folders& xs);
+
+  /// @param spec Null unless the folder of a success may be kept.
+  void release(const attempt_key& key, bool has_succeeded,
+               const proto::TaskSpec* spec);
 
   void prune(folder_bounds bounds);
 

@@ -91,7 +91,11 @@ retire_attempt_folders(const attempt_paths& paths,
     if (key && running.contains(*key))
       continue;
     ended.insert(from.filename());
-    if (key && !succeeded.contains(*key) && !is_symlink(from, err)
+    auto is_kept = key && !is_symlink(from, err);
+    // It may have files that are not outputs.
+    if (is_kept && succeeded.contains(*key))
+      mark_as_succeeded(from);
+    if (is_kept
         && shelve_folder(from, paths.shelf() / attempt_folder_name(*key)))
       continue;
     fs::create_directories(to, err);

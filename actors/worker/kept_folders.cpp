@@ -4,6 +4,7 @@
 #include "actors/worker/kept_folders.hpp"
 
 #include "actors/worker/folder_record.hpp"
+#include "actors/worker/kinds/small_file.hpp"
 #include "files/attempt_files.hpp"
 #include "files/folder_reader.hpp"
 #include "runtime/lease/lease_rules.hpp"
@@ -24,6 +25,12 @@ namespace coppice {
 
 namespace fs = std::filesystem;
 
+namespace {
+
+constexpr auto succeeded_entry = ".coppice-succeeded";
+
+} // namespace
+
 std::string attempt_folder_name(const attempt_key& x) {
   return to_lease_id(x);
 }
@@ -40,6 +47,14 @@ bool shelve_folder(const fs::path& folder, const fs::path& place) {
   ::utimensat(AT_FDCWD, folder.c_str(), nullptr, AT_SYMLINK_NOFOLLOW);
   fs::rename(folder, place, err);
   return !err;
+}
+
+void mark_as_succeeded(const fs::path& folder) {
+  remove_record(folder);
+  std::error_code ignored;
+  fs::remove(folder / unstored_entry, ignored);
+  // Without the mark, it is only kept for longer.
+  std::ignore = write_small_file(folder / succeeded_entry, "");
 }
 
 kept_folders::kept_folders(fs::path shelf) : shelf_(std::move(shelf)) {
@@ -90,6 +105,7 @@ void kept_folders::enter(const attempt_key& key) {
     auto name = path.filename().string();
     out.bytes += static_cast<uint64_t>(facts.st_blocks) * 512;
     out.has_outputs |= depth == 0 && name == unstored_entry;
+    out.has_succeeded |= depth == 0 && name == succeeded_entry;
     has_work
       |= !S_ISDIR(facts.st_mode)
          && (depth > 0 || (!is_nodes_own(name) && name != checkpoint_entry));

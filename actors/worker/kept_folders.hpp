@@ -23,7 +23,11 @@ std::optional<attempt_key> parse_folder_name(const std::string& name);
 bool shelve_folder(const std::filesystem::path& folder,
                    const std::filesystem::path& place);
 
-/// The folders of attempts that did not succeed. Blocks on the disk.
+/// Marks the folder of a success, which no later attempt needs.
+void mark_as_succeeded(const std::filesystem::path& folder);
+
+/// The folders of attempts that did not succeed, or that have left files which
+/// are not outputs. Blocks on the disk.
 class kept_folders {
 public:
   /// Continues with those that are in *shelf*.

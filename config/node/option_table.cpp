@@ -389,8 +389,9 @@ void add_worker(std::vector<option>& xs) {
     {1s, 24h * 3650}, [](auto& x) -> auto& { return x.worker.folders_keep; }));
   xs.push_back(size(
     {"worker.folders_max",
-     "Maximum size of these folders, except for the latest and those with "
-     "outputs that are not stored. 0B keeps only those with such outputs."},
+     "Maximum size of these folders and those of successes, except for the "
+     "latest failure and those with outputs that are not stored. 0B keeps only "
+     "those with such outputs."},
     {0, 1024 * TiB},
     [](auto& x) -> auto& { return x.worker.folders_max_bytes; }));
   xs.push_back(duration(

@@ -45,6 +45,10 @@ public:
     return cache_->recent;
   }
 
+  chunk_cache* cache() const {
+    return cache_.get();
+  }
+
   spare_inputs spares;
 
 private:

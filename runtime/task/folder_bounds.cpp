@@ -12,6 +12,8 @@ namespace coppice {
 
 namespace {
 
+constexpr std::chrono::milliseconds keep_successes = std::chrono::hours{24};
+
 /// Returns the free space that running commands should have.
 uint64_t working_room(const folder_bounds& bounds, const disk_room& disk) {
   return std::max(bounds.reserve_bytes,
@@ -19,7 +21,7 @@ uint64_t working_room(const folder_bounds& bounds, const disk_room& disk) {
 }
 
 /// The order in which folders go.
-enum class worth { superseded, latest, with_outputs };
+enum class worth { succeeded, superseded, latest, with_outputs };
 
 std::vector<std::pair<worth, kept_folder>>
 by_worth(std::vector<kept_folder> xs) {
@@ -33,7 +35,7 @@ by_worth(std::vector<kept_folder> xs) {
       = seen.insert(x.key.task).second ? worth::latest : worth::superseded;
     if (x.has_outputs && seen_with_outputs.insert(x.key.task).second)
       rank = worth::with_outputs;
-    out.emplace_back(rank, x);
+    out.emplace_back(x.has_succeeded ? worth::succeeded : rank, x);
   }
   std::ranges::sort(out, {}, [](auto& x) {
     return std::tuple{x.first, x.second.ended_ms, x.second.key};
@@ -55,7 +57,9 @@ std::vector<attempt_key> folders_to_remove(std::vector<kept_folder> xs,
     return must_go;
   };
   std::erase_if(xs, [&](auto& x) {
-    return remove_if(x, now_ms - x.ended_ms > bounds.keep.count());
+    auto keep
+      = x.has_succeeded ? std::min(bounds.keep, keep_successes) : bounds.keep;
+    return remove_if(x, now_ms - x.ended_ms > keep.count());
   });
   constexpr int64_t unsaved_work_ms = 3'600'000;
   for (auto& x : xs)
@@ -75,10 +79,11 @@ std::vector<attempt_key> folders_to_remove(std::vector<kept_folder> xs,
       disk.free_bytes + bytes >= asked)
     room = std::max(room, asked);
   for (auto& [rank, x] : all) {
-    auto lacks_room = rank == worth::with_outputs
-                        ? disk.free_bytes < bounds.reserve_bytes
-                        : disk.free_bytes < room || bounds.max_bytes == 0
-                            || (bytes > bounds.max_bytes && plain > 1);
+    auto lacks_room
+      = rank == worth::with_outputs
+          ? disk.free_bytes < bounds.reserve_bytes
+          : disk.free_bytes < room || bounds.max_bytes == 0
+              || (bytes > bounds.max_bytes && (plain > 1 || x.has_succeeded));
     if (!remove_if(x, lacks_room || count > bounds.max_count))
       break;
     --count;

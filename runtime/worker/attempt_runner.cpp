@@ -270,6 +270,8 @@ proto::AttemptNote attempt_runner::note_of(const worker_attempt& x) const {
   spec.set_kind(x.spec->kind());
   spec.set_weight(x.booked.size.slots);
   *spec.mutable_timeouts() = x.spec->timeouts();
+  if (auto n = x.spec->retry().attempts(); n > 0)
+    spec.mutable_retry()->set_attempts(n);
   spec.mutable_exec()->set_folder(x.spec->exec().folder());
   if (auto& exec = x.spec->exec(); exec.has_limits())
     *spec.mutable_exec()->mutable_limits() = exec.limits();

@@ -202,6 +202,9 @@ private:
     /// 0 unless the launcher keeps its command.
     uint64_t launch_id = 0;
     bool has_succeeded = false;
+
+    /// Set if its folder may be kept although it has succeeded.
+    std::shared_ptr<const proto::TaskSpec> spec{};
   };
 
   // -- starting attempts ------------------------------------------------------

@@ -8,6 +8,7 @@
 #include "runtime/spec/task_files.hpp"
 #include "runtime/task/retry_policy.hpp"
 #include "runtime/worker/attempt_runner.hpp"
+#include "runtime/worker/folder_rules.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -217,8 +218,11 @@ void attempt_runner::report_end(worker_step& step, const worker_attempt& x,
   }
   if (x.stop_reason() == proto::TASK_REGENERATED && x.regeneration)
     *end.mutable_regeneration() = *x.regeneration;
-  if (auto left = remains_.find(x.key); left != remains_.end())
+  if (auto left = remains_.find(x.key); left != remains_.end()) {
     left->second.has_succeeded = end.outcome() == proto::SUCCEEDED;
+    if (may_keep_folder(*x.spec, step.now - x.got_slot_at))
+      left->second.spec = x.spec;
+  }
   auto is_returned = is_move(x.stop_reason()) && x.is_waiting_to_run();
   auto has_run
     = x.was_started() && !is_returned && end.reason() != proto::REFUSED_BY_NODE;
@@ -280,6 +284,8 @@ void attempt_runner::release(worker_step& step,
       continue;
     auto& x = found.mapped();
     (x.has_succeeded ? out.succeeded : out.others).push_back(key);
+    if (x.has_succeeded && x.spec)
+      out.specs.emplace(key, std::move(x.spec));
     if (x.launch_id != 0)
       out.launch_ids.push_back(x.launch_id);
   }

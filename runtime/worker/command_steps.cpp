@@ -31,9 +31,11 @@ command_steps::command_steps(const worker_actions::start_run& start,
     origin_ = origin_of_adopted(*start.note);
   else if (!start.is_exclusive && has_files(spec_->exec()))
     origin_.record.set_work_id(work_id_of(*spec_));
-  if (!start.checkpoints.empty())
-    *origin_.record.mutable_missing_outputs()
-      = outputs_missing_in(start.checkpoints[0].info(), spec_->exec().files());
+  if (start.checkpoints.empty())
+    return;
+  origin_.record.set_has_resumed(true);
+  *origin_.record.mutable_missing_outputs()
+    = outputs_missing_in(start.checkpoints[0].info(), spec_->exec().files());
 }
 
 void command_steps::enter(command_phase next) {

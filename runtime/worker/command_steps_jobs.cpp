@@ -118,11 +118,12 @@ void command_steps::on_inputs_fetched(command_step& step, spec_ptr spec,
 void command_steps::on_outputs_stored(command_step& step,
                                       std::optional<attempt_end> failure) {
   end_transfer(step);
-  // The outputs stay useful if only a stop or a limit of the store was in the
-  // way.
+  // The files stay useful if only a stop, a limit of the store or the name of
+  // an output was in the way.
   if (!failure && !is_stopped() && has_unsaved_work())
     step.emit(run_left_folder{folder_ = folder_use::none});
-  else if (failure && !is_stopped() && !failure->is_final())
+  else if (failure && !is_stopped() && !failure->is_final()
+           && !failure->has_unsaved_work())
     leave_folder(step, folder_use::none);
   if (failure && is_stopped()) {
     end_ = stopped(stop_, {});

@@ -3,6 +3,7 @@
 
 #include "runtime/worker/folder_rules.hpp"
 
+#include "runtime/spec/option_fields.hpp"
 #include "runtime/stable_hash.hpp"
 #include "runtime/text/spelling.hpp"
 
@@ -13,10 +14,12 @@
 
 namespace coppice {
 
-uint64_t work_id_of(proto::TaskSpec spec) {
-  // These grow from one attempt to the next.
-  spec.mutable_exec()->clear_limits();
-  spec.mutable_exec()->clear_resources();
+namespace {
+
+/// A disk with less free space counts as full.
+constexpr uint64_t min_free_bytes = uint64_t{1} << 20;
+
+uint64_t hash_command(const proto::TaskSpec& spec) {
   auto bytes = spec.idempotency_key();
   {
     google::protobuf::io::StringOutputStream to_bytes{&bytes};
@@ -25,6 +28,21 @@ uint64_t work_id_of(proto::TaskSpec spec) {
     spec.exec().SerializeToCodedStream(&out);
   }
   return stable_hash(bytes) | 1;
+}
+
+} // namespace
+
+uint64_t work_id_of(proto::TaskSpec spec) {
+  keep_only_work(spec);
+  // The inputs were chosen with them already.
+  spec.mutable_exec()->mutable_files()->clear_excludes();
+  return hash_command(spec);
+}
+
+uint64_t older_work_id_of(proto::TaskSpec spec) {
+  spec.mutable_exec()->clear_limits();
+  spec.mutable_exec()->clear_resources();
+  return hash_command(spec);
 }
 
 bool is_intact(const proto::FolderRecord& x, std::string_view boot_id) {
@@ -54,6 +72,49 @@ void warn_of_missing_outputs(const proto::FolderRecord& x,
     + "its outputs may be incomplete: it resumed from a checkpoint without "
       "what earlier attempts had written to "
     + names);
+}
+
+bool may_keep_folder(const proto::TaskSpec& spec,
+                     std::chrono::nanoseconds ran) {
+  auto& env = spec.exec().env();
+  auto is_one_of_many
+    = env.contains("COPPICE_PIECE") || env.contains("COPPICE_CALLS");
+  return spec.has_exec() && spec.exec().folder().empty()
+         && (!is_one_of_many || ran >= std::chrono::seconds{10});
+}
+
+bool is_of_use(const proto::FolderRecord& x, const proto::TaskFiles& files) {
+  return !x.lacks_outputs()
+         || !std::ranges::equal(x.outputs(), files.outputs());
+}
+
+void follow_outputs(const proto::TaskFiles& files, proto::FolderRecord& x) {
+  proto::FolderRecord added;
+  for (auto& pattern : files.outputs())
+    if (x.has_resumed() && std::ranges::count(x.outputs(), pattern) == 0)
+      added.add_missing_outputs(pattern);
+  if (x.has_success())
+    warn_of_missing_outputs(added, *x.mutable_success());
+  auto& missing = *x.mutable_missing_outputs();
+  missing.erase(
+    std::remove_if(missing.begin(), missing.end(),
+                   [&](auto& pattern) {
+                     return std::ranges::count(files.outputs(), pattern) == 0;
+                   }),
+    missing.end());
+  missing.MergeFrom(added.missing_outputs());
+  *x.mutable_outputs() = files.outputs();
+  x.clear_lacks_outputs();
+}
+
+bool is_disk_full(const disk_usage& x) {
+  return x.free_bytes < min_free_bytes || !x.has_free_inodes;
+}
+
+bool has_filled_disk(const disk_usage& x, uint64_t own_bytes,
+                     uint64_t free_at_start) {
+  // On a disk that was nearly full, any command would write the last bytes.
+  return 2 * own_bytes > std::max(free_at_start, x.size_bytes / 100);
 }
 
 command_origin origin_of_adopted(const proto::AttemptNote& x) {

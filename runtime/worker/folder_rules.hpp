@@ -17,6 +17,9 @@ namespace coppice {
 /// Returns `FolderRecord::work_id` for a task; never 0.
 uint64_t work_id_of(proto::TaskSpec spec);
 
+/// Returns the id in the folders that version 0.7 has left.
+uint64_t older_work_id_of(proto::TaskSpec spec);
+
 /// Returns whether the files of a folder are as its command left them. After a
 /// power cut, files that were not synced may be empty.
 /// @param boot_id That of this machine; empty if it is not known.
@@ -30,6 +33,30 @@ outputs_missing_in(const proto::CheckpointInfo& x,
 /// Adds a warning to a success if outputs of earlier attempts are missing.
 void warn_of_missing_outputs(const proto::FolderRecord& x,
                              proto::FinishCommand::Item& end);
+
+/// Returns whether the folder of a command that has succeeded is kept if it has
+/// files that are not outputs.
+bool may_keep_folder(const proto::TaskSpec& spec, std::chrono::nanoseconds ran);
+
+/// Returns whether a folder can serve an attempt with these files. With the
+/// same outputs, a command that has missed one must run again.
+bool is_of_use(const proto::FolderRecord& x, const proto::TaskFiles& files);
+
+/// Updates the record of a folder that an attempt with these files takes over.
+/// An output that is new lacks what was written before a resume.
+void follow_outputs(const proto::TaskFiles& files, proto::FolderRecord& x);
+
+struct disk_usage {
+  uint64_t size_bytes = 0;
+  uint64_t free_bytes = 0;
+  bool has_free_inodes = true;
+};
+
+bool is_disk_full(const disk_usage& x);
+
+/// Returns whether the files of an attempt are why its disk is full.
+bool has_filled_disk(const disk_usage& x, uint64_t own_bytes,
+                     uint64_t free_at_start);
 
 command_origin origin_of_adopted(const proto::AttemptNote& x);
 

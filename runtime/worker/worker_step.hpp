@@ -13,6 +13,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -88,6 +89,9 @@ struct release_attempts {
   std::vector<attempt_key> succeeded;
   std::vector<attempt_key> others;
   std::vector<uint64_t> launch_ids;
+
+  /// Of those that have succeeded, and whose folders may be kept.
+  std::map<attempt_key, std::shared_ptr<const proto::TaskSpec>> specs{};
 };
 
 // -- requests to the manager --------------------------------------------------

@@ -114,6 +114,9 @@ struct transfer_done {
   /// After a copy of its restart files.
   std::optional<proto::CheckpointInfo> info{};
   bool omits_outputs = false;
+
+  /// If an output is missing: other files that the command has written.
+  std::vector<std::string> unnamed_files{};
   /// Before its inputs, if it has one.
   std::filesystem::path environment{};
   /// Whether *failure* is that of its environment.
@@ -190,6 +193,9 @@ struct exec_attempt {
   caf::actor_clock::time_point look_at;
   /// Number of OOM kills on this machine before it started.
   uint64_t oom_kills = 0;
+  /// Free space on its disk before it started; 0 if it was adopted.
+  uint64_t free_bytes_at_start = 0;
+
   /// Has no pid until it has started. Its peak is kept up to date.
   proto::CommandStarted process;
   /// None of its processes is left that could still use its files.
@@ -348,6 +354,10 @@ struct exec_host_state {
   /// Ends an attempt that has not started. If the disk is to blame, the node
   /// refuses it instead, and takes no more until the disk works again.
   void fail_start(exec_attempt& x, proto::FinishCommand::Item end);
+
+  /// Marks the end of a command that has failed while others had filled its
+  /// disk. The node then takes no more until the disk has space again.
+  void check_disk_space(const exec_attempt& x, proto::FinishCommand::Item& end);
 
   /// Tries to write in `suspect_folder`, which it clears on success.
   result<> probe_disk();

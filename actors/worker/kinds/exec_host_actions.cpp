@@ -6,12 +6,15 @@
 #include "actors/worker/folder_record.hpp"
 #include "actors/worker/kinds/exec_host.hpp"
 #include "actors/worker/kinds/small_file.hpp"
+#include "files/changed_inputs.hpp"
 #include "files/copies/work_disk.hpp"
 #include "runtime/lease/attempt_end.hpp"
+#include "runtime/os/folder_walk.hpp"
 #include "runtime/os/own_thread.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/spec/task_resources.hpp"
 #include "runtime/text/duration.hpp"
+#include "runtime/worker/folder_rules.hpp"
 
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
@@ -38,6 +41,11 @@ void describe_checkpoint(const exec_attempt& x, run_checkpoint& out) {
   for (auto& pattern : x.checkpoint_info.outputs())
     if (std::ranges::count(x.steps.record().missing_outputs(), pattern) == 0)
       info.add_outputs(pattern);
+  if (auto& exec = x.start.spec->exec(); resumes(exec)) {
+    *info.mutable_resume() = exec.files().resume();
+    for (auto& tree : copied_trees(exec.files()))
+      info.add_inputs(std::move(tree));
+  }
 }
 
 } // namespace
@@ -73,6 +81,7 @@ void exec_host_state::perform(exec_attempt& x, command_actions::launch&) {
                   + format_duration(asked)
                   + "; raise keeper.stop_timeout, or drain the node first");
   x.oom_kills = count_oom_kills_within(std::chrono::seconds{1});
+  x.free_bytes_at_start = free_bytes_in(x.start.folder);
   command.value().set_id(x.start.launch_id);
   if (auto note = std::exchange(x.start.note, std::nullopt)) {
     note->set_oom_kills(x.oom_kills);
@@ -201,6 +210,8 @@ void exec_host_state::clean_up(exec_attempt& x,
     say(x, run_wrote{x.output.read()});
   else if (x.start.tells_all_output)
     *end.mutable_output() = x.output.read();
+  if (!x.steps.is_stopped() && end.reason() == proto::ATTEMPT_FAILED)
+    check_disk_space(x, end);
   *options.used_bytes -= x.used_bytes;
   if (x.resume)
     show_trouble(x);
@@ -212,9 +223,12 @@ void exec_host_state::clean_up(exec_attempt& x,
   else if (x.start.previous > 0)
     options.room->recent()->remove(unsaved_work_id(id));
   // Until its end is durable, the next incarnation would store the outputs
-  // again.
+  // again. EXECUTOR_FILES decides whether a folder is kept.
   auto& exec = x.start.spec->exec();
-  if (has_files(exec) && (!is_success || exec.files().outputs().empty()))
+  const std::chrono::milliseconds ran{step.wall_ms - x.process.at_ms()};
+  auto is_needed
+    = !exec.files().outputs().empty() || may_keep_folder(*x.start.spec, ran);
+  if (has_files(exec) && (!is_success || !is_needed))
     options.room->spares.take_back(working_folder_of(x.start), is_success);
 }
 

@@ -6,9 +6,11 @@
 #include "actors/worker/folder_record.hpp"
 #include "actors/worker/kinds/exec_host.hpp"
 #include "actors/worker/kinds/small_file.hpp"
+#include "files/changed_inputs.hpp"
 #include "files/copies/readonly_inputs.hpp"
 #include "files/environments/environment_shelf.hpp"
 #include "files/folder_reader.hpp"
+#include "files/unnamed_files.hpp"
 #include "runtime/files/manifest.hpp"
 #include "runtime/lease/attempt_end.hpp"
 #include "runtime/os/folder_walk.hpp"
@@ -29,6 +31,9 @@ namespace coppice {
 namespace {
 
 using transfer_clock = std::chrono::steady_clock;
+
+/// Number of files that the error about a missing output lists.
+constexpr size_t max_listed_files = 10;
 
 transfer_kind transfer_kind_of(command_job x) {
   return x == command_job::fetch_inputs    ? transfer_kind::inputs
@@ -79,9 +84,10 @@ result<> store_marked(const file_access& how, const attempt_place& at,
   if (auto okay = check_readonly_inputs(at); !okay || files.outputs().empty())
     return okay;
   record.set_working_folder(at.working_folder);
+  *record.mutable_outputs() = files.outputs();
   // Another try must not undo a sync.
   if (auto known = read_record(at.folder); !known || !known->has_success())
-    write_record(at.folder, std::move(record));
+    write_record(at.folder, record);
   auto mark = at.folder / unstored_entry;
   auto note = files;
   note.clear_inputs();
@@ -90,15 +96,23 @@ result<> store_marked(const file_access& how, const attempt_place& at,
   auto done = store_outputs(how, at, files, out.notes);
   if (std::error_code ignored; !done && !leaves_unstored(done.error()))
     std::filesystem::remove(mark, ignored);
+  if (done || !is_missing_output(done.error()))
+    return done;
+  record.set_lacks_outputs(true);
+  write_record(at.folder, std::move(record));
+  out.unnamed_files = find_unnamed_files(at.working_folder, files,
+                                         how.cache.get(), max_listed_files + 1);
   return done;
 }
 
 proto::FinishCommand::Item end_without_inputs(const error& why,
                                               bool is_of_files) {
   auto text = (is_of_files ? "cannot fetch its files: " : "") + why.message;
-  return may_pass(why)
-           ? refused_by_node(text)
-           : failed(is_of_files ? "bad_input" : "bad_environment", text);
+  if (may_pass(why))
+    return refused_by_node(text);
+  auto end = failed(is_of_files ? "bad_input" : "bad_environment", text);
+  end.set_is_final(is_input_conflict(why));
+  return end;
 }
 
 result<> prepare_environment(preparation x, const file_access& how,
@@ -114,17 +128,37 @@ result<> prepare_environment(preparation x, const file_access& how,
   return ok();
 }
 
-proto::FinishCommand::Item end_without_outputs(const task_id& id,
-                                               const error& why) {
+/// Says what a command has written in place of a missing output.
+std::string describe_unnamed(const task_id& id,
+                             const std::vector<std::string>& paths) {
+  std::string out = "; it wrote ";
+  for (size_t i = 0; i < std::min(paths.size(), max_listed_files); ++i)
+    out += (i > 0 ? ", " : "") + in_quotes(paths[i]);
+  return out + (paths.size() > max_listed_files ? " and more" : "")
+         + "; to store one of these without running it again: coppice retry "
+         + to_string(id) + " --output NAME";
+}
+
+/// @pre *done* has a failure.
+proto::FinishCommand::Item end_without_outputs(const run_start& start,
+                                               const transfer_done& done) {
+  auto& why = *done.failure;
+  auto& id = start.key.task;
   if (is_changed_input(why))
     return failed("bad_input", why.message);
   auto text = why.message;
+  auto has_others = !done.unnamed_files.empty();
   if (is_beyond_limits(why))
     text += "; 'coppice get " + to_string(id) + "' fetches them from the node";
+  else if (has_others)
+    text += describe_unnamed(id, done.unnamed_files);
   auto end = is_missing_output(why)
                ? failed("missing_output", text)
                : failed("bad_output", "cannot store its outputs: " + text);
-  end.set_is_final(is_beyond_limits(why));
+  // The name is likely wrong, and another attempt would write the same files.
+  end.set_is_final(is_beyond_limits(why)
+                   || (has_others && start.spec->retry().attempts() == 0));
+  end.set_has_unsaved_work(has_others);
   return end;
 }
 
@@ -278,10 +312,9 @@ void exec_host_state::on_transfer_done(exec_attempt& x, transfer_done& done) {
                                    done.omits_outputs);
       break;
     case transfer_kind::outputs:
-      x.steps.on_outputs_stored(step, done.failure
-                                        ? std::optional{end_without_outputs(
-                                          x.start.key.task, *done.failure)}
-                                        : std::nullopt);
+      x.steps.on_outputs_stored(
+        step, done.failure ? std::optional{end_without_outputs(x.start, done)}
+                           : std::nullopt);
       break;
   }
   x.held_up.clear();

@@ -4,6 +4,8 @@
 #include "actors/worker/kinds/first_files.hpp"
 
 #include "actors/worker/folder_record.hpp"
+#include "files/changed_inputs.hpp"
+#include "runtime/access/trust_concerns.hpp"
 #include "runtime/os/folder_walk.hpp"
 #include "runtime/os/wall_clock.hpp"
 #include "runtime/spec/task_files.hpp"
@@ -24,19 +26,36 @@ find_usable_record(const file_origins& from) {
           && from.strays_killed.wait_for(max_kill_time)
                != std::future_status::ready))
     return std::nullopt;
-  return peek_record(from.previous_places, from.record.work_id());
+  auto out = peek_record(from.previous_places, from.record.work_id());
+  if (!out)
+    out = peek_record(from.previous_places, older_work_id_of(*from.spec));
+  if (out)
+    out->set_work_id(from.record.work_id());
+  return out;
 }
 
-/// Places the inputs that lie beside the restart files and *outputs*.
-result<> place_other_inputs(
-  const file_access& how, const attempt_place& at, proto::TaskSpec& spec,
-  const google::protobuf::RepeatedPtrField<std::string>& outputs) {
-  auto& resume = spec.exec().files().resume();
-  path_patterns replaced{resume.begin(), resume.end()};
-  // The checkpoint of a script has no outputs.
-  if (!resume.empty())
-    replaced.insert(replaced.end(), outputs.begin(), outputs.end());
-  return fetch_inputs(how, at, spec, replaced);
+/// Places the inputs that lie beside what a checkpoint has.
+result<> place_other_inputs(const file_access& how, const attempt_place& at,
+                            proto::TaskSpec& spec,
+                            const proto::CheckpointInfo& saved) {
+  return fetch_inputs(how, at, spec,
+                      covered_patterns(saved, spec.exec().files()));
+}
+
+/// Places a checkpoint from the store, with the current inputs in it.
+result<> place_checkpoint(const file_access& how, const attempt_place& at,
+                          const proto::CheckpointHead& x, first_files& out) {
+  if (x.tree().empty())
+    return ok();
+  std::vector<std::string> updated;
+  auto files
+    = read_updated_checkpoint(how, x, out.spec->exec().files(), updated);
+  auto done = files ? fetch_checkpoint(how, at, x.tree(), files.value())
+                    : files.error();
+  if (done && !updated.empty())
+    out.notes.push_back("new inputs replace their copies in the checkpoint: "
+                        + some_names(updated));
+  return done;
 }
 
 /// Places the files of the previous attempt.
@@ -48,18 +67,25 @@ result<bool> place_previous(const file_access& how, const attempt_place& at,
     return false;
   out.spec = std::make_shared<proto::TaskSpec>(*from.spec);
   auto done = complete_spec(how, *out.spec);
+  auto& files = out.spec->exec().files();
+  if (done && !is_of_use(*record, files))
+    return false;
+  proto::CheckpointInfo moved;
+  *moved.mutable_outputs() = files.outputs();
   if (done && !record->has_success())
-    done = place_other_inputs(how, at, *out.spec,
-                              out.spec->exec().files().outputs());
+    done = place_other_inputs(how, at, *out.spec, moved);
   if (!done)
     return done.error();
-  if (record->has_success() ? !take_working_folder(from.previous_places, at)
-                            : !take_restart_files(from.previous_places, at,
-                                                  out.spec->exec().files())) {
+  if (record->has_success()
+        ? !take_working_folder(from.previous_places, at)
+        : !take_restart_files(from.previous_places, at, files)) {
     remove_folder(at.working_folder);
     return false;
   }
   record->clear_is_synced();
+  follow_outputs(files, *record);
+  if (!record->has_success())
+    record->set_has_resumed(true);
   out.origin.record = std::move(*record);
   out.origin.taken_over.emplace().set_attempt(from.previous);
   return true;
@@ -74,18 +100,18 @@ result<> place_stored(const file_access& how, const attempt_place& at,
     out.spec = std::make_shared<proto::TaskSpec>(*from.spec);
     out.origin = {i > 0 && i == heads.size(), from.record};
     out.origin.record.clear_missing_outputs();
+    out.origin.record.set_has_resumed(i < heads.size());
     if (i == heads.size())
       return fetch_inputs(how, at, *out.spec);
     auto done = complete_spec(how, *out.spec);
     if (done)
-      done = place_other_inputs(how, at, *out.spec, heads[i].info().outputs());
+      done = place_other_inputs(how, at, *out.spec, heads[i].info());
     if (!done)
       return done;
     *out.origin.record.mutable_missing_outputs()
       = outputs_missing_in(heads[i].info(), out.spec->exec().files());
-    done = heads[i].tree().empty() ? ok()
-                                   : fetch_checkpoint(how, at, heads[i].tree());
-    if (done || may_pass(done.error()))
+    done = place_checkpoint(how, at, heads[i], out);
+    if (done || may_pass(done.error()) || is_input_conflict(done.error()))
       return done;
     remove_folder(resumes(from.spec->exec()) ? at.working_folder
                                              : at.folder / checkpoint_entry);
@@ -145,6 +171,7 @@ result<first_files> place_first_files(const file_access& how,
     return out;
   }
   record.set_working_folder(at.working_folder);
+  *record.mutable_outputs() = out.spec->exec().files().outputs();
   write_record(at.folder, record);
   return out;
 }

@@ -60,6 +60,19 @@ CAF_TEST(the size spares the latest folder and those with outputs) {
   CAF_CHECK(removed() == "2.1 3.1 4.1 ");
 }
 
+CAF_TEST(folders of successes go first and within a day) {
+  bounds.keep = 100h;
+  add(1, 1, 60);
+  add(2, 1, 30);
+  all.back().has_succeeded = true;
+  CAF_CHECK(removed().empty());
+  add(3, 1, 30);
+  CAF_CHECK(removed() == "2.1 ");
+  all.pop_back();
+  now_ms += std::chrono::milliseconds{25h}.count();
+  CAF_CHECK(removed() == "2.1 ");
+}
+
 CAF_TEST(on a full disk those with outputs go last) {
   add(1, 1, 30, true);
   add(2, 1, 30, true);
