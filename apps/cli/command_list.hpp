@@ -23,6 +23,7 @@ extern const command cancel_command_info;
 extern const command pause_command_info;
 extern const command resume_command_info;
 extern const command retry_command_info;
+extern const command change_command_info;
 extern const command explain_command_info;
 extern const command nodes_command_info;
 extern const command drain_command_info;

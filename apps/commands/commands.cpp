@@ -44,7 +44,8 @@ std::vector<command_group> command_groups() {
   return {
     {"Run tasks",
      {run_command_info, submit_command_info, cancel_command_info,
-      pause_command_info, resume_command_info, retry_command_info}},
+      pause_command_info, resume_command_info, change_command_info,
+      retry_command_info}},
     {"Follow them",
      {status_command_info, tasks_command_info, task_command_info,
       watch_command_info, explain_command_info, logs_command_info,

@@ -5,6 +5,7 @@
 #include "apps/render/render.hpp"
 #include "apps/render/text.hpp"
 #include "runtime/spec/script.hpp"
+#include "runtime/spec/spec_change.hpp"
 #include "runtime/task/lost_time.hpp"
 #include "runtime/task/reason_text.hpp"
 
@@ -106,9 +107,13 @@ std::string person_text(const std::string& name) {
 
 void add_actions(page& out, const proto::Task& x) {
   for (auto& y : x.actions())
-    if (auto verb = proto::TaskAction::Kind_Name(y.kind()); !y.by().empty())
-      out.add(boost::algorithm::to_lower_copy(verb),
-              "by " + person_text(y.by()) + ", " + render_time(y.at_ms()));
+    if (auto verb = proto::TaskAction::Kind_Name(y.kind());
+        !y.by().empty() || !y.what().empty())
+      out.add(y.what().empty() ? boost::algorithm::to_lower_copy(verb)
+                               : "change",
+              (y.what().empty() ? "" : y.what() + "; ")
+                + (y.by().empty() ? "" : "by " + person_text(y.by()) + ", ")
+                + render_time(y.at_ms()));
 }
 
 void add_outcome(page& out, const proto::Task& x) {
@@ -153,8 +158,18 @@ std::string resumed_text(const proto::Attempt& x) {
            : "-";
 }
 
-std::string memory_text(const proto::Attempt& x, const proto::TaskSpec& spec) {
-  auto ram = std::max(x.ram_bytes(), spec.exec().resources().ram_bytes());
+/// Returns the memory that an attempt was allowed; 0 if that is not known.
+uint64_t ram_of(const proto::Attempt& x, const proto::Task& task) {
+  auto is_changed = std::ranges::any_of(task.actions(), [&](auto& y) {
+    return y.at_ms() >= x.leased_ms() && describes_option(y.what(), "ram");
+  });
+  return is_changed ? x.ram_bytes()
+                    : std::max(x.ram_bytes(),
+                               task.spec().exec().resources().ram_bytes());
+}
+
+std::string memory_text(const proto::Attempt& x, const proto::Task& task) {
+  auto ram = ram_of(x, task);
   if (x.peak_memory_bytes() == 0)
     return "-";
   return render_bytes(x.peak_memory_bytes())
@@ -184,7 +199,7 @@ std::string attempts_table(const proto::Task& x, unix_ms now) {
     rows.push_back(
       {std::to_string(a.number()), a.node(), std::to_string(a.incarnation()),
        attempt_outcome(a), render_age(begin, now) + " ago",
-       render_duration(end - begin), resumed_text(a), memory_text(a, x.spec()),
+       render_duration(end - begin), resumed_text(a), memory_text(a, x),
        a.cpu_ms() > 0 ? span_text(a.cpu_ms()) : "-", attempt_error(a)});
   }
   return render_table({"ATTEMPT", "NODE", "INCARNATION", "OUTCOME", "BEGAN",
@@ -212,6 +227,10 @@ std::string render_task(const proto::Task& x, unix_ms now) {
                          + render_time(x.submitted_ms()));
   out.add(has_ended(x.state()) ? "ended" : "changed",
           render_age(x.changed_ms(), now) + " ago");
+  if (x.removal_ms() != 0)
+    out.add("kept", "with its outputs until " + render_time(x.removal_ms())
+                      + "; to extend that, see --keep in 'coppice change'");
+  out.add("waits", x.node_wait());
   add_actions(out, x);
   add_progress(out, x);
   add_checkpoint(out, x, now);

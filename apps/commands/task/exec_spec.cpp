@@ -8,7 +8,9 @@
 #include "apps/render/text.hpp"
 #include "config/node/task_options.hpp"
 #include "config/node/values.hpp"
+#include "runtime/spec/option_defaults.hpp"
 #include "runtime/spec/option_fields.hpp"
+#include "runtime/spec/spec_change.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/text/duration.hpp"
 #include "runtime/text/text_decoder.hpp"
@@ -45,10 +47,10 @@ result<> set_names(const arguments& args, proto::TaskSpec& spec) {
 }
 
 result<> set_start(const arguments& args, proto::TaskSpec& spec) {
-  auto delay = args.duration("in", milliseconds{1}, max_stated_duration);
+  auto delay = args.duration("in", milliseconds{0}, max_stated_duration);
   if (!delay)
     return delay.error();
-  if (delay.value())
+  if (delay.value() && delay.value()->count() > 0)
     *spec.mutable_delay() = to_proto(*delay.value());
   if (!args.has("at"))
     return ok();
@@ -128,19 +130,25 @@ result<> check_combination(const proto::TaskSpec& spec) {
   return ok();
 }
 
-result<> set_options(const arguments& args, proto::TaskSpec& spec) {
-  for (auto& option : task_option_table()) {
-    auto flag = option.flag();
-    if (!args.has(flag))
-      continue;
-    for (auto& text : values_of(args, option)) {
-      auto value = as_in_file(flag, text);
-      if (!value)
-        return value.error();
-      if (auto okay = option.assign(spec, value.value()); !okay)
-        return usage_error("--" + flag + ": " + okay.error().message);
-    }
+result<> set_option(const arguments& args, const task_option& option,
+                    proto::TaskSpec& spec) {
+  auto flag = option.flag();
+  for (auto& text : values_of(args, option)) {
+    auto value = as_in_file(flag, text);
+    if (!value)
+      return value.error();
+    if (auto okay = option.assign(spec, value.value()); !okay)
+      return usage_error("--" + flag + ": " + okay.error().message);
   }
+  return ok();
+}
+
+result<> set_options(const arguments& args, proto::TaskSpec& spec) {
+  for (auto& option : task_option_table())
+    if (auto okay
+        = args.has(option.flag()) ? set_option(args, option, spec) : ok();
+        !okay)
+      return okay;
   complete_options(spec);
   return check_combination(spec);
 }
@@ -166,6 +174,24 @@ bool has_patterns(const arguments& args) {
   });
 }
 
+/// Sets the words after `--`, and the script.
+result<> set_words(const arguments& args, proto::TaskSpec& spec,
+                   bool has_script) {
+  if ((args.text("script") == "-") + (args.text("stdin") == "-")
+        + (args.text("split") == "@-")
+        + std::ranges::count(args.texts("exclude-from"), "-")
+      > 1)
+    return usage_error("only one of --script, --stdin, --split and "
+                       "--exclude-from can read the standard input");
+  for (auto& word : args.tail) {
+    if (auto okay = expect_utf8("the command", word); !okay)
+      return okay;
+    spec.mutable_exec()->add_argv(word);
+  }
+  return has_script ? set_script(args.text("script"), *spec.mutable_exec())
+                    : ok();
+}
+
 result<> set_command(const arguments& args, proto::TaskSpec& spec) {
   auto has_script = args.has("script");
   if (!args.words.empty() && !args.tail.empty() && has_patterns(args))
@@ -177,34 +203,30 @@ result<> set_command(const arguments& args, proto::TaskSpec& spec) {
                  : "put -- before the command, as in: coppice run -- ls /tmp");
   if (!has_script && (args.tail.empty() || args.tail[0].empty()))
     return usage_error("the command after -- is missing");
-  if ((args.text("script") == "-") + (args.text("stdin") == "-")
-        + (args.text("split") == "@-")
-        + std::ranges::count(args.texts("exclude-from"), "-")
-      > 1)
-    return usage_error("only one of --script, --stdin, --split and "
-                       "--exclude-from can read the standard input");
   spec.set_kind("exec");
-  for (auto& word : args.tail) {
-    if (auto okay = expect_utf8("the command", word); !okay)
-      return okay;
-    spec.mutable_exec()->add_argv(word);
-  }
-  return has_script ? set_script(args.text("script"), *spec.mutable_exec())
-                    : ok();
+  return set_words(args, spec, has_script);
+}
+
+/// Adds an option of the table to a change. An empty value removes the option.
+result<> add_option(const arguments& args, const task_option& option,
+                    proto::SpecChange& out) {
+  // The client applies it to the inputs, and sends none of it.
+  if (std::string key{change_key_of(option.key)};
+      key != "exclude_from" && !changes_option(out, key))
+    out.add_options(key);
+  if (values_of(args, option) == std::vector<std::string>{""})
+    return ok();
+  return set_option(args, option, *out.mutable_values());
 }
 
 } // namespace
 
-void declare_run_options(boost::program_options::options_description& x) {
+void declare_task_options(boost::program_options::options_description& x) {
   auto add = x.add_options();
   add("script", text_value("FILE"),
       "send this file and run it, by its #! line or else by sh -e; - is your "
       "standard input");
-  add("product", text_value("NAME"),
-      "product of the task (default: that of your invitation, or default)");
   add("name", text_value("TEXT"), "name shown in lists");
-  add("key", text_value("KEY"),
-      "idempotency key: within a product, the same key names the same task");
   add("in", text_value("TIME"), "start after this time, e.g. 10m");
   add("at", text_value("DATE"),
       "start at this time, e.g. '2026-12-24 18:00' (your local time) or 18:00");
@@ -216,11 +238,52 @@ void declare_run_options(boost::program_options::options_description& x) {
     else
       add(option.flag().c_str(), texts_value(option.value_name),
           (std::string{option.brief} + "; may be repeated").c_str());
+}
+
+void declare_run_options(boost::program_options::options_description& x) {
+  auto add = x.add_options();
+  declare_task_options(x);
+  add("product", text_value("NAME"),
+      "product of the task (default: that of your invitation, or default)");
+  add("key", text_value("KEY"),
+      "idempotency key: within a product, the same key names the same task");
   declare_split_options(x);
   add("wait,w", "show progress until the task has ended");
   add("follow,f", "print the output, and exit with the command's status");
   add("json", "print JSON objects instead of the id");
   add("quiet,q", "print only errors, for cron");
+}
+
+result<proto::SpecChange> spec_change(const arguments& args) {
+  proto::SpecChange out;
+  auto& values = *out.mutable_values();
+  if (auto okay = set_words(args, values, !args.text("script").empty()); !okay)
+    return okay.error();
+  for (auto* set : {set_names, set_start})
+    if (auto okay = set(args, values); !okay)
+      return okay.error();
+  for (auto [key, is_given] : {std::pair{"command", args.separated},
+                               {"script", args.has("script")},
+                               {"name", args.has("name")},
+                               {"start", args.has("in") || args.has("at")},
+                               {"max_failed", args.has("max-failed")}})
+    if (is_given)
+      out.add_options(key);
+  if (auto okay = expect_utf8("--max-failed", args.text("max-failed")); !okay)
+    return okay.error();
+  if (args.has("max-failed"))
+    values.mutable_split()->set_max_failed(args.text("max-failed"));
+  for (auto& option : task_option_table())
+    if (auto okay
+        = args.has(option.flag()) ? add_option(args, option, out) : ok();
+        !okay)
+      return okay.error();
+  if (auto& x = values.exec().runs_in(); x.setup().path() + x.image() == "none")
+    values.mutable_exec()->clear_runs_in();
+  if (auto& x = values.exec().files();
+      x.inputs().empty() && (args.has("exclude-from") || args.has("gitignore")))
+    return usage_error("--exclude-from and --gitignore only work with --input");
+  return out;
 }
 
 result<proto::TaskSpec> exec_spec(const arguments& args) {

@@ -11,6 +11,13 @@
 
 namespace coppice {
 
+/// Declares the options that `run`, `change` and `retry` have in common.
+void declare_task_options(boost::program_options::options_description& x);
+
+/// Creates the change of `coppice change` or `retry`; it may have no options.
+/// @returns The errors of `exec_spec`.
+result<proto::SpecChange> spec_change(const arguments& args);
+
 /// Declares the options of `coppice run`.
 void declare_run_options(boost::program_options::options_description& x);
 

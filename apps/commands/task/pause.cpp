@@ -59,9 +59,11 @@ const command resume_command_info{
   .name = "resume",
   .brief = "resume paused tasks",
   .synopsis = "[options] ID...",
-  .text = "Restarts the time limit of the tasks (--timeout).\n"
-          "\n"
-          "Example: coppice resume 1.1.42\n",
+  .text
+  = "A task that was waiting gets its whole --timeout again. To extend that\n"
+    "of a running task, use 'coppice change'.\n"
+    "\n"
+    "Example: coppice resume 1.1.42\n",
   .declare = declare_change,
   .prepare = prepare_resume,
 };

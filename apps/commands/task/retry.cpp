@@ -3,6 +3,8 @@
 
 #include "apps/cli/change_tasks.hpp"
 #include "apps/cli/command_list.hpp"
+#include "apps/commands/task/change.hpp"
+#include "apps/commands/task/exec_spec.hpp"
 #include "runtime/fill/placeholders.hpp"
 #include "storage/tables/formats.hpp"
 
@@ -34,7 +36,10 @@ void declare_retry(po::options_description& x) {
                   "of a run: rerun these jobs, and all that depend on them")(
     "only", text_value("JOB[,...]"), "of a run: rerun only these jobs")(
     "latest", "of a run: use the current definition of its flow")(
+    "keep-progress", "with --latest: jobs that have changed keep their "
+                     "checkpoints and finished pieces")(
     "fresh", "drop the task's checkpoints, so that it starts from scratch");
+  declare_changeable(x);
 }
 
 void add_names(std::string_view text, proto::RetryRequest& out) {
@@ -49,14 +54,20 @@ void add_names(std::string_view text, proto::RetryRequest& out) {
 
 /// Retries one run after the other; a refusal does not stop the rest.
 exit_code retry_with_latest(context& ctx, const task_change<retried_item>& what,
-                            const std::vector<std::string>& ids, bool json) {
+                            const std::vector<std::string>& ids,
+                            const arguments& args) {
   auto code = exit_code::success;
-  if (!ctx.expect_format({scripts_format, "--latest"}, code))
+  auto json = args.has("json");
+  auto keeps = args.has("keep-progress");
+  if (!ctx.expect_format(keeps ? format_need{changes_format, "--keep-progress"}
+                               : format_need{scripts_format, "--latest"},
+                         code))
     return code;
   for (auto& id : ids) {
     proto::Request request;
     auto& x = *request.mutable_retry_latest();
     x.set_id(id);
+    x.set_keep_progress(keeps);
     *x.mutable_jobs() = what.request.retry().jobs();
     x.set_how(what.request.retry().how());
     proto::Reply reply;
@@ -84,7 +95,36 @@ result<action> prepare_fresh(const arguments& args,
   }};
 }
 
-result<action> prepare_retry(const arguments& args) {
+result<action> prepare_with_options(const arguments& args,
+                                    proto::SpecChange change) {
+  if (args.has("from") || args.has("only") || args.has("latest"))
+    return usage_error("--from, --only and --latest take no options of a task; "
+                       "use 'coppice change' first, or correct the flow");
+  proto::ChangeRequest request;
+  *request.mutable_change() = std::move(change);
+  request.set_retry(true);
+  request.set_fresh(args.has("fresh"));
+  return prepare_option_change(args, std::move(request));
+}
+
+/// Without an id before it, `--` only ends the options.
+arguments with_ids_after_dashes(arguments x) {
+  if (x.words.empty()) {
+    x.words = std::exchange(x.tail, {});
+    x.separated = false;
+  }
+  return x;
+}
+
+result<action> prepare_retry(const arguments& given) {
+  auto args = with_ids_after_dashes(given);
+  if (args.has("keep-progress") && !args.has("latest"))
+    return usage_error("--keep-progress only works with --latest");
+  auto change = spec_change(args);
+  if (!change)
+    return change.error();
+  if (!change.value().options().empty())
+    return prepare_with_options(args, std::move(change.value()));
   if (args.has("from") && args.has("only"))
     return usage_error("--from and --only contradict each other");
   task_change<retried_item> what{
@@ -109,10 +149,9 @@ result<action> prepare_retry(const arguments& args) {
   auto ids = task_ids(args, 1);
   if (!ids)
     return ids.error();
-  return with_tasks(ids.value(),
-                    [what, json = args.has("json")](context& ctx, auto& found) {
-                      return retry_with_latest(ctx, what, found, json);
-                    });
+  return with_tasks(ids.value(), [what, args](context& ctx, auto& found) {
+    return retry_with_latest(ctx, what, found, args);
+  });
 }
 
 } // namespace
@@ -120,18 +159,21 @@ result<action> prepare_retry(const arguments& args) {
 const command retry_command_info{
   .name = "retry",
   .brief = "retry tasks that failed, timed out or were cancelled",
-  .synopsis = "[options] ID...",
+  .synopsis = "[options] ID... [-- COMMAND [ARGUMENT...]]",
   .text
   = "A task keeps its id, attempts and checkpoint, and its retry policy\n"
     "counts from zero again. In a run of a flow, only jobs that are not up to\n"
     "date run again, as in make. The run keeps the definition that it was\n"
-    "made from, unless you add --latest.\n"
+    "made from, unless you add --latest. Options of 'coppice run' correct the\n"
+    "task first, as in 'coppice change'.\n"
     "\n"
     "Example: coppice retry 1.1.42\n"
+    "         coppice retry 1.1.42 --ram 16G\n"
     "         coppice retry --from post 1.1.5000\n"
     "         coppice retry --latest 1.1.5000\n",
   .declare = declare_retry,
   .prepare = prepare_retry,
+  .takes_command = true,
 };
 
 } // namespace coppice

@@ -68,6 +68,9 @@ CAF_TEST(every command is understood as its help shows it) {
          {"logs", "--attempt=2", "1.1.42"},
          {"cancel", "1.1.42", "1.1.43"},
          {"retry", "1.1.42"},
+         {"retry", "--", "1.1.42"},
+         {"retry", "1.1.42", "--ram=16G", "--", "ls", "-l"},
+         {"change", "1.1.42", "--label", "", "--now"},
          {"explain", "--json", "1.1.42"},
          {"nodes", "--connect=[::1]:7401"},
          {"stop", "-c", "host.example:1"},
@@ -105,6 +108,11 @@ CAF_TEST(what is not understood is named in one line) {
   says({"tasks", "--state=busy"}, "'busy'");
   says({"tasks", "1.1.1"}, "'1.1.1'");
   says({"tasks", "--after=x"}, "--after: 'x' is not a task id");
+  says({"change", "1.1.1"}, "name what to change");
+  says({"change", "1.1.1", "--product=p"}, "--product");
+  says({"change", "1.1.1", "--timeout=soon"}, "--timeout");
+  says({"retry", "1.1.1", "--latest", "--ram=1G"}, "take no options");
+  says({"retry", "1.1.1", "--keep-progress"}, "--latest");
   says({"task"}, "task id");
   says({"task", "1.1"}, "'1.1'");
   says({"task", "1.1.x\n"}, "\\n");

@@ -1,0 +1,155 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/commands/task/change.hpp"
+
+#include "apps/cli/change_tasks.hpp"
+#include "apps/cli/command_list.hpp"
+#include "apps/cli/local_inputs.hpp"
+#include "apps/commands/task/exec_spec.hpp"
+#include "apps/commands/task/node_warnings.hpp"
+#include "runtime/request/task_path.hpp"
+#include "runtime/spec/spec_change.hpp"
+#include "runtime/spec/task_files.hpp"
+#include "runtime/text/printable.hpp"
+#include "runtime/text/spelling.hpp"
+#include "storage/tables/formats.hpp"
+
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace coppice {
+
+namespace {
+
+/// Stores the local files of a change. They are chosen by the task's own
+/// excludes, unless the change has others.
+exit_code send_files(context& ctx, local_inputs& files,
+                     proto::ChangeRequest& x) {
+  auto& values = *x.mutable_change()->mutable_values();
+  if (all_inputs_of(values.exec()).empty())
+    return exit_code::success;
+  proto::Request request;
+  request.mutable_get()->add_ids(x.id());
+  request.mutable_get()->set_full(true);
+  proto::Reply reply;
+  auto code = exit_code::success;
+  if (!ctx.ask(std::move(request), reply, code))
+    return code;
+  auto task = only_task(reply, x.id());
+  if (!task) {
+    ctx.complain(task.error().message);
+    return exit_code::refused;
+  }
+  auto& old = task.value().spec().exec().files();
+  auto& own = *values.mutable_exec()->mutable_files();
+  auto given = own;
+  if (!changes_option(x.change(), "exclude"))
+    *own.mutable_excludes() = old.excludes();
+  own.set_gitignore(own.gitignore() || old.gitignore());
+  code = files.store(ctx, values, ".", task.value().product());
+  *own.mutable_excludes() = given.excludes();
+  own.set_gitignore(given.gitignore());
+  return code;
+}
+
+void print_change(context& ctx, const proto::ChangeRequest& request,
+                  const proto::ChangeReply& x) {
+  auto what = x.what().empty() ? std::string{} : ": " + printable(x.what());
+  ctx.out << x.id()
+          << (request.retry() ? " waits for another attempt"
+              : what.empty()  ? " is unchanged"
+                              : " is changed")
+          << what << std::endl;
+}
+
+/// Changes one task after the other; a refusal does not stop the rest.
+exit_code change_options(context& ctx, const proto::ChangeRequest& what,
+                         const std::vector<std::string>& ids, bool json) {
+  auto code = exit_code::success;
+  if (!ctx.expect_format({changes_format, "changing a task"}, code))
+    return code;
+  local_inputs files;
+  for (auto& id : ids) {
+    proto::Request request;
+    auto& x = *request.mutable_change() = what;
+    x.set_id(id);
+    proto::Reply reply;
+    auto own = send_files(ctx, files, x);
+    if (own != exit_code::success || !ctx.ask(request, reply, own)) {
+      if (own != exit_code::refused)
+        return own;
+      code = own;
+      continue;
+    }
+    if (json)
+      ctx.out << to_json(reply.change()) << std::endl;
+    else
+      print_change(ctx, x, reply.change());
+    for (auto& note : reply.change().notes())
+      ctx.complain(note);
+  }
+  if (code == exit_code::success)
+    warn_of_nodes(ctx, what.change().values(), false);
+  return code;
+}
+
+void declare_change_command(boost::program_options::options_description& x) {
+  x.add_options()("now", "save and restart what runs with the old options");
+  declare_change(x);
+  declare_changeable(x);
+}
+
+result<action> prepare_change_command(const arguments& args) {
+  auto change = spec_change(args);
+  if (!change)
+    return change.error();
+  if (change.value().options().empty() && !args.has("now"))
+    return usage_error("name what to change, such as --timeout 2d");
+  proto::ChangeRequest request;
+  *request.mutable_change() = std::move(change.value());
+  request.set_now(args.has("now"));
+  return prepare_option_change(args, std::move(request));
+}
+
+} // namespace
+
+void declare_changeable(boost::program_options::options_description& x) {
+  declare_task_options(x);
+  x.add_options()("max-failed", text_value("N|N%"),
+                  "of a distributed job: how many pieces may fail");
+}
+
+result<action> prepare_option_change(const arguments& args,
+                                     proto::ChangeRequest request) {
+  auto ids = task_ids(args, 1);
+  if (!ids)
+    return ids.error();
+  return with_tasks(ids.value(),
+                    [request = std::move(request),
+                     json = args.has("json")](context& ctx, auto& found) {
+                      return change_options(ctx, request, found, json);
+                    });
+}
+
+const command change_command_info{
+  .name = "change",
+  .brief = "correct options of a task that has not succeeded",
+  .synopsis = "[options] ID... [-- COMMAND [ARGUMENT...]]",
+  .text
+  = "Takes the options of 'coppice run'. Time limits, priority, attempts and\n"
+    "name apply at once, and all others from the next attempt. The checkpoint\n"
+    "and the pieces that have succeeded stay.\n"
+    "\n"
+    "--input and --env replace the input or variable of that name. Other\n"
+    "options replace their whole list, and an empty value removes an option.\n"
+    "\n"
+    "Example: coppice change 1.1.42 --timeout 3d\n"
+    "         coppice change 1.1.42 --ram 16G --now\n",
+  .declare = declare_change_command,
+  .prepare = prepare_change_command,
+  .takes_command = true,
+};
+
+} // namespace coppice

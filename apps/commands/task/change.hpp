@@ -1,0 +1,18 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "apps/cli/command.hpp"
+
+namespace coppice {
+
+/// Declares the options of a task that can be changed.
+void declare_changeable(boost::program_options::options_description& x);
+
+/// Returns the action that sends *request* for each task that *args* names,
+/// with the files that it needs.
+result<action> prepare_option_change(const arguments& args,
+                                     proto::ChangeRequest request);
+
+} // namespace coppice
