@@ -29,6 +29,8 @@ struct backfill_options {
   std::string to;
   size_t parallel = 1;
   bool again = false;
+  bool cancel = false;
+  bool json = false;
 };
 
 /// Gathers what the plan of a backfill needs, announces it, and carries it out.
@@ -46,10 +48,15 @@ public:
       return code_;
     backfill_plan plan{followed_, times_, request_,
                        [this](auto& name) { return find_flow(name); }};
-    if (!read_runs(plan) || !announce(plan))
+    if (!read_runs(plan))
       return code_;
-    return run_backfill(
-      ctx_, plan, {flow_, options_.parallel, options_.again && is_older_});
+    if (options_.cancel)
+      return cancel_backfill(ctx_, plan, options_.json);
+    if (!announce(plan))
+      return code_;
+    return run_backfill(ctx_, plan,
+                        {flow_, options_.parallel, options_.again && is_older_,
+                         cancel_command()});
   }
 
 private:
@@ -57,6 +64,17 @@ private:
     ctx_.complain(why);
     code_ = code;
     return false;
+  }
+
+  std::string cancel_command() const {
+    std::vector<std::string> words{"coppice", "flow",      "backfill",
+                                   flow_,     "--from",    options_.from,
+                                   "--to",    options_.to, "--cancel"};
+    if (!options_.trigger.empty())
+      words.insert(words.end(), {"--trigger", options_.trigger});
+    for (auto& [name, value] : options_.start.parameters())
+      words.insert(words.end(), {"-p", name + '=' + value});
+    return shell_quoted(words);
   }
 
   const proto::Flow* find_flow(const std::string& name) const {
@@ -240,6 +258,10 @@ result<action> prepare_backfill(const arguments& args) {
   options.to = args.text("to");
   options.parallel = static_cast<size_t>(parallel.value());
   options.again = args.has("again");
+  options.cancel = args.has("cancel");
+  options.json = args.has("json");
+  if (options.cancel && options.again)
+    return usage_error("--cancel and --again contradict each other");
   return action{[options](context& ctx) {
     return backfill{ctx, options}.run();
   }};

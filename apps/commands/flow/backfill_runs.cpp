@@ -3,8 +3,11 @@
 
 #include "apps/commands/flow/backfill_runs.hpp"
 
+#include "apps/cli/ctrl_c.hpp"
+#include "apps/commands/task/cancel.hpp"
 #include "apps/commands/task/watch.hpp"
 #include "apps/render/text.hpp"
+#include "runtime/access/trust_concerns.hpp"
 #include "runtime/spec/idempotency_key.hpp"
 #include "runtime/task/task_state.hpp"
 
@@ -36,12 +39,17 @@ public:
   }
 
   exit_code run() {
+    const deferred_ctrl_c ctrl_c{"\n"};
     auto okay = true;
     plan_.for_each_step([&](backfill_step x) {
-      okay = take(std::move(x)) && wait_for(pace_.parallel - 1);
+      okay = !deferred_ctrl_c::was_pressed() && take(std::move(x))
+             && wait_for(pace_.parallel - 1);
       return okay;
     });
-    return okay && wait_for(0) ? conclude() : code_;
+    if (okay && wait_for(0))
+      return conclude();
+    report_open_runs();
+    return code_;
   }
 
 private:
@@ -111,6 +119,8 @@ private:
   bool wait_for(size_t most) {
     for (uint32_t wait_ms = 0; open_.size() > most;
          wait_ms = look_interval_ms) {
+      if (deferred_ctrl_c::was_pressed())
+        return false;
       proto::Request request;
       request.mutable_get()->set_wait_ms(wait_ms);
       for (auto& [id, what] : open_)
@@ -160,6 +170,18 @@ private:
   void print(const tracked_run& x, const std::string& outcome) {
     ctx_.out << show_time(plan_.zone(), x.due) << "  " << x.run.id() << "  "
              << outcome << std::endl;
+  }
+
+  /// Says what goes on although the backfill ends early.
+  void report_open_runs() {
+    ctx_.out.flush();
+    if (open_.empty())
+      return;
+    std::vector<std::string> ids;
+    for (auto& [id, what] : open_)
+      ids.push_back(id);
+    ctx_.complain("no more runs start, but these go on: " + some_names(ids));
+    ctx_.complain("to cancel them: " + pace_.cancel_command);
   }
 
   bool refuse(const error& why) {
@@ -231,6 +253,23 @@ bool ask_keyed_runs(context& ctx, const std::string& flow, proto::KeyRange keys,
     keys.set_first(page.next());
   }
   return true;
+}
+
+exit_code cancel_backfill(context& ctx, const backfill_plan& plan, bool json) {
+  std::vector<std::string> ids;
+  std::vector<std::string> others;
+  plan.for_each_step([&](const backfill_step& x) {
+    if (x.earlier && !is_settled_run(x.earlier->run))
+      (x.earlier->other_parameter.empty() ? ids : others)
+        .push_back(x.earlier->run.id());
+    return true;
+  });
+  if (!others.empty())
+    ctx.complain("these runs have other parameters, and go on: "
+                 + some_names(others));
+  else if (ids.empty())
+    ctx.complain("no run of these days is unfinished");
+  return cancel_tasks(ctx, ids, json);
 }
 
 exit_code run_backfill(context& ctx, const backfill_plan& plan,

@@ -28,7 +28,13 @@ struct backfill_pace {
   /// Gives each run a random key. Only so can a cluster that does not list its
   /// keys repeat a run.
   bool has_random_keys = false;
+
+  /// The command line that cancels its runs.
+  std::string cancel_command;
 };
+
+/// Cancels the runs of a plan that have not ended.
+exit_code cancel_backfill(context& ctx, const backfill_plan& plan, bool json);
 
 /// Carries out a plan: starts its runs, waits for them, and prints a line for
 /// each due time.

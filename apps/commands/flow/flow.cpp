@@ -36,6 +36,7 @@ void declare_flow(po::options_description& x) {
     "trigger", text_value("NAME"),
     "backfill: the trigger to follow, if several start the flow")(
     "again", "backfill: repeat what has already run")(
+    "cancel", "backfill: cancel the unfinished runs of these days instead")(
     "json", "print one JSON object per line");
 }
 
@@ -258,6 +259,8 @@ result<action> prepare_flow(const arguments& args) {
     return okay.error();
   auto& verb = args.words[0];
   auto json = args.has("json");
+  if (args.has("cancel") && verb != "backfill")
+    return usage_error("--cancel is for 'flow backfill'; use 'coppice cancel'");
   if (verb == "list" && args.words.size() == 1)
     return action{[json](context& ctx) { return list_flows(ctx, json); }};
   /// Arguments of each verb, and how many of them.

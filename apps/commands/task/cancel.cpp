@@ -1,6 +1,8 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
+#include "apps/commands/task/cancel.hpp"
+
 #include "apps/cli/change_tasks.hpp"
 #include "apps/cli/command_list.hpp"
 #include "apps/render/render.hpp"
@@ -38,6 +40,12 @@ result<action> prepare_cancel(const arguments& args) {
 }
 
 } // namespace
+
+exit_code cancel_tasks(context& ctx, const std::vector<std::string>& ids,
+                       bool json) {
+  return change_tasks<cancelled_item>(
+    ctx, {ids_to_cancel, items_cancelled, tell_cancelled}, ids, json);
+}
 
 const command cancel_command_info{
   .name = "cancel",

@@ -42,6 +42,73 @@ result<file_choice> choose_in_tree(const file_access& how,
   return out;
 }
 
+/// Reads a checkpoint that the shard has in its tables.
+/// @param first The reply with its first chunk.
+result<file_choice> read_small_checkpoint(const file_access& how,
+                                          proto::Request request,
+                                          const proto::CheckpointReply& first) {
+  file_choice out{.files = manifest(1), .data = first.data()};
+  auto& head = first.head();
+  for (uint32_t i = 1; i < head.chunks(); ++i) {
+    request.mutable_checkpoint()->set_chunk(i);
+    auto reply = ask_one(how, request);
+    if (!reply)
+      return reply.error();
+    auto& x = reply.value().checkpoint();
+    if (x.head().attempt() != head.attempt()
+        || x.head().version() != head.version())
+      return error{
+        ec::conflict,
+        "the task has saved a newer checkpoint meanwhile; try again"};
+    *out.data += x.data();
+  }
+  out.files[0].set_path(checkpoint_entry);
+  out.files[0].set_mode(0600);
+  out.files[0].set_size(out.data->size());
+  return out;
+}
+
+/// Returns the files of a checkpoint under the paths that the command knows.
+result<file_choice> read_checkpoint_tree(const file_access& how,
+                                         const std::string& tree) {
+  auto all = read_manifests(how, {tree});
+  if (!all)
+    return all.error();
+  file_choice out{std::move(all.value().front())};
+  std::erase_if(out.files, [](auto& x) { return x.path() == work_entry; });
+  auto prefix = std::string{work_entry} + '/';
+  for (auto& x : out.files)
+    if (x.path().starts_with(prefix))
+      x.mutable_path()->erase(0, prefix.size());
+  return out;
+}
+
+result<file_choice> choose_in_checkpoint(context& ctx, const file_access& how,
+                                         const get_order& what) {
+  proto::Request request;
+  request.mutable_checkpoint()->set_id(what.id);
+  request.mutable_checkpoint()->set_attempt(what.attempt.value_or(0));
+  auto reply = ask_one(how, request);
+  if (!reply)
+    return reply.error();
+  auto& x = reply.value().checkpoint();
+  if (x.is_old() && !what.attempt)
+    ctx.complain("warning: the task has started from scratch since attempt "
+                 + std::to_string(x.head().attempt()) + " saved this");
+  auto out = x.head().tree().empty()
+               ? read_small_checkpoint(how, request, x)
+               : read_checkpoint_tree(how, x.head().tree());
+  if (!out)
+    return out;
+  auto& files = out.value().files;
+  std::erase_if(files,
+                [&](auto& y) { return !is_selected(what.pattern, y.path()); });
+  if (files.empty())
+    return error{ec::not_found, "the checkpoint of " + what.id + " has no "
+                                  + quote(what.pattern)};
+  return out;
+}
+
 /// Finds what a command has left that has succeeded although its task has not.
 result<file_choice> salvage_outputs(context& ctx, const file_access& how,
                                     const get_order& what,
@@ -83,6 +150,8 @@ result<file_choice> salvage_outputs(context& ctx, const file_access& how,
 result<file_choice> choose_files(context& ctx, const file_access& how,
                                  const get_order& what,
                                  const output_sink& overflow) {
+  if (what.is_checkpoint)
+    return choose_in_checkpoint(ctx, how, what);
   if (what.attempt)
     return choose_in_folder(how, what, false);
   auto found = read_outputs(how, what.id, what.pattern, overflow);
@@ -94,14 +163,18 @@ result<file_choice> choose_files(context& ctx, const file_access& how,
   if (x.is_removed)
     ctx.complain("warning: the outputs of some parts were removed");
   if (x.is_missed)
-    return error{ec::not_found,
-                 "no output of " + what.id + " matches " + quote(what.pattern)};
+    return error{
+      ec::not_found,
+      "no output of " + what.id + " matches " + quote(what.pattern)
+        + "; for a day, --attempt=last finds other files that it wrote"};
   if (x.files.empty() && !x.has_succeeded)
     return salvage_outputs(ctx, how, what, x.partial_tree);
   if (x.files.empty() && !x.has_outputs && what.must_have_outputs)
-    return error{ec::not_found, what.id
-                                  + " has no outputs; name them with --output, "
-                                    "or with 'output' in a definition"};
+    return error{ec::not_found,
+                 what.id
+                   + " has no outputs; name them with --output, "
+                     "or with 'output' in a definition; for a day, "
+                     "--attempt=last finds other files that it wrote"};
   if (!x.has_succeeded)
     ctx.complain("warning: " + what.id
                  + " has not succeeded; these are the "

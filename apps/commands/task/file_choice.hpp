@@ -18,6 +18,9 @@ struct file_choice {
   std::optional<attempt_folder> folder{};
   /// They are only some of the outputs that were asked for.
   bool is_partial = false;
+
+  /// The content of the only file, if that is a checkpoint without a tree.
+  std::optional<std::string> data{};
 };
 
 /// Warns if they are not the outputs of a success.

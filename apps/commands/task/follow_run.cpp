@@ -8,10 +8,6 @@
 #include "apps/commands/task/watch.hpp"
 #include "runtime/request/task_path.hpp"
 
-#include <unistd.h>
-
-#include <atomic>
-#include <cerrno>
 #include <optional>
 #include <string_view>
 #include <utility>
@@ -24,17 +20,6 @@ namespace {
 constexpr auto ran_too_long = static_cast<exit_code>(124);
 constexpr auto cannot_be_started = static_cast<exit_code>(127);
 constexpr auto was_terminated = static_cast<exit_code>(128 + SIGTERM);
-
-std::atomic<bool> wants_cancel = false;
-
-void note_ctrl_c(int) {
-  constexpr std::string_view text
-    = "\ncoppice: cancelling the task; press Ctrl-C again to stop waiting\n";
-  auto before = errno;
-  wants_cancel = true;
-  [[maybe_unused]] auto n = ::write(STDERR_FILENO, text.data(), text.size());
-  errno = before;
-}
 
 /// Gets a task, and reports it if that fails.
 std::optional<proto::Task> fetch_task(context& ctx, const std::string& id) {
@@ -66,23 +51,11 @@ exit_code exit_code_of(const proto::Task& x) {
   return x.has_pieces() ? exit_code::work_failed : follow_failed;
 }
 
-run_follower::run_follower(context& ctx) : ctx_(ctx) {
-  wants_cancel = false;
-  sigaction(SIGINT, nullptr, &before_);
-  // Shells start commands in the background that way.
-  if (before_.sa_handler == SIG_IGN)
-    return;
-  struct sigaction once {};
-  once.sa_handler = note_ctrl_c;
-  once.sa_flags = static_cast<int>(SA_RESTART | SA_RESETHAND);
-  sigaction(SIGINT, &once, nullptr);
-}
-
-run_follower::~run_follower() {
-  sigaction(SIGINT, &before_, nullptr);
-  // A script goes on after Ctrl-C unless its command dies of that.
-  if (wants_cancel)
-    std::raise(SIGINT);
+run_follower::run_follower(context& ctx)
+  : ctx_(ctx),
+    ctrl_c_(
+      "\ncoppice: cancelling the task; press Ctrl-C again to stop waiting\n") {
+  // nop
 }
 
 exit_code run_follower::follow(const std::string& id, bool quiet) {
@@ -107,7 +80,7 @@ exit_code run_follower::follow(const std::string& id, bool quiet) {
 }
 
 void run_follower::cancel_if_interrupted(const std::string& id) {
-  if (!wants_cancel || std::exchange(has_cancelled_, true))
+  if (!deferred_ctrl_c::was_pressed() || std::exchange(has_cancelled_, true))
     return;
   proto::Request request;
   request.mutable_cancel()->add_ids(id);

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "apps/cli/command.hpp"
+#include "apps/cli/ctrl_c.hpp"
 #include "proto/task.pb.h"
 
 #include <csignal>
@@ -26,12 +27,6 @@ class run_follower {
 public:
   explicit run_follower(context& ctx);
 
-  ~run_follower();
-
-  run_follower(const run_follower&) = delete;
-
-  run_follower& operator=(const run_follower&) = delete;
-
   /// Prints the output of all attempts until the task has ended, then why it
   /// failed if it did.
   /// @param quiet Leaves out the headings of attempts and pieces.
@@ -43,7 +38,7 @@ private:
   exit_code outcome(const std::string& id);
 
   context& ctx_;
-  struct sigaction before_ {};
+  deferred_ctrl_c ctrl_c_;
   bool has_cancelled_ = false;
 };
 

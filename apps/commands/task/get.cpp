@@ -16,8 +16,10 @@
 #include "files/object_reader.hpp"
 #include "files/tree_placer.hpp"
 #include "runtime/files/file_paths.hpp"
+#include "runtime/os/files.hpp"
 #include "runtime/request/task_path.hpp"
 #include "runtime/text/size_text.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -91,7 +93,14 @@ result<> print_files(context& ctx, bool json, const manifest& xs) {
   return ok();
 }
 
+bool knows_order(context& ctx, const get_order& what, exit_code& code) {
+  return !what.is_checkpoint
+         || ctx.expect_format({changes_format, "--checkpoint"}, code);
+}
+
 exit_code list_outputs(context& ctx, const get_order& what, bool json) {
+  if (auto code = exit_code::success; !knows_order(ctx, what, code))
+    return code;
   file_transfer transfer{ctx, ""};
   auto print = [&](const manifest& xs) { return print_files(ctx, json, xs); };
   auto chosen = choose_files(ctx, transfer.access(), what, print);
@@ -111,8 +120,10 @@ result<> write_files(context& ctx, const file_access& how,
   auto to = target_folder::open(what.folder, {});
   if (!to)
     return to.error();
-  auto done = x.folder ? fetch_folder(how, *x.folder, x.files, to.value())
-                       : place_files(how, x.files, to.value());
+  auto done = x.data ? replace_file(
+                std::filesystem::path{what.folder} / x.files[0].path(), *x.data)
+              : x.folder ? fetch_folder(how, *x.folder, x.files, to.value())
+                         : place_files(how, x.files, to.value());
   return done ? to.value().sync() : done;
 }
 
@@ -126,6 +137,7 @@ result<get_order> read_get_order(const arguments& args) {
     return usage_error(quote(out.pattern)
                        + " is not a path among the outputs; for the folder to "
                          "write to, use --to");
+  out.is_checkpoint = args.has("checkpoint");
   if (!args.has("attempt"))
     return out;
   auto number
@@ -140,7 +152,7 @@ result<get_order> read_get_order(const arguments& args) {
 }
 
 result<action> prepare_removal(const arguments& args) {
-  if (args.words.size() != 1 || args.has("attempt"))
+  if (args.words.size() != 1 || args.has("attempt") || args.has("checkpoint"))
     return usage_error("--remove takes a task id, and frees all its outputs");
   if (auto okay = expect_task_id(args.words[0]); !okay)
     return okay.error();
@@ -153,7 +165,7 @@ result<action> prepare_removal(const arguments& args) {
 result<action> prepare_files(const arguments& args) {
   if (args.has("remove"))
     return prepare_removal(args);
-  if (args.words.empty() && !args.has("attempt"))
+  if (args.words.empty() && !args.has("attempt") && !args.has("checkpoint"))
     return action{[json = args.has("json")](context& ctx) {
       return show_store(ctx, json);
     }};
@@ -203,7 +215,10 @@ void declare_attempt(boost::program_options::options_description& x) {
   x.add_options()(
     "attempt", text_value("N|last"),
     "instead of the outputs, use the folder that this attempt has "
-    "on its node: while it runs, or if it did not succeed");
+    "on its node: while it runs, if it did not succeed, or for a day if it "
+    "wrote files that are not outputs")(
+    "checkpoint", "instead of the outputs, use the checkpoint in the store; "
+                  "with --attempt, the one that this attempt saved");
 }
 
 void declare_files(boost::program_options::options_description& x) {
@@ -222,10 +237,14 @@ void declare_get(boost::program_options::options_description& x) {
 } // namespace
 
 exit_code get_outputs(context& ctx, const get_order& what) {
+  if (auto code = exit_code::success; !knows_order(ctx, what, code))
+    return code;
   file_choice chosen;
   proto::StoredTree all;
   {
-    file_transfer transfer{ctx, what.is_quiet ? "" : "fetching outputs"};
+    file_transfer transfer{ctx, what.is_quiet        ? ""
+                                : what.is_checkpoint ? "fetching the checkpoint"
+                                                     : "fetching outputs"};
     auto write = [&](file_choice& x) {
       auto written = write_files(ctx, transfer.access(), what, x);
       all.set_files(all.files() + measure(x.files).files());

@@ -24,6 +24,9 @@ struct get_order {
   std::vector<std::string> sent{};
   /// Instead of the outputs: the folder of this attempt; 0: of the latest.
   std::optional<uint32_t> attempt{};
+
+  /// Instead of both: the checkpoint, that of *attempt* if that is set.
+  bool is_checkpoint = false;
 };
 
 /// Fetches outputs of a task, and reports what goes wrong.
