@@ -28,18 +28,18 @@ result<> read_ignore_file(const std::filesystem::path& file,
   return ok();
 }
 
-bool ignore_files::ignores(const file_source& x, bool is_folder) {
+std::optional<bool> ignore_files::decide(const file_source& x, bool is_folder) {
   for (auto folder = x; !folder.name.empty();) {
     folder = source_above(folder);
     auto below = std::string_view{x.name}.substr(
       folder.name.empty() ? 0 : folder.name.size() + 1);
     if (auto said = rules_in(folder).judge(below, is_folder))
-      return *said;
+      return said;
   }
   for (auto i = others_.rbegin(); i != others_.rend(); ++i)
     if (auto said = (*i)->judge(x.name, is_folder))
-      return *said;
-  return false;
+      return said;
+  return std::nullopt;
 }
 
 const ignore_rules& ignore_files::rules_in(const file_source& folder) {

@@ -24,12 +24,13 @@ public:
       base_(std::move(base)),
       others_(std::move(others)) {}
 
-  /// Returns whether *x* is left out, apart from the folders above it.
-  bool ignores(const file_source& x, bool is_folder);
+  /// Returns whether *x* is left out, apart from the folders above it;
+  /// `nullopt` if no pattern matches it.
+  std::optional<bool> decide(const file_source& x, bool is_folder);
 
-  /// Whether there are rules, even if they are empty.
-  bool are_any() const {
-    return has_found_ || !others_.empty();
+  /// Whether there is a file of that name, even if it is empty.
+  bool has_found() const {
+    return has_found_;
   }
 
   /// Why a file could not be read.

@@ -72,11 +72,15 @@ result<file_scan> scan_input(const std::string& path,
   std::set<std::string> of_git;
   auto has_ignored = false;
   rules.ignores = [&](const file_source& x, bool is_folder) {
-    if (own.ignores(x, is_folder))
-      return has_ignored = true;
-    if (!own.are_any() && git.ignores(x, is_folder))
-      of_git.insert(in_quotes(x.name));
-    return false;
+    auto is_ignored = own.decide(x, is_folder);
+    if (!is_ignored && (of.gitignore() || !own.has_found())
+        && git.decide(x, is_folder) == true) {
+      is_ignored = of.gitignore();
+      if (!of.gitignore())
+        of_git.insert(in_quotes(x.name));
+    }
+    has_ignored |= is_ignored == true;
+    return is_ignored == true;
   };
   std::erase_if(sources, [&](auto& x) {
     return !find_matched_folder(x, path, [&](auto& y) {
@@ -86,20 +90,23 @@ result<file_scan> scan_input(const std::string& path,
   auto out = scan_files(sources, rules);
   if (!out || !own.okay())
     return own.okay() ? out.error() : own.okay().error();
+  if (of.gitignore() && !git.okay())
+    return git.okay().error();
   auto& said = out.value().warnings;
   shorten_warnings(said);
   doubt_matches(path, sources, of, said);
-  if (!own.are_any() && !of_git.empty())
+  if (!own.has_found() && !of_git.empty())
     said.push_back("the input " + in_quotes(path)
                    + " has files that .gitignore names: "
                    + some_names({of_git.begin(), of_git.end()})
-                   + "; say what to leave out in a .coppiceignore, which may "
-                     "be empty, or use --exclude-from .gitignore");
+                   + "; leave them out with --gitignore, or say what to leave "
+                     "out in a .coppiceignore, which may be empty");
   if (has_ignored && std::ranges::all_of(out.value().files, [](auto& x) {
         return x.entry.kind() == proto::FileEntry::FOLDER;
       }))
-    said.push_back("all files of the input " + in_quotes(path)
-                   + " are left out by .coppiceignore or --exclude-from");
+    said.push_back(
+      "all files of the input " + in_quotes(path)
+      + " are left out by .coppiceignore, --gitignore or --exclude-from");
   for (auto& x : out.value().files)
     x.may_grow = true;
   return out;

@@ -149,7 +149,8 @@ local_inputs::find(const proto::FileInput& x, const proto::ExecPayload& exec,
                    std::vector<std::string>& warnings) {
   auto& of = exec.files();
   std::vector<std::string> key{of.excludes().begin(), of.excludes().end()};
-  key.insert(key.end(), {"", base.string(), x.path()});
+  key.insert(key.end(),
+             {"", base.string(), x.path(), of.gitignore() ? "git" : ""});
   key.insert(key.end(), of.exclude_from().begin(), of.exclude_from().end());
   if (auto known = inputs_.find(key); known != inputs_.end())
     return &known->second;

@@ -7,6 +7,7 @@
 #include "config/node/quoting.hpp"
 #include "config/node/task_options.hpp"
 #include "config/node/values.hpp"
+#include "runtime/flow/task_warnings.hpp"
 #include "runtime/service/service_rules.hpp"
 #include "runtime/service/service_settings.hpp"
 #include "runtime/spec/environment.hpp"
@@ -215,6 +216,7 @@ const std::map<std::string, assignment, std::less<>>& assignments() {
     as_for_tasks("readonly_input"),
     as_for_tasks("exclude"),
     as_for_tasks("exclude_from"),
+    as_for_tasks("gitignore"),
     as_for_tasks("setup"),
     as_for_tasks("setup_input"),
     as_for_tasks("image"),
@@ -340,6 +342,17 @@ bool is_one_program_with_blanks(const ServiceSpec& x) {
   return x.command_size() == 1 && x.command(0).find(' ') != std::string::npos;
 }
 
+/// Warns of what only a shell would understand in a command.
+void warn_of_shell_syntax(const setting& x, std::vector<std::string>& out) {
+  auto line = parse_command_line(x.written);
+  if (!line)
+    return;
+  if (auto& found = line.value().shell_operator; !found.empty())
+    out.push_back(x.origin + ": " + operator_warning(found, "sh -c '...'"));
+  if (auto text = variable_warning(line.value().words); !text.empty())
+    out.push_back(x.origin + ": " + text);
+}
+
 } // namespace
 
 bool is_of_service(const setting& x) {
@@ -369,6 +382,8 @@ parse_services(const std::vector<setting>& xs,
       doubts.push_back(x.origin
                        + ": the node replaces it with the port that it "
                          "chooses, unless the service has port = none");
+    if (key.value().key == "command" || key.value().key == "health_command")
+      warn_of_shell_syntax(x, doubts);
     if (key.value().key == "command" && is_one_program_with_blanks(*spec))
       doubts.push_back(x.origin + ": " + in_quotes(spec->command(0))
                        + " is taken as the name of one program; for a command "

@@ -12,6 +12,7 @@
 #include <algorithm>
 #include <array>
 #include <optional>
+#include <regex>
 #include <tuple>
 #include <utility>
 
@@ -125,13 +126,32 @@ void warn_of_words(const proto::ExecPayload& x, const name_test& is_known,
 
 } // namespace
 
-std::string operator_warning(std::string_view shell_operator) {
+std::string operator_warning(std::string_view shell_operator,
+                             std::string_view remedy) {
   if (shell_operator == "\n")
     return "its lines are one command, and each further line adds arguments; "
-           "use 'script' for several commands, or end the line with \\";
+           "use "
+           + std::string{remedy}
+           + " for several commands, or end the line with \\";
   return in_quotes(shell_operator)
          + " is passed to the program, because no shell runs a command; use "
-           "'script', or put it in quotes";
+         + std::string{remedy} + ", or put it in quotes";
+}
+
+std::string variable_warning(const std::vector<std::string>& words) {
+  static const std::regex variable{
+    R"((?:^|[=:])\$\{?([A-Z_][A-Z0-9_]*)\}?(?:$|[:/]))"};
+  constexpr size_t max_checked_bytes = 256;
+  if (std::ranges::any_of(words, is_shell))
+    return {};
+  for (auto& word : words)
+    if (std::smatch found; word.size() <= max_checked_bytes
+                           && std::regex_search(word, found, variable))
+      return in_quotes('$' + found.str(1))
+             + " is passed to the program as it is, because no shell runs a "
+               "command; "
+             + (found.str(1) == "PORT" ? "write {port}" : "use sh -c '...'");
+  return {};
 }
 
 std::string find_operator_word(const proto::ExecPayload& x) {

@@ -18,7 +18,13 @@ namespace coppice {
 using name_test = std::function<bool(std::string_view)>;
 
 /// Returns the warning for an operator of the shell in a command.
-std::string operator_warning(std::string_view shell_operator);
+/// @param remedy What runs a shell.
+std::string operator_warning(std::string_view shell_operator,
+                             std::string_view remedy = "'script'");
+
+/// Warns of a variable such as `$PORT` among the words of a service's command;
+/// empty if there is none, or if a shell may expand it.
+std::string variable_warning(const std::vector<std::string>& words);
 
 /// Returns that warning if a word of *x* is an operator; otherwise nothing. It
 /// is for stored commands, whose quotes are gone.

@@ -6,7 +6,9 @@
 #include "apps/commands/task/exec_spec.hpp"
 #include "apps/commands/task/follow_run.hpp"
 #include "apps/commands/task/get.hpp"
+#include "apps/commands/task/node_warnings.hpp"
 #include "apps/commands/task/split_option.hpp"
+#include "apps/commands/task/unsent_files.hpp"
 #include "apps/commands/task/watch.hpp"
 #include "apps/render/json.hpp"
 #include "apps/render/render.hpp"
@@ -43,49 +45,6 @@ exit_code print_task(context& ctx, const std::string& id, exit_code outcome) {
   return outcome;
 }
 
-/// Warns if the memory limit of a task is above what any node has.
-void doubt_memory(context& ctx, uint64_t limit) {
-  proto::Request request;
-  request.mutable_nodes();
-  auto reply = ctx.cluster().ask(std::move(request));
-  uint64_t most = 0;
-  if (reply)
-    for (auto& x : reply.value().nodes().nodes())
-      most = std::max(most, x.memory_bytes());
-  if (most > 0 && limit > most)
-    ctx.complain("--memory: no node has more than " + std::to_string(most >> 20)
-                 + "MiB, so this limit has no effect");
-}
-
-/// Warns if a task, or a later attempt of it, would wait for a larger node.
-void doubt_resources(context& ctx, const proto::TaskSpec& spec) {
-  auto& asked = spec.exec().resources();
-  if (asked.ram_max_bytes() > 0 && spec.retry().attempts() == 1)
-    ctx.complain("warning: --ram-max has no effect with a single attempt");
-  proto::Request request;
-  request.mutable_nodes();
-  auto reply = ctx.cluster().ask(std::move(request));
-  std::vector<resources> totals;
-  if (reply)
-    for (auto& x : reply.value().nodes().nodes())
-      if (x.has_resources())
-        totals.emplace_back(x.slots(), x.resources().ram_bytes() >> 20,
-                            x.resources().gpus());
-  auto fits_none = [&](const resources& size) {
-    return !totals.empty() && std::ranges::none_of(totals, [&](auto& x) {
-      return x.covers(size);
-    });
-  };
-  auto size = size_of(spec);
-  if (fits_none(size))
-    return ctx.complain("warning: it books " + to_string(size)
-                        + ", and waits until a node is that large");
-  size.ram_mib = ram_to_book(asked.ram_max_bytes());
-  if (fits_none(size))
-    ctx.complain("warning: no node is large enough for --ram-max, so a later "
-                 "attempt may wait for one");
-}
-
 void warn_of_placeholders(context& ctx, const proto::TaskSpec& x) {
   auto is_of_piece = [&](std::string_view name) {
     return x.has_split()
@@ -112,10 +71,7 @@ bool submit_run(context& ctx, run_order what, proto::SubmitReply::Item& item,
   if (!what.quiet)
     (what.follow ? ctx.err : ctx.out)
       << (what.json ? to_json(item) : item.id()) << std::endl;
-  if (auto limit = what.spec.exec().limits().memory_bytes(); limit > 0)
-    doubt_memory(ctx, limit);
-  if (!what.quiet && asks_for_resources(what.spec))
-    doubt_resources(ctx, what.spec);
+  warn_of_nodes(ctx, what.spec, what.quiet);
   return true;
 }
 
@@ -143,6 +99,8 @@ exit_code run_followed(context& ctx, run_order what) {
       sent.push_back(x.tree());
   std::string id;
   auto code = follow_to_end(ctx, what, id);
+  if (code != exit_code::success && !id.empty())
+    hint_at_unsent_file(ctx, id, what.spec);
   if (code != exit_code::success || what.spec.exec().files().outputs().empty()
       || get_outputs(ctx, {id, "", ".", what.quiet, false, sent})
            == exit_code::success)
@@ -154,12 +112,17 @@ exit_code run_followed(context& ctx, run_order what) {
 exit_code run(context& ctx, run_order what) {
   proto::SubmitReply::Item item;
   auto code = send_files(ctx, what);
-  if (code != exit_code::success || !submit_run(ctx, what, item, code)
-      || !what.wait)
+  if (code != exit_code::success || !submit_run(ctx, what, item, code))
+    return code;
+  if (!what.wait && !what.quiet)
+    warn_of_unsent_argument(ctx, what.spec);
+  if (!what.wait)
     return code;
   // Programs only want to read the id.
   code = what.quiet ? watch_quietly(ctx, {item.id()})
                     : watch_tasks(ctx, {item.id()}, ctx.err, ctx.err_screen);
+  if (code == exit_code::work_failed)
+    hint_at_unsent_file(ctx, item.id(), what.spec);
   auto known = code == exit_code::success || code == exit_code::work_failed;
   return what.json && known ? print_task(ctx, item.id(), code) : code;
 }

@@ -26,6 +26,19 @@ bool has(const std::string& text, const std::string& part) {
 
 } // namespace
 
+CAF_TEST(a command with the syntax of a shell gets a warning) {
+  auto warning = [](const std::string& command) {
+    std::vector<std::string> out;
+    CAF_CHECK(
+      parse_service_file("[service.a]\ncommand = " + command, "f", out));
+    return out.empty() ? "" : out.front();
+  };
+  CAF_CHECK(has(warning("migrate && serve"), "'&&' is passed to the program"));
+  CAF_CHECK(has(warning("serve --port $PORT"), "write {port}"));
+  for (auto* fine : {"sh -c 'a && b $PORT'", "serve '>'", "awk '{print $1}'"})
+    CAF_CHECK_EQUAL(warning(fine), "");
+}
+
 CAF_TEST(a section is a service) {
   auto read = read_file(R"(
 # two services
