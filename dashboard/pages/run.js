@@ -8,6 +8,7 @@ import { CauseOutput } from '../output.js';
 import { Action, Cause, Rerun, Section, State, Title, Trouble, When, look } from '../parts.js';
 import { Graph, groupJobs, inOrder, longestWay } from '../graph.js';
 import { causeOf, clock, count, hasEnded, hasFailed, ownTime, plural, stateWord, took } from '../words.js';
+import { Change } from './change.js';
 import { Files } from './files.js';
 
 const jobsPath = (id) => `v1/tasks/${id}/jobs?limit=3000`;
@@ -88,14 +89,15 @@ function Row({ group, begin, end }) {
 const Actions = ({ id, run, person }) => {
   const path = `v1/tasks/${id}`;
   if (hasEnded(run.state)) {
-    return run.state !== 'SUCCEEDED' && html`<${Action} name="Try again" path="${path}/retry"
+    return run.state !== 'SUCCEEDED' && html`<${Change} task=${run} />
+      <${Action} name="Try again" path="${path}/retry"
       what="Jobs that succeeded are kept. Those that failed run again, and all that depend on them." />
       <${Action} name="Use latest flow" path="${path}/retry?latest=true"
         what="Jobs that succeeded are kept. The others run again, as the flow defines them now." />`;
   }
   return html`${person && html`<${Action} name="Approve ${person.name}" path="v1/tasks/${person.id}/resume"
       what="The run continues after '${person.name}'." />`}
-    ${run.paused
+    <${Change} task=${run} />${run.paused
     ? html`<${Action} name="Resume" path="${path}/resume" what="Its jobs start again when they are due." />`
     : html`<${Action} name="Pause" path="${path}/pause" what="No further jobs start; running ones continue." />`}
     <${Action} name="Cancel" danger path="${path}/cancel"

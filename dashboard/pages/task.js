@@ -7,6 +7,7 @@ import { usePolled } from '../api.js';
 import { CauseOutput, TaskOutput } from '../output.js';
 import { Action, Ago, Bar, Rerun, Section, State, Title, Trouble } from '../parts.js';
 import { bytes, causeOf, count, date, hasEnded, shownState, took } from '../words.js';
+import { Change } from './change.js';
 import { Files } from './files.js';
 import { Pieces } from './pieces.js';
 import { Run } from './run.js';
@@ -25,10 +26,11 @@ const Stages = ({ stages }) => html`<div class="stages">${stages.map((x) => html
 const Actions = ({ id, task, again }) => {
   const path = `v1/tasks/${id}`;
   if (hasEnded(task.state)) {
-    return task.state !== 'SUCCEEDED' && html`<${Action} name="Try again" path="${path}/retry" done=${again}
+    return task.state !== 'SUCCEEDED' && html`<${Change} task=${task} done=${again} />
+      <${Action} name="Try again" path="${path}/retry" done=${again}
       what="It is queued again under the same id, and resumes from its last checkpoint if it has one." />`;
   }
-  return html`${task.paused
+  return html`<${Change} task=${task} done=${again} />${task.paused
     ? html`<${Action} name="Resume" path="${path}/resume" done=${again}
         what="It continues as soon as a node has a free slot." />`
     : html`<${Action} name="Pause" path="${path}/pause" done=${again}
@@ -86,8 +88,9 @@ const Usage = ({ pieces }) => pieces?.median && html`<p class="soft">
 /** @param {{task: import('../words.js').Json}} props */
 const People = ({ task: { owner, actions = [] } }) => html`
   ${owner && html`<p class="soft">Owner: <a href="#/tasks?owner=${encodeURIComponent(owner)}">${owner}</a></p>`}
-  ${actions.map((x) => x.by && html`<p class="soft">
-    ${`${x.by} ${x.kind.toLowerCase()} it `}<${Ago} ms=${x.atMs} /> ago.</p>`)}`;
+  ${actions.map((x) => (x.by || x.what) && html`<p class="soft">
+    ${`${x.by ?? 'Somebody'} ${x.kind.toLowerCase()} it `}<${Ago} ms=${x.atMs} />
+    ${` ago${x.what ? `: ${x.what}` : '.'}`}</p>`)}`;
 
 /** @param {{task: import('../words.js').Json, reasons?: import('../words.js').Json}} props */
 const Notes = ({ task, reasons }) => html`
@@ -95,6 +98,7 @@ const Notes = ({ task, reasons }) => html`
   ${task.result && html`<p>Result: ${task.result}</p>`}
   ${task.resultLost && html`<p>The result is lost: ${task.resultLost}</p>`}
   ${task.warning && html`<p>Warning: ${task.warning}</p>`}
+  ${task.removalMs && html`<p class="soft">It is kept with its outputs until ${date(task.removalMs)}.</p>`}
   <${People} task=${task} />
   <${Usage} pieces=${task.pieces} /><${Checkpoint} task=${task} /><${Relatives} task=${task} />`;
 

@@ -10,6 +10,7 @@
 #include "runtime/json/proto_json.hpp"
 #include "runtime/request/request_rules.hpp"
 #include "runtime/request/task_path.hpp"
+#include "runtime/spec/spec_change.hpp"
 #include "runtime/text/duration.hpp"
 
 #include <algorithm>
@@ -261,17 +262,58 @@ http::response answer_cancel(const call&, const proto::Reply& x) {
   return answer_one(x.cancel());
 }
 
+/// Reads a request whose body has new options for a task.
+result<proto::Request> read_change_request(const call& x) {
+  auto id = task(x);
+  auto change = id ? read_change(x.body) : id.error();
+  if (!change)
+    return change.error();
+  proto::Request request;
+  request.mutable_change()->set_id(id.value());
+  *request.mutable_change()->mutable_change() = std::move(change.value());
+  return request;
+}
+
+result<proto::Request> ask_task_change(const call& x) {
+  auto now = flag(x, "now");
+  auto request = now ? read_change_request(x) : now.error();
+  if (request)
+    request.value().mutable_change()->set_now(now.value());
+  return request;
+}
+
+http::response answer_task_change(const call&, const proto::Reply& x) {
+  return json(x.change());
+}
+
+result<proto::Request> ask_retry_with_options(const call& x) {
+  if (!x.query.empty())
+    return error{ec::invalid_argument,
+                 "a retry with a body takes no parameters; change the task "
+                 "first, and then retry it"};
+  auto request = read_change_request(x);
+  if (request)
+    request.value().mutable_change()->set_retry(true);
+  return request;
+}
+
 result<proto::Request> ask_retry(const call& x) {
+  if (!x.body.empty())
+    return ask_retry_with_options(x);
   auto id = task(x);
   if (!id)
     return id.error();
   auto latest = flag(x, "latest");
-  if (!latest)
-    return latest.error();
+  auto keeps = latest ? flag(x, "keepProgress") : latest.error();
+  if (!keeps)
+    return keeps.error();
+  if (keeps.value() && !latest.value())
+    return error{ec::invalid_argument,
+                 "'keepProgress' only works with 'latest'"};
   proto::RetryRequest retry;
   retry.add_ids(id.value());
   for (auto& [name, value] : x.query) {
-    if (name == "latest")
+    if (name == "latest" || name == "keepProgress")
       continue;
     auto how = name == "only"   ? proto::ONLY_THESE
                : name == "skip" ? proto::LEAVE_OUT
@@ -288,6 +330,7 @@ result<proto::Request> ask_retry(const call& x) {
     renewed.set_id(id.value());
     *renewed.mutable_jobs() = retry.jobs();
     renewed.set_how(retry.how());
+    renewed.set_keep_progress(keeps.value());
   } else {
     *request.mutable_retry() = retry;
   }
@@ -306,7 +349,13 @@ result<proto::Request> ask_jobs(const call& x) {
 }
 
 http::response answer_retry(const call&, const proto::Reply& x) {
-  return answer_one(x.retry());
+  if (!x.has_change())
+    return answer_one(x.retry());
+  proto::RetryReply::Item out;
+  out.set_id(x.change().id());
+  for (auto& note : x.change().notes())
+    *out.mutable_warning() += (out.warning().empty() ? "" : ". ") + note;
+  return json(out);
 }
 
 template <bool Resume>
@@ -364,10 +413,18 @@ void add_task_routes(std::vector<route>& xs) {
       question{ask_cancel, answer_cancel})
     .parameters
     = {{"now"}};
-  add("POST", "/v1/tasks/{id}/retry", "retryTask",
-      question{ask_retry, answer_retry})
-    .parameters
-    = {{"from", true}, {"only", true}, {"skip", true}, {"latest"}};
+  auto& retry = add("POST", "/v1/tasks/{id}/retry", "retryTask",
+                    question{ask_retry, answer_retry});
+  retry.parameters = {{"from", true},
+                      {"only", true},
+                      {"skip", true},
+                      {"latest"},
+                      {"keepProgress"}};
+  retry.body = body_use::optional;
+  auto& change = add("POST", "/v1/tasks/{id}/change", "changeTask",
+                     question{ask_task_change, answer_task_change});
+  change.parameters = {{"now"}};
+  change.body = body_use::required;
   add("POST", "/v1/tasks/{id}/pause", "pauseTask",
       question{ask_hold<false>, answer_hold});
   add("POST", "/v1/tasks/{id}/resume", "resumeTask",

@@ -269,6 +269,18 @@ await check('a run has one page, and a flow has its schedule and definition', as
   run('flow', 'remove', 'checks/daily');
 });
 
+await check('a task gets another time limit and priority', async () => {
+  const id = run('run', '--in=1h', '--timeout=1m', '--', 'true').trim();
+  const page = await open(`#/tasks/${id}`);
+  await page.getByRole('button', { name: 'Change' }).first().click();
+  await page.locator('dialog[open] [name=timeout]').fill('36h');
+  await page.locator('dialog[open] [name=priority]').fill('2');
+  await page.locator('dialog[open] .go').click();
+  await page.getByText('priority unset -> 2, timeout 1m -> ').waitFor();
+  await page.close();
+  run('cancel', id);
+});
+
 await check('no page claims anything while it loads', async () => {
   for (const held of [/v1\/changes/, /v1\/(?!changes|me)/]) {
     const page = await browser.newPage();

@@ -60,6 +60,28 @@ class ClientTest(ClusterTest):
         self.client.run(["mv", "d", "out"], input="d", output="out").get(to="back")
         self.assertEqual(os.system("diff -r --no-dereference -x .git d back/out && test -x back/out/e/f"), 0)
 
+    def test_a_task_is_corrected(self):
+        (self.home / "job.sh").write_text("exit 1")
+        task = self.client.run(["sh", "job.sh"], input="job.sh", output="uot", attempts=1, delay="1h")
+        self.assertEqual(task.change(timeout="2h", keep="90d")["what"], "keep unset -> 90d, timeout unset -> 2h")
+        self.assertRaises(coppice.Refused, task.retry, priority=1)
+        self.assertRaises(TypeError, task.change, product="other")
+        task.change(delay=0)
+        self.assertEqual(task.wait()["state"], "FAILED")
+        (self.home / "job.sh").write_text("echo $1 >out")
+        task.retry(["sh", "job.sh", "fixed"], input="job.sh", output="out")
+        self.assertEqual(task.read("out"), b"fixed\n")
+        self.assertRaisesRegex(coppice.Refused, "has succeeded", task.change, priority=1)
+
+    def test_gitignore_leaves_out_what_the_command_line_does(self):
+        for name, text in ("d/.gitignore", "*.log"), ("d/e/.gitignore", "!b.log"), ("d/a.log", ""), ("d/e/b.log", ""):
+            (self.home / name).parent.mkdir(exist_ok=True)
+            (self.home / name).write_text(text)
+        ours = self.client.run(["sh", "-c", "test -e d/e/b.log -a ! -e d/a.log"], input="d", gitignore=True)
+        theirs = self.client.task(cli("run", "--input=d", "--gitignore", "--", "true"))
+        self.assertEqual(*(x.info()["spec"]["exec"]["files"] for x in (ours, theirs)))
+        self.assertEqual(ours.wait()["state"], "SUCCEEDED")
+
     def test_outputs_stay_inside(self):
         os.mkdir("elsewhere")
         os.symlink("elsewhere", "out")

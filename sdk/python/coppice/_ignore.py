@@ -74,17 +74,18 @@ class IgnoreFiles:
 
     def __init__(self, name: str, others: list[list[Rule]], is_strict: bool = True) -> None:
         self.name, self.others = name, [x for some in others for x in some]
-        self.are_any, self.is_strict = bool(others), is_strict
+        self.has_found, self.is_strict = False, is_strict
         self.by_folder: dict[Path, list[Rule]] = {}
 
-    def ignores(self, source: Path, name: PurePosixPath, is_folder: bool) -> bool:
+    def decide(self, source: Path, name: PurePosixPath, is_folder: bool) -> bool | None:
+        """Returns whether *name* is left out; None if no pattern matches it."""
         for folder in name.parents:
             source = source.parent if folder.parts else Path()
             if source not in self.by_folder:
                 is_there = (source / self.name).is_file()
                 self.by_folder[source] = read_rules(source / self.name, self.is_strict) if is_there else []
-                self.are_any |= is_there
+                self.has_found |= is_there
             rules = self.by_folder[source]
             if rules and (said := judge(rules, name.relative_to(folder), is_folder)) is not None:
                 return said
-        return bool(judge(self.others, name, is_folder))
+        return judge(self.others, name, is_folder)

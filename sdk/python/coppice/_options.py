@@ -38,6 +38,7 @@ class TaskOptions(KindOptions, total=False):
     delay: Time | None
     at: datetime | None
     no_answer: Time | None
+    keep: Time | None
 
 
 class CommandOptions(TaskOptions, total=False):
@@ -46,6 +47,7 @@ class CommandOptions(TaskOptions, total=False):
     output: AnyPath | Iterable[AnyPath] | None
     exclude: str | Iterable[str] | None
     exclude_from: AnyPath | Iterable[AnyPath] | None
+    gitignore: bool | None
     setup: AnyPath | None
     setup_input: AnyPath | Iterable[AnyPath] | None
     image: AnyPath | None
@@ -96,11 +98,13 @@ FIELDS: dict[str, tuple[str, Callable[[Any], object]]] = {
     "pool": ("pools", words),
     "delay": ("delay", duration),
     "at": ("notBefore", lambda x: datetime.astimezone(x, timezone.utc).isoformat()),
+    "keep": ("keep", duration),
     "input": ("exec.files.inputs", lambda xs: [{"path": x} for x in words(xs)]),
     "readonly_input": ("exec.files.inputs", lambda xs: [{"path": x, "isReadonly": True} for x in words(xs)]),
     "output": ("exec.files.outputs", words),
     "exclude": ("exec.files.excludes", words),
     "exclude_from": ("exec.files.excludeFrom", words),
+    "gitignore": ("exec.files.gitignore", lambda x: x),
     "setup": ("exec.runsIn.setup.path", word),
     "setup_input": ("exec.runsIn.inputs", lambda xs: [{"path": x} for x in words(xs)]),
     "image": ("exec.runsIn.image", lambda x: word(x).removeprefix("docker://")),
@@ -123,6 +127,10 @@ FIELDS: dict[str, tuple[str, Callable[[Any], object]]] = {
 
 
 def fields_of(options: Mapping[str, object], allowed: Collection[str]) -> Json:
+    return complete(given_fields(options, allowed))
+
+
+def given_fields(options: Mapping[str, object], allowed: Collection[str]) -> Json:
     spec: Json = {}
     for name, value in options.items():
         if name not in allowed:
@@ -140,7 +148,7 @@ def fields_of(options: Mapping[str, object], allowed: Collection[str]) -> Json:
             place[last] = place[last] + convert(value) if last in place else convert(value)  # Both kinds of input.
         except (TypeError, ValueError) as why:
             raise (TypeError if isinstance(why, TypeError) else ValueError)(f"{name}: {why}") from None
-    return complete(spec)
+    return spec
 
 
 def complete(spec: Json) -> Json:
@@ -154,15 +162,31 @@ def complete(spec: Json) -> Json:
     return spec
 
 
+def name_archive(spec: Json) -> None:
+    """Moves an image that is a file to its own field."""
+    runs_in = spec.get("exec", {}).get("runsIn", {})
+    if (image := runs_in.get("image", "")).startswith("oci-archive:") or image.endswith((".sif", ".tar")):
+        runs_in["archive"] = {"path": runs_in.pop("image").removeprefix("oci-archive:")}
+
+
+def changed_fields(argv: Iterable[Word] | None, options: Mapping[str, object]) -> Json:
+    """Returns a spec with only the fields to change. The cluster raises the defaults that depend on them."""
+    if isinstance(argv, (str, bytes)):
+        raise TypeError("a command is a list of words; for a shell, write ['sh', '-c', TEXT]")
+    spec = given_fields(options, CommandOptions.__optional_keys__ - {"product", "key"})
+    if argv is not None:
+        spec.setdefault("exec", {})["argv"] = words(argv)
+    name_archive(spec)
+    return spec
+
+
 def command_spec(argv: Iterable[Word], options: Mapping[str, object]) -> Json:
     if isinstance(argv, (str, bytes)):
         raise TypeError("a command is a list of words; for a shell, write ['sh', '-c', TEXT]")
     spec = fields_of(options, CommandOptions.__optional_keys__)
     spec.setdefault("exec", {})["argv"] = words(argv)
     files = spec["exec"].get("files", {})
-    runs_in = spec["exec"].get("runsIn", {})
-    if (image := runs_in.get("image", "")).startswith("oci-archive:") or image.endswith((".sif", ".tar")):
-        runs_in["archive"] = {"path": runs_in.pop("image").removeprefix("oci-archive:")}
+    name_archive(spec)
     if files.get("excludes") and not (files.get("inputs") or files.get("outputs")):
         warnings.warn("exclude has no effect without input or output", stacklevel=3)
     if "resumeEvery" in files and not files.get("resume"):

@@ -53,17 +53,20 @@ def is_excluded(name: PurePosixPath, excludes: list[str]) -> bool:
 class Sieve:
     """All that leaves files out of the inputs of one task."""
 
-    def __init__(self, excludes: list[str], listed: list[list[Rule]]) -> None:
-        self.excludes = excludes
-        self.own, self.git = IgnoreFiles(".coppiceignore", listed), IgnoreFiles(".gitignore", [], is_strict=False)
+    def __init__(self, excludes: list[str], listed: list[list[Rule]], obeys_git: bool = False) -> None:
+        self.excludes, self.obeys_git = excludes, obeys_git
+        self.own, self.git = IgnoreFiles(".coppiceignore", listed), IgnoreFiles(".gitignore", [], is_strict=obeys_git)
         self.of_git: set[str] = set()
 
     def ignores(self, source: Path, name: PurePosixPath, is_folder: bool) -> bool:
-        is_ignored = self.own.ignores(source, name, is_folder)
+        if (is_ignored := self.own.decide(source, name, is_folder)) is not None:
+            return is_ignored
+        if self.obeys_git:
+            return bool(self.git.decide(source, name, is_folder))
         with contextlib.suppress(OSError, ValueError):  # It only gives a warning.
-            if not self.own.are_any and self.git.ignores(source, name, is_folder):
+            if not self.own.has_found and self.git.decide(source, name, is_folder):
                 self.of_git.add(str(name))
-        return is_ignored
+        return False
 
     def keeps(self, source: str, name: PurePosixPath, is_folder: bool) -> bool:
         return not is_excluded(name, self.excludes) and not self.ignores(Path(source), name, is_folder)
@@ -75,9 +78,9 @@ class Sieve:
                 and self.keeps(x.source, x.name, stat.S_ISDIR(x.facts.st_mode)))
 
     def warn(self) -> None:
-        if self.of_git and not self.own.are_any:
-            warnings.warn(f"the inputs have files that .gitignore names, such as {sorted(self.of_git)[:3]}; say what "
-                          "to leave out in a .coppiceignore, which may be empty, or use exclude_from='.gitignore'")
+        if self.of_git and not self.own.has_found:
+            warnings.warn(f"the inputs have files that .gitignore names, such as {sorted(self.of_git)[:3]}; leave them "
+                          "out with gitignore=True, or say what to leave out in a .coppiceignore, which may be empty")
         for x in self.excludes:
             if x.startswith(("!", "~/", os.getcwd() + "/")) or ".." in x.split("/"):
                 warnings.warn(f"the exclude {x!r} is no path in the task's folder; exceptions need a .coppiceignore")

@@ -9,14 +9,19 @@ import io
 import json
 import math
 import time
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path, PurePosixPath
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from ._download import Output, copy_output, find_outputs, place_output
 from ._errors import Error, Refused, TaskFailed, Unavailable
 from ._gateways import Gateways, target
-from ._values import AnyPath, Json, Time, seconds, speaks_json
+from ._options import CommandOptions, changed_fields
+from ._upload import store_inputs
+from ._values import AnyPath, Json, Time, Word, seconds, speaks_json
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
 
 ENDED = {"SUCCEEDED", "FAILED", "CANCELLED", "TIMED_OUT", "SKIPPED"}
 POLL_SECONDS = 10
@@ -62,10 +67,18 @@ class Task:
             if why.code != "conflict" or self.info()["state"] not in ENDED:
                 raise
 
-    def retry(self) -> None:
-        """Runs it again, or its parts, as far as they have not succeeded."""
+    def change(self, argv: Iterable[Word] | None = None, *, now: bool = False,
+               **options: Unpack[CommandOptions]) -> Json:
+        """Corrects the command or options, as `coppice change` does, and returns what that prints with --json."""
+        return self._gateways.ask(target("tasks", self.id, "change", now=now), self._changed(argv, options))
+
+    def retry(self, argv: Iterable[Word] | None = None, **options: Unpack[CommandOptions]) -> None:
+        """Runs it again, or its parts, as far as they have not succeeded. Arguments are those of `change`."""
+        changed = self._changed(argv, options)
+        if changed and (state := self.info()["state"]) not in ENDED - {"SUCCEEDED"}:
+            raise Refused(f"task {self.id} is {state.lower()}, so it cannot be retried; see change()", "conflict")
         try:
-            self._gateways.ask(target("tasks", self.id, "retry"), b"")
+            self._gateways.ask(target("tasks", self.id, "retry"), changed or b"")
         except Refused as why:  # The request may have arrived twice.
             if why.code != "conflict" or self.info()["state"] in ENDED - {"SUCCEEDED"}:
                 raise
@@ -123,6 +136,18 @@ class Task:
         sink = io.BytesIO()
         copy_output(self._gateways, first, sink)
         return sink.getvalue()
+
+    def _changed(self, argv: Iterable[Word] | None, options: Mapping[str, object]) -> Json:
+        """Returns the fields to change, and sends their inputs. The task's own excludes apply to these."""
+        spec = changed_fields(argv, options)
+        command = spec.get("exec", {})
+        if "inputs" in command.get("files", {}) or "runsIn" in command:
+            info = self.info()
+            old = info.get("spec", {}).get("exec", {}).get("files", {})
+            files = {x: old[x] for x in ("excludes", "gitignore") if x in old} | command.get("files", {})
+            store_inputs(self._gateways, {"product": info.get("product"), "exec": command | {"files": files}})
+            command.get("files", {}).pop("excludeFrom", None)
+        return spec
 
     def _outputs(self, path: AnyPath, partial: bool = False) -> list[Output]:
         info = self.wait() if partial else self._success(None)

@@ -106,7 +106,8 @@ def store_inputs(gateways: Gateways, task: Json) -> list[Input]:
     files, runs_in = command.get("files", {}), command.get("runsIn", {})
     named = [*files.get("inputs", []), *runs_in.get("inputs", []), runs_in.get("setup"), runs_in.get("archive")]
     wanted = [x for x in named if x and "tree" not in x]
-    sieve = Sieve(files.get("excludes", []), [read_rules(x) for x in files.pop("excludeFrom", [])])
+    sieve = Sieve(files.get("excludes", []), [read_rules(x) for x in files.pop("excludeFrom", [])],
+                  bool(files.get("gitignore")))
     sources = [sources_of(x["path"], sieve.excludes) for x in wanted]
     check_names([x for some in sources for x in some])
     inputs = [Input(gateways, x["path"], walk(x["path"], some, sieve)) for x, some in zip(wanted, sources)]
