@@ -7,6 +7,7 @@
 #include "runtime/flow/flow_plan.hpp"
 #include "tests/planning/run_fixture.hpp"
 #include "tests/storage/run_laws.hpp"
+#include "tests/storage/table_laws.hpp"
 #include "tests/support/seeds.hpp"
 
 #include <caf/test/unit_test.hpp>
@@ -176,6 +177,7 @@ private:
   /// Checks that rows with parts count them, and that the list of runs contains
   /// the live ones.
   void check_counts() const {
+    test::table_laws{}.look_at_bookings(aut);
     aut.read([&](const table_view& view) {
       test::check_run_laws(view);
       std::map<task_id, proto::TaskRow> rows;

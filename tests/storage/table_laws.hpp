@@ -33,20 +33,12 @@ public:
     x.read([&](const table_view& view) {
       demand(get_time(view).state_ms >= time_ms_, "state time went back");
       time_ms_ = get_time(view).state_ms;
-      collect(view);
-      std::map<task_id, proto::TaskRow> now;
-      for_each_task(view, {}, 0, [&](const task_id& id, auto& row) {
+      auto now = check_bookings(view);
+      for (auto& [id, row] : now)
         check_task(view, id, row);
-        now.emplace(id, row);
-        return true;
-      });
-      demand(queue_.empty() && due_.empty() && live_.empty(),
-             "a row of a task that is not in that state");
       check_jobs(view, now);
       check_run_laws(view);
       check_lists(view, now);
-      check_pools(view, now);
-      check_leased(view, now);
       check_changes(now, entry);
       check_orphans(view, now);
       if (is_about_services(entry)) {
@@ -59,7 +51,32 @@ public:
     check_keys(entry, outcomes);
   }
 
+  /// Checks only queues, leases and pools. These rules also hold for runs.
+  void look_at_bookings(const machine& x) {
+    x.read([&](const table_view& view) {
+      check_bookings(view);
+      return 0;
+    });
+  }
+
 private:
+  /// @returns The rows of all tasks.
+  std::map<task_id, proto::TaskRow> check_bookings(const table_view& view) {
+    collect(view);
+    std::map<task_id, proto::TaskRow> now;
+    for_each_task(view, {}, 0, [&](const task_id& id, auto& row) {
+      check_place(id, row);
+      now.emplace(id, row);
+      return true;
+    });
+    demand(queue_.empty() && due_.empty() && live_.empty(),
+           "a row of a task that is not in that state");
+    check_pools(view, now);
+    check_leased(view, now);
+    check_node_rules(view, now);
+    return now;
+  }
+
   static bool ended(proto::TaskState x) {
     return x != proto::WAITING && x != proto::LEASED;
   }
@@ -111,8 +128,7 @@ private:
     return n;
   }
 
-  void check_task(const table_view& view, const task_id& id,
-                  const proto::TaskRow& row) {
+  void check_place(const task_id& id, const proto::TaskRow& row) {
     auto queued = queue_.extract(id);
     auto due = due_.extract(id);
     auto live = live_.extract(id);
@@ -129,6 +145,15 @@ private:
              || (due.mapped().due_ms == row.due_ms() && row.due_ms() > 0),
            "a pause is that of its task");
     demand(!due.empty() || row.due_ms() == 0, "due without a pause");
+    demand(queued.empty()
+             || queued.mapped()
+                  == queued_task{id, row.task_class(), row.priority(),
+                                 row.attempt()},
+           "a queue row is that of its task");
+  }
+
+  static void check_task(const table_view& view, const task_id& id,
+                         const proto::TaskRow& row) {
     demand(!row.paused() || !ended(row.state()),
            "what has ended is not paused");
     auto job
@@ -137,15 +162,11 @@ private:
              || (row.paused() || (job && job->paused()))
                   == (row.due_ms() == never_due_ms),
            "what people have paused has no end");
-    demand(queued.empty()
-             || queued.mapped()
-                  == queued_task{id, row.task_class(), row.priority(),
-                                 row.attempt()},
-           "a queue row is that of its task");
     demand(row.ByteSizeLong() <= 128, "a row is small");
-    demand(get_spec(view, id).has_value() == (row.parent() == 0),
+    demand(get_spec(view, id).has_value()
+             == (row.parent() == 0 || row.has_own_spec()),
            "a task has its spec, and a piece that of its job");
-    if (row.state() == proto::LEASED && !runs_pieces) {
+    if (row.state() == proto::LEASED && !row.has_job()) {
       auto node = get_node(view, row.node());
       demand(node && node->incarnation() == row.incarnation(),
              "a lease is of the living incarnation");
@@ -196,14 +217,18 @@ private:
   void check_changes(const std::map<task_id, proto::TaskRow>& now,
                      const proto::Entry& entry) {
     std::set<task_id> retried;
-    for (auto& command : entry.commands())
-      for (auto& ref : command.retry().ids()) {
-        auto id = machine::key(ref);
-        retried.insert(id);
-        // This continues its job.
-        if (auto x = now.find(id); x != now.end())
-          retried.insert(job_of(id, x->second));
-      }
+    auto add = [&](const proto::TaskRef& ref) {
+      auto id = machine::key(ref);
+      retried.insert(id);
+      // This continues its job.
+      if (auto x = now.find(id); x != now.end())
+        retried.insert(job_of(id, x->second));
+    };
+    for (auto& command : entry.commands()) {
+      std::ranges::for_each(command.retry().ids(), add);
+      for (auto& x : command.change().items())
+        add(x.id());
+    }
     gone_.clear();
     for (auto& [id, row] : before_) {
       auto i = now.find(id);
@@ -233,7 +258,10 @@ private:
     std::set<task_id> sleeping;
     std::set<task_id> failed;
     std::set<task_id> pooled;
+    std::set<task_id> changed;
     for (auto& [id, row] : now) {
+      if (row.has_own_spec())
+        changed.insert(id);
       if (row.pooled() && !ended(row.state()) && row.due_ms() != never_due_ms
           && !(row.has_job() && row.state() == proto::LEASED))
         pooled.insert(id);
@@ -266,6 +294,18 @@ private:
     check_list(view, task_list::sleeping_pieces, sleeping);
     check_list(view, task_list::failed_pieces, failed);
     check_list(view, task_list::pooled, pooled);
+    check_list(view, task_list::changed_pieces, changed);
+  }
+
+  static void check_node_rules(const table_view& view,
+                               const std::map<task_id, proto::TaskRow>& now) {
+    std::set<task_id> expected;
+    for (auto& [id, row] : now)
+      if (row.has_node_rule() && row.state() != proto::LEASED) {
+        demand(!ended(row.state()), "a rule for a node ends with its task");
+        expected.insert(id);
+      }
+    check_list(view, task_list::node_rules, expected);
   }
 
   static void check_list(const table_view& view, task_list where,
@@ -336,7 +376,7 @@ private:
   static void check_orphans(const table_view& view,
                             const std::map<task_id, proto::TaskRow>& now) {
     for (auto where : {table::spec, table::attempt, table::checkpoint,
-                       table::checkpoint_chunk, table::key}) {
+                       table::checkpoint_chunk, table::key, table::change}) {
       table_cursor cursor{view, where};
       for (auto row = cursor.seek({}); row; row = cursor.next()) {
         auto& id = where == table::key ? row->second : row->first;
