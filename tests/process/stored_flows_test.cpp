@@ -266,7 +266,27 @@ struct fixture : stored_data {
     CAF_CHECK(says({"logs", "1.1.3"}, "shared"));
     CAF_CHECK_EQUAL(node.stop(), 0);
   }
+
+  /// 1.1.1, a piece of 1.1.2 and a job of 1.1.5 were changed. Another job has
+  /// started from scratch, and a piece of 1.1.8 was cancelled before its turn.
+  void check_format_23() {
+    start();
+    check_tasks(formats / "23/tasks.json", 4);
+    CAF_CHECK(says({"run", "--key=k", "--attempts=1", "--", "false"}, "1.1.1"));
+    CAF_CHECK(says({"task", "1.1.1"}, "keep unset -> 90d"));
+    CAF_CHECK(says({"files", "1.1.5/a", "--checkpoint"}, "checkpoint"));
+    CAF_CHECK(says({"task", "1.1.8/3"}, "cancelled"));
+    CAF_CHECK_EQUAL(coppice({"retry", "1.1.1", "1.1.2"}).code, 0);
+    CAF_CHECK_EQUAL(coppice({"resume", "1.1.5/b"}).code, 0);
+    CAF_CHECK_EQUAL(coppice({"watch", "1.1.1", "1.1.2", "1.1.5"}).code, 0);
+    CAF_CHECK(says({"logs", "1.1.1"}, "changed"));
+    CAF_CHECK(says({"logs", "1.1.2/1"}, "own 1"));
+    CAF_CHECK(says({"logs", "1.1.5/b"}, "later"));
+    CAF_CHECK_EQUAL(node.stop(), 0);
+  }
 };
+
+constexpr int64_t format_23_at = 1'798'686'773;
 
 constexpr int64_t format_22_at = 1'798'670'769;
 
@@ -486,6 +506,18 @@ CAF_TEST(a backup of format 22 opens whole) {
   set_date(format_22_at);
   restore(formats / "22/backup.coppice.zst");
   check_format_22();
+}
+
+CAF_TEST(a data folder of format 23 opens whole) {
+  set_date(format_23_at);
+  unpack(formats / "23/data.tar.zst");
+  check_format_23();
+}
+
+CAF_TEST(a backup of format 23 opens whole) {
+  set_date(format_23_at);
+  restore(formats / "23/backup.coppice.zst");
+  check_format_23();
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()
