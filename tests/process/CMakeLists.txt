@@ -93,7 +93,7 @@ coppice_add_test(process.adoption_trial ALONE
   COMMAND trials/adoption_trial.py ${coppice} --commands 12 --restarts 9 --megabytes 8)
 coppice_add_test(process.goodput_trial
   COMMAND trials/goodput_trial.py ${coppice} --parts full --seconds 36 --cuts 5 10 --lease 3)
-foreach(name shell output renewal resume takeover)
+foreach(name shell output renewal resume takeover change)
   coppice_add_test(process.${name}_trial ALONE COMMAND trials/${name}_trial.py ${coppice})
 endforeach()
 coppice_add_test(process.keeper_trial COMMAND trials/keeper_trial.py ${coppice} --restarts 8)
