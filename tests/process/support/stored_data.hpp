@@ -8,6 +8,7 @@
 
 #include <caf/test/unit_test.hpp>
 
+#include <algorithm>
 #include <chrono>
 #include <sstream>
 
@@ -62,7 +63,7 @@ struct stored_data {
   }
 
   command_result coppice(std::vector<std::string> words) {
-    words.insert(words.end(), {"--connect", node.address()});
+    words.insert(std::ranges::find(words, "--"), {"--connect", node.address()});
     return run_coppice(words);
   }
 

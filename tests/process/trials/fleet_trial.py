@@ -128,6 +128,8 @@ def clones(*place):
         subprocess.run(["cp", "-a", x.folder / "v", x.folder / "copy"], check=True)
         x.add_worker("copy").start()
         eventually(lambda: "/copy/" in (x.folder / "fired").read_text(), "the copy starts triggers")
+        # If v stopped before it had found the restarted manager, only its silence shows that it is gone.
+        eventually(lambda: x.rows("nodes")["v"]["state"] in ("left", "down"), "v is gone", pause=0.1)
         assert x.ask("forget", "--down") == "v is forgotten\n" and set(x.rows("nodes")) == {"a", "copy"}
 
 
