@@ -88,6 +88,10 @@ inline constexpr uint32_t offers_format = 22;
 /// that they are kept, and pieces that get a row before their turn.
 inline constexpr uint32_t changes_format = 23;
 
+/// Adds the index of tasks, records of who has reached into a task, events for
+/// the ends of tasks, and the count of skipped firings.
+inline constexpr uint32_t index_format = 24;
+
 /// Newest format that this version knows. An entry of the log raises the tables
 /// of a group to it once all managers know it.
 inline constexpr uint32_t tables_format = changes_format;

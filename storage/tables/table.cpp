@@ -113,6 +113,8 @@ const char* to_string(table x) noexcept {
       return "file_usage";
     case table::change:
       return "change";
+    case table::task_index:
+      return "task_index";
   }
   return "unknown";
 }

@@ -66,11 +66,12 @@ enum class table : uint8_t {
   file_chunk,
   file_usage,
   change,
+  task_index,
 };
 
 /// Number of tables.
 /// @relates table
-inline constexpr size_t table_count = 53;
+inline constexpr size_t table_count = 54;
 
 /// @relates table
 inline constexpr size_t to_index(table x) noexcept {
