@@ -75,6 +75,8 @@ proto::Reply list_reply(const tables& from, const proto::ListRequest& x,
       list_newest_tasks(view, x, {x.after_ms(), after}, oldest, amend, out);
     else
       list_tasks(view, x, after, amend, out);
+    if (auto total = x.wants_total() ? count_all_tasks(view) : std::nullopt)
+      out.set_total(*total);
     return ok();
   });
 }

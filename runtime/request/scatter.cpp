@@ -156,6 +156,10 @@ std::vector<std::string> ids_of(const proto::Request& x) {
       return {x.explain().id()};
     case proto::Request::kLog:
       return {x.log().id()};
+    case proto::Request::kAttach:
+      return {x.attach().id()};
+    case proto::Request::kSeries:
+      return {x.series().id()};
     case proto::Request::kFolder:
       return {x.folder().id()};
     case proto::Request::kRegenerateTask:
@@ -251,6 +255,10 @@ proto::Reply merge_lists(std::vector<proto::Reply> answers, uint32_t limit,
   out.set_by_end(!answers.empty() && std::ranges::all_of(answers, [](auto& x) {
     return x.list().by_end();
   }));
+  if (std::ranges::all_of(answers,
+                          [](auto& x) { return x.list().has_total(); }))
+    for (auto& x : answers)
+      out.set_total(out.total() + x.list().total());
   for (auto& x : answers) {
     note_age(result, x);
     auto& page = *x.mutable_list();

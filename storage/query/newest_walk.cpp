@@ -31,27 +31,80 @@ task_id behind_binding(task_id id) {
   return id;
 }
 
+std::vector<task_id> all_listed(const table_view& view, task_list where) {
+  constexpr auto last = std::numeric_limits<uint32_t>::max();
+  return get_listed(view, where, {}, behind_binding({last, last, 0}),
+                    std::numeric_limits<size_t>::max());
+}
+
+/// Returns the mark in the binding of *id*, unless *id* is behind it.
+std::optional<task_id> end_of_older(const std::vector<task_id>& marks,
+                                    const task_id& id) {
+  auto found = std::lower_bound(marks.begin(), marks.end(), id);
+  return found != marks.end() && *found <= behind_binding(id)
+           ? std::optional{*found}
+           : std::nullopt;
+}
+
 } // namespace
 
 // -- task_source --------------------------------------------------------------
 
-task_source::task_source(const table_view& view, std::optional<task_list> list)
+task_source::task_source(const table_view& view, task_filter filter)
   : view_(view),
-    list_(list) {
-  constexpr auto last = std::numeric_limits<uint32_t>::max();
-  if (list_)
-    unlisted_ = get_listed(view, task_list::unlisted, {},
-                           behind_binding({last, last, 0}),
-                           std::numeric_limits<size_t>::max());
+    filter_(std::move(filter)) {
+  if (filter_.list)
+    unlisted_ = all_listed(view, task_list::unlisted);
+  if (!filter_.terms.empty())
+    unindexed_ = all_listed(view, task_list::unindexed);
 }
 
 std::optional<submitted_task> task_source::first_from(const task_id& id) const {
-  if (list_) {
-    auto known = std::lower_bound(unlisted_.begin(), unlisted_.end(), id);
-    if (known == unlisted_.end() || known->product != id.product
-        || known->binding != id.binding)
-      return first_listed(id);
+  if (filter_.terms.empty())
+    return first_unindexed(id);
+  auto last = end_of_older(unindexed_, id);
+  if (!last)
+    return first_indexed(id);
+  if (auto found = first_unindexed(id); found && found->first.id <= *last)
+    return found;
+  return first_indexed({id.product, id.binding, last->sequence + 1});
+}
+
+std::optional<submitted_task>
+task_source::first_unindexed(const task_id& id) const {
+  return filter_.list && !end_of_older(unlisted_, id) ? first_listed(id)
+                                                      : first_of_all(id);
+}
+
+std::optional<submitted_task> task_source::first_indexed(task_id id) const {
+  while (auto block = first_matching_block(id)) {
+    auto found = first_of_all(std::max(id, *block));
+    if (!found || block_of(found->first.id) == *block)
+      return found;
+    id = found->first.id;
   }
+  return std::nullopt;
+}
+
+std::optional<task_id>
+task_source::first_matching_block(const task_id& id) const {
+  auto at = block_of(id);
+  for (size_t i = 0, agreed = 0; agreed < filter_.terms.size(); ++i) {
+    std::optional<task_id> first;
+    for (auto term : filter_.terms[i % filter_.terms.size()])
+      if (auto block = first_block(view_, term, at);
+          block && (!first || *block < *first))
+        first = block;
+    if (!first)
+      return std::nullopt;
+    agreed = *first == at ? agreed + 1 : 1;
+    at = *first;
+  }
+  return at;
+}
+
+std::optional<submitted_task>
+task_source::first_of_all(const task_id& id) const {
   std::optional<submitted_task> result;
   for_each_task(view_, before_all_from(id), id.product,
                 [&](auto& found, auto& row) {
@@ -64,8 +117,8 @@ std::optional<submitted_task> task_source::first_from(const task_id& id) const {
 
 std::optional<submitted_task>
 task_source::first_listed(const task_id& id) const {
-  auto found
-    = get_listed(view_, *list_, before_all_from(id), behind_binding(id), 1);
+  auto found = get_listed(view_, *filter_.list, before_all_from(id),
+                          behind_binding(id), 1);
   auto row = found.empty() ? std::nullopt : get_task(view_, found.front());
   return row ? std::optional{make_entry(found.front(), *row)} : std::nullopt;
 }
@@ -98,10 +151,9 @@ task_source::last_before(const task_id& end) const {
 // -- newest_walk --------------------------------------------------------------
 
 newest_walk::newest_walk(const table_view& view, uint32_t product,
-                         const submission& before,
-                         std::optional<task_list> list)
+                         const submission& before, task_filter filter)
   : view_(view),
-    tasks_(view, list) {
+    tasks_(view, std::move(filter)) {
   for (auto last : get_last_ids(view, product)) {
     auto end = last;
     ++end.sequence;

@@ -5,6 +5,7 @@
 
 #include "proto/command.pb.h"
 #include "runtime/spec/submission.hpp"
+#include "storage/rows/task_index.hpp"
 #include "storage/rows/task_tables.hpp"
 #include "storage/tables/table_view.hpp"
 
@@ -18,12 +19,20 @@ namespace coppice {
 /// A task and when it was submitted.
 using submitted_task = std::pair<submission, proto::TaskRow>;
 
-/// Tasks of a shard, or those in a list.
+/// Lets a walk skip most tasks that are not wanted, but not all.
+struct task_filter {
+  std::optional<task_list> list{};
+
+  /// A task needs one term of each group. For those that the index has, this
+  /// replaces *list*.
+  std::vector<std::vector<index_term>> terms{};
+};
+
+/// Tasks of a shard, or those that may pass a filter.
 class task_source {
 public:
   /// @pre *view* does not change, and outlives this object.
-  explicit task_source(const table_view& view,
-                       std::optional<task_list> list = {});
+  explicit task_source(const table_view& view, task_filter filter = {});
 
   /// Returns the last task before *end* in the same binding, if there is one.
   /// Takes only a few lookups, however many tasks there are.
@@ -34,14 +43,26 @@ public:
   std::optional<submitted_task> first_from(const task_id& id) const;
 
 private:
+  std::optional<submitted_task> first_of_all(const task_id& id) const;
+
+  std::optional<submitted_task> first_unindexed(const task_id& id) const;
+
+  std::optional<submitted_task> first_indexed(task_id id) const;
+
+  /// Returns the first block from that of *id* on that has all the terms.
+  std::optional<task_id> first_matching_block(const task_id& id) const;
+
   std::optional<submitted_task> first_listed(const task_id& id) const;
 
   const table_view& view_;
 
-  std::optional<task_list> list_;
+  task_filter filter_;
 
   /// See `task_list::unlisted`.
   std::vector<task_id> unlisted_;
+
+  /// See `task_list::unindexed`.
+  std::vector<task_id> unindexed_;
 };
 
 /// Walks over the tasks of a shard, from the last one submitted to the first.
@@ -57,10 +78,9 @@ public:
 
   /// @param product Number of the product to stay in; 0 means all.
   /// @param before Only tasks submitted before this one are returned.
-  /// @param list Skips most tasks that are not in it, but not all.
   /// @pre *view* does not change, and outlives the walk.
   newest_walk(const table_view& view, uint32_t product,
-              const submission& before, std::optional<task_list> list = {});
+              const submission& before, task_filter filter = {});
 
   // -- modifiers --------------------------------------------------------------
 

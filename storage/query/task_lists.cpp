@@ -73,6 +73,38 @@ std::optional<task_list> list_with(const proto::ListRequest& what) {
   return std::nullopt;
 }
 
+task_filter filter_for(const table_view& view, const proto::ListRequest& what) {
+  task_filter out{list_with(what)};
+  if (get_format(view) < index_format
+      || (out.list == task_list::all_runs && what.states().empty()))
+    return out;
+  if (!what.owner().empty())
+    out.terms.push_back({owner_term(what.owner())});
+  if (!what.name().empty())
+    out.terms.push_back({name_term(what.name())});
+  if (!what.node().empty())
+    out.terms.push_back({state_term(proto::LEASED)});
+  if (!what.states().empty())
+    out.terms.emplace_back();
+  for (auto state : what.states())
+    out.terms.back().push_back(
+      state_term(static_cast<proto::TaskState>(state)));
+  return out;
+}
+
+/// Returns false if the row alone shows that a task is not selected.
+bool may_be_selected(const proto::ListRequest& what,
+                     const proto::TaskRow& row) {
+  auto has_state = [&](int x) {
+    return state_term(static_cast<proto::TaskState>(x))
+           == state_term(row.state());
+  };
+  return row.parent() != 0
+         || (is_owner_wanted(row.owner(), what.owner())
+             && (what.states().empty() || row.has_job()
+                 || std::ranges::any_of(what.states(), has_state)));
+}
+
 /// Returns the number of the requested product, 0 for all; `nullopt` if there
 /// is no such product.
 std::optional<uint32_t> find_wanted(const table_view& view,
@@ -95,6 +127,10 @@ public:
 
   /// Adds a task if it is selected, and returns whether the page is then full.
   bool is_full_with(const task_id& id, const proto::TaskRow& row) {
+    if (!may_be_selected(what_, row)
+        || (!what_.name().empty()
+            && peek_name(get_spec(view_, id).value_or("")) != what_.name()))
+      return is_full();
     return is_full_with(id, assemble(view_, id, row));
   }
 
@@ -109,8 +145,10 @@ public:
     if (!what_.flow().empty())
       *task.mutable_spec()->mutable_flow()
         = peek_run_time(get_spec(view_, id).value_or(""));
-    if (is_about(task, what_.text())) {
-      bytes_ += task.spec().ByteSizeLong() + task.cause().size();
+    if (is_about(task, what_.text())
+        && (what_.name().empty() || what_.name() == task.name())) {
+      bytes_ += task.spec().ByteSizeLong() + task.cause().size()
+                + task.item().size();
       for (auto& before : task.after())
         bytes_ += before.size();
       *out_.add_tasks() = std::move(task);
@@ -284,20 +322,36 @@ void list_tasks(const table_view& view, const proto::ListRequest& what,
     return list_pooled(view, *product, what.pooled_before(), out);
   if (auto whole = parse_task_id(what.of()))
     return list_parts(view, whole.value(), after, page, out);
-  std::optional<task_id> from = after;
-  while (from)
-    for_each_task(view, *std::exchange(from, std::nullopt), *product,
-                  [&](auto& id, auto& row) {
-                    auto is_piece = row.parent() != 0;
-                    auto last = is_piece ? last_part(view, id, row) : id;
-                    if (is_piece ? page.is_full() : page.is_full_with(id, row))
-                      out.set_next(to_string(last));
-                    else if (is_piece)
-                      from = last;
-                    else
-                      return true;
-                    return false;
-                  });
+  const task_source tasks{view, filter_for(view, what)};
+  for (auto& end : get_last_ids(view, *product))
+    for (auto last = std::max(after, {end.product, end.binding, 0});
+         last < end;) {
+      auto found
+        = tasks.first_from({last.product, last.binding, last.sequence + 1});
+      if (!found)
+        break;
+      auto& [at, row] = *found;
+      last = row.parent() != 0 ? last_part(view, at.id, row) : at.id;
+      if (row.parent() != 0 ? page.is_full() : page.is_full_with(at.id, row))
+        return out.set_next(to_string(last));
+    }
+}
+
+std::optional<uint64_t> count_all_tasks(const table_view& view) {
+  if (get_format(view) < index_format)
+    return std::nullopt;
+  const task_source tasks{view};
+  for (auto& mark : get_listed(view, task_list::unindexed, {},
+                               {UINT32_MAX, UINT32_MAX, UINT64_MAX}, SIZE_MAX))
+    if (auto first = tasks.first_from({mark.product, mark.binding, 1});
+        first && first->first.id <= mark)
+      return std::nullopt;
+  uint64_t out = 0;
+  for (auto state :
+       {proto::WAITING, proto::LEASED, proto::SUCCEEDED, proto::FAILED,
+        proto::CANCELLED, proto::TIMED_OUT, proto::SKIPPED})
+    out += count_indexed(view, state_term(state));
+  return out;
 }
 
 void list_newest_tasks(const table_view& view, const proto::ListRequest& what,
@@ -312,7 +366,7 @@ void list_newest_tasks(const table_view& view, const proto::ListRequest& what,
     return list_fired(view, what, *product, page);
   if (what.by_end() && get_format(view) >= causes_format)
     return list_failed(view, *product, after, oldest, page, out);
-  newest_walk walk{view, *product, after, list_with(what)};
+  newest_walk walk{view, *product, after, filter_for(view, what)};
   for (auto x = walk.next(); x && x->first.date_ms >= oldest; x = walk.next()) {
     if (!page.is_full_with(x->first.id, x->second))
       continue;

@@ -167,7 +167,9 @@ void add_usage(const table_view& view, const task_id& id,
 void add_changes(const table_view& view, const task_id& id,
                  const proto::TaskRow& row, proto::Task& out) {
   auto& all = *out.mutable_actions();
-  all.MergeFrom(get_change(view, id).history());
+  auto own = get_change(view, id);
+  all.MergeFrom(own.history());
+  all.MergeFrom(own.accesses());
   auto of_job
     = is_piece(row) ? get_change(view, job_of(id, row)) : proto::ChangeRow{};
   for (auto& x : of_job.history())
@@ -248,6 +250,10 @@ proto::Task assemble(const table_view& view, const task_id& id,
 
 void name_work(const table_view& view, const task_id& id, spec_reader& specs,
                proto::Task& out) {
+  if (proto::TaskLease piece; out.has_piece()) {
+    specs.describe_piece(view, id, piece);
+    out.set_item(piece.item());
+  }
   if (auto spec = get_spec(view, id)) {
     out.set_name(peek_name(*spec));
     out.set_command(peek_command(*spec));

@@ -57,6 +57,10 @@ void list_newest_tasks(const table_view& view, const proto::ListRequest& what,
                        const submission& after, int64_t oldest,
                        const task_amendment& amend, proto::ListReply& out);
 
+/// Returns the number of tasks that are not parts of others; nothing while the
+/// index lacks some.
+std::optional<uint64_t> count_all_tasks(const table_view& view);
+
 /// A leased attempt, as a leader needs to know it.
 struct lease_view {
   task_id task;

@@ -265,6 +265,11 @@ enum class task_list : uint8_t {
   changed_pieces = 10,
   /// Waiting tasks that have a `NodeRule`.
   node_rules = 11,
+  /// Last task of each binding that was submitted before the table "task_index"
+  /// was begun.
+  unindexed = 12,
+  /// Tasks with `notify` whose end has not become an event yet.
+  unannounced = 13,
 };
 
 void put_listed(table_view& view, task_list where, const task_id& id);

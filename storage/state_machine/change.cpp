@@ -167,6 +167,8 @@ void change_task(context ctx, const change_item& x) {
     changed.set_original_spec(std::string{get_spec(ctx.view, id).value_or("")});
   *changed.mutable_needs() = needs_of(ctx, x.task());
   put_change(ctx.view, id, changed);
+  index_names(ctx, id, *row, get_spec(ctx.view, id).value_or(""), -1);
+  index_names(ctx, id, *row, x.task().spec(), 1);
   put_spec(ctx.view, id, x.task().spec());
   add_input_trees(ctx, id, x.task().trees());
   if (x.changes_outputs()) {

@@ -10,6 +10,7 @@
 #include "runtime/task/task_state.hpp"
 #include "storage/rows/share_rows.hpp"
 #include "storage/rows/task_counts.hpp"
+#include "storage/rows/task_index.hpp"
 #include "storage/rows/task_tables.hpp"
 #include "storage/state_machine/state_machine.hpp"
 
@@ -50,6 +51,8 @@ struct side_effects {
 
   usage_rows usage{};
 
+  index_changes index{};
+
   /// See `Command.by`.
   std::optional<std::string> by{};
 };
@@ -86,6 +89,10 @@ void apply_retry(context ctx, const proto::RetryCommand& command,
 
 void apply_task_change(context ctx, const proto::ChangeCommand& command,
                        proto::ChangeOutcome& outcome);
+
+void apply_access(context ctx, const proto::AccessCommand& command);
+
+void apply_announced(context ctx, const proto::AnnouncedCommand& command);
 
 void apply_lift_rules(context ctx, const proto::LiftRulesCommand& command);
 
@@ -443,6 +450,17 @@ void settle_work(context ctx, const task_id& id, proto::TaskRow& row,
 /// Shows the warning of an attempt in all that its task is part of.
 void warn_wholes(context ctx, const task_id& id, const proto::TaskRow& row,
                  const proto::Attempt& x);
+
+// -- finding tasks (task_records.cpp) -----------------------------------------
+
+/// Counts a task under its owner and under the name in *spec*.
+/// @param change 1 or -1.
+void index_names(context ctx, const task_id& id, const proto::TaskRow& row,
+                 std::string_view spec, int change);
+
+/// Moves a task in the index, before *row* changes its state.
+void index_state(context ctx, const task_id& id, const proto::TaskRow& row,
+                 proto::TaskState to);
 
 // -- changed specs (task_needs.cpp) -------------------------------------------
 

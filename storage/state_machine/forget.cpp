@@ -52,6 +52,10 @@ void apply_forget(context ctx, const proto::ForgetCommand& command,
       continue;
     }
     auto mark = command.keep_firings() ? firing_mark_of(ctx, id) : std::nullopt;
+    if (auto row = get_task(ctx.view, id); row->is_indexed()) {
+      index_names(ctx, id, *row, get_spec(ctx.view, id).value_or(""), -1);
+      index_state(ctx, id, *row, proto::TASK_STATE_UNSPECIFIED);
+    }
     erase_task(ctx.view, id);
     if (mark && command.keep_summaries())
       put_key(ctx.view, id.product, mark->key, id, mark->run);

@@ -21,6 +21,19 @@ bool is_later(const proto::LastRun& x, const proto::LastRun& known) {
            : x.scheduled_ms() >= known.scheduled_ms();
 }
 
+/// A firing may be reported twice.
+/// @param due_ms 0 resets the count.
+void count_skipped(int64_t due_ms, proto::SkippedFirings& out) {
+  if (due_ms == 0)
+    out.clear_count();
+  if (due_ms <= out.last_ms())
+    return;
+  if (out.count() == 0)
+    out.set_first_ms(due_ms);
+  out.set_last_ms(due_ms);
+  out.set_count(out.count() + 1);
+}
+
 void record(context ctx, proto::LastRun x) {
   auto is_trigger = !x.trigger().empty();
   auto what = is_trigger ? definition_kind::trigger : definition_kind::flow;
@@ -30,6 +43,13 @@ void record(context ctx, proto::LastRun x) {
            || has_definition(ctx.view, definition_kind::flow, name)))
     return;
   auto known = get_last_run(ctx.view, what, name).value_or(proto::LastRun{});
+  if (x.has_skipped() && get_format(ctx.view) >= index_format) {
+    if (!known.has_skipped() && x.skipped().last_ms() == 0)
+      return;
+    known.set_trigger(name);
+    count_skipped(x.skipped().last_ms(), *known.mutable_skipped());
+    return put_last_run(ctx.view, known);
+  }
   // It would hide all runs until the clock has caught up with it.
   if (known.scheduled_ms() > ctx.date_ms + 60'000)
     known.clear_scheduled_ms();

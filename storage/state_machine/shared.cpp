@@ -25,6 +25,9 @@ void list_whole(context ctx, const task_id& id, const proto::TaskRow& row,
                 proto::TaskState to) {
   if (row.parent() != 0)
     return;
+  index_state(ctx, id, row, to);
+  if (row.notify() && has_ended(to))
+    put_listed(ctx.view, task_list::unannounced, id);
   auto& format = ctx.effects.format;
   if (!format)
     format = get_format(ctx.view);

@@ -87,6 +87,12 @@ void apply_command(context ctx, const proto::Command& command,
     case proto::Command::kLiftRules:
       out.mutable_lift_rules();
       return apply_lift_rules(ctx, command.lift_rules());
+    case proto::Command::kAccess:
+      out.mutable_access();
+      return apply_access(ctx, command.access());
+    case proto::Command::kAnnounced:
+      out.mutable_announced();
+      return apply_announced(ctx, command.announced());
     case proto::Command::KIND_NOT_SET:
       return;
   }
@@ -119,6 +125,9 @@ void raise_format(table_view& view, uint32_t next) {
     index_failed(view);
   if (before < sharing_format && next >= sharing_format)
     index_leased(view);
+  if (before < index_format && next >= index_format)
+    for (auto& last : get_last_ids(view, 0))
+      put_listed(view, task_list::unindexed, last);
   if (next > before)
     put_format(view, next);
 }
@@ -143,6 +152,7 @@ std::vector<proto::Outcome> apply(table_view& view, uint64_t,
     apply_command(ctx, command, outcomes[i]);
     continue_wholes(ctx);
     store_accounts(ctx);
+    update_index(view, effects.index);
     for (auto [name, change] : effects.leases)
       if (change < 0)
         outcomes[i].add_freed(name.first);

@@ -137,6 +137,11 @@ private:
       insert_listed(view, task_list::alerts, id);
     describe(item, row);
     row.set_keep_ms(item.keep_ms());
+    if (!ctx_.effects.format)
+      ctx_.effects.format = get_format(view);
+    row.set_is_indexed(*ctx_.effects.format >= index_format);
+    row.set_notify(item.notify() && row.is_indexed());
+    index_names(ctx_, id, row, item.spec(), 1);
     touch(ctx_, row);
     row.set_submitted_ms(row.changed_ms());
     row.set_submitted_shift_ms(row.changed_shift_ms());

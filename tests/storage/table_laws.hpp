@@ -8,6 +8,7 @@
 #include "storage/rows/failed_rows.hpp"
 #include "storage/rows/service_tables.hpp"
 #include "storage/rows/share_rows.hpp"
+#include "storage/rows/task_index.hpp"
 #include "storage/tables/formats.hpp"
 #include "tests/storage/machine.hpp"
 #include "tests/storage/run_laws.hpp"
@@ -74,7 +75,26 @@ private:
     check_pools(view, now);
     check_leased(view, now);
     check_node_rules(view, now);
+    check_index(view, now);
     return now;
+  }
+
+  /// Checks that the index has the states of the tasks that it counts.
+  static void check_index(const table_view& view,
+                          const std::map<task_id, proto::TaskRow>& now) {
+    std::map<proto::TaskState, uint64_t> counts;
+    for (auto& [id, row] : now) {
+      if (!row.is_indexed())
+        continue;
+      ++counts[row.state()];
+      demand(row.parent() == 0, "the index counts no part");
+      demand(first_block(view, state_term(row.state()), id) == block_of(id),
+             "the index has the block of a task");
+    }
+    for (auto x : {proto::WAITING, proto::LEASED, proto::SUCCEEDED,
+                   proto::FAILED, proto::CANCELLED, proto::TIMED_OUT})
+      demand(count_indexed(view, state_term(x)) == counts[x],
+             "the index counts each task once");
   }
 
   static bool ended(proto::TaskState x) {

@@ -1,0 +1,50 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// The index by which lists find tasks behind any number of others. For each
+// term, such as a state or an owner, it counts the tasks in each block of
+// consecutive ids. So a batch of tasks costs a few rows, and not one each.
+// Parts of other tasks are not counted.
+
+#pragma once
+
+#include "storage/rows/task_tables.hpp"
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string_view>
+#include <utility>
+
+namespace coppice {
+
+inline constexpr uint64_t index_block_tasks = 64;
+
+/// Different owners or names may have the same term, so check the tasks.
+enum class index_term : uint64_t {};
+
+index_term state_term(proto::TaskState x);
+
+/// It is the same whether or not the owner is proven.
+index_term owner_term(std::string_view owner);
+
+index_term name_term(std::string_view name);
+
+/// Returns the first id in the block of *id*.
+inline task_id block_of(task_id id) {
+  id.sequence -= id.sequence % index_block_tasks;
+  return id;
+}
+
+/// What to add to the counts, by term and block.
+using index_changes = std::map<std::pair<index_term, task_id>, int32_t>;
+
+void update_index(table_view& view, const index_changes& xs);
+
+/// Returns the first block with a term, from that of *id* on, in its binding.
+std::optional<task_id> first_block(const table_view& view, index_term term,
+                                   const task_id& id);
+
+uint64_t count_indexed(const table_view& view, index_term term);
+
+} // namespace coppice
