@@ -189,6 +189,15 @@ void lease_book::details(const attempt_key& key,
   facts.drain_wait = x.drain_wait();
   facts.written_ms = x.written_ms();
   facts.peak_bytes = x.peak_memory_bytes();
+  if (x.has_usage())
+    facts.usage = x.usage();
+  // A command that resumes jumps from 0 to where it was, so 0 does not count.
+  if (auto& y = x.progress(); y.percent() > 0
+                              && (facts.first_progress_ms == 0
+                                  || y.percent() < facts.progress.percent())) {
+    facts.first_percent = y.percent();
+    facts.first_progress_ms = y.changed_ms();
+  }
 }
 
 bool lease_book::stopping(const attempt_key& key, proto::Reason reason,
@@ -283,10 +292,24 @@ std::vector<attempt_key> lease_book::silent() const {
   return out;
 }
 
+std::optional<std::chrono::milliseconds>
+lease_book::time_left(const attempt_key& key, time_point now) const {
+  auto i = entries_.find(key);
+  if (i == entries_.end() || i->second.total == never)
+    return std::nullopt;
+  return std::chrono::duration_cast<std::chrono::milliseconds>(i->second.total
+                                                               - to_book(now));
+}
+
 std::vector<attempt_key> lease_book::unsaved() const {
+  return select([](auto& x) { return !x.checkpoint_refused.empty(); });
+}
+
+std::vector<attempt_key>
+lease_book::select(const std::function<bool(const held&)>& f) const {
   std::vector<attempt_key> out;
   for (auto& [key, x] : entries_)
-    if (!x.facts.checkpoint_refused.empty())
+    if (f(x.facts))
       out.push_back(key);
   std::sort(out.begin(), out.end());
   return out;

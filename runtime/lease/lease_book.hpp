@@ -11,6 +11,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -90,6 +91,11 @@ public:
     std::string drain_wait;
     int64_t written_ms = 0;
     uint64_t peak_bytes = 0;
+    std::optional<proto::LiveUsage> usage;
+
+    /// The report from which the pace of its progress is measured.
+    double first_percent = 0;
+    int64_t first_progress_ms = 0;
     /// Why its worker was, or must be, asked to stop it.
     std::optional<proto::Reason> stopping;
     /// Whether a final expiry was reported, or it ended for another reason.
@@ -198,6 +204,14 @@ public:
 
   /// Returns the attempts that have a `silence_of`.
   std::vector<attempt_key> silent() const;
+
+  /// Returns the attempts for which *f* holds, in order.
+  std::vector<attempt_key>
+  select(const std::function<bool(const held&)>& f) const;
+
+  /// Returns the time until an attempt times out; nothing if it never does.
+  std::optional<std::chrono::milliseconds> time_left(const attempt_key& key,
+                                                     time_point now) const;
 
   /// Returns the attempts whose last checkpoints were refused, in order.
   std::vector<attempt_key> unsaved() const;

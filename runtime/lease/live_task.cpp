@@ -5,6 +5,31 @@
 
 namespace coppice {
 
+namespace {
+
+/// `status` names a command that has been idle for this long.
+constexpr int64_t long_idle_ms = 3'600'000;
+
+int64_t estimate_end(const lease_book::held& x) {
+  constexpr double longest_ms = 1e12;
+  auto done = x.progress.percent() - x.first_percent;
+  auto took
+    = static_cast<double>(x.progress.changed_ms() - x.first_progress_ms);
+  if (x.first_progress_ms == 0 || !(done > 0) || took < 1'000)
+    return 0;
+  auto left = (100 - x.progress.percent()) / done * took;
+  return left > 0 && left < longest_ms
+           ? x.progress.changed_ms() + static_cast<int64_t>(left)
+           : 0;
+}
+
+std::string and_more(const std::vector<attempt_key>& all) {
+  return all.size() > 1 ? " (and " + std::to_string(all.size() - 1) + " more)"
+                        : "";
+}
+
+} // namespace
+
 void merge_live(const lease_book::held* held, proto::Task& x) {
   if (!held || x.state() != proto::LEASED)
     return;
@@ -17,6 +42,9 @@ void merge_live(const lease_book::held* held, proto::Task& x) {
   x.set_checkpoint_refused(held->checkpoint_refused);
   x.set_checkpoint_upload(held->checkpoint_upload);
   x.set_drain_wait(held->drain_wait);
+  x.set_estimated_end_ms(estimate_end(*held));
+  if (held->usage)
+    *x.mutable_usage() = *held->usage;
   if (x.attempts_size() == 0)
     return;
   auto& last = *x.mutable_attempts(x.attempts_size() - 1);
@@ -25,9 +53,28 @@ void merge_live(const lease_book::held* held, proto::Task& x) {
   last.set_started_ms(held->started_ms);
   last.set_outcome(x.state());
   last.set_peak_memory_bytes(held->peak_bytes);
+  last.set_cpu_ms(x.usage().cpu_ms());
   if (held->resumed_bytes >= 0)
     last.set_resumed_bytes(held->resumed_bytes);
   *last.mutable_progress() = held->progress;
+}
+
+void note_idle_tasks(const lease_book& book, int64_t now_ms,
+                     proto::CountsReply& out) {
+  auto all = book.select([&](auto& x) {
+    return x.usage && x.transfer.empty()
+           && x.usage->active_ms() <= now_ms - long_idle_ms;
+  });
+  if (all.empty())
+    return;
+  auto id = to_string(all.front().task);
+  auto& x = *out.add_concerns();
+  x.set_weight(proto::Concern::NOTICE);
+  x.set_since_ms(book.find(all.front())->usage->active_ms());
+  x.set_text("task " + id + and_more(all)
+             + " has used no processor and written nothing for over an hour");
+  x.set_hint("coppice task " + id);
+  x.set_about("/v1/tasks/" + id);
 }
 
 void warn_of_unsaved(const lease_book& book, proto::CountsReply& out) {

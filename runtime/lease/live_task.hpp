@@ -14,6 +14,11 @@ namespace coppice {
 /// @param held What the lease book knows about that attempt, or null.
 void merge_live(const lease_book::held* held, proto::Task& x);
 
+/// Adds a notice if commands have been idle for an hour.
+/// @param now_ms Unix time in milliseconds.
+void note_idle_tasks(const lease_book& book, int64_t now_ms,
+                     proto::CountsReply& out);
+
 /// Adds a warning if running tasks could not save their last checkpoints.
 void warn_of_unsaved(const lease_book& book, proto::CountsReply& out);
 

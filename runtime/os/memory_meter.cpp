@@ -28,7 +28,8 @@ memory_meter::reading memory_meter::measure(const std::vector<command>& xs) {
   reading out;
   clock::duration for_shared{0};
   for (auto& x : xs) {
-    auto& own = processes[x.pid];
+    auto& own = processes[x.pid].pids;
+    out.cpu_ms.emplace(x.launch_id, processes[x.pid].cpu_ms);
     auto bytes = sum_over(own, memory_of);
     if (own.size() > 1 && bytes > x.peak_bytes) {
       if (rests_until_.contains(x.launch_id))

@@ -32,6 +32,9 @@ public:
   struct reading {
     /// By launch id. Lacks commands whose turn has not come.
     std::map<uint64_t, uint64_t> bytes;
+    /// By launch id, for all commands; see `command_processes`.
+    std::map<uint64_t, uint64_t> cpu_ms;
+
     /// Time for the part of the work that each call has.
     clock::duration took{0};
   };

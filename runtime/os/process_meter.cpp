@@ -41,6 +41,8 @@ struct process_stat {
   pid_t session = 0;
   uint64_t flags = 0;
   uint64_t faults = 0;
+  /// Its own, and those of the children that it has reaped.
+  uint64_t cpu_ticks = 0;
   uint64_t threads = 0;
   uint64_t start = 0;
 };
@@ -59,8 +61,12 @@ std::optional<process_stat> read_stat(pid_t pid) {
   // Fields 3 to 22 of proc(5).
   rest >> skipped >> x.parent >> x.group >> x.session >> skipped >> skipped
     >> x.flags >> x.faults;
-  for (auto field = 11; field < 20; ++field)
-    rest >> skipped;
+  for (auto field = 11; field < 20; ++field) {
+    int64_t value = 0;
+    rest >> value;
+    if (field >= 14 && field <= 17)
+      x.cpu_ticks += static_cast<uint64_t>(value);
+  }
   rest >> x.threads >> skipped >> x.start;
   return rest ? std::optional{x} : std::nullopt;
 }
@@ -246,13 +252,18 @@ std::map<pid_t, process_sizes> group_meter::measure(const commands& groups) {
   return out;
 }
 
-std::map<pid_t, std::vector<pid_t>>
+std::map<pid_t, command_processes>
 group_meter::processes(const commands& groups) {
-  std::map<pid_t, std::vector<pid_t>> out;
+  static const auto ticks_per_second
+    = static_cast<uint64_t>(sysconf(_SC_CLK_TCK));
+  std::map<pid_t, command_processes> out;
   owner_search found{groups, strays_};
   for (auto& [pid, x] : found.all)
-    if (auto group = found.owner_of(pid); group != 0 && !borrows_memory(pid, x))
-      out[group].push_back(pid);
+    if (auto group = found.owner_of(pid);
+        group != 0 && !borrows_memory(pid, x)) {
+      out[group].pids.push_back(pid);
+      out[group].cpu_ms += x.cpu_ticks * 1'000 / ticks_per_second;
+    }
   strays_ = std::move(found.strays);
   return out;
 }

@@ -38,6 +38,12 @@ uint64_t memory_of(pid_t pid);
 /// 10 ms per GiB.
 uint64_t own_part_of_memory(pid_t pid);
 
+struct command_processes {
+  std::vector<pid_t> pids;
+  /// Includes the children that they have reaped.
+  uint64_t cpu_ms = 0;
+};
+
 /// Measures commands with all their processes: those in their process group or
 /// session, their descendants, and orphans that still have their launch id. Not
 /// thread-safe.
@@ -51,7 +57,7 @@ public:
   std::map<pid_t, process_sizes> measure(const commands& groups);
 
   /// Returns the processes of each command that have memory of their own.
-  std::map<pid_t, std::vector<pid_t>> processes(const commands& groups);
+  std::map<pid_t, command_processes> processes(const commands& groups);
 
 private:
   using clock = std::chrono::steady_clock;

@@ -99,6 +99,14 @@ void attempt_table::used(const attempt_key& key, uint64_t peak_bytes) {
   mark_changed(key, i->second);
 }
 
+void attempt_table::measured(const attempt_key& key, proto::LiveUsage x) {
+  auto i = running_.find(key);
+  if (i == running_.end())
+    return;
+  i->second.usage = std::move(x);
+  mark_changed(key, i->second);
+}
+
 void attempt_table::checkpoint_refused(const attempt_key& key,
                                        const std::string& why) {
   constexpr size_t max_why = 1'000;
@@ -282,6 +290,8 @@ proto::AttemptReport attempt_table::status_of(const attempt_key& key,
   if (!x.drain_wait.empty())
     out.set_drain_wait(x.drain_wait);
   out.set_written_ms(x.written_ms);
+  if (x.usage)
+    *out.mutable_usage() = *x.usage;
   return out;
 }
 

@@ -80,6 +80,9 @@ public:
   /// Records the most memory that an attempt has used so far.
   void used(const attempt_key& key, uint64_t peak_bytes);
 
+  /// Records what the command of an attempt uses.
+  void measured(const attempt_key& key, proto::LiveUsage x);
+
   /// Records progress of a running attempt.
   void progress(const attempt_key& key, proto::Progress x);
 
@@ -173,6 +176,7 @@ private:
     std::string drain_wait;
     int64_t written_ms = 0;
     uint64_t peak_bytes = 0;
+    std::optional<proto::LiveUsage> usage;
     /// Whether *output* must still be reported.
     bool has_written = false;
     /// Whether it is in `changed_`.

@@ -269,6 +269,8 @@ private:
 
   void handle(worker_step& step, worker_attempt& x, run_used& event);
 
+  void handle(worker_step& step, worker_attempt& x, run_measured& event);
+
   void handle(worker_step& step, worker_attempt& x, run_unsaved& event);
 
   void handle(worker_step& step, worker_attempt& x, run_transfers& event);

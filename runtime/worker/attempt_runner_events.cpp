@@ -94,6 +94,13 @@ void attempt_runner::handle(worker_step&, worker_attempt& x, run_used& event) {
   table_.used(x.key, event.peak_bytes);
 }
 
+void attempt_runner::handle(worker_step&, worker_attempt& x,
+                            run_measured& event) {
+  event.usage.set_booked_cpus(x.booked.size.slots);
+  event.usage.set_booked_ram_bytes(x.spec->exec().resources().ram_bytes());
+  table_.measured(x.key, std::move(event.usage));
+}
+
 void attempt_runner::handle(worker_step& step, worker_attempt& x,
                             run_unsaved& event) {
   x.checkpoints.record_loss(event.why);

@@ -102,6 +102,11 @@ struct run_used {
   uint64_t peak_bytes = 0;
 };
 
+/// What its command uses has changed.
+struct run_measured {
+  proto::LiveUsage usage;
+};
+
 /// A checkpoint of the attempt could not be read.
 struct run_unsaved {
   std::string why;
@@ -114,11 +119,11 @@ struct run_ended {
 
 /// What an attempt reports to the EXECUTOR.
 struct run_event {
-  using content
-    = std::variant<run_started, run_progressed, run_checkpoint, run_wrote,
-                   run_used, run_unsaved, run_transfers, run_succeeded,
-                   run_may_stop, run_delays_drain, run_wrote_restart_files,
-                   run_left_folder, run_worn, run_ended>;
+  using content = std::variant<run_started, run_progressed, run_checkpoint,
+                               run_wrote, run_used, run_measured, run_unsaved,
+                               run_transfers, run_succeeded, run_may_stop,
+                               run_delays_drain, run_wrote_restart_files,
+                               run_left_folder, run_worn, run_ended>;
 
   attempt_key key;
   content what;

@@ -3,6 +3,8 @@
 
 #include "runtime/lease/lease_book.hpp"
 
+#include "runtime/lease/live_task.hpp"
+
 #include <caf/test/unit_test.hpp>
 
 #include <chrono>
@@ -62,6 +64,19 @@ struct fixture {
 } // namespace
 
 CAF_TEST_FIXTURE_SCOPE(lease_book_tests, fixture)
+
+CAF_TEST(a command that is idle for an hour gets a notice) {
+  aut.grant(a, n1, off, 0ms, now);
+  aut.grant(b, n1, off, 0ms, now);
+  proto::AttemptReport report;
+  report.mutable_usage()->set_active_ms(1'000);
+  aut.details(a, report);
+  proto::CountsReply out;
+  note_idle_tasks(aut, 3'600'000, out);
+  CAF_CHECK(out.concerns().empty());
+  note_idle_tasks(aut, 3'601'000, out);
+  CAF_CHECK(out.concerns().at(0).text().starts_with("task 1.1.1 has used no"));
+}
 
 CAF_TEST(silence ends a lease once) {
   aut.grant(a, n1, off, 0ms, now);

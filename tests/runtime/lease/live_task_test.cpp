@@ -77,3 +77,18 @@ CAF_TEST(a task that nobody follows or that has ended stays as it is) {
   merge_live(&held, x);
   CAF_CHECK_EQUAL(x.state(), proto::SUCCEEDED);
 }
+
+CAF_TEST(the end is estimated from the pace of this attempt) {
+  auto held = running();
+  held.first_percent = 50;
+  held.first_progress_ms = 10'000;
+  held.progress.set_percent(60);
+  held.progress.set_changed_ms(20'000);
+  auto x = leased();
+  merge_live(&held, x);
+  CAF_CHECK_EQUAL(x.estimated_end_ms(), 60'000);
+  held.progress.set_percent(50);
+  x = leased();
+  merge_live(&held, x);
+  CAF_CHECK_EQUAL(x.estimated_end_ms(), 0);
+}
