@@ -5,8 +5,23 @@
 
 namespace coppice::net {
 
+namespace {
+
+/// Keys that a user types must not wait for a transfer of files.
+bool has_much_data(const proto::FrameBatch& x) {
+  return !x.frames().empty() && x.ByteSizeLong() > 4 << 10;
+}
+
+} // namespace
+
+bool is_bulk(const proto::LogRequest& x) {
+  return has_much_data(x.attach().frames());
+}
+
 bool is_bulk(const proto::Request& x) {
-  return x.store_files().objects_size() > 0 || x.store_files().has_part()
+  return has_much_data(x.attach().frames())
+         || has_much_data(x.attach_service().frames())
+         || x.store_files().objects_size() > 0 || x.store_files().has_part()
          || (x.has_chunks() && !x.chunks().has_read())
          || x.journal().change().has_snapshot();
 }
@@ -16,7 +31,7 @@ bool is_bulk(const proto::Reply& x) {
   constexpr size_t longest_head = 4 << 10;
   return x.has_read_files() || x.has_backup() || x.has_log()
          || x.has_service_log() || x.has_folder() || x.has_file_marks()
-         || !x.chunks().data().empty()
+         || has_much_data(x.attach().frames()) || !x.chunks().data().empty()
          || (x.has_journal() && x.ByteSizeLong() > longest_head);
 }
 

@@ -15,6 +15,8 @@ namespace coppice::net {
 
 bool is_bulk(const proto::Request& x);
 
+bool is_bulk(const proto::LogRequest& x);
+
 bool is_bulk(const proto::Reply& x);
 
 bool is_bulk(const proto::PeerMessage& x);

@@ -13,7 +13,7 @@ namespace {
 /// Calls code of the service and turns exceptions into errors.
 /// @param doing Description of the failure, for the message.
 template <class F>
-result<> guarded(const std::string& doing, F f) {
+result<> call_guarded(const std::string& doing, F f) {
   try {
     return f();
   } catch (const std::exception& why) {
@@ -115,8 +115,8 @@ void journal_loader::on_chunk(const proto::JournalReply& x) {
                         "the saved state has "
                           + std::to_string(snapshot_.size()) + " bytes, not "
                           + std::to_string(head_.snapshot_bytes())});
-  auto taken
-    = guarded("load() failed", [&] { return out_.service->load(snapshot_); });
+  auto taken = call_guarded("load() failed",
+                            [&] { return out_.service->load(snapshot_); });
   if (!taken)
     return finish(error{ec::corrupt_store, "the saved state cannot be loaded: "
                                              + taken.error().message});
@@ -135,13 +135,13 @@ void journal_loader::on_events(const proto::JournalReply& x) {
   for (auto& item : x.items()) {
     if (item.sequence() != out_.through + 1)
       return finish(error{ec::not_leader, "the journal was changed meanwhile"});
-    auto applied = guarded("event " + std::to_string(item.sequence())
-                             + " cannot be applied",
-                           [&]() -> result<> {
-                             for (auto& event : item.events())
-                               out_.service->apply(event);
-                             return ok();
-                           });
+    auto applied = call_guarded("event " + std::to_string(item.sequence())
+                                  + " cannot be applied",
+                                [&]() -> result<> {
+                                  for (auto& event : item.events())
+                                    out_.service->apply(event);
+                                  return ok();
+                                });
     if (!applied)
       return finish(applied.error());
     out_.through = item.sequence();

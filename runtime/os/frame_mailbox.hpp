@@ -1,0 +1,73 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "runtime/guarded.hpp"
+#include "runtime/os/unique_fd.hpp"
+#include "runtime/task/frame_stream.hpp"
+
+#include <atomic>
+#include <functional>
+#include <vector>
+
+namespace coppice {
+
+/// Passes the frames of a session between a `channel_pump` and the threads that
+/// talk to the other end. Thread-safe.
+class frame_mailbox {
+public:
+  /// @param on_send Called when there is something to send again.
+  explicit frame_mailbox(std::function<void()> on_send);
+
+  // -- for the pump -----------------------------------------------------------
+
+  /// Queues a frame for the other end.
+  void send(proto::AttachFrame x);
+
+  /// Returns the frames that have arrived.
+  std::vector<proto::AttachFrame> take();
+
+  /// Returns a descriptor that is readable when `take` is due, or after
+  /// `close`; -1 if the process had none left.
+  int bell() const {
+    return bell_.get();
+  }
+
+  bool is_closed() const {
+    return is_closed_;
+  }
+
+  // -- for the other threads --------------------------------------------------
+
+  void receive(const proto::FrameBatch& x);
+
+  /// Hands the pump a frame from this end.
+  void post(proto::AttachFrame x);
+
+  /// @param with_frames False: only confirms what has arrived.
+  proto::FrameBatch next_batch(bool with_frames);
+
+  bool has_unconfirmed();
+
+  /// Ends the pump.
+  void close();
+
+private:
+  struct queues {
+    frame_stream stream;
+    std::vector<proto::AttachFrame> arrived;
+  };
+
+  void ring() const;
+
+  guarded<queues> queues_;
+
+  std::function<void()> on_send_;
+
+  unique_fd bell_;
+
+  std::atomic<bool> is_closed_ = false;
+};
+
+} // namespace coppice
