@@ -152,6 +152,12 @@ void launcher_link_state::on_pause(const pause_command& x) {
   std::ignore = send(request);
 }
 
+void launcher_link_state::on_signal(const signal_command& x) {
+  proto::LaunchRequest request;
+  *request.mutable_signal() = x.signal;
+  std::ignore = send(request);
+}
+
 void launcher_link_state::on_adopt(const adopt_command& x) {
   observers.with([&](auto& all) { all.emplace(x.id, x.observer); });
   proto::LaunchRequest request;
@@ -192,6 +198,7 @@ launcher_link(observed_pointer<launcher_link_impl, launcher_link_state> self,
     [self](const renew_command& x) { self->state.on_renew(x); },
     [self](const note_memory& x) { self->state.on_memory(x); },
     [self](const pause_command& x) { self->state.on_pause(x); },
+    [self](const signal_command& x) { self->state.on_signal(x); },
     [self](const adopt_command& x) { self->state.on_adopt(x); },
     [self](const forget_commands& x) { self->state.on_forget(x); },
     [self](launcher_closed) { self->state.give_up("it closed its socket"); },

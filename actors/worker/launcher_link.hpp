@@ -76,12 +76,16 @@ struct pause_command {
   proto::PauseCommand pause;
 };
 
+struct signal_command {
+  proto::SignalCommand signal;
+};
+
 /// The LAUNCHER_LINK of a node: its end of the socket to the launcher.
 using launcher_actor = caf::typed_actor<
   caf::reacts_to<launch_command>, caf::reacts_to<stop_command>,
   caf::reacts_to<renew_command>, caf::reacts_to<adopt_command>,
   caf::reacts_to<forget_commands>, caf::reacts_to<note_memory>,
-  caf::reacts_to<pause_command>>;
+  caf::reacts_to<pause_command>, caf::reacts_to<signal_command>>;
 
 /// The launcher has closed its socket, or sent garbage.
 struct launcher_closed {};
@@ -110,6 +114,8 @@ struct launcher_link_state {
   void on_memory(const note_memory& x);
 
   void on_pause(const pause_command& x);
+
+  void on_signal(const signal_command& x);
 
   void on_adopt(const adopt_command& x);
 
@@ -168,3 +174,4 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::stop_command)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::launcher_closed)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::note_memory)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::pause_command)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::signal_command)

@@ -11,6 +11,7 @@
 #include <fcntl.h>
 #include <sched.h>
 #include <signal.h>
+#include <sys/ioctl.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -86,9 +87,11 @@ long set_up_child(const child_setup& x) {
   if (done >= 0)
     done = call_kernel(SYS_setsid);
   long to = 0;
-  for (auto from : {x.input, x.log, x.log, x.progress})
+  for (auto from : {x.input, x.log, x.errors, x.progress})
     if (done >= 0)
       done = call_kernel(SYS_dup3, from, to++);
+  if (done >= 0 && x.has_terminal)
+    done = call_kernel(SYS_ioctl, 0, TIOCSCTTY);
   if (x.niceness)
     call_kernel(SYS_setpriority, PRIO_PROCESS, 0, *x.niceness);
   return done;

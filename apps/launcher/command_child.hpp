@@ -46,11 +46,15 @@ struct child_setup {
   /// Descriptors above 3.
   int input = -1;
   int log = -1;
+  int errors = -1;
   int progress = -1;
   /// `cgroup.procs` of its control group, or -1.
   int group = -1;
   /// Gets a `child_failure`, or is closed by the exec.
   int status = -1;
+  /// The input becomes its controlling terminal.
+  bool has_terminal = false;
+
   std::vector<child_limit> limits;
   /// Absolute nice value; absent: that of the launcher.
   std::optional<int> niceness;

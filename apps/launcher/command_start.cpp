@@ -161,6 +161,12 @@ variable_map variables_for(const proto::StartCommand& x, int pipe) {
     for (auto* name : {"COPPICE_PROGRESS_FD", "COPPICE_PROGRESS_PIPE",
                        "PYTHONUNBUFFERED", launch_id_variable})
       out.emplace(prefix + name, out[name]);
+  // Nobody reads the reports of a command that runs beside a task.
+  if (x.has_streams())
+    std::erase_if(out, [](auto& y) {
+      return y.first.ends_with("COPPICE_PROGRESS_FD")
+             || y.first.ends_with("COPPICE_PROGRESS_PIPE");
+    });
   return out;
 }
 
@@ -251,6 +257,18 @@ result<unique_fd> open_output(const proto::StartCommand& x, log_pump& logs) {
   return out;
 }
 
+/// Opens one of `CommandStreams`, and gives it to the user of the command.
+result<unique_fd> open_stream(const proto::StartCommand& x,
+                              const std::string& path, int mode) {
+  unique_fd out{open(path.c_str(), (x.streams().is_terminal() ? O_RDWR : mode)
+                                     | O_NOCTTY | O_CLOEXEC)};
+  if (!out
+      || (x.has_user()
+          && fchown(out.get(), x.user().uid(), x.user().gid()) != 0))
+    return with_errno("cannot connect the command to its client");
+  return out;
+}
+
 /// Sets who runs the command. That user gets its pipes, since /dev/stderr opens
 /// one again.
 result<> set_user(const proto::StartCommand& x, child_setup& out) {
@@ -271,9 +289,14 @@ result<> create_process(const proto::StartCommand& x, rlim_t open_files,
     return checked;
   auto progress = open_pipe(out.progress);
   auto status = open_pipe(out.exec_status);
-  auto input = open_input(x.standard_input());
-  auto log = open_output(x, logs);
-  for (auto* opened : {&progress, &status, &input, &log})
+  auto& streams = x.streams();
+  auto input = x.has_streams() ? open_stream(x, streams.input(), O_RDONLY)
+                               : open_input(x.standard_input());
+  auto log = x.has_streams() ? open_stream(x, streams.output(), O_WRONLY)
+                             : open_output(x, logs);
+  auto errors = x.has_streams() ? open_stream(x, streams.errors(), O_WRONLY)
+                                : result<unique_fd>{unique_fd{}};
+  for (auto* opened : {&progress, &status, &input, &log, &errors})
     if (!*opened)
       return opened->error();
   out.setup = std::make_unique_for_overwrite<child_setup>();
@@ -282,6 +305,8 @@ result<> create_process(const proto::StartCommand& x, rlim_t open_files,
   setup.folder = x.working_folder();
   setup.input = input.value().get();
   setup.log = log.value().get();
+  setup.errors = x.has_streams() ? errors.value().get() : setup.log;
+  setup.has_terminal = streams.is_terminal();
   out.log = file_of(setup.log);
   setup.progress = progress.value().get();
   setup.status = status.value().get();

@@ -56,6 +56,8 @@ void command_table::handle(const proto::LaunchRequest& x) {
       return note(x.memory());
     case proto::LaunchRequest::kPause:
       return pause(x.pause());
+    case proto::LaunchRequest::kSignal:
+      return send_signal(x.signal());
     case proto::LaunchRequest::kList:
       return list();
     case proto::LaunchRequest::kAdopt:
@@ -141,6 +143,21 @@ void command_table::pause(const proto::PauseCommand& x) {
   pauses_.begin(command->record, owners_,
                 read_boot_time()
                   + std::chrono::milliseconds{std::min(x.ms(), longest_ms)});
+}
+
+void command_table::send_signal(const proto::SignalCommand& x) {
+  auto* command = find(x.id());
+  if (!command || !command->record.has_started()
+      || command->record.has_exited())
+    return;
+  std::vector<pid_t> targets{command->record.pid()};
+  if (x.to_all()) {
+    owners_.refresh();
+    std::ranges::copy(owners_.orphans_of(x.id()), std::back_inserter(targets));
+    targets = with_descendants(std::move(targets));
+  }
+  for (auto pid : targets)
+    kill(pid, x.signal());
 }
 
 void command_table::list() {
@@ -325,6 +342,8 @@ void command_table::send_start(const launcher_command& x) {
     return;
   proto::LaunchEvent event;
   *event.mutable_started() = x.record.started();
+  // Not in the record, which an older program may have written.
+  event.mutable_started()->set_can_attach(true);
   node_.send(event);
 }
 

@@ -81,6 +81,8 @@ private:
 
   void pause(const proto::PauseCommand& x);
 
+  void send_signal(const proto::SignalCommand& x);
+
   void list();
 
   void adopt(uint64_t id);
