@@ -34,6 +34,8 @@ information_centre_state::on_request(const proto::Request& x) {
       return ask_node(x.tree().node(), x);
     case proto::Request::kPart:
       return ask_node(x.part().node(), x);
+    case proto::Request::kAttachService:
+      return ask_node(x.attach_service().node(), x);
     case proto::Request::kServiceLog:
       return ask_node(x.service_log().node(), x);
     case proto::Request::kNodeTasks:

@@ -358,7 +358,9 @@ state_monitor_state::on_request(const proto::Request& x) {
     return self->delegate(options.parts, x);
   if (x.has_service_log() && options.service_logs)
     return self->delegate(options.service_logs, x);
-  if (x.has_service_log())
+  if (auto host = x.has_attach_service() ? options.attach_host() : api_actor{})
+    return self->delegate(host, x);
+  if (x.has_service_log() || x.has_attach_service())
     return refusal(ec::not_found,
                    "node " + options.start.node + " is not a worker");
   if (x.has_node_tasks()) {

@@ -100,6 +100,9 @@ struct state_monitor_options {
   api_actor parts{};
   /// Reads the output of services; invalid unless this node is a worker.
   api_actor service_logs{};
+
+  /// Returns what forwards the ports of services; invalid if there is none.
+  std::function<api_actor()> attach_host = [] { return api_actor{}; };
   /// Returns the actor that answers for the runs that this node starts by
   /// itself; invalid while there is none.
   std::function<api_actor()> own_cluster = [] { return api_actor{}; };

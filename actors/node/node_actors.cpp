@@ -144,9 +144,9 @@ public:
     if (own_worker_)
       self_->send_exit(own_worker_, caf::exit_reason::user_shutdown);
     tree_.stop({"regeneration_agent", "service_host", "worker", "own_worker",
-                "own_directory", "own_manager", "trust_keeper", "cluster_link",
-                "state_monitor", "service_logs", "worker_link", "directory",
-                "manager", "peer_links"});
+                "attach_host", "own_directory", "own_manager", "trust_keeper",
+                "cluster_link", "state_monitor", "service_logs", "worker_link",
+                "directory", "manager", "peer_links"});
   }
 
   int failure() const override {
@@ -251,11 +251,15 @@ private:
         };
     options.stop = start_.stop;
     options.parts = tree_.root();
+    options.attach_host = [this] { return sessions_.with(std::identity{}); };
     options.own_cluster = [this] { return own_.with(std::identity{}); };
     if (config_.node.roles.worker) {
       options.measure_resources
-        = [pool = commands_.pool, used = commands_.used_bytes] {
-            return resources_of(*pool, *used);
+        = [pool = commands_.pool, used = commands_.used_bytes,
+           cpus = commands_.used_centicpus] {
+            auto out = resources_of(*pool, *used);
+            out.set_used_cpus(static_cast<double>(*cpus) / 100);
+            return out;
           };
       options.check_leaving
         = make_leave_check(config_, start_, commands_, *services_);
@@ -305,6 +309,7 @@ private:
     options.commands = {port_.address_for_commands(), config_.task.term_grace,
                         rights(), stop_budget_of(config_), find_gpus().is_amd};
     options.cluster = caf::actor_cast<api_actor>(cluster_);
+    options.gpu_report_file = config_.data.dir / "gpus.csv";
     options.disk = disk_;
     options.files = files_;
     options.room = work_disk_of(config_, files_);
@@ -313,14 +318,18 @@ private:
     options.commands.reporter
       = offer_reporter(config_.shared_folder() / "bin", start_.reporter);
     options.commands.program = start_.program;
-    auto started = commands_.start(sys_, start_.launcher_fd,
-                                   config_.cluster.name, std::move(options));
+    auto started
+      = commands_.start(sys_, start_.launcher_fd, config_.cluster.name,
+                        std::move(options), services_);
     if (!started) {
       log::error("node {} cannot run commands: {}", config_.node.id,
                  started.error().message);
       return false;
     }
     tree_.hang("launcher_link", commands_.launcher);
+    tree_.hang("attach_host", commands_.sessions);
+    sessions_.with(
+      [&](auto& x) { x = caf::actor_cast<api_actor>(commands_.sessions); });
     tree_.hang("exec_host", commands_.host);
     return true;
   }
@@ -519,6 +528,9 @@ private:
   caf::actor own_worker_;
   guarded<api_actor> own_;
   cluster_link_impl cluster_;
+  /// The ATTACH_HOST, which starts after the STATE_MONITOR.
+  guarded<api_actor> sessions_;
+
   std::shared_ptr<local_services> services_
     = config_.node.roles.worker ? std::make_shared<local_services>() : nullptr;
   service_host_impl host_;

@@ -15,7 +15,8 @@ namespace coppice {
 
 result<> node_commands::start(caf::actor_system& sys, int socket,
                               const std::string& cluster,
-                              exec_host_options options) {
+                              exec_host_options options,
+                              std::shared_ptr<local_services> services) {
   auto listed = list_kept_commands(socket);
   if (!listed)
     return listed.error();
@@ -25,6 +26,10 @@ result<> node_commands::start(caf::actor_system& sys, int socket,
   options.launcher = launcher;
   options.used_bytes = used_bytes;
   options.troubles = troubles;
+  options.used_centicpus = used_centicpus;
+  sessions = sys.spawn(attach_host,
+                       attach_host_options{launcher, std::move(services)});
+  options.sessions = sessions;
   host = sys.spawn<caf::detached>(exec_host, std::move(options));
   for (auto& item : listed.value().items()) {
     kept_attempt x{item.id(), {}, item.stop()};
@@ -58,6 +63,7 @@ void node_commands::equip(executor_options& x, bool is_own) const {
   if (!launcher)
     return;
   x.starters.emplace("exec", exec_starter(host));
+  x.inspector = caf::actor_cast<command_inspector>(host);
   x.kept = is_own ? own_kept_ : kept_;
   x.successor = successor;
   x.forget = [to = launcher](std::vector<uint64_t> ids) {

@@ -25,13 +25,14 @@ public:
     : pool(std::move(main)),
       own_pool_(pool ? pool->with_own_slots() : nullptr) {}
 
-  /// Asks the launcher what it has kept, books that, and starts LAUNCHER_LINK
-  /// and EXEC_HOST.
+  /// Asks the launcher what it has kept, books that, and starts LAUNCHER_LINK,
+  /// ATTACH_HOST and EXEC_HOST.
   /// @param socket The socket to the launcher.
   /// @param cluster Name of the real cluster.
   /// @param options Gets the launcher, and what this object shares.
   result<> start(caf::actor_system& sys, int socket, const std::string& cluster,
-                 exec_host_options options);
+                 exec_host_options options,
+                 std::shared_ptr<local_services> services);
 
   /// Lets the worker of the real cluster, or of the node's own, run commands
   /// and adopt its share. Without `start` it only gets its pool.
@@ -55,12 +56,17 @@ public:
   std::shared_ptr<std::atomic<uint64_t>> used_bytes
     = std::make_shared<std::atomic<uint64_t>>();
 
+  std::shared_ptr<std::atomic<uint64_t>> used_centicpus
+    = std::make_shared<std::atomic<uint64_t>>();
+
   std::shared_ptr<transfer_troubles> troubles
     = std::make_shared<transfer_troubles>();
 
   launcher_actor launcher;
 
   exec_host_actor host;
+
+  attach_host_actor sessions;
 
   std::shared_ptr<work_disk> room;
 

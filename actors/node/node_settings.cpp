@@ -20,7 +20,9 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cstdlib>
 #include <string>
+#include <thread>
 #include <vector>
 
 namespace coppice {
@@ -270,6 +272,10 @@ proto::NodeResources resources_of(const slot_pool& pool, uint64_t used_bytes) {
   out.set_gpus(all.gpus);
   out.set_promised_gpus(promised.gpus);
   out.set_promised_slots(promised.slots);
+  if (auto load = 0.0; ::getloadavg(&load, 1) == 1)
+    out.set_load(load);
+  static const auto processors = std::thread::hardware_concurrency();
+  out.set_processors(processors);
   return out;
 }
 

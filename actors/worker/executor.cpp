@@ -82,6 +82,12 @@ executor_state::on_log_request(const proto::LogRequest& x) {
     reply.mutable_error()->set_message(task.error().message);
     return reply;
   }
+  if ((x.has_attach() || x.wants_series()) && options.inspector) {
+    auto* control = control_of({task.value(), x.attempt()});
+    return self->delegate(
+      options.inspector,
+      inspect_command{control ? control->launch_id() : 0, x});
+  }
   if (x.has_folder())
     return self->delegate(
       files, read_attempt_folder{{task.value(), x.attempt()}, x.folder()});

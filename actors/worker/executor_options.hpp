@@ -5,6 +5,7 @@
 
 #include "actors/group_messages.hpp"
 #include "actors/node_news.hpp"
+#include "actors/worker/command_inspection.hpp"
 #include "actors/worker/handover.hpp"
 #include "actors/worker/task_run.hpp"
 #include "runtime/dispatch/slot_pool.hpp"
@@ -68,6 +69,9 @@ struct executor_options {
   std::vector<task_kind> kinds;
   /// Kinds that are not functions, mainly "exec", see `exec_starter`.
   std::map<std::string, run_starter> starters;
+
+  /// Invalid if the node runs no commands.
+  command_inspector inspector;
 
   // -- commands that outlive the process --------------------------------------
 

@@ -44,6 +44,12 @@ std::optional<proto::OutputEnd> output_watch::news(time_point now) {
   return out;
 }
 
+int64_t output_watch::written_ms() const {
+  struct stat facts {};
+  ::stat(file_.c_str(), &facts);
+  return facts.st_mtim.tv_sec * 1'000 + facts.st_mtim.tv_nsec / 1'000'000;
+}
+
 proto::OutputEnd output_watch::read() const {
   proto::OutputEnd out;
   auto size = size_of_output(file_);

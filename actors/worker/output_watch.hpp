@@ -31,6 +31,9 @@ public:
   /// Returns the end as it is; empty if there is no output.
   proto::OutputEnd read() const;
 
+  /// Returns when the output last grew, Unix time in milliseconds.
+  int64_t written_ms() const;
+
 private:
   std::filesystem::path file_;
   secret_store_ptr secrets_;

@@ -51,6 +51,11 @@ public:
   /// Tells a command the number of the attempt that has taken it over.
   virtual void renumber(uint32_t) {}
 
+  /// Returns the id of its command with the launcher; 0 if it has none.
+  virtual uint64_t launch_id() const {
+    return 0;
+  }
+
   /// Undoes `ask_for_checkpoint`.
   virtual void withdraw_request() = 0;
 

@@ -23,6 +23,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <csignal>
 #include <cstring>
 #include <utility>
 
@@ -125,6 +126,24 @@ proto::StartCommand command_for(const run_start& start,
   return x;
 }
 
+/// Gives a command the user, the secrets and the environment of an attempt.
+result<> enter_surroundings(const run_start& x,
+                            const command_settings& settings,
+                            proto::StartCommand& out) {
+  auto done = add_rights(settings.rights, x.spec->exec().secrets(), out);
+  if (auto& exec = x.spec->exec(); exec.runs_in().has_setup())
+    enter_setup(x.environment, out);
+  else if (done && exec.has_runs_in())
+    done = enter_image(x.environment,
+                       {x.folder,
+                        {x.folder},
+                        gpu_flag_for(exec.resources(), settings.has_amd_gpus),
+                        settings.reporter,
+                        settings.program},
+                       out);
+  return done;
+}
+
 } // namespace
 
 std::filesystem::path working_folder_of(const run_start& x) {
@@ -149,20 +168,33 @@ result<proto::StartCommand> prepare_command(const run_start& x,
     done = give_folder(x.folder, user->ids);
   auto out = command_for(x, settings);
   if (done)
-    done = add_rights(settings.rights, x.spec->exec().secrets(), out);
-  if (auto& exec = x.spec->exec(); exec.runs_in().has_setup())
-    enter_setup(x.environment, out);
-  else if (done && exec.has_runs_in())
-    done = enter_image(x.environment,
-                       {x.folder,
-                        {x.folder},
-                        gpu_flag_for(exec.resources(), settings.has_amd_gpus),
-                        settings.reporter,
-                        settings.program},
-                       out);
+    done = enter_surroundings(x, settings, out);
   if (!done)
     return done.error();
   out.mutable_leftovers()->set_are_awaited(awaits.value());
+  return out;
+}
+
+result<proto::StartCommand>
+prepare_side_command(const run_start& x, const command_settings& settings,
+                     const proto::ExecOrder& order) {
+  auto out = command_for(x, settings);
+  *out.mutable_argv() = order.argv();
+  // An image may have no bash.
+  if (out.argv().empty())
+    for (auto* word :
+         {"/bin/sh", "-c", "command -v bash >/dev/null && exec bash; exec sh"})
+      out.add_argv(word);
+  if (order.has_window())
+    add_variable(out, "TERM", order.terminal());
+  out.clear_wants_group();
+  out.clear_limits();
+  out.clear_standard_input();
+  out.clear_log_file();
+  out.clear_leftovers();
+  out.set_stop_signal(SIGHUP);
+  if (auto done = enter_surroundings(x, settings, out); !done)
+    return done.error();
   return out;
 }
 

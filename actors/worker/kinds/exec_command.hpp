@@ -4,6 +4,7 @@
 #pragma once
 
 #include "actors/worker/task_run.hpp"
+#include "proto/api.pb.h"
 #include "proto/launcher.pb.h"
 #include "runtime/os/command_rights.hpp"
 
@@ -37,5 +38,11 @@ std::filesystem::path working_folder_of(const run_start& x);
 /// @returns The request that starts its command, without an id and a note.
 result<proto::StartCommand> prepare_command(const run_start& x,
                                             const command_settings& settings);
+
+/// Returns the request that starts a command beside an attempt: in its folder,
+/// with its variables, user and container, but without its limits.
+result<proto::StartCommand>
+prepare_side_command(const run_start& x, const command_settings& settings,
+                     const proto::ExecOrder& order);
 
 } // namespace coppice

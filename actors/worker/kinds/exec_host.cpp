@@ -53,6 +53,10 @@ public:
     caf::anon_send(host_, renumber_command{id_, attempt});
   }
 
+  uint64_t launch_id() const override {
+    return id_;
+  }
+
   void withdraw_request() override {
     caf::anon_send(host_, want_checkpoint{id_, false});
   }
@@ -158,8 +162,10 @@ void exec_host_state::on_tick() {
     auto& x = (i++)->second;
     if (x.look_at <= now) {
       x.look_at = now + std::min(x.guard.look(), longest_look_interval);
-      if (auto news = x.output.news(now))
+      if (auto news = x.output.news(now)) {
+        x.usage.wrote_output(x.output.written_ms());
         say(x, run_wrote{std::move(*news)});
+      }
       x.steps.on_tick(step);
       if (x.resume)
         show_trouble(x);
@@ -186,6 +192,7 @@ exec_attempt* exec_host_state::find(uint64_t id) {
 void exec_host_state::started(exec_attempt& x,
                               const proto::CommandStarted& how) {
   x.process = how;
+  begin_usage(x);
   x.steps.on_started(step, how.at_ms());
   if (how.peak_bytes() > 0)
     step.emit(run_used{how.peak_bytes()});
@@ -201,6 +208,7 @@ void exec_host_state::add_news(exec_attempt& x, proto::CommandNews& news) {
                      + news.complaint());
   if (news.has_progress()) {
     x.progress = news.progress();
+    x.usage.made_progress(x.progress.changed_ms());
     say(x, run_progressed{std::move(*news.mutable_progress())});
   }
   if (news.checkpoints().empty())
@@ -219,7 +227,9 @@ void exec_host_state::add_news(exec_attempt& x, proto::CommandNews& news) {
 
 void exec_host_state::exited(exec_attempt& x, const proto::CommandExited& how) {
   x.guard.look(); // It may have outrun the last check.
-  x.is_all_gone = how.is_all_gone();
+  x.is_all_gone = how.is_all_gone() && !x.has_sessions;
+  if (x.has_sessions)
+    self->send(options.sessions, target_ended{x.start.launch_id});
   auto was_killed = how.signal() == SIGKILL || how.code() == 128 + SIGKILL;
   x.steps.on_exit(step, how,
                   was_killed && count_oom_kills_within(0s) > x.oom_kills);
@@ -268,7 +278,10 @@ exec_host(observed_pointer<exec_host_actor, exec_host_state> self,
       st->handle(
         x.id, [&](auto& y) { y.steps.on_checkpoint_refused(st->step, x.why); });
     },
+    [st](inspect_command& x) { return st->on_inspect(x); },
     [st](launch_event& x) {
+      if (launch_id_of(x.event) == st->gpu_launch_id)
+        return st->on_gpu_event(x.event);
       st->handle(launch_id_of(x.event),
                  [&](auto& y) { st->on_event(y, x.event); });
     },

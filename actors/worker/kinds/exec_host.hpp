@@ -5,6 +5,8 @@
 
 #include "actors/files/file_line.hpp"
 #include "actors/observed.hpp"
+#include "actors/worker/attach/attach_host.hpp"
+#include "actors/worker/command_inspection.hpp"
 #include "actors/worker/environments/preparation.hpp"
 #include "actors/worker/kinds/checkpoint_file.hpp"
 #include "actors/worker/kinds/exec_command.hpp"
@@ -22,6 +24,7 @@
 #include "runtime/os/memory_meter.hpp"
 #include "runtime/os/wall_clock.hpp"
 #include "runtime/task/leak_watch.hpp"
+#include "runtime/task/usage_track.hpp"
 #include "runtime/worker/command_steps.hpp"
 
 #include <caf/atom.hpp>
@@ -147,6 +150,7 @@ using exec_host_actor = launch_observer::extend<
   caf::reacts_to<transfer_news>, caf::reacts_to<transfer_done>,
   caf::reacts_to<hold_command>, caf::reacts_to<fit_checked>,
   caf::reacts_to<files_polled>, caf::reacts_to<renumber_command>,
+  caf::replies_to<inspect_command>::with<proto::Reply>,
   caf::reacts_to<caf::tick_atom>>;
 
 /// Start options of the EXEC_HOST.
@@ -159,6 +163,16 @@ struct exec_host_options {
   /// Gets the memory that all commands use.
   std::shared_ptr<std::atomic<uint64_t>> used_bytes
     = std::make_shared<std::atomic<uint64_t>>();
+  /// Gets the hundredths of processors that they keep busy.
+  std::shared_ptr<std::atomic<uint64_t>> used_centicpus
+    = std::make_shared<std::atomic<uint64_t>>();
+
+  /// Invalid in tests.
+  attach_host_actor sessions{};
+
+  /// Where nvidia-smi writes its report; empty in tests.
+  std::filesystem::path gpu_report_file{};
+
   /// Way to the store of files, with the keys and the cache of this node.
   api_actor cluster{};
   file_access files{};
@@ -205,6 +219,14 @@ struct exec_attempt {
   /// Its memory when that was last measured.
   uint64_t used_bytes = 0;
   leak_watch leak;
+
+  usage_track usage;
+
+  /// When that was last written to its folder, Unix time in milliseconds.
+  int64_t usage_saved_ms = 0;
+
+  /// A client has opened a session with it.
+  bool has_sessions = false;
   proto::Progress progress;
   /// Only with `--resume`, once the inputs are there.
   std::shared_ptr<resume_files> resume;
@@ -312,6 +334,21 @@ struct exec_host_state {
   /// find that it is to be regenerated.
   static bool is_policed(const exec_attempt& x);
 
+  // -- usage and sessions (exec_host_usage.cpp) -------------------------------
+
+  caf::result<proto::Reply> on_inspect(inspect_command& x);
+
+  /// Begins to record what a command uses, or continues after an adoption.
+  void begin_usage(exec_attempt& x);
+
+  /// @param cpu_ms By launch id.
+  void record_usage(const std::map<uint64_t, uint64_t>& cpu_ms);
+
+  /// Starts nvidia-smi, if that is due.
+  void ask_for_gpu_report();
+
+  void on_gpu_event(const proto::LaunchEvent& x);
+
   // -- files (exec_host_files.cpp) --------------------------------------------
 
   using transfer_work = std::function<result<>(
@@ -418,6 +455,13 @@ struct exec_host_state {
   uint64_t oom_kills = 0;
 
   std::optional<time_point> oom_kills_read_at;
+
+  /// The last output of nvidia-smi.
+  std::string gpu_report;
+
+  /// Its launch id while it runs, and when to start it again.
+  uint64_t gpu_launch_id = 0;
+  time_point gpu_report_at;
 };
 
 /// Runs commands through the launcher. It blocks on the data folder's disk, so

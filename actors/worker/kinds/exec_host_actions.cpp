@@ -85,6 +85,7 @@ void exec_host_state::perform(exec_attempt& x, command_actions::launch&) {
   command.value().set_id(x.start.launch_id);
   if (auto note = std::exchange(x.start.note, std::nullopt)) {
     note->set_oom_kills(x.oom_kills);
+    note->set_environment(x.start.environment);
     // Only now has a piece its item.
     if (auto& exec = x.start.spec->exec(); has_files(exec))
       *note->mutable_spec()->mutable_exec()->mutable_files() = exec.files();
@@ -213,6 +214,8 @@ void exec_host_state::clean_up(exec_attempt& x,
   if (!x.steps.is_stopped() && end.reason() == proto::ATTEMPT_FAILED)
     check_disk_space(x, end);
   *options.used_bytes -= x.used_bytes;
+  if (attempts.size() == 1)
+    *options.used_centicpus = 0;
   if (x.resume)
     show_trouble(x);
   if (!options.room)
@@ -229,7 +232,8 @@ void exec_host_state::clean_up(exec_attempt& x,
   auto is_needed
     = !exec.files().outputs().empty() || may_keep_folder(*x.start.spec, ran);
   if (has_files(exec) && (!is_success || !is_needed))
-    options.room->spares.take_back(working_folder_of(x.start), is_success);
+    options.room->spares.take_back(working_folder_of(x.start),
+                                   is_success && !x.has_sessions);
 }
 
 } // namespace coppice

@@ -65,6 +65,7 @@ void exec_host_state::on_memory_read(const memory_read& read) {
     note.memory.set_bytes(bytes);
     self->send(options.launcher, std::move(note));
   }
+  record_usage(read.reading.cpu_ms);
   policing_pause = pause_after_measuring(read.reading.took, true);
   auto polices = std::ranges::any_of(
     attempts, [](auto& x) { return is_policed(x.second); });

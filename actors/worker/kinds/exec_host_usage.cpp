@@ -1,0 +1,167 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// The part of the EXEC_HOST that lets users look into running commands.
+
+#include "actors/replies.hpp"
+#include "actors/worker/kinds/exec_host.hpp"
+#include "actors/worker/kinds/small_file.hpp"
+#include "runtime/os/boot_time.hpp"
+#include "runtime/task/attach_rules.hpp"
+#include "runtime/task/gpu_report.hpp"
+#include "runtime/text/message_text.hpp"
+
+#include <caf/actor_cast.hpp>
+
+#include <utility>
+
+namespace coppice {
+
+namespace {
+
+/// Keeps the series of a command for the incarnation that adopts it.
+constexpr auto usage_entry = ".coppice-usage";
+
+constexpr int64_t usage_save_interval_ms = 60'000;
+
+constexpr auto gpu_report_interval = std::chrono::seconds{5};
+
+/// nvidia-smi hangs if its driver does.
+constexpr auto gpu_report_timeout = std::chrono::seconds{30};
+
+constexpr size_t max_usage_file_bytes = size_t{64} << 10;
+
+bool has_gpus(const exec_attempt& x) {
+  return x.start.devices && !x.start.devices->empty();
+}
+
+/// Returns the start of an attempt with what the note of an adopted one lacks.
+run_start complete_start(run_start x, const proto::ExecPayload& of_leader) {
+  if (!x.is_adopted || !x.note)
+    return x;
+  auto spec = std::make_shared<proto::TaskSpec>(*x.spec);
+  spec->mutable_exec()->MergeFrom(of_leader);
+  x.spec = std::move(spec);
+  x.environment = x.note->environment();
+  return x;
+}
+
+result<session_target> target_for(const exec_attempt& x,
+                                  const proto::LogRequest& request,
+                                  const command_settings& settings) {
+  session_target out{x.start.launch_id, x.process.pid()};
+  if (!x.process.can_attach())
+    return error{ec::conflict,
+                 "the launcher of its node is of an older version"};
+  if (!request.attach().has_exec())
+    return out;
+  auto start = complete_start(x.start, request.exec());
+  if (start.spec->exec().has_runs_in() && start.environment.empty())
+    return error{
+      ec::conflict,
+      "an older version has started it, and has not recorded its environment"};
+  auto side = prepare_side_command(start, settings, request.attach().exec());
+  if (!side)
+    return side.error();
+  out.side = std::move(side.value());
+  return out;
+}
+
+} // namespace
+
+caf::result<proto::Reply> exec_host_state::on_inspect(inspect_command& x) {
+  auto& request = x.request;
+  if (request.has_attach() && !options.sessions)
+    return refusal(ec::conflict, "its node has no sessions");
+  if (request.has_attach() && !opens_session(request.attach()))
+    return self->delegate(
+      options.sessions, session_request{std::move(*request.mutable_attach())});
+  auto* found = find(x.launch_id);
+  if (!found || found->process.pid() == 0 || found->steps.has_end())
+    return refusal(
+      ec::conflict,
+      "the command of task " + request.id()
+        + " is not running; 'coppice explain' says what the task does");
+  if (!request.has_attach()) {
+    proto::Reply out;
+    *out.mutable_series() = found->usage.series();
+    return out;
+  }
+  auto target = target_for(*found, request, options.commands);
+  if (!target)
+    return refusal(target.error());
+  found->has_sessions = true;
+  request.mutable_attach()->set_attempt(request.attempt());
+  request.mutable_attach()->clear_service();
+  return self->delegate(options.sessions,
+                        session_request{std::move(*request.mutable_attach()),
+                                        std::move(target.value())});
+}
+
+void exec_host_state::begin_usage(exec_attempt& x) {
+  proto::UsageSeries saved;
+  if (x.start.is_adopted)
+    if (auto bytes
+        = read_small_file(x.start.folder / usage_entry, max_usage_file_bytes);
+        bytes && !parse_message(saved, bytes.value()))
+      saved.Clear();
+  x.usage.start(x.process.at_ms(), std::move(saved));
+  x.usage_saved_ms = step.wall_ms;
+}
+
+void exec_host_state::record_usage(const std::map<uint64_t, uint64_t>& cpu_ms) {
+  auto now_ms = wall_clock_ms();
+  auto cpus = 0.0;
+  for (auto [id, ms] : cpu_ms) {
+    auto* x = find(id);
+    if (!x || x->steps.has_end())
+      continue;
+    usage_sample sample{now_ms, ms, x->used_bytes};
+    if (has_gpus(*x)) {
+      sample.gpu = read_gpu_report(gpu_report, *x->start.devices);
+      ask_for_gpu_report();
+    }
+    x->usage.add(sample);
+    cpus += x->usage.series().last().cpus();
+    if (auto news = x->usage.take_news())
+      say(*x, run_measured{std::move(*news)});
+    if (now_ms - x->usage_saved_ms < usage_save_interval_ms)
+      continue;
+    x->usage_saved_ms = now_ms;
+    // Without it, only the plot has less detail after a restart.
+    std::ignore = write_small_file(x->start.folder / usage_entry,
+                                   x->usage.series().SerializeAsString());
+  }
+  *options.used_centicpus = static_cast<uint64_t>(cpus * 100 + 0.5);
+}
+
+void exec_host_state::ask_for_gpu_report() {
+  auto now = self->clock().now();
+  if (gpu_launch_id != 0 || now < gpu_report_at
+      || options.gpu_report_file.empty() || options.commands.has_amd_gpus)
+    return;
+  gpu_report_at = now + gpu_report_interval;
+  std::error_code ignored;
+  std::filesystem::remove(options.gpu_report_file, ignored);
+  proto::StartCommand start;
+  start.set_id(gpu_launch_id = next_launch_id());
+  for (auto& word : gpu_report_command())
+    start.add_argv(word);
+  start.set_log_file(options.gpu_report_file);
+  start.set_ends_at_ns((read_boot_time() + gpu_report_timeout).count());
+  self->send(
+    options.launcher,
+    launch_command{std::move(start), caf::actor_cast<launch_observer>(self)});
+}
+
+void exec_host_state::on_gpu_event(const proto::LaunchEvent& x) {
+  if (!x.has_exited() && !x.has_not_started())
+    return;
+  gpu_launch_id = 0;
+  auto report = read_small_file(options.gpu_report_file, max_usage_file_bytes);
+  gpu_report = report ? report.value() : "";
+  if (x.has_not_started())
+    gpu_report_at += std::chrono::minutes{5}; // It is not installed.
+}
+
+} // namespace coppice
