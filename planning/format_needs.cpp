@@ -68,6 +68,9 @@ struct format_row {
 
 // clang-format off
 constexpr format_row format_rows[] = {
+  {.need = {index_format, "--notify, and triggers on the ends of tasks"},
+   .in_task = [](auto& x) { return x.notify(); },
+   .in_change = [](auto& x) { return any_schedule(x, awaits_tasks); }},
   {.need = {changes_format, "--keep"},
    .in_task = [](auto& x) { return x.has_keep(); },
    .in_change = [](auto& x) { return any_of(x.put(), &proto::Flow::has_keep); }},

@@ -5,6 +5,7 @@
 
 #include "actors/replies.hpp"
 #include "actors/ticks.hpp"
+#include "planning/task_ends.hpp"
 #include "runtime/os/log.hpp"
 
 #include <caf/actor_cast.hpp>
@@ -109,6 +110,46 @@ void flow_scheduler_state::on_review() {
 void flow_scheduler_state::on_tick() {
   schedule_tick(self, clock_interval);
   check_clocks();
+  announce_ends();
+}
+
+// Neither request has a deadline: both go to this process. The next tick
+// repeats what fails, and the keys of the events drop repetitions.
+
+void flow_scheduler_state::announce_ends() {
+  if (is_announcing || !front)
+    return;
+  auto found = store->read(
+    [](const table_view& view, uint64_t) { return find_unannounced(view); });
+  if (!found)
+    log::error("{} cannot read which tasks have ended: {}", group,
+               to_string(found.error()));
+  if (!found || found.value().done.items().empty())
+    return;
+  is_announcing = true;
+  proto::Request request;
+  *request.mutable_ended() = std::move(found.value().ends);
+  self->request(front, caf::infinite, std::move(request))
+    .then(
+      [this, done = std::move(found.value().done)](const proto::Reply& x) {
+        is_announcing = !x.has_error();
+        if (is_announcing)
+          on_announced(done);
+      },
+      [this](const caf::error&) { is_announcing = false; });
+}
+
+void flow_scheduler_state::on_announced(proto::AnnouncedCommand done) {
+  proto::Command command;
+  *command.mutable_announced() = std::move(done);
+  self->request(replicator, caf::infinite, std::move(command))
+    .then(
+      [this](const proto::Outcome& x) {
+        is_announcing = false;
+        if (!x.has_error())
+          announce_ends();
+      },
+      [this](const caf::error&) { is_announcing = false; });
 }
 
 void flow_scheduler_state::check_clocks() {

@@ -88,6 +88,11 @@ struct flow_scheduler_state {
   /// Reviews runs again after a pause.
   void look_again(run_news xs);
 
+  /// Turns the ends of tasks with `notify` into events, a batch at a time.
+  void announce_ends();
+
+  void on_announced(proto::AnnouncedCommand done);
+
   // -- inputs from earlier jobs (flow_scheduler_files.cpp) --------------------
 
   /// Begins with the next turn in `ungathered`, if there is room.
@@ -129,6 +134,8 @@ struct flow_scheduler_state {
   bool begun = false;
 
   bool review_scheduled = false;
+
+  bool is_announcing = false;
 
   /// Whether it has checked the clocks of the runs that it took over.
   bool clocks_checked = false;

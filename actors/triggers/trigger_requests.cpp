@@ -54,8 +54,13 @@ void add_outlook(const table_view& view, const trigger_troubles& troubles,
                  const std::string& node, int64_t now,
                  proto::TriggersReply::Item& x) {
   auto trigger = trigger_in(x.definition());
-  if (auto last = get_last_run(view, definition_kind::trigger, trigger.name()))
-    *x.mutable_last() = std::move(*last);
+  if (auto last
+      = get_last_run(view, definition_kind::trigger, trigger.name())) {
+    if (last->has_skipped())
+      x.set_allocated_skipped(last->release_skipped());
+    if (last->state() != proto::TASK_STATE_UNSPECIFIED)
+      *x.mutable_last() = std::move(*last);
+  }
   if (x.definition().paused())
     return;
   x.set_trouble(troubles.describe(trigger.name(), now));
@@ -82,7 +87,12 @@ void add_outlook(const table_view& view, const trigger_troubles& troubles,
 void add_failed_triggers(const table_view& view, int64_t now,
                          proto::TriggersReply& out) {
   size_t count = 0;
+  size_t skipping = 0;
   for_each_last_firing(view, [&](const proto::LastRun& x) {
+    if (auto row = skips_for_long(x.skipped()) ? get_trigger(view, x.trigger())
+                                               : std::nullopt;
+        row && !row->paused() && ++skipping <= most_failed_triggers)
+      *out.add_concerns() = concern_of_skips(x);
     auto row
       = needs_attention(x) ? get_trigger(view, x.trigger()) : std::nullopt;
     if (!row || row->paused() || ++count > most_failed_triggers)

@@ -286,6 +286,10 @@ size_t add_triggers(metrics_page& out, const proto::TriggersReply& all,
              "When a run of a trigger last succeeded, as Unix time; 0 if none"
              " has.",
              [](auto& x) { return seconds_of(x.item->last().succeeded_ms()); });
+  add_gauges(out, xs, "coppice_trigger_skipped_firings",
+             "Firings in a row that a trigger has skipped, because a run was "
+             "still active.",
+             [](auto& x) { return sample_of(x.item->skipped().count()); });
   add_gauges(out, xs, "coppice_trigger_paused", "1 if a trigger is paused.",
              [](auto& x) { return sample_of(x.item->definition().paused()); });
   // Nobody has counted those on the pages that were not read.

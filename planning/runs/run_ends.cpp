@@ -46,6 +46,12 @@ std::string render_end(const proto::RunEnd& x, std::string_view prefix,
   }
   if (x.is_alert())
     add("alert", "true");
+  if (!x.product().empty()) {
+    add("task", x.id());
+    add("task_name", x.name());
+    add("owner",
+        x.owner().substr(0, x.owner().size() - x.owner().ends_with('?')));
+  }
   return out;
 }
 

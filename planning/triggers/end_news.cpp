@@ -65,6 +65,37 @@ std::set<std::string> alarms_for(const proto::RunEnd& x) {
   return out;
 }
 
+/// Returns the events for the end of a task with `notify`.
+std::vector<proto::NoteCommand> events_of_task(const proto::RunEnd& x) {
+  std::vector<proto::NoteCommand> out;
+  auto add = [&](std::string_view prefix, const std::string& name) {
+    auto& event = out.emplace_back();
+    event.set_name(name);
+    event.set_text("task " + x.id()
+                   + " has ended: " + std::string{state_name(x.state())});
+    event.set_data(data_of_end(x, x.product(), prefix));
+    event.set_key(name + ' ' + x.key());
+  };
+  add(task_ended_prefix, std::string{task_ended_prefix} + x.product());
+  if (!has_failed(x.state()))
+    return out;
+  add(task_failed_prefix, std::string{task_failed_prefix} + x.product());
+  add(task_failed_prefix, std::string{failed_prefix} + '*');
+  return out;
+}
+
+/// Counts a firing that its trigger has skipped for a run that was active. The
+/// cancel of a run, which is recorded nowhere else, resets the count.
+void add_skipped_firing(const proto::RunEnd& x, proto::DefinitionCommand& out) {
+  auto is_overlap = x.reason() == proto::OVERLAPPED;
+  if (x.trigger().empty()
+      || x.state() != (is_overlap ? proto::SKIPPED : proto::CANCELLED))
+    return;
+  auto& last = *out.add_last_runs();
+  last.set_trigger(x.trigger());
+  last.mutable_skipped()->set_last_ms(is_overlap ? x.scheduled_ms() : 0);
+}
+
 void add_last_runs(const proto::RunEnd& x, proto::DefinitionCommand& out) {
   // Another run counts in its place.
   if (x.reason() == proto::OVERLAPPED || x.is_nested())
@@ -93,6 +124,13 @@ plan_end_news(const table_view& view, const proto::EndedRequest& x,
               const std::function<bool(const std::string&)>& is_awaited) {
   end_news out;
   for (auto& run : x.runs()) {
+    if (!run.product().empty()) {
+      std::ranges::copy_if(events_of_task(run), std::back_inserter(out.events),
+                           [&](auto& y) { return is_awaited(y.name()); });
+      continue;
+    }
+    if (get_format(view) >= index_format)
+      add_skipped_firing(run, out.last_runs);
     if (get_format(view) >= causes_format)
       add_last_runs(run, out.last_runs);
     if (run.state() == proto::SKIPPED)

@@ -190,6 +190,8 @@ result<> check_own_event(const std::string& name) {
 result<> check_event(const std::string& name) {
   if (name.starts_with(failed_prefix))
     return check_failed_event(name);
+  if (is_task_event(name))
+    return check_task_event(name);
   auto& own = own_events();
   if (name.starts_with(ended_prefix)
       || std::find(own.begin(), own.end(), name) != own.end())

@@ -11,6 +11,24 @@
 
 namespace coppice {
 
+bool is_task_event(std::string_view name) {
+  return name.starts_with(task_ended_prefix)
+         || name.starts_with(task_failed_prefix);
+}
+
+result<> check_task_event(const std::string& name) {
+  if (is_name(name.substr(name.find(':') + 1), 128))
+    return ok();
+  return error{
+    ec::invalid_argument,
+    in_quotes(name)
+      + " is not an event; use task-ended:PRODUCT or task-failed:PRODUCT"};
+}
+
+bool awaits_tasks(const proto::Schedule& rules) {
+  return std::ranges::any_of(rules.on(), is_task_event);
+}
+
 result<> check_failed_event(const std::string& name) {
   auto of = name.substr(failed_prefix.size());
   auto slash = of.find('/');
@@ -31,6 +49,12 @@ std::vector<std::string> failed_events(const std::string& of) {
 }
 
 bool has_wider_event(const proto::Schedule& rules, const std::string& event) {
+  if (event.starts_with(task_failed_prefix))
+    return std::ranges::count(rules.on(), "failed:*") > 0
+           || std::ranges::count(rules.on(),
+                                 std::string{task_ended_prefix}
+                                   + event.substr(task_failed_prefix.size()))
+                > 0;
   if (!event.starts_with(failed_prefix))
     return false;
   for (auto& wider : failed_events(event.substr(failed_prefix.size())))
@@ -40,13 +64,14 @@ bool has_wider_event(const proto::Schedule& rules, const std::string& event) {
 }
 
 bool is_alert(const proto::Schedule& rules) {
-  return std::ranges::any_of(
-    rules.on(), [](auto& x) { return x.starts_with(failed_prefix); });
+  return std::ranges::any_of(rules.on(), [](auto& x) {
+    return x.starts_with(failed_prefix) || x.starts_with(task_failed_prefix);
+  });
 }
 
 bool is_about_failure(const std::string& event_data) {
   auto name = event_value(event_data, "name");
-  return name.starts_with(failed_prefix)
+  return name.starts_with(failed_prefix) || name.starts_with(task_failed_prefix)
          || (name.starts_with(ended_prefix)
              && !event_value(event_data, "alert").empty());
 }

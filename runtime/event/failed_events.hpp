@@ -16,6 +16,18 @@ namespace coppice {
 
 inline constexpr std::string_view failed_prefix = "failed:";
 
+/// Begin the events for tasks with `notify`; their product follows.
+inline constexpr std::string_view task_ended_prefix = "task-ended:";
+inline constexpr std::string_view task_failed_prefix = "task-failed:";
+
+bool is_task_event(std::string_view name);
+
+/// @pre `is_task_event(name)`
+result<> check_task_event(const std::string& name);
+
+/// Returns whether a trigger waits for such an event.
+bool awaits_tasks(const proto::Schedule& rules);
+
 /// Checks an event name that begins with `failed_prefix`.
 result<> check_failed_event(const std::string& name);
 

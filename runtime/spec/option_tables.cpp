@@ -89,6 +89,7 @@ constexpr option_field option_field_rows[] = {
   {"pool",          "pools",                        same_result, {}, check_pools},
   {"",              "not_before",                   same_result},
   {"",              "delay",                        same_result},
+  {"",              "notify",                       same_result},
   {"keep",          "keep",                         same_result, {}, check_keep},
   // Retries and timeouts.
   {"",              "retry",                        same_result},

@@ -35,6 +35,7 @@ void describe_spec(const proto::TaskSpec& x, proto::SubmitCommand::Item& out) {
                           + round_up);
     out.set_delay_ms(to_milliseconds(x.delay()).count());
   }
+  out.set_notify(x.notify());
   if (x.has_keep())
     out.set_keep_ms(to_milliseconds(x.keep()).count());
   if (x.has_flow())

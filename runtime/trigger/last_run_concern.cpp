@@ -38,4 +38,20 @@ proto::Concern concern_of(const proto::LastRun& x, const time_zone& zone,
   return out;
 }
 
+bool skips_for_long(const proto::SkippedFirings& x) {
+  return x.count() >= 3 && x.last_ms() - x.first_ms() >= 3'600'000;
+}
+
+proto::Concern concern_of_skips(const proto::LastRun& x) {
+  proto::Concern out;
+  out.set_weight(proto::Concern::NOTICE);
+  out.set_since_ms(x.skipped().first_ms());
+  out.set_text("trigger " + x.trigger() + " has skipped "
+               + std::to_string(x.skipped().count())
+               + " firings in a row, because an earlier run is still active");
+  out.set_hint("coppice trigger history " + x.trigger());
+  out.set_about("/v1/triggers/" + x.trigger());
+  return out;
+}
+
 } // namespace coppice

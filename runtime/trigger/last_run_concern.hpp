@@ -19,4 +19,11 @@ bool needs_attention(const proto::LastRun& x);
 proto::Concern concern_of(const proto::LastRun& x, const time_zone& zone,
                           int64_t now);
 
+/// Returns whether a trigger has skipped every firing for an hour, and at least
+/// three.
+bool skips_for_long(const proto::SkippedFirings& x);
+
+/// Says so.
+proto::Concern concern_of_skips(const proto::LastRun& x);
+
 } // namespace coppice

@@ -112,6 +112,41 @@ CAF_TEST(events that overlap start a trigger once) {
   CAF_CHECK(!is_wanted(rules, event));
 }
 
+CAF_TEST(the end of a task with notify is an event with its owner) {
+  proto::RunEnd x;
+  x.set_id("3.1.7");
+  x.set_product("lab");
+  x.set_owner("ana");
+  x.set_state(proto::SUCCEEDED);
+  CAF_CHECK(tell(x).empty());
+  awaited = "task-ended:lab";
+  CAF_CHECK(event_value(tell(x).at(0).data(), "owner") == "ana");
+  x.set_state(proto::TIMED_OUT);
+  for (auto* name : {"task-ended:lab", "task-failed:lab", "failed:*"}) {
+    awaited = name;
+    CAF_CHECK(check_event(name).has_value());
+    CAF_CHECK(event_value(tell(x).at(0).data(), "task") == "3.1.7");
+  }
+}
+
+CAF_TEST(firings that are skipped for an hour are reported until a run ends) {
+  auto first = end_of("etl/nightly", proto::SUCCEEDED);
+  for (auto i = 0; i < 3; ++i) {
+    CAF_CHECK(!skips_for_long(last().skipped()));
+    pass(1'800);
+    auto x = end_of("etl/nightly", proto::SKIPPED);
+    x.set_reason(proto::OVERLAPPED);
+    tell(x);
+    tell(x);
+  }
+  CAF_CHECK(skips_for_long(last().skipped()) && last().skipped().count() == 3);
+  CAF_CHECK(!needs_attention(last()));
+  tell(end_of("etl/nightly", proto::CANCELLED));
+  CAF_CHECK(last().skipped().count() == 0);
+  tell(first);
+  CAF_CHECK(last().state() == proto::SUCCEEDED && !last().has_skipped());
+}
+
 CAF_TEST(a star stands for a whole name) {
   for (auto* name : {"failed:*", "failed:a/*", "failed:a/b"})
     CAF_CHECK(check_event(name).has_value());
