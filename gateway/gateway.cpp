@@ -9,6 +9,7 @@
 #include "gateway/api/handlers.hpp"
 #include "gateway/forward/forwarder.hpp"
 #include "gateway/forward/https_redirect.hpp"
+#include "gateway/forward/private_page.hpp"
 #include "gateway/forward/visitor_rules.hpp"
 #include "gateway/http/problem.hpp"
 #include "gateway/http/server.hpp"
@@ -430,6 +431,8 @@ private:
     if (!found.is_public())
       refused = api::admit_to_service(x, known, wall_clock_ms(),
                                       target && target.value().is_by_host);
+    if (refused)
+      forward::explain_to_browser(x, *refused);
     if (!refused && !target)
       refused = http::problem(target.error());
     if (refused) {

@@ -195,10 +195,22 @@ struct task_tracker_state {
   ask_node(const std::string& node, const proto::LogRequest& x,
            const char* what, std::function<proto::Reply(proto::Reply)> f);
 
+  /// Does the same for a request that has its promise already.
+  void ask_node(const std::string& node, const proto::LogRequest& x,
+                const char* what, std::function<proto::Reply(proto::Reply)> f,
+                caf::typed_response_promise<proto::Reply> promise);
+
   /// Answers with the end of the output, as its node last reported it, or with
   /// *otherwise* if that is not known.
   proto::Reply kept_output_or(const task_id& id, const proto::LogRequest& x,
                               proto::Reply otherwise) const;
+
+  // -- handlers: running commands (task_tracker_attach.cpp) -------------------
+
+  caf::result<proto::Reply> read_series(const proto::SeriesRequest& x);
+
+  /// Passes a request on to the worker. The first of a session is recorded.
+  caf::result<proto::Reply> attach(proto::Request& x);
 
   // -- handlers: changes (task_tracker_changes.cpp) ---------------------------
 

@@ -12,6 +12,7 @@
 #include "runtime/lease/lease_rules.hpp"
 #include "runtime/lease/live_task.hpp"
 #include "runtime/os/log.hpp"
+#include "runtime/os/wall_clock.hpp"
 #include "runtime/share/owner.hpp"
 #include "runtime/task/task_state.hpp"
 #include "storage/query/held_alerts.hpp"
@@ -116,6 +117,10 @@ caf::result<proto::Reply> task_tracker_state::on_request(proto::Request& x) {
       return explain(x.explain());
     case proto::Request::kLog:
       return read_log(*x.mutable_log());
+    case proto::Request::kAttach:
+      return attach(x);
+    case proto::Request::kSeries:
+      return read_series(x.series());
     case proto::Request::kFolder:
       return read_folder(*x.mutable_folder());
     case proto::Request::kRegenerateTask:
@@ -133,6 +138,8 @@ caf::result<proto::Reply> task_tracker_state::on_request(proto::Request& x) {
 task_amendment task_tracker_state::live_amendment() const {
   return [this](const task_id& id, proto::Task& task) {
     merge_live(book.find({id, task.attempt()}), task);
+    if (auto left = book.time_left({id, task.attempt()}, self->clock().now()))
+      task.set_deadline_ms(wall_clock_ms() + left->count());
     auto& parts = task.has_jobs() ? task.jobs() : task.pieces();
     if (parts.running() == 0 || has_ended(task.state()))
       return;
@@ -182,6 +189,7 @@ proto::Reply task_tracker_state::count(const proto::CountsRequest& x) const {
     auto& out = *reply.mutable_counts() = count_work(view, wall_clock_ms());
     warn_of_held_alerts(view, {state_now(), wall_clock_ms()}, out);
     warn_of_unsaved(book, out);
+    note_idle_tasks(book, wall_clock_ms(), out);
     warn_of_futile_restarts(view, state_now(), out);
     if (x.by_product())
       count_products(view, state_now(), out);

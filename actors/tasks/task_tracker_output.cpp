@@ -40,7 +40,9 @@ caf::result<proto::Reply> task_tracker_state::read_log(proto::LogRequest& x) {
     });
   if (found.has_error())
     return found;
-  x.clear_folder(); // That takes more rights.
+  // These take more rights.
+  x.clear_folder();
+  x.clear_attach();
   return ask_node(node, x, "output", [this, task = id.value(), x](auto reply) {
     return reply.has_error() || reply.log().missing()
              ? kept_output_or(task, x, std::move(reply))
@@ -83,16 +85,28 @@ caf::result<proto::Reply>
 task_tracker_state::ask_node(const std::string& node,
                              const proto::LogRequest& x, const char* what,
                              std::function<proto::Reply(proto::Reply)> f) {
+  auto promise = self->make_response_promise<proto::Reply>();
+  ask_node(node, x, what, std::move(f), promise);
+  return promise;
+}
+
+void task_tracker_state::ask_node(
+  const std::string& node, const proto::LogRequest& x, const char* what,
+  std::function<proto::Reply(proto::Reply)> f,
+  caf::typed_response_promise<proto::Reply> promise) {
   auto w = workers.find(node);
-  if (w == workers.end() && self->clock().now() < leads_since + hello_time)
-    return refusal(ec::not_leader,
-                   "node " + node + " has not found the new leader yet");
-  if (w == workers.end() || !w->second.connected)
-    return f(
+  if (w == workers.end() && self->clock().now() < leads_since + hello_time) {
+    promise.deliver(refusal(
+      ec::not_leader, "node " + node + " has not found the new leader yet"));
+    return;
+  }
+  if (w == workers.end() || !w->second.connected) {
+    promise.deliver(f(
       refusal(ec::unreachable, std::string{"the "} + what + " of attempt "
                                  + std::to_string(x.attempt()) + " is on node "
-                                 + node + ", which is not connected"));
-  auto promise = self->make_response_promise<proto::Reply>();
+                                 + node + ", which is not connected")));
+    return;
+  }
   self->request(w->second.handle, options.log_timeout, x)
     .then(
       [f, promise](proto::Reply& reply) mutable {
@@ -102,7 +116,6 @@ task_tracker_state::ask_node(const std::string& node,
         promise.deliver(f(refusal(ec::deadline_exceeded,
                                   "node " + node + " did not answer in time")));
       });
-  return promise;
 }
 
 proto::Reply task_tracker_state::kept_output_or(const task_id& id,

@@ -77,6 +77,7 @@ result<proto::Request> ask_list(const call& x) {
     list.set_product(product_of_flow(list.flow()));
   }
   list.set_owner(std::string{x.parameter("owner").value_or("")});
+  list.set_name(std::string{x.parameter("name").value_or("")});
   list.set_kind(std::string{x.parameter("kind").value_or("")});
   list.set_node(std::string{x.parameter("node").value_or("")});
   list.set_text(std::string{x.parameter("text").value_or("")});
@@ -262,6 +263,19 @@ http::response answer_cancel(const call&, const proto::Reply& x) {
   return answer_one(x.cancel());
 }
 
+result<proto::Request> ask_series(const call& x) {
+  auto id = task(x);
+  if (!id)
+    return id.error();
+  proto::Request request;
+  request.mutable_series()->set_id(id.value());
+  return request;
+}
+
+http::response answer_series(const call&, const proto::Reply& x) {
+  return json(x.series());
+}
+
 /// Reads a request whose body has new options for a task.
 result<proto::Request> read_change_request(const call& x) {
   auto id = task(x);
@@ -385,10 +399,10 @@ void add_task_routes(std::vector<route>& xs) {
   };
   add("GET", "/v1/tasks", "listTasks", question{ask_tasks, answer_tasks})
     .parameters
-    = {{"product"}, {"state", true}, {"after"},  {"limit"},
-       {"stale"},   {"newest"},      {"since"},  {"of"},
-       {"afterMs"}, {"flow"},        {"kind"},   {"node"},
-       {"text"},    {"id", true},    {"failed"}, {"owner"}};
+    = {{"product"}, {"state", true}, {"after"}, {"limit"},    {"stale"},
+       {"newest"},  {"since"},       {"of"},    {"afterMs"},  {"flow"},
+       {"kind"},    {"node"},        {"text"},  {"id", true}, {"failed"},
+       {"owner"},   {"name"}};
   add("GET", "/v1/tasks/counts", "countTasks",
       question{ask_counts, answer_counts});
   add("POST", "/v1/tasks/cancel", "cancelTasks",
@@ -403,6 +417,8 @@ void add_task_routes(std::vector<route>& xs) {
     = {{"stale"}, {"wait"}};
   add("GET", "/v1/tasks/{id}/explain", "explainTask",
       question{ask_explain, answer_explain});
+  add("GET", "/v1/tasks/{id}/usage", "getTaskUsage",
+      question{ask_series, answer_series});
   add("GET", "/v1/tasks/{id}/logs", "getLogs", streaming{open_logs}).parameters
     = {{"attempt"}, {"follow"}, {"tail"}, {"node"}};
   add("GET", "/v1/tasks/{id}/progress", "watchTask", streaming{open_progress});

@@ -38,6 +38,8 @@ std::string& task_field(proto::Request& x, int place) {
       return *x.mutable_change()->mutable_id();
     case proto::Request::kExplain:
       return *x.mutable_explain()->mutable_id();
+    case proto::Request::kSeries:
+      return *x.mutable_series()->mutable_id();
     case proto::Request::kFolder:
       return *x.mutable_folder()->mutable_id();
     case proto::Request::kRegenerateTask:

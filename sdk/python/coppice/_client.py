@@ -91,11 +91,11 @@ class Client:
     def tasks(self, *, state: str | Iterable[str] = (), product: str | None = None, kind: str | None = None,
               flow: str | None = None, of: str | None = None, node: str | None = None, text: str | None = None,
               since: Time | None = None, failed: bool = False, newest: bool = False,
-              owner: str | None = None) -> Iterator[Json]:
+              owner: str | None = None, name: str | None = None) -> Iterator[Json]:
         """Yields all tasks that match, as `coppice tasks --json` prints them."""
         age = None if since is None else f"{round(1000 * seconds(since))}ms"
         return list_tasks(self._gateways, state=words(state), product=product, kind=kind, flow=flow, of=of, node=node,
-                          text=text, since=age, failed=failed, newest=newest, owner=owner)
+                          text=text, since=age, failed=failed, newest=newest, owner=owner, name=name)
 
     def events(self, *, kind: str | Iterable[str] = (), node: str | None = None, after: int = 0) -> Iterator[Json]:
         """Yields the events of the cluster whose number is above *after*, the newest first."""

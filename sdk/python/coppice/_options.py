@@ -39,6 +39,7 @@ class TaskOptions(KindOptions, total=False):
     at: datetime | None
     no_answer: Time | None
     keep: Time | None
+    notify: bool | None
 
 
 class CommandOptions(TaskOptions, total=False):
@@ -99,6 +100,7 @@ FIELDS: dict[str, tuple[str, Callable[[Any], object]]] = {
     "delay": ("delay", duration),
     "at": ("notBefore", lambda x: datetime.astimezone(x, timezone.utc).isoformat()),
     "keep": ("keep", duration),
+    "notify": ("notify", lambda x: x),
     "input": ("exec.files.inputs", lambda xs: [{"path": x} for x in words(xs)]),
     "readonly_input": ("exec.files.inputs", lambda xs: [{"path": x, "isReadonly": True} for x in words(xs)]),
     "output": ("exec.files.outputs", words),

@@ -1,0 +1,127 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// The part of the TASK_TRACKER that leads clients to running commands.
+
+#include "actors/replies.hpp"
+#include "actors/tasks/task_reads.hpp"
+#include "actors/tasks/task_tracker.hpp"
+#include "runtime/os/log.hpp"
+#include "runtime/share/owner.hpp"
+#include "runtime/task/attach_rules.hpp"
+#include "storage/query/task_query.hpp"
+#include "storage/rows/spec_reader.hpp"
+#include "storage/tables/formats.hpp"
+
+#include <utility>
+
+namespace coppice {
+
+namespace {
+
+/// A question for a worker about one of its commands.
+struct command_question {
+  task_id id;
+  std::string node;
+  proto::LogRequest request;
+};
+
+/// @param attempt 0: the running one, whose spec is then added.
+result<command_question> locate_command(const table_view& view,
+                                        const std::string& name,
+                                        uint32_t attempt) {
+  auto id = parse_task_id(name);
+  if (!id)
+    return id.error();
+  auto row = get_task(view, id.value());
+  if (row && row->has_job())
+    return error{
+      ec::invalid_argument,
+      "task " + name + " runs nothing itself; name one of its "
+        + (row->job().flow() ? "jobs, as RUN/JOB" : "pieces, as JOB/PIECE")};
+  if (row && attempt == 0 && row->state() != proto::LEASED)
+    return error{ec::conflict, "task " + name + " is not running"};
+  auto where = locate_attempt(view, id.value(), attempt);
+  if (!where)
+    return where.error();
+  command_question out{id.value(), where.value().second, {}};
+  out.request.set_id(name);
+  out.request.set_attempt(where.value().first);
+  out.request.set_limit(1); // An older node reads the output instead.
+  if (attempt != 0)
+    return out;
+  auto spec = spec_reader{}.read(view, id.value());
+  if (!spec || !spec->has_exec())
+    return error{ec::invalid_argument, "task " + name + " is not a command"};
+  *out.request.mutable_exec()->mutable_env() = spec->exec().env();
+  *out.request.mutable_exec()->mutable_secrets() = spec->exec().secrets();
+  if (spec->exec().has_runs_in())
+    *out.request.mutable_exec()->mutable_runs_in() = spec->exec().runs_in();
+  return out;
+}
+
+result<command_question>
+locate_command(const tables& from, const std::string& name, uint32_t attempt) {
+  auto found = from.read([&](const table_view& view, uint64_t) {
+    return locate_command(view, name, attempt);
+  });
+  return found ? std::move(found.value()) : found.error();
+}
+
+auto refuse_older_node(const std::string& node) {
+  return [node](proto::Reply x) {
+    return x.has_log() ? refusal(
+             ec::conflict,
+             "node " + node + " runs an older version, which cannot do this")
+                       : x;
+  };
+}
+
+} // namespace
+
+caf::result<proto::Reply>
+task_tracker_state::read_series(const proto::SeriesRequest& x) {
+  auto found = locate_command(*store, x.id(), 0);
+  if (!found)
+    return refusal(found.error());
+  auto& [id, node, request] = found.value();
+  request.clear_exec();
+  request.set_wants_series(true);
+  return ask_node(node, request, "command", refuse_older_node(node));
+}
+
+caf::result<proto::Reply> task_tracker_state::attach(proto::Request& x) {
+  auto okay = check_attach(x.attach());
+  auto is_first = opens_session(x.attach());
+  if (okay && is_first)
+    okay = expect_format(*store, index_format);
+  auto found = okay ? locate_command(*store, x.attach().id(),
+                                     is_first ? 0 : x.attach().attempt())
+                    : okay.error();
+  if (!found)
+    return refusal(found.error());
+  auto& question = found.value();
+  *question.request.mutable_attach() = std::move(*x.mutable_attach());
+  if (!is_first)
+    return ask_node(question.node, question.request, "command",
+                    refuse_older_node(question.node));
+  proto::Command command;
+  command.set_by(owner_named_by(x.by()));
+  *command.mutable_access()->mutable_id() = to_ref(question.id);
+  command.mutable_access()->set_what(
+    describe_access(question.request.attach()));
+  log::info("{} lets {} into task {}: {}", options.group, x.by(),
+            to_string(question.id), command.access().what());
+  auto promise = self->make_response_promise<proto::Reply>();
+  propose(std::move(command),
+          [this, question, promise](proto::Outcome& outcome) mutable {
+            if (outcome.has_error())
+              promise.deliver(refusal(to_error(outcome.error())));
+            else
+              ask_node(question.node, question.request, "command",
+                       refuse_older_node(question.node), promise);
+          });
+  return promise;
+}
+
+} // namespace coppice
