@@ -3,6 +3,7 @@
 
 #include "apps/render/render.hpp"
 
+#include "apps/render/render_usage.hpp"
 #include "apps/render/text.hpp"
 #include "config/node/values.hpp"
 #include "runtime/access/token_rules.hpp"
@@ -10,6 +11,7 @@
 #include "runtime/share/holdings.hpp"
 #include "runtime/share/product_limits.hpp"
 #include "runtime/task/reason_text.hpp"
+#include "runtime/text/size_text.hpp"
 
 #include <algorithm>
 #include <array>
@@ -164,9 +166,30 @@ std::string render_tasks(const std::vector<proto::Task>& xs, unix_ms now) {
        clip(
          printable(x.name().empty() || x.has_piece() ? x.command() : x.name()),
          40)});
-  return render_table({"ID", "PRODUCT", "KIND", "STATE", "ATTEMPT", "DONE",
-                       "AGE", "NODE", "MESSAGE", "WORK"},
-                      rows);
+  std::vector<std::string> heading{"ID",      "PRODUCT", "KIND", "STATE",
+                                   "ATTEMPT", "DONE",    "AGE",  "NODE",
+                                   "MESSAGE", "WORK"};
+  // A column that no task has a value for is left out.
+  auto add_column = [&](const char* name, auto cell) {
+    if (std::ranges::all_of(xs, [&](auto& x) { return cell(x).empty(); }))
+      return;
+    heading.emplace_back(name);
+    for (size_t i = 0; i < xs.size(); ++i)
+      rows[i].push_back(clip(printable(cell(xs[i])), 40));
+  };
+  add_column("CPU", [](auto& x) {
+    return x.has_usage() ? render_cpus(x.usage().cpus()) : "";
+  });
+  add_column("MEMORY", [](auto& x) {
+    return x.has_usage() ? render_bytes(x.usage().memory_bytes()) : "";
+  });
+  add_column("GPU", [](auto& x) {
+    return x.usage().has_gpu() ? std::to_string(x.usage().gpu().percent()) + '%'
+                               : "";
+  });
+  add_column("ITEM", [](auto& x) { return x.item(); });
+  add_column("RESULT", [](auto& x) { return x.has_piece() ? x.result() : ""; });
+  return render_table(heading, rows);
 }
 
 namespace {

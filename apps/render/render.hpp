@@ -105,7 +105,8 @@ std::string drain_note(const proto::Node& x, unix_ms now);
 std::string render_event(const proto::Event& x);
 
 /// Renders everything known about a task, including attempts and spec.
-std::string render_task(const proto::Task& x, unix_ms now);
+std::string render_task(const proto::Task& x, unix_ms now,
+                        const proto::UsageSeries& series = {});
 
 /// Returns the state of a task; "queued" for a run that waits for other runs.
 const char* shown_state(const proto::Task& x);

@@ -4,6 +4,7 @@
 // Renders nodes and what happens to them.
 
 #include "apps/render/render.hpp"
+#include "apps/render/render_usage.hpp"
 #include "apps/render/text.hpp"
 #include "runtime/access/trust_concerns.hpp"
 #include "runtime/health/node_entry.hpp"
@@ -163,6 +164,10 @@ std::string render_nodes(const proto::NodesReply& xs, unix_ms now,
        x.version(), std::to_string(x.fenced()), std::to_string(x.incarnation()),
        x.address(), x.host(), std::to_string(x.pid()), joined(x.labels()),
        joined(x.kinds()), ram_cell(x), gpus_cell(x.resources())});
+    rows.back().resize(rows.back().size() - (has_gpus ? 0 : 1));
+    rows.back().push_back(x.resources().processors() == 0
+                            ? ""
+                            : render_cpus(x.resources().used_cpus()));
     if (has_tls)
       rows.back().insert(rows.back().begin() + tls_column,
                          tls_use_name(x.tls()));
@@ -181,6 +186,7 @@ std::string render_nodes(const proto::NodesReply& xs, unix_ms now,
     "HOST", "PID",     "LABELS", "KINDS",       "RAM"};
   if (has_gpus)
     heading.emplace_back("GPUS");
+  heading.emplace_back("CPU");
   if (has_tls)
     heading.insert(heading.begin() + tls_column, "TLS");
   return render_table(heading, rows,

@@ -3,6 +3,7 @@
 
 #include "apps/render/json.hpp"
 #include "apps/render/render.hpp"
+#include "apps/render/render_usage.hpp"
 #include "apps/render/text.hpp"
 #include "runtime/spec/script.hpp"
 #include "runtime/spec/spec_change.hpp"
@@ -106,14 +107,25 @@ std::string person_text(const std::string& name) {
 }
 
 void add_actions(page& out, const proto::Task& x) {
-  for (auto& y : x.actions())
-    if (auto verb = proto::TaskAction::Kind_Name(y.kind());
-        !y.by().empty() || !y.what().empty())
-      out.add(y.what().empty() ? boost::algorithm::to_lower_copy(verb)
-                               : "change",
-              (y.what().empty() ? "" : y.what() + "; ")
-                + (y.by().empty() ? "" : "by " + person_text(y.by()) + ", ")
-                + render_time(y.at_ms()));
+  auto accesses = std::ranges::count(x.actions(), proto::TaskAction::ACCESSED,
+                                     &proto::TaskAction::kind);
+  constexpr auto shown_accesses = 3;
+  if (accesses > shown_accesses)
+    out.add("accessed", std::to_string(accesses - shown_accesses)
+                          + " earlier uses are in --json");
+  for (auto& y : x.actions()) {
+    auto verb = proto::TaskAction::Kind_Name(y.kind());
+    if ((y.by().empty() && y.what().empty())
+        || (y.kind() == proto::TaskAction::ACCESSED
+            && accesses-- > shown_accesses))
+      continue;
+    out.add(y.kind() == proto::TaskAction::CHANGED
+              ? "change"
+              : boost::algorithm::to_lower_copy(verb),
+            (y.what().empty() ? "" : y.what() + "; ")
+              + (y.by().empty() ? "" : "by " + person_text(y.by()) + ", ")
+              + render_time(y.at_ms()));
+  }
 }
 
 void add_outcome(page& out, const proto::Task& x) {
@@ -209,7 +221,8 @@ std::string attempts_table(const proto::Task& x, unix_ms now) {
 
 } // namespace
 
-std::string render_task(const proto::Task& x, unix_ms now) {
+std::string render_task(const proto::Task& x, unix_ms now,
+                        const proto::UsageSeries& series) {
   page out;
   out.add("task", printable(x.id()));
   out.add("name", printable(x.name()));
@@ -233,6 +246,8 @@ std::string render_task(const proto::Task& x, unix_ms now) {
   out.add("waits", x.node_wait());
   add_actions(out, x);
   add_progress(out, x);
+  for (auto& [name, text] : usage_lines(x, series, now))
+    out.add(name, text);
   add_checkpoint(out, x, now);
   add_lost_time(out, x);
   add_usage(out, x.pieces());
