@@ -8,6 +8,7 @@
 #include "runtime/output/output_reader.hpp"
 #include "runtime/request/task_path.hpp"
 #include "runtime/task/task_id.hpp"
+#include "runtime/text/printable.hpp"
 #include "runtime/text/spelling.hpp"
 
 #include <boost/program_options/errors.hpp>
@@ -162,7 +163,7 @@ result<> expect_task_id(const std::string& text) {
     return check_task_path(text);
   // Digits and dots alone are a mistyped id.
   if (text.find_first_not_of("0123456789.") < text.find('/')
-      && check_output_name(text))
+      && (check_output_name(text) || printable(text) == text))
     return ok();
   return usage_error(quote(text)
                      + " is not a task id such as 1.1.42, nor PRODUCT/FLOW");

@@ -78,10 +78,10 @@ result<action> prepare_change(const arguments& args, task_change<Item> what) {
   auto ids = task_ids(args, 1);
   if (!ids)
     return ids.error();
-  return with_tasks(ids.value(),
-                    [what, json = args.has("json")](context& ctx, auto& found) {
-                      return change_tasks(ctx, what, found, json);
-                    });
+  return with_tasks_to_change(
+    ids.value(), [what, json = args.has("json")](context& ctx, auto& found) {
+      return change_tasks(ctx, what, found, json);
+    });
 }
 
 /// Declares the options of such a command.

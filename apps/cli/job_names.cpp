@@ -3,8 +3,11 @@
 
 #include "apps/cli/job_names.hpp"
 
+#include "apps/cli/task_pages.hpp"
 #include "apps/render/render_outcomes.hpp"
+#include "apps/render/text.hpp"
 #include "runtime/output/last_run_finder.hpp"
+#include "runtime/output/output_reader.hpp"
 #include "runtime/request/request_rules.hpp"
 #include "runtime/request/task_path.hpp"
 
@@ -27,9 +30,22 @@ std::string describe_choice(const std::string& id,
   return out + other;
 }
 
-/// Replaces the flow or trigger that begins a path with the id of its last run.
-exit_code find_last_run(context& ctx, std::string& path) {
-  if (path.empty() || begins_with_id(path))
+enum class task_use { reads, changes, attaches };
+
+/// What the first two steps of a path stand for.
+struct last_run {
+  /// Empty if there is none.
+  std::string id;
+
+  /// What to tell the user about it, or why there is none.
+  std::string remark;
+
+  /// Each node has its own runs.
+  bool is_on_nodes = false;
+};
+
+exit_code find_last_run(context& ctx, const std::string& path, last_run& out) {
+  if (!check_output_name(path))
     return exit_code::success;
   auto name = path.substr(0, length_of_flow_name(path));
   last_run_finder finder{name, ""};
@@ -39,46 +55,95 @@ exit_code find_last_run(context& ctx, std::string& path) {
     if (auto code = exit_code::success; !ctx.ask(finder.next(), reply, code))
       return code;
     if (auto id = finder.on_reply(reply, step)) {
-      ctx.complain("the last run of " + name + " is "
-                   + describe_choice(*id, reply.list()));
-      path.replace(0, name.size(), *id);
+      out = {*id, "the last run of " + name + " is "
+                    + describe_choice(*id, reply.list())};
       return exit_code::success;
     }
   }
-  ctx.complain(
-    step.failure
-      ? step.failure->message
-      : "each node has its own runs of " + name
-          + "; 'coppice trigger history' and 'coppice logs' show them");
+  out.is_on_nodes = !step.failure;
+  out.remark
+    = step.failure
+        ? step.failure->message
+        : "each node has its own runs of " + name
+            + "; 'coppice trigger history' and 'coppice logs' show them";
+  return exit_code::success;
+}
+
+/// Finds the user's two newest tasks with a name.
+bool find_named(context& ctx, const std::string& name, task_use use,
+                proto::Reply& out, exit_code& code) {
+  auto find = [&](proto::Request x) {
+    x.mutable_list()->set_name(name);
+    x.mutable_list()->set_mine(true);
+    x.mutable_list()->set_newest_first(true);
+    return find_tasks(ctx, std::move(x), 2, out, code);
+  };
+  if (use == task_use::attaches && !find(unfinished_tasks()))
+    return false;
+  return !out.list().tasks().empty() || find({});
+}
+
+/// Replaces *path*, or its first step, with the id of the user's task of that
+/// name, if there is one.
+exit_code replace_name(context& ctx, std::string& path, task_use use) {
+  for (auto length : std::set<size_t, std::greater<>>{
+         path.size(), std::min(path.find('/'), path.size())}) {
+    auto name = path.substr(0, length);
+    proto::Reply reply;
+    if (auto code = exit_code::success;
+        !find_named(ctx, name, use, reply, code))
+      return code;
+    auto& found = reply.list().tasks();
+    if (found.empty())
+      continue;
+    auto several = "several of your tasks are named " + quote(name);
+    if (found.size() > 1 && use != task_use::reads) {
+      ctx.complain(several + "; give an id from: coppice tasks --mine --name "
+                   + shell_quoted({name}));
+      return exit_code::refused;
+    }
+    if (found.size() > 1)
+      ctx.complain(several + "; the newest is " + found[0].id());
+    path.replace(0, length, found[0].id());
+    break;
+  }
+  return exit_code::success;
+}
+
+exit_code report_unknown_name(context& ctx, const std::string& path) {
+  ctx.complain(quote(path)
+               + " is not a task id such as 1.1.42, nor PRODUCT/FLOW, nor the "
+                 "name of one of your tasks");
+  return exit_code::usage;
+}
+
+/// Makes a path begin with an id.
+exit_code resolve_start(context& ctx, std::string& path, task_use use) {
+  if (path.empty() || begins_with_id(path))
+    return exit_code::success;
+  last_run run;
+  auto code = find_last_run(ctx, path, run);
+  if (!run.id.empty()) {
+    ctx.complain(run.remark);
+    path.replace(0, length_of_flow_name(path), run.id);
+  } else if (code == exit_code::success && !run.is_on_nodes) {
+    code = replace_name(ctx, path, use);
+  }
+  if (code != exit_code::success || begins_with_id(path))
+    return code;
+  if (run.remark.empty())
+    return report_unknown_name(ctx, path);
+  ctx.complain(run.remark);
   return exit_code::refused;
 }
 
-} // namespace
-
-bool list_parts(context& ctx, const std::string& of,
-                std::vector<proto::Task>& out, exit_code& code) {
-  std::string after;
-  do {
-    proto::Request request;
-    auto& list = *request.mutable_list();
-    list.set_of(of);
-    list.set_limit(max_page_tasks);
-    list.set_after(after);
-    proto::Reply reply;
-    if (!ctx.ask(std::move(request), reply, code))
-      return false;
-    for (auto& x : *reply.mutable_list()->mutable_tasks())
-      out.push_back(std::move(x));
-    after = reply.list().next();
-  } while (!after.empty());
-  return true;
-}
-
-action with_tasks(std::vector<std::string> paths, task_action f, bool stale) {
-  return [paths = std::move(paths), f = std::move(f), stale](context& ctx) {
+action with_ids(std::vector<std::string> paths, task_action f, task_use use,
+                bool stale) {
+  return [paths = std::move(paths), f = std::move(f), use,
+          stale](context& ctx) {
     auto from_ids = paths;
     for (auto& path : from_ids)
-      if (auto code = find_last_run(ctx, path); code != exit_code::success)
+      if (auto code = resolve_start(ctx, path, use); code != exit_code::success)
         return code;
     path_finder finder{std::move(from_ids), stale};
     while (!finder.is_done()) {
@@ -97,6 +162,44 @@ action with_tasks(std::vector<std::string> paths, task_action f, bool stale) {
     }
     return f(ctx, ids);
   };
+}
+
+} // namespace
+
+bool list_parts(context& ctx, const std::string& of,
+                std::vector<proto::Task>& out, exit_code& code) {
+  proto::Request request;
+  request.mutable_list()->set_of(of);
+  proto::Reply reply;
+  if (!find_tasks(ctx, std::move(request), SIZE_MAX, reply, code))
+    return false;
+  std::ranges::move(*reply.mutable_list()->mutable_tasks(),
+                    std::back_inserter(out));
+  return true;
+}
+
+exit_code resolve_task_name(context& ctx, std::string& path) {
+  if (begins_with_id(path))
+    return exit_code::success;
+  last_run run;
+  auto code = find_last_run(ctx, path, run);
+  if (code == exit_code::success && run.id.empty() && !run.is_on_nodes)
+    code = replace_name(ctx, path, task_use::reads);
+  return code != exit_code::success || check_output_name(path)
+           ? code
+           : report_unknown_name(ctx, path);
+}
+
+action with_tasks_to_change(std::vector<std::string> paths, task_action f) {
+  return with_ids(std::move(paths), std::move(f), task_use::changes, false);
+}
+
+action with_running_task(std::string path, task_action f) {
+  return with_ids({std::move(path)}, std::move(f), task_use::attaches, false);
+}
+
+action with_tasks(std::vector<std::string> paths, task_action f, bool stale) {
+  return with_ids(std::move(paths), std::move(f), task_use::reads, stale);
 }
 
 } // namespace coppice

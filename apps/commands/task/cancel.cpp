@@ -5,7 +5,9 @@
 
 #include "apps/cli/change_tasks.hpp"
 #include "apps/cli/command_list.hpp"
+#include "apps/cli/task_pages.hpp"
 #include "apps/render/render.hpp"
+#include "storage/tables/formats.hpp"
 
 namespace po = boost::program_options;
 
@@ -29,14 +31,38 @@ const char* tell_cancelled(const cancelled_item& x) {
 
 void declare_cancel(po::options_description& x) {
   declare_change(x);
-  x.add_options()("now", "also cancel jobs with run_if = \"always\"");
+  x.add_options()("now", "also cancel jobs with run_if = \"always\"")(
+    "mine", "cancel all your tasks that have not ended");
+}
+
+exit_code cancel_own_tasks(context& ctx,
+                           const task_change<cancelled_item>& what, bool json) {
+  auto request = unfinished_tasks();
+  request.mutable_list()->set_mine(true);
+  proto::Reply reply;
+  auto code = exit_code::success;
+  if (!ctx.expect_format({sharing_format, "owners"}, code)
+      || !find_tasks(ctx, request, SIZE_MAX, reply, code))
+    return code;
+  std::vector<std::string> ids;
+  for (auto& x : reply.list().tasks())
+    ids.push_back(x.id());
+  if (ids.empty())
+    ctx.complain("you have no task that has not ended");
+  return change_tasks(ctx, what, ids, json);
 }
 
 result<action> prepare_cancel(const arguments& args) {
   task_change<cancelled_item> what{ids_to_cancel, items_cancelled,
                                    tell_cancelled};
   what.request.mutable_cancel()->set_now(args.has("now"));
-  return prepare_change<cancelled_item>(args, what);
+  if (!args.has("mine"))
+    return prepare_change<cancelled_item>(args, what);
+  if (!args.words.empty())
+    return usage_error("--mine takes no ids");
+  return action{[what, json = args.has("json")](context& ctx) {
+    return cancel_own_tasks(ctx, what, json);
+  }};
 }
 
 } // namespace

@@ -126,11 +126,11 @@ result<action> prepare_option_change(const arguments& args,
   auto ids = task_ids(args, 1);
   if (!ids)
     return ids.error();
-  return with_tasks(ids.value(),
-                    [request = std::move(request),
-                     json = args.has("json")](context& ctx, auto& found) {
-                      return change_options(ctx, request, found, json);
-                    });
+  return with_tasks_to_change(
+    ids.value(), [request = std::move(request),
+                  json = args.has("json")](context& ctx, auto& found) {
+      return change_options(ctx, request, found, json);
+    });
 }
 
 const command change_command_info{

@@ -247,6 +247,8 @@ void declare_run_options(boost::program_options::options_description& x) {
       "product of the task (default: that of your invitation, or default)");
   add("key", text_value("KEY"),
       "idempotency key: within a product, the same key names the same task");
+  add("notify", "make its end an event, task-ended:PRODUCT or "
+                "task-failed:PRODUCT, that a trigger can wait for");
   declare_split_options(x);
   add("wait,w", "show progress until the task has ended");
   add("follow,f", "print the output, and exit with the command's status");
@@ -288,6 +290,7 @@ result<proto::SpecChange> spec_change(const arguments& args) {
 
 result<proto::TaskSpec> exec_spec(const arguments& args) {
   proto::TaskSpec spec;
+  spec.set_notify(args.has("notify"));
   for (auto* set : {set_command, set_names, set_start, set_split, set_options})
     if (auto okay = set(args, spec); !okay)
       return okay.error();

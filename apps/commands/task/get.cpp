@@ -156,10 +156,10 @@ result<action> prepare_removal(const arguments& args) {
     return usage_error("--remove takes a task id, and frees all its outputs");
   if (auto okay = expect_task_id(args.words[0]); !okay)
     return okay.error();
-  return with_tasks({args.words[0]},
-                    [json = args.has("json")](context& ctx, auto& ids) {
-                      return free_outputs(ctx, ids[0], json);
-                    });
+  return with_tasks_to_change(
+    {args.words[0]}, [json = args.has("json")](context& ctx, auto& ids) {
+      return free_outputs(ctx, ids[0], json);
+    });
 }
 
 result<action> prepare_files(const arguments& args) {

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "apps/cli/command_list.hpp"
+#include "apps/cli/job_names.hpp"
 #include "apps/commands/task/output_printer.hpp"
 #include "apps/render/text.hpp"
 #include "runtime/output/output_reader.hpp"
@@ -28,7 +29,9 @@ result<action> prepare_logs(const arguments& args) {
   if (auto okay = expect_words(args, 1, 1, "a task id"); !okay)
     return okay.error();
   output_order order{.name = args.words[0], .node = args.text("node")};
-  if (auto okay = check_output_name(order.name); !okay)
+  if (auto okay = expect_task_id(order.name); !okay)
+    return okay.error();
+  if (auto okay = check_output_name(order.name); !okay && args.has("node"))
     return okay.error();
   if (args.has("node") && (order.node.empty() || !is_valid_utf8(order.node)))
     return usage_error("--node: " + quote(order.node)
@@ -45,7 +48,12 @@ result<action> prepare_logs(const arguments& args) {
   if (args.has("follow"))
     order.follow = follow_mode::task;
   return action{[order](context& ctx) {
-    return print_output(ctx, order, output_notes::all);
+    auto named = order;
+    auto code = order.node.empty() ? resolve_task_name(ctx, named.name)
+                                   : exit_code::success;
+    return code == exit_code::success
+             ? print_output(ctx, named, output_notes::all)
+             : code;
   }};
 }
 

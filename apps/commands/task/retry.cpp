@@ -149,9 +149,10 @@ result<action> prepare_retry(const arguments& given) {
   auto ids = task_ids(args, 1);
   if (!ids)
     return ids.error();
-  return with_tasks(ids.value(), [what, args](context& ctx, auto& found) {
-    return retry_with_latest(ctx, what, found, args);
-  });
+  return with_tasks_to_change(
+    ids.value(), [what, args](context& ctx, auto& found) {
+      return retry_with_latest(ctx, what, found, args);
+    });
 }
 
 } // namespace

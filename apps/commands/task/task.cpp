@@ -27,6 +27,16 @@ struct task_order {
   bool stale = false;
 };
 
+/// Returns an empty series if the worker does not answer: it only adds plots.
+proto::UsageSeries series_of(context& ctx, const proto::Task& x) {
+  if (!x.has_usage())
+    return {};
+  proto::Request request;
+  request.mutable_series()->set_id(x.id());
+  auto reply = ctx.cluster().ask(std::move(request));
+  return reply ? reply.value().series() : proto::UsageSeries{};
+}
+
 /// Shows the tasks of one request.
 /// @param gap Separator between two pages; empty before the first one.
 exit_code show_some(context& ctx, std::span<const std::string> ids,
@@ -47,7 +57,9 @@ exit_code show_some(context& ctx, std::span<const std::string> ids,
     } else if (how.json) {
       ctx.out << to_json(item.task()) << "\n";
     } else {
-      ctx.out << std::exchange(gap, "\n") << render_task(item.task(), now_ms());
+      ctx.out << std::exchange(gap, "\n")
+              << render_task(item.task(), now_ms(),
+                             series_of(ctx, item.task()));
     }
   }
   return code;

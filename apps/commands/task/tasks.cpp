@@ -3,11 +3,14 @@
 
 #include "apps/cli/command_list.hpp"
 #include "apps/cli/job_names.hpp"
+#include "apps/cli/task_pages.hpp"
 #include "apps/render/json.hpp"
 #include "apps/render/render.hpp"
 #include "apps/render/render_outcomes.hpp"
+#include "runtime/output/output_reader.hpp"
 #include "runtime/request/request_rules.hpp"
 #include "runtime/share/owner.hpp"
+#include "runtime/task/task_state.hpp"
 #include "runtime/text/duration.hpp"
 #include "storage/tables/formats.hpp"
 
@@ -27,8 +30,9 @@ struct list_order {
 
 void declare_tasks(po::options_description& x) {
   x.add_options()("product", text_value("NAME"), "only tasks of this product")(
-    "owner", text_value("NAME"),
-    "only tasks that NAME has submitted")("mine", "only your own tasks")(
+    "owner", text_value("NAME"), "only tasks that NAME has submitted")(
+    "mine", "only your own tasks")("name", text_value("TEXT"),
+                                   "only tasks with exactly this name")(
     "state", texts_value("STATE"),
     "only tasks in this state: waiting, leased, running, succeeded, failed, "
     "cancelled or timed-out; may be repeated")("after", text_value("ID"),
@@ -69,7 +73,7 @@ exit_code list(context& ctx, list_order what) {
     request.set_stale(what.stale);
     proto::Reply reply;
     auto code = exit_code::success;
-    if (!ctx.ask(std::move(request), reply, code))
+    if (!find_tasks(ctx, std::move(request), what.request.limit(), reply, code))
       return code;
     if (reply.list().newest_first() != what.request.newest_first()) {
       ctx.complain("a manager runs an earlier version, which supports neither "
@@ -82,9 +86,10 @@ exit_code list(context& ctx, list_order what) {
         && !reply.list().tasks().empty())
       ctx.complain("these are listed by their submit, until all managers have "
                    "run this version for cluster.upgrade_after");
-    print(ctx, what, reply.list());
+    if (first || !reply.list().tasks().empty())
+      print(ctx, what, reply.list());
     // A heading without rows would look as if something was missing.
-    if (reply.list().tasks().empty() && !what.json)
+    if (first && reply.list().tasks().empty() && !what.json)
       ctx.err << "no tasks" << std::endl;
     if (reply.list().next().empty())
       return exit_code::success;
@@ -100,9 +105,49 @@ exit_code list(context& ctx, list_order what) {
   }
 }
 
+/// Shows the tasks that have not ended, and then the latest others.
+exit_code show_overview(context& ctx) {
+  constexpr size_t rows = 100;
+  auto request = unfinished_tasks();
+  request.mutable_list()->set_newest_first(true);
+  proto::Reply open;
+  proto::Reply latest;
+  auto code = exit_code::success;
+  if (!find_tasks(ctx, request, rows, open, code))
+    return code;
+  request.mutable_list()->clear_states();
+  request.mutable_list()->set_wants_total(true);
+  if (!find_tasks(ctx, request, rows, latest, code))
+    return code;
+  std::vector<proto::Task> shown{open.list().tasks().begin(),
+                                 open.list().tasks().end()};
+  auto has_more = !latest.list().next().empty();
+  for (auto& x : latest.list().tasks())
+    if (std::ranges::count(shown, x.id(), &proto::Task::id) == 0) {
+      has_more |= shown.size() == rows;
+      if (shown.size() < rows)
+        shown.push_back(x);
+    }
+  ctx.out << render_tasks(shown, now_ms()) << std::flush;
+  if (shown.empty())
+    ctx.err << "no tasks" << std::endl;
+  if (auto total = latest.list().total(); total > shown.size())
+    ctx.complain("there are " + std::to_string(total - shown.size())
+                 + " more: --all, or a filter");
+  else if (has_more && !latest.list().has_total())
+    ctx.complain("there are more: --all, or a filter");
+  return exit_code::success;
+}
+
 result<action> prepare_tasks(const arguments& args) {
   if (auto okay = expect_words(args, 0, 0, ""); !okay)
     return okay.error();
+  if (std::ranges::none_of(std::array{"product", "owner", "mine", "name",
+                                      "state", "after", "limit", "of", "failed",
+                                      "all", "newest", "since", "json",
+                                      "stale"},
+                           [&](auto* x) { return args.has(x); }))
+    return action{show_overview};
   list_order what;
   what.all = args.has("all");
   what.json = args.has("json");
@@ -116,6 +161,11 @@ result<action> prepare_tasks(const arguments& args) {
     return usage_error("--mine and --owner contradict each other");
   if (args.has("owner") && args.text("owner").empty())
     return usage_error("--owner needs a name");
+  if (args.has("name")
+      && (args.text("name").empty() || !is_valid_utf8(args.text("name"))))
+    return usage_error("--name: " + quote(args.text("name"))
+                       + " is not a name");
+  what.request.set_name(args.text("name"));
   what.request.set_mine(args.has("mine"));
   what.request.set_owner(clean_utf8(args.text("owner"), max_owner_bytes));
   for (auto* option : {"after", "of"})
@@ -123,6 +173,9 @@ result<action> prepare_tasks(const arguments& args) {
       if (auto okay = expect_task_id(args.text(option)); !okay)
         return usage_error("--" + std::string{option} + ": "
                            + okay.error().message);
+  if (auto okay = check_output_name(args.text("after"));
+      !okay && args.has("after"))
+    return usage_error("--after: " + okay.error().message);
   auto since
     = args.duration("since", std::chrono::milliseconds{1}, max_stated_duration);
   if (!since)
@@ -164,10 +217,12 @@ const command tasks_command_info{
   .name = "tasks",
   .brief = "list tasks",
   .synopsis = "[options]",
-  .text = "Lists tasks in the order in which they were accepted.\n"
-          "\n"
-          "Example: coppice tasks --product=reports --state=running\n"
-          "         coppice tasks --failed --since 24h\n",
+  .text
+  = "Without options, it shows the tasks that have not ended, then the latest\n"
+    "others. With any option, it lists them in the order of their ids.\n"
+    "\n"
+    "Example: coppice tasks --product=reports --state=running\n"
+    "         coppice tasks --failed --since 24h\n",
   .declare = declare_tasks,
   .prepare = prepare_tasks,
 };

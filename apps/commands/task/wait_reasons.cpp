@@ -4,6 +4,7 @@
 #include "apps/commands/task/wait_reasons.hpp"
 
 #include "apps/render/render.hpp"
+#include "runtime/text/printable.hpp"
 
 namespace coppice {
 

@@ -5,6 +5,7 @@
 
 #include "apps/cli/command_list.hpp"
 #include "apps/cli/job_names.hpp"
+#include "apps/cli/task_pages.hpp"
 #include "apps/commands/task/wait_reasons.hpp"
 #include "apps/commands/task/watch_board.hpp"
 #include "apps/render/live_frame.hpp"
@@ -176,31 +177,14 @@ private:
   bool troubled_ = false;
 };
 
-/// Finds all tasks that have not ended.
-exit_code find_unfinished(context& ctx, std::vector<std::string>& ids) {
-  std::string after;
-  do {
-    proto::Request request;
-    auto* list = request.mutable_list();
-    for (auto state : {proto::WAITING, proto::LEASED, proto::RUNNING})
-      list->add_states(state);
-    list->set_limit(max_page_tasks);
-    list->set_after(after);
+exit_code watch(context& ctx, std::vector<std::string> ids) {
+  if (ids.empty()) {
     proto::Reply reply;
-    auto code = exit_code::success;
-    if (!ctx.ask(std::move(request), reply, code))
+    if (auto code = exit_code::success;
+        !find_tasks(ctx, unfinished_tasks(), SIZE_MAX, reply, code))
       return code;
     for (auto& x : reply.list().tasks())
       ids.push_back(x.id());
-    after = reply.list().next();
-  } while (!after.empty());
-  return exit_code::success;
-}
-
-exit_code watch(context& ctx, std::vector<std::string> ids) {
-  if (ids.empty()) {
-    if (auto code = find_unfinished(ctx, ids); code != exit_code::success)
-      return code;
     if (ids.empty()) {
       ctx.out << "no task is unfinished\n";
       return exit_code::success;
