@@ -50,6 +50,8 @@ std::vector<command_group> command_groups() {
      {status_command_info, tasks_command_info, task_command_info,
       watch_command_info, explain_command_info, logs_command_info,
       files_command_info, get_command_info}},
+    {"Look into a running task",
+     {exec_command_info, signal_command_info, forward_command_info}},
     {"Flows, triggers and services",
      {apply_command_info, flow_command_info, trigger_command_info,
       emit_command_info, service_command_info}},

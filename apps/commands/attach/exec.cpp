@@ -1,0 +1,152 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/cli/command_list.hpp"
+#include "apps/cli/job_names.hpp"
+#include "apps/commands/attach/session.hpp"
+#include "apps/commands/attach/terminal.hpp"
+#include "runtime/os/channel_pump.hpp"
+#include "runtime/text/utf8.hpp"
+#include "storage/tables/formats.hpp"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <csignal>
+#include <cstdlib>
+#include <system_error>
+#include <utility>
+
+namespace coppice {
+
+namespace {
+
+/// The exit code if Coppice fails, and not the command; as in `run --follow`.
+constexpr auto exec_failed = static_cast<exit_code>(125);
+
+unique_fd copy_of(int fd) {
+  return unique_fd{::fcntl(fd, F_DUPFD_CLOEXEC, 3)};
+}
+
+struct exec_end {
+  std::optional<int> status;
+  std::vector<std::string> notices;
+};
+
+/// Passes a signal of this process on.
+/// @returns False if it asks this process to end.
+bool pass_signal(int number, frame_mailbox& to) {
+  proto::AttachFrame frame;
+  if (number == SIGINT)
+    frame.set_interrupts(true);
+  else if (number == SIGWINCH)
+    *frame.mutable_window() = own_window().value_or(proto::WindowSize{});
+  else
+    return false;
+  to.send(std::move(frame));
+  return true;
+}
+
+/// Connects the command to the descriptors of this process until it has ended.
+exec_end relay_command(frame_mailbox& frames, signal_pipe& signals) {
+  channel_pump pump{frames};
+  auto input = copy_of(STDIN_FILENO);
+  if (auto end = frame_for(0); !input) {
+    end.set_ends(true);
+    frames.send(end);
+  }
+  pump.add(0, std::move(input), copy_of(STDOUT_FILENO));
+  pump.add(1, {}, copy_of(STDERR_FILENO));
+  exec_end out;
+  while (!frames.is_closed() && (!out.status || pump.is_writing())) {
+    pump.turn(signals.fd(), [&](const proto::AttachFrame& x) {
+      if (x.has_notice())
+        out.notices.push_back(x.notice());
+      else if (x.has_exit_status())
+        out.status = x.exit_status();
+    });
+    while (auto number = signals.take())
+      if (!pass_signal(number, frames))
+        return {128 + number, {}};
+    if (auto why = pump.write_error())
+      return {
+        static_cast<int>(exec_failed),
+        {"cannot write the output: " + std::system_category().message(why)}};
+  }
+  return out;
+}
+
+exit_code run_beside(context& ctx, proto::AttachRequest request) {
+  if (auto code = exit_code::success;
+      !ctx.expect_format({index_format, "exec"}, code))
+    return exec_failed;
+  signal_pipe signals{SIGINT, SIGWINCH, SIGTERM, SIGHUP};
+  auto has_terminal = request.exec().has_window();
+  auto session = client_session::open(ctx, std::move(request));
+  if (!session) {
+    ctx.complain(session.error().message);
+    return exec_failed;
+  }
+  std::optional<raw_terminal> raw;
+  if (has_terminal)
+    raw.emplace();
+  auto end = relay_command(session.value()->frames(), signals);
+  raw.reset();
+  for (auto& text : end.notices)
+    ctx.complain(text);
+  if (!end.status)
+    ctx.complain(session.value()->failure());
+  return end.status ? static_cast<exit_code>(*end.status) : exec_failed;
+}
+
+void declare_exec(boost::program_options::options_description& x) {
+  x.add_options()("no-terminal,T",
+                  "give the command pipes, although you are at a terminal");
+}
+
+result<action> prepare_exec(const arguments& args) {
+  if (args.words.size() > 1)
+    return usage_error(
+      "put -- before the command, as in: coppice exec 1.1.42 -- ls");
+  auto ids = task_ids(args, 1);
+  if (!ids)
+    return ids.error();
+  proto::AttachRequest request;
+  auto& order = *request.mutable_exec();
+  order.mutable_argv()->Assign(args.tail.begin(), args.tail.end());
+  if (auto window = own_window(); window && !args.has("no-terminal")) {
+    *order.mutable_window() = *window;
+    auto* name = std::getenv("TERM");
+    order.set_terminal(clean_utf8(name ? name : "dumb", 64));
+  }
+  return action{[ids = ids.value(), request](context& ctx) {
+    auto code = exec_failed;
+    with_running_task(ids[0], [&](context&, auto& found) {
+      auto own = request;
+      own.set_id(found[0]);
+      return code = run_beside(ctx, std::move(own));
+    })(ctx);
+    return code;
+  }};
+}
+
+} // namespace
+
+const command exec_command_info{
+  .name = "exec",
+  .brief = "run a command, or a shell, beside a running task",
+  .synopsis = "[options] ID [-- COMMAND [ARGUMENT...]]",
+  .text = "It runs on the task's node and in its folder, with its variables, "
+          "user and\n"
+          "container, and ends with the attempt. Unlike other commands, it "
+          "exits with\n"
+          "the status of COMMAND, or with 125 if Coppice fails.\n"
+          "\n"
+          "Example: coppice exec 1.1.42\n"
+          "         coppice exec 1.1.42 -- tail -n 5 train.log\n",
+  .declare = declare_exec,
+  .prepare = prepare_exec,
+  .takes_command = true,
+};
+
+} // namespace coppice

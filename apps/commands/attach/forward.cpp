@@ -1,0 +1,279 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/cli/command_list.hpp"
+#include "apps/cli/job_names.hpp"
+#include "apps/commands/attach/session.hpp"
+#include "runtime/os/channel_pump.hpp"
+#include "runtime/output/last_run_finder.hpp"
+#include "runtime/request/task_path.hpp"
+#include "runtime/task/task_state.hpp"
+#include "storage/tables/formats.hpp"
+
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <poll.h>
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <charconv>
+#include <csignal>
+#include <system_error>
+#include <utility>
+
+namespace coppice {
+
+namespace {
+
+struct forward_order {
+  std::string target;
+  /// 0: that of the service's instance.
+  uint16_t port = 0;
+  /// Absent: the same if that is free, and otherwise any.
+  std::optional<uint16_t> local{};
+  bool is_service = false;
+};
+
+/// Listens on loopback.
+/// @param port 0: any. Gets the one that was taken.
+result<unique_fd> listen_locally(uint16_t& port) {
+  unique_fd out{
+    ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)};
+  sockaddr_in address{AF_INET, htons(port), {htonl(INADDR_LOOPBACK)}, {}};
+  auto* raw = reinterpret_cast<sockaddr*>(&address);
+  socklen_t size = sizeof(address);
+  const int on = 1;
+  ::setsockopt(out.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
+  // Connections inherit it.
+  ::setsockopt(out.get(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
+  if (::bind(out.get(), raw, size) != 0 || ::listen(out.get(), SOMAXCONN) != 0
+      || ::getsockname(out.get(), raw, &size) != 0)
+    return error{ec::system_failure, "cannot listen on port "
+                                       + std::to_string(port) + ": "
+                                       + std::system_category().message(errno)};
+  port = ntohs(address.sin_port);
+  return out;
+}
+
+bool read_service_row(context& ctx, const std::string& name,
+                      std::optional<proto::ServiceRow>& out, exit_code& code) {
+  proto::Request request;
+  request.mutable_services();
+  proto::Reply reply;
+  if (!ctx.ask(std::move(request), reply, code))
+    return false;
+  for (auto& x : reply.services().services())
+    if (x.spec().name() == name && !x.removed())
+      out = x;
+  return true;
+}
+
+/// Forwards a port, through one session after the other.
+class port_forwarder {
+public:
+  port_forwarder(context& ctx, forward_order order)
+    : ctx_(ctx),
+      order_(std::move(order)) {}
+
+  exit_code run() {
+    auto local = order_.local.value_or(order_.port);
+    auto socket = listen_locally(local);
+    if (!socket && !order_.local)
+      socket = listen_locally(local = 0);
+    if (!socket)
+      return end(exit_code::refused, socket.error().message);
+    listener_ = std::move(socket.value());
+    address_ = "http://127.0.0.1:" + std::to_string(local);
+    for (;;) {
+      proto::AttachRequest first;
+      first.set_port(order_.port);
+      if (auto code
+          = order_.is_service ? aim_at_service(first) : aim_at_task(first))
+        return *code;
+      if (!first.id().empty() || !first.service().empty())
+        if (auto code = serve(std::move(first)))
+          return *code;
+      pause();
+    }
+  }
+
+private:
+  /// Says why it ends.
+  exit_code end(exit_code code, const std::string& why) {
+    ctx_.complain(why);
+    return code;
+  }
+
+  void say(const std::string& text) {
+    if (std::exchange(said_, text) != text)
+      ctx_.complain(text);
+  }
+
+  /// Waits a moment. Connections wait in the backlog meanwhile.
+  static void pause() {
+    ::poll(nullptr, 0, 500);
+  }
+
+  /// Names the task in *out* if it runs.
+  /// @returns The exit code if it never will.
+  std::optional<exit_code> aim_at_task(proto::AttachRequest& out) {
+    proto::Request request;
+    request.mutable_get()->add_ids(order_.target);
+    proto::Reply reply;
+    if (auto code = exit_code::success;
+        !ctx_.ask(std::move(request), reply, code))
+      return code;
+    auto task = only_task(reply, order_.target);
+    if (!task)
+      return end(exit_code::refused, task.error().message);
+    if (has_ended(task.value().state()))
+      return end(has_served_ ? exit_code::success : exit_code::refused,
+                 "task " + order_.target + " has ended");
+    if (task.value().state() == proto::RUNNING)
+      out.set_id(order_.target);
+    else
+      say("waiting until task " + order_.target + " runs");
+    return std::nullopt;
+  }
+
+  /// @copydoc aim_at_task
+  std::optional<exit_code> aim_at_service(proto::AttachRequest& out) {
+    std::optional<proto::ServiceRow> row;
+    if (auto code = exit_code::success;
+        !read_service_row(ctx_, order_.target, row, code))
+      return code;
+    if (!row)
+      return end(exit_code::refused,
+                 "the service " + order_.target + " was removed");
+    auto ready = std::ranges::find(row->places(), proto::SERVICE_READY,
+                                   &proto::ServicePlace::status);
+    if (ready == row->places().end()) {
+      say("waiting until an instance of " + order_.target + " is ready");
+      return std::nullopt;
+    }
+    out.set_service(order_.target);
+    out.set_instance(ready->instance());
+    out.set_node(ready->node());
+    return std::nullopt;
+  }
+
+  /// Serves connections until the attempt or instance has ended.
+  /// @returns The exit code if no later session could succeed.
+  std::optional<exit_code> serve(proto::AttachRequest first) {
+    auto session = client_session::open(ctx_, std::move(first));
+    if (!session && session.error().code == ec::invalid_argument)
+      return end(exit_code::refused, session.error().message);
+    if (!session) {
+      say(session.error().message);
+      return std::nullopt;
+    }
+    if (std::exchange(has_served_, true))
+      say("connected again");
+    else
+      ctx_.out << address_ << std::endl;
+    relay(session.value()->frames());
+    if (auto why = session.value()->failure(); !why.empty())
+      say(why);
+    return std::nullopt;
+  }
+
+  void relay(frame_mailbox& frames) {
+    channel_pump pump{frames};
+    auto has_ended = false;
+    for (uint32_t next = 0; !frames.is_closed() && !has_ended;) {
+      while (unique_fd socket{
+        ::accept4(listener_.get(), nullptr, nullptr, SOCK_CLOEXEC)}) {
+        auto frame = frame_for(++next);
+        frame.set_opens(true);
+        frames.send(std::move(frame));
+        pump.add_socket(next, std::move(socket));
+      }
+      pump.turn(listener_.get(), [&](const proto::AttachFrame& x) {
+        has_ended |= x.has_exit_status();
+        if (x.has_notice())
+          say(x.notice());
+      });
+    }
+  }
+
+  context& ctx_;
+  forward_order order_;
+  unique_fd listener_;
+  std::string address_;
+  std::string said_;
+  bool has_served_ = false;
+};
+
+exit_code forward_port(context& ctx, forward_order order) {
+  std::signal(SIGPIPE, SIG_IGN);
+  auto code = exit_code::success;
+  std::optional<proto::ServiceRow> service;
+  if (!ctx.expect_format({index_format, "forward"}, code)
+      || (!begins_with_id(order.target)
+          && !read_service_row(ctx, order.target, service, code)))
+    return code;
+  order.is_service = service.has_value();
+  if (service)
+    return port_forwarder{ctx, order}.run();
+  if (order.port == 0) {
+    ctx.complain("there is no service " + quote(order.target)
+                 + "; for a task, name the port");
+    return exit_code::usage;
+  }
+  return with_running_task(order.target, [&](context&, auto& found) {
+    order.target = found[0];
+    return port_forwarder{ctx, order}.run();
+  })(ctx);
+}
+
+void declare_forward(boost::program_options::options_description& x) {
+  x.add_options()(
+    "local", text_value("PORT"),
+    "port on this machine (default: the same one, or any if that is taken)");
+}
+
+result<action> prepare_forward(const arguments& args) {
+  if (auto okay
+      = expect_words(args, 1, 2, "a task id and a port, or a service");
+      !okay)
+    return okay.error();
+  if (auto okay = expect_task_id(args.words[0]); !okay)
+    return okay.error();
+  forward_order order{args.words[0]};
+  if (args.words.size() == 2) {
+    auto& text = args.words[1];
+    auto read
+      = std::from_chars(text.data(), text.data() + text.size(), order.port);
+    if (order.port == 0 || read.ptr != text.data() + text.size())
+      return usage_error(quote(text)
+                         + " is not a port from 1 to 65535; for another port "
+                           "on this machine, add --local");
+  }
+  auto local = args.number("local", 0, 0, 65'535);
+  if (!local)
+    return local.error();
+  if (args.has("local"))
+    order.local = static_cast<uint16_t>(local.value());
+  return action{[order](context& ctx) { return forward_port(ctx, order); }};
+}
+
+} // namespace
+
+const command forward_command_info{
+  .name = "forward",
+  .brief = "make a port of a task or service reachable on this machine",
+  .synopsis = "[options] ID PORT | SERVICE [PORT]",
+  .text
+  = "Prints an address on loopback, and serves it until you press Ctrl-C or "
+    "the\n"
+    "task has ended. It reaches only ports on which the task's own processes\n"
+    "listen, and follows the task to its next attempt.\n"
+    "\n"
+    "Example: coppice forward 1.1.42 8888\n"
+    "         coppice forward plots\n",
+  .declare = declare_forward,
+  .prepare = prepare_forward,
+};
+
+} // namespace coppice

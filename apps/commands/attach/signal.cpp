@@ -1,0 +1,60 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/cli/command_list.hpp"
+#include "apps/cli/job_names.hpp"
+#include "apps/commands/attach/session.hpp"
+#include "runtime/task/attach_rules.hpp"
+#include "storage/tables/formats.hpp"
+
+namespace coppice {
+
+namespace {
+
+void declare_signal(boost::program_options::options_description& x) {
+  x.add_options()(
+    "group",
+    "send it to all processes of the command, and not only to the first");
+}
+
+result<action> prepare_signal(const arguments& args) {
+  if (auto okay = expect_words(
+        args, 2, 2, args.words.empty() ? "a task id" : "a signal such as USR1");
+      !okay)
+    return okay.error();
+  if (auto okay = expect_task_id(args.words[0]); !okay)
+    return okay.error();
+  if (auto known = parse_signal(args.words[1]); !known)
+    return usage_error(known.error().message);
+  proto::AttachRequest request;
+  request.mutable_signal()->set_name(args.words[1]);
+  request.mutable_signal()->set_to_group(args.has("group"));
+  return with_running_task(args.words[0], [request](context& ctx, auto& found) {
+    auto own = request;
+    own.set_id(found[0]);
+    proto::Reply reply;
+    auto code = exit_code::success;
+    if (ctx.expect_format({index_format, "signal"}, code))
+      ctx.ask(session_envelope(std::move(own)), reply, code);
+    return code;
+  });
+}
+
+} // namespace
+
+const command signal_command_info{
+  .name = "signal",
+  .brief = "send a signal to the command of a running task",
+  .synopsis = "[options] ID SIGNAL",
+  .text
+  = "A command that dies of the signal has failed, and may be retried. If a\n"
+    "script starts the program that should get the signal, use --group, or "
+    "let\n"
+    "the script start it with exec.\n"
+    "\n"
+    "Example: coppice signal 1.1.42 USR1\n",
+  .declare = declare_signal,
+  .prepare = prepare_signal,
+};
+
+} // namespace coppice
