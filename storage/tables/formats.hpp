@@ -94,6 +94,6 @@ inline constexpr uint32_t index_format = 24;
 
 /// Newest format that this version knows. An entry of the log raises the tables
 /// of a group to it once all managers know it.
-inline constexpr uint32_t tables_format = changes_format;
+inline constexpr uint32_t tables_format = index_format;
 
 } // namespace coppice

@@ -48,7 +48,26 @@ struct fixture : stored_data {
     check_counter();
     CAF_CHECK_EQUAL(node.stop(), 0);
   }
+
+  void check_format_24() {
+    auto says = [&](std::vector<std::string> words, const char* text) {
+      return coppice(std::move(words)).out.find(text) != std::string::npos;
+    };
+    start();
+    check_tasks(formats / "24/tasks.json", 7);
+    CAF_CHECK(says({"tasks", "--name=reported", "--state=waiting"}, "1.1.2"));
+    CAF_CHECK(says({"task", "1.1.1"}, "exec true"));
+    CAF_CHECK(
+      says({"trigger", "show", "lab/sync", "--json"}, R"("count":"4")"));
+    CAF_CHECK_EQUAL(coppice({"cancel", "1.1.2"}).code, 0);
+    CAF_CHECK(eventually([&] {
+      return says({"trigger", "history", "lab/mail"}, "succeeded");
+    }));
+    CAF_CHECK_EQUAL(node.stop(), 0);
+  }
 };
+
+constexpr int64_t format_24_at = 1'798'692'335;
 
 } // namespace
 
@@ -73,6 +92,18 @@ CAF_TEST(a task goes on from a checkpoint of format 1) {
   auto attempts = node.data() / "work/shard-0/attempts";
   CAF_CHECK(eventually(
     [&] { return read_file(attempts / "1.1.1.2/checkpoint") == "42\n"; }));
+}
+
+CAF_TEST(a data folder of format 24 opens whole) {
+  set_date(format_24_at);
+  unpack(formats / "24/data.tar.zst");
+  check_format_24();
+}
+
+CAF_TEST(a backup of format 24 opens whole) {
+  set_date(format_24_at);
+  restore(formats / "24/backup.coppice.zst");
+  check_format_24();
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()
