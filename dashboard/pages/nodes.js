@@ -3,10 +3,10 @@
 
 // Which machine is unwell, and what has been done about it?
 import { html } from '../base.js';
-import { memoryOf, useLive, usePolled } from '../api.js';
+import { askTasks, memoryOf, useLive, usePolled } from '../api.js';
 import { Action, Ago, Bar, Empty, Mark, Section, Spark, State, Taken, Title } from '../parts.js';
 import { History } from '../plot.js';
-import { bytes, count, plural, titleOf, took } from '../words.js';
+import { bytes, count, describeUsage, plural, processors, titleOf, took } from '../words.js';
 import { Regenerations } from './regenerations.js';
 
 export function nodeState(x) {
@@ -30,11 +30,16 @@ function summaryOf(nodes) {
 const describeResources = (x) => `Memory of tasks: ${bytes(x.usedRamBytes)} used, ${bytes(x.promisedRamBytes)} promised`
   + ` of ${bytes(x.ramBytes)}.${x.gpus ? ` GPUs: ${x.promisedGpus ?? 0} promised of ${x.gpus}.` : ''}`;
 
+/** @param {import('../words.js').Json} x The resources of a worker. */
+const describeLoad = (x) => `The machine has a load of ${processors(x.load)} on ${plural(x.processors, 'processor')}.`
+  + ` Tasks keep ${processors(x.usedCpus)} of them busy.`;
+
 function Row({ x, leads, withGpus }) {
   const memory = x.state === 'healthy' && memoryOf(`node:${x.name}`);
   return html`<tr><td><a href="#/nodes/${x.name}"><b>${x.name}</b></a></td>
     <td><${State} state=${nodeState(x)} word=${nodeState(x)} /></td>
     <td><${Ago} ms=${x.changedMs} /></td><td><${Taken} node=${x} /></td>
+    <td class="num">${x.resources?.processors && processors(x.resources.usedCpus)}</td>
     ${['usedRamBytes', 'promisedRamBytes', 'ramBytes'].map((key) => html`
       <td class="num whole">${x.resources && bytes(x.resources[key])}</td>`)}
     ${withGpus && html`<td>${x.resources?.gpus && `${x.resources.promisedGpus ?? 0}/${x.resources.gpus}`}</td>`}
@@ -66,7 +71,7 @@ export function Nodes({ query }) {
       ${fleets.map((x) => html`<${FleetRow} key=${x.name} x=${x} />`)}</tbody></table><//>`}
     <${Section} title=${fleet ? `Nodes of ${fleet}` : 'Nodes'}><div class="wrap">
       <table><thead><tr><th>Node</th><th>State</th><th>For</th><th>Slots</th>
-      <th class="num">RAM used</th><th class="num">Promised</th><th class="num">Total</th>
+      <th class="num">CPU used</th><th class="num">RAM used</th><th class="num">Promised</th><th class="num">Total</th>
       ${withGpus && html`<th>GPUs</th>`}<th class="wide">Own memory</th>
       <th class="wide">Leads</th><th class="wide">Labels</th>
       <th class="wide">Version</th><th class="wide">Address</th></tr></thead>
@@ -99,13 +104,16 @@ function Parts({ name }) {
 
 function RunsHere({ name }) {
   const live = useLive();
-  const [reply] = usePolled(`v1/tasks?node=${name}&newest=true&limit=20`, 2000);
+  const [reply] = usePolled(`v1/tasks?node=${name}&newest=true&limit=100`, 2000, askTasks);
   const tasks = reply?.tasks ?? [];
   const services = (live.services.services ?? []).filter((x) => x.places?.some((y) => y.node === name));
   return html`<${Section} title="Runs here">
     ${reply && !tasks.length && !services.length && html`<${Empty}>Nothing.<//>`}
     ${tasks.map((x) => html`<a class="look" key=${x.id} href="#/tasks/${x.id}"><${Mark} state=${x.state} />
-      <span>${titleOf(x)}</span><span class="soft">${Math.floor(x.progress?.percent ?? 0)}%</span></a>`)}
+      <span>${titleOf(x)} <span class="soft">${x.owner}</span></span>
+      <span class="soft">${x.usage && `${describeUsage(x.usage)}, `}${Math.floor(x.progress?.percent ?? 0)}% done</span>
+      </a>`)}
+    ${reply?.next && html`<p class="inside soft">These are the newest ${tasks.length}.</p>`}
     ${services.map((x) => html`<a class="look" key=${x.spec.name} href="#/services/${x.spec.name}">
       <${Mark} state="ok" /><span>service ${x.spec.name}</span></a>`)}<//>`;
 }
@@ -134,8 +142,9 @@ export function Node({ name }) {
     <${Title} sub="${roles}, process ${node.pid ?? '?'} on ${node.host}, ${node.address}"
       actions=${html`<${Actions} name=${name} state=${state} />`}><${State} state=${state} word=${name} /><//>
     <section class="why">${notes.map((x) => html`<p>${x}</p>`)}
+      ${node.resources?.processors && html`<p>${describeLoad(node.resources)}</p>`}
       ${node.resources && html`<p class="soft">${describeResources(node.resources)}</p>`}</section>
-    <div class="two"><div>${history && html`<${History} series=${history.series} cuts=${rows} />`}
-        <${RunsHere} name=${name} /></div>
+    <${RunsHere} name=${name} />
+    <div class="two"><div>${history && html`<${History} series=${history.series} cuts=${rows} />`}</div>
       <div>${state !== 'down' && html`<${Parts} name=${name} />`}</div></div></main>`;
 }

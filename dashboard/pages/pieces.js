@@ -5,7 +5,7 @@
 import { html } from '../base.js';
 import { askTasks, usePolled } from '../api.js';
 import { Empty, Section, State, Trouble } from '../parts.js';
-import { causeOf, count, hasEnded, took } from '../words.js';
+import { causeOf, compareTexts, count, hasEnded, took } from '../words.js';
 
 /** @typedef {import('../words.js').Json} Json */
 
@@ -14,31 +14,56 @@ const pageSize = 50;
 /** The states of each tab, by its name in the counts of a job. @type {Record<string, string[]>} */
 const tabs = { failed: ['failed', 'timed_out'], running: ['running', 'leased'], succeeded: ['succeeded'], all: [] };
 
-/** @param {{x: Json, item?: string}} props */
-const Piece = ({ x, item }) => html`<tr>
+/** The browser sorts, so it loads the pieces first. */
+const maxSorted = 10_000;
+
+/** @param {{x: Json}} props */
+const Piece = ({ x }) => html`<tr>
   <td class="whole"><a href="#/tasks/${x.id}">piece ${x.piece ?? 0}</a></td><td><${State} state=${x.state} /></td>
-  <td class="wide soft item">${item}</td><td class="wide num">${x.attempt}</td>
-  <td class="num">${x.beganMs && x.state !== 'WAITING'
+  <td class="soft item" title=${x.item}>${x.item}</td><td class="wide num">${x.attempt}</td>
+  <td class="wide num">${x.beganMs && x.state !== 'WAITING'
     && took((hasEnded(x.state) ? x.changedMs : Date.now()) - x.beganMs)}</td>
   <td class="cut soft" title=${causeOf(x)}><a href="#/tasks/${x.id}">
     ${causeOf(x) ?? x.result ?? [x.node && `on ${x.node}`, x.progress?.message].filter(Boolean).join(': ')}</a></td>
 </tr>`;
 
-/** @param {{job: Json, tab: string, after: string | null}} props */
-function PiecePage({ job, tab, after }) {
-  const query = new URLSearchParams([['limit', String(pageSize)], ...tabs[tab].map((x) => ['state', x])]);
-  if (after) query.set('after', after);
-  const [page, why] = usePolled(`v1/tasks/${job.id}/jobs?${query}`, hasEnded(job.state) ? 10_000 : 2000, askTasks);
-  const first = `#/tasks/${job.id}?pieces=${tab}`;
-  const items = job.spec?.split?.items;
+/**
+ * Pieces without the value come last.
+ * @param {Json[]} pieces @param {string} order "item" or "result", with a minus before it for the reverse.
+ */
+function sortPieces(pieces, order) {
+  const key = order.replace('-', '');
+  const sign = key === order ? 1 : -1;
+  const sorted = pieces.filter((x) => x[key]).sort((a, b) => sign * compareTexts(a[key], b[key]));
+  return sorted.concat(pieces.filter((x) => !x[key]));
+}
+
+/** @param {{job: Json, tab: string, after: string | null, order?: string}} props */
+function PiecePage({ job, tab, after, order }) {
+  const limit = order ? maxSorted : pageSize;
+  const query = new URLSearchParams([['limit', String(limit)], ...tabs[tab].map((x) => ['state', x])]);
+  if (after && !order) query.set('after', after);
+  const period = hasEnded(job.state) || order ? 10_000 : 2000;
+  const [page, why] = usePolled(`v1/tasks/${job.id}/jobs?${query}`, period, askTasks);
+  if (!page) return html`<${Trouble} why=${why} />`;
+  // In a sorted list, *after* is a number of pieces, and otherwise an id.
+  const end = Number(after) + pageSize;
+  const rows = order ? sortPieces(page.tasks, order).slice(end - pageSize, end) : page.tasks;
+  const next = order ? end < page.tasks.length && end : page.next;
+  const base = `#/tasks/${job.id}?pieces=${tab}`;
+  const first = order ? `${base}&order=${order}` : base;
+  const sorter = (/** @type {string} */ key, /** @type {string} */ name) => html`<a title="Sort"
+    href="${base}&order=${order === key ? '-' : ''}${key}" aria-current=${order?.endsWith(key) ? 'true' : null}>
+    ${name}${order?.endsWith(key) && (order === key ? ' ↑' : ' ↓')}</a>`;
   return html`<${Trouble} why=${why} />
-    ${page?.tasks.length === 0 && html`<${Empty}>${page.next ? 'None among the pieces searched so far.' : 'None.'}<//>`}
-    ${page?.tasks.length > 0 && html`<table><thead><tr><th>Piece</th><th>State</th>
-      <th class="wide">${items && 'Item'}</th><th class="wide num">Attempts</th><th class="num">Took</th><th>Note</th>
-      </tr></thead><tbody>${page?.tasks.map((/** @type {Json} */ x) => html`
-        <${Piece} key=${x.id} x=${x} item=${items?.[x.piece ?? 0]} />`)}</tbody></table>`}
-    ${(after || page?.next) && html`<footer class="tabs">${after && html`<a href=${first}>First page</a>`}
-      ${page?.next && html`<a href="${first}&after=${page.next}">Next page</a>`}</footer>`}`;
+    ${!rows.length && html`<${Empty}>${page.next ? 'None among the pieces searched so far.' : 'None.'}<//>`}
+    ${rows.length > 0 && html`<table><thead><tr><th><a href=${base}>Piece</a></th><th>State</th>
+      <th>${page.tasks[0].item && sorter('item', 'Item')}</th><th class="wide num">Attempts</th>
+      <th class="wide num">Took</th><th>${sorter('result', 'Result')}</th></tr></thead>
+      <tbody>${rows.map((/** @type {Json} */ x) => html`<${Piece} key=${x.id} x=${x} />`)}</tbody></table>`}
+    ${order && page.next && html`<p class="trouble">Only the first ${count(page.tasks.length)} pieces are sorted.</p>`}
+    ${(after || next) && html`<footer class="tabs">${after && html`<a href=${first}>First page</a>`}
+      ${next && html`<a href="${first}&after=${next}">Next page</a>`}</footer>`}`;
 }
 
 /** Tab and page are in the address, so that Back returns to them. @param {{job: Json, query: URLSearchParams}} x */
@@ -46,8 +71,10 @@ export function Pieces({ job, query }) {
   const names = Object.keys(tabs);
   const tab = names.find((x) => x === query.get('pieces')) ?? (job.pieces.failed ? 'failed' : 'all');
   const after = query.get('after');
+  const order = query.get('order')?.match(/^-?(item|result)$/)?.[0];
   return html`<${Section} title="Pieces" class="pieces" more=${html`<div class="tabs">${names.map((x) => html`
       <a href="#/tasks/${job.id}?pieces=${x}" aria-current=${x === tab ? 'true' : null}>
         ${x} <span class="soft">${count(job.pieces[x === 'all' ? 'count' : x])}</span></a>`)}</div>`}>
-    <${PiecePage} key="${tab} ${after} ${job.attempt}" job=${job} tab=${tab} after=${after} /><//>`;
+    <${PiecePage} key="${tab} ${order ?? after} ${job.attempt}" job=${job} tab=${tab} after=${after}
+      order=${order} /><//>`;
 }

@@ -9,6 +9,7 @@ import { Action, Ago, Bar, Rerun, Section, State, Title, Trouble } from '../part
 import { bytes, causeOf, count, date, hasEnded, shownState, took } from '../words.js';
 import { Change } from './change.js';
 import { Files } from './files.js';
+import { LiveUsage, Outlook } from './live_usage.js';
 import { Pieces } from './pieces.js';
 import { Run } from './run.js';
 
@@ -88,7 +89,8 @@ const Usage = ({ pieces }) => pieces?.median && html`<p class="soft">
 /** @param {{task: import('../words.js').Json}} props */
 const People = ({ task: { owner, actions = [] } }) => html`
   ${owner && html`<p class="soft">Owner: <a href="#/tasks?owner=${encodeURIComponent(owner)}">${owner}</a></p>`}
-  ${actions.map((x) => (x.by || x.what) && html`<p class="soft">
+  ${actions.filter((x, i) => x.kind !== 'ACCESSED' || i >= actions.length - 5)
+    .map((x) => (x.by || x.what) && html`<p class="soft">
     ${`${x.by ?? 'Somebody'} ${x.kind.toLowerCase()} it `}<${Ago} ms=${x.atMs} />
     ${` ago${x.what ? `: ${x.what}` : '.'}`}</p>`)}`;
 
@@ -99,7 +101,7 @@ const Notes = ({ task, reasons }) => html`
   ${task.resultLost && html`<p>The result is lost: ${task.resultLost}</p>`}
   ${task.warning && html`<p>Warning: ${task.warning}</p>`}
   ${task.removalMs && html`<p class="soft">It is kept with its outputs until ${date(task.removalMs)}.</p>`}
-  <${People} task=${task} />
+  <${Outlook} task=${task} /><${People} task=${task} />
   <${Usage} pieces=${task.pieces} /><${Checkpoint} task=${task} /><${Relatives} task=${task} />`;
 
 /// Describes the state of a task in sentences.
@@ -144,6 +146,7 @@ export function Task({ name, query }) {
         <${Actions} id=${id} task=${task} again=${again} />`}>
       ${titleOf(task)}${isPiece(task) && `, piece ${task.piece}`}<//>
     <${Trouble} why=${why} /><${Story} task=${task} notes=${notes} />
+    ${task.usage && html`<${LiveUsage} key=${task.attempt} task=${task} />`}
     ${hasParts(task) ? html`<${CauseOutput} of=${task} />` : html`<${OwnOutput} task=${task} chosen=${chosen} />`}
     <${Files} task=${task} />
     ${task.pieces && html`<${Pieces} job=${task} query=${query} />`}

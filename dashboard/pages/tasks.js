@@ -6,7 +6,7 @@ import { html, useCallback, useEffect, useRef, useState } from '../base.js';
 import { ask, useLive } from '../api.js';
 import { Action, Ago, Done, Empty, State, Trouble, When } from '../parts.js';
 import { LongList } from '../table.js';
-import { causeOf, count, hasEnded, plural, shownState, titleOf, took } from '../words.js';
+import { causeOf, count, describeUsage, hasEnded, plural, shownState, titleOf, took } from '../words.js';
 
 // The filter of each tab, its label, its states, and their names in the counts. Failures have a list of their own.
 const tabs = [
@@ -15,16 +15,19 @@ const tabs = [
   ['succeeded', 'succeeded', ['succeeded'], ['succeeded']], ['cancelled', 'cancelled', ['cancelled'], ['cancelled']],
 ];
 const page = 500;
-const columns = ['State', 'Id', 'Task', 'Product', 'Done', 'Message', 'Node, or end', 'Took'];
+const columns = ['State', 'Id', 'Task', 'Product', 'Done', 'Message', 'Node, or end', 'Took', 'Owner'];
+
+const messageOf = (x) => causeOf(x) ?? x.progress?.message ?? (x.usage && describeUsage(x.usage));
 
 const Row = (x) => html`<${State} state=${shownState(x)} /><span class="mono soft" role="cell">${x.id}</span>
   <span role="cell">${titleOf(x)}</span><span class="soft" role="cell">${x.product}</span>
   ${hasEnded(x.state) && x.state !== 'FAILED' ? html`<span role="cell"></span>`
     : html`<${Done} percent=${x.progress?.percent} state=${x.state} />`}
-  <span class="soft" role="cell" title=${causeOf(x)}>${causeOf(x) ?? x.progress?.message}</span>
+  <span class="soft" role="cell" title=${causeOf(x)}>${messageOf(x)}</span>
   <span class="soft" role="cell">${hasEnded(x.state) ? html`<${When} ms=${x.changedMs} />` : x.node}</span>
   <span class="num" role="cell">${hasEnded(x.state) ? took(x.changedMs - x.submittedMs)
-    : html`<${Ago} ms=${x.submittedMs} />`}</span>`;
+    : html`<${Ago} ms=${x.submittedMs} />`}</span>
+  <span class="soft" role="cell" title=${x.owner}>${x.owner}</span>`;
 
 /// Loads tasks page by page as the user scrolls, and refreshes those in view.
 function useTasks(filter, round) {
@@ -62,6 +65,15 @@ function useTasks(filter, round) {
   return [state, load, (xs) => { now.current.seen = xs; }];
 }
 
+/** Says whose tasks these are: "3 of ana, 1 of bo". @param {import('../words.js').Json[]} tasks */
+function describeOwners(tasks) {
+  const counts = new Map();
+  tasks.forEach(({ owner }) => counts.set(owner, (counts.get(owner) ?? 0) + 1));
+  const groups = [...counts].sort((a, b) => b[1] - a[1]);
+  const named = groups.slice(0, 5).map(([owner, n]) => `${count(n)} ${owner ? `of ${owner}` : 'without an owner'}`);
+  return `${named.join(', ')}${groups.length > 5 ? `, and those of ${plural(groups.length - 5, 'other')}` : ''}`;
+}
+
 /// Actions for all listed tasks, at most 1,000 at once.
 function ForAll({ state, rows, again }) {
   const ids = rows.slice(0, 1000).map((x) => x.id);
@@ -72,7 +84,7 @@ function ForAll({ state, rows, again }) {
       what="The ${tasks} in this list are queued again, and resume from their last checkpoints." />`;
   }
   return state === 'waiting' && html`<${Action} name="Cancel all" danger path="v1/tasks/cancel" body=${{ ids }}
-    done=${again} what="The ${tasks} in this list will not run." />`;
+    done=${again} what="The ${tasks} in this list will not run: ${describeOwners(rows.slice(0, ids.length))}." />`;
 }
 
 /// Keeps what is being typed, since the page is drawn again every second.

@@ -281,6 +281,38 @@ await check('a task gets another time limit and priority', async () => {
   run('cancel', id);
 });
 
+await check('a running task shows its usage, and its node lists it first', async () => {
+  const id = await taskCalled('atlas');
+  const page = await open(`#/tasks/${id}`);
+  await page.locator('.measures', { hasText: /Processors \d\.\d\d of 1 booked/ }).locator('canvas').nth(1).waitFor();
+  await page.locator('.why a[href^="#/nodes/"]').click();
+  await page.getByText('The machine has a load of').waitFor();
+  await page.locator(`main > section a[href="#/tasks/${id}"]`, { hasText: 'CPU' }).waitFor();
+  await page.close();
+});
+
+await check('pieces are sorted by the numbers in their results', async () => {
+  const input = '0.4\n1e-3\n0.31\n-2\n';
+  const words = ['run', '--wait', '--split=@-', '--', 'coppice', 'result', 'loss {{item}}'];
+  const page = await open(`#/tasks/${execFileSync(coppice, words, { input, encoding: 'utf8', stdio: 'pipe' }).trim()}`);
+  for (const order of [/-2.*1e-3.*0\.31.*0\.4/, /0\.4.*0\.31.*1e-3.*-2/]) {
+    await page.getByRole('link', { name: 'Result' }).click();
+    await page.locator('.pieces tbody', { hasText: order }).waitFor();
+  }
+  await page.close();
+});
+
+await check('"Cancel all" says whose tasks it affects', async () => {
+  const id = run('run', '--in=1h', '--product=owned', '--', 'true').trim();
+  const { owner } = await ask(`v1/tasks/${id}`);
+  const page = await open('#/tasks?state=waiting&product=owned');
+  await page.locator('a.row', { hasText: owner }).waitFor();
+  await page.getByRole('button', { name: 'Cancel all' }).click();
+  await page.locator('dialog[open]', { hasText: `1 of ${owner}` }).waitFor();
+  await page.close();
+  run('cancel', id);
+});
+
 await check('no page claims anything while it loads', async () => {
   for (const held of [/v1\/changes/, /v1\/(?!changes|me)/]) {
     const page = await browser.newPage();
