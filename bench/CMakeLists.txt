@@ -75,6 +75,7 @@ coppice_add_test(bench.forwarder ALONE COMMAND forwarder 2 --span 500ms --proxie
 coppice_add_test(bench.regeneration ALONE
   COMMAND regeneration 1 --span 4s --pause 1s --rate 20 --proxies no)
 coppice_add_test(bench.commands ALONE
-  COMMAND commands.py $<TARGET_FILE:coppice> --commands 300 --rounds 1 --sleepers 50)
+  COMMAND commands.py $<TARGET_FILE:coppice> --commands 300 --rounds 1 --sleepers 50 --rest 0.3)
+coppice_add_test(bench.task_lists ALONE COMMAND task_lists.py $<TARGET_FILE:coppice> --tasks 6000)
 coppice_add_test(bench.file_transfers ALONE
   COMMAND file_transfers.py $<TARGET_FILE:coppice> --files 500)

@@ -3,8 +3,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Measures what commands cost a node that is manager and worker. BINARY is the program coppice.
 
-Runs /bin/true on 4 slots, each end durable, in turns with `xargs -P4`. Then it measures the memory that sleeping
-commands add to keeper, launcher and node.
+Runs /bin/true on 4 slots, each end durable, in turns with `xargs -P4`. Then it measures the memory and the
+processor time that sleeping commands add to keeper, launcher and node.
 """
 
 import argparse
@@ -37,6 +37,11 @@ def figure_of(pids: list[int], file: str, key: str) -> int:
     """Adds up a line of a file in /proc."""
     lines = (line for pid in pids for line in pathlib.Path(f"/proc/{pid}/{file}").read_text().splitlines())
     return sum(int(line.split()[1]) for line in lines if line.startswith(key))
+
+
+def processor_seconds_of(pids: list[int]) -> float:
+    fields = (pathlib.Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split() for pid in pids)
+    return sum(int(x[11]) + int(x[12]) for x in fields) / os.sysconf("SC_CLK_TCK")
 
 
 @contextlib.contextmanager
@@ -75,7 +80,7 @@ def measure_starts(binary: str, commands: int, rounds: int) -> None:
     print(f"median: {statistics.median(ratios):.2f} of xargs")
 
 
-def measure_sleepers(binary: str, sleepers: int) -> None:
+def measure_sleepers(binary: str, sleepers: int, rest: float) -> None:
     with node(binary, sleepers) as keeper:
         pids = [keeper, *children_of(keeper)]
         before = figure_of(pids, "smaps_rollup", "Pss:"), figure_of(pids, "status", "Threads:")
@@ -83,8 +88,13 @@ def measure_sleepers(binary: str, sleepers: int) -> None:
         wait_until(lambda: sum(len(children_of(x)) for x in pids[1:]) == sleepers, "all commands run")
         time.sleep(3)
         after = figure_of(pids, "smaps_rollup", "Pss:"), figure_of(pids, "status", "Threads:")
+        time.sleep(rest / 3)
+        used = processor_seconds_of(pids)
+        time.sleep(rest)
+        used = processor_seconds_of(pids) - used
     print(f"\n{sleepers} sleeping commands add {(after[0] - before[0]) / 1024:.0f} MiB and {after[1] - before[1]} "
-          f"threads to keeper, launcher and node, which then have {after[0] / 1024:.0f} MiB (PSS)")
+          f"threads to keeper, launcher and node, which then have {after[0] / 1024:.0f} MiB (PSS) "
+          f"and use {100 * used / rest:.1f} % of a core")
 
 
 if __name__ == "__main__":
@@ -92,7 +102,9 @@ if __name__ == "__main__":
     parser.add_argument("binary")
     parser.add_argument("--commands", type=int, default=5_000)
     parser.add_argument("--rounds", type=int, default=5)
-    parser.add_argument("--sleepers", type=int, default=2_000)
+    parser.add_argument("--sleepers", type=int, nargs="+", default=[500, 2_000])
+    parser.add_argument("--rest", type=float, default=30, help="seconds for which they sleep")
     given = parser.parse_args()
     measure_starts(given.binary, given.commands, given.rounds)
-    measure_sleepers(given.binary, given.sleepers)
+    for sleepers in given.sleepers:
+        measure_sleepers(given.binary, sleepers, given.rest)
