@@ -117,10 +117,10 @@ CAF_TEST(what is not understood is named in one line) {
   says({"task", "1.1"}, "'1.1'");
   says({"task", "1.1.x\n"}, "\\n");
   says({"cancel"}, "task id");
-  says({"retry", "x"}, "'x'");
+  says({"retry", "1.1"}, "'1.1'");
   says({"explain", "1.1.1", "1.1.2"}, "'1.1.2'");
   says({"logs", "1.1.1", "--attempt=-1"}, "'-1'");
-  says({"logs", "nightly"}, "PRODUCT/TRIGGER");
+  says({"logs", "nightly", "--node=a"}, "PRODUCT/TRIGGER");
   says({"cancel", "1.1.1/"}, "RUN/JOB");
   says({"run", "--follow", "--json", "--", "true"}, "standard output");
   says({"logs", "-x", "1.1.1"}, "-x");

@@ -245,7 +245,7 @@ CAF_TEST(the list of nodes shows who is there) {
   CAF_CHECK_EQUAL(
     render_nodes(xs, now),
     "NODE  STATE    SINCE  HEARD  ROLES   BUSY  VERSION  FENCED  INCARNATION  "
-    "ADDRESS  HOST  PID  LABELS  KINDS      RAM\n"
+    "ADDRESS  HOST  PID  LABELS  KINDS      RAM  CPU\n"
     "n1    healthy  1m     0s     worker  1/4   1.2.3    0       2            "
     "h:1      h     7    -       exec,noop\n");
 }
