@@ -59,7 +59,8 @@ def find_hang(x):
     guide = (HERE.parents[1] / "docs/guides/debugging.md").read_text()
     (x.cluster.folder / "train.py").write_text(re.search(r"```python\n(.*?)```", guide, re.S)[1])
     x.ask("run", "--name=train", "--input=train.py", "--", "python3", "train.py")
-    print(eventually(lambda: re.search(r"cpu +0.00 .*\n +[^_]+_{8}", x.ask("task", "train")), "a flat plot", pause=1)[0])
+    flat = r"cpu +0.00 .*\n +[^_]+_{8}"
+    print(eventually(lambda: re.search(flat, x.ask("task", "train")), "a flat plot", pause=1)[0])
     x.ask("signal", "train", "USR1")
     print(eventually(lambda: re.search(r"train.py.* in save", x.ask("logs", "train")), "the stack", pause=0.2)[0])
 

@@ -39,6 +39,7 @@ launcher_actor::behavior_type fake_launcher(launcher_actor::pointer,
     [](const forget_commands&) {},
     [](const note_memory&) {},
     [](const pause_command&) {},
+    [](const signal_command&) {},
   };
 }
 

@@ -53,6 +53,7 @@ launcher_actor::behavior_type fake_link(launcher_actor::pointer,
     [](const forget_commands&) {},
     [](const note_memory&) {},
     [](const pause_command&) {},
+    [](const signal_command&) {},
   };
 }
 

@@ -48,7 +48,8 @@ CAF_TEST(a series stays small and loses neither processor time nor a peak) {
     std::mt19937 random{seed};
     usage_fixture x;
     for (auto i = 0; i < 2'000; ++i) {
-      x.sample.at_ms += random() % (i % 100 == 0 ? 10'000'000 : 5'000) + 1;
+      auto longest_gap = i % 100 == 0 ? 10'000'000u : 5'000u;
+      x.sample.at_ms += static_cast<int64_t>(random() % longest_gap) + 1;
       x.sample.cpu_ms += random() % 3'000;
       x.sample.memory_bytes = i == 77 ? 5'000 : random() % 1'000;
       x.track.add(x.sample);

@@ -3,6 +3,7 @@
 
 #include "storage/rows/task_index.hpp"
 
+#include "runtime/key_codec.hpp"
 #include "storage/query/task_query.hpp"
 #include "storage/tables/formats.hpp"
 #include "tests/storage/machine.hpp"
@@ -126,7 +127,7 @@ struct index_fixture {
 
 } // namespace
 
-CAF_TEST(filters find what a scan finds, also in tasks from before the index) {
+CAF_TEST(filters find what a scan finds among old and new tasks) {
   for (auto seed : seeds(3)) {
     CAF_MESSAGE("seed " << seed);
     index_fixture x;
