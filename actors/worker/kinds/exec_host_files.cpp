@@ -17,6 +17,7 @@
 #include "runtime/os/spare_threads.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/task_files.hpp"
+#include "runtime/text/spelling.hpp"
 #include "runtime/text/transfer_meter.hpp"
 #include "runtime/text/utf8.hpp"
 

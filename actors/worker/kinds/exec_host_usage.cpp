@@ -13,6 +13,7 @@
 
 #include <caf/actor_cast.hpp>
 
+#include <cmath>
 #include <utility>
 
 namespace coppice {
@@ -132,7 +133,7 @@ void exec_host_state::record_usage(const std::map<uint64_t, uint64_t>& cpu_ms) {
     std::ignore = write_small_file(x->start.folder / usage_entry,
                                    x->usage.series().SerializeAsString());
   }
-  *options.used_centicpus = static_cast<uint64_t>(cpus * 100 + 0.5);
+  *options.used_centicpus = static_cast<uint64_t>(std::lround(cpus * 100));
 }
 
 void exec_host_state::ask_for_gpu_report() {
