@@ -57,8 +57,11 @@ if(COPPICE_SANITIZE STREQUAL "thread")
     storage/lmdb/lmdb_env_test.cpp
     storage/tables/tables_test.cpp)
   list(TRANSFORM threaded PREPEND "${CMAKE_CURRENT_SOURCE_DIR}/")
+  # The simulation of chunks has one thread, and would take minutes here.
+  file(GLOB file_suites CONFIGURE_DEPENDS files/*_test.cpp)
+  list(FILTER file_suites EXCLUDE REGEX "chunk_safety_test")
   coppice_add_tests(thread_tests LABEL unit
-    SUITES ${threaded} FOLDERS tls files
+    SUITES ${threaded} ${file_suites} FOLDERS tls
     LIBRARIES coppice::http coppice::planning coppice::files)
   target_sources(thread_tests PRIVATE support/visible_locks.cpp)
   return()
