@@ -74,8 +74,9 @@ std::optional<task_list> list_with(const proto::ListRequest& what) {
 }
 
 task_filter filter_for(const table_view& view, const proto::ListRequest& what) {
-  task_filter out{list_with(what)};
-  if (get_format(view) < index_format
+  auto format = get_format(view);
+  task_filter out{format < counts_format ? std::nullopt : list_with(what)};
+  if (format < index_format
       || (out.list == task_list::all_runs && what.states().empty()))
     return out;
   if (!what.owner().empty())
