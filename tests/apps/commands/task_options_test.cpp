@@ -144,10 +144,11 @@ CAF_TEST(the command line refuses an option without the one it requires) {
     if (limit_for(x).empty())
       continue;
     auto flag = "--" + x.flag();
+    auto word = x.form == task_option::shape::flag
+                  ? flag
+                  : flag + "=" + samples.at(x.key);
     auto spec
-      = exec_spec(parse_arguments(
-                    {flag + "=" + samples.at(x.key), "--", "true"}, known, true)
-                    .value());
+      = exec_spec(parse_arguments({word, "--", "true"}, known, true).value());
     CAF_REQUIRE(!spec);
     CAF_CHECK(spec.error().message.starts_with(flag + " only works with --"
                                                + limit_for(x)));
