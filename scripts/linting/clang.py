@@ -18,8 +18,9 @@ from clang_units import Unit, inputs_of, text_of
 
 FILES_AT_ONCE = 200
 FINDING = re.compile(r"^(.+?):(\d+):(\d+: (?:fatal )?error: .*)$", re.MULTILINE)
-# Findings that joining can cause: of two equal aliases, one seems unused.
-CLASH = re.compile(r"\[(clang-diagnostic-|misc-unused-alias-decls)")
+COMPILER_ERROR = "[clang-diagnostic-"
+# Of two equal aliases in joined files, one seems unused.
+UNUSED_ALIAS = "[misc-unused-alias-decls"
 # clang does not know all of GCC's flags.
 LENIENT = ["-Wno-unknown-warning-option", "-Wno-unused-command-line-argument", "-fno-caret-diagnostics"]
 
@@ -79,22 +80,34 @@ def run(tool: list[str], units: list[Unit]) -> list[Finding]:
     return found
 
 
+def compatible_groups(units: list[Unit]) -> list[list[Unit]]:
+    """Splits units into groups whose names do not clash. The compiler finds that out much faster than clang-tidy."""
+    if len(units) < 2:
+        return [units]
+    wrong = {path for path, _ in run(["clang", "-fsyntax-only", "-w", "-ferror-limit=0", "{}"], units)}
+    if not wrong:
+        return [units]
+    apart = [x for x in units if x.path in wrong]
+    if len(apart) in (0, len(units)):  # The errors are in headers, or everywhere.
+        apart = units[len(units) // 2:]
+    return compatible_groups([x for x in units if x not in apart]) + compatible_groups(apart)
+
+
 def tidy(units: list[Unit], checked: set[str]) -> list[Finding]:
     found = run(["clang-tidy", "--quiet", "--config-file=.clang-tidy", "{}", "--", "-w"], units)
-    if all(path and not CLASH.search(text) for path, text in found):
-        return [x for x in found if x[0] in checked]
-    if len(units) == 1:
-        return found
-    # One of them does not compile, or their names clash.
-    half = len(units) // 2
-    return tidy(units[:half], checked) + tidy(units[half:], checked)
+    if len(units) > 1:
+        # Joining may have caused these, so their files are checked again alone.
+        again = [x for x in units if any(path == x.path and UNUSED_ALIAS in text for path, text in found)]
+        found = [x for x in found if UNUSED_ALIAS not in x[1] or all(x[0] != unit.path for unit in again)]
+        found += [x for unit in again for x in tidy([unit], checked)]
+    return [(path, text) for path, text in found if path in checked or not path or COMPILER_ERROR in text]
 
 
 def check(units: list[Unit], checked: set[str], alone: bool) -> list[Finding]:
     """Checks units of one target, and records those that pass."""
     errors = {x: run(["clang", "-fsyntax-only", "{}"], [x]) if alone else [] for x in units}
     compiled = [x for x in units if not errors[x]]
-    found = tidy(compiled, checked) if compiled else []
+    found = [x for group in compatible_groups(compiled) if group for x in tidy(group, checked)]
     for unit in compiled:
         if not any(path in inputs_of(unit.path) or path not in checked for path, _ in found):
             clang_units.receipt(unit, checked, alone).touch()
