@@ -7,6 +7,7 @@
 
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/io/coded_stream.h>
+#include <google/protobuf/io/zero_copy_stream_impl_lite.h>
 #include <google/protobuf/wire_format_lite.h>
 
 #include <limits>
@@ -79,6 +80,16 @@ bool parse_message(google::protobuf::Message& to, std::string_view bytes) {
     return true;
   std::string mended{bytes};
   return mend(*to.GetDescriptor(), mended, 0) && to.ParseFromString(mended);
+}
+
+std::string canonical_bytes(const google::protobuf::Message& x) {
+  std::string out;
+  google::protobuf::io::StringOutputStream to{&out};
+  google::protobuf::io::CodedOutputStream coded{&to};
+  coded.SetSerializationDeterministic(true);
+  x.SerializeToCodedStream(&coded);
+  coded.Trim();
+  return out;
 }
 
 } // namespace coppice

@@ -15,4 +15,8 @@ namespace coppice {
 /// @returns False if the bytes are damaged in any other way.
 bool parse_message(google::protobuf::Message& to, std::string_view bytes);
 
+/// Returns bytes that are equal for equal messages: by default, maps are
+/// encoded in no particular order.
+std::string canonical_bytes(const google::protobuf::Message& x);
+
 } // namespace coppice

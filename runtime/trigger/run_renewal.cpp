@@ -10,11 +10,10 @@
 #include "runtime/spec/task_files.hpp"
 #include "runtime/stable_hash.hpp"
 #include "runtime/text/duration.hpp"
+#include "runtime/text/message_text.hpp"
 #include "runtime/text/spelling.hpp"
 #include "runtime/trigger/firing.hpp"
 
-#include <google/protobuf/io/coded_stream.h>
-#include <google/protobuf/io/zero_copy_stream_impl_lite.h>
 #include <google/protobuf/util/message_differencer.h>
 
 #include <algorithm>
@@ -47,14 +46,7 @@ uint64_t digest_of_flow(proto::Flow x) {
   auto& jobs = *x.mutable_jobs();
   std::sort(jobs.pointer_begin(), jobs.pointer_end(),
             [](auto* a, auto* b) { return a->name() < b->name(); });
-  std::string bytes;
-  {
-    google::protobuf::io::StringOutputStream text{&bytes};
-    google::protobuf::io::CodedOutputStream out{&text};
-    out.SetSerializationDeterministic(true); // Sorts maps.
-    x.SerializeToCodedStream(&out);
-  }
-  return stable_hash(bytes);
+  return stable_hash(canonical_bytes(x));
 }
 
 uint64_t digest_with_nested(const proto::Flow& x, const flow_finder& find) {

@@ -5,10 +5,8 @@
 
 #include "runtime/spec/option_fields.hpp"
 #include "runtime/stable_hash.hpp"
+#include "runtime/text/message_text.hpp"
 #include "runtime/text/spelling.hpp"
-
-#include <google/protobuf/io/coded_stream.h>
-#include <google/protobuf/io/zero_copy_stream_impl_lite.h>
 
 #include <algorithm>
 
@@ -20,14 +18,7 @@ namespace {
 constexpr uint64_t min_free_bytes = uint64_t{1} << 20;
 
 uint64_t hash_command(const proto::TaskSpec& spec) {
-  auto bytes = spec.idempotency_key();
-  {
-    google::protobuf::io::StringOutputStream to_bytes{&bytes};
-    google::protobuf::io::CodedOutputStream out{&to_bytes};
-    out.SetSerializationDeterministic(true);
-    spec.exec().SerializeToCodedStream(&out);
-  }
-  return stable_hash(bytes) | 1;
+  return stable_hash(spec.idempotency_key() + canonical_bytes(spec.exec())) | 1;
 }
 
 } // namespace

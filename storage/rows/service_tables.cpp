@@ -3,10 +3,8 @@
 
 #include "storage/rows/service_tables.hpp"
 
+#include "runtime/text/message_text.hpp"
 #include "storage/rows/codec.hpp"
-
-#include <google/protobuf/io/coded_stream.h>
-#include <google/protobuf/io/zero_copy_stream_impl_lite.h>
 
 #include <string>
 
@@ -47,18 +45,6 @@ std::string chunk_key(const journal_chunk& x) {
 
 std::string sweep_key(uint32_t service) {
   return std::string{sweep_prefix} + to_bytes(service);
-}
-
-/// Returns bytes that are equal for equal rows on every replica: by default,
-/// maps are encoded in no particular order.
-std::string canonical(const proto::ServiceRow& x) {
-  std::string out;
-  google::protobuf::io::StringOutputStream to{&out};
-  google::protobuf::io::CodedOutputStream coded{&to};
-  coded.SetSerializationDeterministic(true);
-  x.SerializeToCodedStream(&coded);
-  coded.Trim();
-  return out;
 }
 
 /// Decodes a row of the table `journal_event`.
@@ -111,7 +97,7 @@ std::vector<proto::ServiceRow> get_services(const table_view& view) {
 }
 
 void put_service(table_view& view, const proto::ServiceRow& x) {
-  view.put(table::service, x.spec().name(), canonical(x));
+  view.put(table::service, x.spec().name(), canonical_bytes(x));
 }
 
 void erase_service(table_view& view, std::string_view name) {
