@@ -30,7 +30,7 @@ result<proto::Reply> ask_one(const file_access& how, proto::Request x) {
 bool may_pass(const error& x) {
   return x.code != ec::invalid_argument && x.code != ec::not_found
          && x.code != ec::conflict && x.code != ec::corrupt_store
-         && x.code != ec::fenced;
+         && x.code != ec::fenced && x.code != ec::forbidden;
 }
 
 } // namespace coppice

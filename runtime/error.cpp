@@ -34,6 +34,8 @@ const char* to_string(ec x) noexcept {
       return "system_failure";
     case ec::protocol_violation:
       return "protocol_violation";
+    case ec::forbidden:
+      return "forbidden";
   }
   return "unknown";
 }

@@ -42,6 +42,8 @@ enum class ec : uint8_t {
   system_failure = 11,
   /// The peer sent something that this version does not understand.
   protocol_violation = 12,
+  /// The caller is known, but may not do this to that object.
+  forbidden = 13,
 };
 
 /// Returns the name of *x*, or "unknown" for a number from a newer peer.

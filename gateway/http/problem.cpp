@@ -45,6 +45,8 @@ unsigned status_of(ec x) noexcept {
       return 503;
     case ec::deadline_exceeded:
       return 504;
+    case ec::forbidden:
+      return 403;
     case ec::corrupt_store:
     case ec::system_failure:
     case ec::protocol_violation:

@@ -36,12 +36,17 @@ result<> admit_request(const proto::Identity& client, proto::Request& x) {
   auto least = wanted == request_role::admin ? proto::ADMIN
                : wanted == request_role::op  ? proto::OPERATOR
                                              : proto::VIEWER;
-  if (client.role() < least)
+  if (client.role() == proto::TOKEN_ROLE_UNKNOWN)
+    return error{ec::invalid_argument, "this user needs a credential"};
+  // The DIRECTORY checks what a member asks; see runtime/members.
+  if (client.role() < least
+      && (client.role() != proto::MEMBER || least == proto::ADMIN))
     return error{ec::invalid_argument,
                  "this needs the role " + std::string{role_name(least)}
                    + ", and " + describe(client) + " has the role "
                    + std::string{role_name(client.role())}};
   x.set_by(describe(client));
+  x.set_role(client.role());
   x.set_from_fleet(client.fleet());
   if (x.has_sign_in())
     *x.mutable_sign_in()->mutable_holder() = client;
@@ -59,7 +64,7 @@ result<> check_fleet_rights(const proto::Request& x) {
 
 void censor_reply(const proto::Identity& client, proto::Reply& x) {
   // An operator needs the environment to roll a service back.
-  if (client.role() >= proto::OPERATOR || !x.has_services())
+  if (client.role() != proto::VIEWER || !x.has_services())
     return;
   for (auto& row : *x.mutable_services()->mutable_services())
     row = without_secrets(std::move(row));
@@ -72,6 +77,12 @@ proto::ServiceRow without_secrets(proto::ServiceRow x) {
   if (x.deploy().has_good())
     x.mutable_deploy()->mutable_good()->mutable_spec()->clear_environment();
   return x;
+}
+
+bool is_token_refused(const proto::Error& x) {
+  auto code = static_cast<ec>(x.code());
+  return code == ec::forbidden || code == ec::not_found
+         || code == ec::invalid_argument || code == ec::protocol_violation;
 }
 
 } // namespace coppice

@@ -28,4 +28,8 @@ void censor_reply(const proto::Identity& client, proto::Reply& x);
 /// Returns a service without its environment.
 proto::ServiceRow without_secrets(proto::ServiceRow x);
 
+/// Returns whether the answer to a `CheckTokenRequest` is final: the token is
+/// not valid, or the managers are too old to tell.
+bool is_token_refused(const proto::Error& x);
+
 } // namespace coppice

@@ -73,11 +73,10 @@ result<> check_identity(const proto::Identity& x) {
     return error{
       ec::invalid_argument,
       "a credential is for a manager, a worker, a fleet or a client"};
-  if (is_client ? x.role() < proto::VIEWER || x.role() > proto::ADMIN
-                : x.role() != proto::TOKEN_ROLE_UNKNOWN)
+  if (is_client ? !is_role(x.role()) : x.role() != proto::TOKEN_ROLE_UNKNOWN)
     return error{ec::invalid_argument,
                  is_client
-                   ? "a client needs a role: viewer, operator or admin"
+                   ? "a client needs a role: member, viewer, operator or admin"
                    : "only a client has a role; a node may do anything"};
   if (is_fleet && x.name().size() > max_fleet_name)
     return error{ec::invalid_argument,

@@ -37,8 +37,8 @@ result<> check_row(const proto::TokenRow& x) {
     return error{ec::invalid_argument,
                  "token '" + x.name() + "': " + std::string{what}};
   };
-  if (x.role() < proto::VIEWER || x.role() > proto::ADMIN)
-    return fail("the role must be viewer, operator or admin");
+  if (!is_role(x.role()))
+    return fail("the role must be member, viewer, operator or admin");
   if (x.hash().size() != token_hash_bytes)
     return fail("the hash must have 32 bytes");
   if (x.expires_ms() < 0)
@@ -63,6 +63,8 @@ result<> check_token_change(const proto::TokenCommand& x) {
 
 std::string_view role_name(proto::TokenRole x) noexcept {
   switch (x) {
+    case proto::MEMBER:
+      return "member";
     case proto::VIEWER:
       return "viewer";
     case proto::OPERATOR:
@@ -75,12 +77,12 @@ std::string_view role_name(proto::TokenRole x) noexcept {
 }
 
 result<proto::TokenRole> parse_role(std::string_view text) {
-  for (auto x : {proto::VIEWER, proto::OPERATOR, proto::ADMIN})
+  for (auto x : {proto::MEMBER, proto::VIEWER, proto::OPERATOR, proto::ADMIN})
     if (text == role_name(x))
       return x;
   return error{ec::invalid_argument,
                "'" + std::string{text}
-                 + "' is not a role; use viewer, operator or admin"};
+                 + "' is not a role; use member, viewer, operator or admin"};
 }
 
 std::string render_token(std::string_view secret) {

@@ -33,6 +33,10 @@ inline constexpr size_t max_sign_ins = 8;
 /// @returns `invalid_argument` with the reason.
 result<> check_token_change(const proto::TokenCommand& x);
 
+inline bool is_role(proto::TokenRole x) noexcept {
+  return x == proto::MEMBER || (x >= proto::VIEWER && x <= proto::ADMIN);
+}
+
 /// Returns the name of a role: "viewer"; "unknown" for one of a newer version.
 std::string_view role_name(proto::TokenRole x) noexcept;
 

@@ -21,8 +21,11 @@ public:
   explicit named_request(proto::Request x);
 
   /// Returns what to ask next.
-  const proto::Request& next() const noexcept {
-    return finder_.is_done() ? request_ : finder_.next();
+  proto::Request next() const {
+    auto out = finder_.is_done() ? request_ : finder_.next();
+    out.set_by(request_.by());
+    out.set_role(request_.role());
+    return out;
   }
 
   /// Handles the reply to that.

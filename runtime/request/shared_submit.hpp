@@ -25,7 +25,8 @@ inline std::optional<std::string> sharing_key(const proto::Request& x) {
   if (x.submit().specs_size() != 1 || !x.group().empty()
       || !spec.ParseFromString(x.submit().specs(0)) || uses_files(spec))
     return std::nullopt;
-  return std::string{effective_product(spec)} + '\0' + x.by();
+  return std::string{effective_product(spec)} + '\0' + x.by() + '\0'
+         + std::to_string(x.role()) + x.task_token();
 }
 
 /// Moves the answer for one task out of the answer to a shared submit.

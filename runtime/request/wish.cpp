@@ -153,6 +153,8 @@ std::string wish(const proto::Request& x) {
     case proto::Request::kLimits:
       return "give product " + x.limits().product() + ' '
              + describe(x.limits().change());
+    case proto::Request::kPerson:
+      return "change the products or the account of " + x.person().name();
     case proto::Request::kInvited:
       return of_invitation(x.invited().holder());
     case proto::Request::kSignIn:

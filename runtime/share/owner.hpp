@@ -24,6 +24,13 @@ inline std::string owner_named_by(std::string_view by) {
   return is_proven ? cut(by.substr(by.find(' ') + 1)) : "";
 }
 
+/// Returns a value of `Request.by` that names *owner*.
+inline std::string author_for(const std::string& owner) {
+  return owner.empty()          ? ""
+         : owner.ends_with('?') ? owner.substr(0, owner.size() - 1) + "@cluster"
+                                : "client " + owner;
+}
+
 /// Returns whether *owner* passes a filter: an empty one, or the same name,
 /// proven or not.
 inline bool is_owner_wanted(std::string_view owner, std::string_view filter) {

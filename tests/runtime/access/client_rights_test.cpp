@@ -59,7 +59,8 @@ CAF_TEST(each role may send these requests and no others) {
               "attach",         "attach_service"});
   CAF_CHECK(allowed_to(proto::OPERATOR) == may);
   may.insert({"forget_node", "manager", "backup", "bind", "tokens", "token",
-              "part", "stop_node", "stop", "invite", "trust", "limits"});
+              "part", "stop_node", "stop", "invite", "trust", "limits",
+              "people", "person"});
   CAF_CHECK(allowed_to(proto::ADMIN) == may);
 }
 

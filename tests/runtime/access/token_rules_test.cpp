@@ -38,7 +38,7 @@ CAF_TEST(what no token can be is refused) {
   auto x = good();
   x.mutable_created()->set_name(std::string(65, 'n'));
   CAF_CHECK(is_refused(x));
-  for (auto role : {0, 4, -1, 99}) {
+  for (auto role : {0, 4, -2, 99}) {
     x = good();
     x.mutable_created()->set_role(static_cast<proto::TokenRole>(role));
     CAF_CHECK(is_refused(x));

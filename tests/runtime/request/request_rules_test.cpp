@@ -108,17 +108,17 @@ CAF_TEST(what changes something is known) {
       changing.insert(kinds->field(i)->name());
   }
   std::set<std::string> expected{
-    "submit",        "cancel",         "retry",        "stop",
-    "manager",       "bind",           "release",      "drain",
-    "forget_node",   "token",          "service",      "journal",
-    "lease_tasks",   "client_lease",   "regenerate",   "regenerate_task",
-    "stop_node",     "hold",           "change_flows", "start_flow",
-    "fire",          "emit",           "ended",        "follow",
-    "mirror",        "part",           "retry_latest", "invite",
-    "trust",         "store_files",    "sweep_files",  "attach_files",
-    "found_files",   "invited",        "limits",       "sign_in",
-    "chunks",        "remove_outputs", "change",       "attach",
-    "attach_service"};
+    "submit",         "cancel",         "retry",        "stop",
+    "manager",        "bind",           "release",      "drain",
+    "forget_node",    "token",          "service",      "journal",
+    "lease_tasks",    "client_lease",   "regenerate",   "regenerate_task",
+    "stop_node",      "hold",           "change_flows", "start_flow",
+    "fire",           "emit",           "ended",        "follow",
+    "mirror",         "part",           "retry_latest", "invite",
+    "trust",          "store_files",    "sweep_files",  "attach_files",
+    "found_files",    "invited",        "limits",       "sign_in",
+    "chunks",         "remove_outputs", "change",       "attach",
+    "attach_service", "person"};
   CAF_CHECK_EQUAL(changing, expected);
   CAF_CHECK(!changes_nothing({}));
 }
