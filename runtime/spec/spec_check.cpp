@@ -193,6 +193,19 @@ error unknown_kind(const std::string& name, const kind_table& kinds) {
 
 } // namespace
 
+bool has_run_as(std::string_view encoded) {
+  using google::protobuf::internal::WireFormatLite;
+  google::protobuf::io::CodedInputStream in{
+    reinterpret_cast<const uint8_t*>(encoded.data()),
+    static_cast<int>(encoded.size())};
+  while (auto tag = in.ReadTag())
+    if (WireFormatLite::GetTagFieldNumber(tag)
+          == proto::TaskSpec::kRunAsFieldNumber
+        || !WireFormatLite::SkipField(&in, tag))
+      return true;
+  return false;
+}
+
 std::string peek_name(std::string_view encoded) {
   return peek_text(encoded, proto::TaskSpec::kNameFieldNumber).value_or("");
 }

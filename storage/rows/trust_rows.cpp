@@ -6,6 +6,8 @@
 #include "runtime/access/identity.hpp"
 #include "storage/rows/codec.hpp"
 
+#include <algorithm>
+
 namespace coppice {
 
 using namespace row_codec;
@@ -46,6 +48,31 @@ std::vector<proto::CredentialRow> get_credentials(const table_view& view) {
 
 void put_credential(table_view& view, const proto::CredentialRow& x) {
   put_message(view, table::credential, x.holder().name(), x);
+}
+
+proto::PersonRow get_person(const table_view& view, std::string_view name) {
+  if (name.empty())
+    return {};
+  return get_message<proto::PersonRow>(view, table::person, name)
+    .value_or(proto::PersonRow{});
+}
+
+std::vector<proto::PersonRow> get_people(const table_view& view) {
+  std::vector<proto::PersonRow> out;
+  for_each_row(view, table::person, "", [&](auto key, auto) {
+    out.push_back(get_person(view, key));
+    return true;
+  });
+  return out;
+}
+
+void put_person(table_view& view, const proto::PersonRow& x) {
+  put_message(view, table::person, x.name(), x);
+}
+
+bool has_members(const table_view& view) {
+  return std::ranges::any_of(
+    get_people(view), [](auto& x) { return x.is_member() && !x.is_revoked(); });
 }
 
 } // namespace coppice

@@ -26,4 +26,15 @@ std::vector<proto::CredentialRow> get_credentials(const table_view& view);
 
 void put_credential(table_view& view, const proto::CredentialRow& x);
 
+/// Returns an empty row, without a name, if there is none.
+proto::PersonRow get_person(const table_view& view, std::string_view name);
+
+/// Returns all rows, ordered by name.
+std::vector<proto::PersonRow> get_people(const table_view& view);
+
+void put_person(table_view& view, const proto::PersonRow& x);
+
+/// Returns whether there is a member who is not revoked.
+bool has_members(const table_view& view);
+
 } // namespace coppice

@@ -90,6 +90,12 @@ void apply_retry(context ctx, const proto::RetryCommand& command,
 void apply_task_change(context ctx, const proto::ChangeCommand& command,
                        proto::ChangeOutcome& outcome);
 
+/// Returns whether the format has members, and owners of definitions.
+bool keeps_people(context ctx);
+
+void apply_person(context ctx, const proto::PersonCommand& command,
+                  proto::PersonOutcome& outcome);
+
 void apply_access(context ctx, const proto::AccessCommand& command);
 
 void apply_announced(context ctx, const proto::AnnouncedCommand& command);

@@ -93,6 +93,8 @@ proto::DefinitionRow changed_row(context ctx, definition_kind what,
     = get_definition(ctx.view, what, name).value_or(proto::DefinitionRow{});
   row.set_revision(row.revision() + 1);
   row.set_changed_ms(ctx.date_ms);
+  if (keeps_people(ctx))
+    row.set_owner(ctx.effects.by.value_or(""));
   return row;
 }
 

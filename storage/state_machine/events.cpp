@@ -116,6 +116,10 @@ void apply_note(context ctx, const proto::NoteCommand& command,
   event.set_data(command.data());
   event.set_key(command.key());
   event.set_by(command.by());
+  if (keeps_people(ctx)) {
+    *event.mutable_products() = command.products();
+    event.set_is_by_admin(command.is_by_admin());
+  }
   event.set_at_ms(std::clamp<int64_t>(command.at_ms(), 0, max_time_ms));
   outcome.set_number(write_event(ctx, std::move(event)));
   if (has_key)

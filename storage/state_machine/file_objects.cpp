@@ -63,7 +63,8 @@ public:
       }
     uint64_t repairs = 0;
     for (auto& id : command_.touch())
-      if (auto row = touch(id); !row || must_be_replaced(*row)) {
+      if (auto row = touch(id);
+          !row || must_be_replaced(*row) || is_foreign_tree(id, *row)) {
         out.add_missing(id);
         repairs += is_repair(row) ? row->size() : 0;
       }
@@ -107,6 +108,16 @@ private:
   /// The cluster that this one was restored from may delete its objects.
   bool must_be_replaced(const proto::FileObject& x) const {
     return x.damaged() || (x.bucket() != 0 && !is_own_bucket(x.bucket()));
+  }
+
+  /// A product must send a tree itself before its members may read it.
+  bool is_foreign_tree(const std::string& id,
+                       const proto::FileObject& x) const {
+    auto& product = command_.uploader().product();
+    return is_object_id(id, object_kind::tree) && !product.empty()
+           && product != x.product()
+           && std::ranges::count(x.readers(), product) == 0
+           && keeps_people(ctx_);
   }
 
   std::optional<proto::FileObject> touch(const std::string& id) {
@@ -168,6 +179,10 @@ private:
 
   result<> add(const proto::FileObject& x) {
     auto known = touch(x.id());
+    if (known && is_foreign_tree(x.id(), *known)) {
+      known->add_readers(command_.uploader().product());
+      put_object(ctx_.view, *known);
+    }
     if (known && !must_be_replaced(*known))
       return ok();
     if (auto okay = check_place(x, !is_repair(known)); !okay)
@@ -184,6 +199,11 @@ private:
     row.set_parents(known ? known->parents() : 0);
     row.set_touched_ms(ctx_.now_ms);
     row.set_product(command_.uploader().product());
+    if (known && keeps_people(ctx_)
+        && is_object_id(x.id(), object_kind::tree)) {
+      *row.mutable_readers() = known->readers();
+      row.add_readers(known->product());
+    }
     if (command_.uploader().is_checkpoint() && !known)
       row.set_checkpoint_ms(ctx_.now_ms);
     if (is_chunk_file(x) && x.bucket() == 0) {

@@ -60,6 +60,8 @@ struct service_change {
 
   /// Writes the row as the newest one.
   void write(proto::ServiceRow row) {
+    if (command.has_applied() && keeps_people(ctx))
+      row.set_owner(ctx.effects.by.value_or(""));
     *outcome.mutable_row() = write_service(ctx, head, std::move(row));
   }
 };

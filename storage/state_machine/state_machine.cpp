@@ -90,6 +90,8 @@ void apply_command(context ctx, const proto::Command& command,
     case proto::Command::kAccess:
       out.mutable_access();
       return apply_access(ctx, command.access());
+    case proto::Command::kPerson:
+      return apply_person(ctx, command.person(), *out.mutable_person());
     case proto::Command::kAnnounced:
       out.mutable_announced();
       return apply_announced(ctx, command.announced());

@@ -43,6 +43,10 @@ result<> revoke_name(context ctx, const std::string& name) {
     for (auto& token : get_tokens(ctx.view))
       if (token.holder() == name)
         erase_token(ctx.view, token.name());
+  if (auto person = get_person(ctx.view, name); !person.name().empty()) {
+    person.set_is_revoked(true);
+    put_person(ctx.view, person);
+  }
   known.mutable_holder()->set_name(name);
   put_credential(ctx.view, known);
   return ok();

@@ -92,8 +92,12 @@ inline constexpr uint32_t changes_format = 23;
 /// the ends of tasks, and the count of skipped firings.
 inline constexpr uint32_t index_format = 24;
 
+/// Adds members, Unix accounts, the owners of definitions and services, and
+/// private variables.
+inline constexpr uint32_t members_format = 25;
+
 /// Newest format that this version knows. An entry of the log raises the tables
 /// of a group to it once all managers know it.
-inline constexpr uint32_t tables_format = index_format;
+inline constexpr uint32_t tables_format = members_format;
 
 } // namespace coppice

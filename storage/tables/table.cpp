@@ -115,6 +115,8 @@ const char* to_string(table x) noexcept {
       return "change";
     case table::task_index:
       return "task_index";
+    case table::person:
+      return "person";
   }
   return "unknown";
 }

@@ -67,11 +67,12 @@ enum class table : uint8_t {
   file_usage,
   change,
   task_index,
+  person,
 };
 
 /// Number of tables.
 /// @relates table
-inline constexpr size_t table_count = 54;
+inline constexpr size_t table_count = 55;
 
 /// @relates table
 inline constexpr size_t to_index(table x) noexcept {
