@@ -158,6 +158,9 @@ void lobby::accept_local(int listener) {
     return;
   session plain{fd.get()};
   auto user = local_user(fd.get(), options_.task_user);
+  // Commands of members have no role, and show the tokens of their attempts.
+  if (!user && options_.task_user && listener == options_.local.front().get())
+    user = proto::Identity{};
   if (send_now(plain, greeting_for(user ? result<>{ok()} : user.error()))
       && user)
     options_.on_client({std::move(fd), std::move(plain)}, user.value());

@@ -22,6 +22,7 @@ struct lobby_options {
   keyring_ptr keys;
   /// Sockets that listen and do not block.
   unique_fd port;
+  /// The first is the one whose name tasks get.
   std::vector<unique_fd> local;
   /// `worker.user`.
   std::optional<uid_t> task_user;

@@ -9,6 +9,7 @@
 #include "proto/client.pb.h"
 #include "runtime/access/client_rights.hpp"
 #include "runtime/link/paced_frames.hpp"
+#include "runtime/text/task_token.hpp"
 
 #include <caf/io/broker.hpp>
 #include <caf/io/middleman.hpp>
@@ -49,11 +50,45 @@ struct client_port_state {
   }
 
   void on_request(uint64_t number, proto::Request& x) {
-    if (auto admitted = admit_request(client, x); !admitted)
-      return answer(number, refusal(admitted.error()));
     if (open == most_open_requests)
       return answer(number,
                     refusal(ec::overloaded, "too many requests are open"));
+    if (client.role() != proto::TOKEN_ROLE_UNKNOWN || x.task_token().empty())
+      return admit(number, client, x);
+    // These would outlast the attempt.
+    if (x.has_sign_in() || x.has_renew())
+      return answer(number, refusal(ec::forbidden, "a task cannot sign in"));
+    auto token = std::exchange(*x.mutable_task_token(), {});
+    if (token == task_token && self->clock().now() < task_token_ends)
+      return admit(number, task_owner, x);
+    check_task_token(number, std::move(token), std::move(x));
+  }
+
+  /// For a command under its owner's uid, which has no rights by itself.
+  void check_task_token(uint64_t number, std::string token, proto::Request x) {
+    proto::Request check;
+    check.mutable_check_token()->set_token(token);
+    ++open;
+    self->request(contacts.cluster, caf::infinite, std::move(check))
+      .then(
+        [this, number, token, x](proto::Reply& reply) mutable {
+          --open;
+          if (reply.has_error())
+            return answer(number, std::move(reply));
+          task_token = token;
+          task_token_ends = self->clock().now() + task_token_trust;
+          task_owner.set_kind(proto::Identity::CLIENT);
+          task_owner.set_name(reply.check_token().owner());
+          task_owner.set_role(reply.check_token().role());
+          task_owner.set_fleet(client.fleet());
+          admit(number, task_owner, x);
+        },
+        [this](const caf::error&) { self->quit(); });
+  }
+
+  void admit(uint64_t number, const proto::Identity& who, proto::Request& x) {
+    if (auto admitted = admit_request(who, x); !admitted)
+      return answer(number, refusal(admitted.error()));
     ++open;
     forward(number, x.has_stop() ? contacts.directory : contacts.cluster, x);
   }
@@ -102,6 +137,11 @@ struct client_port_state {
   caf::io::broker* self;
   caf::io::connection_handle connection;
   proto::Identity client;
+  /// The last token that was valid, whom it stands for, and for how long.
+  std::string task_token;
+  proto::Identity task_owner;
+  caf::actor_clock::time_point task_token_ends;
+
   client_port_contacts contacts;
   paced_frames<proto::NodeFrame, proto::ClientFrame> frames{false};
   size_t open = 0;

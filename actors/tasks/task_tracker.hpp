@@ -209,6 +209,9 @@ struct task_tracker_state {
 
   caf::result<proto::Reply> read_series(const proto::SeriesRequest& x);
 
+  /// Has the worker of a running attempt confirm its token.
+  caf::result<proto::Reply> check_token(const std::string& token);
+
   /// Passes a request on to the worker. The first of a session is recorded.
   caf::result<proto::Reply> attach(proto::Request& x);
 

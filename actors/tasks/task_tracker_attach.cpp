@@ -9,6 +9,7 @@
 #include "runtime/os/log.hpp"
 #include "runtime/share/owner.hpp"
 #include "runtime/task/attach_rules.hpp"
+#include "runtime/text/task_token.hpp"
 #include "storage/query/task_query.hpp"
 #include "storage/rows/spec_reader.hpp"
 #include "storage/tables/formats.hpp"
@@ -24,6 +25,7 @@ struct command_question {
   task_id id;
   std::string node;
   proto::LogRequest request;
+  std::string owner{};
 };
 
 /// @param attempt 0: the running one, whose spec is then added.
@@ -50,10 +52,14 @@ result<command_question> locate_command(const table_view& view,
   out.request.set_limit(1); // An older node reads the output instead.
   if (attempt != 0)
     return out;
+  if (auto task = read_task(view, id.value(), false))
+    out.owner = task.value().owner();
   auto spec = spec_reader{}.read(view, id.value());
   if (!spec || !spec->has_exec())
     return error{ec::invalid_argument, "task " + name + " is not a command"};
   *out.request.mutable_exec()->mutable_env() = spec->exec().env();
+  *out.request.mutable_exec()->mutable_private_env()
+    = spec->exec().private_env();
   *out.request.mutable_exec()->mutable_secrets() = spec->exec().secrets();
   if (spec->exec().has_runs_in())
     *out.request.mutable_exec()->mutable_runs_in() = spec->exec().runs_in();
@@ -84,10 +90,31 @@ task_tracker_state::read_series(const proto::SeriesRequest& x) {
   auto found = locate_command(*store, x.id(), 0);
   if (!found)
     return refusal(found.error());
-  auto& [id, node, request] = found.value();
+  auto& [id, node, request, owner] = found.value();
   request.clear_exec();
   request.set_wants_series(true);
   return ask_node(node, request, "command", refuse_older_node(node));
+}
+
+caf::result<proto::Reply>
+task_tracker_state::check_token(const std::string& token) {
+  auto found = locate_command(*store, task_in_token(token), 0);
+  if (!found)
+    return refusal(ec::forbidden, "the attempt of this token has ended");
+  auto& question = found.value();
+  question.request.clear_exec();
+  question.request.set_token(token);
+  const attempt_key key{question.id, question.request.attempt()};
+  return ask_node(question.node, question.request, "command",
+                  [this, key, owner = question.owner](proto::Reply x) {
+                    if (!x.has_check_token())
+                      return x.has_error()
+                               ? x
+                               : refusal(ec::forbidden, "the token is unknown");
+                    x.mutable_check_token()->set_owner(owner);
+                    book.used_token(key);
+                    return x;
+                  });
 }
 
 caf::result<proto::Reply> task_tracker_state::attach(proto::Request& x) {

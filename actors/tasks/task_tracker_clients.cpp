@@ -119,6 +119,8 @@ caf::result<proto::Reply> task_tracker_state::on_request(proto::Request& x) {
       return read_log(*x.mutable_log());
     case proto::Request::kAttach:
       return attach(x);
+    case proto::Request::kCheckToken:
+      return check_token(x.check_token().token());
     case proto::Request::kSeries:
       return read_series(x.series());
     case proto::Request::kFolder:
@@ -189,6 +191,7 @@ proto::Reply task_tracker_state::count(const proto::CountsRequest& x) const {
     auto& out = *reply.mutable_counts() = count_work(view, wall_clock_ms());
     warn_of_held_alerts(view, {state_now(), wall_clock_ms()}, out);
     warn_of_unsaved(book, out);
+    count_parent_slots(book, out);
     note_idle_tasks(book, wall_clock_ms(), out);
     warn_of_futile_restarts(view, state_now(), out);
     if (x.by_product())

@@ -43,6 +43,7 @@ caf::result<proto::Reply> task_tracker_state::read_log(proto::LogRequest& x) {
   // These take more rights.
   x.clear_folder();
   x.clear_attach();
+  x.clear_token();
   return ask_node(node, x, "output", [this, task = id.value(), x](auto reply) {
     return reply.has_error() || reply.log().missing()
              ? kept_output_or(task, x, std::move(reply))

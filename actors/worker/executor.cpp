@@ -82,7 +82,8 @@ executor_state::on_log_request(const proto::LogRequest& x) {
     reply.mutable_error()->set_message(task.error().message);
     return reply;
   }
-  if ((x.has_attach() || x.wants_series()) && options.inspector) {
+  if ((x.has_attach() || x.wants_series() || !x.token().empty())
+      && options.inspector) {
     auto* control = control_of({task.value(), x.attempt()});
     return self->delegate(
       options.inspector,

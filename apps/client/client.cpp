@@ -300,6 +300,7 @@ result<> client::connect() {
 client::call_ptr client::begin(proto::Request request) {
   auto x = std::make_shared<call>();
   request.set_by(impl_->options.by);
+  request.set_task_token(impl_->options.task_token);
   x->request = std::make_shared<const proto::Request>(std::move(request));
   if (impl_->connected)
     impl_->send(*x);

@@ -52,6 +52,9 @@ struct client_options {
 
   /// What commands put into tasks that name no product.
   std::string product{};
+
+  /// See `Request.task_token`.
+  std::string task_token{};
 };
 
 /// Sends requests to a manager, and turns to another one if that finds no

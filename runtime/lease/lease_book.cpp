@@ -174,6 +174,11 @@ void lease_book::transfers(const attempt_key& key, const std::string& what,
     x.grace = std::max(x.grace, x.changed + bounded(limits_.stop_grace));
 }
 
+void lease_book::used_token(const attempt_key& key) {
+  if (auto i = entries_.find(key); i != entries_.end())
+    i->second.facts.has_used_token = true;
+}
+
 void lease_book::details(const attempt_key& key,
                          const proto::AttemptReport& x) {
   auto i = entries_.find(key);

@@ -92,6 +92,8 @@ public:
     int64_t written_ms = 0;
     uint64_t peak_bytes = 0;
     std::optional<proto::LiveUsage> usage;
+    /// It has sent a request as the owner of its task.
+    bool has_used_token = false;
 
     /// The report from which the pace of its progress is measured.
     double first_percent = 0;
@@ -163,6 +165,9 @@ public:
   /// Records the parts of a report that matter if the attempt is lost. Unknown
   /// keys are ignored.
   void details(const attempt_key& key, const proto::AttemptReport& x);
+
+  /// Sets `held::has_used_token`. Unknown keys are ignored.
+  void used_token(const attempt_key& key);
 
   /// Records that the worker is asked to stop *key*, e.g. because of a cancel.
   /// If it is not erased within the grace, a final expiry with *reason* is

@@ -93,4 +93,14 @@ void warn_of_unsaved(const lease_book& book, proto::CountsReply& out) {
   x.set_about("/v1/tasks/" + id);
 }
 
+void count_parent_slots(const lease_book& book, proto::CountsReply& out) {
+  // A loop that polls uses a little.
+  auto is_waiting = [](auto& x) {
+    return x.has_used_token && x.usage && x.usage->cpus() < 0.2;
+  };
+  for (auto& key : book.select(is_waiting))
+    (*out.mutable_parent_slots())[key.task.product]
+      += book.find(key)->usage->booked_cpus();
+}
+
 } // namespace coppice

@@ -22,4 +22,7 @@ void note_idle_tasks(const lease_book& book, int64_t now_ms,
 /// Adds a warning if running tasks could not save their last checkpoints.
 void warn_of_unsaved(const lease_book& book, proto::CountsReply& out);
 
+/// Sets `CountsReply.parent_slots`.
+void count_parent_slots(const lease_book& book, proto::CountsReply& out);
+
 } // namespace coppice

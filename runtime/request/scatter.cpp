@@ -6,6 +6,7 @@
 #include "runtime/error.hpp"
 #include "runtime/lease/lease_rules.hpp"
 #include "runtime/spec/submission.hpp"
+#include "runtime/text/task_token.hpp"
 
 #include <algorithm>
 #include <map>
@@ -158,6 +159,8 @@ std::vector<std::string> ids_of(const proto::Request& x) {
       return {x.log().id()};
     case proto::Request::kAttach:
       return {x.attach().id()};
+    case proto::Request::kCheckToken:
+      return {task_in_token(x.check_token().token())};
     case proto::Request::kSeries:
       return {x.series().id()};
     case proto::Request::kFolder:
