@@ -68,6 +68,8 @@ struct format_row {
 
 // clang-format off
 constexpr format_row format_rows[] = {
+  {.need = {members_format, "--private-env"},
+   .in_task = [](auto& x) { return !x.exec().private_env().empty(); }},
   {.need = {index_format, "--notify, and triggers on the ends of tasks"},
    .in_task = [](auto& x) { return x.notify(); },
    .in_change = [](auto& x) { return any_schedule(x, awaits_tasks); }},

@@ -7,6 +7,7 @@
 #include "actors/tasks/scheduling_client.hpp"
 #include "runtime/lease/lease_rules.hpp"
 #include "runtime/os/log.hpp"
+#include "runtime/spec/private_env.hpp"
 #include "runtime/task/attempt_ref.hpp"
 #include "runtime/text/duration.hpp"
 #include "storage/query/task_query.hpp"
@@ -43,7 +44,7 @@ read_lease(const table_view& view, const attempt_key& key, spec_reader& specs) {
   x.set_id(to_lease_id(key));
   x.set_task(to_string(key.task));
   x.set_attempt(key.attempt);
-  *x.mutable_spec() = std::move(*spec);
+  *x.mutable_spec() = hide_private_env(std::move(*spec));
   specs.describe_piece(view, key.task, x);
   auto head = get_checkpoint(view, key.task);
   if (!head)

@@ -4,6 +4,7 @@
 #include "runtime/health/node_card.hpp"
 
 #include "runtime/spec/environment.hpp"
+#include "runtime/spec/label_rules.hpp"
 #include "runtime/text/message_text.hpp"
 
 namespace coppice {
@@ -30,7 +31,7 @@ void describe(const node_entry& x, std::optional<int64_t> shift_ms,
   for (auto& label : card.labels())
     if (label.starts_with(tool_label_prefix))
       out.add_tools(label.substr(tool_label_prefix.size()));
-    else
+    else if (label != runs_members_label)
       out.add_labels(label);
   out.set_host(card.host());
   out.set_pid(card.pid());

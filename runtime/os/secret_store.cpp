@@ -5,6 +5,7 @@
 
 #include "runtime/os/files.hpp"
 #include "runtime/spec/secret_names.hpp"
+#include "runtime/text/name_rule.hpp"
 
 #include <unistd.h>
 
@@ -107,7 +108,7 @@ result<std::string> secret_store::read(const std::string& name) {
     return error{ec::invalid_argument,
                  "the secret " + file.string() + ' ' + why};
   };
-  if (!is_secret_name(name))
+  if (!is_secret_name(file.filename().string()))
     return refuse("needs the name of a variable: letters, digits and _");
   std::error_code err;
   auto size = std::filesystem::file_size(file, err);
@@ -141,6 +142,7 @@ void secret_store::mask(std::string& text) const {
   guard.unlock();
   for (auto [at, size] : found)
     text.replace(at, size, size, '*');
+  mask_task_tokens(text);
 }
 
 void secret_store::mask(google::protobuf::Message& x) const {
@@ -184,12 +186,18 @@ void secret_store::mask(std::string& part, int fd, uint64_t offset) const {
 result<std::set<std::string>> secret_store::list() const {
   std::set<std::string> out;
   std::error_code err;
-  for (std::filesystem::directory_iterator i{dir_, err}, end; !err && i != end;
-       i.increment(err)) {
+  if (!has_folder())
+    return out;
+  for (std::filesystem::recursive_directory_iterator i{dir_, err}, end;
+       !err && i != end; i.increment(err)) {
     auto name = i->path().filename().string();
-    if (std::error_code ignored; !name.starts_with('.') && !name.ends_with('~')
-                                 && !i->is_directory(ignored))
-      out.insert(std::move(name));
+    auto is_hidden = name.starts_with('.') || name.ends_with('~');
+    // A folder below is that of a product.
+    if (is_hidden || i.depth() > 0 || !is_name(name, 64)
+        || ::access(i->path().c_str(), R_OK | X_OK) != 0)
+      i.disable_recursion_pending();
+    if (std::error_code ignored; !is_hidden && !i->is_directory(ignored))
+      out.insert(i->path().lexically_relative(dir_));
   }
   if (err)
     return error{ec::invalid_argument, dir_.string() + ": " + err.message()};

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "runtime/error.hpp"
+#include "runtime/text/task_token.hpp"
 
 #include <google/protobuf/message.h>
 
@@ -23,13 +24,19 @@ namespace coppice {
 class secret_store {
 public:
   /// Reads all secrets, and writes nothing.
+  /// @param dir Empty: it masks only the tokens of attempts.
   /// @param memory File for the texts that commands have got: they and their
   ///               output outlast both the node's process and a change of a
   ///               secret.
   static result<std::shared_ptr<secret_store>>
   open(std::filesystem::path dir, std::filesystem::path memory);
 
-  /// Returns the names of the secrets that were usable at the start.
+  bool has_folder() const noexcept {
+    return !dir_.empty();
+  }
+
+  /// Returns the names of the secrets that were usable at the start. Those of a
+  /// product are PRODUCT/NAME.
   const std::set<std::string>& names() const noexcept {
     return names_;
   }
@@ -70,10 +77,10 @@ private:
   /// What *memory_* has, the oldest first.
   std::vector<std::string> handed_out_;
   std::set<std::string> masked_;
-  size_t longest_ = 0;
+  size_t longest_ = max_task_token_bytes;
 };
 
-/// Null on a node without secrets.
+/// Null on a node that is not a worker.
 using secret_store_ptr = std::shared_ptr<secret_store>;
 
 } // namespace coppice

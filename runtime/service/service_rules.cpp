@@ -5,6 +5,7 @@
 
 #include "runtime/service/gauge_text.hpp"
 #include "runtime/service/service_settings.hpp"
+#include "runtime/spec/capabilities.hpp"
 #include "runtime/spec/environment.hpp"
 #include "runtime/spec/label_rules.hpp"
 #include "runtime/spec/secret_names.hpp"
@@ -294,8 +295,9 @@ std::vector<label_rule> label_rules_of(const proto::ServiceSpec& spec) {
   for (auto& text : spec.labels())
     if (auto rule = parse_label_rule(text))
       rules.push_back(std::move(rule.value()));
-  for (auto& name : spec.secrets())
-    if (auto rule = parse_class_rule(std::string{secret_label_prefix} + name))
+  for (auto& text :
+       labels_for(spec.run_as(), spec.run_as().product(), spec.secrets()))
+    if (auto rule = parse_class_rule(text))
       rules.push_back(std::move(rule.value()));
   if (spec.has_runs_in())
     for (auto& text : labels_for(spec.runs_in()))

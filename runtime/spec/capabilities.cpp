@@ -26,8 +26,20 @@ std::vector<std::string> capabilities_needed_by(const proto::TaskSpec& x) {
     out.emplace_back(preempts_label);
   if (x.exec().has_runs_in())
     std::ranges::move(labels_for(x.exec().runs_in()), std::back_inserter(out));
-  for (auto& name : x.exec().secrets())
-    out.push_back(std::string{secret_label_prefix} + name);
+  std::ranges::move(labels_for(x.run_as(), x.product(), x.exec().secrets()),
+                    std::back_inserter(out));
+  return out;
+}
+
+std::vector<std::string> labels_for(const proto::RunAs& who,
+                                    const std::string& product,
+                                    const secret_list& secrets) {
+  std::vector<std::string> out;
+  if (who.member() != 0)
+    out.emplace_back(runs_members_label);
+  auto folder = who.member() != 0 ? product + '/' : "";
+  for (auto& name : secrets)
+    out.push_back(std::string{secret_label_prefix} + folder + name);
   return out;
 }
 
@@ -35,6 +47,9 @@ std::optional<std::string> describe_missing_capability(std::string_view label) {
   for (auto& capability : worker_capabilities())
     if (label == capability.label)
       return std::string{capability.if_missing};
+  if (label == runs_members_label)
+    return "no connected worker can run a member's work; that needs a node of "
+           "version 0.10 or later that runs as root, with worker.user";
   if (label.find(',') != std::string_view::npos)
     return std::nullopt;
   if (label.starts_with(tool_label_prefix))

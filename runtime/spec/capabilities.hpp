@@ -4,6 +4,7 @@
 #pragma once
 
 #include "proto/task.pb.h"
+#include "runtime/spec/secret_names.hpp"
 
 #include <optional>
 #include <string>
@@ -17,6 +18,12 @@ namespace coppice {
 
 /// Returns the labels that a worker must have to run *x*.
 std::vector<std::string> capabilities_needed_by(const proto::TaskSpec& x);
+
+/// Returns those for a task's or service's owner and secrets. A member gets
+/// only the secrets of *product*.
+std::vector<std::string> labels_for(const proto::RunAs& who,
+                                    const std::string& product,
+                                    const secret_list& secrets);
 
 /// Returns why a task waits if no worker has *label*, and what to do; `nullopt`
 /// unless it is a single label of a capability, a tool or a secret.

@@ -58,6 +58,12 @@ inline constexpr std::string_view shares_inputs_label = "@shares=inputs";
 /// The same for `--continue-on`.
 inline constexpr std::string_view continues_label = "@continues=commands";
 
+/// The same for `--private-env`.
+inline constexpr std::string_view private_env_label = "@hides=variables";
+
+/// Label of the workers that can give each member a separate uid.
+inline constexpr std::string_view runs_members_label = "@separates=members";
+
 /// Begins the label by which the dispatcher finds a node; its name follows.
 inline constexpr std::string_view node_label_prefix = "@node=";
 

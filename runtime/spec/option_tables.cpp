@@ -6,6 +6,7 @@
 #include "runtime/spec/label_rules.hpp"
 #include "runtime/spec/payload_check.hpp"
 #include "runtime/spec/pool_rule.hpp"
+#include "runtime/spec/private_env.hpp"
 #include "runtime/spec/stop_signal.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/spec/task_resources.hpp"
@@ -127,6 +128,7 @@ constexpr option_field option_field_rows[] = {
   {"preemptible",   "exec.preemptible",             same_result},
   // The environment of a command.
   {"env",           "exec.env",                     other_result},
+  {"",              "exec.private_env",             other_result, {}, check_private_env},
   {"secret",        "exec.secrets",                 other_result},
   {"folder",        "exec.folder",                  other_result},
   {"stdin",         "exec.stdin",                   other_result},
@@ -138,6 +140,9 @@ constexpr option_field option_field_rows[] = {
 };
 
 constexpr worker_capability capability_rows[] = {
+  {private_env_label,
+   [](auto& x) { return !x.exec().private_env().empty(); },
+   "no connected worker knows --private-env; upgrade one"},
   {continues_label,
    [](auto& x) { return !x.exec().continue_on().empty(); },
    "no connected worker knows --continue-on; upgrade one"},

@@ -6,6 +6,7 @@
 #include "runtime/flow/flow_start.hpp"
 #include "runtime/request/request_rules.hpp"
 #include "runtime/share/owner.hpp"
+#include "runtime/spec/private_env.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/text/spelling.hpp"
 #include "runtime/trigger/firing.hpp"
@@ -223,7 +224,7 @@ void list_jobs(const table_view& view, const task_id& run,
     if (known)
       run_jobs::reopen(row, *known, task);
     if (auto spec = known ? spec_reader{}.read(view, id) : std::nullopt)
-      *task.mutable_spec() = std::move(*spec);
+      *task.mutable_spec() = hide_private_env(std::move(*spec));
     if (page.is_full_with(id, std::move(task)) && place + 1 < ids.count)
       return out.set_next(to_string(id));
   }

@@ -4,6 +4,7 @@
 #include "storage/query/task_query.hpp"
 
 #include "runtime/lease/cause.hpp"
+#include "runtime/spec/private_env.hpp"
 #include "runtime/spec/spec_change.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/task/task_state.hpp"
@@ -299,7 +300,7 @@ result<proto::Task> read_task(const table_view& view, const task_id& id,
   }
   if (auto spec = specs.read(view, id)) {
     out.set_name(spec->name());
-    *out.mutable_spec() = std::move(*spec);
+    *out.mutable_spec() = hide_private_env(std::move(*spec));
   }
   *out.mutable_actions() = actions_on(view, id, *row);
   add_changes(view, id, *row, out);

@@ -219,6 +219,21 @@ result<> add_option(const arguments& args, const task_option& option,
   return set_option(args, option, *out.mutable_values());
 }
 
+result<> set_private_env(const arguments& args, proto::TaskSpec& out) {
+  for (auto& text : args.texts("private-env")) {
+    auto name = text.substr(0, text.find('='));
+    auto* value = name.size() < text.size() ? text.c_str() + name.size() + 1
+                                            : std::getenv(name.c_str());
+    // No message may quote the value.
+    if (!value)
+      return usage_error("--private-env: you have no variable " + quote(name));
+    if (!is_valid_utf8(name) || !is_valid_utf8(value))
+      return usage_error("--private-env: " + quote(name) + " is not UTF-8");
+    (*out.mutable_exec()->mutable_private_env())[name] = value;
+  }
+  return ok();
+}
+
 } // namespace
 
 void declare_task_options(boost::program_options::options_description& x) {
@@ -247,6 +262,10 @@ void declare_run_options(boost::program_options::options_description& x) {
       "product of the task (default: that of your invitation, or default)");
   add("key", text_value("KEY"),
       "idempotency key: within a product, the same key names the same task");
+  add(
+    "private-env", texts_value("KEY[=VALUE]"),
+    "set a variable whose value the cluster shows to nobody; without a value, "
+    "it has yours");
   add("notify", "make its end an event, task-ended:PRODUCT or "
                 "task-failed:PRODUCT, that a trigger can wait for");
   declare_split_options(x);
@@ -291,7 +310,8 @@ result<proto::SpecChange> spec_change(const arguments& args) {
 result<proto::TaskSpec> exec_spec(const arguments& args) {
   proto::TaskSpec spec;
   spec.set_notify(args.has("notify"));
-  for (auto* set : {set_command, set_names, set_start, set_split, set_options})
+  for (auto* set : {set_command, set_names, set_start, set_split, set_options,
+                    set_private_env})
     if (auto okay = set(args, spec); !okay)
       return okay.error();
   return spec;
