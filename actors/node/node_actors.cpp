@@ -144,9 +144,9 @@ public:
     if (own_worker_)
       self_->send_exit(own_worker_, caf::exit_reason::user_shutdown);
     tree_.stop({"regeneration_agent", "service_host", "worker", "own_worker",
-                "attach_host", "own_directory", "own_manager", "trust_keeper",
-                "cluster_link", "state_monitor", "service_logs", "worker_link",
-                "directory", "manager", "peer_links"});
+                "attach_host", "gateway_finder", "own_directory", "own_manager",
+                "trust_keeper", "cluster_link", "state_monitor", "service_logs",
+                "worker_link", "directory", "manager", "peer_links"});
   }
 
   int failure() const override {
@@ -302,6 +302,19 @@ private:
     tree_.hang("cluster_link", cluster_);
   }
 
+  std::shared_ptr<guarded<gateway_contact>> find_gateways() {
+    auto out = std::make_shared<guarded<gateway_contact>>();
+    gateway_finder_options options{
+      out, card_of(config_, config_.node.listen, start_.security).host(),
+      config_.shared_folder() / "bin/ca.pem", nullptr};
+    if (auto keys = start_.security.keys)
+      options.authorities = [keys] { return keys->get()->own.authorities(); };
+    auto finder = sys_.spawn(gateway_finder, std::move(options));
+    tree_.hang("gateway_finder", finder);
+    self_->send(monitor_, caf::actor_cast<node_listener>(finder));
+    return out;
+  }
+
   bool start_commands() {
     if (!config_.node.roles.worker || start_.launcher_fd < 0)
       return true;
@@ -318,6 +331,7 @@ private:
     options.commands.reporter
       = offer_reporter(config_.shared_folder() / "bin", start_.reporter);
     options.commands.program = start_.program;
+    options.commands.gateways = find_gateways();
     auto started
       = commands_.start(sys_, start_.launcher_fd, config_.cluster.name,
                         std::move(options), services_);
@@ -390,7 +404,7 @@ private:
   /// @param name Keeps task ids apart from those of other clusters.
   std::vector<task_kind> kinds(const std::string& name) const {
     auto out = code_.kinds;
-    out.push_back(checksum_kind());
+    out.push_back(checksum_kind(rights()));
     auto is_known = [&](auto& x) {
       return std::any_of(out.begin(), out.end(), [&](auto& y) {
         return y.info.name() == x.info.name();

@@ -21,6 +21,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdlib>
+#include <set>
 #include <string>
 #include <thread>
 #include <vector>
@@ -39,12 +40,17 @@ std::vector<std::string> label_list(const node_config& x) {
   return result;
 }
 
-std::vector<std::string> secret_labels(const command_rights& x) {
-  std::vector<std::string> result;
+/// Returns the labels for a worker's secrets, and for the users that it has.
+std::vector<std::string> rights_labels(const command_rights& x) {
+  std::set<std::string> all;
+  // A task that is no member's asks for the name alone.
   if (x.secrets)
     for (auto& name : x.secrets->names())
-      result.push_back(std::string{secret_label_prefix} + name);
-  return result;
+      for (auto& text : {name, name.substr(name.find('/') + 1)})
+        all.insert(std::string{secret_label_prefix} + text);
+  if (x.user)
+    all.emplace(runs_members_label);
+  return {all.begin(), all.end()};
 }
 
 state_replicator_options replication(const node_config& x, uint64_t member,
@@ -282,7 +288,8 @@ proto::NodeResources resources_of(const slot_pool& pool, uint64_t used_bytes) {
 void set_rights(const node_config& x, const command_rights& rights, bool is_own,
                 executor_options& out) {
   out.secrets = rights.secrets;
-  for (auto& label : secret_labels(rights))
+  out.user = rights.user;
+  for (auto& label : rights_labels(rights))
     out.labels.push_back(label);
   if (rights.user)
     out.work_dir = x.work_folder() / (is_own ? "own-" : "");
@@ -309,7 +316,7 @@ proto::NodeCard card_of(const node_config& x, host_port listening,
   if (x.node.roles.worker) {
     for (auto& label : label_list(x))
       card.add_labels(label);
-    for (auto& label : secret_labels(security.commands))
+    for (auto& label : rights_labels(security.commands))
       card.add_labels(label);
     for (auto& label : tool_labels())
       card.add_labels(label);
@@ -324,6 +331,7 @@ proto::NodeCard card_of(const node_config& x, host_port listening,
     auto name = !x.tls.hosts.empty()     ? x.tls.hosts.front()
                 : is_loopback(listening) ? std::string{host}
                                          : listening.host;
+    card.set_takes_task_tokens(true);
     card.set_api_url(url_of(x.http.listen, name, is_secure));
     // A browser on this machine then needs no CA.
     if (auto& at = x.http.dashboard)

@@ -44,7 +44,7 @@ void executor_state::perform(worker_actions::start_run& x) {
   auto spec = x.spec;
   auto& control = controls[key];
   if (spec->kind() == "sleep") {
-    write_journal(spec->sleep().journal(), "start", key);
+    write_journal(spec->sleep().journal(), "start", key, options.user);
     self->delayed_send(self, to_milliseconds(spec->sleep().duration()),
                        pause_over{key, spec});
     return on_run_event({key, run_started{step.wall_ms}});
@@ -137,7 +137,7 @@ void executor_state::on_pause_over(const pause_over& x) {
   if (!controls.contains(x.key))
     return;
   auto& sleep = x.spec->sleep();
-  write_journal(sleep.journal(), "end", x.key);
+  write_journal(sleep.journal(), "end", x.key, options.user);
   auto end = x.key.attempt <= sleep.fail_attempts()
                ? failed("sleep_failed", "this attempt was meant to fail")
                : succeeded("");

@@ -10,6 +10,7 @@
 #include "actors/worker/task_run.hpp"
 #include "runtime/dispatch/slot_pool.hpp"
 #include "runtime/health/disk_watch.hpp"
+#include "runtime/os/command_rights.hpp"
 #include "runtime/os/output_guard.hpp"
 #include "runtime/os/secret_store.hpp"
 #include "runtime/task/folder_bounds.hpp"
@@ -130,6 +131,9 @@ struct executor_options {
   /// See `attempt_paths`. WORKER appends the name of the shard to the folder.
   std::filesystem::path work_dir;
   secret_store_ptr secrets;
+
+  /// `worker.user`.
+  std::optional<system_user> user;
   /// Interval between checks of all output against `logs`.
   ms prune_interval{60'000};
 

@@ -8,6 +8,7 @@
 #include "proto/tls.pb.h"
 #include "runtime/health/quarantine.hpp"
 #include "runtime/health/regeneration/regeneration_planner.hpp"
+#include "runtime/os/uid_range.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -280,6 +281,10 @@ struct node_config {
     std::filesystem::path secrets;
     /// Account that runs the commands; empty for that of the node.
     std::string user;
+    /// Commands run under the accounts that admins have set for their owners.
+    bool run_as_owner = false;
+    /// Far above those of systemd and of user namespaces.
+    uid_range member_uids{1'900'000'000, 1'900'065'535};
     /// See `leave_limits`.
     ms idle_exit{0};
     ms lifetime{0};

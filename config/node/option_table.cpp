@@ -419,6 +419,20 @@ void add_worker(std::vector<option>& xs) {
      "must run as root. By default, that of the node."},
     "NAME", "", [](auto& x) -> auto& { return x.worker.user; }, parse_name,
     [](const std::string& x) { return x; }));
+  xs.push_back(yes_or_no(
+    {"worker.run_as_owner",
+     "Whether commands run under the Unix account that an admin has set for "
+     "their owner. It needs worker.user, who runs the others."},
+    [](auto& x) -> auto& { return x.worker.run_as_owner; }));
+  xs.push_back(make(
+    {"worker.member_uids",
+     "Uids for the commands of members who run under no account, one for each "
+     "member. No account of the machine may have one of them."},
+    "FIRST-LAST", "", [](auto& x) -> auto& { return x.worker.member_uids; },
+    parse_uid_range,
+    [](const uid_range& x) {
+      return std::to_string(x.first) + '-' + std::to_string(x.last);
+    }));
   xs.push_back(make(
     {"worker.service_listen",
      "Address to which gateways send requests for services on this node. Port "

@@ -368,4 +368,18 @@ std::string show_labels(const std::map<std::string, std::string>& xs) {
   return result;
 }
 
+result<uid_range> parse_uid_range(std::string_view text) {
+  uid_range out;
+  auto* end = text.data() + text.size();
+  auto* at = std::from_chars(text.data(), end, out.first).ptr;
+  if (at != end && *at == '-'
+      && std::from_chars(at + 1, end, out.last).ptr == end && out.first >= 1'000
+      && out.first <= out.last && out.last < 1u << 31)
+    return out;
+  return error{ec::invalid_argument,
+               in_quotes(text)
+                 + " is not a range such as 200000-265535, from 1000 to "
+                   "2147483647"};
+}
+
 } // namespace coppice

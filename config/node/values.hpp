@@ -5,6 +5,7 @@
 
 #include "config/node/node_config.hpp"
 #include "runtime/error.hpp"
+#include "runtime/os/uid_range.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -103,5 +104,8 @@ using device_list = std::optional<std::vector<std::string>>;
 result<device_list> parse_devices(std::string_view text);
 
 std::string show_devices(const device_list& xs);
+
+/// Parses "FIRST-LAST", without the uids of the system.
+result<uid_range> parse_uid_range(std::string_view text);
 
 } // namespace coppice

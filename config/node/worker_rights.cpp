@@ -18,7 +18,7 @@ result<system_user> load_user(const node_config& x) {
     return user;
   if (::geteuid() != 0)
     return refuse("only a node that runs as root can run commands as another "
-                  "user");
+                  "user; with the package, run 'systemctl daemon-reload'");
   if (user.value().ids.uid() == 0)
     return refuse("that user is root, from whom nothing can be kept; leave the "
                   "option out");
@@ -50,12 +50,20 @@ result<command_rights> load_rights(const node_config& x) {
       return at("worker.user", user.error());
     out.user = std::move(user.value());
   }
-  if (!x.worker.secrets.empty()) {
-    auto secrets = secret_store::open(x.worker.secrets, x.data.dir / "masked");
-    if (!secrets)
-      return at("worker.secrets", secrets.error());
-    out.secrets = std::move(secrets.value());
-  }
+  if (x.worker.run_as_owner && !out.user)
+    return at("worker.run_as_owner",
+              {ec::invalid_argument, "needs worker.user, for the tasks of "
+                                     "people who have no account"});
+  auto [first, last] = out.member_uids = x.worker.member_uids;
+  if (out.user && out.user->ids.uid() >= first && out.user->ids.uid() <= last)
+    return at("worker.member_uids",
+              {ec::invalid_argument, "has the uid of worker.user"});
+  out.uses_accounts = x.worker.run_as_owner;
+  out.closed_folders = {x.data.dir, x.tls_folder(), x.worker.secrets};
+  auto secrets = secret_store::open(x.worker.secrets, x.data.dir / "masked");
+  if (!secrets)
+    return at("worker.secrets", secrets.error());
+  out.secrets = std::move(secrets.value());
   return out;
 }
 

@@ -117,6 +117,7 @@ private:
 job_maker::job_maker(proto::TaskSpec run, std::string id, size_t max_payload)
   : run_(std::move(*run.mutable_flow())),
     product_(run.product()),
+    run_as_(run.run_as()),
     priority_(run.priority()),
     id_(std::move(id)),
     key_(run.idempotency_key()),
@@ -231,6 +232,8 @@ result<proto::TaskSpec> job_maker::make_run(const proto::FlowJob& x,
     made.value().set_priority(priority_);
   if (made && x.run_if() == proto::ALWAYS && !flow->has_timeout())
     made.value().mutable_timeouts()->clear_total();
+  if (made && !run_as_.owner().empty())
+    *made.value().mutable_run_as() = run_as_;
   if (made)
     apply_run_options(x.options(), made.value());
   return made;
@@ -240,6 +243,9 @@ result<proto::TaskSpec> job_maker::make_task(const proto::FlowJob& x,
                                              text_filler& with) const {
   auto out = x.task();
   out.set_product(product_);
+  out.clear_run_as();
+  if (!run_as_.owner().empty())
+    *out.mutable_run_as() = run_as_;
   if (out.priority() == 0)
     out.set_priority(priority_);
   out.clear_split();

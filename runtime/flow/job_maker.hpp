@@ -104,6 +104,8 @@ private:
 
   std::string product_;
 
+  proto::RunAs run_as_;
+
   int32_t priority_ = 0;
 
   std::string id_;

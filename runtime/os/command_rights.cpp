@@ -7,12 +7,123 @@
 
 #include <grp.h>
 #include <pwd.h>
+#include <sys/fsuid.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <vector>
 
 namespace coppice {
+
+namespace {
+
+/// Accounts below this are those of the system, and so is nobody.
+constexpr uid_t first_person_uid = 1'000;
+constexpr uid_t nobody_uid = 65'534;
+
+result<system_user> find_account(const command_rights& node,
+                                 const std::string& name) {
+  auto user = find_user(name);
+  if (!user)
+    return user;
+  auto refuse = [&](const std::string& why) {
+    return error{ec::invalid_argument, "the account " + name + ' ' + why};
+  };
+  auto& ids = user.value().ids;
+  if (ids.uid() < first_person_uid || ids.uid() == nobody_uid || ids.gid() == 0
+      || std::ranges::count(ids.groups(), 0u) > 0)
+    return refuse("is one of the system, or is in the group of root");
+  if (ids.uid() == node.user->ids.uid()
+      || (ids.uid() >= node.member_uids.first
+          && ids.uid() <= node.member_uids.last))
+    return refuse("has the uid of worker.user, or one of worker.member_uids");
+  for (auto& dir : node.closed_folders)
+    if (can_enter(user.value(), dir))
+      return refuse("can enter " + dir.string());
+  return user;
+}
+
+result<system_user> make_member_user(const command_rights& node,
+                                     const proto::RunAs& who) {
+  auto [first, last] = node.member_uids;
+  if (who.member() > last - first + 1)
+    return error{ec::invalid_argument,
+                 "worker.member_uids has no uid for member " + who.owner()
+                   + ", who is number " + std::to_string(who.member())};
+  auto uid = first + who.member() - 1;
+  passwd entry{};
+  passwd* found = nullptr;
+  std::vector<char> room(size_t{64} << 10);
+  ::getpwuid_r(uid, &entry, room.data(), room.size(), &found);
+  if (found)
+    return error{ec::invalid_argument,
+                 "the account " + std::string{entry.pw_name}
+                   + " has a uid of worker.member_uids; choose another range"};
+  system_user out{who.owner(), "", {}};
+  out.ids.set_uid(uid);
+  out.ids.set_gid(uid);
+  return out;
+}
+
+/// Uses the system call for the groups, because libc changes all threads.
+void set_file_ids(const proto::CommandUser& x) {
+  const std::vector<gid_t> groups{x.groups().begin(), x.groups().end()};
+  ::syscall(SYS_setgroups, groups.size(), groups.data());
+  ::setfsgid(x.gid());
+  ::setfsuid(x.uid());
+}
+
+} // namespace
+
+result<std::string> command_rights::secret(const std::string& name) const {
+  auto own = product + '/' + name;
+  auto has = [&](auto& x) { return secrets && secrets->names().contains(x); };
+  if (has(own))
+    return secrets->hand_out(own);
+  if (secrets && !is_member && secrets->has_folder())
+    return secrets->hand_out(name);
+  return error{ec::not_found,
+               "this node has no secret " + (is_member ? own : name)};
+}
+
+result<command_rights> rights_for(command_rights node, const proto::RunAs& who,
+                                  std::string product) {
+  node.product = std::move(product);
+  node.is_member = who.member() != 0;
+  auto has_account = node.uses_accounts && !who.account().empty();
+  if (!node.is_member && !has_account)
+    return node;
+  if (!node.user)
+    return error{ec::invalid_argument,
+                 "this node has no worker.user, so it runs no work of members"};
+  auto user = has_account ? find_account(node, who.account())
+                          : make_member_user(node, who);
+  if (!user)
+    return user.error();
+  node.user = std::move(user.value());
+  node.is_apart = true;
+  return node;
+}
+
+acting_as::acting_as(const std::optional<system_user>& user) {
+  // An invalid id changes nothing, and returns the current one.
+  auto uid = static_cast<uid_t>(::setfsuid(static_cast<uid_t>(-1)));
+  if (::geteuid() != 0 || (!user && uid == 0))
+    return;
+  before_.emplace().set_uid(uid);
+  before_->set_gid(static_cast<gid_t>(::setfsgid(static_cast<gid_t>(-1))));
+  std::vector<gid_t> groups(static_cast<size_t>(::getgroups(0, nullptr)));
+  if (::getgroups(static_cast<int>(groups.size()), groups.data()) > 0)
+    before_->mutable_groups()->Add(groups.begin(), groups.end());
+  set_file_ids(user ? user->ids : proto::CommandUser{});
+}
+
+acting_as::~acting_as() {
+  if (before_)
+    set_file_ids(*before_);
+}
 
 result<system_user> find_user(const std::string& name) {
   passwd entry{};
@@ -61,14 +172,12 @@ result<> add_rights(const command_rights& rights, const secret_list& wanted,
   };
   if (auto& user = rights.user) {
     *to.mutable_user() = user->ids;
-    add("HOME", user->home);
+    add("HOME", user->home.empty() ? to.working_folder() : user->home);
     add("USER", user->name);
     add("LOGNAME", user->name);
   }
   for (auto& name : wanted) {
-    if (!rights.secrets)
-      return error{ec::not_found, "this node has no secret " + name};
-    auto text = rights.secrets->hand_out(name);
+    auto text = rights.secret(name);
     if (!text)
       return text.error();
     add(name, text.value());

@@ -4,13 +4,16 @@
 #pragma once
 
 #include "proto/launcher.pb.h"
+#include "proto/task.pb.h"
 #include "runtime/error.hpp"
 #include "runtime/os/secret_store.hpp"
+#include "runtime/os/uid_range.hpp"
 #include "runtime/spec/secret_names.hpp"
 
 #include <filesystem>
 #include <optional>
 #include <string>
+#include <vector>
 
 // As whom the commands of a node run, and which secrets they can get.
 
@@ -33,7 +36,54 @@ bool can_enter(const system_user& user, const std::filesystem::path& dir);
 struct command_rights {
   /// Absent: the user of the node.
   std::optional<system_user> user{};
+
   secret_store_ptr secrets{};
+
+  // -- for `rights_for` -------------------------------------------------------
+
+  /// `worker.run_as_owner` and `worker.member_uids`.
+  bool uses_accounts = false;
+  uid_range member_uids{};
+
+  /// Folders that no command may be able to enter.
+  std::vector<std::filesystem::path> closed_folders{};
+
+  // -- from `rights_for` ------------------------------------------------------
+
+  /// Its secrets come before those of all products.
+  std::string product{};
+
+  /// Gets only the secrets of *product*.
+  bool is_member = false;
+
+  /// Only the commands of one person have *user*.
+  bool is_apart = false;
+
+  /// Returns the text of a secret.
+  result<std::string> secret(const std::string& name) const;
+};
+
+/// Returns the rights of one task or service. May block on a directory service.
+/// @param node Those of the node.
+/// @returns An error if the owner's uid is missing, or is not safe to use.
+result<command_rights> rights_for(command_rights node, const proto::RunAs& who,
+                                  std::string product);
+
+/// While it exists, this thread uses files as *user*. Does nothing unless the
+/// process runs as root. May be nested.
+class acting_as {
+public:
+  /// @param user Absent: root.
+  explicit acting_as(const std::optional<system_user>& user);
+
+  ~acting_as();
+
+  acting_as(const acting_as&) = delete;
+
+  acting_as& operator=(const acting_as&) = delete;
+
+private:
+  std::optional<proto::CommandUser> before_;
 };
 
 /// Sets the user of a command, and adds the secrets *wanted* to its

@@ -268,6 +268,9 @@ proto::AttemptNote attempt_runner::note_of(const worker_attempt& x) const {
   out.set_may_regenerate(x.may_regenerate);
   auto& spec = *out.mutable_spec();
   spec.set_kind(x.spec->kind());
+  spec.set_product(x.spec->product());
+  if (x.spec->has_run_as())
+    *spec.mutable_run_as() = x.spec->run_as();
   spec.set_weight(x.booked.size.slots);
   *spec.mutable_timeouts() = x.spec->timeouts();
   if (auto n = x.spec->retry().attempts(); n > 0)

@@ -77,6 +77,9 @@ public:
     sum.update((is_public ? "" : x_.owner) + '\0'
                + (x_.rights.user ? x_.rights.user->name : "") + '\0'
                + x_.what.digest() + '\0' + main_file_ + '\0');
+    // A member's name may be that of somebody's account.
+    if (x_.rights.is_apart)
+      sum.update(std::to_string(x_.rights.user->ids.uid()) + '\0');
     if (x_.what.has_setup())
       for (auto& name : std::set(x_.secrets.begin(), x_.secrets.end()))
         sum.update(name + '\0');
@@ -114,8 +117,7 @@ private:
     auto& name = x_.what.login();
     if (name.empty())
       return name;
-    auto text
-      = x_.rights.secrets ? x_.rights.secrets->hand_out(name) : std::string{};
+    auto text = x_.rights.secret(name);
     if (text && text.value().find(':') == std::string::npos)
       return error{ec::invalid_argument,
                    "the secret " + name + " must have USER:PASSWORD"};
@@ -180,6 +182,8 @@ private:
       if (!top.value().give(own.value(), "."))
         return top.value().cannot_write(path);
     }
+    if (owner() && ::fchmod(top.value().top(), 0700) != 0)
+      return top.value().cannot_write("");
     return ok();
   }
 

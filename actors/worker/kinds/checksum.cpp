@@ -68,6 +68,12 @@ public:
 private:
   // -- helpers ----------------------------------------------------------------
 
+  /// The log belongs to the node.
+  void write_log(const std::string& line) {
+    const acting_as node{std::nullopt};
+    context_.log(line);
+  }
+
   template <class T>
   static T take(result<T> x) {
     if (!x)
@@ -113,7 +119,7 @@ private:
         before = taken.error();
       }
     }
-    context_.log("starts from the beginning: " + before.error().message);
+    write_log("starts from the beginning: " + before.error().message);
   }
 
   // -- files ------------------------------------------------------------------
@@ -124,7 +130,7 @@ private:
       check(list_.append(checksum_line(*sum, path)));
       ++state_.files;
     } else {
-      context_.log("skipped: " + path);
+      write_log("skipped: " + path);
       ++state_.skipped;
     }
     state_.last = path;
@@ -219,10 +225,16 @@ task_result checksum(task_context& context, const checksum_limits& limits) {
   return checksum_run{context, limits}.run();
 }
 
-task_kind checksum_kind() {
+task_kind checksum_kind(command_rights node) {
   task_kind x;
   x.info = *built_in_kinds().find("checksum");
-  x.run = [](task_context& context) { return checksum(context); };
+  x.run = [node = std::move(node)](task_context& context) {
+    auto rights = rights_for(node, context.spec().run_as(), {});
+    if (!rights)
+      throw task_failure("cannot_start", rights.error().message);
+    const acting_as user{rights.value().user};
+    return checksum(context);
+  };
   return x;
 }
 

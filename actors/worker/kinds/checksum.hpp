@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "runtime/os/command_rights.hpp"
 #include "runtime/task/task_context.hpp"
 
 #include <chrono>
@@ -19,7 +20,8 @@ struct checksum_limits {
 /// Runs an attempt of the kind "checksum", see `proto::ChecksumPayload`.
 task_result checksum(task_context& context, const checksum_limits& limits = {});
 
-/// Returns the kind "checksum".
-task_kind checksum_kind();
+/// Returns the kind "checksum". It uses files with the rights that a command of
+/// the same task would have.
+task_kind checksum_kind(command_rights node = {});
 
 } // namespace coppice

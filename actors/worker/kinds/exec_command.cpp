@@ -95,6 +95,8 @@ proto::StartCommand command_for(const run_start& start,
   }
   for (auto& [key, value] : exec.env())
     add_variable(x, key, value);
+  for (auto& [key, value] : exec.private_env())
+    add_variable(x, key, value);
   // After those of the spec: a later entry wins.
   add_variable(x, "COPPICE_TASK_ID", to_string(start.key.task));
   add_variable(x, "COPPICE_ATTEMPT", std::to_string(start.key.attempt));
@@ -126,11 +128,27 @@ proto::StartCommand command_for(const run_start& start,
   return x;
 }
 
+/// Lets the clients that a command starts act as the owner of its task.
+void add_token(const std::string& token, const command_settings& settings,
+               proto::StartCommand& out) {
+  if (token.empty())
+    return;
+  add_variable(out, "COPPICE_TASK_TOKEN", token);
+  add_variable(out, "COPPICE_TASK_ADDRESS", settings.client_address);
+  if (auto to = settings.gateways ? settings.gateways->with(std::identity{})
+                                  : gateway_contact{};
+      !to.urls.empty()) {
+    add_variable(out, "COPPICE_TASK_URL", to.urls);
+    add_variable(out, "COPPICE_TASK_CA", to.ca_file);
+  }
+}
+
 /// Gives a command the user, the secrets and the environment of an attempt.
-result<> enter_surroundings(const run_start& x,
-                            const command_settings& settings,
-                            proto::StartCommand& out) {
-  auto done = add_rights(settings.rights, x.spec->exec().secrets(), out);
+result<>
+enter_surroundings(const run_start& x, const command_settings& settings,
+                   const command_identity& who, proto::StartCommand& out) {
+  add_token(who.token, settings, out);
+  auto done = add_rights(who.rights, x.spec->exec().secrets(), out);
   if (auto& exec = x.spec->exec(); exec.runs_in().has_setup())
     enter_setup(x.environment, out);
   else if (done && exec.has_runs_in())
@@ -154,7 +172,8 @@ std::filesystem::path working_folder_of(const run_start& x) {
 }
 
 result<proto::StartCommand> prepare_command(const run_start& x,
-                                            const command_settings& settings) {
+                                            const command_settings& settings,
+                                            const command_identity& who) {
   auto awaits = awaits_background(x.spec->exec());
   if (!awaits)
     return awaits.error();
@@ -164,11 +183,11 @@ result<proto::StartCommand> prepare_command(const run_start& x,
     done = write_small_file(x.folder / script_file, with_line_feeds(script));
   if (done && x.checkpoint)
     done = write_small_file(x.folder / "checkpoint", *x.checkpoint);
-  if (auto& user = settings.rights.user; done && user)
+  if (auto& user = who.rights.user; done && user)
     done = give_folder(x.folder, user->ids);
   auto out = command_for(x, settings);
   if (done)
-    done = enter_surroundings(x, settings, out);
+    done = enter_surroundings(x, settings, who, out);
   if (!done)
     return done.error();
   out.mutable_leftovers()->set_are_awaited(awaits.value());
@@ -177,6 +196,7 @@ result<proto::StartCommand> prepare_command(const run_start& x,
 
 result<proto::StartCommand>
 prepare_side_command(const run_start& x, const command_settings& settings,
+                     const command_identity& who,
                      const proto::ExecOrder& order) {
   auto out = command_for(x, settings);
   *out.mutable_argv() = order.argv();
@@ -193,7 +213,7 @@ prepare_side_command(const run_start& x, const command_settings& settings,
   out.clear_log_file();
   out.clear_leftovers();
   out.set_stop_signal(SIGHUP);
-  if (auto done = enter_surroundings(x, settings, out); !done)
+  if (auto done = enter_surroundings(x, settings, who, out); !done)
     return done.error();
   return out;
 }

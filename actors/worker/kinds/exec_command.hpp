@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "actors/worker/gateway_finder.hpp"
 #include "actors/worker/task_run.hpp"
 #include "proto/api.pb.h"
 #include "proto/launcher.pb.h"
@@ -29,6 +30,16 @@ struct command_settings {
   /// The folder of the reporter, and the node's program; empty in tests.
   std::filesystem::path reporter{};
   std::string program{};
+  /// Null in tests.
+  std::shared_ptr<guarded<gateway_contact>> gateways{};
+};
+
+/// As whom the command of one attempt runs and acts.
+struct command_identity {
+  const command_rights& rights;
+
+  /// See `CheckTokenRequest`; empty if it has none.
+  const std::string& token;
 };
 
 /// Returns where relative paths of the command begin.
@@ -37,12 +48,14 @@ std::filesystem::path working_folder_of(const run_start& x);
 /// Creates the folder of an attempt, with its script and its last checkpoint.
 /// @returns The request that starts its command, without an id and a note.
 result<proto::StartCommand> prepare_command(const run_start& x,
-                                            const command_settings& settings);
+                                            const command_settings& settings,
+                                            const command_identity& who);
 
 /// Returns the request that starts a command beside an attempt: in its folder,
 /// with its variables, user and container, but without its limits.
 result<proto::StartCommand>
 prepare_side_command(const run_start& x, const command_settings& settings,
+                     const command_identity& who,
                      const proto::ExecOrder& order);
 
 } // namespace coppice

@@ -23,8 +23,10 @@
 #include "runtime/health/disk_watch.hpp"
 #include "runtime/os/memory_meter.hpp"
 #include "runtime/os/wall_clock.hpp"
+#include "runtime/spec/spec_check.hpp"
 #include "runtime/task/leak_watch.hpp"
 #include "runtime/task/usage_track.hpp"
+#include "runtime/text/task_token.hpp"
 #include "runtime/worker/command_steps.hpp"
 
 #include <caf/atom.hpp>
@@ -196,13 +198,29 @@ struct exec_attempt {
       start(std::move(x.start)),
       steps(start, options.holds_exits),
       guard(start.log_file, start.output),
-      output(start.log_file, options.commands.rights.secrets) {}
+      output(start.log_file, options.commands.rights.secrets),
+      rights(rights_for(options.commands.rights, start.spec->run_as(),
+                        std::string{effective_product(*start.spec)})),
+      token(start.is_adopted && start.note ? start.note->token()
+            : start.has_store ? make_task_token(to_string(start.key.task))
+                              : "") {}
+
+  /// Returns the user of its command, if that is not the node's.
+  const system_user* user() const {
+    return rights && rights.value().user ? &*rights.value().user : nullptr;
+  }
 
   run_observer observer;
   run_start start;
   command_steps steps;
   output_guard guard;
   output_watch output;
+
+  /// Nothing is prepared or started after an error.
+  result<command_rights> rights;
+
+  /// Empty for what a node starts by itself.
+  std::string token;
   /// When to check the size of its output.
   caf::actor_clock::time_point look_at;
   /// Number of OOM kills on this machine before it started.

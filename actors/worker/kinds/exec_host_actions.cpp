@@ -64,7 +64,9 @@ void exec_host_state::perform_actions(exec_attempt& x) {
 // -- the process --------------------------------------------------------------
 
 void exec_host_state::perform(exec_attempt& x, command_actions::launch&) {
-  auto command = prepare_command(x.start, options.commands);
+  auto command = x.rights ? prepare_command(x.start, options.commands,
+                                            {x.rights.value(), x.token})
+                          : x.rights.error();
   x.start.checkpoint.reset();
   if (!command)
     return fail_start(x, failed("cannot_start", command.error().message));
@@ -85,6 +87,7 @@ void exec_host_state::perform(exec_attempt& x, command_actions::launch&) {
   command.value().set_id(x.start.launch_id);
   if (auto note = std::exchange(x.start.note, std::nullopt)) {
     note->set_oom_kills(x.oom_kills);
+    note->set_token(x.token);
     note->set_environment(x.start.environment);
     // Only now has a piece its item.
     if (auto& exec = x.start.spec->exec(); has_files(exec))
@@ -165,7 +168,7 @@ void exec_host_state::perform(exec_attempt& x, command_actions::cancel_job&) {
 
 void exec_host_state::read_checkpoint(exec_attempt& x) {
   x.named.folder = x.start.folder;
-  if (auto& user = options.commands.rights.user)
+  if (auto* user = x.user())
     x.named.owner = user->ids.uid();
   // Outputs that it has written once need no further scan.
   auto& unwritten = x.checkpoint_info.written_ms() != 0

@@ -216,13 +216,13 @@ exec_host_state::transfer_work exec_host_state::work_of(exec_attempt& x,
 std::optional<preparation>
 exec_host_state::preparation_of(const exec_attempt& x) {
   auto& exec = x.start.spec->exec();
-  if (!exec.has_runs_in())
+  if (!exec.has_runs_in() || !x.rights)
     return std::nullopt;
   if (!builds)
     builds.emplace(self->system(), options.launcher);
   return preparation{
     exec.runs_in(),   std::string{effective_product(*x.start.spec)},
-    exec.secrets(),   options.commands.rights,
+    exec.secrets(),   x.rights.value(),
     x.start.log_file, options.environments,
     builds->runner()};
 }
@@ -231,6 +231,8 @@ void exec_host_state::begin_transfer(exec_attempt& x,
                                      const command_actions::begin_job& what) {
   auto id = x.start.launch_id;
   x.cancel = std::make_shared<std::atomic<bool>>(what.is_cancelled);
+  if (!x.rights)
+    return self->send(self, transfer_done{id, x.rights.error()});
   if (!x.start.has_store || !options.cluster)
     return self->send(
       self,
@@ -261,7 +263,7 @@ attempt_place exec_host_state::place_of(const exec_attempt& x) const {
   attempt_place out{x.start.key, x.start.folder,    working_folder_of(x.start),
                     {},          x.process.at_ms(), options.room};
   out.number = x.number;
-  if (auto& user = options.commands.rights.user)
+  if (auto* user = x.user())
     out.owner = {user->ids.uid(), user->ids.gid()};
   if (auto& shelf = options.files.readonly_inputs;
       shelf && has_readonly_inputs(x.start.spec->exec().files()))

@@ -6,6 +6,7 @@
 #include "actors/replies.hpp"
 #include "actors/worker/kinds/exec_host.hpp"
 #include "actors/worker/kinds/small_file.hpp"
+#include "runtime/access/token_rules.hpp"
 #include "runtime/os/boot_time.hpp"
 #include "runtime/task/attach_rules.hpp"
 #include "runtime/task/gpu_report.hpp"
@@ -47,6 +48,14 @@ run_start complete_start(run_start x, const proto::ExecPayload& of_leader) {
   return x;
 }
 
+proto::Reply confirm_token(const exec_attempt* x, const std::string& token) {
+  if (!x || !x->rights || x->steps.has_end() || !is_same_hash(x->token, token))
+    return refusal(ec::forbidden, "the attempt of this token has ended");
+  proto::Reply out;
+  out.mutable_check_token()->set_runs_apart(x->rights.value().is_apart);
+  return out;
+}
+
 result<session_target> target_for(const exec_attempt& x,
                                   const proto::LogRequest& request,
                                   const command_settings& settings) {
@@ -61,7 +70,10 @@ result<session_target> target_for(const exec_attempt& x,
     return error{
       ec::conflict,
       "an older version has started it, and has not recorded its environment"};
-  auto side = prepare_side_command(start, settings, request.attach().exec());
+  auto side = x.rights ? prepare_side_command(start, settings,
+                                              {x.rights.value(), x.token},
+                                              request.attach().exec())
+                       : x.rights.error();
   if (!side)
     return side.error();
   out.side = std::move(side.value());
@@ -78,6 +90,8 @@ caf::result<proto::Reply> exec_host_state::on_inspect(inspect_command& x) {
     return self->delegate(
       options.sessions, session_request{std::move(*request.mutable_attach())});
   auto* found = find(x.launch_id);
+  if (!request.token().empty())
+    return confirm_token(found, request.token());
   if (!found || found->process.pid() == 0 || found->steps.has_end())
     return refusal(
       ec::conflict,

@@ -14,9 +14,11 @@
 namespace coppice {
 
 void write_journal(const std::string& path, std::string_view what,
-                   const attempt_key& key) {
+                   const attempt_key& key,
+                   const std::optional<system_user>& user) {
   if (path.empty())
     return;
+  const acting_as rights{user};
   // Non-blocking, in case it is a pipe.
   auto fd = ::open(
     path.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC | O_NONBLOCK, 0644);

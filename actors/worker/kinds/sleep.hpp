@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "runtime/os/command_rights.hpp"
 #include "runtime/task/attempt_key.hpp"
 
 #include <string>
@@ -15,6 +16,7 @@ namespace coppice {
 /// and otherwise ignored.
 /// @param path If empty, nothing is written.
 void write_journal(const std::string& path, std::string_view what,
-                   const attempt_key& key);
+                   const attempt_key& key,
+                   const std::optional<system_user>& user);
 
 } // namespace coppice
