@@ -104,8 +104,9 @@ place_claimed(const file_access& how, const attempt_place& at,
 /// can use.
 result<> place_in_spare(const file_access& how, const attempt_place& at,
                         const manifest_ptr& files) {
-  auto spare
-    = at.disk->spares.take(at.key.task.product, files, at.working_folder);
+  auto user
+    = uint64_t{at.owner ? at.owner->user : 0} << 32 | at.key.task.product;
+  auto spare = at.disk->spares.take(user, files, at.working_folder);
   auto began = spare_inputs::clock::now();
   auto to = place_claimed(how, at, spare.copy.missing(), at.working_folder);
   if (!to)

@@ -68,13 +68,19 @@ std::pair<int64_t, int64_t> last_change_of(const fs::path& file) {
   return {x.st_ctim.tv_sec, x.st_ctim.tv_nsec};
 }
 
+/// Another person may later have a service of the same name.
+std::string data_suffix(const command_rights& x) {
+  return x.is_apart ? '.' + std::to_string(x.user->ids.uid()) + ".data"
+                    : ".data";
+}
+
 } // namespace
 
 instance_folders::instance_folders(const fs::path& homes,
                                    const instance_key& key,
                                    const command_rights& rights)
   : key_(key),
-    data_(homes / (key.who.service + ".data")),
+    data_(homes / (key.who.service + data_suffix(rights))),
     own_(own_folder_of(homes, key)),
     user_(rights.user) {
   // nop

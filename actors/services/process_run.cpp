@@ -47,14 +47,19 @@ process_run_state::~process_run_state() {
 
 void process_run_state::init(process_run_options xs) {
   options = std::move(xs);
-  log_file = service_log_file(options.folder, options.start.who);
+  auto& run_as = options.start.spec.run_as();
+  auto rights = rights_for(options.rights, run_as, run_as.product());
+  if (rights)
+    options.rights = rights.value();
+  log_file = service_log_file(
+    service_log_folder(options.folder, run_as.member()), options.start.who);
   guard.emplace(log_file, options.output);
   folders.emplace(options.homes, key(), options.rights);
   self->monitor(options.launcher);
   self->delayed_send(self, options.tick, caf::tick_atom::value);
   if (auto kept = std::exchange(options.kept, std::nullopt))
     return adopt(*kept);
-  if (auto made = folders->create(); !made)
+  if (auto made = rights ? folders->create() : rights.error(); !made)
     return finish(proto::SERVICE_FAILED, made.error().message);
   prepare();
 }

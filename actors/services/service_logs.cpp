@@ -192,7 +192,10 @@ read_service_logs(const std::filesystem::path& folder,
   for (uint32_t i = 0; i < max_service_instances; ++i) {
     if (x.has_instance() && x.instance() != i)
       continue;
-    auto logs = open_logs(service_log_file(folder, {x.service(), i}), x);
+    auto logs
+      = open_logs(service_log_file(service_log_folder(folder, x.member()),
+                                   {x.service(), i}),
+                  x);
     if (!logs)
       return logs.error();
     for (auto& log : logs.value()) {

@@ -16,6 +16,13 @@
 
 namespace coppice {
 
+/// Keeps a member away from the output of an earlier service of the same name.
+/// @param member See `RunAs`.
+inline std::filesystem::path
+service_log_folder(const std::filesystem::path& all, uint32_t member) {
+  return member == 0 ? all : all / ("member-" + std::to_string(member));
+}
+
 std::filesystem::path service_log_file(const std::filesystem::path& folder,
                                        const service_instance& who);
 

@@ -74,7 +74,11 @@ std::optional<uint64_t> process_owners::find_owner(pid_t pid) const {
   if (auto i = sessions_.find(getsid(pid)); i != sessions_.end())
     return i->second;
   auto id = launch_id_of(pid);
-  return id ? id : find_writer(pid);
+  auto is_foreign
+    = id && std::ranges::any_of(sessions_, [&](auto& main) {
+        return main.second == *id && have_different_users(pid, main.first);
+      });
+  return id && !is_foreign ? id : find_writer(pid);
 }
 
 std::optional<uint64_t> process_owners::find_writer(pid_t pid) const {

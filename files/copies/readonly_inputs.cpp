@@ -111,6 +111,12 @@ result<> make_copy(const file_access& how, const attempt_place& at,
   for (auto& x : xs)
     x.set_mode((x.mode() & 0100) != 0 ? 0555 : 0444);
   auto to = target_folder::open(copy, {});
+  // Other users must not get there.
+  if (auto above = copy.parent_path();
+      to && at.owner
+      && (::chmod(above.c_str(), 0500) != 0
+          || ::chown(above.c_str(), at.owner->user, at.owner->group) != 0))
+    return file_refusal(above, "cannot be given to the task", errno);
   auto done = !to ? to.error() : at.disk ? at.disk->claim(at.folder, xs) : ok();
   if (done)
     done = place_patiently(how, xs, to.value());
@@ -139,7 +145,7 @@ result<std::pair<fs::path, copy_facts>> obtain_copy(const file_access& how,
                                                     const attempt_place& at,
                                                     const std::string& tree) {
   environment_shelf::order order{
-    tree, at.folder,
+    at.owner ? tree + '-' + std::to_string(at.owner->user) : tree, at.folder,
     [&](auto& folder) { return make_copy(how, at, tree, folder / "env"); }};
   order.wait = [&, has_told = false]() mutable {
     if (!std::exchange(has_told, true))

@@ -12,12 +12,12 @@
 
 namespace coppice {
 
-spare_inputs::folder spare_inputs::take(uint32_t product,
+spare_inputs::folder spare_inputs::take(uint64_t user,
                                         const manifest_ptr& wanted,
                                         const std::filesystem::path& to) {
   // A transfer that is repeated goes on in its own folder.
-  if (auto found = ::access(to.c_str(), F_OK) == 0 ? std::nullopt
-                                                   : find(product, wanted)) {
+  if (auto found
+      = ::access(to.c_str(), F_OK) == 0 ? std::nullopt : find(user, wanted)) {
     auto from = std::exchange(found->path, to);
     auto in = target_folder::open(from, {});
     found->idle_since.reset();
@@ -27,14 +27,13 @@ spare_inputs::folder spare_inputs::take(uint32_t product,
       return std::move(*found);
     remove_folder(from);
   }
-  return {product, input_copy{wanted}, {}, to};
+  return {user, input_copy{wanted}, {}, to};
 }
 
 std::optional<spare_inputs::folder>
-spare_inputs::find(uint32_t product, const manifest_ptr& wanted) {
-  auto fits = [&](const folder& x) {
-    return x.product == product && x.copy.is_like(wanted);
-  };
+spare_inputs::find(uint64_t user, const manifest_ptr& wanted) {
+  auto fits
+    = [&](const folder& x) { return x.user == user && x.copy.is_like(wanted); };
   std::unique_lock guard{lock_};
   for (auto began = clock::now();;) {
     size_t seen = 0;

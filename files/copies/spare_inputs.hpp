@@ -20,7 +20,8 @@ public:
   using clock = std::chrono::steady_clock;
 
   struct folder {
-    uint32_t product = 0;
+    /// Stands for the product and the uid that may reuse it.
+    uint64_t user = 0;
     input_copy copy;
     /// How long it took to fill.
     clock::duration cost{};
@@ -37,7 +38,7 @@ public:
   /// Moves a cleaned folder with most of *wanted* to *to*, if there is one.
   /// Waits for one that is expected, until waiting has cost as much as filling
   /// another.
-  folder take(uint32_t product, const manifest_ptr& wanted,
+  folder take(uint64_t user, const manifest_ptr& wanted,
               const std::filesystem::path& to);
 
   /// Records a folder in which a command is about to start.
@@ -54,7 +55,7 @@ public:
   void prune(clock::duration age);
 
 private:
-  std::optional<folder> find(uint32_t product, const manifest_ptr& wanted);
+  std::optional<folder> find(uint64_t user, const manifest_ptr& wanted);
 
   /// Removes what an earlier start has left, once.
   /// @returns Whether the file system is fit.

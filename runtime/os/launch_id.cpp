@@ -6,6 +6,7 @@
 #include "runtime/os/files.hpp"
 
 #include <charconv>
+#include <cstdlib>
 #include <string>
 
 namespace coppice {
@@ -23,6 +24,20 @@ std::optional<uint64_t> launch_id_of(pid_t pid) {
   uint64_t id = 0;
   auto read = std::from_chars(text.data(), text.data() + text.size(), id);
   return read.ec == std::errc{} ? std::optional{id} : std::nullopt;
+}
+
+bool have_different_users(pid_t x, pid_t y) {
+  // The owner of the folder would be root for a process that forbids dumps.
+  auto user_of = [](pid_t pid) {
+    auto file = read_file("/proc/" + std::to_string(pid) + "/status");
+    auto at = file ? file.value().find("\nUid:") : std::string::npos;
+    return at == std::string::npos
+             ? 0
+             : std::strtoul(file.value().c_str() + at + 5, nullptr, 10);
+  };
+  auto first = user_of(x);
+  auto second = user_of(y);
+  return first != second && first != 0 && second != 0;
 }
 
 } // namespace coppice

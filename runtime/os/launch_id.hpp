@@ -22,4 +22,8 @@ std::string variable_of(pid_t pid, const std::string& name);
 /// Returns the id in that environment, if there is one.
 std::optional<uint64_t> launch_id_of(pid_t pid);
 
+/// Returns whether two processes belong to different users, neither of them
+/// root. Anybody can set that variable, so it then proves nothing.
+bool have_different_users(pid_t x, pid_t y);
+
 } // namespace coppice

@@ -207,9 +207,11 @@ private:
     }
     auto launch
       = known == known_.end() ? launch_id_of(pid).value_or(0) : known->second;
-    strays[key] = launch;
     auto main = mains_.find(launch);
-    return main == mains_.end() ? 0 : main->second;
+    auto is_foreign = main != mains_.end() && known == known_.end()
+                      && have_different_users(pid, main->second);
+    strays[key] = is_foreign ? 0 : launch;
+    return main == mains_.end() || is_foreign ? 0 : main->second;
   }
 
   const commands& groups_;
