@@ -62,7 +62,7 @@ caf::result<proto::Reply> directory_state::on_request(proto::Request& x) {
         promise.deliver(std::move(reply));
       };
   if (x.group().empty() || x.has_chunks()) {
-    route(x, answer);
+    admit(x, answer);
     return promise;
   }
   // Another manager believes that this one leads. If not, it must look again: a

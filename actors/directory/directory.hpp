@@ -12,6 +12,7 @@
 #include "runtime/health/disk_watch.hpp"
 #include "runtime/health/node_troubles.hpp"
 #include "runtime/health/stray_watch.hpp"
+#include "runtime/members/member_rights.hpp"
 #include "runtime/request/scatter.hpp"
 #include "runtime/task/product_route.hpp"
 #include "tls/keyring.hpp"
@@ -221,11 +222,48 @@ struct directory_state {
 
   // -- parts: tokens (directory_tokens.cpp) -----------------------------------
 
-  proto::Reply tokens(const proto::TokensRequest& x) const;
+  proto::Reply tokens(const proto::Request& x) const;
 
   /// Answers a request for a change of the tokens, or for a sign-in.
   void change_token(const lead_info& to, const proto::Request& x,
                     const reply_handler& f);
+
+  // -- parts: members and accounts (directory_people.cpp) ---------------------
+
+  /// Returns the row of whoever *by* names; an empty one if there is none.
+  proto::PersonRow person_named_by(const std::string& by) const;
+
+  proto::Reply people() const;
+
+  void change_person(const lead_info& to, const proto::PersonCommand& x,
+                     const reply_handler& f);
+
+  /// Records what an invitation says of its holder.
+  void note_invitation(const lead_info& to, const proto::InviteRequest& x,
+                       const reply_handler& f);
+
+  /// Pauses the triggers and stops the services of a member who is revoked.
+  void stop_work_of(const std::string& name, const reply_handler& f);
+
+  /// Asks the worker of an attempt whether a token is that attempt's.
+  void check_token(proto::Request& x, const reply_handler& f);
+
+  // -- parts: rights to objects (directory_access.cpp) ------------------------
+
+  /// Routes a client's request if its author may use all that it names.
+  void admit(proto::Request& x, const reply_handler& f);
+
+  /// Makes the owner of a task the author of a request with its token.
+  void admit_from_task(proto::Request& x, const reply_handler& f);
+
+  /// Calls *then* if *caller* may use the objects; otherwise *f* gets a
+  /// refusal.
+  void check_objects(const proto::PersonRow& caller, const named_objects& xs,
+                     const reply_handler& f, const std::function<void()>& then);
+
+  /// Does the same for trees, a batch at a time.
+  void check_trees(const proto::PersonRow& member, std::vector<std::string> xs,
+                   const reply_handler& f, const std::function<void()>& then);
 
   // -- parts: credentials (directory_trust.cpp) -------------------------------
 

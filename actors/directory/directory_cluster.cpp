@@ -108,14 +108,18 @@ void directory_state::answer_own(const lead_info& to, const proto::Request& x,
     return change_token(to, x, f);
   if (x.has_credentials() || x.has_trust())
     return answer_trust(to, x, f);
+  if (x.has_person())
+    return change_person(to, x.person(), f);
+  if (x.has_invited())
+    return note_invitation(to, x.invited(), f);
   if (x.has_check_in())
     return check_in(to, x.check_in(), f);
   auto reply = x.has_events()          ? events(x.events())
                : x.has_renew()         ? renew(x.renew())
                : x.has_flows()         ? flows(x.flows())
                : x.has_regenerations() ? regenerations(x.regenerations())
-               : x.has_tokens()        ? tokens(x.tokens())
-               : x.has_invited()       ? proto::Reply{}
+               : x.has_tokens()        ? tokens(x)
+               : x.has_people()        ? people()
                                        : products(x.products());
   f(reply);
 }

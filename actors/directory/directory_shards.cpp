@@ -11,6 +11,7 @@
 #include "runtime/request/request_table.hpp"
 #include "runtime/share/owner.hpp"
 #include "runtime/text/spelling.hpp"
+#include "storage/query/people_query.hpp"
 #include "storage/rows/task_counts.hpp"
 #include "storage/rows/task_tables.hpp"
 
@@ -79,6 +80,7 @@ void directory_state::route(proto::Request& x, const reply_handler& f) {
       return x.has_retry()          ? retry(x, f)
              : x.has_retry_latest() ? retry_latest(x, f)
              : x.has_change()       ? change_task(x, f)
+             : x.has_check_token()  ? check_token(x, f)
              : x.has_attach_files() ? attach_files(x, f)
                                     : route_ids(x, f);
     case request_scope::submit:
@@ -284,16 +286,24 @@ void directory_state::list_task_regenerations(const proto::Request& x,
 }
 
 void directory_state::count(const proto::Request& x, const reply_handler& f) {
-  auto merge = [](std::vector<proto::Reply> answers) {
+  auto merge = [this](std::vector<proto::Reply> answers) {
     proto::Reply out;
+    std::map<uint32_t, uint32_t> parent_slots;
     for (auto& answer : answers) {
       if (answer.has_error())
         return answer;
+      for (auto& [product, slots] : answer.counts().parent_slots())
+        parent_slots[product] += slots;
       if (out.has_counts())
         merge_counts(*out.mutable_counts(), answer.counts());
       else
         out.mutable_counts()->Swap(answer.mutable_counts());
     }
+    out.mutable_counts()->clear_parent_slots();
+    if (!parent_slots.empty())
+      read_cluster([&](const table_view& view) {
+        warn_of_waiting_parents(view, parent_slots, *out.mutable_counts());
+      });
     return out;
   };
   ask_all(all_shards(), x, merge, f);

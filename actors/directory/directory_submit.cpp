@@ -5,6 +5,7 @@
 
 #include "actors/directory/directory.hpp"
 #include "actors/replies.hpp"
+#include "runtime/access/people.hpp"
 #include "runtime/group_name.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "storage/rows/task_tables.hpp"
@@ -120,9 +121,12 @@ void directory_state::submit(proto::Request& x, const reply_handler& f) {
   all->request = std::move(*x.mutable_submit());
   all->by = x.by();
   all->reply.mutable_submit();
+  auto owner = person_named_by(x.by());
   for (auto place = 0; place < all->request.specs_size(); ++place) {
     all->reply.mutable_submit()->add_items();
-    auto product = peek_product(all->request.specs(place));
+    auto adapted = adapt_to_owner(owner, *all->request.mutable_specs(place));
+    auto product
+      = adapted ? peek_product(all->request.specs(place)) : adapted.error();
     if (!product)
       set_error(*all->item(place).mutable_error(), product.error());
     else

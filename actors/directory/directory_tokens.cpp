@@ -20,13 +20,19 @@
 
 namespace coppice {
 
-proto::Reply directory_state::tokens(const proto::TokensRequest& x) const {
+proto::Reply directory_state::tokens(const proto::Request& x) const {
   auto keys = options.keys ? options.keys->get() : nullptr;
   auto is_sign_in = [](auto& row) { return !row.holder().empty(); };
   std::vector<proto::TokenRow> all;
   auto read = read_cluster([&](const table_view& view) {
     all = get_tokens(view);
-    if (!x.with_sign_ins() || !keys)
+    // A gateway without tokens is open to the tasks on its machine. This one,
+    // which nobody can have, closes gateways of all versions.
+    if (x.by().empty() && has_members(view)) {
+      all.emplace_back().set_name("members");
+      all.back().set_hash(std::string(token_hash_bytes, '\0'));
+    }
+    if (!x.tokens().with_sign_ins() || !keys)
       std::erase_if(all, is_sign_in);
     if (std::ranges::none_of(all, is_sign_in))
       return;
@@ -60,6 +66,10 @@ void directory_state::change_token(const lead_info& to, const proto::Request& x,
     return refuse(known.error());
   if (known && change.has_created())
     change.mutable_created()->set_by(owner_named_by(x.by()));
+  if (auto& row = change.created();
+      row.role() == proto::MEMBER && row.holder().empty()
+      && !person_named_by(author_for(row.name())).is_member())
+    return refuse({ec::conflict, row.name() + " is not a member yet"});
   if (auto okay = check_token_change(change); !okay)
     return refuse(okay.error());
   change_cluster(to, std::move(command), f,

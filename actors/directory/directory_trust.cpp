@@ -10,6 +10,7 @@
 #include "runtime/access/sign_ins.hpp"
 #include "runtime/group_name.hpp"
 #include "runtime/os/wall_clock.hpp"
+#include "storage/query/people_query.hpp"
 #include "storage/rows/task_tables.hpp"
 #include "storage/rows/trust_rows.hpp"
 #include "storage/tables/formats.hpp"
@@ -67,15 +68,23 @@ void directory_state::invite(proto::Request& x, const reply_handler& f) {
   proto::Request note;
   *note.mutable_invited() = x.invite();
   note.set_by(x.by());
-  deliver(options.trust_keeper, std::move(x),
-          [this, note, f](proto::Reply& made) {
-            if (made.has_error())
-              return f(made);
-            // Managers are invited before there is a leader; only the log has
-            // those.
-            ask(cluster_group, note,
-                [made, f](const proto::Reply&) mutable { f(made); });
+  deliver(
+    options.trust_keeper, std::move(x), [this, note, f](proto::Reply& made) {
+      if (made.has_error())
+        return f(made);
+      // Managers are invited before there is a leader; only the log has
+      // those.
+      auto& who = note.invited();
+      auto must_be_stored
+        = who.holder().role() == proto::MEMBER || who.has_account();
+      ask(cluster_group, note,
+          [made, must_be_stored, f](proto::Reply& stored) mutable {
+            auto is_conflict
+              = stored.error().code() == static_cast<uint32_t>(ec::conflict);
+            f(is_conflict || (stored.has_error() && must_be_stored) ? stored
+                                                                    : made);
           });
+    });
 }
 
 void directory_state::answer_trust(const lead_info& to, const proto::Request& x,
@@ -100,6 +109,9 @@ void directory_state::answer_trust(const lead_info& to, const proto::Request& x,
   if (x.has_credentials()) {
     proto::Reply reply;
     *reply.mutable_credentials() = list_credentials(known, x.credentials());
+    read_cluster([&](const table_view& view) {
+      add_member_concerns(view, *reply.mutable_credentials());
+    });
     return f(reply);
   }
   if (auto okay = expect_format(*to.store, trust_format); !okay)
@@ -111,7 +123,18 @@ void directory_state::answer_trust(const lead_info& to, const proto::Request& x,
     text += (text.empty() ? "" : "; ") + remaining;
   proto::Command command;
   *command.mutable_trust() = std::move(change.value().command);
-  change_cluster(to, std::move(command), f,
+  auto stop_work = [this, who = x.trust().revoke(), f](proto::Reply& reply) {
+    if (reply.has_error() || who.empty())
+      return f(reply);
+    stop_work_of(who, [reply, f](proto::Reply& stopped) mutable {
+      if (stopped.has_error())
+        stopped.mutable_error()->mutable_message()->insert(
+          0, "the member is revoked, but revoke them again to stop their "
+             "triggers and services: ");
+      f(stopped.has_error() ? stopped : reply);
+    });
+  };
+  change_cluster(to, std::move(command), stop_work,
                  [warning = change.value().warning](const proto::Outcome& said,
                                                     proto::Reply& reply) {
                    reply.mutable_trust()->set_warning(warning);

@@ -242,7 +242,7 @@ void job_scheduler_state::fill(proto::SubmitCommand::Item& out,
   out.set_binding(item.product.binding());
   out.set_newest_binding(item.product.newest_binding());
   describe_spec(item.spec, out);
-  out.set_is_alert(item.spec.has_flow()
+  out.set_is_alert(item.spec.has_flow() && item.spec.run_as().member() == 0
                    && is_about_failure(item.spec.flow().event()));
   if (item.turn)
     *out.mutable_turn() = *item.turn;

@@ -8,6 +8,7 @@
 #include "actors/tasks/task_tracker.hpp"
 #include "planning/changes/change_plan.hpp"
 #include "runtime/lease/client_kinds.hpp"
+#include "runtime/lease/lease_rules.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/os/wall_clock.hpp"
 #include "runtime/share/owner.hpp"

@@ -1,0 +1,156 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// The part of the DIRECTORY that keeps people away from each other's work.
+// Every request of a client passes here. The owner and the product of a task
+// never change, so they can be checked before the request reaches its shard.
+
+#include "actors/directory/directory.hpp"
+#include "actors/replies.hpp"
+#include "runtime/access/client_rights.hpp"
+#include "runtime/members/member_view.hpp"
+#include "runtime/request/request_rules.hpp"
+#include "runtime/share/owner.hpp"
+#include "runtime/task/attach_rules.hpp"
+#include "storage/rows/service_tables.hpp"
+#include "storage/rows/trust_rows.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace coppice {
+
+namespace {
+
+constexpr size_t trees_at_once = 1'000;
+
+/// The others are not worth the question to a worker.
+bool depends_on_author(const proto::Request& x) {
+  return x.list().mine()
+         || (!changes_nothing(x) && !x.has_store_files()
+             && !x.has_client_lease() && !x.has_lease_tasks()
+             && (!x.has_attach() || opens_session(x.attach())));
+}
+
+void refuse_access(const directory_state::reply_handler& f, const error& why) {
+  auto reply = refusal(why);
+  f(reply);
+}
+
+} // namespace
+
+void directory_state::admit(proto::Request& x, const reply_handler& f) {
+  if (!x.task_token().empty())
+    return admit_from_task(x, f);
+  if (x.has_service_log())
+    read_cluster([&](const table_view& view) {
+      auto row = get_service(view, x.service_log().service());
+      x.mutable_service_log()->set_member(row ? row->spec().run_as().member()
+                                              : 0);
+    });
+  auto caller = person_named_by(x.by());
+  // The gateway asks without a name for what all members may see.
+  if (x.role() == proto::MEMBER && !caller.is_member() && !x.by().empty()
+      && options.is_manager)
+    return refuse_access(
+      f, {ec::forbidden, x.by()
+                           + " is not in the list of members; an admin "
+                             "must invite them again"});
+  // A trigger submits in its owner's name, but without a role. What it names
+  // was checked when it was defined.
+  if (caller.is_member() && x.role() != proto::TOKEN_ROLE_UNKNOWN)
+    x.set_role(proto::MEMBER);
+  if (x.role() != proto::MEMBER) {
+    auto targets = code_targets_of(x);
+    if (x.role() == proto::ADMIN || x.by().empty()
+        || (targets.tasks.empty() && targets.service.empty()))
+      return route(x, f);
+    auto has_people = false;
+    read_cluster([&](auto& view) { has_people = !get_people(view).empty(); });
+    caller.set_name(owner_named_by(x.by()));
+    return !has_people ? route(x, f)
+                       : check_objects(caller, targets, f,
+                                       [this, x, f]() mutable { route(x, f); });
+  }
+  auto named = admit_member(caller, x);
+  if (!named)
+    return refuse_access(f, named.error());
+  const reply_handler censored = [caller, f](proto::Reply& reply) {
+    censor_for_member(caller, reply);
+    f(reply);
+  };
+  check_objects(caller, named.value(), f,
+                [this, x, censored]() mutable { route(x, censored); });
+}
+
+void directory_state::admit_from_task(proto::Request& x,
+                                      const reply_handler& f) {
+  proto::Request check;
+  check.mutable_check_token()->mutable_token()->swap(*x.mutable_task_token());
+  if (!depends_on_author(x))
+    return admit(x, f);
+  check_token(check, [this, x, f](proto::Reply& reply) mutable {
+    if (reply.has_error() && !is_token_refused(reply.error()))
+      return f(reply);
+    // The client has rights of its own, with which it goes on otherwise.
+    if (auto& owner = reply.check_token().owner(); !owner.empty())
+      x.set_by(author_for(owner));
+    admit(x, f);
+  });
+}
+
+void directory_state::check_objects(const proto::PersonRow& caller,
+                                    const named_objects& xs,
+                                    const reply_handler& f,
+                                    const std::function<void()>& then) {
+  if (!xs.service.empty()) {
+    result<> okay = error{ec::not_found, "there is no service " + xs.service};
+    read_cluster([&](const table_view& view) {
+      if (auto row = get_service(view, xs.service))
+        okay = check_service_access(caller, xs.tasks_are, *row);
+    });
+    if (!okay)
+      return refuse_access(f, okay.error());
+  }
+  if (xs.tasks.empty())
+    return check_trees(caller, xs.trees, f, then);
+  proto::Request get;
+  get.mutable_get()->mutable_ids()->Assign(xs.tasks.begin(), xs.tasks.end());
+  get.mutable_get()->set_full(xs.tasks_are >= named_objects::to_change);
+  route_ids(get, [this, caller, xs, f, then](proto::Reply& reply) {
+    if (reply.has_error())
+      return f(reply);
+    for (auto& item : reply.get().items()) {
+      // An unknown id must not go on: it may be somebody's a moment later.
+      auto okay = item.has_error()
+                    ? to_error(item.error())
+                    : check_task_access(
+                      caller, xs.tasks_are, item.task(),
+                      person_named_by(author_for(item.task().owner())));
+      if (!okay)
+        return refuse_access(f, okay.error());
+    }
+    check_trees(caller, xs.trees, f, then);
+  });
+}
+
+void directory_state::check_trees(const proto::PersonRow& member,
+                                  std::vector<std::string> xs,
+                                  const reply_handler& f,
+                                  const std::function<void()>& then) {
+  if (xs.empty())
+    return then();
+  std::ranges::sort(xs);
+  xs.erase(std::unique(xs.begin(), xs.end()), xs.end());
+  proto::Request read;
+  for (size_t i = 0; i < trees_at_once && !xs.empty(); ++i, xs.pop_back())
+    read.mutable_read_files()->add_ranges()->set_id(xs.back());
+  // The leader, because this manager's replica may not know a new reader yet.
+  ask(files_group, std::move(read),
+      [this, member, rest = std::move(xs), f, then](proto::Reply& reply) {
+        censor_for_member(member, reply);
+        reply.has_error() ? f(reply) : check_trees(member, rest, f, then);
+      });
+}
+
+} // namespace coppice

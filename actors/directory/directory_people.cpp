@@ -1,0 +1,115 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// The part of the DIRECTORY that keeps the list of members and Unix accounts.
+
+#include "actors/directory/directory.hpp"
+#include "actors/replies.hpp"
+#include "runtime/access/identity.hpp"
+#include "runtime/access/people.hpp"
+#include "runtime/share/owner.hpp"
+#include "storage/query/people_query.hpp"
+#include "storage/rows/trust_rows.hpp"
+#include "storage/tables/formats.hpp"
+
+#include <utility>
+
+namespace coppice {
+
+namespace {
+
+/// Sends requests one after the other, until one fails.
+void ask_in_turn(directory_state& from, std::vector<proto::Request> xs,
+                 const directory_state::reply_handler& f) {
+  proto::Reply done;
+  if (xs.empty())
+    return f(done);
+  auto next = std::move(xs.back());
+  xs.pop_back();
+  from.ask(cluster_group, std::move(next),
+           [&from, rest = std::move(xs), f](proto::Reply& reply) {
+             reply.has_error() ? f(reply) : ask_in_turn(from, rest, f);
+           });
+}
+
+} // namespace
+
+proto::PersonRow directory_state::person_named_by(const std::string& by) const {
+  proto::PersonRow out;
+  if (auto name = owner_named_by(by); !name.empty() && !name.ends_with('?'))
+    read_cluster([&](const table_view& view) { out = get_person(view, name); });
+  return out;
+}
+
+proto::Reply directory_state::people() const {
+  proto::Reply reply;
+  auto read = read_cluster([&](const table_view& view) {
+    auto all = get_people(view);
+    reply.mutable_people()->mutable_people()->Add(all.begin(), all.end());
+  });
+  return read ? reply : not_leader(cluster_group);
+}
+
+void directory_state::change_person(const lead_info& to,
+                                    const proto::PersonCommand& x,
+                                    const reply_handler& f) {
+  auto okay = check_person_change(x);
+  if (okay)
+    okay = expect_format(*to.store, members_format);
+  if (okay && (x.is_member() || !x.account().empty()))
+    read_cluster([&](const table_view& view) { okay = check_only_tls(view); });
+  if (okay)
+    read_cluster([&](auto& view) { okay = check_name_is_free(view, x); });
+  if (!okay) {
+    auto reply = refusal(okay.error());
+    return f(reply);
+  }
+  proto::Command command;
+  *command.mutable_person() = x;
+  change_cluster(to, std::move(command), f,
+                 [](auto& said, auto&) { return &said.person().error(); });
+}
+
+void directory_state::note_invitation(const lead_info& to,
+                                      const proto::InviteRequest& x,
+                                      const reply_handler& f) {
+  proto::PersonCommand change;
+  change.set_name(x.holder().name());
+  change.set_is_member(x.holder().role() == proto::MEMBER);
+  *change.mutable_products() = x.products();
+  if (x.has_account())
+    change.set_account(x.account());
+  auto has_row = !person_named_by(author_for(change.name())).name().empty();
+  if (proto::Reply nothing; x.holder().kind() != proto::Identity::CLIENT
+                            || (!has_row && !change.is_member()
+                                && x.products().empty() && !x.has_account()))
+    return f(nothing);
+  change_person(to, change, f);
+}
+
+void directory_state::stop_work_of(const std::string& name,
+                                   const reply_handler& f) {
+  std::vector<proto::Request> all;
+  read_cluster([&](const table_view& view) {
+    if (get_person(view, name).is_member())
+      all = requests_to_stop(view, name);
+  });
+  ask_in_turn(*this, std::move(all), f);
+}
+
+void directory_state::check_token(proto::Request& x, const reply_handler& f) {
+  route_ids(x, [this, f](proto::Reply& reply) {
+    result<proto::TokenRole> role = to_error(not_leader(cluster_group).error());
+    if (!reply.has_error())
+      read_cluster([&](const table_view& view) {
+        role = role_of_attempt(view, reply.check_token());
+      });
+    if (role)
+      reply.mutable_check_token()->set_role(role.value());
+    else if (!reply.has_error())
+      reply = refusal(role.error());
+    f(reply);
+  });
+}
+
+} // namespace coppice

@@ -1,0 +1,48 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// Questions to the cluster group about members and Unix accounts.
+
+#pragma once
+
+#include "proto/api.pb.h"
+#include "runtime/error.hpp"
+#include "storage/tables/table_view.hpp"
+
+#include <map>
+#include <string>
+#include <vector>
+
+namespace coppice {
+
+/// Checks that each node requires TLS. Otherwise anybody can claim any name.
+/// @returns `conflict`
+result<> check_only_tls(const table_view& view);
+
+/// Checks that no name becomes a member, or stops being one, while a credential
+/// or token has it. An invitation would otherwise change that person's rights.
+/// @returns `conflict`
+result<> check_name_is_free(const table_view& view,
+                            const proto::PersonCommand& x);
+
+/// Warns of nodes that undo the separation of members, if there are any.
+void add_member_concerns(const table_view& view, proto::CredentialsReply& out);
+
+/// Returns the requests that pause the triggers and stop the services of a
+/// name.
+std::vector<proto::Request> requests_to_stop(const table_view& view,
+                                             const std::string& owner);
+
+/// Returns the role of a token that its worker has confirmed.
+/// @returns `forbidden` if its owner is revoked.
+result<proto::TokenRole> role_of_attempt(const table_view& view,
+                                         const proto::CheckTokenReply& x);
+
+/// Warns of tasks that cannot start because the tasks that wait for them fill
+/// the cap of their product.
+/// @param parent_slots See `CountsReply`.
+void warn_of_waiting_parents(const table_view& view,
+                             const std::map<uint32_t, uint32_t>& parent_slots,
+                             proto::CountsReply& out);
+
+} // namespace coppice
