@@ -57,9 +57,10 @@ std::vector<proto::ManagerRow> state_replicator_state::roster() const {
 
 void state_replicator_state::note_roster(const proto::Entry& x) {
   for (auto& command : x.commands())
-    roster_changed = roster_changed || command.has_manager()
-                     || command.has_shard() || command.has_found_files()
-                     || command.product().has_limits();
+    roster_changed
+      = roster_changed || command.has_manager() || command.has_shard()
+        || command.has_found_files() || command.product().has_limits()
+        || (command.has_service() && !command.service().has_placed());
 }
 
 void state_replicator_state::tell_roster() {

@@ -7,14 +7,18 @@
 #include "actors/tasks/task_reads.hpp"
 #include "actors/ticks.hpp"
 #include "planning/format_needs.hpp"
+#include "runtime/members/member_rights.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/service/instance_name.hpp"
+#include "runtime/service/service_owners.hpp"
 #include "runtime/service/service_rules.hpp"
 #include "runtime/service/service_settings.hpp"
+#include "runtime/share/owner.hpp"
 #include "runtime/spec/environment.hpp"
 #include "storage/rows/node_list_rows.hpp"
 #include "storage/rows/service_tables.hpp"
 #include "storage/rows/task_tables.hpp"
+#include "storage/rows/trust_rows.hpp"
 #include "storage/tables/formats.hpp"
 
 #include <algorithm>
@@ -133,7 +137,7 @@ caf::result<proto::Reply> service_placer_state::on_request(proto::Request& x) {
   if (x.has_services())
     return poll(x.services());
   if (x.has_service())
-    return change(std::move(*x.mutable_service()));
+    return change(x);
   return refusal(ec::protocol_violation,
                  "the service placer does not know this request");
 }
@@ -250,13 +254,13 @@ proto::Reply service_placer_state::answer_to(uint64_t known) const {
 
 // -- changes ------------------------------------------------------------------
 
-caf::result<proto::Reply>
-service_placer_state::change(proto::ServiceRequest x) {
+caf::result<proto::Reply> service_placer_state::change(proto::Request& x) {
   if (changes.size() >= options.max_waiting)
     return refusal(ec::overloaded,
                    "too many changes of services are waiting; try again later");
-  changes.push_back(
-    {std::move(x), self->make_response_promise<proto::Reply>()});
+  changes.push_back({std::move(*x.mutable_service()),
+                     self->make_response_promise<proto::Reply>(),
+                     owner_named_by(x.by()), x.role() == proto::MEMBER});
   loop.schedule();
   return changes.back().answer;
 }
@@ -322,18 +326,51 @@ bool service_placer_state::must_wait(const proto::ServiceRequest& x) const {
   return row && !planner->hosts.settled(now()) && !planner->move(*row, now());
 }
 
+result<> service_placer_state::admit(const table_view& view,
+                                     waiting_change& x) const {
+  auto person = get_person(view, x.by);
+  auto* row = find(service_in(x.what));
+  if (x.what.has_apply())
+    adapt_to_owner(person, *x.what.mutable_apply());
+  if (!x.is_by_member)
+    return ok();
+  auto need
+    = x.what.has_start() ? named_objects::to_change : named_objects::to_stop;
+  if (auto okay = row ? check_service_access(person, need, *row) : ok(); !okay)
+    return okay;
+  auto& spec = row && x.what.has_start() ? row->spec() : x.what.apply();
+  auto number = find_product(view, spec.run_as().product());
+  auto product = number ? get_product(view, *number) : std::nullopt;
+  return product
+           ? check_member_service(spec, get_services(view), product->limits())
+           : ok();
+}
+
 void service_placer_state::begin_change() {
   auto x = std::move(changes.front());
   changes.pop_front();
   changing = std::move(x.answer);
-  auto command = command_of(x.what);
+  result<> allowed = ok();
+  if (auto read = store->read(
+        [&](const table_view& view, uint64_t) { allowed = admit(view, x); });
+      !read)
+    allowed = read.error();
+  auto command = allowed ? command_of(x.what) : allowed.error();
   if (!command) {
     answer_change(refusal(command.error()));
     return loop.schedule();
   }
   proto::Command out;
   *out.mutable_service() = std::move(command.value());
-  auto answer = [this](const proto::Outcome& outcome) {
+  out.set_by(x.by);
+  auto* before = x.what.has_apply() || x.what.has_remove()
+                   ? find(service_in(x.what))
+                   : nullptr;
+  auto former
+    = before && !x.by.empty() && !is_owner_wanted(before->owner(), x.by)
+        ? before->owner()
+        : "";
+  auto answer = [this, former](const proto::Outcome& outcome) {
     proto::Reply reply;
     auto& said = outcome.service();
     if (outcome.has_error())
@@ -342,6 +379,13 @@ void service_placer_state::begin_change() {
       *reply.mutable_error() = said.error();
     else
       *reply.mutable_service()->mutable_service() = said.row();
+    if (reply.has_service() && !former.empty())
+      reply.mutable_service()->set_warning(
+        "service " + said.row().spec().name()
+        + (said.row().owner() == former && !said.row().removed()
+             ? " belongs to "
+             : " belonged to ")
+        + former);
     if (reload())
       answer_change(std::move(reply));
     schedule_dispatch();

@@ -69,6 +69,9 @@ struct service_placer_state {
   struct waiting_change {
     proto::ServiceRequest what;
     promise answer;
+    /// See `Task.owner`.
+    std::string by{};
+    bool is_by_member = false;
   };
 
   // -- constructors, destructors, and assignment operators --------------------
@@ -103,7 +106,10 @@ struct service_placer_state {
 
   caf::result<proto::Reply> poll(const proto::ServicesRequest& x);
 
-  caf::result<proto::Reply> change(proto::ServiceRequest x);
+  caf::result<proto::Reply> change(proto::Request& x);
+
+  /// Checks the author's right to a change, and gives a new spec its `run_as`.
+  result<> admit(const table_view& view, waiting_change& x) const;
 
   /// Answers the polls that waited for a proof of the lead.
   /// @param why Set if the proof failed.

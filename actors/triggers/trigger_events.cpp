@@ -9,10 +9,12 @@
 #include "planning/triggers/end_news.hpp"
 #include "runtime/event/event_data.hpp"
 #include "runtime/os/log.hpp"
+#include "runtime/share/owner.hpp"
 #include "runtime/task/task_state.hpp"
 #include "runtime/text/utf8.hpp"
 #include "storage/rows/event_key_rows.hpp"
 #include "storage/rows/node_list_rows.hpp"
+#include "storage/rows/trust_rows.hpp"
 
 #include <memory>
 #include <utility>
@@ -32,8 +34,8 @@ constexpr size_t longest_key = 256;
 } // namespace
 
 caf::result<proto::Reply>
-trigger_scheduler_state::on_emit(const proto::EmitRequest& x,
-                                 const std::string& by) {
+trigger_scheduler_state::on_emit(const proto::Request& asked) {
+  auto& x = asked.emit();
   auto data = x.data().empty() ? "{}" : x.data();
   auto okay = check_own_event(x.name());
   if (okay)
@@ -49,10 +51,22 @@ trigger_scheduler_state::on_emit(const proto::EmitRequest& x,
   note.set_name(x.name());
   note.set_data(data);
   if (expect_format(*store, counts_format))
-    note.set_by(by);
+    note.set_by(asked.by());
   note.set_text(clean_utf8(x.name() + " " + data, longest_text));
   if (!x.idempotency_key().empty())
     note.set_key(x.name() + " " + x.idempotency_key());
+  note.set_is_by_admin(asked.role() == proto::ADMIN);
+  if (asked.role() == proto::MEMBER) {
+    auto member = store->read([&](const table_view& view, uint64_t) {
+      return get_person(view, owner_named_by(asked.by()));
+    });
+    if (!member || member.value().products().empty())
+      return refusal(ec::forbidden, asked.by() + " has no product");
+    *note.mutable_products() = member.value().products();
+    // A member must not use up the key of somebody else's event.
+    if (!note.key().empty())
+      note.set_key(member.value().name() + ": " + note.key());
+  }
   if (auto room = check_backlogs(x.name()); !room && !find_key(note.key()))
     return refusal(room.error());
   auto promise = self->make_response_promise<proto::Reply>();

@@ -87,7 +87,8 @@ proto::Reply trigger_scheduler_state::news_for(const proto::FollowRequest& x,
       }
       batch_room room{options.batch};
       for_each_event(view, x.seen_event(), [&](auto& event) {
-        if (!planner.is_awaited_by_nodes(event_name(event)))
+        if (!planner.is_awaited_by_nodes(event_name(event))
+            || !event.products().empty()) // Older nodes would ignore those.
           return true;
         if (!room.take(event.ByteSizeLong())) {
           out.set_last_event(event.number() - 1);

@@ -5,12 +5,14 @@
 
 #include "actors/tasks/task_reads.hpp"
 #include "actors/triggers/trigger_scheduler.hpp"
+#include "planning/definition_owners.hpp"
 #include "planning/definition_rules.hpp"
 #include "planning/format_needs.hpp"
 #include "planning/triggers/node_firings.hpp"
 #include "planning/triggers/unstarted_firings.hpp"
 #include "runtime/event/event_data.hpp"
 #include "runtime/flow/flow_start.hpp"
+#include "runtime/share/owner.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "runtime/trigger/last_run_concern.hpp"
 #include "runtime/trigger/trigger_answers.hpp"
@@ -116,7 +118,7 @@ void add_failed_triggers(const table_view& view, int64_t now,
 caf::result<proto::Reply>
 trigger_scheduler_state::on_request(const proto::Request& x) {
   if (x.has_change_flows())
-    return change(x.change_flows());
+    return change(x);
   if (x.has_triggers()) {
     if (planner.is_loaded())
       return list(x.triggers());
@@ -125,7 +127,7 @@ trigger_scheduler_state::on_request(const proto::Request& x) {
     return lists.back().second;
   }
   if (x.has_emit())
-    return on_emit(x.emit(), x.by());
+    return on_emit(x);
   if (x.has_ended())
     return options.place ? note_ends(x.ended()) : on_ended(x.ended());
   if (x.has_follow())
@@ -143,14 +145,18 @@ trigger_scheduler_state::on_request(const proto::Request& x) {
 // -- definitions --------------------------------------------------------------
 
 caf::result<proto::Reply>
-trigger_scheduler_state::change(const proto::ChangeFlowsRequest& request) {
+trigger_scheduler_state::change(const proto::Request& asked) {
+  auto& request = asked.change_flows();
   auto& x = request.change();
   auto okay = expect_format(*store, format_needed_by(x).format);
   proto::Reply done;
   auto& warnings = *done.mutable_change_flows()->mutable_warnings();
+  result<std::vector<std::string>> replaced = std::vector<std::string>{};
   if (okay) {
     auto read = store->read([&](const table_view& view, uint64_t) {
-      okay = check_change(view, x, options.max_payload_bytes);
+      replaced = check_owners(view, asked);
+      okay = replaced ? check_change(view, x, options.max_payload_bytes)
+                      : replaced.error();
       for (auto& text : circles_after(view, x).warnings())
         warnings.Add(std::move(text));
     });
@@ -161,7 +167,10 @@ trigger_scheduler_state::change(const proto::ChangeFlowsRequest& request) {
     okay = error{ec::invalid_argument, warnings.Get(0)};
   if (!okay)
     return refusal(okay.error());
+  // These do not count for --strict, which scripts of several people may use.
+  warnings.Add(replaced.value().begin(), replaced.value().end());
   proto::Command command;
+  command.set_by(owner_named_by(asked.by()));
   *command.mutable_definition() = x;
   auto promise = self->make_response_promise<proto::Reply>();
   self->request(replicator, caf::infinite, std::move(command))

@@ -6,6 +6,7 @@
 #include "actors/tasks/task_reads.hpp"
 #include "actors/ticks.hpp"
 #include "runtime/os/log.hpp"
+#include "runtime/share/owner.hpp"
 #include "runtime/text/utf8.hpp"
 #include "storage/rows/node_list_rows.hpp"
 
@@ -150,16 +151,32 @@ void trigger_scheduler_state::start_due() {
 
 void trigger_scheduler_state::submit(std::vector<due_run> runs) {
   busy = true;
-  proto::Request request;
-  for (auto& x : runs)
-    request.mutable_submit()->add_specs(x.spec);
+  // A request has one owner.
+  std::map<std::string, std::vector<int>> places;
+  auto all = std::make_shared<proto::Reply>();
+  for (auto place = 0; auto& x : runs) {
+    places[x.owner].push_back(place++);
+    all->mutable_submit()->add_items();
+  }
   auto asked = std::make_shared<const std::vector<due_run>>(std::move(runs));
-  // No deadline: the DIRECTORY always answers.
-  self->request(front, caf::infinite, std::move(request))
-    .then([this, asked](const proto::Reply& reply) { settled(*asked, reply); },
-          [this, asked](const caf::error& why) {
-            settled(*asked, refusal(to_error(unknown_outcome(why))));
-          });
+  auto open = std::make_shared<size_t>(places.size());
+  for (auto& [owner, own] : places) {
+    proto::Request request;
+    request.set_by(author_for(owner));
+    for (auto place : own)
+      request.mutable_submit()->add_specs(
+        asked->at(static_cast<size_t>(place)).spec);
+    auto on_reply = [this, asked, all, open, own = own](const proto::Reply& x) {
+      add_outcomes(x, own, *all->mutable_submit());
+      if (--*open == 0)
+        settled(*asked, *all);
+    };
+    // No deadline: the DIRECTORY always answers.
+    self->request(front, caf::infinite, std::move(request))
+      .then(on_reply, [on_reply](const caf::error& why) {
+        on_reply(refusal(to_error(unknown_outcome(why))));
+      });
+  }
 }
 
 void trigger_scheduler_state::settled(const std::vector<due_run>& runs,

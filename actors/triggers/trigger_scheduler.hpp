@@ -129,7 +129,7 @@ struct trigger_scheduler_state {
   /// Ends this actor, whose planner may have skipped what it could not read.
   void fail(const error& why);
 
-  caf::result<proto::Reply> change(const proto::ChangeFlowsRequest& request);
+  caf::result<proto::Reply> change(const proto::Request& asked);
 
   /// Reads again what a change affects.
   void on_changed(const proto::DefinitionCommand& x);
@@ -146,8 +146,7 @@ struct trigger_scheduler_state {
 
   // -- parts: events (trigger_events.cpp) -------------------------------------
 
-  caf::result<proto::Reply> on_emit(const proto::EmitRequest& x,
-                                    const std::string& by);
+  caf::result<proto::Reply> on_emit(const proto::Request& asked);
 
   caf::result<proto::Reply> on_ended(const proto::EndedRequest& x);
 

@@ -3,6 +3,7 @@
 
 #include "planning/triggers/due_run.hpp"
 
+#include "planning/definition_owners.hpp"
 #include "runtime/text/duration.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "storage/rows/definition_tables.hpp"
@@ -27,8 +28,23 @@ run_fate fate_in(const proto::Reply& reply, size_t place) {
   auto& why = items[static_cast<int>(place)].error();
   if (why.code() == 0)
     return {};
-  auto is_own = why.code() == static_cast<uint32_t>(ec::invalid_argument);
+  auto is_own = why.code() == static_cast<uint32_t>(ec::invalid_argument)
+                || why.code() == static_cast<uint32_t>(ec::forbidden);
   return {is_own ? run_fate::hopeless : run_fate::refused, why.message()};
+}
+
+void add_outcomes(const proto::Reply& x, const std::vector<int>& places,
+                  proto::SubmitReply& all) {
+  for (size_t i = 0; i < places.size(); ++i) {
+    auto outcome = fate_in(x, i);
+    if (outcome.what == run_fate::started)
+      continue;
+    auto& why = *all.mutable_items(places[i])->mutable_error();
+    why.set_code(static_cast<uint32_t>(outcome.what == run_fate::hopeless
+                                         ? ec::invalid_argument
+                                         : ec::overloaded));
+    why.set_message(outcome.why);
+  }
 }
 
 bool trigger_plan::add(due_run x) {
@@ -59,6 +75,10 @@ result<> make_run(const proto::Trigger& x, flow_reader& flows,
     return spec.error();
   }
   auto& run = *spec.value().mutable_flow();
+  if (auto row = get_trigger(flows.view(), x.name()))
+    out.owner = row->owner();
+  if (auto okay = check_flow_owners(flows.view(), out.owner, run); !okay)
+    return okay;
   run.set_trigger(x.name());
   run.set_overlap(x.schedule().overlap());
   // The run gets the time that is left, but enough to reach a free node.

@@ -49,6 +49,9 @@ struct due_run {
   bool is_backlogged = false;
   /// Seconds since it should have started.
   int64_t late_s = 0;
+
+  /// That of its trigger.
+  std::string owner{};
 };
 
 /// What became of a try to start a run.
@@ -68,6 +71,10 @@ struct run_fate {
 /// Reads the fate of one run from the answer to a submit. Only a fault of the
 /// run itself is final, never one of its batch or of the cluster.
 run_fate fate_in(const proto::Reply& reply, size_t place);
+
+/// Copies the answer to a part of the runs to their *places* among all.
+void add_outcomes(const proto::Reply& x, const std::vector<int>& places,
+                  proto::SubmitReply& all);
 
 /// Runs to start for the triggers that are due. They fit into one submit.
 class trigger_plan {
@@ -107,6 +114,10 @@ public:
   }
 
   const proto::Flow* operator()(const std::string& name);
+
+  const table_view& view() const {
+    return view_;
+  }
 
 private:
   const table_view& view_;

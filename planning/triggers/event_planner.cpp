@@ -5,11 +5,14 @@
 
 #include "planning/triggers/event_relay.hpp"
 #include "runtime/event/event_data.hpp"
+#include "runtime/flow/flow_start.hpp"
+#include "runtime/members/event_scope.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "storage/rows/backlog_rows.hpp"
 #include "storage/rows/definition_tables.hpp"
 #include "storage/rows/node_list_rows.hpp"
 #include "storage/rows/task_tables.hpp"
+#include "storage/rows/trust_rows.hpp"
 #include "storage/tables/formats.hpp"
 
 #include <algorithm>
@@ -142,9 +145,13 @@ void event_planner::fill_queues(const table_view& view, firing_desk& desk,
   for (auto& [trigger, events] : take_events(view)) {
     if (desk.here.node.empty())
       erase_settled(view, trigger, events, now);
-    if (auto row = get_trigger(view, trigger); row && !row->paused())
-      for (auto& event :
-           choose(trigger_in(*row).schedule(), desk.here, events, now))
+    auto row = get_trigger(view, trigger);
+    if (!row || row->paused())
+      continue;
+    auto owner = get_person(view, row->owner());
+    for (auto& event :
+         choose(trigger_in(*row).schedule(), desk.here, events, now))
+      if (may_start(*event, product_of_flow(trigger), owner))
         queue_of(trigger, now).add(event);
   }
 }

@@ -3,8 +3,10 @@
 
 #include "storage/rows/share_rows.hpp"
 
+#include "runtime/service/service_owners.hpp"
 #include "runtime/share/owner.hpp"
 #include "storage/rows/codec.hpp"
+#include "storage/rows/service_tables.hpp"
 #include "storage/rows/task_tables.hpp"
 
 #include <algorithm>
@@ -44,9 +46,12 @@ resources size_of_class(const table_view& view, uint32_t task_class) {
 
 limits_by_product get_product_limits(const table_view& view) {
   limits_by_product out;
+  auto services = get_services(view);
   for (auto& row : get_products(view))
     if (row.has_limits())
-      out.emplace(row.number(), row.limits());
+      out.emplace(
+        row.number(),
+        minus_services(row.limits(), room_of_services(services, row.name())));
   return out;
 }
 

@@ -1,0 +1,90 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "planning/definition_owners.hpp"
+
+#include "runtime/access/people.hpp"
+#include "runtime/share/owner.hpp"
+#include "storage/rows/definition_tables.hpp"
+#include "storage/rows/trust_rows.hpp"
+
+#include <algorithm>
+#include <set>
+
+namespace coppice {
+
+namespace {
+
+/// Returns the names whose definitions *x* replaces or removes.
+std::set<std::string> replaced_names(const proto::DefinitionCommand& x) {
+  std::set<std::string> out;
+  for (auto& y : x.put())
+    out.insert(y.name());
+  for (auto& y : x.put_triggers())
+    out.insert(y.name());
+  for (auto& y : x.put_calendars())
+    out.insert(y.name());
+  for (auto* names : {&x.remove(), &x.remove_triggers(), &x.remove_calendars()})
+    out.insert(names->begin(), names->end());
+  return out;
+}
+
+bool has_private_env(const proto::DefinitionCommand& x) {
+  auto has_some
+    = [](auto& y) { return !y.task().exec().private_env().empty(); };
+  return std::ranges::any_of(x.put_triggers(), has_some)
+         || std::ranges::any_of(x.put(), [&](auto& flow) {
+              return std::ranges::any_of(flow.jobs(), has_some);
+            });
+}
+
+} // namespace
+
+result<std::vector<std::string>> check_owners(const table_view& view,
+                                              const proto::Request& x) {
+  auto& change = x.change_flows().change();
+  if (has_private_env(change))
+    return error{ec::invalid_argument, "everybody can read a definition, so it "
+                                       "has no private_env; use a secret"};
+  auto caller = owner_named_by(x.by());
+  auto is_member = x.role() == proto::MEMBER;
+  auto names = replaced_names(change);
+  if (is_member)
+    for (auto* more : {&change.pause(), &change.resume()})
+      names.insert(more->begin(), more->end());
+  std::vector<std::string> out;
+  for (auto& name : names)
+    for (auto kind : {definition_kind::flow, definition_kind::trigger,
+                      definition_kind::calendar}) {
+      auto row = get_definition(view, kind, name);
+      if (!row || row->owner() == caller)
+        continue;
+      if (is_member)
+        return error{ec::forbidden,
+                     name + " belongs to "
+                       + (row->owner().empty() ? "nobody" : row->owner())
+                       + "; a member can change only their own definitions"};
+      if (!row->owner().empty() && !is_owner_wanted(row->owner(), caller))
+        out.push_back(name + " belonged to " + row->owner());
+    }
+  return out;
+}
+
+result<> check_flow_owners(const table_view& view, const std::string& owner,
+                           const proto::FlowRun& x) {
+  if (!runs_apart(get_person(view, owner)))
+    return ok();
+  std::vector names{x.flow().name()};
+  for (auto& flow : x.flows())
+    names.push_back(flow.name());
+  for (auto& name : names)
+    if (auto row = get_definition(view, definition_kind::flow, name);
+        row && row->owner() != owner)
+      return error{ec::invalid_argument, "it runs under the uid of " + owner
+                                           + ", but the flow " + name
+                                           + " belongs to somebody else; "
+                                           + owner + " must apply that flow"};
+  return ok();
+}
+
+} // namespace coppice

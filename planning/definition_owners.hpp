@@ -1,0 +1,28 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// Who may replace a flow, a trigger or a calendar.
+
+#pragma once
+
+#include "proto/api.pb.h"
+#include "runtime/error.hpp"
+#include "storage/tables/table_view.hpp"
+
+#include <string>
+#include <vector>
+
+namespace coppice {
+
+/// Checks that a member changes only their own definitions.
+/// @returns For anybody else, a warning for each definition of another person
+///          that they replace or remove.
+result<std::vector<std::string>> check_owners(const table_view& view,
+                                              const proto::Request& x);
+
+/// Checks that a trigger that runs under its owner's uid starts only flows of
+/// that owner. Whoever replaces one of them would otherwise get that uid.
+result<> check_flow_owners(const table_view& view, const std::string& owner,
+                           const proto::FlowRun& x);
+
+} // namespace coppice
