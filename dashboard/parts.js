@@ -140,7 +140,7 @@ function Confirmation({ name, what, path, method, body, done, danger, children, 
 /** A button that explains what it will do and asks for confirmation. @param {ActionProps} props */
 export function Action(props) {
   const [isOpen, setOpen] = useState(false);
-  if (!may(props.role ?? 'OPERATOR')) return null;
+  if (!may(props.role ?? 'MEMBER')) return null;
   return html`<button class=${props.danger ? 'danger' : ''} onClick=${() => setOpen(true)}>${props.name}</button>
     ${isOpen && html`<${Confirmation} ...${props} onClose=${() => setOpen(false)} />`}`;
 }

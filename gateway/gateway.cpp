@@ -4,6 +4,7 @@
 #include "gateway/gateway.hpp"
 
 #include "actors/node_news.hpp"
+#include "actors/replies.hpp"
 #include "dashboard/files.hpp"
 #include "gateway/api/access.hpp"
 #include "gateway/api/handlers.hpp"
@@ -22,6 +23,7 @@
 #include "gateway/pages.hpp"
 #include "gateway/request_forwarder.hpp"
 #include "proto/http.pb.h"
+#include "runtime/access/client_rights.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/os/wall_clock.hpp"
 #include "storage/local/lmdb_held_store.hpp"
@@ -143,6 +145,7 @@ public:
     redirect_.reset();
     access_log_.reset();
     end(scrapes_);
+    end(member_news_);
     end(news_);
     end(bridge_);
     end(routes_);
@@ -254,8 +257,11 @@ private:
     here.hang("http_bridge", caf::actor_cast<caf::actor>(bridge_));
     news_desk_options news;
     news.cluster = here.cluster;
-    news_ = here.system.spawn(news_desk, std::move(news));
+    news_ = here.system.spawn(news_desk, news);
     here.hang("news_desk", caf::actor_cast<caf::actor>(news_));
+    news.role = proto::MEMBER;
+    member_news_ = here.system.spawn(news_desk, std::move(news));
+    here.hang("member_news_desk", caf::actor_cast<caf::actor>(member_news_));
     scrapes_
       = here.system.spawn(metrics_desk, metrics_desk_options{here.cluster});
     here.hang("metrics_desk", caf::actor_cast<caf::actor>(scrapes_));
@@ -295,13 +301,22 @@ private:
   /// @param is_fresh Whether the list was read for this request.
   void refuse(http::response why, http::request x, http::exchange_ptr to,
               const api::token_book* known, bool is_fresh) {
-    if (!known || is_fresh || !api::may_have_new_token(x, *known))
+    auto task_token = why.status == 401 ? api::task_token_of(x) : "";
+    if (!known || is_fresh
+        || (task_token.empty() && !api::may_have_new_token(x, *known)))
       return to->respond(std::move(why));
     auto kept = std::make_shared<http::request>(std::move(x));
-    caf::anon_send(bridge_, token_refresh{[this, kept, to] {
-                     to->run_at_server(
-                       [this, kept, to] { serve(std::move(*kept), to, true); });
-                   }});
+    auto then = [this, kept, to](const proto::Error& failure) {
+      if (failure.code() != 0 && !is_token_refused(failure))
+        return to->respond(http::problem(to_error(failure)));
+      // Older managers do not know such tokens, so they count for nothing.
+      if (static_cast<ec>(failure.code()) == ec::protocol_violation)
+        std::erase_if(kept->headers,
+                      [](auto& y) { return y.first == "authorization"; });
+      to->run_at_server(
+        [this, kept, to] { serve(std::move(*kept), to, true); });
+    };
+    caf::anon_send(bridge_, token_refresh{then, task_token});
   }
 
   std::optional<forward::destination>
@@ -375,9 +390,12 @@ private:
   std::function<bool()> access_check(const api::routed_call& call,
                                      http::request who) const {
     who.headers = call.x.headers;
+    if (!api::task_token_of(who).empty())
+      return [] { return true; }; // It is trusted for seconds only.
     return [book = book_, who = std::move(who)] {
       auto known = book->load();
-      return !api::admit(who, known.get(), wall_clock_ms(), proto::VIEWER);
+      return !api::admit(who, known.get(), wall_clock_ms(), proto::VIEWER,
+                         true);
     };
   }
 
@@ -397,8 +415,9 @@ private:
     auto operation = call.what->operation;
     if (what == api::own_news::changes) {
       auto may_go_on = access_check(call, std::move(who));
-      caf::anon_send(news_, std::make_shared<news_reader>(news_reader{
-                              std::move(to), std::move(may_go_on), operation}));
+      caf::anon_send(call.x.role == proto::MEMBER ? member_news_ : news_,
+                     std::make_shared<news_reader>(news_reader{
+                       std::move(to), std::move(may_go_on), operation}));
       return;
     }
     auto is_scrape = what == api::own_news::metrics;
@@ -481,6 +500,8 @@ private:
   std::unique_ptr<api::access_log> access_log_;
   http_bridge_impl bridge_;
   news_desk_impl news_;
+
+  news_desk_impl member_news_;
   metrics_desk_actor scrapes_;
   request_forwarder_impl routes_;
   /// Others lock it only briefly.

@@ -7,6 +7,7 @@
 #include "actors/ticks.hpp"
 #include "gateway/http/problem.hpp"
 #include "runtime/os/log.hpp"
+#include "runtime/os/wall_clock.hpp"
 #include "runtime/request/request_rules.hpp"
 
 #include <caf/actor_cast.hpp>
@@ -43,6 +44,8 @@ void http_bridge_state::on_resume(const bridge_resume& x) {
 }
 
 void http_bridge_state::on_token_refresh(const token_refresh& x) {
+  if (!x.task_token.empty())
+    return check_task_token(x);
   token_waiters.push_back(x.then);
   ask_tokens();
 }
@@ -61,10 +64,12 @@ void http_bridge_state::ask_tokens() {
   request.mutable_tokens()->set_with_sign_ins(true);
   auto on_reply = [this, waited = std::exchange(token_waiters, {})](auto& x) {
     asks_tokens = false;
-    if (x.has_tokens() && options.on_tokens)
-      options.on_tokens(x.tokens());
+    if (x.has_tokens()) {
+      tokens = x.tokens();
+      publish_tokens();
+    }
     for (auto& then : waited)
-      then();
+      then({});
     // These came after the question was sent, so its answer may be too old.
     if (!token_waiters.empty())
       ask_tokens();
@@ -80,6 +85,29 @@ void http_bridge_state::ask_tokens() {
   ask(std::move(request), caf::infinite, std::move(on_reply));
 }
 
+void http_bridge_state::check_task_token(const token_refresh& x) {
+  proto::Request request;
+  request.mutable_check_token()->set_token(x.task_token);
+  ask(std::move(request), caf::infinite, [this, x](const proto::Reply& reply) {
+    if (reply.has_check_token()) {
+      task_tokens.push_back(api::task_token_row(
+        x.task_token, reply.check_token(), wall_clock_ms()));
+      publish_tokens();
+    }
+    x.then(reply.error());
+  });
+}
+
+void http_bridge_state::publish_tokens() {
+  std::erase_if(task_tokens, [now = wall_clock_ms()](auto& x) {
+    return x.expires_ms() <= now;
+  });
+  auto all = tokens;
+  all.mutable_tokens()->Add(task_tokens.begin(), task_tokens.end());
+  if (options.on_tokens)
+    options.on_tokens(all);
+}
+
 // -- parts: answers -----------------------------------------------------------
 
 void http_bridge_state::answer_question(const api_call_ptr& x,
@@ -91,12 +119,13 @@ void http_bridge_state::answer_question(const api_call_ptr& x,
   auto request = how.ask(x->request.x);
   if (!request)
     return respond(http::problem(request.error()));
+  request.value().set_by(x->request.x.by);
+  request.value().set_role(x->request.x.role);
   std::function<void()> recall;
-  if (how.recall)
+  if (how.recall && x->request.x.role != proto::MEMBER)
     recall = [to = options.cluster, y = how.recall(request.value())] {
       caf::anon_send(to, y);
     };
-  request.value().set_by(x->request.x.by);
   caf::duration longest{caf::infinite};
   if (how.is_probe)
     longest = caf::duration{options.probe};
@@ -125,8 +154,9 @@ void http_bridge_state::begin_stream(const api_call_ptr& x,
     return;
   }
   auto number = ++last_stream;
-  streams.emplace(number, streaming{std::move(opened.value()), x->reply,
-                                    operation, x->request.x.by, x->may_go_on});
+  streams.emplace(number,
+                  streaming{std::move(opened.value()), x->reply, operation,
+                            x->request.x.by, x->request.x.role, x->may_go_on});
   // The exchange ends with the stream, not with this message.
   x->reply = nullptr;
   advance(number);
@@ -135,6 +165,7 @@ void http_bridge_state::begin_stream(const api_call_ptr& x,
 void http_bridge_state::advance(uint64_t number) {
   auto request = streams.at(number).what->next();
   request.set_by(streams.at(number).by);
+  request.set_role(streams.at(number).role);
   // A submit may be large, and only long polls matter afterwards.
   auto poll = request.has_submit() ? proto::Request{} : request;
   ask(std::move(request), caf::infinite,

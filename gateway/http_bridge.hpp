@@ -48,7 +48,11 @@ struct bridge_resume {
 /// To HTTP_BRIDGE: reads the tokens of the cluster, then calls *then*, even if
 /// no manager answered.
 struct token_refresh {
-  std::function<void()> then;
+  std::function<void(const proto::Error&)> then;
+
+  /// If set, only this token of an attempt is checked, and *then* gets the
+  /// refusal, if there is one.
+  std::string task_token{};
 };
 
 /// HTTP_BRIDGE: gets answers to requests of the HTTP API from the cluster.
@@ -84,6 +88,7 @@ struct http_bridge_state {
     http::exchange_ptr to;
     std::string_view operation;
     std::string by;
+    proto::TokenRole role;
     std::function<bool()> may_go_on;
   };
 
@@ -105,6 +110,11 @@ struct http_bridge_state {
   // -- parts of the handlers --------------------------------------------------
 
   void ask_tokens();
+
+  void check_task_token(const token_refresh& x);
+
+  /// Calls `on_tokens` with those of the cluster and of attempts.
+  void publish_tokens();
 
   void answer_question(const api_call_ptr& x, const api::question& how);
 
@@ -137,7 +147,13 @@ struct http_bridge_state {
   bool asks_tokens = false;
 
   /// Who waits for the answer to the next question.
-  std::vector<std::function<void()>> token_waiters;
+  std::vector<std::function<void(const proto::Error&)>> token_waiters;
+
+  /// The last answer of the cluster.
+  proto::TokensReply tokens;
+
+  /// Those that were confirmed lately.
+  std::vector<proto::TokenRow> task_tokens;
 
   /// Whether the last such question failed, which was logged.
   bool lacks_tokens = false;

@@ -108,7 +108,9 @@ void news_desk_state::ask(const proto::Request& x,
     if (--open == 0)
       end_look();
   };
-  self->request(options.cluster, options.patience, x)
+  auto request = x;
+  request.set_role(options.role);
+  self->request(options.cluster, options.patience, std::move(request))
     .then(answered, [answered](const caf::error& why) {
       answered(refusal(to_error(lost_read(why))));
     });

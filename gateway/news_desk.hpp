@@ -55,6 +55,9 @@ struct news_desk_options {
   std::chrono::milliseconds patience{5'000};
   /// Data that is long or changes slowly is in one of this many looks.
   uint32_t seldom = 10;
+
+  /// With MEMBER, it gets only what all members may see.
+  proto::TokenRole role = proto::TOKEN_ROLE_UNKNOWN;
 };
 
 /// The state of NEWS_DESK. While there are readers, it looks at the cluster

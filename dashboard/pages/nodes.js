@@ -3,7 +3,7 @@
 
 // Which machine is unwell, and what has been done about it?
 import { html } from '../base.js';
-import { askTasks, memoryOf, useLive, usePolled } from '../api.js';
+import { askTasks, may, memoryOf, useLive, usePolled } from '../api.js';
 import { Action, Ago, Bar, Empty, Mark, Section, Spark, State, Taken, Title } from '../parts.js';
 import { History } from '../plot.js';
 import { bytes, count, describeUsage, plural, processors, titleOf, took } from '../words.js';
@@ -118,7 +118,7 @@ function RunsHere({ name }) {
       <${Mark} state="ok" /><span>service ${x.spec.name}</span></a>`)}<//>`;
 }
 
-const Actions = ({ name, state }) => html`
+const Actions = ({ name, state }) => may('OPERATOR') && html`
   ${['drained', 'quarantined'].includes(state)
     ? html`<${Action} name="Release" path="v1/nodes/${name}/release" what="It gets tasks again immediately." />`
     : state === 'healthy' && html`<${Action} name="Drain" path="v1/nodes/${name}/drain" what="It gets no new tasks until

@@ -6,7 +6,9 @@
 #include "gateway/http/problem.hpp"
 #include "gateway/upstream/head_rules.hpp"
 #include "runtime/access/token_rules.hpp"
+#include "runtime/share/owner.hpp"
 #include "runtime/text/name_rule.hpp"
+#include "runtime/text/task_token.hpp"
 
 #include <algorithm>
 #include <string>
@@ -73,7 +75,7 @@ http::response challenge(unsigned status, std::string_view code,
 
 std::optional<http::response>
 check_token(const http::request& x, const token_book& known, int64_t now_ms,
-            proto::TokenRole least) {
+            proto::TokenRole least, bool admits_members) {
   auto is_one = [](auto& y) { return y.first == "authorization"; };
   if (std::count_if(x.headers.begin(), x.headers.end(), is_one) > 1)
     return challenge(400, "bad_request",
@@ -91,7 +93,8 @@ check_token(const http::request& x, const token_book& known, int64_t now_ms,
     return challenge(401, "unauthorized",
                      "the token is unknown, has expired or was revoked",
                      ", error=\"invalid_token\"");
-  if (*role >= least && *role <= proto::ADMIN)
+  if (*role == proto::MEMBER ? admits_members
+                             : *role >= least && *role <= proto::ADMIN)
     return std::nullopt;
   auto needed = std::string{role_name(least)};
   return challenge(403, "forbidden",
@@ -134,14 +137,14 @@ using page_rule = std::optional<http::response> (*)(const http::request&);
 
 std::optional<http::response>
 admit_with(page_rule pages, const http::request& x, const token_book* known,
-           int64_t now_ms, proto::TokenRole least) {
+           int64_t now_ms, proto::TokenRole least, bool admits_members) {
   auto wants_token = goes_by_token(x, known);
   // Health is no secret, and other machines may check it.
   if (least == proto::TOKEN_ROLE_UNKNOWN)
     return !wants_token && x.from_loopback ? refuse_strange_name(x)
                                            : std::nullopt;
   if (wants_token)
-    return check_token(x, *known, now_ms, least);
+    return check_token(x, *known, now_ms, least, admits_members);
   if (x.from_loopback)
     if (auto refused = pages(x))
       return refused;
@@ -188,13 +191,34 @@ std::string token_book::name_of(std::string_view token) const {
   auto hash = hash_token(token);
   for (auto& x : rows_)
     if (is_same_hash(x.hash(), hash))
-      return x.holder().empty() ? "token " + x.name() : "client " + x.holder();
+      return x.name().empty()     ? x.by() // See `task_token_row`.
+             : x.holder().empty() ? "token " + x.name()
+                                  : "client " + x.holder();
   return {};
 }
 
 bool may_have_new_token(const http::request& x, const token_book& known) {
   auto token = bearer_of(x);
   return token.starts_with(token_prefix) && known.name_of(token).empty();
+}
+
+std::string task_token_of(const http::request& x) {
+  auto token = bearer_of(x);
+  return std::string{task_in_token(token).empty() ? "" : token};
+}
+
+proto::TokenRow task_token_row(std::string_view token,
+                               const proto::CheckTokenReply& x,
+                               int64_t now_ms) {
+  proto::TokenRow out;
+  out.set_role(x.role());
+  out.set_hash(hash_token(token));
+  out.set_expires_ms(now_ms
+                     + std::chrono::milliseconds{task_token_trust}.count());
+  // Like a sign-in, it does not close the gateway to its own machine.
+  out.set_holder("task " + task_in_token(token));
+  out.set_by(x.owner().empty() ? out.holder() : author_for(x.owner()));
+  return out;
 }
 
 std::string author_of(const http::request& x, const token_book* known) {
@@ -245,17 +269,17 @@ std::optional<http::response> refuse_page(const http::request& x) {
     "behind a proxy; 'coppice token create' creates one");
 }
 
-std::optional<http::response> admit(const http::request& x,
-                                    const token_book* known, int64_t now_ms,
-                                    proto::TokenRole least) {
-  return admit_with(guard_api, x, known, now_ms, least);
+std::optional<http::response>
+admit(const http::request& x, const token_book* known, int64_t now_ms,
+      proto::TokenRole least, bool admits_members) {
+  return admit_with(guard_api, x, known, now_ms, least, admits_members);
 }
 
 std::optional<http::response>
 admit_to_service(const http::request& x, const token_book* known,
                  int64_t now_ms, bool is_by_host) {
   return admit_with(is_by_host ? refuse_other_site : guard_prefix, x, known,
-                    now_ms, proto::OPERATOR);
+                    now_ms, proto::OPERATOR, false);
 }
 
 bool may_be_api_client(const http::request& x) {
@@ -272,7 +296,8 @@ void strip_tokens(http::request& x, const token_book* known, bool is_public) {
     auto token = bearer_in(y.second);
     return !is_public
            || (token.starts_with(token_prefix)
-               && (!known || !known->name_of(token).empty()));
+               && (!known || !known->name_of(token).empty()
+                   || token.starts_with(task_token_prefix)));
   });
 }
 

@@ -51,10 +51,11 @@ private:
 ///              served.
 /// @param now_ms Unix time in milliseconds.
 /// @param least The role that is needed; `TOKEN_ROLE_UNKNOWN` for none.
+/// @param admits_members The cluster checks what a member asks there.
 /// @returns an answer that refuses the request, or `nullopt`.
-std::optional<http::response> admit(const http::request& x,
-                                    const token_book* known, int64_t now_ms,
-                                    proto::TokenRole least);
+std::optional<http::response>
+admit(const http::request& x, const token_book* known, int64_t now_ms,
+      proto::TokenRole least, bool admits_members = false);
 
 /// Like `admit`, for a request to a service that is not public. Pages in a
 /// browser may read there, and those of the same address may also send changes
@@ -76,6 +77,13 @@ void strip_tokens(http::request& x, const token_book* known, bool is_public);
 /// Returns whether a request has a token that could have been created after
 /// *known* was read.
 bool may_have_new_token(const http::request& x, const token_book& known);
+
+/// Returns the token of an attempt that a request has; empty if it has none.
+std::string task_token_of(const http::request& x);
+
+/// Returns the row that stands for such a token until it must be checked again.
+proto::TokenRow task_token_row(std::string_view token,
+                               const proto::CheckTokenReply& x, int64_t now_ms);
 
 /// Returns who asks, for the list of events: the bearer of the token, or the
 /// address, after the login in the header Coppice-User if there is one.

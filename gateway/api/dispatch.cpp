@@ -106,6 +106,12 @@ std::optional<http::response> check_body(const route& what,
   return std::nullopt;
 }
 
+/// Metrics and traffic are about everybody's work, and pass no manager's check.
+bool admits_members(const route& what) {
+  auto* news = std::get_if<own_news>(&what.serve);
+  return what.least != proto::ADMIN && (!news || *news == own_news::changes);
+}
+
 bool is_probe(const route& what) {
   auto* how = std::get_if<question>(&what.serve);
   return how != nullptr && how->is_probe;
@@ -125,13 +131,13 @@ route_request(http::request&& x, const token_book* known, int64_t now_ms) {
   static const auto router = make_router();
   auto target = http::parse_target(x.target);
   if (!target) {
-    auto refused = admit(x, known, now_ms, proto::VIEWER);
+    auto refused = admit(x, known, now_ms, proto::VIEWER, true);
     return refused ? std::move(*refused) : http::problem(target.error());
   }
   auto found = find_route(router, x.method, target.value().segments);
   // A client that may see nothing must not learn which paths exist, either.
   if (auto* miss = std::get_if<http::route_miss>(&found)) {
-    auto refused = admit(x, known, now_ms, proto::VIEWER);
+    auto refused = admit(x, known, now_ms, proto::VIEWER, true);
     return refused ? std::move(*refused) : refuse_miss(*miss);
   }
   auto& match = std::get<http::route_match>(found);
@@ -140,16 +146,19 @@ route_request(http::request&& x, const token_book* known, int64_t now_ms) {
     why.operation = what.operation;
     return why;
   };
-  if (auto refused = admit(x, known, now_ms, what.least))
+  if (auto refused = admit(x, known, now_ms, what.least, admits_members(what)))
     return refuse(std::move(*refused));
   if (auto bad = check_query(what, target.value().query))
     return refuse(http::problem(*bad));
   if (auto bad = check_body(what, x))
     return refuse(std::move(*bad));
-  // Only where needed, since each look hashes the token.
-  auto is_asked = what.operation == who_am_i;
-  auto by = x.method != "GET" || is_asked ? author_of(x, known) : std::string{};
-  auto role = is_asked ? role_of(x, known, now_ms) : proto::TOKEN_ROLE_UNKNOWN;
+  // Probes are answered before the tokens are known.
+  auto by = author_of(x, known);
+  auto role = what.least == proto::TOKEN_ROLE_UNKNOWN
+                ? proto::TOKEN_ROLE_UNKNOWN
+                : role_of(x, known, now_ms);
+  if (role == proto::TOKEN_ROLE_UNKNOWN)
+    by.clear();
   routed_call result{&what,
                      {std::move(match.values), std::move(target.value().query),
                       std::move(x.headers), std::move(x.body), std::move(by),

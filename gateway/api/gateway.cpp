@@ -66,7 +66,7 @@ void add_gateway_routes(std::vector<route>& xs) {
   add("/metrics", "getMetrics", own_news::metrics);
   add("/v1/traffic", "getTraffic", own_news::traffic);
   add("/v1/changes", "followChanges", own_news::changes);
-  add("/v1/me", who_am_i, own_answer{answer_me});
+  add("/v1/me", "getMe", own_answer{answer_me});
   add("/v1/openapi.json", "getDescription", own_answer{answer_description});
 }
 

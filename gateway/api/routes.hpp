@@ -102,9 +102,6 @@ struct route {
   proto::TokenRole least = proto::VIEWER;
 };
 
-/// The operation that tells clients who they are.
-inline constexpr std::string_view who_am_i = "getMe";
-
 /// Returns the whole API.
 const std::vector<route>& routes();
 

@@ -439,8 +439,8 @@ CAF_TEST(whoever has an unknown token waits for a question sent after that) {
   std::vector<size_t> asked;
   // The first one causes a question, which the others are too late for.
   for (auto i = 0; i < 3; ++i)
-    caf::anon_send(bridge,
-                   token_refresh{[&] { asked.push_back(m->asked.size()); }});
+    caf::anon_send(
+      bridge, token_refresh{[&](auto&) { asked.push_back(m->asked.size()); }});
   consume_messages();
   CAF_CHECK(asked == std::vector<size_t>({1, 2, 2}));
   CAF_CHECK_EQUAL(m->asked.size(), 2u);
