@@ -8,6 +8,7 @@
 #include "apps/render/text.hpp"
 #include "config/node/values.hpp"
 #include "runtime/text/spelling.hpp"
+#include "runtime/text/task_token.hpp"
 
 #include <boost/algorithm/string/join.hpp>
 #include <sys/ioctl.h>
@@ -59,8 +60,9 @@ std::vector<command_group> command_groups() {
      {progress_command_info, stage_command_info, checkpoint_command_info,
       result_command_info}},
     {"People and their shares",
-     {tls_command_info, login_command_info, token_command_info,
-      products_command_info, product_command_info, usage_command_info}},
+     {tls_command_info, login_command_info, member_command_info,
+      token_command_info, products_command_info, product_command_info,
+      usage_command_info}},
     {"Operate a cluster",
      {nodes_command_info, drain_command_info, release_command_info,
       regenerate_command_info, regenerations_command_info, forget_command_info,
@@ -129,6 +131,10 @@ result<> read_connection(const arguments& args, client_options& result) {
     return profile.error();
   result.product = profile.value().product();
   auto [source, text] = named_managers(args, profile.value());
+  // The token of an attempt goes only to the address that came with it.
+  if (auto* own = std::getenv("COPPICE_TASK_ADDRESS"); own && own == text)
+    if (auto* token = std::getenv("COPPICE_TASK_TOKEN"))
+      result.task_token = task_in_token(token).empty() ? "" : token;
   // Tasks on a node with TLS get the name of its local socket.
   auto addresses = text.starts_with('@') ? std::vector{host_port{text, 0}}
                                          : parse_host_ports(text);

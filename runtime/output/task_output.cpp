@@ -226,6 +226,8 @@ void task_output::on_unstarted(const proto::Task& x, output_step& out) {
 void task_output::on_look(const proto::Task& x, output_step& out) {
   if (attempt_ == 0)
     attempt_ = x.attempt();
+  if (refusal_in(excuse_).code == ec::forbidden)
+    return end_with(refusal_in(excuse_), out);
   auto attempt
     = std::ranges::find(x.attempts(), attempt_, &proto::Attempt::number);
   phase_ = phase::read;

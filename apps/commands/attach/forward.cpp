@@ -162,7 +162,9 @@ private:
   /// @returns The exit code if no later session could succeed.
   std::optional<exit_code> serve(proto::AttachRequest first) {
     auto session = client_session::open(ctx_, std::move(first));
-    if (!session && session.error().code == ec::invalid_argument)
+    if (!session
+        && (session.error().code == ec::invalid_argument
+            || session.error().code == ec::forbidden))
       return end(exit_code::refused, session.error().message);
     if (!session) {
       say(session.error().message);

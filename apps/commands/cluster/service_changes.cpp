@@ -73,6 +73,8 @@ ask_for_change(context& ctx, const proto::ServiceRequest& x, exit_code& code) {
   proto::Reply reply;
   if (!ctx.ask(std::move(request), reply, code))
     return std::nullopt;
+  if (auto& text = reply.service().warning(); !text.empty())
+    ctx.complain("warning: " + text);
   return reply.service().service();
 }
 

@@ -3,6 +3,7 @@
 
 #include "apps/cli/command_list.hpp"
 #include "apps/commands/cluster/login.hpp"
+#include "apps/commands/cluster/person_options.hpp"
 #include "apps/commands/cluster/tls_enrolment.hpp"
 #include "apps/render/json.hpp"
 #include "apps/render/render.hpp"
@@ -11,6 +12,7 @@
 #include "runtime/access/identity.hpp"
 #include "runtime/access/token_rules.hpp"
 #include "runtime/spec/spec_check.hpp"
+#include "storage/tables/formats.hpp"
 #include "tls/invitation.hpp"
 
 #include <algorithm>
@@ -26,11 +28,11 @@ void declare_tls(po::options_description& x) {
   x.add_options()("config", text_value("FILE"),
                   "create, join: the config file of this node (default: "
                   "/etc/coppice/node.conf)")(
-    "product", text_value("NAME"), "invite: the default product of a client")(
     "for", text_value("DURATION"),
     "invite: how long workers can join a fleet (default: 30d)")(
     "force", "finish: also if some credentials are of the former CA")(
     "json", "list: print one JSON object per line");
+  declare_person(x, "invite");
 }
 
 /// Returns an action that sends *request*, and lets *print* show the reply.
@@ -88,16 +90,30 @@ result<action> prepare_invite(const arguments& args) {
   auto whom = describe(x);
   if (!is_node(x))
     whom += ", role " + std::string{role_name(x.role())};
-  auto product = args.text("product");
-  if (args.has("product") && x.kind() != proto::Identity::CLIENT)
-    return usage_error("--product is for clients");
+  if (has_person_options(args) && x.kind() != proto::Identity::CLIENT)
+    return usage_error("--product and --user are for clients");
   if (x.kind() == proto::Identity::FLEET)
     return prepare_fleet(args, request);
   if (args.has("for"))
     return usage_error("--for is for fleets");
-  if (auto okay = check_product_name(product); !okay)
+  auto& invite = *request.mutable_invite();
+  for (auto& product : args.texts("product"))
+    if (auto okay = check_product_name(product); !okay)
+      return okay.error();
+    else if (!product.empty())
+      invite.add_products(product);
+  if (args.has("user"))
+    invite.set_account(args.text("user"));
+  auto is_apart = x.role() == proto::MEMBER || args.has("user");
+  if (auto okay = read_person(args, x.name()); is_apart && !okay)
     return okay.error();
-  return asking(
+  if (x.role() == proto::VIEWER && args.has("user"))
+    return usage_error("a viewer runs no commands, so --user has no effect");
+  // The cluster fills in a member's product, which an admin may change.
+  auto product = invite.products().empty() || x.role() == proto::MEMBER
+                   ? ""
+                   : invite.products(0);
+  auto ask = asking(
     request, [whom, product](context& ctx, const proto::Reply& reply) {
       auto made = tls::parse_word(reply.invite().word());
       if (!made)
@@ -108,6 +124,14 @@ result<action> prepare_invite(const arguments& args) {
                    + reply.invite().address() + " WORD");
       return exit_code::success;
     });
+  return action{[ask, is_apart](context& ctx) {
+    auto code = exit_code::success;
+    return !is_apart
+               || ctx.expect_format({members_format, "members and --user"},
+                                    code)
+             ? ask(ctx)
+             : code;
+  }};
 }
 
 result<action> prepare_join(const arguments& args) {
@@ -255,8 +279,9 @@ result<action> prepare_tls(const arguments& args) {
   for (std::string option : {"config", "force", "json", "product"})
     if (args.has(option) && option != verb->option)
       return usage_error("--" + option + " does not work with " + name);
-  if (args.has("for") && name != "invite")
-    return usage_error("--for does not work with " + name);
+  for (std::string option : {"for", "user"})
+    if (args.has(option) && name != "invite")
+      return usage_error("--" + option + " does not work with " + name);
   if (args.has("connect") && verb->option == "config")
     return usage_error("--connect does not work with " + name);
   auto counted
@@ -278,7 +303,8 @@ const command tls_command_info{
     "CA\n"
     "  invite manager|worker NAME  print an invitation for a node\n"
     "  invite fleet NAME           print a file for 'coppice node --join'\n"
-    "  invite client NAME [ROLE]   ROLE: viewer (default), operator or admin\n"
+    "  invite client NAME [ROLE]   ROLE: viewer (default), member, operator or "
+    "admin\n"
     "  join HOST:PORT WORD         on the invited machine: get the credential\n"
     "  list                        the credentials that are in use\n"
     "  revoke NAME                 shut a node, fleet or client out\n"

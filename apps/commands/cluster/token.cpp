@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "apps/cli/command_list.hpp"
+#include "apps/commands/cluster/person_options.hpp"
 #include "apps/render/json.hpp"
 #include "apps/render/render.hpp"
 #include "apps/render/text.hpp"
@@ -18,10 +19,11 @@ constexpr auto longest_validity = std::chrono::hours{24 * 3'650};
 
 void declare_token(po::options_description& x) {
   x.add_options()("role", text_value("ROLE"),
-                  "create: viewer, operator or admin")(
+                  "create: viewer, member, operator or admin")(
     "expires", text_value("TIME"),
     "create: how long it is valid, e.g. 30d (default: until revoked)")(
     "json", "list: print one JSON object per line");
+  declare_person(x, "create");
 }
 
 // -- create -------------------------------------------------------------------
@@ -54,7 +56,7 @@ exit_code create(context& ctx, proto::TokenRow row,
 
 result<action> prepare_create(const arguments& args) {
   if (!args.has("role"))
-    return usage_error("--role is missing: viewer, operator or admin");
+    return usage_error("--role is missing: viewer, member, operator or admin");
   auto role = parse_role(args.text("role"));
   if (!role)
     return usage_error("--role: " + role.error().message);
@@ -72,7 +74,16 @@ result<action> prepare_create(const arguments& args) {
   if (auto okay = check_token_change(x); !okay)
     return usage_error(okay.error().message);
   auto time = validity.value().value_or(std::chrono::milliseconds{0});
-  return action{[row, time](context& ctx) { return create(ctx, row, time); }};
+  if (row.role() != proto::MEMBER && !has_person_options(args))
+    return action{[row, time](context& ctx) { return create(ctx, row, time); }};
+  auto person = read_person(args, row.name());
+  if (!person)
+    return person.error();
+  person.value().set_is_member(row.role() == proto::MEMBER);
+  return action{[row, time, who = person.value()](context& ctx) {
+    auto code = send_person(ctx, who);
+    return code == exit_code::success ? create(ctx, row, time) : code;
+  }};
 }
 
 // -- list ---------------------------------------------------------------------
@@ -109,7 +120,7 @@ exit_code revoke(context& ctx, const std::string& name) {
 // -- token --------------------------------------------------------------------
 
 result<> expect_options(const arguments& args, const std::string& verb) {
-  for (auto* option : {"role", "expires"})
+  for (auto* option : {"role", "expires", "product", "user"})
     if (args.has(option) && verb != "create")
       return usage_error("--" + std::string{option}
                          + " only works with create");

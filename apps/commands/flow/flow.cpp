@@ -98,7 +98,10 @@ exit_code show_run(context& ctx, const std::string& run, bool json) {
   auto found = reply.get().items().empty() ? proto::GetReply::Item{}
                                            : reply.get().items(0);
   if (found.has_error() || !found.task().has_jobs()) {
+    // A member gets only an outline of other products' tasks.
+    auto is_hidden = found.has_task() && found.task().product().empty();
     ctx.complain(found.has_error() ? found.error().message()
+                 : is_hidden       ? "task " + run + " is in another product"
                                    : "task " + run + " is not a run of a flow");
     return exit_code::refused;
   }

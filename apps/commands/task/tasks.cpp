@@ -7,6 +7,7 @@
 #include "apps/render/json.hpp"
 #include "apps/render/render.hpp"
 #include "apps/render/render_outcomes.hpp"
+#include "apps/render/text.hpp"
 #include "runtime/output/output_reader.hpp"
 #include "runtime/request/request_rules.hpp"
 #include "runtime/share/owner.hpp"

@@ -1,0 +1,112 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/cli/command_list.hpp"
+#include "apps/commands/cluster/person_options.hpp"
+#include "apps/render/json.hpp"
+#include "apps/render/text.hpp"
+#include "runtime/text/printable.hpp"
+#include "storage/tables/formats.hpp"
+
+#include <boost/algorithm/string/join.hpp>
+
+#include <algorithm>
+
+namespace coppice {
+
+namespace {
+
+void declare_member(boost::program_options::options_description& x) {
+  declare_person(x, "set");
+  x.add_options()("json", "list: print one JSON object per line");
+}
+
+bool read_people(context& ctx, proto::Reply& out, exit_code& code) {
+  proto::Request request;
+  request.mutable_people();
+  return ctx.expect_format({members_format, "members"}, code)
+         && ctx.ask(std::move(request), out, code);
+}
+
+exit_code list_people(context& ctx, bool json) {
+  proto::Reply reply;
+  auto code = exit_code::success;
+  if (!read_people(ctx, reply, code))
+    return code;
+  std::vector<std::vector<std::string>> rows;
+  for (auto& x : reply.people().people()) {
+    if (json)
+      ctx.out << to_json(x) << '\n';
+    rows.push_back({printable(x.name()), x.is_member() ? "yes" : "no",
+                    x.is_revoked() ? "revoked" : "valid",
+                    printable(boost::algorithm::join(x.products(), ",")),
+                    printable(x.account())});
+  }
+  if (!json)
+    ctx.out << render_table({"NAME", "MEMBER", "STATE", "PRODUCTS", "USER"},
+                            rows);
+  return code;
+}
+
+/// Refuses an unknown name, which is probably mistyped.
+exit_code change_known_person(context& ctx, const proto::PersonCommand& x) {
+  proto::Request request;
+  request.mutable_credentials();
+  proto::Reply people;
+  proto::Reply known;
+  auto code = exit_code::success;
+  if (!read_people(ctx, people, code) || !ctx.ask(request, known, code))
+    return code;
+  if (std::ranges::count(people.people().people(), x.name(),
+                         &proto::PersonRow::name)
+        == 0
+      && std::ranges::none_of(known.credentials().credentials(), [&](auto& y) {
+           return y.holder().name() == x.name();
+         })) {
+    ctx.complain("nobody has the name " + x.name() + "; invite them first");
+    return exit_code::refused;
+  }
+  return send_person(ctx, x);
+}
+
+result<action> prepare_member(const arguments& args) {
+  auto is_set = !args.words.empty() && args.words[0] == "set";
+  if (auto okay = expect_words(args, is_set ? 2 : 1, is_set ? 2 : 1,
+                               is_set ? "the name" : "the action");
+      !okay)
+    return okay.error();
+  if (!is_set && args.words[0] != "list")
+    return usage_error(quote(args.words[0]) + " is not list or set");
+  if (is_set != has_person_options(args) || (is_set && args.has("json")))
+    return usage_error(
+      "set needs --product or --user, and list takes only --json");
+  if (!is_set)
+    return action{[json = args.has("json")](context& ctx) {
+      return list_people(ctx, json);
+    }};
+  auto change = read_person(args, args.words[1]);
+  if (!change)
+    return change.error();
+  return action{
+    [x = change.value()](context& ctx) { return change_known_person(ctx, x); }};
+}
+
+} // namespace
+
+const command member_command_info{
+  .name = "member",
+  .brief = "list people, and change their products and Unix accounts",
+  .synopsis = "[options] list | set NAME",
+  .text
+  = "'coppice tls invite client NAME member' adds a member, and 'coppice "
+    "tls\n"
+    "revoke NAME' shuts one out. A new account applies to work that is "
+    "submitted\n"
+    "from then on. Operators and admins can have one, too.\n"
+    "\n"
+    "Example: coppice member set student1 --product vision --product text\n",
+  .declare = declare_member,
+  .prepare = prepare_member,
+};
+
+} // namespace coppice

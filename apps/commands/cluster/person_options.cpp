@@ -1,0 +1,53 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/commands/cluster/person_options.hpp"
+
+#include "runtime/access/people.hpp"
+#include "storage/tables/formats.hpp"
+
+namespace coppice {
+
+void declare_person(boost::program_options::options_description& x,
+                    const std::string& verb) {
+  x.add_options()(
+    "product", texts_value("NAME"),
+    (verb
+     + ": a person's default product; repeat it for all that a member may "
+       "use")
+      .c_str())(
+    "user", text_value("ACCOUNT"),
+    (verb
+     + ": the Unix account for a person's commands, on workers with "
+       "worker.run_as_owner; '' for none")
+      .c_str());
+}
+
+bool has_person_options(const arguments& args) {
+  return args.has("product") || args.has("user");
+}
+
+result<proto::PersonCommand> read_person(const arguments& args,
+                                         const std::string& name) {
+  proto::PersonCommand out;
+  out.set_name(name);
+  for (auto& product : args.texts("product"))
+    out.add_products(product);
+  if (args.has("user"))
+    out.set_account(args.text("user"));
+  if (auto okay = check_person_change(out); !okay)
+    return usage_error(okay.error().message);
+  return out;
+}
+
+exit_code send_person(context& ctx, const proto::PersonCommand& x) {
+  proto::Request request;
+  *request.mutable_person() = x;
+  proto::Reply reply;
+  auto code = exit_code::success;
+  if (ctx.expect_format({members_format, "members and --user"}, code))
+    ctx.ask(std::move(request), reply, code);
+  return code;
+}
+
+} // namespace coppice

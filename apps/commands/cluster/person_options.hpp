@@ -1,0 +1,23 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// The options --product and --user of the commands that add or change a person.
+
+#pragma once
+
+#include "apps/cli/command.hpp"
+
+namespace coppice {
+
+/// @param verb The action that takes them.
+void declare_person(boost::program_options::options_description& x,
+                    const std::string& verb);
+
+bool has_person_options(const arguments& args);
+
+result<proto::PersonCommand> read_person(const arguments& args,
+                                         const std::string& name);
+
+exit_code send_person(context& ctx, const proto::PersonCommand& x);
+
+} // namespace coppice
