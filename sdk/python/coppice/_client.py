@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 from ._errors import Unavailable
 from ._gateways import Gateways, read_urls, target
 from ._options import CommandOptions, TaskOptions, command_spec, kind_spec, words
-from ._profile import Profile, read_profile
+from ._profile import profile_for, read_profile, task_profile
 from ._task import Job, Task, list_tasks
 from ._upload import store_inputs
 from ._values import JSON_MARK, AnyPath, Json, Time, Word, seconds, to_exact_json, to_text
@@ -26,17 +26,17 @@ class Client:
     """The way to a cluster. Threads and processes may share it.
 
     *url* is one gateway or several. It, *token* and *ca* default to $COPPICE_URL, $COPPICE_TOKEN and $COPPICE_CA, then
-    to what `coppice tls join` has saved, then to this machine. A request is repeated for *patience*: by default a
-    minute, or 4 s until a gateway has answered.
+    to what `coppice tls join` has saved, then inside a task to its owner, then to this machine. A request is repeated
+    for *patience*: by default a minute, or 4 s until a gateway has answered.
     """
 
     def __init__(self, url: str | Sequence[str] | None = None, *, token: str | None = None, ca: AnyPath | None = None,
                  patience: Time | None = None) -> None:
-        saved = read_profile()
         if url is None:
-            url = os.environ.get("COPPICE_URL") or saved.urls or "http://127.0.0.1:7480"
-        if not set(read_urls(url)) <= set(saved.urls):
-            saved = Profile()  # No other server may see its token.
+            # A token of the user's is for the gateway that they expect.
+            own = () if token or os.environ.get("COPPICE_TOKEN") else task_profile().urls
+            url = os.environ.get("COPPICE_URL") or read_profile().urls or own or "http://127.0.0.1:7480"
+        saved = profile_for(read_urls(url))
         if token is None:
             token = os.environ.get("COPPICE_TOKEN") or saved.token
         self._product = saved.product

@@ -7,6 +7,7 @@ from __future__ import annotations
 import contextlib
 import functools
 import getpass
+import hashlib
 import http.client
 import io
 import json
@@ -20,9 +21,11 @@ import types
 import urllib.parse
 import weakref
 from collections.abc import Iterator, Sequence
+from multiprocessing.reduction import ForkingPickler
 from typing import IO, Any
 
 from ._errors import Error, Refused, Unavailable
+from ._profile import profile_for, task_profile
 from ._values import AnyPath, Json, to_json
 
 CONNECT_SECONDS = 3.0
@@ -30,6 +33,9 @@ ANSWER_SECONDS = 20.0
 FIRST_PATIENCE = 4.0
 USUAL_PATIENCE = 60.0
 PASSING_STATUSES = {408, 429, 502, 503, 504}
+
+# The tokens that this process and its parents have pickled, by keys that tell others nothing.
+TOKENS: dict[str, str] = {}
 
 Idle = dict[tuple[int, str], list[http.client.HTTPConnection]]
 
@@ -103,7 +109,10 @@ class Gateways:
         weakref.finalize(self, close_all, self.idle)
 
     def __reduce__(self) -> tuple[Any, ...]:
-        return Gateways, (self.urls, self.token, self.ca, self.patience, self.credential)
+        """Leaves the token out: whoever can read a task can read the pickles that it has."""
+        key = hashlib.sha256(f"pickled {self.token}".encode()).hexdigest()
+        TOKENS[key] = self.token
+        return restore, (self.urls, key, self.ca, self.patience, self.credential)
 
     def ask(self, path: str, body: object = None, *, key: str = "", within: float | None = None) -> Json:
         """Sends a GET, or with a *body* a POST. *within* limits the whole time."""
@@ -220,3 +229,19 @@ def copy_body(answer: http.client.HTTPResponse, sink: IO[bytes]) -> None:
         sink.write(part)
     if answer.length:
         raise Unavailable("the answer was cut off")
+
+
+def restore(urls: list[str], key: str, ca: AnyPath | None, patience: float | None, credential: str | None) -> Gateways:
+    """Unpickles. In another process the token is the one that a new Client would have there."""
+    if key in TOKENS:
+        return Gateways(urls, TOKENS[key], ca, patience, credential)
+    if set(urls) & set(task_profile().urls):
+        urls = list(task_profile().urls)
+    saved = profile_for(urls)
+    is_named = set(urls) <= set(os.environ.get("COPPICE_URL", "").replace(",", " ").split() or urls)
+    token = (os.environ.get("COPPICE_TOKEN", "") if is_named else "") or saved.token
+    return Gateways(urls, token, None if saved.credential else ca, patience, saved.credential or credential)
+
+
+# That pickler writes only to pipes between the processes of one program.
+ForkingPickler.register(Gateways, lambda x: (Gateways, (x.urls, x.token, x.ca, x.patience, x.credential)))

@@ -64,6 +64,7 @@ class CommandOptions(TaskOptions, total=False):
     ram_max: Size | None
     gpus: int | None
     env: Mapping[str, Word] | None
+    private_env: Mapping[str, Word] | None
     secret: str | Iterable[str] | None
     folder: AnyPath | None
     stdin: str | bytes | None
@@ -122,6 +123,7 @@ FIELDS: dict[str, tuple[str, Callable[[Any], object]]] = {
     "ram_max": ("exec.resources.ramMaxBytes", size),
     "gpus": ("exec.resources.gpus", word),
     "env": ("exec.env", lambda xs: {name: word(x) for name, x in dict(xs).items()}),
+    "private_env": ("exec.privateEnv", lambda xs: {name: word(x) for name, x in dict(xs).items()}),
     "secret": ("exec.secrets", words),
     "folder": ("exec.folder", word),
     "stdin": ("exec.stdin", lambda x: base64.b64encode(x.encode() if isinstance(x, str) else x).decode()),

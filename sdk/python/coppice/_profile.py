@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: 2026 The Coppice contributors
 # SPDX-License-Identifier: BSD-3-Clause
 
-"""What `coppice tls join` has saved about the cluster."""
+"""What `coppice tls join` has saved about the cluster, and what a task is told about it."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ import dataclasses
 import json
 import os
 import pathlib
+from collections.abc import Collection
 
 from ._errors import Error
 
@@ -32,3 +33,14 @@ def read_profile() -> Profile:
         return Profile(tuple(saved.get("urls", ())), saved.get("token", ""), saved.get("product", ""), credential)
     except (OSError, ValueError, TypeError) as why:
         raise Error(f"cannot read '{file}': {why}") from None
+
+
+def task_profile() -> Profile:
+    """Returns the gateways and the token with which this attempt acts as the owner of its task."""
+    urls = tuple(filter(None, os.environ.get("COPPICE_TASK_URL", "").split(",")))
+    return Profile(urls, os.environ.get("COPPICE_TASK_TOKEN", ""), "", os.environ.get("COPPICE_TASK_CA") or None)
+
+
+def profile_for(urls: Collection[str]) -> Profile:
+    """Returns the profile that has all these gateways. No other server may see its token."""
+    return next((x for x in (read_profile(), task_profile()) if set(urls) <= set(x.urls)), Profile())

@@ -158,6 +158,8 @@ class Task:
 
     def _success(self, timeout: Time | None) -> Json:
         info = culprit = self.wait(timeout)
+        if "owner" in info and "product" not in info:  # A member gets only an outline.
+            raise Error(f"task {self.id} is in another product; a member can read only the work of their products")
         if info["state"] == "SUCCEEDED":
             return info
         if info.get("causeId", info["id"]) != info["id"]:
