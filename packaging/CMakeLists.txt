@@ -22,6 +22,7 @@ install(FILES "${texts}/coppice.bash" DESTINATION share/bash-completion/completi
 install(FILES "${texts}/_coppice" DESTINATION share/zsh/vendor-completions COMPONENT program)
 install(FILES "${texts}/coppice.fish" DESTINATION share/fish/vendor_completions.d COMPONENT program)
 install(FILES coppice.service DESTINATION lib/systemd/system COMPONENT program)
+install(PROGRAMS coppice-generator DESTINATION lib/systemd/system-generators COMPONENT program)
 install(FILES node.conf DESTINATION share/coppice COMPONENT program)
 install(FILES "${PROJECT_SOURCE_DIR}/LICENSE" DESTINATION share/doc/coppice RENAME copyright COMPONENT program)
 install(FILES "${PROJECT_SOURCE_DIR}/README.md" DESTINATION share/doc/coppice COMPONENT program)
