@@ -49,10 +49,11 @@ struct fixture : stored_data {
     CAF_CHECK_EQUAL(node.stop(), 0);
   }
 
+  bool says(std::vector<std::string> words, const char* text) {
+    return coppice(std::move(words)).out.find(text) != std::string::npos;
+  }
+
   void check_format_24() {
-    auto says = [&](std::vector<std::string> words, const char* text) {
-      return coppice(std::move(words)).out.find(text) != std::string::npos;
-    };
     start();
     check_tasks(formats / "24/tasks.json", 7);
     CAF_CHECK(says({"tasks", "--name=reported", "--state=waiting"}, "1.1.2"));
@@ -65,9 +66,23 @@ struct fixture : stored_data {
     }));
     CAF_CHECK_EQUAL(node.stop(), 0);
   }
+
+  void check_format_25() {
+    start();
+    check_tasks(formats / "25/tasks.json", 3);
+    CAF_CHECK(says({"member", "list", "--json"}, R"("products":["lab"])"));
+    CAF_CHECK(
+      says({"trigger", "show", "lab/owned", "--json"}, R"("owner":"root?")"));
+    CAF_CHECK(!says({"task", "1.1.2", "--json"}, "kept"));
+    CAF_CHECK_EQUAL(coppice({"change", "1.1.2", "--in=0s"}).code, 0);
+    CAF_CHECK(eventually([&] { return says({"logs", "1.1.2"}, "kept"); }));
+    CAF_CHECK_EQUAL(node.stop(), 0);
+  }
 };
 
 constexpr int64_t format_24_at = 1'798'692'335;
+
+constexpr int64_t format_25_at = 1'798'706'964;
 
 } // namespace
 
@@ -104,6 +119,18 @@ CAF_TEST(a backup of format 24 opens whole) {
   set_date(format_24_at);
   restore(formats / "24/backup.coppice.zst");
   check_format_24();
+}
+
+CAF_TEST(a data folder of format 25 opens whole) {
+  set_date(format_25_at);
+  unpack(formats / "25/data.tar.zst");
+  check_format_25();
+}
+
+CAF_TEST(a backup of format 25 opens whole) {
+  set_date(format_25_at);
+  restore(formats / "25/backup.coppice.zst");
+  check_format_25();
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()
