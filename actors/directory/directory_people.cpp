@@ -5,8 +5,10 @@
 
 #include "actors/directory/directory.hpp"
 #include "actors/replies.hpp"
+#include "actors/tasks/task_reads.hpp"
 #include "runtime/access/identity.hpp"
 #include "runtime/access/people.hpp"
+#include "runtime/group_name.hpp"
 #include "runtime/share/owner.hpp"
 #include "storage/query/people_query.hpp"
 #include "storage/rows/trust_rows.hpp"
@@ -36,8 +38,8 @@ void ask_in_turn(directory_state& from, std::vector<proto::Request> xs,
 
 proto::PersonRow directory_state::person_named_by(const std::string& by) const {
   proto::PersonRow out;
-  if (auto name = owner_named_by(by); !name.empty() && !name.ends_with('?'))
-    read_cluster([&](const table_view& view) { out = get_person(view, name); });
+  if (auto who = owner_named_by(by); !who.empty() && !who.ends_with('?'))
+    read_cluster([&](const table_view& view) { out = get_person(view, who); });
   return out;
 }
 
@@ -80,19 +82,23 @@ void directory_state::note_invitation(const lead_info& to,
   if (x.has_account())
     change.set_account(x.account());
   auto has_row = !person_named_by(author_for(change.name())).name().empty();
-  if (proto::Reply nothing; x.holder().kind() != proto::Identity::CLIENT
-                            || (!has_row && !change.is_member()
-                                && x.products().empty() && !x.has_account()))
+  // Before that format, only the invitation has an operator's default product.
+  auto stores_products
+    = !x.products().empty() && expect_format(*to.store, members_format);
+  auto needs_row
+    = has_row || change.is_member() || x.has_account() || stores_products;
+  if (proto::Reply nothing;
+      x.holder().kind() != proto::Identity::CLIENT || !needs_row)
     return f(nothing);
   change_person(to, change, f);
 }
 
-void directory_state::stop_work_of(const std::string& name,
+void directory_state::stop_work_of(const std::string& who,
                                    const reply_handler& f) {
   std::vector<proto::Request> all;
   read_cluster([&](const table_view& view) {
-    if (get_person(view, name).is_member())
-      all = requests_to_stop(view, name);
+    if (get_person(view, who).is_member())
+      all = requests_to_stop(view, who);
   });
   ask_in_turn(*this, std::move(all), f);
 }
