@@ -390,8 +390,8 @@ private:
   std::function<bool()> access_check(const api::routed_call& call,
                                      http::request who) const {
     who.headers = call.x.headers;
-    if (!api::task_token_of(who).empty())
-      return [] { return true; }; // It is trusted for seconds only.
+    if (auto token = api::task_token_of(who); !token.empty())
+      return watch_task_token(bridge_, std::move(token));
     return [book = book_, who = std::move(who)] {
       auto known = book->load();
       return !api::admit(who, known.get(), wall_clock_ms(), proto::VIEWER,

@@ -6,14 +6,17 @@
 #include "actors/replies.hpp"
 #include "actors/ticks.hpp"
 #include "gateway/http/problem.hpp"
+#include "runtime/access/client_rights.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/os/wall_clock.hpp"
 #include "runtime/request/request_rules.hpp"
+#include "runtime/text/task_token.hpp"
 
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
 
 #include <algorithm>
+#include <atomic>
 #include <utility>
 
 namespace coppice {
@@ -53,6 +56,7 @@ void http_bridge_state::on_token_refresh(const token_refresh& x) {
 void http_bridge_state::on_tick() {
   schedule_tick(self, options.refresh);
   ask_tokens();
+  std::erase_if(streams, [](auto& x) { return !x.second.may_go_on(); });
 }
 
 // -- parts: polling -----------------------------------------------------------
@@ -106,6 +110,26 @@ void http_bridge_state::publish_tokens() {
   all.mutable_tokens()->Add(task_tokens.begin(), task_tokens.end());
   if (options.on_tokens)
     options.on_tokens(all);
+}
+
+std::function<bool()> watch_task_token(const http_bridge_impl& bridge,
+                                       std::string token) {
+  using clock = std::chrono::steady_clock;
+  auto is_refused = std::make_shared<std::atomic<bool>>(false);
+  token_refresh check{[is_refused](const proto::Error& why) {
+                        if (is_token_refused(why))
+                          *is_refused = true;
+                      },
+                      std::move(token)};
+  return [is_refused, check, to = bridge.address(),
+          checked = clock::now()]() mutable {
+    if (auto now = clock::now(); now - checked >= task_token_trust / 2) {
+      checked = now;
+      if (auto alive = caf::actor_cast<http_bridge_impl>(to))
+        caf::anon_send(alive, check);
+    }
+    return !*is_refused;
+  };
 }
 
 // -- parts: answers -----------------------------------------------------------

@@ -163,6 +163,11 @@ struct http_bridge_state {
   uint64_t last_stream = 0;
 };
 
+/// Returns a check whether the token of an attempt is still valid. Each call
+/// returns the last known answer, and asks *bridge* again if that is too old.
+std::function<bool()> watch_task_token(const http_bridge_impl& bridge,
+                                       std::string token);
+
 /// Gets answers to requests of the HTTP API from the cluster.
 /// @param self The actor itself.
 http_bridge_impl::behavior_type

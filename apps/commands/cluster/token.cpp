@@ -9,6 +9,8 @@
 #include "runtime/access/token_rules.hpp"
 #include "tls/keys.hpp"
 
+#include <algorithm>
+
 namespace po = boost::program_options;
 
 namespace coppice {
@@ -54,6 +56,24 @@ exit_code create(context& ctx, proto::TokenRow row,
   return code;
 }
 
+/// Stores the person first, so that the token never has more rights than meant.
+exit_code create_for(context& ctx, const proto::PersonCommand& who,
+                     const proto::TokenRow& row,
+                     std::chrono::milliseconds validity) {
+  proto::Request request;
+  request.mutable_tokens();
+  proto::Reply reply;
+  auto code = exit_code::success;
+  if (!ctx.ask(std::move(request), reply, code))
+    return code;
+  // If the name is taken, `create` fails, and the person must stay unchanged.
+  if (std::ranges::count(reply.tokens().tokens(), row.name(),
+                         &proto::TokenRow::name)
+      == 0)
+    code = send_person(ctx, who);
+  return code == exit_code::success ? create(ctx, row, validity) : code;
+}
+
 result<action> prepare_create(const arguments& args) {
   if (!args.has("role"))
     return usage_error("--role is missing: viewer, member, operator or admin");
@@ -81,8 +101,7 @@ result<action> prepare_create(const arguments& args) {
     return person.error();
   person.value().set_is_member(row.role() == proto::MEMBER);
   return action{[row, time, who = person.value()](context& ctx) {
-    auto code = send_person(ctx, who);
-    return code == exit_code::success ? create(ctx, row, time) : code;
+    return create_for(ctx, who, row, time);
   }};
 }
 

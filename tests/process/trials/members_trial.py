@@ -7,6 +7,8 @@
 BINARY is the program coppice. It needs root. The Unix accounts exist only in a mount namespace of this trial.
 """
 
+import contextlib
+import http.client
 import json
 import os
 import pathlib
@@ -15,10 +17,12 @@ import shutil
 import subprocess
 import sys
 import tempfile
+import time
+import types
 import urllib.error
 import urllib.request
 
-from clocked_cluster import SKIPPED, eventually
+from clocked_cluster import PATIENCE, SKIPPED, eventually
 from secure_cluster import SecureCluster, enter_namespace
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
@@ -36,15 +40,18 @@ class Lab(SecureCluster):
     def task(self, name, who=None):
         return json.loads(self.ask("task", "--json", name, client=who))
 
-    def http(self, who, method, path, body=None, url=URL):
-        """Returns the status and the body."""
+    def open(self, who, method, path, body=None, url=URL):
         headers = {"Content-Type": "application/json"}
         if who:
             token = json.loads(pathlib.Path(f"{self.credential(who)}.json").read_text())["token"]
             headers["Authorization"] = f"Bearer {token}"
         request = urllib.request.Request(url + path, body and json.dumps(body).encode(), headers, method=method)
+        return urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=30)
+
+    def http(self, *request, **options):
+        """Returns the status and the body."""
         try:
-            with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=30) as answer:
+            with self.open(*request, **options) as answer:
                 return answer.status, answer.read().decode()
         except urllib.error.HTTPError as refusal:
             return refusal.code, refusal.read().decode()
@@ -79,85 +86,109 @@ def check_accounts(x):
     assert x.ask("logs", task) == "nobody\n"
 
 
-def start_victim(x):
-    (x.folder / "data").write_text(HIDDEN)
-    (x.folder / "setup.sh").write_text(f"echo {HIDDEN} >$COPPICE_ENVIRONMENT/file")
-    os.chdir(x.folder)
-    script = f"""echo {HIDDEN}; echo {HIDDEN} >state; coppice checkpoint state
-        echo places $$ $PWD/state $(readlink data) $COPPICE_ENVIRONMENT/file; exec sleep 600"""
-    x.victim = x.ask("run", "--name=train", "--readonly-input=data", "--setup=setup.sh", "--secret=KEY",
-                     "--private-env=PASSWORD=private-words", "--", "sh", "-c", script, client="ann").strip()
-    x.places = eventually(lambda: re.search(r"places (.*)", x.run("logs", x.victim).stdout), "ann's task")[1].split()
-    x.done = x.ask("run", "--wait", "--output=out", "--", "sh", "-c", f"echo {HIDDEN} >out", client="ann").strip()
-    x.ask("apply", "-", client="ann",
-          text=f'[trigger."vision/t"]\non = "go"\ncommand = "id -u"\nenv = {{A = "{HIDDEN}"}}')
-    x.ask("service", "apply", "--wait", "-", client="ann",
-          text=f"[service.web]\ncommand = sh -c 'echo {HIDDEN} $(id -u); exec sleep 600'\n"
+def start_work(x, owner, product, other, other_product):
+    """Starts a task, a trigger and a service of one member, for the other to try."""
+    hidden = f"{HIDDEN}-of-{owner}"
+    y = types.SimpleNamespace(owner=owner, product=product, other=other, other_product=other_product, hidden=hidden,
+                              data=f"data-{owner}", service=f"web-{owner}", trigger=f"{product}/t")
+    (x.folder / y.data).write_text(hidden)
+    (x.folder / "setup.sh").write_text(f"echo {hidden} >$COPPICE_ENVIRONMENT/file")
+    script = f"""echo {hidden}; echo {hidden} >state; coppice checkpoint state
+        echo places $$ $PWD/state $(readlink {y.data}) $COPPICE_ENVIRONMENT/file; exec sleep 600"""
+    y.task = x.ask("run", "--name=train", f"--readonly-input={y.data}", "--setup=setup.sh",
+                   f"--secret=KEY_{owner}", "--private-env=PASSWORD=private-words", "--", "sh", "-c", script,
+                   client=owner).strip()
+    y.places = eventually(lambda: re.search(r"places (.*)", x.run("logs", y.task).stdout), "the task")[1].split()
+    y.done = x.ask("run", "--wait", "--output=out", "--", "sh", "-c", f"echo {hidden} >out", client=owner).strip()
+    x.ask("apply", "-", client=owner,
+          text=f'[trigger."{y.trigger}"]\non = "go-{owner}"\ncommand = "id -u"\nenv = {{A = "{hidden}"}}')
+    x.ask("service", "apply", "--wait", "-", client=owner,
+          text=f"[service.{y.service}]\ncommand = sh -c 'echo {hidden} $(id -u); exec sleep 600'\n"
                "port = none\nmin_healthy = 0s")
+    return y
 
 
-def check_client(x):
+def check_client(x, y):
     """A member cannot read or change the work of another product."""
-    start_victim(x)
-    for words in (["logs", x.victim], ["cancel", x.victim], ["pause", x.victim], ["explain", x.victim],
-                  ["change", x.victim, "--priority=1"], ["signal", x.victim, "KILL"], ["exec", x.victim, "--", "id"],
-                  ["get", x.victim, "--checkpoint"], ["files", x.victim, "--attempt=1"], ["get", x.done],
-                  ["files", x.done, "--remove"], ["run", "--product=vision", "--", "true"], ["drain", "w"],
-                  ["trigger", "fire", "vision/t"], ["trigger", "pause", "vision/t"], ["service", "stop", "web"],
-                  ["service", "logs", "web"], ["product", "set", "text", "--max-slots=9"], ["member", "list"]):
-        x.forbids("bo", *words)
-    x.refuses("is in another product", "logs", x.victim, client="bo")
-    x.refuses("belongs to ann", "forward", x.victim, "8000", client="cy")
-    x.forbids("bo", "service", "apply", "-", text="[service.web]\ncommand = true\nport = none")
-    x.forbids("cy", "apply", "-", text='[trigger."vision/t"]\non = "go"\ncommand = "true"')
-    x.forbids("bo", "apply", "-", text='[trigger."text/t"]\non = "go"\nwhere = "every-node"\ncommand = "true"')
-    stolen = {"kind": "exec", "exec": {"argv": ["cat", "data"], "files": x.task(x.victim)["spec"]["exec"]["files"]}}
+    for words in (["logs", y.task], ["cancel", y.task], ["pause", y.task], ["explain", y.task],
+                  ["change", y.task, "--priority=1"], ["signal", y.task, "KILL"], ["exec", y.task, "--", "id"],
+                  ["get", y.task, "--checkpoint"], ["files", y.task, "--attempt=1"], ["get", y.done],
+                  ["files", y.done, "--remove"], ["run", f"--product={y.product}", "--", "true"], ["drain", "w"],
+                  ["trigger", "fire", y.trigger], ["trigger", "pause", y.trigger], ["service", "stop", y.service],
+                  ["service", "logs", y.service], ["product", "set", y.other_product, "--max-slots=9"],
+                  ["member", "list"]):
+        x.forbids(y.other, *words)
+    x.refuses("is in another product", "logs", y.task, client=y.other)
+    x.forbids(y.other, "service", "apply", "-", text=f"[service.{y.service}]\ncommand = true\nport = none")
+    x.forbids(y.other, "apply", "-",
+              text=f'[trigger."{y.other_product}/u"]\non = "go"\nwhere = "every-node"\ncommand = "true"')
+    stolen = {"kind": "exec", "exec": {"argv": ["cat", y.data], "files": x.task(y.task)["spec"]["exec"]["files"]}}
     for spec in stolen, {"kind": "noop"}:
-        x.forbids("bo", "submit", "-", text=json.dumps(spec))
-    for words in (["tasks", "--json"], ["task", x.victim], ["status"], ["events"], ["trigger", "list", "--json"],
+        x.forbids(y.other, "submit", "-", text=json.dumps(spec))
+    for words in (["tasks", "--json"], ["task", y.task], ["status"], ["events"], ["trigger", "list", "--json"],
                   ["service", "list", "--json"], ["nodes"]):
-        assert HIDDEN not in x.ask(*words, client="bo"), words
-    assert {"name": "train", "owner": "ann", "state": "RUNNING"}.items() <= x.task(x.victim, "bo").items()
-    assert HIDDEN in x.ask("logs", x.victim, client="cy")
-    assert f"{HIDDEN} 3001" in x.ask("service", "logs", "web", client="cy")
-    x.ask("get", x.done, "--to=got", client="cy")
-    for who in "cy", "otto":
-        x.forbids(who, "exec", x.victim, "--", "id")
-        x.forbids(who, "change", x.victim, "--env=A=1")
-    x.ask("run", "--wait", "--readonly-input=data", "--", "cat", "data", client="bo")
+        assert y.hidden not in x.ask(*words, client=y.other), words
+    assert {"name": "train", "owner": y.owner, "state": "RUNNING"}.items() <= x.task(y.task, y.other).items()
+    x.ask("run", "--wait", f"--readonly-input={y.data}", "--", "test", "-s", y.data, client=y.other)
 
 
-def check_http(x):
+def check_http(x, y):
     """No route shows or changes the work of another product, and no gateway is open."""
     assert x.http(None, "GET", "/v1/nodes")[0] == 401
-    names = {"id": x.victim, "product": "vision", "name": "t", "service": "web", "node": "w"}
-    for path, methods in json.loads(x.http("bo", "GET", "/v1/openapi.json")[1])["paths"].items():
-        target = re.sub(r"{(\w+)}", lambda y: "web" if "/services" in path else names.get(y[1], "x"), path)
+    names = {"id": y.task, "product": y.product, "name": "t", "service": y.service, "node": "w"}
+    for path, methods in json.loads(x.http(y.other, "GET", "/v1/openapi.json")[1])["paths"].items():
+        target = re.sub(r"{(\w+)}", lambda z: y.service if "/services" in path else names.get(z[1], "x"), path)
         for method in set(methods) & {"get", "post", "put", "delete"}:
             if path.endswith(("/changes", "/progress")) or "/events/" in path:
                 continue
-            status, text = x.http("bo", method.upper(), target)
-            assert HIDDEN not in text and (method == "get" or status >= 400), (method, target, status, text)
-    assert x.http("bo", "GET", "/metrics")[0] == x.http("bo", "GET", "/s/web/")[0] == 403
-    assert x.http("bo", "POST", "/v1/tasks", {"kind": "exec", "exec": {"argv": ["true"]}})[0] == 201
-    assert x.task(x.victim)["state"] == "RUNNING"
+            status, text = x.http(y.other, method.upper(), target)
+            assert y.hidden not in text and (method == "get" or status >= 400), (method, target, status, text)
+    assert x.http(y.other, "GET", "/metrics")[0] == x.http(y.other, "GET", f"/s/{y.service}/")[0] == 403
+    assert x.http(y.other, "POST", "/v1/tasks", {"kind": "exec", "exec": {"argv": ["true"]}})[0] == 201
+    assert x.task(y.task)["state"] == "RUNNING"
 
 
-def check_inside(x):
+def check_inside(x, y):
     """A task reaches no process, file or secret of another member."""
-    pid, *files = x.places
-    for who in "bo", "cy":
+    pid, *files = y.places
+    for who in y.other, "cy":
         for script in f"kill -0 {pid}", f"cat /proc/{pid}/environ", *(f"cat {file}" for file in files):
             assert re.search("not permitted|Permission denied", x.shell(who, script)), (who, script)
-        assert "belongs to ann" in x.shell(who, f"coppice cancel {x.victim}")
-    assert "needs a credential" in x.shell("bo", f"COPPICE_TASK_TOKEN= coppice cancel {x.victim}")
-    assert x.shell("cy", "echo ${#KEY}", "--secret=KEY") == "13\n"
-    waiting = x.ask("run", "--secret=KEY", "--", "true", client="bo").strip()
-    assert "has the secret text/KEY" in x.ask("explain", waiting, client="bo")
-    x.ask("cancel", waiting, client="bo")
-    assert x.ask("exec", x.victim, "--", "printenv", "PASSWORD", client="ann") == "private-words\n"
-    assert "private-words" not in x.ask("task", x.victim) + x.http("ann", "GET", f"/v1/tasks/{x.victim}")[1]
-    assert re.fullmatch(r"\*+\n", x.shell("bo", "echo $COPPICE_TASK_TOKEN"))
+        assert f"belongs to {y.owner}" in x.shell(who, f"coppice cancel {y.task}")
+    assert "is in another product" in x.shell(y.other, f"coppice logs {y.task}")
+    assert "needs a credential" in x.shell(y.other, f"COPPICE_TASK_TOKEN= coppice cancel {y.task}")
+    waiting = x.ask("run", f"--secret=KEY_{y.owner}", "--", "true", client=y.other).strip()
+    assert f"has the secret {y.other_product}/KEY_{y.owner}" in x.ask("explain", waiting, client=y.other)
+    x.ask("cancel", waiting, client=y.other)
+    assert x.ask("exec", y.task, "--", "printenv", "PASSWORD", client=y.owner) == "private-words\n"
+    assert "private-words" not in x.ask("task", y.task) + x.http(y.owner, "GET", f"/v1/tasks/{y.task}")[1]
+    assert re.fullmatch(r"\*+\n", x.shell(y.other, "echo $COPPICE_TASK_TOKEN"))
+
+
+def check_both_ways(x):
+    """Each of two members with accounts tries the work of the other."""
+    os.chdir(x.folder)
+    x.ann, bo = start_work(x, "ann", "vision", "bo", "text"), start_work(x, "bo", "text", "ann", "vision")
+    for check in check_client, check_http, check_inside:
+        print(check.__doc__, flush=True)
+        check(x, x.ann)
+        check(x, bo)
+    x.ask("service", "remove", bo.service, client="bo")
+    x.ask("cancel", bo.task, client="bo")
+
+
+def check_colleagues(x):
+    """A member of the same product can read work, but only its owner can run code under an account."""
+    y = x.ann
+    assert y.hidden in x.ask("logs", y.task, client="cy")
+    assert f"{y.hidden} 3001" in x.ask("service", "logs", y.service, client="cy")
+    x.ask("get", y.done, "--to=got", client="cy")
+    assert x.shell("cy", "echo ${#KEY_ann}", "--secret=KEY_ann") == "13\n"
+    x.refuses("belongs to ann", "forward", y.task, "8000", client="cy")
+    x.forbids("cy", "apply", "-", text=f'[trigger."{y.trigger}"]\non = "go"\ncommand = "true"')
+    for who in "cy", "otto":
+        x.forbids(who, "exec", y.task, "--", "id")
+        x.forbids(who, "change", y.task, "--env=A=1")
 
 
 def check_children(x):
@@ -176,7 +207,7 @@ def check_children(x):
 def check_events(x):
     """A trigger under an account takes events only from its owner and admins."""
     for who in "bo", "cy", "otto", "ann":
-        x.ask("emit", "go", client=who)
+        x.ask("emit", "go-ann", client=who)
     (run,) = eventually(lambda: x.ask("tasks", "--owner=ann", "--name=t", "--state=succeeded", "--json").splitlines(),
                         "the run")
     assert x.ask("logs", json.loads(run)["id"]) == "3001\n"
@@ -188,6 +219,9 @@ def check_changes(x):
     """A name keeps its role, and a member cannot run new code with what they have lost."""
     x.refuses("has another role", "token", "create", "otto", "--role=member", "--product=text")
     x.refuses("has another role", "tls", "invite", "client", "bo", "operator")
+    x.ask("token", "create", "dee", "--role=member", "--product=text")
+    x.refuses("exists already", "token", "create", "dee", "--role=member", "--product=vision")
+    assert re.search(r"^dee .*text", x.ask("member", "list"), re.MULTILINE)
     failed = x.run("run", "--wait", "--attempts=1", "--", "false", client="bo").stdout.strip()
     x.ask("member", "set", "bo", "--user", "")
     x.forbids("bo", "retry", failed, "--", "id")
@@ -198,13 +232,19 @@ def check_changes(x):
 
 def check_revocation(x):
     """A revoked member's tokens end, triggers pause and services stop."""
-    token = x.ask("exec", x.victim, "--", "printenv", "COPPICE_TASK_TOKEN", client="ann").strip()
+    token = x.ask("exec", x.ann.task, "--", "printenv", "COPPICE_TASK_TOKEN", client="ann").strip()
     pathlib.Path(f"{x.credential('task')}.json").write_text(json.dumps({"token": token}))
     assert json.loads(x.http("task", "GET", "/v1/me")[1]) == {"name": "client ann", "role": "MEMBER"}
+    streams = [x.open("task", "GET", path) for path in ("/v1/changes", f"/v1/tasks/{x.ann.task}/progress")]
     x.ask("tls", "revoke", "ann")
+    for stream in streams:
+        deadline = time.monotonic() + PATIENCE
+        with stream, contextlib.suppress(http.client.IncompleteRead, ConnectionError):
+            while stream.read1():
+                assert time.monotonic() < deadline, f"{stream.url} stays open"
     eventually(lambda: x.http("task", "GET", "/v1/me")[0] == 401, "the end of the token", pause=0.2)
     assert '"paused":true' in x.ask("trigger", "show", "vision/t", "--json")
-    assert json.loads(x.ask("service", "show", "web", "--json"))["stopped"]
+    assert json.loads(x.ask("service", "show", x.ann.service, "--json"))["stopped"]
 
 
 def main():
@@ -222,10 +262,11 @@ def main():
         shutil.copytree(ROOT / "sdk/python/coppice", folder / "python/coppice")
         os.environ.update(PATH=f"{folder}:/usr/bin:/bin", PYTHONPATH=str(folder / "python"))
         with Lab(binary, folder / "cluster", 7400, "a", node_roles="manager,gateway", http_dashboard="none") as x:
-            (x.folder / "secrets/vision").mkdir(parents=True)
+            for who, product in ("ann", "vision"), ("bo", "text"):
+                (x.folder / "secrets" / product).mkdir(parents=True)
+                (x.folder / "secrets" / product / f"KEY_{who}").write_text(f"{product}'s only")
+                (x.folder / "secrets" / f"KEY_{who}").write_text("for everybody else")
             (x.folder / "secrets").chmod(0o700)
-            (x.folder / "secrets/KEY").write_text("for everybody else")
-            (x.folder / "secrets/vision/KEY").write_text("vision's only")
             x.add_worker("w", {"worker.secrets": x.folder / "secrets", "worker.user": "nobody", "worker.slots": 8,
                                "worker.run_as_owner": "yes"})
             x.found()
@@ -233,7 +274,7 @@ def main():
                                ["bo", "member", "--product=text", "--user=bo"], ["cy", "member", "--product=vision"],
                                ["olga", "operator", "--user=olga"], ["otto", "operator"]):
                 x.ask("tls", "join", x.first.address, x.invite("client", who, *rest), client=who)
-            for check in (check_accounts, check_client, check_http, check_inside, check_children, check_events,
+            for check in (check_accounts, check_both_ways, check_colleagues, check_children, check_events,
                           check_changes, check_revocation):
                 print(check.__doc__, flush=True)
                 check(x)

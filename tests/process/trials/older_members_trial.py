@@ -31,6 +31,7 @@ def check_older_manager(binary, old_binary, folder):
         x.found()
         x.refuses("upgrade", "tls", "invite", "client", "ann", "member", "--product=p")
         x.refuses("upgrade", "token", "create", "ann", "--role=member", "--product=p")
+        x.ask("tls", "invite", "client", "olga", "operator", "--product=p")
 
 
 def check_older_worker(binary, old_binary, folder):
