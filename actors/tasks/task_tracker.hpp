@@ -347,6 +347,11 @@ struct task_tracker_state {
 
   void add_offers(const proto::Hello& x, proto::RegisterCommand& out);
 
+  /// Returns whether an offer was refused because the scheduler has just leased
+  /// its task to the worker's previous connection.
+  bool has_blocked_offer(const proto::Hello& x,
+                         const proto::LeaseOutcome& outcome);
+
   /// Adds the leases granted for offers to the book, to *held* and to the
   /// welcome.
   void grant_offers(const proto::LeaseCommand& proposed,
@@ -378,9 +383,11 @@ struct task_tracker_state {
   proto::RegisterCommand hand_over(const proto::Hello& x);
 
   /// Registers the node in the tables, then welcomes it.
+  /// @param may_repeat Registers once more if a lease has blocked an offer.
   void register_node(const std::shared_ptr<proto::Hello>& x,
                      proto::RegisterCommand adopted, const worker_actor& from,
-                     caf::typed_response_promise<proto::Welcome> promise);
+                     caf::typed_response_promise<proto::Welcome> promise,
+                     bool may_repeat = true);
 
   /// Ends what older incarnations of the node held: the new one proves that
   /// they are dead.

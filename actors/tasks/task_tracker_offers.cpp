@@ -22,26 +22,28 @@ void task_tracker_state::add_offers(const proto::Hello& x,
                                     proto::RegisterCommand& out) {
   if (x.offers().empty() || !expect_format(*store, offers_format))
     return;
-  std::set<attempt_key> held;
-  for (auto& ref : x.holds())
-    held.insert(to_attempt_key(ref));
+  proto::FinishCommand missing;
   auto read = store->read([&](const table_view& view, uint64_t) {
     *out.mutable_offers()
       = leases_for_offers(view, x, caps, is_drained(x.node()));
+    for (auto& key : undelivered_for_offers(view, x))
+      *missing.add_items() = judge_missing(key, book.find(key));
   });
   if (!read)
     log::error("{} cannot read the tasks for which node {} has work: {}",
                options.group, x.node(), to_string(read.error()));
-  // The welcome that accepted an offer may have been lost.
-  proto::FinishCommand missing;
-  for (auto& item : out.offers().items()) {
-    auto key = to_attempt_key(item.id(), item.attempt() - 1);
-    auto* lease = book.find(key);
-    if (lease && lease->worker == worker_key{x.node(), x.incarnation()}
-        && !held.contains(key))
-      *missing.add_items() = judge_missing(key, lease);
-  }
   judge(std::move(missing));
+}
+
+bool task_tracker_state::has_blocked_offer(const proto::Hello& x,
+                                           const proto::LeaseOutcome& outcome) {
+  auto granted = static_cast<size_t>(std::ranges::count_if(
+    outcome.items(), [](auto& item) { return item.granted(); }));
+  auto undelivered = store->read([&](const table_view& view, uint64_t) {
+    return undelivered_for_offers(view, x).size();
+  });
+  // The leases for the accepted offers have not been delivered either.
+  return undelivered && undelivered.value() > granted;
 }
 
 void task_tracker_state::grant_offers(const proto::LeaseCommand& proposed,

@@ -141,8 +141,8 @@ proto::RegisterCommand task_tracker_state::hand_over(const proto::Hello& x) {
 
 void task_tracker_state::register_node(
   const std::shared_ptr<proto::Hello>& x, proto::RegisterCommand adopted,
-  const worker_actor& from,
-  caf::typed_response_promise<proto::Welcome> promise) {
+  const worker_actor& from, caf::typed_response_promise<proto::Welcome> promise,
+  bool may_repeat) {
   proto::Command command;
   auto& out = *command.mutable_register_() = std::move(adopted);
   out.set_node(x->node());
@@ -154,12 +154,17 @@ void task_tracker_state::register_node(
   out.set_pid(x->pid());
   add_offers(*x, out);
   auto offers = out.offers();
-  propose(std::move(command),
-          [this, x, from, offers, promise](proto::Outcome& outcome) mutable {
-            if (outcome.has_error())
-              *outcome.mutable_register_()->mutable_error() = outcome.error();
-            promise.deliver(welcome(*x, from, offers, outcome.register_()));
-          });
+  propose(std::move(command), [this, x, from, offers, promise,
+                               may_repeat](proto::Outcome& outcome) mutable {
+    if (outcome.has_error())
+      *outcome.mutable_register_()->mutable_error() = outcome.error();
+    else if (may_repeat && offers.items_size() > 0
+             && hellos.is_latest({x->node(), x->incarnation()},
+                                 from ? from.id() : 0, x->connection())
+             && has_blocked_offer(*x, outcome.register_().offers()))
+      return register_node(x, {}, from, promise, false);
+    promise.deliver(welcome(*x, from, offers, outcome.register_()));
+  });
 }
 
 proto::Welcome task_tracker_state::welcome(const proto::Hello& x,

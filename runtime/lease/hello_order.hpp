@@ -32,6 +32,14 @@ public:
     return true;
   }
 
+  /// Returns whether no hello was admitted after this one.
+  bool is_latest(const worker_key& who, uint64_t speaker,
+                 uint64_t connection) const {
+    auto i = last_.find(who.node);
+    return i != last_.end()
+           && i->second == mark{who.incarnation, speaker, connection};
+  }
+
   void forget(const std::string& node) {
     last_.erase(node);
   }

@@ -103,6 +103,24 @@ leases_for_offers(const table_view& view, const proto::Hello& x,
   return out;
 }
 
+std::vector<attempt_key> undelivered_for_offers(const table_view& view,
+                                                const proto::Hello& x) {
+  std::set<attempt_key> held;
+  for (auto& ref : x.holds())
+    held.insert(to_attempt_key(ref));
+  auto node = find_node(view, x.node());
+  std::vector<attempt_key> out;
+  for (auto& offer : x.offers()) {
+    auto id = to_attempt_key(offer.id(), offer.attempt()).task;
+    auto row = node ? get_task(view, id) : std::nullopt;
+    if (row && row->state() == proto::LEASED && row->node() == node->number
+        && row->incarnation() == x.incarnation()
+        && !held.contains({id, row->attempt()}))
+      out.push_back({id, row->attempt()});
+  }
+  return out;
+}
+
 proto::WakeCommand end_waits_for(const table_view& view,
                                  const std::set<std::string>& nodes,
                                  int64_t until_ms) {

@@ -6,11 +6,13 @@
 #include "proto/api.pb.h"
 #include "proto/cluster.pb.h"
 #include "runtime/share/product_limits.hpp"
+#include "runtime/task/attempt_ref.hpp"
 #include "storage/tables/table_view.hpp"
 
 #include <cstdint>
 #include <set>
 #include <string>
+#include <vector>
 
 // What a leader reads to decide about work that nodes still have.
 
@@ -22,6 +24,11 @@ namespace coppice {
 proto::LeaseCommand
 leases_for_offers(const table_view& view, const proto::Hello& x,
                   const limits_by_product& limits, bool is_drained);
+
+/// Returns the leases that block offers in a hello: the task is leased to that
+/// very worker, which has never received the lease.
+std::vector<attempt_key> undelivered_for_offers(const table_view& view,
+                                                const proto::Hello& x);
 
 /// Returns a command that ends the waits for any of *nodes*.
 /// @param until_ms State time by which all such waits end.

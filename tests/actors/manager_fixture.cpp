@@ -194,6 +194,8 @@ void manager_fixture::hello(const worker_ptr& x,
     *out.add_holds() = ref;
   for (auto& end : finishes)
     *out.add_finishes() = end;
+  for (auto& offer : x->offers)
+    *out.add_offers() = offer;
   x->seen = 0;
   auto say_it = [=, to = front](caf::event_based_actor* client, int) {
     client->request(to, caf::infinite, out, x->handle)
@@ -212,6 +214,11 @@ worker_ptr manager_fixture::connect(const std::string& node,
 }
 
 void manager_fixture::pull(const worker_ptr& x, uint32_t free) {
+  send_pull(x, free);
+  consume_messages();
+}
+
+void manager_fixture::send_pull(const worker_ptr& x, uint32_t free) {
   proto::Pull out;
   out.set_node(x->node);
   out.set_incarnation(x->incarnation);
@@ -225,7 +232,6 @@ void manager_fixture::pull(const worker_ptr& x, uint32_t free) {
   for (auto& label : x->labels)
     out.add_labels(label);
   caf::anon_send(scheduler, out, x->handle);
-  consume_messages();
 }
 
 void manager_fixture::disconnect(const worker_ptr& x) {

@@ -136,6 +136,9 @@ struct manager_fixture : test_coordinator_fixture<> {
 
   void pull(const worker_ptr& x, uint32_t free);
 
+  /// Like `pull`, but handles no message.
+  void send_pull(const worker_ptr& x, uint32_t free);
+
   /// Ends the connection of *x*.
   void disconnect(const worker_ptr& x);
 

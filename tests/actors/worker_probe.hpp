@@ -23,6 +23,7 @@ struct worker_probe {
   uint64_t connection = 0;
   std::vector<std::string> kinds;
   std::vector<std::string> labels;
+  std::vector<proto::WorkOffer> offers;
 
   std::vector<proto::Assignment> got;
   uint64_t seen = 0;

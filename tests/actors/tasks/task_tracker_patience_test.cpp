@@ -238,3 +238,24 @@ CAF_TEST(a restarted executor counts its connections anew) {
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()
+
+CAF_TEST(an offer is accepted although its task is being leased to that node) {
+  for (auto head_start = 0; head_start < 12; ++head_start) {
+    fixture x;
+    x.tracker_options.patience = 0s;
+    x.work_for(1s);
+    x.pass(5s);
+    CAF_REQUIRE(x.task(x.ids[0]).state() == proto::WAITING);
+    auto lost = x.first->got.at(0).ref();
+    auto& offer = x.first->offers.emplace_back();
+    *offer.mutable_id() = lost.task();
+    offer.set_attempt(lost.attempt());
+    offer.set_has_command(true);
+    x.send_pull(x.first, 1);
+    for (auto n = head_start; n > 0; --n)
+      x.sched.try_run_once();
+    x.hello(x.first, {lost});
+    CAF_CHECK_EQUAL(x.first->welcome.accepted_size(), 1);
+    CAF_CHECK_EQUAL(x.first->welcome.obsolete_size(), 0);
+  }
+}
