@@ -177,6 +177,13 @@ worker_ptr manager_fixture::make_worker(const std::string& node,
 void manager_fixture::hello(const worker_ptr& x,
                             std::vector<proto::AttemptRef> holds,
                             std::vector<proto::FinishCommand::Item> finishes) {
+  send_hello(x, std::move(holds), std::move(finishes));
+  consume_messages();
+}
+
+void manager_fixture::send_hello(
+  const worker_ptr& x, std::vector<proto::AttemptRef> holds,
+  std::vector<proto::FinishCommand::Item> finishes) {
   proto::Hello out;
   out.set_node(x->node);
   out.set_incarnation(x->incarnation);
@@ -203,7 +210,6 @@ void manager_fixture::hello(const worker_ptr& x,
                 task_tracker_actor&) { x->welcome = welcome; });
   };
   sys.spawn(say_it, 0);
-  consume_messages();
 }
 
 worker_ptr manager_fixture::connect(const std::string& node,
@@ -214,11 +220,6 @@ worker_ptr manager_fixture::connect(const std::string& node,
 }
 
 void manager_fixture::pull(const worker_ptr& x, uint32_t free) {
-  send_pull(x, free);
-  consume_messages();
-}
-
-void manager_fixture::send_pull(const worker_ptr& x, uint32_t free) {
   proto::Pull out;
   out.set_node(x->node);
   out.set_incarnation(x->incarnation);
@@ -232,6 +233,7 @@ void manager_fixture::send_pull(const worker_ptr& x, uint32_t free) {
   for (auto& label : x->labels)
     out.add_labels(label);
   caf::anon_send(scheduler, out, x->handle);
+  consume_messages();
 }
 
 void manager_fixture::disconnect(const worker_ptr& x) {

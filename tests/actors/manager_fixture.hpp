@@ -131,13 +131,14 @@ struct manager_fixture : test_coordinator_fixture<> {
   void hello(const worker_ptr& x, std::vector<proto::AttemptRef> holds = {},
              std::vector<proto::FinishCommand::Item> finishes = {});
 
+  /// Like `hello`, but handles no message.
+  void send_hello(const worker_ptr& x, std::vector<proto::AttemptRef> holds,
+                  std::vector<proto::FinishCommand::Item> finishes = {});
+
   /// Starts a worker that says hello.
   worker_ptr connect(const std::string& node = "n1", uint64_t incarnation = 1);
 
   void pull(const worker_ptr& x, uint32_t free);
-
-  /// Like `pull`, but handles no message.
-  void send_pull(const worker_ptr& x, uint32_t free);
 
   /// Ends the connection of *x*.
   void disconnect(const worker_ptr& x);

@@ -251,10 +251,12 @@ CAF_TEST(an offer is accepted although its task is being leased to that node) {
     *offer.mutable_id() = lost.task();
     offer.set_attempt(lost.attempt());
     offer.set_has_command(true);
-    x.send_pull(x.first, 1);
+    x.send_hello(x.first, {lost});
     for (auto n = head_start; n > 0; --n)
       x.sched.try_run_once();
-    x.hello(x.first, {lost});
+    --x.first->connection; // The pull is from the connection before.
+    x.first->seen = 1;
+    x.pull(x.first, 1);
     CAF_CHECK_EQUAL(x.first->welcome.accepted_size(), 1);
     CAF_CHECK_EQUAL(x.first->welcome.obsolete_size(), 0);
   }
