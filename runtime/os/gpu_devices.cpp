@@ -4,6 +4,9 @@
 #include "runtime/os/gpu_devices.hpp"
 
 #include "runtime/os/shared_room.hpp"
+#include "runtime/os/unique_fd.hpp"
+
+#include <fcntl.h>
 
 #include <algorithm>
 #include <cstdlib>
@@ -26,6 +29,12 @@ size_t count_entries(const std::filesystem::path& dir, Predicate counts) {
        i.increment(err))
     n += counts(i->path()) ? 1 : 0;
   return n;
+}
+
+/// Slurm and containers leave the devices of others in /dev, but deny access.
+bool can_open_device(const std::filesystem::path& device) {
+  return static_cast<bool>(
+    unique_fd{::open(device.c_str(), O_RDWR | O_CLOEXEC | O_NONBLOCK)});
 }
 
 bool is_nvidia_gpu(const std::filesystem::path& device) {
@@ -57,8 +66,8 @@ std::vector<std::string> read_device_list(const char* text) {
 
 gpu_devices find_gpus(const std::filesystem::path& root) {
   auto nvidia = count_entries(root / "dev", is_nvidia_gpu);
-  auto amd
-    = count_entries(root / "sys/class/kfd/kfd/topology/nodes", is_amd_gpu);
+  auto amd_nodes = root / "sys/class/kfd/kfd/topology/nodes";
+  auto amd = count_entries(amd_nodes, is_amd_gpu);
   gpu_devices out;
   // The devices come first, because Slurm sets the variables of all vendors.
   out.is_amd = (amd > 0) != (nvidia > 0)
@@ -68,7 +77,21 @@ gpu_devices find_gpus(const std::filesystem::path& root) {
     if (auto* list = std::getenv(variable);
         list && (out.is_amd || std::string_view{variable} == cuda_variable))
       return {read_device_list(list), variable, out.is_amd};
-  while (out.names.size() < (out.is_amd ? amd : nvidia))
+  // The libraries number only those that they can open.
+  auto usable
+    = out.is_amd ? count_entries(
+        amd_nodes,
+        [&](auto& x) {
+          auto minor
+            = number_in(x / "properties", "drm_render_minor").value_or(0);
+          return is_amd_gpu(x) && can_open_device(root / "dev/kfd")
+                 && can_open_device(
+                   root / ("dev/dri/renderD" + std::to_string(minor)));
+        })
+                 : count_entries(root / "dev", [](auto& x) {
+                     return is_nvidia_gpu(x) && can_open_device(x);
+                   });
+  while (out.names.size() < usable)
     out.names.push_back(std::to_string(out.names.size()));
   return out;
 }

@@ -23,12 +23,17 @@ CAF_TEST(GPUs are those of the environment or else of a driver) {
   unsetenv("ROCR_VISIBLE_DEVICES");
   CAF_CHECK(find_gpus(root.path()).names.empty());
   put("sys/class/kfd/kfd/topology/nodes/0/properties", "simd_count 0\n");
-  put("sys/class/kfd/kfd/topology/nodes/1/properties", "a 1\nsimd_count 8\n");
+  put("sys/class/kfd/kfd/topology/nodes/1/properties",
+      "simd_count 8\ndrm_render_minor 128\n");
+  put("dev/kfd", "");
+  CAF_CHECK(find_gpus(root.path()).names.empty());
+  put("dev/dri/renderD128", "");
   CAF_CHECK(find_gpus(root.path()).names == names{"0"});
   CAF_CHECK(find_gpus(root.path()).is_amd);
   // A container has only some, and CUDA counts those from 0.
   for (auto* name : {"nvidia2", "nvidia5", "nvidiactl", "nvidia-uvm"})
     put(std::string{"dev/"} + name, "");
+  put("dev/nvidia3/a-folder-cannot-be-opened", "");
   CAF_CHECK((find_gpus(root.path()).names == names{"0", "1"}));
   setenv("CUDA_VISIBLE_DEVICES", "3, GPU-a,-1,4", 1);
   CAF_CHECK((find_gpus(root.path()).names == names{"3", "GPU-a"}));
