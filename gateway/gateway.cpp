@@ -178,10 +178,21 @@ private:
       return ok();
     auto port
       = config.http.public_listen ? server_->public_port() : server_->port();
-    auto server
-      = http::server::start({at->host, at->port}, [port](auto x, auto to) {
-          to->respond(forward::redirect_to_https(x, port));
-        });
+    if (std::error_code ignored; !config.http.webroot.empty()
+                                 && !is_directory(config.http.webroot, ignored))
+      log::warn("{}: there is no folder {}", config.where("http.webroot"),
+                config.http.webroot.string());
+    auto answer = [port, webroot = config.http.webroot,
+                   has_https = has_https_](auto x, auto to) {
+      if (auto challenge = forward::serve_challenge(x, webroot))
+        to->respond(std::move(*challenge));
+      else if (has_https)
+        to->respond(forward::redirect_to_https(x, port));
+      else
+        to->respond(http::problem(503, "not_ready",
+                                  "this gateway has no http.certificate yet"));
+    };
+    auto server = http::server::start({at->host, at->port}, std::move(answer));
     if (!server)
       return error{ec::system_failure,
                    config.where("http.redirect") + ": cannot listen on "

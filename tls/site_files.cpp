@@ -12,26 +12,44 @@
 
 namespace coppice::tls {
 
-result<std::vector<std::string>>
-read_pem_files(const std::filesystem::path& from) {
+namespace {
+
+using site_paths
+  = std::map<std::filesystem::path, std::set<std::filesystem::path>>;
+
+result<site_paths> list_sites(const std::filesystem::path& from) {
   namespace fs = std::filesystem;
-  std::set<fs::path> files;
   std::error_code err;
   if (!fs::is_directory(from, err))
-    files.insert(from);
-  else
-    for (fs::recursive_directory_iterator
-           i{from, fs::directory_options::follow_directory_symlink, err},
-         end;
-         !err && i != end; i.increment(err)) {
-      if (i.depth() > 0)
-        i.disable_recursion_pending();
-      if (auto kind = i->path().extension();
-          kind == ".pem" || kind == ".crt" || kind == ".key")
-        files.insert(i->path());
+    return site_paths{{from, {from}}};
+  auto is_pem = [](const fs::path& x) {
+    return x.extension() == ".pem" || x.extension() == ".crt"
+           || x.extension() == ".key";
+  };
+  site_paths out;
+  for (fs::directory_iterator i{from, err}, end; !err && i != end;
+       i.increment(err)) {
+    auto& path = i->path();
+    std::error_code inner;
+    if (!fs::is_directory(path, inner)) {
+      if (is_pem(path))
+        out[from / path.stem()].insert(path);
+      continue;
     }
-  if (err && !files.contains(from))
+    for (fs::directory_iterator j{path, inner}; !inner && j != end;
+         j.increment(inner))
+      if (is_pem(j->path()))
+        out[path].insert(j->path());
+    if (inner)
+      out[path] = {path}; // Reading it fails with the same error.
+  }
+  if (err)
     return file_refusal(from, "cannot be read", err.value());
+  return out;
+}
+
+result<std::vector<std::string>>
+read_site(const std::set<std::filesystem::path>& files) {
   std::vector<std::string> out;
   for (auto& file : files) {
     auto text = read_file(file);
@@ -39,6 +57,29 @@ read_pem_files(const std::filesystem::path& from) {
       return text.error();
     out.push_back(std::move(text.value()));
   }
+  return out;
+}
+
+} // namespace
+
+result<std::vector<std::string>> pem_files::read() {
+  problem_.clear();
+  auto sites = list_sites(from_);
+  if (!sites)
+    return sites.error();
+  std::erase_if(texts_by_site_,
+                [&](auto& x) { return !sites.value().contains(x.first); });
+  std::vector<std::string> out;
+  for (auto& [name, files] : sites.value()) {
+    auto& texts = texts_by_site_[name];
+    if (auto fresh = read_site(files))
+      texts = std::move(fresh.value());
+    else if (problem_.empty())
+      problem_ = fresh.error().message;
+    out.insert(out.end(), texts.begin(), texts.end());
+  }
+  if (out.empty() && !problem_.empty())
+    return error{ec::storage_failure, problem_};
   return out;
 }
 

@@ -57,6 +57,11 @@ std::optional<std::string> web_certificate::trouble(int64_t now) {
   if (!outcome_)
     return "HTTPS goes on with the last certificate: "
            + outcome_.error().message;
+  for (auto* x : {&chains_, &keys_})
+    if (!x->problem().empty())
+      return "HTTPS goes on with the last certificate of a site, if it had "
+             "one: "
+             + x->problem();
   if (!is_whole_)
     return files_.chain.string() + " has a damaged certificate";
   for (auto& [own, settings] : sites_) {
@@ -87,8 +92,8 @@ void web_certificate::look() {
 }
 
 result<> web_certificate::read() {
-  auto chain_texts = read_pem_files(files_.chain);
-  auto key_texts = read_pem_files(files_.key);
+  auto chain_texts = chains_.read();
+  auto key_texts = keys_.read();
   if (!chain_texts || !key_texts)
     return (chain_texts ? key_texts : chain_texts).error();
   auto chain_text = join_texts(chain_texts.value());

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "tls/context.hpp"
+#include "tls/site_files.hpp"
 
 #include <chrono>
 #include <filesystem>
@@ -40,13 +41,18 @@ public:
   std::optional<std::string> trouble(int64_t now);
 
 private:
-  explicit web_certificate(files x) : files_(std::move(x)) {}
+  explicit web_certificate(files x)
+    : files_(std::move(x)),
+      chains_(files_.chain),
+      keys_(files_.key) {}
 
   void look();
 
   result<> read();
 
   files files_;
+  pem_files chains_;
+  pem_files keys_;
   std::mutex mutex_;
   std::chrono::steady_clock::time_point next_look_{};
   /// What was read last.

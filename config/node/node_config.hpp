@@ -105,6 +105,8 @@ struct node_config {
     bool plain = false;
     /// Address at which it redirects plain HTTP to HTTPS; `nullopt` for none.
     std::optional<host_port> redirect{};
+    /// The folder from which that address serves ACME challenges; may be empty.
+    std::filesystem::path webroot{};
   };
 
   struct tls_section {

@@ -117,6 +117,11 @@ void add_tls(std::vector<option>& xs) {
     "HOST:PORT|none", "", [](auto& x) -> auto& { return x.http.redirect; },
     parse_port_or_none, show_port_or_none));
   xs.push_back(folder_option(
+    {"http.webroot",
+     "Folder from which http.redirect serves /.well-known/acme-challenge, for "
+     "'certbot --webroot -w FOLDER'."},
+    [](auto& x) -> auto& { return x.http.webroot; }));
+  xs.push_back(folder_option(
     {"tls.dir", "Folder for the node's credential; with one, it uses TLS. By "
                 "default, data.dir with '.tls' appended."},
     [](auto& x) -> auto& { return x.tls.dir; }));

@@ -342,8 +342,13 @@ result<> validate(const node_config& x) {
       x.where("service"),
       "a service with input or setup needs a file of its own, and "
       "'coppice service apply'");
-  if (x.http.redirect && x.http.certificate.empty() && !has_credential(x))
-    return refuse_at(x.where("http.redirect"), "needs http.certificate");
+  if (!x.http.webroot.empty() && !x.http.redirect)
+    return refuse_at(x.where("http.webroot"), "needs http.redirect");
+  // With a webroot, certbot can get the first certificate.
+  if (x.http.redirect && x.http.webroot.empty() && x.http.certificate.empty()
+      && !has_credential(x))
+    return refuse_at(x.where("http.redirect"),
+                     "needs http.certificate or http.webroot");
   if (x.worker.idle_exit + x.worker.lifetime > node_config::ms{0}
       && x.node.roles != node_roles{.manager = false})
     return refuse_at(blame(x, "worker.idle_exit", "worker.lifetime"),

@@ -157,15 +157,31 @@ def sites(binary, folder, port):
 
     (live := folder.parent / "live").mkdir()
     certify("a.test")
-    with ServiceCluster(binary, folder, port, http_certificate=live, http_redirect=f"127.0.0.1:{port + 81}") as x:
+    (challenges := folder.parent / "webroot/.well-known/acme-challenge").mkdir(parents=True)
+    with ServiceCluster(binary, folder, port, http_certificate=live, http_redirect=f"127.0.0.1:{port + 81}",
+                        http_webroot=folder.parent / "webroot") as x:
         deploy(x, "1", "host = a.test, b.test")
         x.says("has no certificate for b.test")
         certify("b.test")
         x.says("All is well")
+        # Even root cannot read a folder as a file. One site keeps its certificate, and another gets its first.
+        (live / "a.test/privkey.pem").unlink()
+        (live / "a.test/privkey.pem").mkdir()
+        x.says("a.test/privkey.pem")
+        certify("c.test")
+        eventually(lambda: "CN = c.test" in subprocess.run(
+            f"openssl s_client -connect 127.0.0.1:{port + 80} -servername c.test -nameopt oneline".split(),
+            input="", capture_output=True, text=True, check=False).stdout, "the new site", pause=0.2)
         for host in "a.test", "b.test":
             trust = ssl.create_default_context(cafile=live / host / "fullchain.pem")
             trust.wrap_socket(socket.create_connection(("127.0.0.1", port + 80)), server_hostname=host).close()
         plain = http.client.HTTPConnection("127.0.0.1", port + 81)
+        (challenges / "t-1_A").write_text("proof")
+        (challenges / "link").symlink_to(live / "b.test/privkey.pem")
+        for name, status in ("t-1_A", 200), ("other", 404), ("link", 404), ("../../../live/b.test/privkey.pem", 404):
+            plain.request("GET", f"/.well-known/acme-challenge/{name}")
+            answer = plain.getresponse()
+            assert (answer.status, answer.read() == b"proof") == (status, status == 200), name
         plain.request("GET", "/a?b", headers={"Host": "b.test"})
         assert plain.getresponse().getheader("Location") == f"https://b.test:{port + 80}/a?b"
 
