@@ -41,6 +41,7 @@ find_package(Protobuf REQUIRED)
 find_package(Boost 1.74 REQUIRED COMPONENTS program_options)
 find_package(spdlog REQUIRED)
 find_package(Xxhash REQUIRED)
+find_package(yaml-cpp REQUIRED)
 find_package(ZLIB REQUIRED)
 
 # The layers: each may use only those above it in this list

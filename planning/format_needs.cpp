@@ -7,6 +7,7 @@
 #include "runtime/fill/placeholders.hpp"
 #include "runtime/flow/flow_values.hpp"
 #include "runtime/service/service_settings.hpp"
+#include "runtime/spec/environment.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/spec_visitor.hpp"
 #include "runtime/spec/task_files.hpp"
@@ -70,6 +71,9 @@ struct format_row {
 constexpr format_row format_rows[] = {
   {.need = {members_format, "--private-env"},
    .in_task = [](auto& x) { return !x.exec().private_env().empty(); }},
+  {.need = {members_format, "this kind of setup or image name"},
+   .in_task = [](auto& x) { return needs_format_25(x.exec().runs_in()); },
+   .in_service = [](auto& x) { return needs_format_25(x.runs_in()); }},
   {.need = {index_format, "--notify, and triggers on the ends of tasks"},
    .in_task = [](auto& x) { return x.notify(); },
    .in_change = [](auto& x) { return any_schedule(x, awaits_tasks); }},

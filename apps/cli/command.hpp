@@ -10,6 +10,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <ostream>
 #include <string>
 
@@ -66,6 +67,10 @@ public:
   /// Checks that the cluster has a table format, as `ask` does: older managers
   /// ignore the fields that they do not know.
   bool expect_format(format_need need, exit_code& code);
+
+  /// Returns the cluster's table format, which it asks for only if it is not
+  /// known to be at least *wanted*. Fails as `ask` does.
+  std::optional<uint32_t> find_format(uint32_t wanted, exit_code& code);
 
   /// Reports that nobody answered, and what can be done.
   /// @returns `exit_code::no_cluster`.

@@ -66,24 +66,31 @@ bool context::ask(proto::Request request, proto::Reply& reply,
   return true;
 }
 
-bool context::expect_format(format_need need, exit_code& code) {
-  // Managers that are older than this format do not report theirs.
-  if (need.format < scripts_format || need.format <= known_format_)
-    return true;
+std::optional<uint32_t> context::find_format(uint32_t wanted, exit_code& code) {
+  if (wanted <= known_format_)
+    return known_format_;
   proto::Request request;
   request.mutable_managers();
   proto::Reply reply;
   // A new cluster has the first format for a moment.
   for (auto tries = 50; tries > 0; --tries) {
     if (!ask(request, reply, code))
-      return false;
+      return std::nullopt;
     if (reply.managers().format() != first_tables_format)
       break;
     std::this_thread::sleep_for(std::chrono::milliseconds{100});
   }
   known_format_ = reply.managers().format();
-  if (known_format_ >= need.format)
+  return known_format_;
+}
+
+bool context::expect_format(format_need need, exit_code& code) {
+  // Managers that are older than this format do not report theirs.
+  if (need.format < scripts_format)
     return true;
+  if (auto format = find_format(need.format, code);
+      !format || *format >= need.format)
+    return format.has_value();
   complain(std::string{"the cluster does not support "} + need.what
            + " yet: all managers must run this version for "
              "cluster.upgrade_after (1 hour) first");

@@ -5,14 +5,13 @@
 
 #include "apps/cli/file_transfer.hpp"
 #include "apps/cli/input_scan.hpp"
+#include "apps/cli/local_setup.hpp"
 #include "apps/render/text.hpp"
-#include "config/definitions/user_input.hpp"
 #include "files/tree_writer.hpp"
 #include "runtime/files/file_paths.hpp"
 #include "runtime/spec/environment.hpp"
 #include "runtime/spec/option_fields.hpp"
 #include "runtime/spec/task_files.hpp"
-#include "runtime/text/text_decoder.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -53,25 +52,6 @@ void warn_of_growth(context& ctx, const std::vector<scanned_file>& xs) {
                    + std::to_string(x.stamp.size) + " bytes");
 }
 
-result<> check_local_setup(const proto::Environment& x,
-                           const std::filesystem::path& base) {
-  auto all = files_of(x);
-  if (all.empty() || !is_local_input(*all[0]))
-    return ok();
-  if (std::error_code ignored; !is_regular_file(base / all[0]->path(), ignored))
-    return usage_error(
-      (x.has_setup() ? "setup: there is no file " : "image: there is no file ")
-      + quote(all[0]->path())
-      + (is_directory(base / all[0]->path(), ignored) ? ", only a folder"
-                                                      : ""));
-  auto text = x.has_setup()
-                ? read_user_input(base / all[0]->path(), size_t{16} << 20)
-                : std::string{};
-  if (!text)
-    return error{text.error().code, "setup: " + text.error().message};
-  return check_setup_text(x, decode_lines(text.value()));
-}
-
 /// Paths from elsewhere keep only their last part, so two may become one.
 result<> check_flattened(const proto::TaskFiles& x,
                          const std::filesystem::path& base) {
@@ -99,8 +79,8 @@ result<> local_inputs::scan(const proto::TaskSpec& x,
     if (auto doubt = excludes_.insert(y).second ? doubt_exclude(y, base) : "";
         !doubt.empty())
       warnings.push_back(doubt);
-  if (auto okay = check_local_setup(x.exec().runs_in(), base); !okay)
-    return okay;
+  if (auto read = read_local_setup(x.exec().runs_in(), base); !read)
+    return read.error();
   for (auto* y : all_inputs_of(x.exec()))
     if (is_local_input(*y))
       if (auto found = find(*y, x.exec(), base, warnings); !found)
@@ -122,11 +102,17 @@ exit_code local_inputs::store(context& ctx, proto::TaskSpec& x,
       ctx.complain("warning: " + text);
   if (!ctx.expect_format(format_needed_by(x), code) || !x.has_exec())
     return code;
+  if (x.exec().runs_in().has_setup()
+      && !complete_setup(ctx, *x.mutable_exec()->mutable_runs_in(), base, code))
+    return code;
   for (auto* own : all_inputs_of(x.exec())) {
     auto& y = *const_cast<proto::FileInput*>(own); // A part of *x*.
     if (!is_local_input(y))
       continue;
-    auto& known = *find(y, x.exec(), base, warnings).value();
+    auto found = find(y, x.exec(), base, warnings);
+    if (!found)
+      return file_transfer{ctx, ""}.fail(found.error());
+    auto& known = *found.value();
     if (known.tree.empty()) {
       file_transfer transfer{ctx, is_quiet_ ? "" : "sending " + y.path(),
                              product};

@@ -203,7 +203,7 @@ std::vector<task_option> environment_options() {
   return {
     {"setup", "FILE",
      "run it in what each worker builds once from this conda environment, "
-     "requirements file or script",
+     "requirements file, uv.lock or script",
      [](spec& to, option_value x) {
        return set_text(in(to)->mutable_setup()->mutable_path(), x);
      },
@@ -215,8 +215,8 @@ std::vector<task_option> environment_options() {
      },
      list, true},
     {"image", "NAME",
-     "run it in this container image: a name in a registry, or a .sif or .tar "
-     "file",
+     "run it in this container image: a name in a registry, such as "
+     "python:3.12, or a .sif or .tar file",
      [](spec& to, option_value x) { return set_image(*in(to), x); }, single,
      true},
     {"image_login", "SECRET", "secret that has USER:PASSWORD for that registry",

@@ -10,7 +10,6 @@
 #include "runtime/text/spelling.hpp"
 
 #include <algorithm>
-#include <sstream>
 
 namespace coppice {
 
@@ -20,10 +19,10 @@ error bad_environment(const char* key, const std::string& why) {
   return {ec::invalid_argument, key + (": " + why)};
 }
 
-std::string_view setup_name(const proto::Environment& x) {
-  std::string_view path = x.setup().path();
-  return path.substr(path.rfind('/') + 1);
-}
+constexpr auto docker_hub = "registry-1.docker.io";
+
+/// The label of a worker that knows the defaults in the name of an image.
+constexpr auto short_names_tool = "docker-hub";
 
 bool drop_prefix(std::string_view& text, std::string_view prefix) {
   auto has = text.starts_with(prefix);
@@ -32,14 +31,22 @@ bool drop_prefix(std::string_view& text, std::string_view prefix) {
 }
 
 result<> check_setup_files(const proto::Environment& x) {
-  if (auto name = setup_name(x);
-      name.ends_with(".toml") || name.starts_with("Pipfile")
-      || name == "uv.lock" || name == "poetry.lock" || name == "pixi.lock"
-      || name == "setup.py" || name.ends_with(".json") || name == "Dockerfile")
+  auto name = setup_name(x);
+  if (name == "pyproject.toml")
+    return bad_environment(
+      "setup",
+      "'pyproject.toml' does not say which "
+      "versions to install; name its uv.lock, or export a requirements.txt");
+  if (name.ends_with(".toml") || name.starts_with("Pipfile")
+      || name == "poetry.lock" || name == "pixi.lock" || name == "setup.py"
+      || name.ends_with(".json") || name == "Dockerfile")
     return bad_environment(
       "setup",
       in_quotes(name)
         + " is not supported; export a requirements.txt, or write a script");
+  if (auto& tool = x.setup().tool();
+      !tool.empty() && tool != "conda" && tool != "python")
+    return bad_environment("setup", "its tool must be conda or python");
   if (x.inputs_size() > 64)
     return bad_environment("setup_input", "has more than 64 paths");
   for (auto* y : files_of(x))
@@ -50,12 +57,44 @@ result<> check_setup_files(const proto::Environment& x) {
   return ok();
 }
 
+bool is_archive_name(std::string_view x) {
+  return x.ends_with(".sif") || x.ends_with(".tar") || x.ends_with(".tar.gz")
+         || x.ends_with(".tgz");
+}
+
+/// Returns the HOST[:PORT] at the beginning of an image's name, if it has one.
+std::string_view host_in(std::string_view name) {
+  auto first = name.substr(0, name.find('/'));
+  auto is_host
+    = first != name
+      && (first.find_first_of(".:") != first.npos || first == "localhost");
+  return is_host ? first : std::string_view{};
+}
+
+bool has_short_name(const proto::Environment& x) {
+  return !x.image().empty()
+         && (x.image().starts_with("docker://") || host_in(x.image()).empty());
+}
+
 } // namespace
+
+std::string_view setup_name(const proto::Environment& x) {
+  std::string_view path = x.setup().path();
+  return path.substr(path.rfind('/') + 1);
+}
+
+bool needs_format_25(const proto::Environment& x) {
+  return has_short_name(x) || !x.setup().tool().empty() || tool_for(x) == "uv";
+}
 
 std::string_view tool_for(const proto::Environment& x) {
   auto name = setup_name(x);
   if (!x.has_setup())
     return "apptainer";
+  if (!x.setup().tool().empty())
+    return x.setup().tool();
+  if (name == "uv.lock")
+    return "uv";
   if (name.ends_with(".txt") || name.ends_with(".in")
       || (name.starts_with("requirements") && name.ends_with(".lock")))
     return "python";
@@ -67,6 +106,8 @@ std::string_view tool_for(const proto::Environment& x) {
 
 std::vector<std::string> labels_for(const proto::Environment& x) {
   std::vector out{std::string{tool_label_prefix}.append(tool_for(x))};
+  if (has_short_name(x))
+    out.push_back(std::string{tool_label_prefix} + short_names_tool);
   if (!x.login().empty())
     out.push_back(std::string{secret_label_prefix} + x.login());
   return out;
@@ -76,9 +117,12 @@ std::string describe_lacking_tool(std::string_view label) {
   drop_prefix(label, tool_label_prefix);
   if (label == "sh")
     return "no connected worker knows --setup; upgrade one";
+  if (label == short_names_tool)
+    return "no connected worker has apptainer and knows images without a host; "
+           "install or upgrade one";
   return "no connected worker has "
          + std::string{label == "conda"    ? "micromamba, mamba or conda"
-                       : label == "python" ? "uv or python3"
+                       : label == "python" ? "uv, or python3 with python3-venv,"
                                            : label}
          + " in its PATH; install that, and regenerate the node";
 }
@@ -96,8 +140,8 @@ result<> set_image(proto::Environment& to, std::string_view text) {
   to.clear_archive();
   to.clear_image();
   if (!drop_prefix(text, "docker://")
-      && (drop_prefix(text, "oci-archive:") || text.ends_with(".sif")
-          || text.ends_with(".tar"))) {
+      && (drop_prefix(text, "oci-archive:")
+          || drop_prefix(text, "docker-archive:") || is_archive_name(text))) {
     to.mutable_archive()->set_path(std::string{text});
     return ok();
   }
@@ -126,50 +170,31 @@ result<> check_environment(const proto::Environment& x) {
   return check_setup_files(x);
 }
 
-result<> check_setup_text(const proto::Environment& x,
-                          const std::string& text) {
-  // The tools would build an empty environment.
-  if (tool_for(x) == "conda" && text.find("dependencies") == text.npos
-      && text.find("@EXPLICIT") == text.npos)
-    return bad_environment("setup",
-                           "a conda file needs 'dependencies' or '@EXPLICIT'");
-  std::istringstream lines{tool_for(x) == "sh" ? "" : text};
-  for (std::string line; std::getline(lines, line);) {
-    if (line.starts_with("variables:"))
-      return bad_environment("setup", "the 'variables' of a conda file would "
-                                      "not be set; use the option 'env'");
-    auto word = line.find_first_not_of(" \t-'\"");
-    if (word > 0 && word != line.npos && line[word - 1] == '-'
-        && line[word] == 'e' && !line.substr(word).starts_with("extra"))
-      return bad_environment(
-        "setup",
-        in_quotes(line)
-          + " is an editable install, whose code would not be there later; "
-            "send the code as an input, or install it without -e");
-  }
-  return ok();
-}
-
 bool image_name::is_local() const {
   auto host = registry.substr(0, registry.find(':'));
   return host == "localhost" || host == "127.0.0.1";
 }
 
+bool image_name::is_docker_hub() const {
+  return registry == docker_hub;
+}
+
 result<image_name> parse_image_name(std::string_view text) {
   image_name out{{}, {}, "latest"};
+  auto whole = text;
+  drop_prefix(text, "docker://");
   auto rest = text.substr(0, text.find('@'));
   auto digest = text.substr(rest.size());
-  if (auto first = rest.substr(0, rest.find('/'));
-      first != rest
-      && (first.find_first_of(".:") != first.npos || first == "localhost")) {
-    out.registry = first;
-    rest.remove_prefix(first.size() + 1);
-  }
+  out.registry = host_in(rest);
+  rest.remove_prefix(out.registry.empty() ? 0 : out.registry.size() + 1);
+  if (out.registry.empty() || out.registry == "docker.io"
+      || out.registry == "index.docker.io")
+    out.registry = docker_hub;
   out.repository = rest.substr(0, rest.find(':'));
   if (out.repository != rest)
     out.version = rest.substr(out.repository.size() + 1);
   auto path = '/' + out.repository + '/';
-  if (!is_name(out.registry, 255, ".-:_") || path.size() > 257
+  if (text == "none" || !is_name(out.registry, 255, ".-:_") || path.size() > 257
       || path.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789._-/")
            != path.npos
       || path.find("//") != path.npos || path.find("/.") != path.npos
@@ -177,9 +202,11 @@ result<image_name> parse_image_name(std::string_view text) {
       || (!digest.empty() && !is_image_digest(digest.substr(1))))
     return error{
       ec::invalid_argument,
-      in_quotes(text)
-        + " is neither HOST/NAME[:TAG][@DIGEST], with the host of a registry "
-          "and a name in lower case, nor a .sif or .tar file"};
+      in_quotes(whole)
+        + " is neither [HOST/]NAME[:TAG][@DIGEST], with a name in lower case, "
+          "nor a .sif, .tar or .tar.gz file"};
+  if (out.is_docker_hub() && out.repository.find('/') == std::string::npos)
+    out.repository.insert(0, "library/");
   if (!digest.empty())
     out.version = digest.substr(1);
   return out;

@@ -16,7 +16,13 @@ namespace coppice {
 /// Begins the label of a worker that can prepare environments of one kind.
 inline constexpr std::string_view tool_label_prefix = "@tool=";
 
-/// Returns "conda", "python", "sh" or "apptainer".
+/// Returns the last part of the path of the setup file.
+std::string_view setup_name(const proto::Environment& x);
+
+/// Returns whether *x* uses something that managers know only from format 25.
+bool needs_format_25(const proto::Environment& x);
+
+/// Returns "conda", "python", "uv", "sh" or "apptainer".
 std::string_view tool_for(const proto::Environment& x);
 
 /// Returns the labels that a worker needs for *x*.
@@ -33,9 +39,6 @@ result<> set_image(proto::Environment& to, std::string_view text);
 
 result<> check_environment(const proto::Environment& x);
 
-/// Refuses a setup that installs in editable mode.
-result<> check_setup_text(const proto::Environment& x, const std::string& text);
-
 struct image_name {
   /// HOST[:PORT].
   std::string registry;
@@ -45,6 +48,8 @@ struct image_name {
 
   /// Returns whether the registry is on the same machine, and may lack TLS.
   bool is_local() const;
+
+  bool is_docker_hub() const;
 };
 
 result<image_name> parse_image_name(std::string_view text);

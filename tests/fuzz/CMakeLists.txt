@@ -12,7 +12,7 @@ set(sanitizers -fsanitize=fuzzer,address,undefined -fno-sanitize-recover=all
   -fno-sanitize=vptr,function)
 set(libraries)
 foreach(library coppice_config coppice_tls coppice_files coppice_runtime coppice_proto protobuf::libprotobuf
-    spdlog::spdlog fmt::fmt cctz::cctz OpenSSL::SSL OpenSSL::Crypto Boost::program_options)
+    spdlog::spdlog fmt::fmt cctz::cctz OpenSSL::SSL OpenSSL::Crypto Boost::program_options yaml-cpp)
   list(APPEND libraries "$<TARGET_FILE:${library}>")
 endforeach()
 
@@ -65,7 +65,8 @@ coppice_add_fuzzer(definition RUNS 2000
     config/node/command_words.cpp config/node/quoting.cpp runtime/text/text_decoder.cpp)
 coppice_add_fuzzer(gauge RUNS 10000 SOURCES runtime/service/gauge_text.cpp)
 coppice_add_fuzzer(inputs RUNS 10000
-  SOURCES runtime/files/ignore_rules.cpp runtime/spec/environment.cpp runtime/spec/script.cpp)
+  SOURCES runtime/files/ignore_rules.cpp runtime/spec/environment.cpp runtime/spec/script.cpp
+    config/environments/*.cpp)
 coppice_add_fuzzer(json RUNS 5000
   SOURCES runtime/json/json_cutter.cpp runtime/json/json_shape.cpp)
 coppice_add_fuzzer(link RUNS 5000

@@ -1,6 +1,8 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
+#include "config/environments/conda_file.hpp"
+#include "config/environments/setup_file.hpp"
 #include "runtime/files/ignore_rules.hpp"
 #include "runtime/spec/environment.hpp"
 #include "runtime/spec/script.hpp"
@@ -20,5 +22,10 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   require(doubt.empty() || is_one_line(doubt), "a warning is one line");
   require(!parse_image_name(text) || text.find_first_of(" ?#%\\") == text.npos,
           "a name cannot change a URL");
+  proto::Environment setup;
+  setup.mutable_setup()->set_path("any.lock");
+  std::ignore = check_setup_text(setup, std::string{text});
+  auto plan = read_conda_file(std::string{text}, "linux-64");
+  require(plan || is_one_line(plan.error().message), "an error is one line");
   return 0;
 }

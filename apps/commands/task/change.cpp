@@ -49,6 +49,10 @@ exit_code send_files(context& ctx, local_inputs& files,
     *own.mutable_excludes() = old.excludes();
   own.set_gitignore(own.gitignore() || old.gitignore());
   code = files.store(ctx, values, ".", task.value().product());
+  // A uv.lock brings its project.
+  if (!values.exec().runs_in().inputs().empty()
+      && !changes_option(x.change(), "setup_input"))
+    x.mutable_change()->add_options("setup_input");
   *own.mutable_excludes() = given.excludes();
   own.set_gitignore(given.gitignore());
   return code;

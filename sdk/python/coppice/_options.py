@@ -169,8 +169,10 @@ def complete(spec: Json) -> Json:
 def name_archive(spec: Json) -> None:
     """Moves an image that is a file to its own field."""
     runs_in = spec.get("exec", {}).get("runsIn", {})
-    if (image := runs_in.get("image", "")).startswith("oci-archive:") or image.endswith((".sif", ".tar")):
-        runs_in["archive"] = {"path": runs_in.pop("image").removeprefix("oci-archive:")}
+    prefixes, image = ("oci-archive:", "docker-archive:"), runs_in.get("image", "")
+    if image.startswith(prefixes) or image.endswith((".sif", ".tar", ".tar.gz", ".tgz")):
+        del runs_in["image"]
+        runs_in["archive"] = {"path": image.partition(":")[2] if image.startswith(prefixes) else image}
 
 
 def changed_fields(argv: Iterable[Word] | None, options: Mapping[str, object]) -> Json:

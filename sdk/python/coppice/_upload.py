@@ -16,6 +16,7 @@ from ._errors import Error, Refused
 from ._gateways import Gateways, target
 from ._ignore import read_rules
 from ._scan import Found, Sieve, check_names, sources_of, walk
+from ._setup import complete_setup
 from ._values import Json
 
 CHUNK_BYTES = 256 << 10
@@ -104,6 +105,7 @@ def store_inputs(gateways: Gateways, task: Json) -> list[Input]:
     """Adds the tree to each input of a TaskSpec, and to the files of its environment."""
     command, product = task.get("exec", {}), product_of(task)
     files, runs_in = command.get("files", {}), command.get("runsIn", {})
+    complete_setup(runs_in)
     named = [*files.get("inputs", []), *runs_in.get("inputs", []), runs_in.get("setup"), runs_in.get("archive")]
     wanted = [x for x in named if x and "tree" not in x]
     sieve = Sieve(files.get("excludes", []), [read_rules(x) for x in files.pop("excludeFrom", [])],

@@ -17,19 +17,29 @@ CAF_TEST(an image has a registry and a name) {
                   "registry.example:5000 team/tool 1.4");
   CAF_CHECK(parse_image_name("localhost/a:b@sha256:" + std::string(64, 'a')));
   for (auto* text :
-       {"", "tool", "team/tool", "a.example/Tool", "a.example/../x",
+       {"", "none", "Tool", "library://a/b", "a.example/Tool", "a.example/../x",
         "a.example/x:", "a.example/x@1", "a.example/x?y"})
     CAF_CHECK(!parse_image_name(text));
 }
 
-CAF_TEST(editable installs are refused) {
+CAF_TEST(an image without a host is on Docker Hub) {
+  for (auto [text, full] : {std::pair{"python:3.12", "library/python 3.12"},
+                            {"ubuntu", "library/ubuntu latest"},
+                            {"docker://ubuntu", "library/ubuntu latest"},
+                            {"docker.io/ubuntu", "library/ubuntu latest"},
+                            {"team/tool:1", "team/tool 1"}}) {
+    auto x = parse_image_name(text).value();
+    CAF_CHECK(x.is_docker_hub());
+    CAF_CHECK_EQUAL(x.repository + ' ' + x.version, full);
+  }
+}
+
+CAF_TEST(only new forms of a name need new nodes) {
   proto::Environment x;
-  x.mutable_setup()->set_path("requirements.txt");
-  for (auto* line : {"-e .", "-e.", "--editable=.", "    - -e .", "  - '-e .'"})
-    CAF_CHECK(!check_setup_text(x, line));
-  for (auto* line :
-       {"einops", "  - einops", "--extra-index-url x", "# -e .", "---"})
-    CAF_CHECK(check_setup_text(x, line));
+  x.set_image("docker.io/library/ubuntu");
+  CAF_CHECK(!needs_format_25(x) && labels_for(x).size() == 1);
+  x.set_image("ubuntu");
+  CAF_CHECK(needs_format_25(x) && labels_for(x).size() == 2);
 }
 
 CAF_TEST(only indentation that breaks a script is doubted) {
