@@ -6,11 +6,20 @@
 #include "files/s3/curl_library.hpp"
 #include "runtime/json/encoding.hpp"
 #include "runtime/sha256.hpp"
+#include "runtime/text/duration.hpp"
 #include "runtime/text/utf8.hpp"
 
 #include <boost/algorithm/string/find.hpp>
+#include <boost/algorithm/string/predicate.hpp>
 #include <google/protobuf/struct.pb.h>
 #include <google/protobuf/util/json_util.h>
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <map>
+#include <mutex>
+#include <sstream>
 
 namespace coppice {
 
@@ -22,9 +31,28 @@ constexpr auto accept_manifests
     "application/vnd.docker.distribution.manifest.list.v2+json, "
     "application/vnd.docker.distribution.manifest.v2+json";
 
+using std::chrono::seconds;
+
+/// Delay after a 429 without Retry-After, or a download that was cut off.
+constexpr seconds default_registry_delay{30};
+
+constexpr seconds max_registry_delay = std::chrono::hours{24};
+
+/// What Go's libraries print about faults of the network or of a server.
+constexpr auto network_faults = std::to_array<std::string_view>(
+  {": EOF", "unexpected EOF", "connection reset", "connection refused",
+   "broken pipe", "i/o timeout", "handshake timeout", "deadline exceeded",
+   "no such host", "server misbehaving", "temporary failure", "is unreachable",
+   "no route to host", "stream error", "internal server error", "bad gateway",
+   "service unavailable", "gateway timeout"});
+
+/// Hubs count a GET of a manifest as a pull, but not a HEAD.
+enum class registry_method : uint8_t { head, get };
+
 struct registry_answer {
   CURLcode code = CURLE_OK;
   long status = 0;
+  curl_off_t retry_after_s = 0;
   std::string head;
   std::string body;
 };
@@ -36,7 +64,8 @@ size_t append_answer(char* bytes, size_t, size_t n, void* to) {
 }
 
 registry_answer ask_registry(const s3::curl_library& curl,
-                             const std::string& url, const std::string& login,
+                             registry_method method, const std::string& url,
+                             const std::string& login,
                              const std::string& token = {}) {
   registry_answer out;
   auto* easy = curl.easy_init();
@@ -51,6 +80,7 @@ registry_answer ask_registry(const s3::curl_library& curl,
   };
   set(CURLOPT_URL, url.c_str());
   set(CURLOPT_HTTPHEADER, headers);
+  set(CURLOPT_NOBODY, method == registry_method::head ? 1L : 0L);
   set(CURLOPT_NOSIGNAL, 1L);
   set(CURLOPT_TIMEOUT, 15L);
   set(CURLOPT_FOLLOWLOCATION, 1L);
@@ -62,6 +92,7 @@ registry_answer ask_registry(const s3::curl_library& curl,
     set(CURLOPT_USERPWD, login.c_str());
   out.code = curl.easy_perform(easy);
   curl.easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &out.status);
+  curl.easy_getinfo(easy, CURLINFO_RETRY_AFTER, &out.retry_after_s);
   curl.easy_cleanup(easy);
   curl.slist_free_all(headers);
   return out;
@@ -81,18 +112,19 @@ std::string challenge_value(const std::string& head, const std::string& name) {
 }
 
 registry_answer ask_for_manifest(const s3::curl_library& curl,
-                                 const image_name& x, const std::string& scheme,
+                                 registry_method method, const image_name& x,
+                                 const std::string& scheme,
                                  const std::string& login) {
   auto url
     = scheme + x.registry + "/v2/" + x.repository + "/manifests/" + x.version;
-  auto said = ask_registry(curl, url, "");
+  auto said = ask_registry(curl, method, url, "");
   if (said.status != 401)
     return said;
   auto realm = challenge_value(said.head, "realm");
   if (!realm.starts_with("https://") && !realm.starts_with(scheme))
-    return ask_registry(curl, url, login);
+    return ask_registry(curl, method, url, login);
   said = ask_registry(
-    curl,
+    curl, registry_method::get,
     realm + (realm.find('?') == realm.npos ? '?' : '&')
       + "scope=repository:" + x.repository + ":pull&service="
       + encode_for(destination::url, challenge_value(said.head, "service"))
@@ -105,38 +137,160 @@ registry_answer ask_for_manifest(const s3::curl_library& curl,
     = google::protobuf::util::JsonStringToMessage(said.body, &granted);
   auto& fields = *granted.mutable_fields();
   return ask_registry(
-    curl, url, "",
+    curl, method, url, "",
     fields[fields.contains("token") ? "token" : "access_token"].string_value());
+}
+
+/// The times until which registries get no requests from this process.
+class registry_delays {
+public:
+  static registry_delays& all() {
+    static auto* out = new registry_delays; // Threads may outlive `main`.
+    return *out;
+  }
+
+  /// Limits apply to an account, and those on pulls do not apply to HEAD.
+  static std::string key(const image_name& x, const std::string& login,
+                         registry_method method) {
+    return x.registry + (method == registry_method::head ? " head " : " get ")
+           + login.substr(0, login.find(':'));
+  }
+
+  void add(const std::string& key, seconds delay, std::string why) {
+    const std::lock_guard guard{lock_};
+    items_[key] = {clock::now() + delay, std::move(why)};
+  }
+
+  result<> check(const std::string& key) {
+    const std::lock_guard guard{lock_};
+    auto now = clock::now();
+    std::erase_if(items_, [&](auto& x) { return x.second.first <= now; });
+    auto found = items_.find(key);
+    if (found == items_.end())
+      return ok();
+    auto& [until, why] = found->second;
+    return error{ec::unreachable,
+                 why + "; the next try is in "
+                   + format_duration(std::chrono::ceil<seconds>(until - now))};
+  }
+
+private:
+  using clock = std::chrono::steady_clock;
+
+  std::mutex lock_;
+  std::map<std::string, std::pair<clock::time_point, std::string>> items_;
+};
+
+error describe_outage(const s3::curl_library& curl, const image_name& x,
+                      CURLcode code) {
+  auto lasts
+    = code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_URL_MALFORMAT;
+  return {lasts ? ec::invalid_argument : ec::unreachable,
+          "the registry " + x.registry + ": " + curl.easy_strerror(code)
+            + (x.is_docker_hub()
+                 ? " (mirrors in registries.conf are not used; "
+                   "put the mirror's host into the image's name)"
+                 : "")};
+}
+
+error describe_refusal(const image_name& x, const registry_answer& said) {
+  auto text
+    = "the registry " + x.registry + " answers " + std::to_string(said.status);
+  if (said.status == 401)
+    text += " (the name is wrong, or it needs --image-login)";
+  if (said.status == 429)
+    text += " (too many requests)";
+  return {said.status >= 500 || said.status == 429 || said.status == 408
+            ? ec::unreachable
+            : ec::invalid_argument,
+          said.body.empty() ? text : text + ": " + clean_utf8(said.body, 300)};
+}
+
+/// Asks for a manifest, unless the registry has asked for a delay.
+/// @returns An error for what asking in another way would not change.
+result<registry_answer> query_registry(registry_method method,
+                                       const image_name& x,
+                                       const std::string& login) {
+  auto curl = s3::load_curl();
+  if (!curl)
+    return error{ec::invalid_argument, curl.error().message};
+  auto key = registry_delays::key(x, login, method);
+  if (auto okay = registry_delays::all().check(key); !okay)
+    return okay.error();
+  auto said = ask_for_manifest(*curl.value(), method, x, "https://", login);
+  if (said.code == CURLE_SSL_CONNECT_ERROR && x.is_local())
+    said = ask_for_manifest(*curl.value(), method, x, "http://", login);
+  if (said.code != CURLE_OK)
+    return describe_outage(*curl.value(), x, said.code);
+  auto why = describe_refusal(x, said);
+  // 501: it does not know HEAD.
+  if (why.code != ec::unreachable || said.status == 501)
+    return said;
+  if (seconds delay{said.retry_after_s};
+      delay.count() > 0 || said.status == 429)
+    registry_delays::all().add(key,
+                               delay.count() > 0
+                                 ? std::min(delay, max_registry_delay)
+                                 : default_registry_delay,
+                               why.message);
+  return why;
+}
+
+/// Returns the digest in the headers of an answer; empty if there is none.
+std::string digest_header(const std::string& head) {
+  std::istringstream rest{std::string{
+    boost::algorithm::ifind_last(head, "\ndocker-content-digest:").end(),
+    head.end()}};
+  std::string digest;
+  rest >> digest;
+  return is_image_digest(digest) ? digest : "";
 }
 
 } // namespace
 
 result<std::string> find_digest(const image_name& x, const std::string& login) {
-  auto curl = s3::load_curl();
-  if (!curl)
-    return error{ec::invalid_argument, curl.error().message};
-  auto said = ask_for_manifest(*curl.value(), x, "https://", login);
-  if (said.code == CURLE_SSL_CONNECT_ERROR && x.is_local())
-    said = ask_for_manifest(*curl.value(), x, "http://", login);
-  if (sha256 sum; said.code == CURLE_OK && said.status == 200
-                  && said.body.find("\"schemaVersion\"") != std::string::npos) {
-    sum.update(said.body);
-    return "sha256:" + sum.finish();
-  }
-  auto who = "the registry " + x.registry;
-  if (auto code = said.code; code != CURLE_OK) {
-    auto lasts = code == CURLE_COULDNT_RESOLVE_HOST
-                 || code == CURLE_PEER_FAILED_VERIFICATION
-                 || code == CURLE_SSL_CONNECT_ERROR
-                 || code == CURLE_URL_MALFORMAT;
-    return error{lasts ? ec::invalid_argument : ec::unreachable,
-                 who + ": " + curl.value()->easy_strerror(code)};
-  }
-  return error{said.status >= 500 || said.status == 429 ? ec::unreachable
-                                                        : ec::invalid_argument,
-               who + " answers " + std::to_string(said.status)
-                 + (said.status == 401 ? " (see --image-login): " : ": ")
-                 + clean_utf8(said.body, 300)};
+  auto said = query_registry(registry_method::head, x, login);
+  if (!said)
+    return said.error();
+  if (auto digest = digest_header(said.value().head);
+      said.value().status == 200 && !digest.empty())
+    return digest;
+  // The header is optional, and only a body says why a request was refused.
+  said = query_registry(registry_method::get, x, login);
+  if (!said)
+    return said.error();
+  auto& body = said.value().body;
+  if (said.value().status != 200 || body.find("\"schemaVersion\"") == body.npos)
+    return describe_refusal(x, said.value());
+  sha256 sum;
+  sum.update(body);
+  return "sha256:" + sum.finish();
+}
+
+result<> check_before_pull(const image_name& x, const std::string& login) {
+  if (auto okay = registry_delays::all().check(
+        registry_delays::key(x, login, registry_method::get));
+      !okay)
+    return okay;
+  auto digest = find_digest(x, login);
+  return digest ? result<>{ok()} : digest.error();
+}
+
+bool is_pull_interrupted(const image_name& x, const std::string& login,
+                         const std::string& output) {
+  auto has = [&](auto y) { return boost::algorithm::icontains(output, y); };
+  auto is_limited = has("toomanyrequests") || has("too many requests");
+  if (!is_limited && std::ranges::none_of(network_faults, has))
+    return false;
+  // The tool does not print Retry-After.
+  if (is_limited)
+    std::ignore = query_registry(registry_method::get, x, login);
+  auto key = registry_delays::key(x, login, registry_method::get);
+  if (registry_delays::all().check(key))
+    registry_delays::all().add(key, default_registry_delay,
+                               "a download from " + x.registry
+                                 + " has failed: " + output);
+  return true;
 }
 
 } // namespace coppice
