@@ -3,7 +3,7 @@
 
 #include "actors/node/node_commands.hpp"
 
-#include "actors/worker/environments/build_recipes.hpp"
+#include "actors/worker/environments/build_tools.hpp"
 #include "runtime/service/service_settings.hpp"
 
 #include <caf/actor_system.hpp>

@@ -3,7 +3,7 @@
 
 #include "actors/node/node_settings.hpp"
 
-#include "actors/worker/environments/build_recipes.hpp"
+#include "actors/worker/environments/build_tools.hpp"
 #include "config/node/announced_host.hpp"
 #include "config/node/values.hpp"
 #include "files/chunk_cache.hpp"

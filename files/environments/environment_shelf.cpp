@@ -26,8 +26,7 @@ constexpr int64_t failure_memory_ms = 600'000;
 /// Unless it is too old, the next piece of a job has this long to find one.
 constexpr int64_t least_shelf_ms = 60'000;
 
-/// One build, `ready` and `users`.
-constexpr size_t entries_of_home = 3;
+constexpr auto record_suffix = ".record";
 
 /// The contents of the file `ready`.
 struct ready_mark {
@@ -49,6 +48,32 @@ bool has_users(const fs::path& home) {
     else
       ::unlink(link.c_str());
   return out;
+}
+
+/// Each link that comes or goes changes the time of its folder.
+int64_t last_use_ms(const fs::path& home) {
+  struct stat facts {};
+  return ::stat((home / "users").c_str(), &facts) == 0
+           ? stamp_of(facts).written_ns / 1'000'000
+           : 0;
+}
+
+/// Returns the entries of *home* that do not belong to its current build.
+std::vector<fs::path> discarded_in(const fs::path& home) {
+  auto folder = ready_mark{home}.folder;
+  const std::set<fs::path> kept{"ready", "users", folder,
+                                folder + record_suffix};
+  std::vector<fs::path> out;
+  for (auto& x : entries_of(home))
+    if (!kept.contains(x.filename()))
+      out.push_back(x);
+  return out;
+}
+
+/// Makes an environment incomplete, which must be durable before its files go.
+bool remove_ready_mark(const fs::path& home) {
+  return ::unlink((home / "ready").c_str()) == 0 ? sync_folder(home).has_value()
+                                                 : errno == ENOENT;
 }
 
 result<fs::path> add_user(const fs::path& home, const ready_mark& mark,
@@ -73,7 +98,8 @@ result<fs::path> environment_shelf::obtain(const order& x) {
       return error{ec::deadline_exceeded, "it was stopped"};
     changed_.wait_for(guard, std::chrono::milliseconds{100});
   }
-  if (const ready_mark mark{home}; !mark.folder.empty())
+  if (const ready_mark mark{home};
+      !mark.folder.empty() && x.is_current(home / mark.folder / "env"))
     return add_user(home, mark, x.user);
   busy_.insert(x.hash);
   auto last = failures_.extract(x.hash);
@@ -96,7 +122,7 @@ result<fs::path> environment_shelf::obtain(const order& x) {
 
 result<> environment_shelf::build(const order& x) const {
   auto home = dir_ / x.hash;
-  auto keeps_discarded = has_users(home);
+  auto keeps_discarded = has_users(home) || !remove_ready_mark(home);
   if (!keeps_discarded)
     remove_folder(home);
   // Processes of a build that was cut off may still write to their own.
@@ -130,6 +156,21 @@ void environment_shelf::discard(const fs::path& folder) {
     ::unlink((home / "ready").c_str());
 }
 
+fs::path environment_shelf::record_of(const fs::path& folder) {
+  return folder.parent_path().string() + record_suffix;
+}
+
+std::vector<environment_shelf::entry> environment_shelf::list() const {
+  std::vector<entry> out;
+  for (auto& home : entries_of(dir_))
+    if (const ready_mark mark{home}; !mark.folder.empty()) {
+      auto is_in_use = has_users(home);
+      out.push_back({home.filename(), home / mark.folder / "env", mark.bytes,
+                     last_use_ms(home), is_in_use});
+    }
+  return out;
+}
+
 void environment_shelf::prune(uint64_t wanted_bytes) {
   auto now = wall_clock_ms();
   std::multimap<int64_t, std::pair<std::string, uint64_t>> unused;
@@ -137,12 +178,8 @@ void environment_shelf::prune(uint64_t wanted_bytes) {
   for (auto& home : entries_of(dir_)) {
     const ready_mark mark{home};
     bytes += mark.bytes;
-    // Each link that comes or goes changes the time of its folder.
-    if (struct stat facts{}; !has_users(home))
-      unused.emplace(!mark.folder.empty()
-                         && ::stat((home / "users").c_str(), &facts) == 0
-                       ? stamp_of(facts).written_ns / 1'000'000
-                       : 0,
+    if (!has_users(home))
+      unused.emplace(mark.folder.empty() ? 0 : last_use_ms(home),
                      std::pair{home.filename().string(), mark.bytes});
   }
   for (auto& [used_ms, x] : unused) {
@@ -153,7 +190,7 @@ void environment_shelf::prune(uint64_t wanted_bytes) {
          || (lacks_room && now - used_ms >= least_shelf_ms))
         && remove(x.first))
       bytes -= x.second;
-    else if (entries_of(dir_ / x.first).size() > entries_of_home)
+    else if (!discarded_in(dir_ / x.first).empty())
       remove(x.first, true);
   }
   std::lock_guard guard{lock_};
@@ -169,13 +206,9 @@ bool environment_shelf::remove(const std::string& hash, bool only_discarded) {
     return false;
   guard.unlock();
   if (only_discarded) {
-    const std::set<fs::path> kept{"ready", "users", ready_mark{home}.folder};
-    for (auto& x : entries_of(home))
-      if (!kept.contains(x.filename()))
-        remove_folder(x);
-  } else if (::unlink((home / "ready").c_str()) == 0
-               ? sync_folder(home).has_value()
-               : errno == ENOENT) {
+    for (auto& x : discarded_in(home))
+      remove_folder(x);
+  } else if (remove_ready_mark(home)) {
     remove_folder(home);
   }
   guard.lock();

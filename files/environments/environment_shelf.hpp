@@ -12,6 +12,8 @@
 #include <map>
 #include <mutex>
 #include <set>
+#include <string>
+#include <vector>
 
 namespace coppice {
 
@@ -41,7 +43,24 @@ public:
     uint64_t attempt = 1;
     /// ... or if this is true for the Unix time of its end.
     std::function<bool(int64_t)> is_asked_since = [](int64_t) { return false; };
+    /// Returns whether the folder of an earlier build can still be used.
+    std::function<bool(const std::filesystem::path&)> is_current
+      = [](const std::filesystem::path&) { return true; };
   };
+
+  struct entry {
+    std::string hash;
+    /// What `obtain` returns.
+    std::filesystem::path folder;
+    uint64_t bytes = 0;
+    /// Unix time.
+    int64_t used_ms = 0;
+    bool is_in_use = false;
+  };
+
+  /// Returns a file that is kept as long as the current build in *folder*. Only
+  /// the node can change it.
+  static std::filesystem::path record_of(const std::filesystem::path& folder);
 
   environment_shelf(std::filesystem::path dir, const limits& x)
     : dir_(std::move(dir)),
@@ -53,6 +72,9 @@ public:
   /// Has the next `obtain` build anew. Those who use the old one keep it.
   /// @param folder What `obtain` has returned.
   void discard(const std::filesystem::path& folder);
+
+  /// Returns those that are complete.
+  std::vector<entry> list() const;
 
   /// Removes what is incomplete, and what is unused and beyond the limits.
   /// @param wanted_bytes Room that an attempt is waiting for.

@@ -71,4 +71,22 @@ CAF_TEST(what is in use outlasts its age and a restart) {
   CAF_CHECK(!exists(folder));
 }
 
+CAF_TEST(an outdated build is replaced but stays while it is in use) {
+  auto old = unwrap(shelf.obtain(order("a")));
+  auto x = order("b");
+  x.is_current = [&](auto& folder) { return folder != old; };
+  auto fresh = unwrap(shelf.obtain(x));
+  write_text(environment_shelf::record_of(fresh), "");
+  shelf.prune();
+  CAF_CHECK(fresh != old && exists(old) && shelf.list().at(0).is_in_use);
+  remove(top / "a");
+  remove(top / "b");
+  shelf.prune();
+  CAF_CHECK(!exists(old) && exists(environment_shelf::record_of(fresh)));
+  shelf.discard(shelf.list().at(0).folder);
+  CAF_CHECK(shelf.list().empty());
+  shelf.prune();
+  CAF_CHECK(!exists(fresh));
+}
+
 CAF_TEST_FIXTURE_SCOPE_END()

@@ -3,123 +3,98 @@
 
 #include "actors/worker/environments/build_recipes.hpp"
 
+#include "actors/worker/environments/build_scripts.hpp"
+#include "actors/worker/environments/build_tools.hpp"
 #include "actors/worker/start_command.hpp"
+#include "config/environments/conda_file.hpp"
+#include "config/environments/setup_file.hpp"
+#include "runtime/os/folder_walk.hpp"
 #include "runtime/spec/environment.hpp"
 #include "runtime/spec/script.hpp"
+#include "runtime/text/spelling.hpp"
 
-#include <unistd.h>
-
-#include <sstream>
+#include <set>
 
 namespace coppice {
 
 namespace {
 
-// Each recipe is a script for `sh -e`. Caches are its own, so that no file of
-// the environment is a hard link to something that others can change.
-
-constexpr auto conda_recipe = R"(
-export CONDA_PKGS_DIRS="$TMPDIR/pkgs" MAMBA_ROOT_PREFIX="$TMPDIR/mamba"
-export CONDA_ALWAYS_YES=true MAMBA_ALWAYS_YES=true
-export CONDA_REGISTER_ENVS=false MAMBA_REGISTER_ENVS=false
-[ -w "$HOME" ] || export HOME="$TMPDIR"
-rmdir "$COPPICE_ENVIRONMENT"
-"$@" --prefix "$COPPICE_ENVIRONMENT")";
-
-constexpr auto uv_recipe = R"(
-export UV_NO_CACHE=1
-uv venv --no-project "$COPPICE_ENVIRONMENT"
-uv pip install --compile-bytecode -p "$COPPICE_ENVIRONMENT" -r "$1")";
-
-constexpr auto pip_recipe = R"(
-python3 -m venv "$COPPICE_ENVIRONMENT"
-"$COPPICE_ENVIRONMENT/bin/python" -m pip install --no-cache-dir \
-  --disable-pip-version-check --no-input -r "$1")";
-
-/// Follows each recipe of a setup.
-constexpr auto sealing = R"(
-if find "$COPPICE_ENVIRONMENT" -lname "${TMPDIR%/*}/*" 2>/dev/null | grep .
-then
-  echo "this links to a folder that is removed after the build; copy the file"
-  exit 1
-fi
-rm -rf "$TMPDIR" 2>/dev/null || true
-chmod -R a-w "$COPPICE_ENVIRONMENT")";
-
-constexpr auto image_recipe = R"(
-export APPTAINER_TMPDIR="$TMPDIR" APPTAINER_CACHEDIR="$TMPDIR/cache"
-rmdir "$COPPICE_ENVIRONMENT"
-exec apptainer build --sandbox "$COPPICE_ENVIRONMENT" "$1")";
-
-std::string find_conda() {
-  return find_tool({"micromamba", "mamba", "conda"});
+result<build_recipe> conda_recipe(const std::string& file,
+                                  const std::string& text) {
+  auto plan = read_conda_file(text, conda_platform());
+  if (!plan)
+    return error{plan.error().code, file + ": " + plan.error().message};
+  auto& x = plan.value();
+  build_recipe out{{"from_conda_file", "./" + file}};
+  out.files[x.is_locked ? "explicit.txt" : "environment.yml"] = x.text;
+  if (!x.pip_requirements.empty())
+    out.files["requirements.txt"] = x.pip_requirements;
+  out.packages = x.packages;
+  out.variables = x.variables;
+  for (auto& [name, value] : x.variables)
+    out.words.push_back(std::string{name}.append("=").append(value));
+  return out;
 }
 
-/// Returns a recipe and its arguments.
-std::vector<std::string> setup_recipe(std::string_view tool,
-                                      const std::string& file,
-                                      const std::string& text) {
-  if (tool == "sh") {
-    auto out = interpreter_of(text);
-    out.insert(out.begin(), "\"$@\"");
-    out.push_back(file);
-    return out;
-  }
-  auto conda = find_conda();
-  if (('\n' + text).find("\n@EXPLICIT") != text.npos)
-    return {conda_recipe, conda.empty() ? "conda" : conda, "create", "--file",
-            file};
-  if (tool == "conda")
-    return {conda_recipe, conda, "env", "create", "--file", file};
-  return {find_tool({"uv"}).empty() ? pip_recipe : uv_recipe, file};
+result<build_recipe> registry_recipe(const proto::Environment& x) {
+  auto name = parse_image_name(x.image());
+  if (!name)
+    return name.error();
+  auto& y = name.value();
+  return build_recipe{{"from_registry",
+                       y.registry + '/' + y.repository + '@' + x.digest(),
+                       y.is_local() ? "local" : "remote"}};
 }
 
 } // namespace
 
-std::string find_tool(std::initializer_list<const char*> names) {
-  for (auto* name : names) {
-    std::istringstream places{own_search_path()};
-    for (std::string place; std::getline(places, place, ':');)
-      if (::access(place.append("/").append(name).c_str(), X_OK) == 0)
-        return place;
-  }
-  return {};
-}
-
-std::vector<std::string> tool_labels() {
-  std::vector<std::string> out;
-  for (auto& [name, found] : {std::pair{"apptainer", find_tool({"apptainer"})},
-                              {"conda", find_conda()},
-                              {"python", find_tool({"uv", "python3"})},
-                              {"sh", "/bin/sh"}})
-    if (!found.empty())
-      out.push_back(std::string{tool_label_prefix} + name);
+result<build_recipe> recipe_for(const proto::Environment& x,
+                                const std::string& file,
+                                const std::string& text) {
+  if (!x.image().empty())
+    return registry_recipe(x);
+  if (!x.has_setup())
+    return build_recipe{{"from_archive", "./" + file}};
+  if (auto okay = check_setup_text(x, text); !okay)
+    return okay.error();
+  auto tool = tool_by_content(x, text);
+  if (tool == "conda")
+    return conda_recipe(file, text);
+  if (tool == "uv")
+    return build_recipe{{"from_uv_lock", "./" + file}};
+  if (tool == "python")
+    return build_recipe{{"from_requirements", "./" + file},
+                        {{"index_settings.py", index_settings_script}}};
+  build_recipe out{interpreter_of(text)};
+  out.words.insert(out.words.begin(), "from_script");
+  out.words.push_back("./" + file);
   return out;
 }
 
-proto::StartCommand
-build_command(const proto::Environment& x, const std::filesystem::path& dir,
-              const std::string& file, const std::string& text) {
+proto::StartCommand build_command(const build_recipe& x,
+                                  const std::filesystem::path& dir) {
   proto::StartCommand out;
-  std::vector<std::string> words{
-    image_recipe, (file.ends_with(".sif") ? "./" : "oci-archive:./") + file};
-  if (x.has_setup()) {
-    words = setup_recipe(tool_for(x), "./" + file, text);
-    words[0] += sealing;
-  } else if (auto name = parse_image_name(x.image())) {
-    words[1] = "docker://" + name.value().registry + '/'
-               + name.value().repository + '@' + x.digest();
-    if (name.value().is_local())
-      add_variable(out, "APPTAINER_NO_HTTPS", "true");
-  }
-  words.insert(words.begin() + 1, "setup");
-  words.insert(words.begin(), {"/bin/sh", "-ec"});
-  out.mutable_argv()->Assign(words.begin(), words.end());
+  for (auto* word : {"/bin/sh", "-ec", build_environment_script, "setup"})
+    out.add_argv(word);
+  out.add_argv(find_conda());
+  out.mutable_argv()->Add(x.words.begin(), x.words.end());
   out.set_working_folder(dir / "build/files");
   out.set_steps_back(true);
   add_variable(out, "COPPICE_ENVIRONMENT", dir / "env");
   add_variable(out, "TMPDIR", dir / "build/tmp");
   return out;
+}
+
+result<> check_packages(const build_recipe& x,
+                        const std::filesystem::path& folder) {
+  std::set<std::string> installed;
+  for (auto& record : entries_of(folder / "conda-meta"))
+    installed.insert(conda_package_of(record.filename().native()));
+  for (auto& name : x.packages)
+    if (!installed.contains(name))
+      return error{ec::invalid_argument,
+                   find_conda() + " has not installed " + in_quotes(name)};
+  return ok();
 }
 
 } // namespace coppice

@@ -7,23 +7,36 @@
 #include "runtime/error.hpp"
 
 #include <filesystem>
+#include <map>
+#include <string>
+#include <vector>
 
 namespace coppice {
 
-/// Returns the first of some programs that is in this process's PATH; empty if
-/// none is.
-std::string find_tool(std::initializer_list<const char*> names);
+/// How to build an environment with the script build_environment.sh.
+struct build_recipe {
+  /// The name of a function in that script, and its arguments.
+  std::vector<std::string> words;
+  /// Files that the script expects in the folder "build", by name.
+  std::map<std::string, std::string> files{};
+  /// The packages and variables that a conda file asks for.
+  std::vector<std::string> packages{};
+  std::map<std::string, std::string> variables{};
+};
 
-/// Returns the labels for the environments that this machine can prepare.
-std::vector<std::string> tool_labels();
-
-/// Returns the command that builds an environment.
-/// @param dir See `environment_shelf::order`. The files are in its
-/// "build/files".
-/// @param file The setup or the archive among those.
+/// @param file The setup or the archive, relative to "build/files".
 /// @param text The contents of a setup.
-proto::StartCommand
-build_command(const proto::Environment& x, const std::filesystem::path& dir,
-              const std::string& file, const std::string& text);
+result<build_recipe> recipe_for(const proto::Environment& x,
+                                const std::string& file,
+                                const std::string& text);
+
+/// Returns the command that follows a recipe.
+/// @param dir See `environment_shelf::order`.
+proto::StartCommand build_command(const build_recipe& x,
+                                  const std::filesystem::path& dir);
+
+/// Checks that the environment in *folder* has the packages of its recipe.
+result<> check_packages(const build_recipe& x,
+                        const std::filesystem::path& folder);
 
 } // namespace coppice

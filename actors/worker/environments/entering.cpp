@@ -3,6 +3,7 @@
 
 #include "actors/worker/environments/entering.hpp"
 
+#include "actors/worker/environments/environment_record.hpp"
 #include "actors/worker/start_command.hpp"
 #include "files/copies/readonly_inputs.hpp"
 #include "files/target_folder.hpp"
@@ -102,6 +103,23 @@ result<> make_own_folders(const fs::path& own,
   return ok();
 }
 
+/// Applies an activation, except to the variables that *x* already decides.
+void activate(const proto::Activation& activation, proto::StartCommand& x) {
+  std::set<std::string> own{x.unset().begin(), x.unset().end()};
+  for (auto& y : x.environment())
+    own.insert(y.name());
+  // micromamba sets LC_ALL, which would override the locale of the task.
+  if (std::ranges::any_of(
+        own, [](auto& y) { return y == "LANG" || y.starts_with("LC_"); }))
+    own.insert("LC_ALL");
+  for (auto& y : activation.variables())
+    if (!own.contains(y.name()))
+      add_variable(x, y.name(), y.value());
+  for (auto& name : activation.unset())
+    if (!own.contains(name))
+      x.add_unset(name);
+}
+
 } // namespace
 
 void enter_setup(const fs::path& environment, proto::StartCommand& x) {
@@ -109,7 +127,13 @@ void enter_setup(const fs::path& environment, proto::StartCommand& x) {
   for (auto& y : x.environment())
     if (y.name() == "PATH")
       path = y.value();
-  add_variable(x, "PATH", environment.string() + "/bin:" + path);
+  auto record = read_environment_record(environment);
+  auto& activation = record.activation();
+  std::string first;
+  for (auto& folder : activation.path())
+    first += folder + ':';
+  add_variable(x, "PATH",
+               (first.empty() ? environment.string() + "/bin:" : first) + path);
   add_variable(x, "COPPICE_ENVIRONMENT", environment);
   add_variable(x, "PYTHONNOUSERSITE", "1");
   for (auto [variable, sign] :
@@ -118,6 +142,7 @@ void enter_setup(const fs::path& environment, proto::StartCommand& x) {
       add_variable(x, variable, environment);
     else
       x.add_unset(variable);
+  activate(activation, x);
 }
 
 result<> enter_image(const fs::path& image, const container_view& view,

@@ -10,7 +10,8 @@
 
 namespace coppice {
 
-/// Makes a command find the programs of a setup first.
+/// Makes a command find the programs of a setup first, and activates a conda
+/// environment. The variables that *x* already has win.
 void enter_setup(const std::filesystem::path& environment,
                  proto::StartCommand& x);
 

@@ -4,23 +4,32 @@
 #include "actors/worker/environments/preparation.hpp"
 
 #include "actors/worker/environments/build_recipes.hpp"
+#include "actors/worker/environments/environment_record.hpp"
 #include "actors/worker/kinds/small_file.hpp"
 #include "actors/worker/output_watch.hpp"
 #include "actors/worker/start_command.hpp"
+#include "config/environments/setup_file.hpp"
 #include "files/attempt_files.hpp"
 #include "files/environments/registry.hpp"
 #include "files/tree_placer.hpp"
 #include "runtime/os/files.hpp"
+#include "runtime/os/wall_clock.hpp"
 #include "runtime/sha256.hpp"
 #include "runtime/spec/script.hpp"
 #include "runtime/text/text_decoder.hpp"
 #include "runtime/text/utf8.hpp"
+
+#include <fcntl.h>
+#include <unistd.h>
 
 #include <set>
 
 namespace coppice {
 
 namespace {
+
+/// More than a process can have.
+constexpr size_t max_variables_bytes = size_t{4} << 20;
 
 /// Returns whether a task, or what it is a part of, was submitted or retried
 /// since.
@@ -42,6 +51,27 @@ bool is_task_asked_since(const file_access& how, std::string id,
     id = task.parent();
   }
 }
+
+/// Creates or replaces a file below *to*, and follows no link.
+result<> put_build_file(target_folder& to, const std::filesystem::path& path,
+                        std::string_view text) {
+  auto dir = to.enter(path.parent_path().native());
+  if (!dir)
+    return dir.error();
+  auto name = path.filename();
+  ::unlinkat(dir.value(), name.c_str(), 0);
+  const unique_fd fd{::openat(dir.value(), name.c_str(),
+                              O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600)};
+  if (!fd || !to.give(dir.value(), name.c_str()))
+    return to.cannot_write(path.native());
+  return write_all(fd.get(), 0, text, path);
+}
+
+struct image_source {
+  image_name name;
+  /// USER:PASSWORD, or empty.
+  std::string login;
+};
 
 /// One call of `preparation::run`.
 class environment_maker {
@@ -73,8 +103,7 @@ public:
   /// Times and most permissions do not count: they differ in each checkout.
   std::string hash() const {
     sha256 sum;
-    auto is_public = !x_.what.has_setup() && x_.what.login().empty();
-    sum.update((is_public ? "" : x_.owner) + '\0'
+    sum.update((is_public() ? "" : x_.owner) + '\0'
                + (x_.rights.user ? x_.rights.user->name : "") + '\0'
                + x_.what.digest() + '\0' + main_file_ + '\0');
     // A member's name may be that of somebody's account.
@@ -94,25 +123,75 @@ public:
   result<> build(const std::filesystem::path& dir) {
     how_.on_stage(x_.what.has_setup() ? "building its environment"
                                       : "fetching its image");
-    // Apptainer does not tell a registry that is away from a wrong name.
-    auto text = x_.what.image().empty() ? place_sources(dir) : ask_registry();
-    if (!text)
-      return text.error();
-    auto command = build_command(x_.what, dir, main_file_, text.value());
+    auto recipe = x_.what.image().empty() ? place_sources(dir) : prepare_pull();
+    if (!recipe)
+      return recipe.error();
+    auto done = give_folders(dir, recipe.value());
+    if (done)
+      done = run_recipe(dir, recipe.value());
+    if (done)
+      done = check_packages(recipe.value(), dir / "env");
+    return done ? write_record(dir, recipe.value()) : done;
+  }
+
+private:
+  bool is_public() const {
+    return !x_.what.has_setup() && x_.what.login().empty();
+  }
+
+  result<> run_recipe(const std::filesystem::path& dir,
+                      const build_recipe& recipe) const {
+    auto command = build_command(recipe, dir);
     command.set_log_file(x_.log_file);
-    for (auto& okay : {give_folders(dir), add_secrets(command)})
-      if (!okay)
-        return okay;
+    if (auto okay = add_secrets(command); !okay)
+      return okay;
     auto begin = output_watch{x_.log_file, x_.rights.secrets}.read().size();
     auto end = x_.runner(std::move(command), how_.is_cancelled);
     if (!end)
       return end.error();
-    return end.value().has_signal() || end.value().code() != 0
-             ? result<>{describe_failure(end.value(), begin)}
-             : ok();
+    if (!end.value().has_signal() && end.value().code() == 0)
+      return ok();
+    auto why = describe_failure(end.value(), begin);
+    if (auto from = source();
+        !x_.what.image().empty() && from
+        && is_pull_interrupted(from.value().name, from.value().login,
+                               why.message))
+      why.code = ec::unreachable;
+    return why;
   }
 
-private:
+  result<> write_record(const std::filesystem::path& dir,
+                        const build_recipe& recipe) const {
+    proto::EnvironmentRecord record;
+    auto& info = *record.mutable_info();
+    info.set_source(x_.what.image().empty() ? files_of(x_.what)[0]->path()
+                                            : x_.what.image());
+    info.set_digest(x_.what.digest());
+    info.set_owner(is_public() ? "" : x_.owner);
+    info.set_user(x_.rights.user ? x_.rights.user->name : "");
+    info.set_built_ms(wall_clock_ms());
+    if (std::error_code ignored; exists(dir / "build/before", ignored)) {
+      // The build's user has written them, and may have made them links.
+      auto uid = owner() ? std::optional{owner()->user} : std::nullopt;
+      auto before
+        = read_small_file(dir / "build/before", max_variables_bytes, uid);
+      auto after
+        = read_small_file(dir / "build/after", max_variables_bytes, uid);
+      if (!before || !after)
+        return error{ec::invalid_argument,
+                     "it cannot be activated: "
+                       + (before ? after : before).error().message};
+      *record.mutable_activation()
+        = activation_between(before.value(), after.value(), dir / "build");
+    }
+    for (auto& [name, value] : recipe.variables) {
+      auto& y = *record.mutable_activation()->add_variables();
+      y.set_name(name);
+      y.set_value(value);
+    }
+    return write_environment_record(dir / "env", std::move(record));
+  }
+
   result<std::string> login() const {
     auto& name = x_.what.login();
     if (name.empty())
@@ -124,12 +203,28 @@ private:
     return text;
   }
 
-  result<std::string> ask_registry() const {
+  result<image_source> source() const {
     auto name = parse_image_name(x_.what.image());
     auto secret = name ? login() : name.error();
-    if (secret && !x_.what.digest().empty())
+    if (!secret)
+      return secret.error();
+    if (!x_.what.digest().empty())
       name.value().version = x_.what.digest();
-    return secret ? find_digest(name.value(), secret.value()) : secret;
+    return image_source{name.value(), secret.value()};
+  }
+
+  result<std::string> ask_registry() const {
+    auto from = source();
+    return from ? find_digest(from.value().name, from.value().login)
+                : from.error();
+  }
+
+  /// Apptainer does not tell a registry that is away from a wrong name.
+  result<build_recipe> prepare_pull() const {
+    auto from = source();
+    auto okay = from ? check_before_pull(from.value().name, from.value().login)
+                     : from.error();
+    return okay ? recipe_for(x_.what, "", "") : okay.error();
   }
 
   result<> settle_digest() {
@@ -152,29 +247,47 @@ private:
                 : std::nullopt;
   }
 
-  /// Returns the text of a setup, which it converts to UTF-8 with line feeds.
-  result<std::string> place_sources(const std::filesystem::path& dir) const {
+  /// Also converts a setup to UTF-8 with line feeds.
+  result<build_recipe> place_sources(const std::filesystem::path& dir) const {
     auto to = target_folder::open(dir / "build/files", owner());
     // Nobody else may get at them while the node writes there.
     ::chmod((dir / "build").c_str(), 0700);
     auto done = to ? place_files(how_, files_, to.value()) : to.error();
-    auto file = dir / "build/files" / main_file_;
-    auto bytes = !done                 ? done.error()
-                 : x_.what.has_setup() ? read_file(file)
-                                       : std::string{};
+    auto bytes = !done ? done.error()
+                 : x_.what.has_setup()
+                   ? read_file(dir / "build/files" / main_file_)
+                   : std::string{};
     if (!bytes)
-      return bytes;
+      return bytes.error();
     auto text = with_line_feeds(decode_lines(bytes.value()));
-    done = check_setup_text(x_.what, text);
-    if (done && text != bytes.value()) {
-      done = replace_file(file, text);
-      to.value().give(to.value().top(), main_file_.c_str());
-    }
-    return done ? result<std::string>{text} : done.error();
+    if (text != bytes.value())
+      done = put_build_file(to.value(), main_file_, text);
+    if (done && tool_for(x_.what) == "uv")
+      done = check_project(dir / "build/files", text);
+    return done ? recipe_for(x_.what, main_file_, text) : done.error();
   }
 
-  result<> give_folders(const std::filesystem::path& dir) const {
+  result<> check_project(const std::filesystem::path& folder,
+                         const std::string& lock) const {
+    auto path
+      = std::filesystem::path{main_file_}.replace_filename("pyproject.toml");
+    auto* entry = find_entry(files_, path.string());
+    if (!entry || entry->kind() != proto::FileEntry::FILE)
+      return error{
+        ec::invalid_argument,
+        "uv.lock needs the pyproject.toml beside it as a 'setup_input'"};
+    auto project = read_file(folder / path);
+    return project ? check_uv_project(lock, project.value()) : project.error();
+  }
+
+  result<> give_folders(const std::filesystem::path& dir,
+                        const build_recipe& recipe) const {
     auto top = target_folder::open(dir, owner());
+    for (auto& [name, text] : recipe.files)
+      if (auto put = top ? put_build_file(top.value(), "build/" + name, text)
+                         : top.error();
+          !put)
+        return put;
     for (auto* path : {"env", "build/files", "build/tmp", "build", ""}) {
       auto own = top ? top.value().enter(path) : top.error();
       if (!own)
@@ -254,6 +367,8 @@ result<std::filesystem::path> preparation::run(const file_access& how) {
   auto full = order;
   full.hash = maker.hash();
   full.build = std::bind_front(&environment_maker::build, &maker);
+  if (what.has_setup())
+    full.is_current = is_setup_current;
   full.wait = [&how, is_first = true]() mutable {
     if (std::exchange(is_first, false))
       how.on_stage("waiting for its environment, which another attempt builds");
