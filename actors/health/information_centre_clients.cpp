@@ -40,6 +40,10 @@ information_centre_state::on_request(const proto::Request& x) {
       return ask_node(x.service_log().node(), x);
     case proto::Request::kNodeTasks:
       return ask_node(x.node_tasks().node(), x);
+    case proto::Request::kEnvironments:
+      return ask_node(x.environments().node(), x);
+    case proto::Request::kRemoveEnvironment:
+      return ask_node(x.remove_environment().node(), x);
     case proto::Request::kStopNode:
       return ask_node(x.stop_node().node(), x);
     case proto::Request::kDrain: {

@@ -40,7 +40,8 @@ information_centre_state::ask_node(const std::string& node,
         // Nodes of earlier versions answer everything with something else.
         if (!reply.has_tree() && !reply.has_part() && !reply.has_stop()
             && !reply.has_service_log() && !reply.has_list() && !reply.has_get()
-            && !reply.has_log() && !reply.has_attach() && !reply.has_error())
+            && !reply.has_log() && !reply.has_attach()
+            && !reply.has_environments() && !reply.has_error())
           reply = refusal(ec::protocol_violation,
                           "node " + in_quotes(node)
                             + " does not know this request");

@@ -360,7 +360,10 @@ state_monitor_state::on_request(const proto::Request& x) {
     return self->delegate(options.service_logs, x);
   if (auto host = x.has_attach_service() ? options.attach_host() : api_actor{})
     return self->delegate(host, x);
-  if (x.has_service_log() || x.has_attach_service())
+  auto is_for_environments = x.has_environments() || x.has_remove_environment();
+  if (is_for_environments && options.environments)
+    return self->delegate(options.environments(), x);
+  if (x.has_service_log() || x.has_attach_service() || is_for_environments)
     return refusal(ec::not_found,
                    "node " + options.start.node + " is not a worker");
   if (x.has_node_tasks()) {

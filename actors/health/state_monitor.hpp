@@ -103,6 +103,8 @@ struct state_monitor_options {
 
   /// Returns what forwards the ports of services; invalid if there is none.
   std::function<api_actor()> attach_host = [] { return api_actor{}; };
+  /// Returns an actor that lists and removes environments; may be null.
+  std::function<api_actor()> environments;
   /// Returns the actor that answers for the runs that this node starts by
   /// itself; invalid while there is none.
   std::function<api_actor()> own_cluster = [] { return api_actor{}; };

@@ -22,6 +22,7 @@
 #include "actors/services/counter.hpp"
 #include "actors/services/service_logs.hpp"
 #include "actors/triggers/trigger_host.hpp"
+#include "actors/worker/environments/environment_list.hpp"
 #include "actors/worker/kinds/checksum.hpp"
 #include "actors/worker/kinds/reporter_file.hpp"
 #include "actors/worker/worker.hpp"
@@ -266,6 +267,9 @@ private:
       options.service_logs = sys_.spawn<caf::detached>(
         service_logs, config_.data.dir / "services", rights().secrets);
       tree_.hang("service_logs", options.service_logs);
+      options.environments = [&sys = sys_, all = environments_] {
+        return sys.spawn<caf::detached>(environment_list, all);
+      };
     }
     if (restore_view(sys_, config_.data.dir / "view", options))
       tree_.hang("view_saver", options.saver);
@@ -326,7 +330,7 @@ private:
     options.disk = disk_;
     options.files = files_;
     options.room = work_disk_of(config_, files_);
-    options.environments = environments_of(config_);
+    options.environments = environments_;
     options.holds_exits = !config_.fleet().empty();
     options.commands.reporter
       = offer_reporter(config_.shared_folder() / "bin", start_.reporter);
@@ -516,6 +520,7 @@ private:
   node_tree tree_;
   /// Tasks and services share its cache.
   file_access files_ = file_access_of(config_);
+  std::shared_ptr<environment_shelf> environments_ = environments_of(config_);
   std::atomic<int> failure_ = 0;
   /// The cluster has accepted this start of the node.
   std::atomic<bool> is_registered_ = false;

@@ -49,6 +49,7 @@ extern const command emit_command_info;
 extern const command service_command_info;
 extern const command token_command_info;
 extern const command member_command_info;
+extern const command environments_command_info;
 extern const command tls_command_info;
 extern const command login_command_info;
 extern const command tree_command_info;

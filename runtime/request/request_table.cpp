@@ -72,6 +72,8 @@ constexpr request_rule table[] = {
   {R::kServiceLog,    S::cluster,    A::information_centre, A::nobody,        at_once, E::none,       W::viewer},
   {R::kAttachService, S::cluster,    A::information_centre, A::nobody,        at_once, E::repeatable, W::op},
   {R::kNodeTasks,     S::cluster,    A::information_centre, A::nobody,        at_once, E::none,       W::viewer},
+  {R::kEnvironments,  S::cluster,    A::information_centre, A::nobody,        at_once, E::none,       W::viewer},
+  {R::kRemoveEnvironment, S::cluster, A::information_centre, A::nobody,       at_once, E::repeatable, W::op},
   {R::kStopNode,      S::cluster,    A::information_centre, A::nobody,        barrier, E::once,       W::admin},
   {R::kFlows,         S::cluster,    A::directory,          A::nobody,        barrier, E::none,       W::viewer},
   {R::kChangeFlows,   S::cluster,    A::trigger_scheduler,  A::nobody,        at_once, E::repeatable, W::op},

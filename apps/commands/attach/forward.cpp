@@ -4,6 +4,7 @@
 #include "apps/cli/command_list.hpp"
 #include "apps/cli/job_names.hpp"
 #include "apps/commands/attach/session.hpp"
+#include "apps/render/text.hpp"
 #include "runtime/os/channel_pump.hpp"
 #include "runtime/output/last_run_finder.hpp"
 #include "runtime/request/task_path.hpp"

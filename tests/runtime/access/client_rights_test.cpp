@@ -47,16 +47,16 @@ CAF_TEST(each role may send these requests and no others) {
               "tree",     "service_log", "node_tasks",    "flows",
               "triggers", "firings",     "shards",        "credentials",
               "renew",    "read_files",  "outputs",       "task_regenerations",
-              "usage",    "sign_in",     "series"});
+              "usage",    "sign_in",     "series",        "environments"});
   CAF_CHECK(allowed_to(proto::VIEWER) == may);
-  may.insert({"submit",         "cancel",        "retry",
-              "retry_latest",   "hold",          "lease_tasks",
-              "client_lease",   "release",       "drain",
-              "service",        "regenerate",    "change_flows",
-              "fire",           "emit",          "start_flow",
-              "store_files",    "folder",        "regenerate_task",
-              "remove_outputs", "change",        "checkpoint",
-              "attach",         "attach_service"});
+  may.insert({"submit",         "cancel",         "retry",
+              "retry_latest",   "hold",           "lease_tasks",
+              "client_lease",   "release",        "drain",
+              "service",        "regenerate",     "change_flows",
+              "fire",           "emit",           "start_flow",
+              "store_files",    "folder",         "regenerate_task",
+              "remove_outputs", "change",         "checkpoint",
+              "attach",         "attach_service", "remove_environment"});
   CAF_CHECK(allowed_to(proto::OPERATOR) == may);
   may.insert({"forget_node", "manager", "backup", "bind", "tokens", "token",
               "part", "stop_node", "stop", "invite", "trust", "limits",

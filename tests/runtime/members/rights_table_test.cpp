@@ -54,7 +54,8 @@ constexpr rights_row rights_rows[] = {
   {"regenerations", viewer, reach::anything}, {"task_regenerations", viewer, reach::anything},
   {"credentials", viewer, reach::anything}, {"read_files", viewer, reach::anything},
   {"renew", viewer, reach::anything}, {"sign_in", viewer, reach::anything},
-  {"tree", viewer}, {"node_tasks", viewer},
+  {"tree", viewer}, {"node_tasks", viewer}, {"environments", viewer},
+  {"remove_environment", op},
 
   {"submit", op, reach::products, R"({"specs": ["SPEC"]})"},
   {"store_files", op, reach::products, R"({"uploader": {"product": "PRODUCT"}})"},
