@@ -23,6 +23,13 @@ echo '{{version: 0.1, http: {{addr: "{REGISTRY}"}},
   storage: {{filesystem: {{rootdirectory: /var/lib/docker-registry}}}},
   auth: {{htpasswd: {{realm: trial, path: /etc/docker/registry/users}}}}}}' >/etc/docker/registry/config.yml
 systemctl restart docker-registry
+echo 127.0.0.2 registry-1.docker.io index.docker.io >>/etc/hosts
+openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=hub -keyout /root/hub.key \\
+  -addext subjectAltName=DNS:registry-1.docker.io,DNS:index.docker.io -out /root/hub.pem
+cat hub.pem >>/etc/ssl/certs/ca-certificates.crt
+echo '{{version: 0.1, http: {{addr: "127.0.0.2:443", tls: {{certificate: /root/hub.pem, key: /root/hub.key}}}},
+  storage: {{filesystem: {{rootdirectory: /var/lib/docker-registry}}}}}}' >hub.yml
+systemd-run docker-registry serve /root/hub.yml
 mkdir -p /etc/coppice/secrets /etc/systemd/system/coppice.service.d layer/bin oci/blobs/sha256
 echo {LOGIN} >/etc/coppice/secrets/LOGIN; echo 'a $(b) "c"' >/etc/coppice/secrets/WORD
 chmod 700 /etc/coppice/secrets; chown -R coppice /etc/coppice/secrets
@@ -49,7 +56,7 @@ def send(method, url, data=b"", kind="application/octet-stream"):
 
 
 def push(version):
-    """Moves the tag to an image that has only BusyBox and /version. Also writes that as tool.tar."""
+    """Moves the tag to an image that has only BusyBox and /version. Also writes that as tool.tar and saved.tar."""
     def blob(kind, data):
         pathlib.Path("oci/blobs/sha256", digest := hashlib.sha256(data).hexdigest()).write_bytes(data)
         send("PUT", send("POST", f"{top}/blobs/uploads/").headers["Location"] + f"&digest=sha256:{digest}", data)
@@ -66,6 +73,9 @@ def push(version):
                            "layers": [blob("layer.v1.tar+gzip", gzip.compress(layer, 1))]}).encode()
     send("PUT", f"{top}/manifests/1", manifest, OCI + "manifest.v1+json")
     index = json.dumps({"schemaVersion": 2, "manifests": [blob("manifest.v1+json", manifest)]})
+    pathlib.Path("config.json").write_text(json.dumps(config))
+    pathlib.Path("manifest.json").write_text(json.dumps([{"Config": "config.json", "Layers": ["layer.tar"]}]))
+    sh("tar cf saved.tar manifest.json config.json layer.tar; gzip -1kf saved.tar")
     sh(f"""cd oci; echo '{index}' >index.json; echo '{{"imageLayoutVersion":"1.0.0"}}' >oci-layout
            tar cf ../tool.tar *""")
 
@@ -124,10 +134,19 @@ def registry():
 
 
 def archives():
-    """an OCI archive and a SIF file"""
+    """archives in the formats of OCI and Docker, and a SIF file"""
     sh("[ -e tool.sif ] || apptainer build tool.sif oci-archive:tool.tar")
-    for file in "tool.tar", "tool.sif":
+    for file in "tool.tar", "saved.tar", "saved.tar.gz", "tool.sif":
         assert "version-2" in run(f"-f --attempts=1 --image={file}", "cat /version")
+
+
+def short_names():
+    """names without a host, with a local registry in the place of Docker Hub"""
+    for name in "tool:1", "docker://docker.io/tool:1":
+        assert "version-2" in run(f"-f --attempts=1 --image={name} --product=hub", "cat /version")
+        last = json.loads(sh("coppice environments --json").splitlines()[0])
+        assert name.endswith(last["source"]), last
+        sh(f"coppice environments --remove {last['id']}")
 
 
 def service():
@@ -148,9 +167,10 @@ def main():
     sh(SETUP)
     print(sh("apptainer --version"), end="")
     push(1)
+    sh("cd /var/lib/docker-registry/docker/registry/v2/repositories; ln -s team library")
     for user in "coppice", "root":
         restart_as(user)
-        for check in protocol, limits, registry, archives, service:
+        for check in protocol, limits, registry, archives, short_names, service:
             check()
             print(f"as {user}: {check.__doc__}")
         sh("pgrep -af '[s]leep 777|[h]ttpd|[A]pptainer|[f]use-overlayfs'", 1)

@@ -5,11 +5,11 @@
 """Workers build what `--setup` describes once, through kills and failures, and remove it when nobody uses it."""
 
 import json
-import zipfile
 
 import side_by_side
 from clocked_cluster import eventually
 from service_cluster import ServiceCluster
+from tiny_packages import write_project, write_wheel
 
 
 def script(x, text):
@@ -52,27 +52,62 @@ def failures(*place):
         assert json.loads(x.ask("task", "--json", job))["pieces"]["succeeded"] == 100
         for name, text, why in (("link.sh", 'ln -s "$PWD/link.sh" "$COPPICE_ENVIRONMENT"', "copy the file"),
                                 ("typo.yml", "dependancies: [jq]", "needs 'dependencies'"),
-                                ("set.yml", "dependencies: [jq]\nvariables: {A: b}", "the option 'env'")):
+                                ("yarn.lock", "", "is not for conda, pip or uv")):
             (x.folder / name).write_text(text)
             assert why in x.run("run", "--wait", "--attempts=1", "--setup", x.folder / name, "--", "true").stderr
+        (x.folder / "uv.lock").write_text("version = 1")
+        (x.folder / "pyproject.toml").write_text("[project]")
+        x.ask("change", later := x.ask("run", "--in=1h", "--", "true").strip(), "--setup", x.folder / "uv.lock")
+        assert "pyproject.toml" in x.ask("task", "--json", later)
         assert "beyond Coppice" in x.run("run", "--in=1h", "--", "podman", "run", "x").stderr
 
 
 def wheel(*place):
     with ServiceCluster(*place) as x:
-        (x.folder / "wheels").mkdir()
-        with zipfile.ZipFile(x.folder / "wheels/answer-1-py3-none-any.whl", "w") as file:
-            file.writestr("answer.py", "print(42)")
-            for name, text in (("METADATA", "Metadata-Version: 2.1\nName: answer\nVersion: 1\n"), ("RECORD", ""),
-                               ("WHEEL", "Wheel-Version: 1.0\nRoot-Is-Purelib: true\nTag: py3-none-any\n")):
-                file.writestr(f"answer-1.dist-info/{name}", text)
+        write_wheel(x.folder / "wheels", "answer", "42")
         (flow := x.folder / "f.toml").write_text('flow = "p/f"\n[jobs.a]\ncommand = "python -m answer"\n'
                                                  'setup = "requirements.txt"\nsetup_input = "wheels"\n')
         (x.folder / "requirements.txt").write_text("-e .\n")
         x.refuses("editable", "apply", flow)
-        (x.folder / "requirements.txt").write_text("--no-index\n--find-links wheels\nanswer\n")
+        (x.folder / "requirements.txt").write_text("--no-index\n--find-links wheels/answer\nanswer\n")
         x.ask("apply", flow)
-        assert x.ask("logs", x.ask("flow", "start", "--wait", "p/f").split()[0] + "/a").endswith("\n42\n")
+        assert x.ask("logs", x.ask("flow", "start", "--wait", "p/f").split()[0] + "/a").endswith("\nanswer 42\n")
+
+
+def isolation(*place):
+    """The worker's pip.conf chooses the index, but not the destination; a nested editable install is found."""
+    x = ServiceCluster(*place)
+    write_project(x.folder / "own", write_wheel(x.folder / "index", "answer", "42"))
+    (x.folder / "pip.conf").write_text(f"[global]\nindex-url = file://{x.folder}/index\ntarget = {x.folder}/else\n")
+    x.nodes["v"].prefix = ["env", f"PIP_CONFIG_FILE={x.folder}/pip.conf", "PIP_USER=1"]
+    for name, text in ("a.txt", "answer"), ("b.txt", "-r c.txt"), ("c.txt", "-e ./own"):
+        (x.folder / name).write_text(text)
+    with x:
+        wrong = x.ask("run", "--attempts=1", "--setup", x.folder / "b.txt", "--setup-input", x.folder / "c.txt",
+                      "--setup-input", x.folder / "own", "--", "true").strip()
+        log = x.ask("run", "-fq", "--setup", x.folder / "a.txt", "--", "python", "-m", "answer")
+        assert log.endswith("answer 42\n") and not (x.folder / "else").exists()
+        assert x.run("watch", wrong).returncode == 1 and "answer is an editable install" in x.ask("logs", wrong)
+
+
+def listing(*place):
+    """An environment that is removed is built again, and its running task keeps it."""
+    with ServiceCluster(*place, "vw") as x:
+        for name in "go", "package":
+            (x.folder / name).touch()
+        assert x.ask("environments") == "no environments\n"
+        task = x.ask("run", script(x, "one"), "--node=v", "--", "sh", "-c",
+                     f"until [ -e {x.folder}/end ]; do sleep 0.1; done; tool").strip()
+        row = json.loads(eventually(lambda: x.ask("environments", "--json"), "it is built", pause=0.1))
+        assert (row["node"], row["owner"], row["source"]) == ("v", "default", str(x.folder / "setup.sh")), row
+        eventually(lambda: "in use" in x.ask("environments", "v"), "it is in use", pause=0.1)
+        x.refuses("there is no environment", "environments", "w", "--remove", row["id"])
+        x.refuses("is not a worker", "environments", "a")
+        x.refuses("is not an id", "environments", "--remove", "setup.sh")
+        assert "from node v" in x.ask("environments", "--remove", row["id"][:8])
+        assert x.ask("run", "-fq", script(x, "one"), "--node=v", "--", "tool") == "began\none\n"
+        (x.folder / "end").touch()
+        x.ask("watch", task)
 
 
 def service(*place):
@@ -91,4 +126,4 @@ def service(*place):
         eventually(lambda: x.ask("service", "logs", "s").endswith("one\n"), "the first is back", pause=0.2)
 
 
-side_by_side.main([kills, failures, wheel, service])
+side_by_side.main([kills, failures, wheel, isolation, listing, service])
