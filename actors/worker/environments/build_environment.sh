@@ -26,7 +26,7 @@ has() {
 # Keeps the tools away from the user's packages and caches. With a shared cache,
 # the files of the environment would be hard links that others can change.
 isolate() {
-  unset PYTHONHOME PYTHONPATH PYTHONUSERBASE VIRTUAL_ENV PIP_PYTHON
+  unset PYTHONHOME PYTHONUSERBASE VIRTUAL_ENV PIP_PYTHON
   export PYTHONNOUSERSITE=1 XDG_CACHE_HOME="$TMPDIR/cache"
   export PIP_CACHE_DIR="$TMPDIR/cache/pip" UV_CACHE_DIR="$TMPDIR/cache/uv"
   export CONDA_PKGS_DIRS="$TMPDIR/pkgs" MAMBA_ROOT_PREFIX="$TMPDIR/mamba"
@@ -147,6 +147,8 @@ from_conda_file() {
   shift
   [ -n "$conda" ] || fail "this is a conda file, but the worker has no conda; give the file a name that ends in .yml"
   isolate
+  # Outside a virtual environment, pip would uninstall other versions from there.
+  unset PYTHONPATH
   rmdir "$prefix"
   if [ -e "$build/explicit.txt" ]; then
     without_registering create --file "$build/explicit.txt" --prefix "$prefix"
