@@ -236,6 +236,11 @@ result<registry_answer> query_registry(registry_method method,
   return why;
 }
 
+/// One broken image must not delay others, or show its errors to their owners.
+std::string download_key(const image_name& x) {
+  return x.registry + '/' + x.repository + '@' + x.version;
+}
+
 /// Returns the digest in the headers of an answer; empty if there is none.
 std::string digest_header(const std::string& head) {
   std::istringstream rest{std::string{
@@ -268,10 +273,10 @@ result<std::string> find_digest(const image_name& x, const std::string& login) {
 }
 
 result<> check_before_pull(const image_name& x, const std::string& login) {
-  if (auto okay = registry_delays::all().check(
-        registry_delays::key(x, login, registry_method::get));
-      !okay)
-    return okay;
+  for (auto& key :
+       {registry_delays::key(x, login, registry_method::get), download_key(x)})
+    if (auto okay = registry_delays::all().check(key); !okay)
+      return okay;
   auto digest = find_digest(x, login);
   return digest ? result<>{ok()} : digest.error();
 }
@@ -285,11 +290,9 @@ bool is_pull_interrupted(const image_name& x, const std::string& login,
   // The tool does not print Retry-After.
   if (is_limited)
     std::ignore = query_registry(registry_method::get, x, login);
-  auto key = registry_delays::key(x, login, registry_method::get);
-  if (registry_delays::all().check(key))
-    registry_delays::all().add(key, default_registry_delay,
-                               "a download from " + x.registry
-                                 + " has failed: " + output);
+  registry_delays::all().add(download_key(x), default_registry_delay,
+                             "the download from " + x.registry
+                               + " was interrupted");
   return true;
 }
 
