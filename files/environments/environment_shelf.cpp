@@ -153,7 +153,7 @@ void environment_shelf::discard(const fs::path& folder) {
   auto home = folder.parent_path().parent_path();
   std::lock_guard guard{lock_};
   if (ready_mark{home}.folder == folder.parent_path().filename())
-    ::unlink((home / "ready").c_str());
+    remove_ready_mark(home);
 }
 
 fs::path environment_shelf::record_of(const fs::path& folder) {
