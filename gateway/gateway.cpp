@@ -272,7 +272,7 @@ private:
     here.hang("news_desk", caf::actor_cast<caf::actor>(news_));
     news.role = proto::MEMBER;
     member_news_ = here.system.spawn(news_desk, std::move(news));
-    here.hang("member_news_desk", caf::actor_cast<caf::actor>(member_news_));
+    here.hang("member_change_feed", caf::actor_cast<caf::actor>(member_news_));
     scrapes_
       = here.system.spawn(metrics_desk, metrics_desk_options{here.cluster});
     here.hang("metrics_desk", caf::actor_cast<caf::actor>(scrapes_));
