@@ -21,6 +21,8 @@ constexpr auto rocr_variable = "ROCR_VISIBLE_DEVICES";
 /// Has places in the list of ROCR.
 constexpr auto hip_variable = "HIP_VISIBLE_DEVICES";
 
+constexpr auto amd_nodes_folder = "sys/class/kfd/kfd/topology/nodes";
+
 template <class Predicate>
 size_t count_entries(const std::filesystem::path& dir, Predicate counts) {
   size_t n = 0;
@@ -49,6 +51,22 @@ bool is_amd_gpu(const std::filesystem::path& node) {
   return number_in(node / "properties", "simd_count").value_or(0) > 0;
 }
 
+size_t count_usable_nvidia_gpus(const std::filesystem::path& root) {
+  return count_entries(root / "dev", [](auto& x) {
+    return is_nvidia_gpu(x) && can_open_device(x);
+  });
+}
+
+size_t count_usable_amd_gpus(const std::filesystem::path& root) {
+  if (!can_open_device(root / "dev/kfd"))
+    return 0;
+  return count_entries(root / amd_nodes_folder, [&](auto& x) {
+    auto number = number_in(x / "properties", "drm_render_minor").value_or(0);
+    auto device = "dev/dri/renderD" + std::to_string(number);
+    return is_amd_gpu(x) && can_open_device(root / device);
+  });
+}
+
 /// Both libraries stop at a negative number, so "-1" means none.
 std::vector<std::string> read_device_list(const char* text) {
   std::vector<std::string> out;
@@ -66,8 +84,7 @@ std::vector<std::string> read_device_list(const char* text) {
 
 gpu_devices find_gpus(const std::filesystem::path& root) {
   auto nvidia = count_entries(root / "dev", is_nvidia_gpu);
-  auto amd_nodes = root / "sys/class/kfd/kfd/topology/nodes";
-  auto amd = count_entries(amd_nodes, is_amd_gpu);
+  auto amd = count_entries(root / amd_nodes_folder, is_amd_gpu);
   gpu_devices out;
   // The devices come first, because Slurm sets the variables of all vendors.
   out.is_amd = (amd > 0) != (nvidia > 0)
@@ -79,18 +96,7 @@ gpu_devices find_gpus(const std::filesystem::path& root) {
       return {read_device_list(list), variable, out.is_amd};
   // The libraries number only those that they can open.
   auto usable
-    = out.is_amd ? count_entries(
-        amd_nodes,
-        [&](auto& x) {
-          auto minor
-            = number_in(x / "properties", "drm_render_minor").value_or(0);
-          return is_amd_gpu(x) && can_open_device(root / "dev/kfd")
-                 && can_open_device(
-                   root / ("dev/dri/renderD" + std::to_string(minor)));
-        })
-                 : count_entries(root / "dev", [](auto& x) {
-                     return is_nvidia_gpu(x) && can_open_device(x);
-                   });
+    = out.is_amd ? count_usable_amd_gpus(root) : count_usable_nvidia_gpus(root);
   while (out.names.size() < usable)
     out.names.push_back(std::to_string(out.names.size()));
   return out;
