@@ -7,6 +7,7 @@
 #include "runtime/fill/placeholders.hpp"
 #include "runtime/flow/flow_values.hpp"
 #include "runtime/service/service_settings.hpp"
+#include "runtime/spec/dependencies.hpp"
 #include "runtime/spec/environment.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/spec_visitor.hpp"
@@ -69,6 +70,17 @@ struct format_row {
 
 // clang-format off
 constexpr format_row format_rows[] = {
+  {.need = {dependencies_format, "--after, --paused or --keep-going"},
+   .in_task = [](auto& x) {
+     return count_dependencies(x) > 0 || x.paused() || x.split().keep_going();
+   }},
+  {.need = {dependencies_format, "--attempt-timeout, --retry-on or --exclude-node"},
+   .in_task = [](auto& x) {
+     return x.timeouts().has_attempt() || !x.exclude_nodes().empty()
+            || x.retry().retry_on() != proto::RETRY_ON_FAILURE;
+   }},
+  {.need = {dependencies_format, "private queues"},
+   .in_task = [](auto& x) { return !x.queue().empty(); }},
   {.need = {members_format, "--private-env"},
    .in_task = [](auto& x) { return !x.exec().private_env().empty(); }},
   {.need = {members_format, "this kind of setup or image name"},

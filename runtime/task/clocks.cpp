@@ -8,6 +8,10 @@
 namespace coppice {
 
 std::string describe_timeout(proto::Reason why, const clocks& x) {
+  if (why == proto::ATTEMPT_TIMEOUT)
+    return "the attempt ran for too long"
+           + (x.attempt.count() > 0 ? ", " + format_duration(x.attempt) : "")
+           + " (--attempt-timeout, timeouts.attempt)";
   auto is_stall = why == proto::STALLED;
   auto length = is_stall ? x.stall : x.total;
   return std::string{is_stall ? "the task made no progress for too long"

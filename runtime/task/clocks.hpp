@@ -26,12 +26,20 @@ struct clocks {
   bool is_patient = false;
   /// Time that it has to stop, if its spec says so.
   std::chrono::milliseconds stop{0};
+  /// Running time of one attempt.
+  std::chrono::milliseconds attempt{0};
+  /// Running time after which its command gets *warn_signal*, if that is set.
+  std::chrono::milliseconds warn_after{0};
+  std::string warn_signal{};
 
   bool operator==(const clocks&) const = default;
 };
 
+/// Error code of an attempt that has run for longer than `clocks::attempt`.
+inline constexpr auto attempt_timeout_code = "attempt_timeout";
+
 /// Explains to users which clock ran out, how long it was, and what sets it.
-/// @param why `TOTAL_TIMEOUT` or `STALLED`.
+/// @param why `TOTAL_TIMEOUT`, `ATTEMPT_TIMEOUT` or `STALLED`.
 /// @relates clocks
 std::string describe_timeout(proto::Reason why, const clocks& x);
 

@@ -31,6 +31,7 @@ std::string_view cause_of_loss(const proto::Attempt& x) {
     case proto::STALLED:
       return "stalled";
     case proto::TOTAL_TIMEOUT:
+    case proto::ATTEMPT_TIMEOUT:
       return "timed_out";
     default:
       return x.out_of_memory() ? "out_of_memory" : "failed";

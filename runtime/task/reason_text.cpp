@@ -65,6 +65,10 @@ const char* describe(proto::Reason x) noexcept {
       return "another run of its trigger had not ended, or came later";
     case proto::TOO_LATE:
       return "no job started within the time that its trigger allows";
+    case proto::DEPENDENCIES:
+      return "it waits for other tasks";
+    case proto::ATTEMPT_TIMEOUT:
+      return "the attempt ran for too long";
     case proto::RESTORED:
       return "the cluster was restored from a backup";
     default:

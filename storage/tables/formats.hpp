@@ -96,8 +96,12 @@ inline constexpr uint32_t index_format = 24;
 /// private variables.
 inline constexpr uint32_t members_format = 25;
 
+/// Adds dependencies between tasks, private queues, timeouts of attempts,
+/// `retry_on`, and finer steps for booked memory.
+inline constexpr uint32_t dependencies_format = 26;
+
 /// Newest format that this version knows. An entry of the log raises the tables
 /// of a group to it once all managers know it.
-inline constexpr uint32_t tables_format = members_format;
+inline constexpr uint32_t tables_format = dependencies_format;
 
 } // namespace coppice
