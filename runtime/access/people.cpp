@@ -21,7 +21,7 @@ namespace {
 constexpr int max_products_of_person = 100;
 
 result<> check_member_kind(const proto::TaskSpec& x) {
-  if (x.kind() == "exec" && x.has_exec())
+  if ((x.kind() == "exec" && x.has_exec()) || !x.queue().empty())
     return ok();
   return error{ec::forbidden, "a member can only run commands, not tasks of "
                               "the kind "
@@ -97,7 +97,7 @@ result<> check_member_task(const proto::PersonRow& member,
 }
 
 result<> adapt_to_owner(const proto::PersonRow& owner, std::string& spec) {
-  auto must_change = runs_apart(owner) || has_run_as(spec);
+  auto must_change = runs_apart(owner) || needs_run_as(spec);
   proto::TaskSpec x;
   if (!must_change && owner.products().empty())
     return ok();
@@ -112,7 +112,7 @@ result<> adapt_to_owner(const proto::PersonRow& owner, std::string& spec) {
   if (auto okay = owner.is_member() ? check_member_task(owner, x) : ok(); !okay)
     return okay;
   x.clear_run_as();
-  if (runs_apart(owner))
+  if (runs_apart(owner) || !x.queue().empty())
     *x.mutable_run_as() = run_as_for(owner);
   // A repeated submit must have the same bytes, also with maps.
   spec = canonical_bytes(x);

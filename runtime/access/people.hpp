@@ -33,7 +33,6 @@ result<> check_own_product(const proto::PersonRow& member,
 /// @returns `invalid_argument`
 result<> check_person_change(const proto::PersonCommand& x);
 
-/// @pre `runs_apart(x)`
 proto::RunAs run_as_for(const proto::PersonRow& x);
 
 /// Checks what a member's task may be, apart from the files that it names.

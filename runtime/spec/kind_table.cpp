@@ -71,18 +71,30 @@ const proto::KindInfo& kind_of_runs() {
   return kind;
 }
 
+const proto::KindInfo& kind_of_private_queues() {
+  static const auto kind
+    = make_kind("private-queue", 3, milliseconds{0}, milliseconds{0});
+  return kind;
+}
+
 clocks effective_clocks(const proto::TaskSpec& spec,
                         const proto::KindInfo& kind) {
   auto& x = spec.timeouts();
   auto& y = kind.timeouts();
   constexpr milliseconds off{0};
+  auto attempt = to_milliseconds(x.attempt());
+  const milliseconds notice
+    = x.has_warn_before() ? to_milliseconds(x.warn_before()) : minutes{1};
   return {first_of(x.has_total(), x.total(), y.has_total(), y.total(), off),
           first_of(x.has_no_answer(), x.no_answer(), y.has_no_answer(),
                    y.no_answer(), off),
           first_of(x.has_stall(), x.stall(), y.has_stall(), y.stall(), off),
           kind.name() == "exec" && !kind.exclusive() && !x.has_no_answer()
             && !y.has_no_answer(),
-          to_milliseconds(x.stop())};
+          to_milliseconds(x.stop()),
+          attempt,
+          notice < attempt ? attempt - notice : attempt / 2,
+          x.warn_signal()};
 }
 
 retry_rule effective_retry(const proto::TaskSpec& spec,

@@ -42,6 +42,9 @@ kind_table built_in_kinds();
 /// Returns the kind of runs of flows, which no worker has.
 const proto::KindInfo& kind_of_runs();
 
+/// Returns the kind of the tasks with a `queue`. No worker runs it.
+const proto::KindInfo& kind_of_private_queues();
+
 /// Returns the clocks of a task: those of its spec, or those of its kind where
 /// the spec has none. Fractions of a millisecond are rounded up, so that a
 /// clock that is on never turns off; wild values are clamped to 0 or 10 years.

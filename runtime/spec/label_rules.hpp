@@ -61,6 +61,9 @@ inline constexpr std::string_view continues_label = "@continues=commands";
 /// The same for `--private-env`.
 inline constexpr std::string_view private_env_label = "@hides=variables";
 
+/// The same for `--attempt-timeout`.
+inline constexpr std::string_view attempt_timeout_label = "@times=attempts";
+
 /// Label of the workers that can give each member a separate uid.
 inline constexpr std::string_view runs_members_label = "@separates=members";
 

@@ -3,13 +3,16 @@
 
 #include "runtime/spec/option_tables.hpp"
 
+#include "runtime/spec/dependencies.hpp"
 #include "runtime/spec/label_rules.hpp"
 #include "runtime/spec/payload_check.hpp"
 #include "runtime/spec/pool_rule.hpp"
 #include "runtime/spec/private_env.hpp"
+#include "runtime/spec/private_queue.hpp"
 #include "runtime/spec/stop_signal.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/spec/task_resources.hpp"
+#include "runtime/task/attach_rules.hpp"
 #include "runtime/text/name_rule.hpp"
 #include "runtime/text/spelling.hpp"
 
@@ -44,6 +47,53 @@ result<> check_node(const proto::TaskSpec& spec) {
     return ok();
   return bad_field("node", "is " + in_quotes(spec.node())
                              + ", which is not the name of a node");
+}
+
+result<> check_excluded_nodes(const proto::TaskSpec& spec) {
+  for (auto& node : spec.exclude_nodes())
+    if (!is_name(node, max_node_name) || node == spec.node())
+      return bad_field("exclude_nodes",
+                       "has " + in_quotes(node)
+                         + (node == spec.node()
+                              ? ", the only node that may run it"
+                              : ", which is not the name of a node"));
+  return ok();
+}
+
+result<> check_retry_on(const proto::TaskSpec& spec) {
+  auto rule = spec.retry().retry_on();
+  if (!proto::RetryOn_IsValid(rule))
+    return bad_field("retry.retry_on", "is not known to this version");
+  if (rule != proto::RETRY_ON_FAILURE && spec.has_flow())
+    return bad_field("retry.retry_on",
+                     "is not for runs; give it to their jobs");
+  if (rule == proto::RETRY_NEVER
+      && (spec.exec().preemptible() || !spec.exec().continue_on().empty()))
+    return bad_field(
+      "retry.retry_on",
+      "is never, but preemptible and continue_on start a task again");
+  if (rule != proto::RETRY_ON_FAILURE
+      && spec.exec().resources().ram_max_bytes() > 0)
+    return bad_field("retry.retry_on",
+                     "allows no retry after running out of memory, so ram_max "
+                     "would have no effect");
+  return ok();
+}
+
+result<> check_attempt_timeout(const proto::TaskSpec& spec) {
+  auto& x = spec.timeouts();
+  if (x.has_attempt() && !spec.has_exec())
+    return bad_field("timeouts.attempt", "is only for commands");
+  if (x.warn_signal().empty() ? x.has_warn_before() : !x.has_attempt())
+    return x.warn_signal().empty()
+             ? bad_field("timeouts.warn_before", "needs timeouts.warn_signal")
+             : bad_field("timeouts.warn_signal", "needs timeouts.attempt");
+  if (auto known = x.warn_signal().empty() ? 0 : parse_signal(x.warn_signal());
+      !known)
+    return bad_field("timeouts.warn_signal",
+                     "is wrong: " + known.error().message);
+  auto okay = check_duration("timeouts.attempt", x.attempt());
+  return okay ? check_duration("timeouts.warn_before", x.warn_before()) : okay;
 }
 
 result<> check_keep(const proto::TaskSpec& spec) {
@@ -82,15 +132,23 @@ constexpr option_field option_field_rows[] = {
   {"split",         "split.count",                  other_result},
   {"split",         "split.items",                  other_result},
   {"max_failed",    "split.max_failed",             same_result},
+  {"",              "split.keep_going",             same_result},
+  {"",              "queue",                        other_result, {}, check_private_queue},
+  {"",              "trees",                        other_result},
   // Where and when it runs.
   {"priority",      "priority",                     same_result, {}, check_priority},
   {"label",         "labels",                       same_result},
   {"node",          "node",                         same_result, {}, check_node},
+  {"exclude_node",  "exclude_nodes",                same_result, {}, check_excluded_nodes},
   {"weight",        "weight",                       same_result, {}, check_weight},
   {"pool",          "pools",                        same_result, {}, check_pools},
   {"",              "not_before",                   same_result},
   {"",              "delay",                        same_result},
   {"",              "notify",                       same_result},
+  {"",              "after",                        same_result, {}, check_dependencies},
+  {"",              "after_any",                    same_result},
+  {"",              "after_failure",                same_result},
+  {"",              "paused",                       same_result},
   {"keep",          "keep",                         same_result, {}, check_keep},
   // Retries and timeouts.
   {"",              "retry",                        same_result},
@@ -98,10 +156,14 @@ constexpr option_field option_field_rows[] = {
   {"backoff",       "retry.backoff",                same_result},
   {"max_backoff",   "retry.max_backoff",            same_result},
   {"final_errors",  "retry.final_errors",           same_result},
+  {"retry_on",      "retry.retry_on",               same_result, {}, check_retry_on},
   {"",              "timeouts",                     same_result},
   {"timeout",       "timeouts.total",               same_result},
   {"stall_timeout", "timeouts.stall",               same_result},
   {"no_answer",     "timeouts.no_answer",           same_result},
+  {"attempt_timeout", "timeouts.attempt",           same_result, {}, check_attempt_timeout},
+  {"warn_signal",   "timeouts.warn_signal",         same_result, {"attempt_timeout"}},
+  {"warn_before",   "timeouts.warn_before",         same_result, {"warn_signal"}},
   // Resources.
   {"",              "exec.resources",               same_result},
   {"cpus",          "exec.resources.cpus",          same_result},
@@ -140,6 +202,9 @@ constexpr option_field option_field_rows[] = {
 };
 
 constexpr worker_capability capability_rows[] = {
+  {attempt_timeout_label,
+   [](auto& x) { return x.timeouts().has_attempt(); },
+   "no connected worker knows --attempt-timeout; upgrade one"},
   {private_env_label,
    [](auto& x) { return !x.exec().private_env().empty(); },
    "no connected worker knows --private-env; upgrade one"},

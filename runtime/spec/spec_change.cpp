@@ -63,7 +63,9 @@ std::string_view why_not_option(std::string_view key,
              key, {"timeout", "attempts", "priority", "name", "keep", "start"})
              ? ""
              : "a run does not have it; name one of its jobs as RUN/JOB";
-  if ((path.starts_with("exec.") || key == "stop_timeout") && !spec.has_exec())
+  if ((path.starts_with("exec.")
+       || is_one_of(key, {"stop_timeout", "attempt_timeout"}))
+      && !spec.has_exec())
     return "only a command has it";
   if (path.starts_with("request.") && !spec.has_request())
     return "only a request has it";
@@ -164,7 +166,8 @@ bool changes_option(const proto::SpecChange& x, std::string_view key) {
 bool applies_at_once(std::string_view key) {
   return is_one_of(key, {"timeout", "stall_timeout", "no_answer", "priority",
                          "attempts", "backoff", "max_backoff", "final_errors",
-                         "max_failed", "name", "keep"});
+                         "max_failed", "name", "keep", "retry_on",
+                         "attempt_timeout", "warn_signal", "warn_before"});
 }
 
 std::string_view change_key_of(std::string_view key) {

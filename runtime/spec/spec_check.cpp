@@ -8,6 +8,7 @@
 #include "runtime/spec/label_rules.hpp"
 #include "runtime/spec/option_tables.hpp"
 #include "runtime/spec/payload_check.hpp"
+#include "runtime/spec/private_queue.hpp"
 #include "runtime/spec/script.hpp"
 #include "runtime/spec/split_spec.hpp"
 #include "runtime/text/duration.hpp"
@@ -65,13 +66,17 @@ result<> check_labels(const proto::TaskSpec& spec) {
 /// Checks that the class of the task can be stored. Names the field that takes
 /// more of the space.
 result<> check_class_size(const proto::TaskSpec& spec) {
-  if (spec.labels().empty() && spec.exec().secrets().empty())
+  if (spec.labels().empty() && spec.exec().secrets().empty()
+      && spec.exclude_nodes().empty())
     return ok();
   auto size = packed_size(label_rules_of(spec));
   if (size <= max_packed_label_bytes)
     return ok();
   auto labels = packed_size({spec.labels().begin(), spec.labels().end()});
-  return bad_field(2 * labels > size ? "labels" : "exec.secrets",
+  return bad_field(2 * labels > size ? "labels"
+                   : spec.exclude_nodes_size() > spec.exec().secrets_size()
+                     ? "exclude_nodes"
+                     : "exec.secrets",
                    "is too long: label rules, node and names of secrets take "
                      + std::to_string(size) + " bytes together; at most "
                      + std::to_string(max_packed_label_bytes)
@@ -193,7 +198,7 @@ error unknown_kind(const std::string& name, const kind_table& kinds) {
 
 } // namespace
 
-bool has_run_as(std::string_view encoded) {
+bool needs_run_as(std::string_view encoded) {
   using google::protobuf::internal::WireFormatLite;
   google::protobuf::io::CodedInputStream in{
     reinterpret_cast<const uint8_t*>(encoded.data()),
@@ -201,6 +206,8 @@ bool has_run_as(std::string_view encoded) {
   while (auto tag = in.ReadTag())
     if (WireFormatLite::GetTagFieldNumber(tag)
           == proto::TaskSpec::kRunAsFieldNumber
+        || WireFormatLite::GetTagFieldNumber(tag)
+             == proto::TaskSpec::kQueueFieldNumber
         || !WireFormatLite::SkipField(&in, tag))
       return true;
   return false;
@@ -309,6 +316,11 @@ std::vector<std::string> label_rules_of(const proto::TaskSpec& spec) {
   std::vector<std::string> out{spec.labels().begin(), spec.labels().end()};
   if (!spec.node().empty())
     out.push_back(std::string{node_label_prefix} + spec.node());
+  for (auto& node : spec.exclude_nodes())
+    out.push_back(std::string{other_node_prefix} + node);
+  if (!spec.queue().empty())
+    out.push_back(
+      label_of_queue({spec.run_as().owner(), spec.product(), spec.queue()}));
   std::ranges::move(capabilities_needed_by(spec), std::back_inserter(out));
   return out;
 }
@@ -325,6 +337,10 @@ std::string_view effective_product(const proto::TaskSpec& spec) {
 result<> check_kind(const proto::KindInfo& x) {
   if (auto checked = check_kind_name("name", x.name()); !checked)
     return checked;
+  if (x.timeouts().has_attempt() || !x.timeouts().warn_signal().empty()
+      || x.retry().retry_on() != proto::RETRY_ON_FAILURE)
+    return bad_field("timeouts.attempt",
+                     "and retry.retry_on are for tasks, not for kinds");
   if (auto checked = check_timeouts("timeouts", x.timeouts()); !checked)
     return checked;
   if (auto checked = check_retry("retry", x.retry()); !checked)
@@ -357,7 +373,9 @@ result<> check_spec(const proto::TaskSpec& spec, size_t encoded_size,
       return checked;
   if (auto checked = check_kind_name("kind", spec.kind()); !checked)
     return checked;
-  auto* kind = spec.has_flow() ? &kind_of_runs() : kinds.find(spec.kind());
+  auto* kind = spec.has_flow()         ? &kind_of_runs()
+               : !spec.queue().empty() ? &kind_of_private_queues()
+                                       : kinds.find(spec.kind());
   if (!kind)
     return unknown_kind(spec.kind(), kinds);
   if (auto checked = check_timeouts("timeouts", spec.timeouts()); !checked)

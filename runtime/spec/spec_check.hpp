@@ -33,8 +33,9 @@ result<std::string> peek_product(std::string_view encoded);
 /// none. Cheap, however large the spec is.
 std::string peek_command(std::string_view encoded);
 
-/// Returns whether an encoded spec has that field, or is garbled.
-bool has_run_as(std::string_view encoded);
+/// Returns whether an encoded spec may have a `run_as` or a `queue`, for which
+/// the cluster must set `run_as`.
+bool needs_run_as(std::string_view encoded);
 
 /// Returns the name of an encoded spec. Cheap, like `peek_command`.
 std::string peek_name(std::string_view encoded);

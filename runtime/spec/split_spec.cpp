@@ -152,6 +152,10 @@ split_spec::split_spec(proto::TaskSpec job) {
   job.clear_idempotency_key();
   job.clear_not_before();
   job.clear_delay();
+  job.clear_after();
+  job.clear_after_any();
+  job.clear_after_failure();
+  job.clear_paused();
   common_.Swap(&job);
 }
 

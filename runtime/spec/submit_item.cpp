@@ -4,6 +4,7 @@
 #include "runtime/spec/submit_item.hpp"
 
 #include "runtime/spec/class_labels.hpp"
+#include "runtime/spec/dependencies.hpp"
 #include "runtime/spec/pool_rule.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/split_spec.hpp"
@@ -36,6 +37,9 @@ void describe_spec(const proto::TaskSpec& x, proto::SubmitCommand::Item& out) {
     out.set_delay_ms(to_milliseconds(x.delay()).count());
   }
   out.set_notify(x.notify());
+  out.set_paused(x.paused());
+  for (auto& dependency : dependencies_of(x))
+    *out.add_dependencies() = std::move(dependency);
   if (x.has_keep())
     out.set_keep_ms(to_milliseconds(x.keep()).count());
   if (x.has_flow())
@@ -43,6 +47,7 @@ void describe_spec(const proto::TaskSpec& x, proto::SubmitCommand::Item& out) {
   if (x.has_split()) {
     out.set_pieces(count_pieces(x.split()));
     out.set_may_fail(count_may_fail(x.split()));
+    out.set_keep_going(x.split().keep_going());
   }
   for (auto& pool : pools_of(x))
     *out.add_pools() = std::move(pool);

@@ -24,7 +24,7 @@ constexpr size_t max_pattern_bytes = 1'024;
 
 bool needs_store(const proto::TaskSpec& x) {
   return has_files(x.exec()) || x.exec().has_runs_in()
-         || !x.split().stored_items().empty();
+         || !x.split().stored_items().empty() || !x.trees().empty();
 }
 
 std::vector<std::string> collect_trees(const auto& whole) {
@@ -33,6 +33,7 @@ std::vector<std::string> collect_trees(const auto& whole) {
     for (auto* input : all_inputs_of(x.exec()))
       out.insert(input->tree());
     out.insert(x.split().stored_items());
+    out.insert(x.trees().begin(), x.trees().end());
   });
   out.erase("");
   return {out.begin(), out.end()};
