@@ -35,6 +35,7 @@ int rank(proto::Reason why) {
     case proto::REASON_UNSPECIFIED:
       return 0;
     case proto::STALLED:
+    case proto::ATTEMPT_TIMEOUT:
       return 1;
     case proto::NODE_STOPPED:
     case proto::NODE_DRAINED:
@@ -79,6 +80,9 @@ finish_item stopped(proto::Reason why, const clocks& limits) {
                          why, proto::TIMED_OUT);
     case proto::STALLED:
       return with_reason(failed("stalled", describe_timeout(why, limits)), why);
+    case proto::ATTEMPT_TIMEOUT:
+      return with_reason(
+        failed(attempt_timeout_code, describe_timeout(why, limits)), why);
     case proto::NODE_DRAINED:
       return with_reason(failed("node_drained", "the node is drained"), why);
     case proto::TASK_REGENERATED:

@@ -4,6 +4,7 @@
 #include "runtime/lease/judgement.hpp"
 
 #include "runtime/lease/attempt_end.hpp"
+#include "runtime/lease/lease_rules.hpp"
 #include "runtime/task/attempt_ref.hpp"
 #include "runtime/text/utf8.hpp"
 
@@ -71,6 +72,7 @@ item_type judgement(const attempt_key& key, const lease_book::held& x,
     case proto::TOTAL_TIMEOUT:
     case proto::CANCEL_REQUESTED:
     case proto::STALLED:
+    case proto::ATTEMPT_TIMEOUT:
       item.MergeFrom(stopped(why, x.limits));
       break;
     case proto::NODE_GONE:
@@ -121,7 +123,8 @@ item_type judge_obsolete(const attempt_key& key, const std::string& node) {
 }
 
 node_evidence evidence_of(const item_type& x) {
-  if (x.reporter().empty())
+  // A private queue has no other worker that could do better.
+  if (x.reporter().empty() || is_private_client(x.reporter()))
     return node_evidence::nothing;
   if (x.outcome() == proto::SUCCEEDED)
     return node_evidence::good;

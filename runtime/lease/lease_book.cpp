@@ -79,6 +79,8 @@ void lease_book::change_limits(const attempt_key& key, clocks limits,
   limits.stop = x.facts.limits.stop;
   if (limits.stall != x.facts.limits.stall)
     x.changed = at;
+  if (limits.warn_after > x.facts.limits.warn_after)
+    x.is_warned = false;
   set_clocks(x, limits, total_left, at);
   schedule(key, x);
 }
@@ -150,6 +152,16 @@ void lease_book::started(const attempt_key& key, int64_t started_ms,
   x.facts.started_ms = started_ms;
   if (!std::exchange(x.facts.started, true))
     x.changed = to_book(now);
+}
+
+void lease_book::running(const attempt_key& key,
+                         std::chrono::milliseconds so_far, time_point now) {
+  auto i = entries_.find(key);
+  if (i == entries_.end() || i->second.running_since)
+    return;
+  i->second.running_since = to_book(now) - bounded(so_far);
+  if (i->second.facts.limits.attempt.count() > 0)
+    schedule(key, i->second);
 }
 
 bool lease_book::progress(const attempt_key& key, proto::Progress x,
@@ -251,7 +263,7 @@ std::vector<lease_book::expiry> lease_book::tick(time_point now) {
     auto& x = entries_.at(key);
     auto next = next_deadline(x);
     if (next.at <= now_)
-      result.push_back(expire(key, x, next.reason));
+      result.push_back(expire(key, x, next));
     else
       schedule(key, x); // It was renewed after the wake was set.
   }
@@ -300,9 +312,12 @@ std::vector<attempt_key> lease_book::silent() const {
 std::optional<std::chrono::milliseconds>
 lease_book::time_left(const attempt_key& key, time_point now) const {
   auto i = entries_.find(key);
-  if (i == entries_.end() || i->second.total == never)
+  auto end = i == entries_.end()
+               ? never
+               : std::min(i->second.total, end_of_attempt(i->second));
+  if (end == never)
     return std::nullopt;
-  return std::chrono::duration_cast<std::chrono::milliseconds>(i->second.total
+  return std::chrono::duration_cast<std::chrono::milliseconds>(end
                                                                - to_book(now));
 }
 
@@ -393,6 +408,13 @@ lease_book::book_time lease_book::grace_of(const entry& x) const {
   return bounded(limits_.stop_grace) + bounded(x.facts.limits.stop);
 }
 
+lease_book::book_time lease_book::end_of_attempt(const entry& x) {
+  auto limit = x.facts.limits.attempt;
+  return x.running_since && limit.count() > 0
+           ? *x.running_since + bounded(limit)
+           : never;
+}
+
 lease_book::deadline lease_book::next_deadline(const entry& x) const {
   if (x.facts.ended)
     return {never, proto::REASON_UNSPECIFIED};
@@ -408,6 +430,12 @@ lease_book::deadline lease_book::next_deadline(const entry& x) const {
     stalls = std::max<book_time>(stalls, now_ + limits_.tick);
   if (limits.stall.count() > 0 && stalls < result.at)
     result = {stalls, proto::STALLED};
+  if (auto end = end_of_attempt(x); x.running_since && end != never) {
+    auto warns = !limits.warn_signal.empty() && !x.is_warned && end > now_;
+    auto at = warns ? *x.running_since + bounded(limits.warn_after) : end;
+    if (at < result.at)
+      result = {at, proto::ATTEMPT_TIMEOUT, warns};
+  }
   // If both end together, prefer the one that no retry can follow.
   if (x.total <= result.at)
     result = {x.total, proto::TOTAL_TIMEOUT};
@@ -424,9 +452,15 @@ void lease_book::schedule(const attempt_key& key, entry& x) {
 }
 
 lease_book::expiry lease_book::expire(const attempt_key& key, entry& x,
-                                      proto::Reason reason) {
+                                      const deadline& passed) {
   auto& facts = x.facts;
+  auto reason = passed.reason;
   COPPICE_ASSERT(!facts.ended);
+  if (passed.is_warning) {
+    x.is_warned = true;
+    schedule(key, x);
+    return {key, facts.worker, reason, false, true};
+  }
   facts.ended = facts.stopping || reason == proto::LEASE_EXPIRED;
   if (!facts.ended) {
     facts.stopping = reason;

@@ -58,13 +58,15 @@ public:
   struct expiry {
     attempt_key key;
     worker_key worker;
-    /// LEASE_EXPIRED if the worker was silent, TOTAL_TIMEOUT, STALLED, or what
-    /// was passed to `stopping`.
+    /// LEASE_EXPIRED if the worker was silent, TOTAL_TIMEOUT, ATTEMPT_TIMEOUT,
+    /// STALLED, or what was passed to `stopping`.
     proto::Reason reason;
     /// True: the attempt has ended, whatever the worker says. False: the worker
     /// must be asked to stop it; if it is not erased within
     /// `lease_limits::stop_grace`, it is reported again as final.
     bool final;
+    /// The attempt continues, and must get its `clocks::warn_signal`.
+    bool is_warning = false;
 
     bool operator==(const expiry&) const = default;
   };
@@ -150,6 +152,11 @@ public:
   /// progress. Unknown keys are ignored.
   /// @param started_ms Unix time, according to the worker.
   void started(const attempt_key& key, int64_t started_ms, time_point now);
+
+  /// Records that the command of *key* has been running for *so_far*, which
+  /// starts its attempt clock. The first report counts.
+  void running(const attempt_key& key, std::chrono::milliseconds so_far,
+               time_point now);
 
   /// Records progress. The stall clock restarts if it differs from the last one
   /// in more than its time. Unknown keys are ignored.
@@ -260,11 +267,15 @@ private:
     book_time grace;
     /// Its entry in `wakes_`: no later than its next deadline.
     book_time wake;
+    /// Start of the attempt clock.
+    std::optional<book_time> running_since;
+    bool is_warned = false;
   };
 
   struct deadline {
     book_time at;
     proto::Reason reason;
+    bool is_warning = false;
   };
 
   // -- member functions -------------------------------------------------------
@@ -285,11 +296,14 @@ private:
 
   book_time grace_of(const entry& x) const;
 
+  /// Returns when the attempt clock runs out; never if it does not run.
+  static book_time end_of_attempt(const entry& x);
+
   deadline next_deadline(const entry& x) const;
 
   void schedule(const attempt_key& key, entry& x);
 
-  expiry expire(const attempt_key& key, entry& x, proto::Reason reason);
+  expiry expire(const attempt_key& key, entry& x, const deadline& passed);
 
   // -- member variables -------------------------------------------------------
 

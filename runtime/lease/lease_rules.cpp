@@ -3,7 +3,9 @@
 
 #include "runtime/lease/lease_rules.hpp"
 
+#include "runtime/files/file_object.hpp"
 #include "runtime/spec/kind_table.hpp"
+#include "runtime/spec/private_queue.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/task/attempt_ref.hpp"
 #include "runtime/task/clocks.hpp"
@@ -24,6 +26,9 @@ namespace {
 using item_type = proto::FinishCommand::Item;
 
 constexpr std::string_view client_prefix = "client:";
+
+/// Begins the name of a private queue's client. Other names have no colon.
+constexpr std::string_view private_client_prefix = "queue:";
 
 constexpr size_t max_name_bytes = 64;
 
@@ -60,6 +65,22 @@ result<> check_finish(const proto::FinishLease& x) {
     return invalid(
       "a result has at most 16 KiB; store more elsewhere, and say where");
   return ok();
+}
+
+result<> check_queue_request(const proto::LeaseTasksRequest& x) {
+  if (has_queue_label(x.labels()))
+    return invalid("a label must not begin with "
+                   + std::string{queue_label_prefix});
+  if (x.queue().empty())
+    return x.product().empty() ? result<>{ok()}
+                               : invalid("'product' needs 'queue'");
+  auto& kind = kind_of_private_queues().name();
+  if (!is_name(x.queue(), max_name_bytes) || x.kinds_size() != 1
+      || x.kinds(0) != kind || !x.labels().empty() || !x.defaults().empty())
+    return invalid(
+      "'queue' is 1 to 64 characters of A-Z a-z 0-9 . _ -, and needs the kind '"
+      + kind + "' without labels or defaults");
+  return check_product_name(x.product());
 }
 
 result<> check_kind_defaults(const proto::LeaseTasksRequest& x) {
@@ -130,6 +151,17 @@ std::optional<std::string_view> client_of(std::string_view node) {
   return node.substr(client_prefix.size());
 }
 
+bool is_private_client(std::string_view node) {
+  return client_of(node).value_or("").starts_with(private_client_prefix);
+}
+
+void bind_to_queue(std::string_view owner, proto::LeaseTasksRequest& x) {
+  auto label = label_of_queue({owner, x.product(), x.queue()});
+  x.set_client(std::string{private_client_prefix}
+               + label.substr(queue_label_prefix.size()) + ':' + x.client());
+  x.add_labels(label);
+}
+
 // -- requests -----------------------------------------------------------------
 
 bool is_recall(const proto::LeaseTasksRequest& x) {
@@ -139,7 +171,7 @@ bool is_recall(const proto::LeaseTasksRequest& x) {
 bool is_recalled(const proto::LeaseTasksRequest& x,
                  const proto::LeaseTasksRequest& recall) {
   return !x.request_id().empty() && x.request_id() == recall.request_id()
-         && x.client() == recall.client();
+         && x.client() == recall.client() && x.queue() == recall.queue();
 }
 
 result<> check_lease_request(const proto::LeaseTasksRequest& x) {
@@ -161,7 +193,8 @@ result<> check_lease_request(const proto::LeaseTasksRequest& x) {
     return invalid("'wait' is at most 20s");
   if (x.request_id().size() > max_name_bytes)
     return invalid("the id of a request has at most 64 bytes");
-  return check_kind_defaults(x);
+  auto okay = check_queue_request(x);
+  return okay ? check_kind_defaults(x) : okay;
 }
 
 result<> check_lease_news(const proto::ClientLeaseRequest& x) {
@@ -176,6 +209,10 @@ result<> check_lease_news(const proto::ClientLeaseRequest& x) {
       return check_progress(x.checkpoint().progress());
     case proto::ClientLeaseRequest::kFinish:
       return check_finish(x.finish());
+    case proto::ClientLeaseRequest::kOutputs:
+      return is_object_id(x.outputs().id(), object_kind::tree)
+               ? result<>{ok()}
+               : invalid("'id' must be a tree from POST /v1/inputs");
     default:
       return invalid(
         "the request has no progress, checkpoint or end of the task");

@@ -44,6 +44,13 @@ std::string client_node(std::string_view client);
 /// Returns the client that a worker stands for, or `nullopt` if it is a node.
 std::optional<std::string_view> client_of(std::string_view node);
 
+/// Returns whether a worker stands for a client of a private queue.
+bool is_private_client(std::string_view node);
+
+/// Gives a request with a `queue` the client name and the label that only
+/// *owner* can get.
+void bind_to_queue(std::string_view owner, proto::LeaseTasksRequest& x);
+
 /// Returns whether a client asks only for the leases that its request id
 /// already got: that request has stopped waiting. Used only between nodes.
 bool is_recall(const proto::LeaseTasksRequest& x);

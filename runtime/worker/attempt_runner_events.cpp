@@ -28,7 +28,7 @@ bool will_resume(const worker_attempt& x,
   if (!x.stop)
     return end.outcome() == proto::FAILED;
   return is_move(x.stop->reason) || x.stop->reason == proto::STALLED
-         || resumes(x.spec->exec());
+         || x.stop->reason == proto::ATTEMPT_TIMEOUT || resumes(x.spec->exec());
 }
 
 /// Replaces the end of an attempt that was told to stop, except for its usage.

@@ -83,6 +83,7 @@ void manager_session::send_report(worker_step& step) {
   if (may_send_report()) {
     x.set_number(++link_.last_report);
     runner_.fill(x);
+    x.set_sent_ms(step.wall_ms);
     ++link_.reports_in_flight;
   }
   reported_at_ = step.now;
