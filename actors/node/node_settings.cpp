@@ -264,8 +264,8 @@ std::shared_ptr<slot_pool> make_slot_pool(const node_config& x) {
                 x.where("worker.gpus"), name, given.variable);
   if (!x.worker.gpus && gpus.empty())
     log::warn("{}: no GPU was found", x.where("worker.gpus"));
-  return std::make_shared<slot_pool>(x.worker.slots, ram >> 20,
-                                     std::move(gpus));
+  return std::make_shared<slot_pool>(
+    x.worker.slots, ram_to_book(ram >> 20 << 20), std::move(gpus));
 }
 
 proto::NodeResources resources_of(const slot_pool& pool, uint64_t used_bytes) {

@@ -8,12 +8,24 @@
 
 namespace coppice {
 
-uint64_t ram_to_book(uint64_t bytes) {
+namespace {
+
+uint64_t round_up_mib(uint64_t bytes, uint64_t steps_per_doubling,
+                      uint64_t min_step) {
   constexpr uint64_t mib = 1 << 20;
-  constexpr uint64_t least_step = 16;
   auto whole = bytes / mib + (bytes % mib == 0 ? 0 : 1);
-  auto step = std::max(std::bit_floor(whole) / 8, least_step);
+  auto step = std::max(std::bit_floor(whole) / steps_per_doubling, min_step);
   return (whole + step - 1) / step * step;
+}
+
+} // namespace
+
+uint64_t ram_to_book(uint64_t bytes) {
+  return round_up_mib(bytes, 128, 1);
+}
+
+uint64_t ram_to_book_before_format_26(uint64_t bytes) {
+  return round_up_mib(bytes, 8, 16);
 }
 
 std::string describe_amount(resource what, uint64_t amount) {
@@ -23,8 +35,9 @@ std::string describe_amount(resource what, uint64_t amount) {
            + (amount == 1 ? "" : "s");
   // Rounded down only where that cannot hide a difference to a booked size.
   auto is_exact = amount > 0 && amount % 1'024 == 0;
-  return is_exact || amount > 10'240 ? std::to_string(amount / 1'024) + " GiB"
-                                     : n + " MiB";
+  return is_exact || amount > uint64_t{128} << 10
+           ? std::to_string(amount / 1'024) + " GiB"
+           : n + " MiB";
 }
 
 std::string to_string(const resources& x) {

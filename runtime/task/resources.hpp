@@ -69,9 +69,12 @@ struct resources {
 };
 
 /// Returns the MiB that are booked for a task with *bytes* of RAM: rounded up
-/// to one of eight sizes per doubling, so that there are few classes. Classes
-/// are stored, so the result must never change.
+/// by less than 1 %, so that there are few classes. A worker rounds its own
+/// memory in the same way. Classes are stored, so the result must never change.
 uint64_t ram_to_book(uint64_t bytes);
+
+/// The same with eight sizes per doubling, for older tables.
+uint64_t ram_to_book_before_format_26(uint64_t bytes);
 
 /// Renders an amount for users: "3 slots", "8 GiB", "1 GPU".
 std::string describe_amount(resource what, uint64_t amount);

@@ -6,6 +6,7 @@
 #include "runtime/spec/task_resources.hpp"
 #include "storage/rows/spec_reader.hpp"
 #include "storage/state_machine/commands.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 
@@ -43,7 +44,9 @@ void set_grown_ram(context ctx, const task_id& id, proto::TaskRow& row,
   if (!needs)
     return;
   row.set_ram_bytes(bytes);
-  needs->set_ram_mib(ram_to_book(row.ram_bytes()));
+  needs->set_ram_mib(get_format(ctx.view) >= dependencies_format
+                       ? ram_to_book(bytes)
+                       : ram_to_book_before_format_26(bytes));
   row.set_task_class(intern_class(ctx.view, *needs));
   auto* whole = is_piece(row) ? find_whole(ctx, id, row) : nullptr;
   if (whole

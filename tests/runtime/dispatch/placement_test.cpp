@@ -231,14 +231,13 @@ CAF_TEST(it says what is lacking and where the most is) {
        "is 16 GiB, on w2 (worker.ram)");
 }
 
-CAF_TEST(sizes are rounded up by at most an eighth) {
-  std::set<uint64_t> sizes;
+CAF_TEST(sizes are rounded up by less than one percent) {
   for (uint64_t mib = 128; mib <= 262'144; mib += 1 + mib / 100) {
     auto booked = ram_to_book(mib << 20);
-    CAF_REQUIRE(booked >= mib && booked <= mib + mib / 8);
-    sizes.insert(booked);
+    CAF_REQUIRE(booked >= mib && booked <= mib + mib / 128);
+    CAF_REQUIRE(ram_to_book(booked << 20) == booked);
   }
-  CAF_CHECK_EQUAL(sizes.size(), 89u);
-  CAF_CHECK(ram_to_book(0) == 0
-            && ram_to_book((uint64_t{1} << 30) + 1) == 1'152);
+  constexpr auto above_1_gib = (uint64_t{1} << 30) + 1;
+  CAF_CHECK(ram_to_book(0) == 0 && ram_to_book(above_1_gib) == 1'032);
+  CAF_CHECK(ram_to_book_before_format_26(above_1_gib) == 1'152);
 }
