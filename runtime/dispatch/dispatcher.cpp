@@ -4,6 +4,7 @@
 #include "runtime/dispatch/dispatcher.hpp"
 
 #include "runtime/invariant.hpp"
+#include "runtime/spec/private_queue.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -54,6 +55,7 @@ void dispatcher::define_class(uint32_t task_class, const std::string& kind,
       relist(worker);
   }
   x.labels = labels;
+  x.is_private_queue = has_queue_label(labels);
   x.pools = pools;
   for (auto& label : labels) {
     if (auto rule = parse_class_rule(label); rule)
@@ -124,7 +126,7 @@ bool dispatcher::serve(queue_reader& queue, class_state& x, size_t limit) {
   // Another class may have an earlier task.
   if (place.after != x.at.after && has_several_classes(product))
     return true;
-  if (!defer(queue, x, product, *found, *worker)) {
+  if (x.is_private_queue || !defer(queue, x, product, *found, *worker)) {
     pick_one(queue, x, product, *found, worker);
     pick_more(queue, x, product, limit);
   }
@@ -166,8 +168,9 @@ bool dispatcher::defer(queue_reader& queue, class_state& x, uint32_t product,
 void dispatcher::pick_one(queue_reader& queue, class_state& x, uint32_t product,
                           const queue_position& at, worker_state* worker) {
   x.ready.at(product).after = at;
-  shares_.pick(product, x.size);
-  shares_.count_served(product);
+  shares_.pick(product, x.charge());
+  if (!x.is_private_queue)
+    shares_.count_served(product);
   count_picked(x, product, true);
   task_id id{product, at.binding, at.sequence};
   auto avoided = queue.failed_on(id);
@@ -262,7 +265,8 @@ bool dispatcher::settled(const task_id& id, bool granted) {
   release(x.worker, task_class.size, granted);
   if (granted)
     task_class.stuck = 0;
-  shares_.settle(id.product, task_class.size, granted ? &x.worker : nullptr);
+  shares_.settle(id.product, task_class.charge(),
+                 granted ? &x.worker : nullptr);
   count_picked(task_class, id.product, false);
   if (!granted)
     mark_ready(id.product, x.task_class, x.position);

@@ -31,8 +31,9 @@ constexpr uint32_t most_demanded_tasks = 16;
 proto::Demand dispatcher::demand(queue_reader& queue) {
   std::vector<turn> line;
   for (auto [product, number] : ready_)
-    if (auto& x = classes_.at(number);
-        !x.is_foreign() && !x.matching.empty() && x.too_large_at != shapes_)
+    if (auto& x = classes_.at(number); !x.is_foreign() && !x.is_private_queue
+                                       && !x.matching.empty()
+                                       && x.too_large_at != shapes_)
       line.push_back(
         {shares_.rank_of(product), x.ready.at(product).after, number});
   std::sort(line.begin(), line.end());

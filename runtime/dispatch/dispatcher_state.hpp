@@ -73,8 +73,14 @@ struct class_state {
     return at.task_class >= first_foreign_class;
   }
 
+  /// Returns what one of its tasks adds to the holdings of its product.
+  resources charge() const {
+    return is_private_queue ? resources{} : size;
+  }
+
   std::string kind;
   resources size;
+  bool is_private_queue = false;
   std::vector<std::string> labels;
   std::vector<label_rule> rules;
   /// Rule that could not be parsed, so no node meets it.

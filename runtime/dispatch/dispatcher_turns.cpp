@@ -114,7 +114,7 @@ bool dispatcher::set_aside(queue_reader& queue, class_state& x,
     drop_product(x, product);
     return true;
   }
-  if (!shares_.allows(product, x.size))
+  if (!x.is_private_queue && !shares_.allows(product, x.size))
     wait_for_cap(queue, x, product);
   else if (!waits_for_store(queue, x, product))
     return false;

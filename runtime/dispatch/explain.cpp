@@ -3,6 +3,7 @@
 
 #include "runtime/dispatch/explain.hpp"
 
+#include "runtime/spec/dependencies.hpp"
 #include "runtime/task/reason_text.hpp"
 #include "runtime/task/task_state.hpp"
 #include "runtime/text/duration.hpp"
@@ -37,6 +38,18 @@ const char* rule_text(proto::RunIf x) {
   }
 }
 
+/// Names the first dependencies, beginning with those that block it for good.
+void explain_dependencies(const proto::Task& x, std::vector<std::string>& out) {
+  constexpr size_t max_lines = 10;
+  std::vector all(x.dependencies().begin(), x.dependencies().end());
+  std::stable_partition(all.begin(), all.end(), is_blocked);
+  for (size_t i = 0; i < std::min(all.size(), max_lines); ++i)
+    out.push_back(describe_dependency(all[i]));
+  if (all.size() > max_lines)
+    out.push_back("it waits for " + std::to_string(all.size() - max_lines)
+                  + " more tasks");
+}
+
 void explain_waiting(const proto::Task& x, int64_t now_ms,
                      std::vector<std::string>& out) {
   if (x.reason() == proto::AFTER_OTHERS) {
@@ -45,6 +58,9 @@ void explain_waiting(const proto::Task& x, int64_t now_ms,
                     : std::string{"it runs "} + rule_text(x.run_if()));
     return;
   }
+  explain_dependencies(x, out);
+  if (x.reason() == proto::DEPENDENCIES && !x.paused())
+    return;
   if (x.reason() == proto::NEEDS_APPROVAL)
     out.push_back("it waits for approval: 'coppice resume " + x.id()
                   + "' starts it");

@@ -3,6 +3,7 @@
 
 #include "runtime/dispatch/dispatcher.hpp"
 #include "runtime/spec/capabilities.hpp"
+#include "runtime/spec/kind_table.hpp"
 
 #include <algorithm>
 #include <string>
@@ -42,10 +43,7 @@ std::string describe_too_large(const why_waiting& x) {
   if (x.most == 0)
     return out + "none that takes such tasks has " + option;
   return out + "the most that one has is " + describe_amount(*x.lacking, x.most)
-         + ", on " + x.most_on + " (" + option + ")"
-         + (x.lacking == resource::ram && x.most >= x.size.ram_mib * 8 / 9
-              ? "; sizes are rounded up"
-              : "");
+         + ", on " + x.most_on + " (" + option + ")";
 }
 
 std::string describe_no_room(const why_waiting& x) {
@@ -86,6 +84,10 @@ void find_lack(const node_amounts& xs, why_waiting& out) {
 } // namespace
 
 std::string to_string(const why_waiting& x) {
+  if (x.kind == kind_of_private_queues().name()
+      && x.why != why_waiting::cause::free_slots)
+    return "it is in a private queue, and waits for one of its owner's "
+           "processes, such as those of a Python Executor";
   auto kind = "the kind '" + x.kind + "'";
   switch (x.why) {
     case why_waiting::cause::unknown_class:

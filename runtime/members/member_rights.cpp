@@ -74,8 +74,10 @@ member_rule member_rule_of(proto::Request::KindCase kind) {
     case kinds::kAttachService:
     case kinds::kChange:
     case kinds::kChangeFlows:
+    case kinds::kClientLease:
     case kinds::kFire:
     case kinds::kFirings:
+    case kinds::kLeaseTasks:
     case kinds::kList:
     case kinds::kService:
     case kinds::kServiceLog:
@@ -102,6 +104,10 @@ public:
       check_change(x.change());
     else if (x.has_attach() || x.has_attach_service())
       check_session(x);
+    else if (x.has_lease_tasks())
+      check_lease(x.lease_tasks());
+    else if (x.has_client_lease())
+      check_lease_report(x);
     else if (x.has_change_flows())
       check_definitions(x.change_flows().change());
     else if (x.has_service())
@@ -162,6 +168,20 @@ private:
       x.set_product(member_.products(0));
     refuse_if(x.product().empty(), "search all products; name one");
     demand(check_own_product(member_, x.product()));
+  }
+
+  void check_lease(const proto::LeaseTasksRequest& x) {
+    refuse_if(x.queue().empty(),
+              "lease tasks, except from their own private queues");
+    demand(check_own_product(member_, x.product().empty()
+                                        ? std::string_view{default_product}
+                                        : std::string_view{x.product()}));
+  }
+
+  void check_lease_report(const proto::Request& x) {
+    out_ = {named_objects::to_stop, ids_of(x)};
+    if (x.client_lease().has_outputs())
+      out_.trees = {x.client_lease().outputs().id()};
   }
 
   void check_change(const proto::ChangeRequest& x) {

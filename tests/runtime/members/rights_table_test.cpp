@@ -80,7 +80,9 @@ constexpr rights_row rights_rows[] = {
   {"regenerate_task", op, reach::own, R"({"id": "TASK"})"},
   {"attach", op, reach::own, R"({"id": "TASK", "port": 1})"},
   {"attach_service", op, reach::own, R"({"service": "SERVICE", "port": 1})"},
-  {"lease_tasks", op}, {"client_lease", op}, {"release", op}, {"drain", op}, {"regenerate", op},
+  {"lease_tasks", op, reach::products, R"({"queue": "q", "product": "PRODUCT"})"},
+  {"client_lease", op, reach::own, R"({"lease": "TASK.1"})"},
+  {"lease_tasks", op}, {"release", op}, {"drain", op}, {"regenerate", op},
 
   {"stop", admin}, {"stop_node", admin}, {"forget_node", admin}, {"part", admin}, {"manager", admin},
   {"backup", admin}, {"bind", admin}, {"limits", admin}, {"tokens", admin}, {"token", admin},
