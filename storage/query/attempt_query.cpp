@@ -143,7 +143,8 @@ std::optional<stake> get_stake(const table_view& view, const attempt_key& key,
     = row->tries() + (has_earned_try(view, key.task, *row, spec) ? 0 : 1);
   out.has_try = decide_retry(effective_retry(spec, kind), tries,
                              "lease_expired", key.task)
-                  .again;
+                  .again
+                && spec.retry().retry_on() != proto::RETRY_NEVER;
   auto whole = spec_reader{}.read(view, key.task);
   out.ends_with_node = whole && whole->exec().ends_with_node();
   return out;

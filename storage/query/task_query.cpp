@@ -14,6 +14,7 @@
 #include "storage/query/run_jobs.hpp"
 #include "storage/query/task_assembly.hpp"
 #include "storage/rows/change_rows.hpp"
+#include "storage/rows/dependency_rows.hpp"
 #include "storage/rows/task_tables.hpp"
 
 #include <algorithm>
@@ -52,7 +53,10 @@ void copy_row(const table_view& view, const proto::TaskRow& row,
   out.set_submitted_ms(row.submitted_ms() + row.submitted_shift_ms());
   out.set_changed_ms(row.changed_ms() + row.changed_shift_ms());
   // Also if anything that the task is part of is paused.
-  out.set_paused(row.paused() || row.due_ms() == never_due_ms);
+  out.set_paused(row.paused()
+                 || (row.due_ms() == never_due_ms && !row.has_dependencies()));
+  if (row.has_dependencies() && row.state() == proto::WAITING)
+    out.set_reason(proto::DEPENDENCIES);
   out.set_queued(row.job().queued_ms() != 0);
   // Today's difference to the date would move it with each outage.
   if (row.leased_ms() != 0 && !out.queued())
@@ -60,7 +64,7 @@ void copy_row(const table_view& view, const proto::TaskRow& row,
                      + (row.leased_ms() == row.submitted_ms()
                           ? row.submitted_shift_ms()
                           : row.changed_shift_ms()));
-  if (row.due_ms() != 0 && !out.paused())
+  if (row.due_ms() != 0 && row.due_ms() != never_due_ms && !out.paused())
     out.set_due_ms(to_date(view, row.due_ms()));
   out.set_cancel_requested(row.cancel_requested());
   out.set_owner(row.owner());
@@ -184,6 +188,18 @@ void add_changes(const table_view& view, const task_id& id,
                    [&](auto& x, auto& y) { return order(x) < order(y); });
 }
 
+void add_dependencies(const table_view& view, const task_id& id,
+                      proto::Task& out) {
+  for (auto& edge : get_dependencies(view, id)) {
+    auto& x = *out.add_dependencies();
+    x.set_id(to_string(edge.awaited));
+    x.set_needs(edge.needs);
+    if (auto row = get_task(view, edge.awaited))
+      x.set_state(row->state() == proto::LEASED ? proto::RUNNING
+                                                : row->state());
+  }
+}
+
 /// Warns if the outputs were changed after the successful attempt had begun.
 void warn_of_old_outputs(proto::Task& x) {
   if (x.state() != proto::SUCCEEDED || x.has_pieces() || x.attempts().empty())
@@ -292,6 +308,8 @@ result<proto::Task> read_task(const table_view& view, const task_id& id,
   auto out = assemble(view, id, *row);
   if (row->in_run())
     run_jobs::describe(view, id, *row, memo, out);
+  if (out.reason() == proto::DEPENDENCIES)
+    add_dependencies(view, id, out);
   spec_reader specs;
   if (!full) {
     if (out.name().empty())

@@ -6,6 +6,7 @@
 #include "runtime/spec/class_labels.hpp"
 #include "runtime/spec/environment.hpp"
 #include "runtime/spec/label_rules.hpp"
+#include "runtime/spec/private_queue.hpp"
 #include "runtime/spec/secret_names.hpp"
 
 #include <algorithm>
@@ -13,6 +14,8 @@
 namespace coppice {
 
 void need_table::add(const proto::ClassRow& x, uint64_t tasks) {
+  if (has_queue_label(x.labels()))
+    return; // More workers would not help.
   proto::Need out;
   // Any new worker has the features that the other marked labels ask for.
   for (auto& rule : unpack_class_labels({x.labels().begin(), x.labels().end()}))

@@ -5,6 +5,7 @@
 
 #include "runtime/service/service_owners.hpp"
 #include "runtime/share/owner.hpp"
+#include "runtime/spec/private_queue.hpp"
 #include "storage/rows/codec.hpp"
 #include "storage/rows/service_tables.hpp"
 #include "storage/rows/task_tables.hpp"
@@ -41,6 +42,8 @@ void for_each_usage(const table_view& view, uint32_t first_day, F fun) {
 
 resources size_of_class(const table_view& view, uint32_t task_class) {
   auto row = get_class(view, task_class).value_or(proto::ClassRow{});
+  if (has_queue_label(row.labels()))
+    return {};
   return {std::max(row.weight(), 1u), row.ram_mib(), row.gpus()};
 }
 

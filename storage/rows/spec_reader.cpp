@@ -110,6 +110,7 @@ void describe_assignment(const table_view& view, const attempt_key& key,
   if (spec.exec().resources().ram_bytes() > 0)
     out.set_may_regenerate(!lease.is_left_alone()
                            && spec.retry().attempts() != 1
+                           && spec.retry().retry_on() != proto::RETRY_NEVER
                            && get_format(view) >= resume_format);
   if (lease.has_checkpoint())
     *out.mutable_checkpoint() = lease.checkpoint();

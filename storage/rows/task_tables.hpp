@@ -165,7 +165,7 @@ std::vector<queue_name> get_queues(const table_view& view);
 
 // -- pauses -------------------------------------------------------------------
 
-/// Due time of a task that a user has paused.
+/// Due time of a task that a user has paused, or that waits for other tasks.
 inline constexpr int64_t never_due_ms = int64_t{1} << 60;
 
 /// A task that is not queued before its due time.
@@ -270,6 +270,9 @@ enum class task_list : uint8_t {
   unindexed = 12,
   /// Tasks with `notify` whose end has not become an event yet.
   unannounced = 13,
+  /// These two have longer keys; see dependency_rows.hpp.
+  dependencies = 14,
+  dependants = 15,
 };
 
 void put_listed(table_view& view, task_list where, const task_id& id);

@@ -8,6 +8,7 @@
 #include "runtime/health/node_entry.hpp"
 #include "runtime/task/task_id.hpp"
 #include "runtime/task/task_state.hpp"
+#include "storage/rows/dependency_rows.hpp"
 #include "storage/rows/share_rows.hpp"
 #include "storage/rows/task_counts.hpp"
 #include "storage/rows/task_index.hpp"
@@ -55,6 +56,8 @@ struct side_effects {
 
   /// See `Command.by`.
   std::optional<std::string> by{};
+  /// Whether any task of the shard waits for another, once that has been read.
+  std::optional<bool> has_dependencies{};
 };
 
 /// What a command is applied to.
@@ -219,6 +222,19 @@ void place_again(context ctx, const task_id& id, proto::TaskRow& row);
 /// Takes the next step of each distributed job that the command affects, and
 /// writes the rows of all affected jobs and runs.
 void continue_wholes(context ctx);
+
+// -- dependencies between tasks: dependencies.cpp -----------------------------
+
+/// Returns the dependencies of a new task that are not satisfied yet.
+/// @returns `invalid_argument` if one names a task that it cannot wait for.
+result<std::vector<dependency_edge>>
+find_open_dependencies(context ctx, const proto::SubmitCommand::Item& item);
+
+void add_dependencies(context ctx, const task_id& id, proto::TaskRow& row,
+                      std::vector<dependency_edge> xs);
+
+/// Queues the tasks that waited only for *id*, which has ended in *state*.
+void release_dependants(context ctx, const task_id& id, proto::TaskState state);
 
 // -- distributed jobs: jobs.cpp -----------------------------------------------
 

@@ -59,10 +59,42 @@ bool counts(context ctx, const finish_item& x) {
   return x.started() && (!is_move(why) || is_unknown);
 }
 
+/// Returns whether the attempt has ended as planned, with new progress saved.
+bool continues_from_checkpoint(context ctx, const task_id& id,
+                               const proto::TaskRow& row,
+                               const finish_item& x) {
+  auto format = get_format(ctx.view);
+  return ((reason_of(x) == proto::CONTINUED && format >= offers_format)
+          || (reason_of(x) == proto::ATTEMPT_TIMEOUT
+              && format >= dependencies_format))
+         && has_saved_progress(ctx, id, row);
+}
+
+bool is_lost_with_node(const finish_item& x) {
+  return reason_of(x) == proto::NODE_GONE
+         || reason_of(x) == proto::LEASE_EXPIRED;
+}
+
 /// Returns whether progress would have spared the attempt from being a try.
 bool is_mishap(const finish_item& x) {
-  return reason_of(x) == proto::NODE_GONE
-         || reason_of(x) == proto::LEASE_EXPIRED || x.out_of_memory();
+  return is_lost_with_node(x) || x.out_of_memory();
+}
+
+/// Returns whether `RetryPolicy.retry_on` forbids another attempt.
+bool forbids_restart(context ctx, const task_id& id, const proto::TaskRow& row,
+                     const finish_item& x) {
+  auto why = reason_of(x);
+  auto may_have_run
+    = x.started() || is_lost_with_node(x) || why == proto::RESTORED;
+  if (!may_have_run || why == proto::OPTIONS_CHANGED
+      || get_format(ctx.view) < dependencies_format)
+    return false;
+  auto rule = read_rules(ctx.view, id, row).retry().retry_on();
+  return rule == proto::RETRY_NEVER
+         || (rule == proto::RETRY_ON_LOSS && counts(ctx, x)
+             && !is_lost_with_node(x)
+             && !continues_from_checkpoint(ctx, id, row, x)
+             && !is_disks_fault(ctx, row, x));
 }
 
 /// Returns whether the attempt ran out of memory: the kernel said so, or it
@@ -215,8 +247,11 @@ void follow_failure(context ctx, const task_id& id, proto::TaskRow& row,
       && get_format(ctx.view) >= resources_format)
     grow_ram(ctx, id, row);
   auto has_offers = get_format(ctx.view) >= offers_format;
-  if (has_offers && row.reason() == proto::CONTINUED
-      && has_saved_progress(ctx, id, row))
+  if (forbids_restart(ctx, id, row, item)) {
+    row.set_tries(row.tries() + 1);
+    return end_task(ctx, id, row, proto::FAILED, proto::FINAL_ERROR);
+  }
+  if (continues_from_checkpoint(ctx, id, row, item))
     return wait_again(ctx, id, row, {});
   if (!counts(ctx, item)) {
     const std::chrono::milliseconds node_wait{
@@ -291,7 +326,9 @@ void refuse(context ctx, const task_id& id,
       // a repetition: it was not accepted, and its sender must know.
       auto ended = get_attempt(ctx.view, id, item.attempt());
       if (ended && ended->reason() == proto::OPTIONS_CHANGED)
-        ended->set_reason(proto::PREEMPTED);
+        ended->set_reason(item.reason() == proto::ATTEMPT_TIMEOUT
+                            ? item.reason()
+                            : proto::PREEMPTED);
       if (ended && ended->outcome() == outcome_of(item)
           && ended->reason() == reason_of(item)
           && (item.reporter().empty() || item.reporter() == ended->node()))
@@ -358,7 +395,9 @@ void end_attempt(context ctx, const task_id& id, proto::TaskRow& row,
                  std::string_view node_name, proto::FinishOutcome::Item& out) {
   if (row.must_restart()) {
     row.clear_must_restart();
-    if (item.reason() == proto::PREEMPTED)
+    if (item.reason() == proto::PREEMPTED
+        || (item.reason() == proto::ATTEMPT_TIMEOUT
+            && get_format(ctx.view) >= dependencies_format))
       return end_attempt(ctx, id, row, as_restart(item), node_name, out);
   }
   auto attempt = to_attempt(ctx, row, item, node_name);

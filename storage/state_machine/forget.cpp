@@ -52,7 +52,11 @@ void apply_forget(context ctx, const proto::ForgetCommand& command,
       continue;
     }
     auto mark = command.keep_firings() ? firing_mark_of(ctx, id) : std::nullopt;
-    if (auto row = get_task(ctx.view, id); row->is_indexed()) {
+    auto row = get_task(ctx.view, id);
+    if (row->has_dependencies())
+      for (auto& x : get_dependencies(ctx.view, id))
+        erase_dependency(ctx.view, x);
+    if (row->is_indexed()) {
       index_names(ctx, id, *row, get_spec(ctx.view, id).value_or(""), -1);
       index_state(ctx, id, *row, proto::TASK_STATE_UNSPECIFIED);
     }

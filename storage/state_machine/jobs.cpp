@@ -240,7 +240,7 @@ void add_late_pieces(context ctx, const proto::Command& command) {
 
 void continue_job(context ctx, const task_id& id, proto::TaskRow& row) {
   auto& job = *row.mutable_job();
-  if (!job.closed() && job.failed() > job.may_fail()) {
+  if (!job.closed() && !job.keep_going() && job.failed() > job.may_fail()) {
     job.set_closed(true);
     end_waiting(ctx, id, row, proto::PIECES_FAILED);
   }

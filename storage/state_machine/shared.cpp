@@ -119,7 +119,7 @@ void enter_waiting(context ctx, const task_id& id, proto::TaskRow& row,
     due_ms = std::max(due_ms, ctx.now_ms + row.not_before_ms() - ctx.date_ms);
   else
     row.clear_not_before_ms();
-  auto paused = row.paused() || is_held(ctx, id, row);
+  auto paused = row.paused() || row.has_dependencies() || is_held(ctx, id, row);
   row.set_paused_due_ms(paused ? due_ms : 0);
   if (paused)
     due_ms = never_due_ms;
@@ -217,6 +217,7 @@ void end_task(context ctx, const task_id& id, proto::TaskRow& row,
   row.set_paused(false);
   row.set_paused_due_ms(0);
   touch(ctx, row);
+  release_dependants(ctx, id, state);
 }
 
 void count_fenced(context ctx, std::string_view node_name) {

@@ -125,6 +125,10 @@ private:
 
   void accept(const item_type& item, proto::SubmitOutcome::Item& out) {
     auto& view = ctx_.view;
+    auto awaited = find_open_dependencies(ctx_, item);
+    if (!awaited)
+      return set_error(*out.mutable_error(), awaited.error().code,
+                       awaited.error().message);
     auto product = item.product_number();
     task_id id{product, item.binding(),
                next_sequence(view, product, item.binding(),
@@ -137,6 +141,8 @@ private:
       insert_listed(view, task_list::alerts, id);
     describe(item, row);
     row.set_keep_ms(item.keep_ms());
+    row.set_paused(item.paused());
+    add_dependencies(ctx_, id, row, std::move(awaited.value()));
     if (!ctx_.effects.format)
       ctx_.effects.format = get_format(view);
     row.set_is_indexed(*ctx_.effects.format >= index_format);
@@ -190,6 +196,7 @@ private:
       return;
     row.mutable_job()->set_pieces(item.pieces() + item.jobs());
     row.mutable_job()->set_may_fail(item.may_fail());
+    row.mutable_job()->set_keep_going(item.keep_going());
     row.mutable_job()->set_flow(item.has_jobs());
   }
 
@@ -203,7 +210,8 @@ private:
     set_id(*out.mutable_id(), id);
     row.set_not_before_ms(item.not_before_ms());
     auto due = item.delay_ms() > 0 ? ctx_.now_ms + item.delay_ms() : 0;
-    auto waits = due > 0 || row.not_before_ms() > ctx_.date_ms || row.paused();
+    auto waits = due > 0 || row.not_before_ms() > ctx_.date_ms || row.paused()
+                 || row.has_dependencies();
     auto incarnation = item.lease_to_incarnation();
     auto node = nodes_.find(item.lease_to_node(), incarnation);
     // The node is told that this is the first attempt, so it must be.

@@ -5,6 +5,7 @@
 
 #include "runtime/key_codec.hpp"
 #include "runtime/task/task_state.hpp"
+#include "storage/rows/dependency_rows.hpp"
 #include "storage/rows/failed_rows.hpp"
 #include "storage/rows/service_tables.hpp"
 #include "storage/rows/share_rows.hpp"
@@ -178,10 +179,13 @@ private:
            "what has ended is not paused");
     auto job
       = row.parent() == 0 ? std::nullopt : get_task(view, job_of(id, row));
-    demand(row.state() != proto::WAITING
-             || (row.paused() || (job && job->paused()))
-                  == (row.due_ms() == never_due_ms),
-           "what people have paused has no end");
+    demand(
+      row.state() != proto::WAITING
+        || (row.paused() || row.has_dependencies() || (job && job->paused()))
+             == (row.due_ms() == never_due_ms),
+      "what people have paused has no end");
+    demand(row.has_dependencies() != get_dependencies(view, id, 1).empty(),
+           "a row knows whether its task waits for others");
     demand(row.ByteSizeLong() <= 128, "a row is small");
     demand(get_spec(view, id).has_value()
              == (row.parent() == 0 || row.has_own_spec()),

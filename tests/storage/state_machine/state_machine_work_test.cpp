@@ -421,4 +421,48 @@ CAF_TEST(status names a task that keeps restarting without progress) {
   CAF_CHECK(row(id).futile_restarts() == 0);
 }
 
+CAF_TEST(retry_on decides which ends another attempt may follow) {
+  use_format(dependencies_format);
+  auto restarts = [&](proto::RetryOn rule, proto::Reason why, bool started) {
+    proto::RetryPolicy policy;
+    policy.set_attempts(3);
+    policy.set_retry_on(rule);
+    begin(policy);
+    auto x = ending(id, 1, proto::FAILED);
+    x.set_reason(why);
+    x.set_started(started);
+    finish(x);
+    return row(id).state() == proto::WAITING;
+  };
+  for (auto why : {proto::NODE_GONE, proto::LEASE_EXPIRED, proto::NODE_DRAINED,
+                   proto::NODE_STOPPED}) {
+    CAF_CHECK(restarts(proto::RETRY_ON_LOSS, why, true));
+    CAF_CHECK(!restarts(proto::RETRY_NEVER, why, true));
+  }
+  for (auto why : {proto::Reason{}, proto::STALLED, proto::ATTEMPT_TIMEOUT}) {
+    CAF_CHECK(restarts(proto::RETRY_ON_FAILURE, why, true));
+    CAF_CHECK(!restarts(proto::RETRY_ON_LOSS, why, true));
+  }
+  // A lost node may have started it without a report.
+  CAF_CHECK(!restarts(proto::RETRY_NEVER, proto::LEASE_EXPIRED, false));
+  CAF_CHECK(restarts(proto::RETRY_NEVER, proto::REFUSED_BY_NODE, false));
+}
+
+CAF_TEST(an attempt timeout is no try if the attempt has saved something new) {
+  use_format(dependencies_format);
+  proto::RetryPolicy policy;
+  policy.set_attempts(1);
+  begin(policy);
+  auto time_out = [&] {
+    save_text("state");
+    auto x = ending(id, attempt, proto::FAILED);
+    x.set_reason(proto::ATTEMPT_TIMEOUT);
+    finish(x);
+    return row(id).state();
+  };
+  CAF_CHECK(time_out() == proto::WAITING);
+  lease(id, ++attempt);
+  CAF_CHECK(time_out() == proto::FAILED);
+}
+
 CAF_TEST_FIXTURE_SCOPE_END()

@@ -1,0 +1,74 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "storage/rows/dependency_rows.hpp"
+
+#include "storage/rows/codec.hpp"
+#include "storage/rows/task_tables.hpp"
+
+namespace coppice {
+
+namespace {
+
+using namespace row_codec;
+
+std::string edge_prefix(task_list where, const task_id& first) {
+  return to_bytes(static_cast<uint8_t>(where)) + to_bytes(first);
+}
+
+std::string edge_key(task_list where, const dependency_edge& x) {
+  auto is_forward = where == task_list::dependencies;
+  return edge_prefix(where, is_forward ? x.waiting : x.awaited)
+         + to_bytes(is_forward ? x.awaited : x.waiting)
+         + to_bytes(static_cast<uint8_t>(x.needs));
+}
+
+std::vector<dependency_edge> get_edges(const table_view& view, task_list where,
+                                       const task_id& first, size_t limit) {
+  std::vector<dependency_edge> out;
+  auto prefix = edge_prefix(where, first);
+  for_each_row(view, table::task_list, prefix, [&](std::string_view key, auto) {
+    if (key.size() != prefix.size() + task_key_size + 1) {
+      fail_row(view, table::task_list, key);
+      return false;
+    }
+    auto& x = out.emplace_back(
+      dependency_edge{first, task_id_from_key(key.substr(prefix.size())),
+                      static_cast<proto::RunIf>(key.back())});
+    if (where == task_list::dependants)
+      std::swap(x.waiting, x.awaited);
+    return out.size() < limit;
+  });
+  return out;
+}
+
+} // namespace
+
+void put_dependency(table_view& view, const dependency_edge& x) {
+  for (auto where : {task_list::dependencies, task_list::dependants})
+    view.put(table::task_list, edge_key(where, x), {});
+}
+
+void erase_dependency(table_view& view, const dependency_edge& x) {
+  for (auto where : {task_list::dependencies, task_list::dependants})
+    view.erase(table::task_list, edge_key(where, x));
+}
+
+bool has_any_dependency(const table_view& view) {
+  auto prefix = to_bytes(static_cast<uint8_t>(task_list::dependants));
+  table_cursor cursor{view, table::task_list};
+  auto first = cursor.seek(prefix);
+  return first && first->first.starts_with(prefix);
+}
+
+std::vector<dependency_edge>
+get_dependencies(const table_view& view, const task_id& waiting, size_t limit) {
+  return get_edges(view, task_list::dependencies, waiting, limit);
+}
+
+std::vector<dependency_edge> get_dependants(const table_view& view,
+                                            const task_id& awaited) {
+  return get_edges(view, task_list::dependants, awaited, SIZE_MAX);
+}
+
+} // namespace coppice

@@ -1,0 +1,39 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/task.pb.h"
+#include "runtime/task/task_id.hpp"
+#include "storage/tables/table_view.hpp"
+
+#include <vector>
+
+// Dependencies that are not satisfied yet. Each has two keys in the table
+// "task_list", so that both of its tasks can find it.
+
+namespace coppice {
+
+struct dependency_edge {
+  task_id waiting;
+  task_id awaited;
+  proto::RunIf needs = proto::ALL_SUCCEEDED;
+};
+
+void put_dependency(table_view& view, const dependency_edge& x);
+
+void erase_dependency(table_view& view, const dependency_edge& x);
+
+/// Returns whether any task of the shard waits for another.
+bool has_any_dependency(const table_view& view);
+
+/// Returns what *waiting* waits for, at most *limit*.
+std::vector<dependency_edge> get_dependencies(const table_view& view,
+                                              const task_id& waiting,
+                                              size_t limit = SIZE_MAX);
+
+/// Returns what waits for *awaited*.
+std::vector<dependency_edge> get_dependants(const table_view& view,
+                                            const task_id& awaited);
+
+} // namespace coppice
