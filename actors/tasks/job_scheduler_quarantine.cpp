@@ -7,6 +7,7 @@
 #include "actors/tasks/job_scheduler.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/os/wall_clock.hpp"
+#include "runtime/spec/label_rules.hpp"
 #include "storage/rows/task_tables.hpp"
 
 #include <algorithm>
@@ -113,8 +114,11 @@ job_scheduler_state::able_nodes(uint32_t task_class) const {
   for (auto& [key, w] : workers) {
     auto gone = down.find(key.node);
     auto is_down = gone != down.end() && gone->second == key.incarnation;
+    auto labels = w.labels;
+    labels.push_back(std::string{node_label_prefix} + key.node);
+    std::ranges::sort(labels);
     if (!is_down
-        && queue.could_run(task_class, w.kinds, w.labels, w.credit.available()))
+        && queue.could_run(task_class, w.kinds, labels, w.credit.available()))
       result.insert(key.node);
   }
   return result;
