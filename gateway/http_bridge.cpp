@@ -146,7 +146,7 @@ void http_bridge_state::answer_question(const api_call_ptr& x,
   request.value().set_by(x->request.x.by);
   request.value().set_role(x->request.x.role);
   std::function<void()> recall;
-  if (how.recall && x->request.x.role != proto::MEMBER)
+  if (how.recall)
     recall = [to = options.cluster, y = how.recall(request.value())] {
       caf::anon_send(to, y);
     };

@@ -416,7 +416,12 @@ struct directory_state {
   void lease_tasks(const proto::Request& request, const reply_handler& f);
 
   /// Ends the wait of a request with the same id, and asks what it was given.
-  void recall_leases(const proto::LeaseTasksRequest& x, const reply_handler& f);
+  void recall_leases(const proto::Request& x, const reply_handler& f);
+
+  /// Returns the shards that may have tasks for a client.
+  std::vector<uint32_t> shards_for(const proto::LeaseTasksRequest& x) const;
+
+  void attach_lease_outputs(const proto::Request& x, const reply_handler& f);
 
   /// Asks the next shard.
   void visit_for_leases(const lease_walk_ptr& x);

@@ -7,9 +7,12 @@
 #include "actors/replies.hpp"
 #include "runtime/group_name.hpp"
 #include "runtime/lease/lease_rules.hpp"
+#include "runtime/spec/spec_check.hpp"
 #include "runtime/text/duration.hpp"
+#include "storage/rows/task_tables.hpp"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 namespace coppice {
@@ -26,6 +29,8 @@ constexpr auto least_wait = std::chrono::milliseconds{10};
 
 struct directory_state::lease_walk {
   proto::LeaseTasksRequest request;
+  /// See `Request.by`.
+  std::string by;
   /// In the order of the visits.
   std::vector<uint32_t> shards;
   caf::actor_clock::time_point ends;
@@ -48,7 +53,7 @@ void directory_state::lease_tasks(const proto::Request& request,
     for (auto& walk : lease_walks)
       if (is_recalled(walk->request, x))
         walk->is_recalled = true;
-    return recall_leases(x, f);
+    return recall_leases(request, f);
   }
   if (auto okay = check_lease_request(x); !okay) {
     auto reply = refusal(okay.error());
@@ -56,7 +61,8 @@ void directory_state::lease_tasks(const proto::Request& request,
   }
   auto walk = std::make_shared<lease_walk>();
   walk->request = x;
-  walk->shards = all_shards();
+  walk->by = request.by();
+  walk->shards = shards_for(x);
   walk->ends = self->clock().now() + lease_wait(x);
   walk->answer = f;
   auto& shards = walk->shards;
@@ -69,7 +75,7 @@ void directory_state::lease_tasks(const proto::Request& request,
   lease_walks.insert(walk);
   if (shards.size() == 1 || x.request_id().empty() || request.is_first())
     return visit_for_leases(walk);
-  recall_leases(x, [this, walk](proto::Reply& reply) {
+  recall_leases(request, [this, walk](proto::Reply& reply) {
     if (reply.lease_tasks().leases_size() > 0)
       end_walk(walk, reply);
     else
@@ -77,10 +83,45 @@ void directory_state::lease_tasks(const proto::Request& request,
   });
 }
 
-void directory_state::recall_leases(const proto::LeaseTasksRequest& x,
+std::vector<uint32_t>
+directory_state::shards_for(const proto::LeaseTasksRequest& x) const {
+  std::set<uint32_t> own;
+  if (!x.queue().empty())
+    read_cluster([&](const table_view& view) {
+      auto number = find_product(view, x.product().empty()
+                                         ? std::string_view{default_product}
+                                         : std::string_view{x.product()});
+      if (auto row = number ? get_product(view, *number) : std::nullopt)
+        own.insert(row->shards().begin(), row->shards().end());
+    });
+  return own.empty() ? all_shards() : std::vector(own.begin(), own.end());
+}
+
+void directory_state::attach_lease_outputs(const proto::Request& x,
+                                           const reply_handler& f) {
+  // A keep-alive shows that the caller holds the lease.
+  auto keep_alive = x;
+  keep_alive.mutable_client_lease()->mutable_progress();
+  route_ids(
+    keep_alive, [this, news = x.client_lease(), f](proto::Reply& reply) {
+      auto key = parse_lease_id(news.lease());
+      if (reply.has_error() || !key)
+        return f(reply);
+      proto::Request attach;
+      attach.mutable_attach_files()->set_id(to_string(key.value().task));
+      attach.mutable_attach_files()->set_attempt(key.value().attempt);
+      *attach.mutable_attach_files()->mutable_tree() = news.outputs();
+      attach_files(attach, [reply, f](proto::Reply& attached) mutable {
+        f(attached.has_error() ? attached : reply);
+      });
+    });
+}
+
+void directory_state::recall_leases(const proto::Request& x,
                                     const reply_handler& f) {
   proto::Request wanted;
-  *wanted.mutable_lease_tasks() = x;
+  wanted.set_by(x.by());
+  *wanted.mutable_lease_tasks() = x.lease_tasks();
   wanted.mutable_lease_tasks()->clear_kinds(); // See `is_recall`.
   // A shard that cannot be asked does not delay the others. The leases that it
   // gave end by the client's silence.
@@ -115,6 +156,7 @@ void directory_state::visit_for_leases(const lease_walk_ptr& x) {
   if (x->visits % n == 0)
     x->failures = 0;
   proto::Request request;
+  request.set_by(x->by);
   *request.mutable_lease_tasks() = x->request;
   *request.mutable_lease_tasks()->mutable_wait() = to_proto(x->waits);
   auto shard = x->shards[x->visits++ % n];

@@ -77,12 +77,13 @@ void directory_state::route(proto::Request& x, const reply_handler& f) {
     case request_scope::shard:
       return ask_shard(x, f);
     case request_scope::tasks:
-      return x.has_retry()          ? retry(x, f)
-             : x.has_retry_latest() ? retry_latest(x, f)
-             : x.has_change()       ? change_task(x, f)
-             : x.has_check_token()  ? check_token(x, f)
-             : x.has_attach_files() ? attach_files(x, f)
-                                    : route_ids(x, f);
+      return x.has_retry()                    ? retry(x, f)
+             : x.has_retry_latest()           ? retry_latest(x, f)
+             : x.has_change()                 ? change_task(x, f)
+             : x.has_check_token()            ? check_token(x, f)
+             : x.has_attach_files()           ? attach_files(x, f)
+             : x.client_lease().has_outputs() ? attach_lease_outputs(x, f)
+                                              : route_ids(x, f);
     case request_scope::submit:
       return submit(x, f);
     case request_scope::flow:

@@ -7,6 +7,7 @@
 #include "actors/replies.hpp"
 #include "runtime/access/people.hpp"
 #include "runtime/group_name.hpp"
+#include "runtime/share/owner.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "storage/rows/task_tables.hpp"
 
@@ -122,6 +123,7 @@ void directory_state::submit(proto::Request& x, const reply_handler& f) {
   all->by = x.by();
   all->reply.mutable_submit();
   auto owner = person_named_by(x.by());
+  owner.set_name(owner_named_by(x.by())); // Most owners have no row.
   for (auto place = 0; place < all->request.specs_size(); ++place) {
     all->reply.mutable_submit()->add_items();
     auto adapted = adapt_to_owner(owner, *all->request.mutable_specs(place));

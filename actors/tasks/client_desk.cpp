@@ -4,9 +4,13 @@
 #include "actors/tasks/client_desk.hpp"
 
 #include "actors/replies.hpp"
+#include "actors/tasks/task_reads.hpp"
 #include "runtime/lease/lease_rules.hpp"
 #include "runtime/os/log.hpp"
+#include "runtime/share/owner.hpp"
+#include "runtime/spec/private_queue.hpp"
 #include "storage/rows/task_tables.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <caf/actor_cast.hpp>
 
@@ -61,17 +65,21 @@ void client_desk_state::on_exit(const caf::exit_msg& x) {
 // -- parts of the handlers ----------------------------------------------------
 
 caf::result<proto::Reply> client_desk_state::lease_tasks(proto::Request& x) {
-  auto& who = x.lease_tasks().client();
-  if (is_recall(x.lease_tasks())) {
-    if (clients.count(who) > 0)
-      return pass(std::string{who}, x);
-    proto::Reply nothing;
-    nothing.mutable_lease_tasks();
-    return nothing;
+  auto& wanted = *x.mutable_lease_tasks();
+  auto okay = is_recall(wanted) ? result<>{ok()} : check_lease_request(wanted);
+  if (okay && !wanted.queue().empty()) {
+    okay = expect_format(*store, dependencies_format);
+    bind_to_queue(owner_named_by(x.by()), wanted);
+  } else if (okay && is_private_client(client_node(wanted.client()))) {
+    okay = error{ec::invalid_argument, "the name of a client has no colon"};
   }
-  if (auto okay = check_lease_request(x.lease_tasks()); !okay)
+  if (!okay)
     return refusal(okay.error());
-  return pass(std::string{who}, x);
+  if (!is_recall(wanted) || clients.contains(wanted.client()))
+    return pass(std::string{wanted.client()}, x);
+  proto::Reply nothing;
+  nothing.mutable_lease_tasks();
+  return nothing;
 }
 
 caf::result<proto::Reply> client_desk_state::take_news(proto::Request& x) {
@@ -79,7 +87,7 @@ caf::result<proto::Reply> client_desk_state::take_news(proto::Request& x) {
   if (auto okay = check_lease_news(news); !okay)
     return refusal(okay.error());
   auto key = parse_lease_id(news.lease()).value();
-  auto holder = find_holder(key);
+  auto holder = find_holder(key, owner_named_by(x.by()));
   if (!holder)
     return refusal(holder.error());
   if (!holder.value().empty())
@@ -119,15 +127,20 @@ void client_desk_state::begin(const std::string& who, client& out) {
 }
 
 result<std::string>
-client_desk_state::find_holder(const attempt_key& key) const {
-  std::string holder;
+client_desk_state::find_holder(const attempt_key& key,
+                               const std::string& caller) const {
+  result<std::string> holder = std::string{};
   auto read = store->read([&](const table_view& view, uint64_t) {
     auto row = get_task(view, key.task);
     if (!row || row->state() != proto::LEASED || row->attempt() != key.attempt)
       return;
     auto node = get_node(view, row->node());
     if (auto who = node ? client_of(node->name()) : std::nullopt)
-      holder = *who;
+      holder = std::string{*who};
+    if (node && is_private_client(node->name()) && row->owner() != caller)
+      holder
+        = error{ec::forbidden, "task " + to_string(key.task)
+                                 + " is in a private queue of somebody else"};
   });
   if (!read)
     return read.error();

@@ -71,7 +71,8 @@ struct client_desk_state {
   void begin(const std::string& who, client& out);
 
   /// Returns the client that holds the lease of an attempt; empty if none does.
-  result<std::string> find_holder(const attempt_key& key) const;
+  result<std::string> find_holder(const attempt_key& key,
+                                  const std::string& caller) const;
 
   // -- member variables -------------------------------------------------------
 

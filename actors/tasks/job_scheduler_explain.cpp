@@ -30,7 +30,8 @@ caf::result<proto::Reply> job_scheduler_state::explain(proto::Request& x) {
       return;
     auto& out = *reply.mutable_explain();
     out.add_lines(explain_queued(view, id.value(), row->task_class()));
-    out.set_stuck(queue.explain(row->task_class()).is_stuck());
+    out.set_stuck(queue.explain(row->task_class()).is_stuck()
+                  && task.value().kind() != kind_of_private_queues().name());
     for (auto& line : explain_withheld(row->task_class()))
       out.add_lines(std::move(line));
     for (auto& line : explain_state(task.value(), wall_clock_ms()))

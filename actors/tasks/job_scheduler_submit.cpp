@@ -12,6 +12,7 @@
 #include "runtime/flow/flow_start.hpp"
 #include "runtime/share/owner.hpp"
 #include "runtime/spec/class_labels.hpp"
+#include "runtime/spec/dependencies.hpp"
 #include "runtime/spec/pool_rule.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/split_spec.hpp"
@@ -37,9 +38,14 @@ job_scheduler_state::class_needs needs_of(const proto::TaskSpec& x) {
   return out;
 }
 
+/// Returns whether a task may have to wait for anything but a worker.
+bool is_held_at_first(const proto::TaskSpec& x) {
+  return starts_later(x) || x.paused() || count_dependencies(x) > 0;
+}
+
 /// Returns how many tasks want a worker as soon as *x* is accepted.
 int64_t tasks_due_with(const proto::TaskSpec& x) {
-  if (x.has_flow() || starts_later(x))
+  if (x.has_flow() || is_held_at_first(x))
     return 0;
   return x.has_split() ? count_pieces(x.split()) : 1;
 }
@@ -222,9 +228,10 @@ job_scheduler_state::accept(std::string bytes, const product_routes& products) {
     if (auto zone = expect_zone(run.zone(), "node " + options.node);
         !zone && needs_zone(run))
       return zone.error();
-  if (starts_later(spec) || spec.has_split() || spec.has_flow()
+  if (is_held_at_first(spec) || spec.has_split() || spec.has_flow()
       || !item.trees.empty() || is_settling()
-      || queue.shares().is_capped(item.product.number())
+      || (queue.shares().is_capped(item.product.number())
+          && spec.queue().empty())
       || queue.awaits_store(item.product.number()))
     return item; // Not for a worker, or not yet.
   auto known = classes.find(needs_of(spec));

@@ -240,7 +240,7 @@ void scheduling_client_state::send_pull() {
   x.set_slots(std::max(x.free(), 1u));
   holdings taken;
   for (auto& [key, lease] : book.all())
-    if (!lease.end)
+    if (!lease.end && !is_private_client(x.node()))
       taken[key.task.product] += 1;
   write_holdings(taken, x);
   for (auto& kind : kinds)

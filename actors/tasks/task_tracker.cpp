@@ -301,6 +301,7 @@ void task_tracker_state::on_tick() {
   for (auto& x : std::exchange(refused_verdicts, {}))
     propose_verdicts(x);
   expire(book.tick(self->clock().now()));
+  send_warnings();
   review_silences();
   give_up_unconfirmed();
   wake();
@@ -336,6 +337,10 @@ void task_tracker_state::expire(const std::vector<lease_book::expiry>& xs) {
   std::vector<verdict> ended;
   std::map<std::pair<std::string, proto::Reason>, size_t> counts;
   for (auto& x : xs) {
+    if (x.is_warning) {
+      due_warnings.insert(x.key);
+      continue;
+    }
     if (!x.final) {
       stop_attempt(x.worker, x.key, x.reason);
       continue;

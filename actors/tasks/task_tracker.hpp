@@ -232,6 +232,9 @@ struct task_tracker_state {
 
   void follow_change(const attempt_key& key);
 
+  /// Sends the warning signals of `due_warnings` to the connected workers.
+  void send_warnings();
+
   /// Tells a worker to save and stop an attempt, if that is due.
   void order_restart(const attempt_key& key);
 
@@ -473,6 +476,9 @@ struct task_tracker_state {
   std::deque<std::pair<caf::actor_clock::time_point, attempt_key>> unconfirmed;
 
   std::map<std::string, worker> workers;
+
+  /// Attempts whose warning signal has not reached their worker.
+  std::set<attempt_key> due_warnings;
 
   hello_order hellos;
 

@@ -14,6 +14,7 @@
 #include "runtime/os/log.hpp"
 #include "runtime/os/wall_clock.hpp"
 #include "runtime/share/owner.hpp"
+#include "runtime/spec/dependencies.hpp"
 #include "runtime/task/task_state.hpp"
 #include "storage/query/held_alerts.hpp"
 #include "storage/query/late_pieces.hpp"
@@ -181,6 +182,8 @@ proto::Reply task_tracker_state::explain(const proto::ExplainRequest& x) {
         out.add_lines(std::move(line));
       for (auto& line : explain_run(view, task.value()))
         out.add_lines(std::move(line));
+      out.set_stuck(
+        std::ranges::any_of(task.value().dependencies(), is_blocked));
       *out.mutable_task() = std::move(task.value());
       return ok();
     });
@@ -216,7 +219,7 @@ proto::Reply task_tracker_state::nodes() {
       auto* w = find_worker(row.name(), row.incarnation());
       // Nobody misses a scheduling client that is gone.
       if ((client_of(row.name()) && leased == 0 && !(w && w->connected))
-          || is_forgotten(row))
+          || is_private_client(row.name()) || is_forgotten(row))
         continue;
       auto& out = *reply.mutable_nodes()->add_nodes();
       describe_node(row, out);

@@ -97,8 +97,10 @@ void task_tracker_state::pause_sweep() {
 
 bool task_tracker_state::is_forgotten(const proto::NodeRow& x) {
   auto* w = find_worker(x.name(), x.incarnation());
-  return !node_rows.empty() && !node_rows.contains(x.name())
-         && !client_of(x.name()) && !(w && w->connected)
+  auto is_gone = client_of(x.name())
+                   ? is_private_client(x.name())
+                   : !node_rows.empty() && !node_rows.contains(x.name());
+  return is_gone && !(w && w->connected)
          && book.count({x.name(), x.incarnation()}) == 0;
 }
 

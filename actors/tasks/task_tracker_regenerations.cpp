@@ -68,6 +68,8 @@ result<> task_tracker_state::may_regenerate(const table_view& view,
   if (!resumes(spec.exec()) && !get_checkpoint(view, key.task))
     return refuse("it has neither --resume nor a checkpoint, so it would start "
                   "from scratch");
+  if (spec.retry().retry_on() == proto::RETRY_NEVER)
+    return refuse("it has --retry-on never, so it would not start again");
   if (!held->checkpoint_refused.empty())
     return refuse("its last checkpoint was not saved: "
                   + held->checkpoint_refused);

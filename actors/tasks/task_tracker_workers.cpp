@@ -6,6 +6,7 @@
 #include "actors/replies.hpp"
 #include "actors/tasks/task_tracker.hpp"
 #include "runtime/health/node_rules.hpp"
+#include "runtime/lease/attempt_end.hpp"
 #include "runtime/lease/judgement.hpp"
 #include "runtime/lease/lease_rules.hpp"
 #include "runtime/lease/reconcile.hpp"
@@ -311,6 +312,13 @@ caf::result<proto::ReportAck> task_tracker_state::on_report(proto::Report& x) {
       continue;
     }
     book.started(key, report.started_ms(), now);
+    // Both dates are the worker's, so the clocks of the machines may differ.
+    if (report.started_ms() > 0)
+      book.running(
+        key,
+        std::chrono::milliseconds{std::max(x.sent_ms(), report.started_ms())
+                                  - report.started_ms()},
+        now);
     book.transfers(key, report.transfer(), now);
     book.details(key, report);
     if (!changes.restarts.empty())
@@ -346,8 +354,9 @@ void task_tracker_state::complete_end(const std::string& node,
   // The worker knows the limits only as they were at the start.
   if (auto* held = book.find(to_attempt_key(x.id(), x.attempt()));
       held
-      && (x.reason() == proto::TOTAL_TIMEOUT || x.reason() == proto::STALLED))
-    x.mutable_error()->set_message(describe_timeout(x.reason(), held->limits));
+      && (x.reason() == proto::TOTAL_TIMEOUT || x.reason() == proto::STALLED
+          || x.reason() == proto::ATTEMPT_TIMEOUT))
+    *x.mutable_error() = stopped(x.reason(), held->limits).error();
 }
 
 void task_tracker_state::add_orders(const std::string& node,

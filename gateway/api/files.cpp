@@ -31,8 +31,9 @@ constexpr auto download_pause = std::chrono::milliseconds{500};
 /// is checked before anything of it is passed on.
 class outputs_stream : public stream {
 public:
-  explicit outputs_stream(std::string task) : task_(std::move(task)) {
-    // nop
+  /// @param source A task, or a tree.
+  explicit outputs_stream(std::string source) {
+    (is_object_id(source, object_kind::tree) ? id_ : task_) = std::move(source);
   }
 
   proto::Request next() final {
@@ -244,14 +245,25 @@ result<stream_ptr> open_file_list(const call& x) {
     std::make_unique<file_list_stream>(id.value(), after.value())};
 }
 
-result<stream_ptr> open_output_file(const call& x) {
-  auto id = task(x);
-  if (!id)
-    return id.error();
+/// @param source A task, or a tree.
+result<stream_ptr> open_file_of(const call& x, const std::string& source) {
   auto path = tidy_path(x.parameter("path").value_or(""));
   if (path.empty())
     return error{ec::invalid_argument, "'path' must name the file"};
-  return stream_ptr{std::make_unique<file_stream>(id.value(), std::move(path))};
+  return stream_ptr{std::make_unique<file_stream>(source, std::move(path))};
+}
+
+result<stream_ptr> open_output_file(const call& x) {
+  auto id = task(x);
+  return id ? open_file_of(x, id.value()) : id.error();
+}
+
+result<stream_ptr> open_input_file(const call& x) {
+  auto& tree = x.path.at("tree");
+  if (!is_object_id(tree, object_kind::tree))
+    return error{ec::invalid_argument,
+                 in_quotes(tree) + " is not a tree from POST /v1/inputs"};
+  return open_file_of(x, tree);
 }
 
 } // namespace
@@ -269,6 +281,12 @@ void add_file_routes(std::vector<route>& xs) {
                 {{"path"}},
                 body_use::none,
                 streaming{open_output_file}});
+  xs.push_back({"GET",
+                "/v1/inputs/{tree}/content",
+                "getInputFile",
+                {{"path"}},
+                body_use::none,
+                streaming{open_input_file}});
 }
 
 } // namespace coppice::api

@@ -41,6 +41,10 @@ proto::Request recall_lease(const proto::Request& x) {
   auto& recall = *result.mutable_lease_tasks();
   recall.set_client(x.lease_tasks().client());
   recall.set_request_id(x.lease_tasks().request_id());
+  recall.set_queue(x.lease_tasks().queue());
+  recall.set_product(x.lease_tasks().product());
+  result.set_by(x.by());
+  result.set_role(x.role());
   return result;
 }
 
@@ -68,6 +72,10 @@ result<proto::Request> ask_checkpoint(const call& x) {
   return ask_news(x, [](auto& y) { return y.mutable_checkpoint(); });
 }
 
+result<proto::Request> ask_lease_outputs(const call& x) {
+  return ask_news(x, [](auto& y) { return y.mutable_outputs(); });
+}
+
 result<proto::Request> ask_finish(const call& x) {
   return ask_news(x, [](auto& y) { return y.mutable_finish(); });
 }
@@ -89,6 +97,8 @@ void add_lease_routes(std::vector<route>& xs) {
       {ask_progress, answer_news});
   add("/v1/leases/{id}/checkpoint", "saveCheckpoint", body_use::required,
       {ask_checkpoint, answer_news});
+  add("/v1/leases/{id}/outputs", "attachOutputs", body_use::required,
+      {ask_lease_outputs, answer_news});
   add("/v1/leases/{id}/finish", "finishLease", body_use::required,
       {ask_finish, answer_news});
 }

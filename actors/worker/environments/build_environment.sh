@@ -74,13 +74,20 @@ keep_python_beside() {
   uv python find "$@" >/dev/null 2>&1 || export UV_PYTHON_INSTALL_DIR="${prefix%/*}/python"
 }
 
+# Prints the Python of the caller of an Executor, if this worker has it.
+choose_python() {
+  wanted=python$(sed -n '1s/^\(3\.[0-9]*\).*/\1/p' .coppice-python 2>/dev/null || true)
+  if [ "$wanted" != python ] && "$wanted" -c '' 2>/dev/null; then echo "$wanted"; else echo python3; fi
+}
+
 create_venv() {
-  if python3 -c 'import ensurepip, venv' 2>/dev/null; then
-    python3 -m venv "$prefix"
+  python=$(choose_python)
+  if "$python" -c 'import ensurepip, venv' 2>/dev/null; then
+    "$python" -m venv "$prefix"
     return
   fi
-  has uv || fail "python3 cannot create virtual environments on this worker; install python3-venv or uv"
-  if python=$(python3 -c 'import sys; print(sys.executable)' 2>/dev/null); then
+  has uv || fail "$python cannot create virtual environments on this worker; install $python-venv or uv"
+  if python=$("$python" -c 'import sys; print(sys.executable)' 2>/dev/null); then
     export UV_PYTHON="$python"
   fi
   keep_python_beside --no-project

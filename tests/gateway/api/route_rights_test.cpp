@@ -60,13 +60,16 @@ constexpr route_row route_rows[] = {
 
   {"POST", "/v1/inputs?product=PRODUCT", op, reach::products, R"({"files": [{"path": "a"}]})"},
   {"POST", "/v1/inputs/chunks?product=PRODUCT", op, reach::products, R"({"chunks": ["YQ=="]})"},
+  {"GET", "/v1/inputs/TREE/content?path=a", viewer, reach::products},
   {"GET", "/v1/files/TASK", viewer, reach::products},
   {"GET", "/v1/files/TASK/content?path=a", viewer, reach::products},
 
   {"POST", "/v1/leases", op, reach::nothing, R"({"kinds": ["k"], "client": "c"})"},
-  {"POST", "/v1/leases/TASK.1/progress", op, reach::nothing},
-  {"POST", "/v1/leases/TASK.1/checkpoint", op, reach::nothing, R"({"data": "YQ=="})"},
-  {"POST", "/v1/leases/TASK.1/finish", op, reach::nothing, R"({"outcome": "SUCCEEDED"})"},
+  {"POST", "/v1/leases", op, reach::products, R"({"kinds": ["private-queue"], "client": "c", "queue": "q", "product": "PRODUCT"})"},
+  {"POST", "/v1/leases/TASK.1/outputs", op, reach::own, R"({"id": "TREE"})"},
+  {"POST", "/v1/leases/TASK.1/progress", op, reach::own},
+  {"POST", "/v1/leases/TASK.1/checkpoint", op, reach::own, R"({"data": "YQ=="})"},
+  {"POST", "/v1/leases/TASK.1/finish", op, reach::own, R"({"outcome": "SUCCEEDED"})"},
 
   {"GET", "/v1/flows", viewer, reach::anything},
   {"GET", "/v1/flows/PRODUCT/f", viewer, reach::anything},

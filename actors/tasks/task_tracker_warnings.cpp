@@ -1,0 +1,54 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "actors/tasks/task_tracker.hpp"
+
+#include <utility>
+
+// The part of the TASK_TRACKER that warns commands of their attempt timeout.
+
+namespace coppice {
+
+namespace {
+
+/// Returns the request that `coppice signal` would cause. The worker ignores a
+/// repetition of its session.
+proto::LogRequest warning_request(const attempt_key& key, const clocks& x) {
+  proto::LogRequest out;
+  out.set_id(to_string(key.task));
+  out.set_attempt(key.attempt);
+  out.set_limit(1);
+  auto& attach = *out.mutable_attach();
+  attach.set_id(out.id());
+  attach.set_session(out.id() + '.' + std::to_string(key.attempt) + '.'
+                     + std::to_string(x.warn_after.count()));
+  attach.mutable_signal()->set_name(x.warn_signal);
+  return out;
+}
+
+} // namespace
+
+void task_tracker_state::send_warnings() {
+  for (auto key : std::exchange(due_warnings, {})) {
+    auto* held = book.find(key);
+    if (!held || held->stopping || held->ended
+        || held->limits.warn_signal.empty())
+      continue;
+    auto* w = find_worker(held->worker.node, held->worker.incarnation);
+    if (!w || !w->connected) {
+      due_warnings.insert(key);
+      continue;
+    }
+    self
+      ->request(w->handle, options.log_timeout,
+                warning_request(key, held->limits))
+      .then(
+        [this, key](const proto::Reply& reply) {
+          if (reply.has_error())
+            due_warnings.insert(key);
+        },
+        [this, key](const caf::error&) { due_warnings.insert(key); });
+  }
+}
+
+} // namespace coppice
