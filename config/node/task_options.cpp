@@ -10,6 +10,7 @@
 #include "runtime/spec/label_rules.hpp"
 #include "runtime/spec/stop_signal.hpp"
 #include "runtime/spec/task_resources.hpp"
+#include "runtime/task/attach_rules.hpp"
 #include "runtime/text/duration.hpp"
 
 #include <algorithm>
@@ -91,6 +92,27 @@ result<> add_final_errors(spec& to, option_value text) {
   return ok();
 }
 
+/// Adds names that are separated by commas.
+result<> add_excluded_nodes(spec& to, option_value text) {
+  std::istringstream in{text + ","};
+  for (std::string part; std::getline(in, part, ',');) {
+    auto name = parse_name(trim(part));
+    if (!name)
+      return name.error();
+    to.add_exclude_nodes(name.value());
+  }
+  return ok();
+}
+
+result<> set_retry_on(spec& to, option_value text) {
+  if (text != "failure" && text != "loss" && text != "never")
+    return refuse_value(text, "is not failure, loss or never");
+  to.mutable_retry()->set_retry_on(text == "loss"    ? proto::RETRY_ON_LOSS
+                                   : text == "never" ? proto::RETRY_NEVER
+                                                     : proto::RETRY_ON_FAILURE);
+  return ok();
+}
+
 /// Adds exit codes that are separated by commas.
 result<> add_continue_codes(spec& to, option_value text) {
   std::istringstream in{text + ","};
@@ -135,6 +157,8 @@ std::vector<task_option> placement_options() {
      [](spec& to, option_value x) {
        return set_parsed(parse_name(x), [&](auto& name) { to.set_node(name); });
      }},
+    {"exclude_node", "NAME", "do not run on the node of this name",
+     add_excluded_nodes, list},
     {"weight", "N", "slots that it takes on its node, 1 to 1000 (default 1)",
      [](spec& to, option_value x) {
        return set_parsed(parse_up_to_1000(x),
@@ -172,6 +196,10 @@ std::vector<task_option> retry_options() {
      "error after which no attempt follows, e.g. exit_2, signal_9 or stalled; "
      "2 means exit_2",
      add_final_errors, list},
+    {"retry_on", "WHEN",
+     "failure (default); loss: retry only if its node is lost; never: do not "
+     "start twice, even after a drain",
+     set_retry_on},
     {"timeout", "TIME",
      "time limit from the first start to the end, over all attempts; 0s is "
      "none",
@@ -308,6 +336,23 @@ std::vector<task_option> command_options() {
      "exit code that means: I have saved, start me again; it uses up no "
      "attempt if the command saved something new",
      add_continue_codes, task_option::shape::list},
+    {"attempt_timeout", "TIME",
+     "time limit for the running time of one attempt; an attempt that saved "
+     "something new is continued",
+     [](spec& to, option_value x) {
+       return set_span(to.mutable_timeouts()->mutable_attempt(), x);
+     }},
+    {"warn_signal", "NAME",
+     "signal that its first process gets before that limit, e.g. USR1",
+     [](spec& to, option_value x) {
+       return set_parsed(parse_signal(x), [&](int) {
+         to.mutable_timeouts()->set_warn_signal(x);
+       });
+     }},
+    {"warn_before", "TIME", "time from that signal to the limit (default 1m)",
+     [](spec& to, option_value x) {
+       return set_span(to.mutable_timeouts()->mutable_warn_before(), x);
+     }},
     {"stop_signal", "NAME",
      "signal that tells it to stop, e.g. INT or USR1 (default TERM)",
      [](spec& to, option_value x) {

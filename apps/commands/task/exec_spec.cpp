@@ -12,6 +12,7 @@
 #include "runtime/spec/option_fields.hpp"
 #include "runtime/spec/spec_change.hpp"
 #include "runtime/spec/task_files.hpp"
+#include "runtime/task/task_id.hpp"
 #include "runtime/text/duration.hpp"
 #include "runtime/text/text_decoder.hpp"
 #include "runtime/text/utf8.hpp"
@@ -20,6 +21,7 @@
 #include <cstdlib>
 #include <ctime>
 #include <filesystem>
+#include <sstream>
 #include <string_view>
 
 namespace coppice {
@@ -219,6 +221,24 @@ result<> add_option(const arguments& args, const task_option& option,
   return set_option(args, option, *out.mutable_values());
 }
 
+/// Sets the options that say what a new task waits for.
+result<> set_waits(const arguments& args, proto::TaskSpec& out) {
+  out.set_paused(out.paused() || args.has("paused"));
+  for (auto [option, ids] : {std::pair{"after", out.mutable_after()},
+                             {"after-any", out.mutable_after_any()},
+                             {"after-failure", out.mutable_after_failure()}})
+    for (auto& text : args.texts(option)) {
+      std::istringstream in{text + ","};
+      for (std::string id; std::getline(in, id, ',');) {
+        if (!parse_task_id(id))
+          return usage_error(as_flag(option) + ": " + quote(id)
+                             + " is not a task id such as 1.1.42");
+        ids->Add(std::move(id));
+      }
+    }
+  return ok();
+}
+
 result<> set_private_env(const arguments& args, proto::TaskSpec& out) {
   for (auto& text : args.texts("private-env")) {
     auto name = text.substr(0, text.find('='));
@@ -268,6 +288,14 @@ void declare_run_options(boost::program_options::options_description& x) {
     "it has yours");
   add("notify", "make its end an event, task-ended:PRODUCT or "
                 "task-failed:PRODUCT, that a trigger can wait for");
+  add("after", texts_value("ID"),
+      "start only when this task of the same product has succeeded; may be "
+      "repeated");
+  add("after-any", texts_value("ID"),
+      "start only when this task has ended in any way; may be repeated");
+  add("after-failure", texts_value("ID"),
+      "start only when this task has ended without success; may be repeated");
+  add("paused", "wait until 'coppice resume' lets it start");
   declare_split_options(x);
   add("wait,w", "show progress until the task has ended");
   add("follow,f", "print the output, and exit with the command's status");
@@ -307,11 +335,22 @@ result<proto::SpecChange> spec_change(const arguments& args) {
   return out;
 }
 
+result<> add_run_options(const arguments& args, proto::TaskSpec& spec) {
+  proto::TaskSpec names;
+  auto okay = set_names(args, names);
+  names.set_notify(args.has("notify"));
+  spec.MergeFrom(names);
+  for (auto* set : {set_start, set_options, set_waits, set_private_env})
+    if (okay)
+      okay = set(args, spec);
+  return okay;
+}
+
 result<proto::TaskSpec> exec_spec(const arguments& args) {
   proto::TaskSpec spec;
   spec.set_notify(args.has("notify"));
   for (auto* set : {set_command, set_names, set_start, set_split, set_options,
-                    set_private_env})
+                    set_waits, set_private_env})
     if (auto okay = set(args, spec); !okay)
       return okay.error();
   return spec;

@@ -21,6 +21,10 @@ result<proto::SpecChange> spec_change(const arguments& args);
 /// Declares the options of `coppice run`.
 void declare_run_options(boost::program_options::options_description& x);
 
+/// Applies the options of `coppice run` to a spec that has its command already.
+/// Ignores those for the command, for pieces and for the output of `run`.
+result<> add_run_options(const arguments& args, proto::TaskSpec& spec);
+
 /// Creates the spec of `coppice run`. Reads the file that `--stdin` names.
 /// @returns `invalid_argument` for what can never work, `system_failure` if the
 ///          file cannot be read.

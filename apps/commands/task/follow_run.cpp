@@ -7,6 +7,7 @@
 #include "apps/commands/task/wait_reasons.hpp"
 #include "apps/commands/task/watch.hpp"
 #include "runtime/request/task_path.hpp"
+#include "runtime/task/clocks.hpp"
 
 #include <optional>
 #include <string_view>
@@ -42,7 +43,8 @@ exit_code exit_code_of(const proto::Task& x) {
     return exit_code::success;
   if (x.state() == proto::CANCELLED)
     return was_terminated;
-  if (x.state() == proto::TIMED_OUT || x.error().code() == "stalled")
+  if (x.state() == proto::TIMED_OUT || x.error().code() == "stalled"
+      || x.error().code() == attempt_timeout_code)
     return ran_too_long;
   if (x.error().code() == "cannot_start")
     return cannot_be_started;

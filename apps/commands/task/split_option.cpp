@@ -6,6 +6,7 @@
 #include "apps/cli/file_transfer.hpp"
 #include "apps/commands/task/watch.hpp"
 #include "apps/render/text.hpp"
+#include "config/node/index_ranges.hpp"
 #include "files/tree_writer.hpp"
 #include "runtime/os/unique_fd.hpp"
 #include "runtime/spec/item_list.hpp"
@@ -54,6 +55,21 @@ exit_code store_long_list(context& ctx, proto::TaskSpec& spec) {
   return done ? exit_code::success : transfer.fail(done.error());
 }
 
+result<> set_range(const std::string& text, proto::Split& out) {
+  // "1,000" is more likely a count than the numbers 1 and 0.
+  if (text.find(",00") != text.npos)
+    return usage_error("--split: " + quote(text)
+                       + " is ambiguous; write a count without commas, or a "
+                         "list without leading zeros");
+  auto numbers = parse_index_ranges(text, max_pieces);
+  if (!numbers)
+    return usage_error("--split: " + numbers.error().message
+                       + "; for a file with one item per line, write @FILE");
+  for (auto x : numbers.value())
+    out.add_items(std::to_string(x));
+  return ok();
+}
+
 proto::Request submit_request(const proto::TaskSpec& spec) {
   proto::Request out;
   spec.SerializeToString(out.mutable_submit()->add_specs());
@@ -70,17 +86,21 @@ bool is_too_large(const proto::SubmitReply& x) {
 } // namespace
 
 void declare_split_options(boost::program_options::options_description& x) {
-  x.add_options()("split", text_value("N|@FILE"),
-                  "run once for each of N pieces, or for each line of a file; "
-                  "{{piece}} is the number, from 0, and {{item}} the line")(
-    "max-failed", text_value("N|N%"),
-    "with --split: how many pieces may fail (default 0)");
+  auto add = x.add_options();
+  add("split", text_value("N|RANGE|@FILE"),
+      "run once for each of N pieces, each number of a range such as 1-100:2, "
+      "or each line of a file; "
+      "{{piece}} counts from 0, and {{item}} is the number or line");
+  add("max-failed", text_value("N|N%"),
+      "with --split: how many pieces may fail (default 0)");
+  add("keep-going", "with --split: run all pieces even if too many fail");
 }
 
 result<> set_split(const arguments& args, proto::TaskSpec& spec) {
   if (!args.has("split")) {
-    if (args.has("max-failed"))
-      return usage_error("--max-failed only works with --split");
+    for (const std::string option : {"max-failed", "keep-going"})
+      if (args.has(option))
+        return usage_error("--" + option + " only works with --split");
     return ok();
   }
   auto& split = *spec.mutable_split();
@@ -89,7 +109,10 @@ result<> set_split(const arguments& args, proto::TaskSpec& spec) {
     return usage_error("--max-failed: " + quote(max_failed)
                        + " is not valid UTF-8");
   split.set_max_failed(max_failed);
+  split.set_keep_going(args.has("keep-going"));
   auto what = args.text("split");
+  if (!what.starts_with('@') && what.find_first_of("-,", 1) != what.npos)
+    return set_range(what, split);
   if (!what.starts_with('@')) {
     auto count = args.number("split", 0, 0, max_pieces);
     if (!count)

@@ -27,6 +27,11 @@ namespace {
 const std::map<std::string, std::string> samples{{"priority", "-3"},
                                                  {"label", "gpu=yes"},
                                                  {"node", "w1"},
+                                                 {"exclude_node", "w2, w3"},
+                                                 {"retry_on", "loss"},
+                                                 {"attempt_timeout", "2h"},
+                                                 {"warn_signal", "USR1"},
+                                                 {"warn_before", "5m"},
                                                  {"weight", "2"},
                                                  {"pool", "db:5"},
                                                  {"attempts", "7"},
@@ -65,16 +70,21 @@ const std::map<std::string, std::string> samples{{"priority", "-3"},
                                                  {"preemptible", "true"},
                                                  {"stop_timeout", "2m"}};
 
-/// Returns the option that *x* only works with; empty if there is none.
-std::string limit_for(const task_option& x) {
+/// Returns the option that *key* only works with; empty if there is none.
+std::string limit_for(const std::string& key) {
   auto all = option_fields();
-  auto row = std::ranges::find(all, x.key, &option_field::key);
+  auto row = std::ranges::find(all, key, &option_field::key);
   CAF_REQUIRE(row != all.end());
   return std::string{row->requires_any[0]};
 }
 
-std::string value_of_limit(const task_option& x) {
-  return limit_for(x) == "image" ? samples.at("image") : "1GiB";
+std::string flag_of(std::string key) {
+  std::ranges::replace(key, '_', '-');
+  return "--" + key;
+}
+
+std::string value_of_limit(const std::string& key) {
+  return key == "ram" || key == "memory" ? "1GiB" : samples.at(key);
 }
 
 proto::TaskSpec from_command_line(const task_option& x, std::string value) {
@@ -86,8 +96,8 @@ proto::TaskSpec from_command_line(const task_option& x, std::string value) {
   std::vector<std::string> words{"--" + x.flag(), "--", "true"};
   if (x.form != task_option::shape::flag)
     words[0] += "=" + value;
-  if (!limit_for(x).empty())
-    words.insert(words.begin(), "--" + limit_for(x) + "=" + value_of_limit(x));
+  for (auto key = limit_for(x.key); !key.empty(); key = limit_for(key))
+    words.insert(words.begin(), flag_of(key) + "=" + value_of_limit(key));
   boost::program_options::options_description known;
   declare_run_options(known);
   return exec_spec(parse_arguments(words, known, true).value()).value();
@@ -99,10 +109,10 @@ std::string line_of(const task_option& x, std::string value) {
             ? "{ " + value.substr(0, equals) + " = '" + value.substr(equals + 1)
                 + "' }"
             : "'" + value + "'";
-  return x.key + (" = " + value)
-         + (limit_for(x).empty()
-              ? "\n"
-              : "\n" + limit_for(x) + " = '" + value_of_limit(x) + "'\n");
+  auto out = x.key + (" = " + value) + "\n";
+  for (auto key = limit_for(x.key); !key.empty(); key = limit_for(key))
+    out += key + " = '" + value_of_limit(key) + "'\n";
+  return out;
 }
 
 proto::TaskSpec from_file(const std::string& text) {
@@ -141,7 +151,7 @@ CAF_TEST(the command line refuses an option without the one it requires) {
   boost::program_options::options_description known;
   declare_run_options(known);
   for (auto& x : task_option_table()) {
-    if (limit_for(x).empty())
+    if (limit_for(x.key).empty())
       continue;
     auto flag = "--" + x.flag();
     auto word = x.form == task_option::shape::flag
@@ -150,8 +160,8 @@ CAF_TEST(the command line refuses an option without the one it requires) {
     auto spec
       = exec_spec(parse_arguments({word, "--", "true"}, known, true).value());
     CAF_REQUIRE(!spec);
-    CAF_CHECK(spec.error().message.starts_with(flag + " only works with --"
-                                               + limit_for(x)));
+    CAF_CHECK(spec.error().message.starts_with(flag + " only works with "
+                                               + flag_of(limit_for(x.key))));
   }
 }
 
