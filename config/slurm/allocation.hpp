@@ -1,0 +1,54 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "config/slurm/job_values.hpp"
+#include "proto/api.pb.h"
+
+// What a job asks for, and which nodes can give it that.
+
+namespace coppice::slurm {
+
+/// The partition of all nodes, unless some have it as their label.
+inline constexpr auto default_partition = "main";
+
+struct allocation {
+  uint32_t tasks = 1;
+  uint32_t slots = 1;
+  gpu_request gpus;
+  /// 0: no limit.
+  uint64_t ram_mib = 0;
+  std::string partition = default_partition;
+  words labels;
+  /// Empty: any.
+  std::string node;
+  words excluded_nodes;
+  words warnings;
+};
+
+/// Returns the value of a node's label; empty if it has none.
+std::string label_of(const proto::Node& x, std::string_view key);
+
+/// Parses an option that counts something.
+/// @returns *fallback* if it was not given.
+result<uint32_t> count_option(const parsed_options& options,
+                              const std::string& name, uint32_t fallback);
+
+/// Returns the GPUs that *options* ask for, for all of *tasks*.
+result<gpu_request> gpus_option(const parsed_options& options, uint32_t tasks);
+
+/// Returns the number of tasks that *options* ask for, or else *fallback*.
+/// @returns `conflict` if they need several nodes.
+result<uint32_t> tasks_option(const parsed_options& options, uint32_t fallback);
+
+/// Translates the options for resources and placement.
+/// @returns `invalid_argument` for a wrong value, and `conflict` if no single
+///          node could run the job.
+result<allocation> plan_allocation(const parsed_options& options,
+                                   const proto::NodesReply& cluster);
+
+/// Returns Slurm's error for the value of an option.
+error invalid_option(const std::string& name);
+
+} // namespace coppice::slurm

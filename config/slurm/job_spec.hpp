@@ -1,0 +1,51 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "config/slurm/option_parser.hpp"
+#include "proto/api.pb.h"
+
+#include <functional>
+
+// Translates a job of Slurm into the spec of a task.
+
+namespace coppice::slurm {
+
+/// Who submits a job, and from where.
+struct submitter {
+  std::string user;
+  uint32_t uid = 0;
+  std::string host;
+  std::string folder;
+  uint32_t umask = 0;
+  variables environment;
+  /// Unix time in seconds.
+  int64_t now = 0;
+  /// Differs for each job.
+  std::string unique_key;
+  /// Returns the ids of the tasks behind a job name such as `12_3`.
+  std::function<result<words>(const std::string&)> find_tasks;
+};
+
+struct job_script {
+  std::string name;
+  std::string text;
+  words arguments;
+};
+
+struct translated_job {
+  proto::TaskSpec spec;
+  words warnings;
+};
+
+/// The first word of the command of each job, by which lists recognise one.
+inline constexpr std::string_view job_mark = "sbatch";
+
+/// @returns `invalid_argument` for a wrong value, and `conflict` if the cluster
+///          cannot run the job.
+result<translated_job>
+translate_job(const parsed_options& options, const job_script& script,
+              const submitter& who, const proto::NodesReply& cluster);
+
+} // namespace coppice::slurm

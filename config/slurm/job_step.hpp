@@ -1,0 +1,46 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "config/slurm/option_parser.hpp"
+
+#include <cstdint>
+
+// What `srun` starts inside a job.
+
+namespace coppice::slurm {
+
+struct step_plan {
+  uint32_t tasks = 1;
+  /// What it must wait for until other steps have freed it.
+  uint32_t cpus = 0;
+  uint32_t gpus = 0;
+  /// 0: each task sees all GPUs of the step.
+  uint32_t gpus_per_task = 0;
+  /// What the job has.
+  uint32_t job_cpus = 0;
+  words job_gpus;
+  /// It shares processors and GPUs with other steps.
+  bool overlaps = false;
+  /// In seconds; 0: none.
+  int64_t time_limit = 0;
+  /// Empty if there is none.
+  std::string warning;
+};
+
+/// @param job The environment of `srun`.
+result<step_plan> plan_step(const parsed_options& options,
+                            const variables& job);
+
+/// Returns the environment of one task of a step.
+/// @param gpus Positions of the step's devices in *job_gpus*.
+variables task_environment(const parsed_options& options, const variables& job,
+                           const step_plan& plan, uint32_t step, uint32_t task,
+                           const std::vector<uint32_t>& gpus);
+
+/// Divides the options of an `srun` outside of any job.
+/// @returns The options of a new job, and the words of the `srun` inside it.
+std::pair<parsed_options, words> divide_srun(const parsed_options& options);
+
+} // namespace coppice::slurm

@@ -1,0 +1,111 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "config/slurm/job_variables.hpp"
+
+#include "config/slurm/job_values.hpp"
+
+#include <algorithm>
+
+namespace coppice::slurm {
+
+namespace {
+
+/// Splits the value of `--export` at the commas outside of quotes.
+words export_entries(std::string_view value) {
+  words out{""};
+  char quote = 0;
+  for (auto c : value) {
+    if (c == ',' && quote == 0) {
+      out.emplace_back();
+      continue;
+    }
+    if (quote == 0 ? c == '"' || c == '\'' : c == quote)
+      quote = quote == 0 ? c : '\0';
+    out.back() += c;
+  }
+  return out;
+}
+
+} // namespace
+
+bool is_set_for_each_job(std::string_view name) {
+  for (auto* prefix : {"SLURM_", "SLURMD_", "COPPICE_", "PMI_"})
+    if (name.starts_with(prefix))
+      return true;
+  for (auto* x :
+       {"CUDA_VISIBLE_DEVICES", "ROCR_VISIBLE_DEVICES", "HIP_VISIBLE_DEVICES",
+        "GPU_DEVICE_ORDINAL", "HOSTNAME", "PWD"})
+    if (name == x)
+      return true;
+  return false;
+}
+
+variables exported_variables(std::string_view value,
+                             const variables& environment) {
+  auto entries = export_entries(value);
+  auto is_all = [](auto& x) { return lower_case(x) == "all"; };
+  variables out;
+  if (std::ranges::any_of(entries, is_all))
+    out = environment;
+  std::erase_if(out, [](auto& x) { return is_set_for_each_job(x.first); });
+  for (auto& entry : entries)
+    if (auto equals = entry.find('='); equals != entry.npos)
+      out[entry.substr(0, equals)] = entry.substr(equals + 1);
+    else if (environment.contains(entry) && !is_all(entry))
+      out[entry] = environment.at(entry);
+  return out;
+}
+
+variables instance_variables(const job_instance& x,
+                             const variables& environment) {
+  variables out{{"ENVIRONMENT", "BATCH"},
+                {"SLURM_CLUSTER_NAME", "coppice"},
+                {"SLURM_NODE_ALIASES", "(null)"},
+                {"TMPDIR", value_in(environment, "TMPDIR", "/tmp")}};
+  auto set = [&](std::string_view names, const std::string& value) {
+    for (auto& name : split_list(names, " "))
+      out[name] = value;
+  };
+  set("SLURM_JOB_ID SLURM_JOBID", job_number(x.task));
+  set("HOSTNAME SLURMD_NODENAME SLURM_JOB_NODELIST SLURM_NODELIST "
+      "SLURM_TOPOLOGY_ADDR",
+      x.host);
+  set("SLURM_TOPOLOGY_ADDR_PATTERN", "node");
+  set("SLURM_JOB_NUM_NODES SLURM_NNODES", "1");
+  set("SLURM_GTIDS SLURM_LOCALID SLURM_NODEID SLURM_PROCID SLURM_PRIO_PROCESS",
+      "0");
+  if (x.restarts > 0)
+    set("SLURM_RESTART_COUNT", std::to_string(x.restarts));
+  if (auto gpus = value_in(environment, "ROCR_VISIBLE_DEVICES",
+                           value_in(environment, "CUDA_VISIBLE_DEVICES"));
+      environment.contains("SLURM_GPUS_ON_NODE"))
+    set("SLURM_JOB_GPUS",
+        gpus.empty() ? value_in(environment, "CUDA_VISIBLE_DEVICES") : gpus);
+  // The ids of the pieces follow that of their job.
+  if (auto piece = parse_number(value_in(environment, "COPPICE_PIECE")))
+    set("SLURM_ARRAY_JOB_ID", job_number({x.task.product, x.task.binding,
+                                          x.task.sequence - *piece - 1}));
+  return out;
+}
+
+std::map<char, std::string> file_pattern_values(const variables& environment) {
+  auto get = [&](auto name, std::string_view fallback = {}) {
+    return value_in(environment, name, fallback);
+  };
+  auto job = get("SLURM_JOB_ID");
+  auto step = get("SLURM_STEP_ID");
+  auto host = get("SLURMD_NODENAME");
+  return {{'A', get("SLURM_ARRAY_JOB_ID", job)},
+          {'a', get("SLURM_ARRAY_TASK_ID", "4294967294")},
+          {'j', job},
+          {'J', step.empty() ? job : job + '.' + step},
+          {'s', step.empty() ? "batch" : step},
+          {'N', host.substr(0, host.find('.'))},
+          {'n', "0"},
+          {'t', get("SLURM_PROCID", "0")},
+          {'u', get("SLURM_JOB_USER")},
+          {'x', get("SLURM_JOB_NAME")}};
+}
+
+} // namespace coppice::slurm

@@ -1,0 +1,54 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "config/slurm/option_parser.hpp"
+#include "runtime/task/task_id.hpp"
+
+#include <cstdint>
+
+// The environment of a job. Its spec keeps everything about the job in public
+// variables, where the wrapper of the job and `squeue` find it.
+
+namespace coppice::slurm {
+
+inline constexpr auto output_variable = "COPPICE_SLURM_OUTPUT";
+inline constexpr auto error_variable = "COPPICE_SLURM_ERROR";
+inline constexpr auto input_variable = "COPPICE_SLURM_INPUT";
+inline constexpr auto open_mode_variable = "COPPICE_SLURM_OPEN_MODE";
+inline constexpr auto umask_variable = "COPPICE_SLURM_UMASK";
+inline constexpr auto array_variable = "COPPICE_SLURM_ARRAY";
+inline constexpr auto comment_variable = "COPPICE_SLURM_COMMENT";
+inline constexpr auto uid_variable = "COPPICE_SLURM_UID";
+
+/// `scontrol requeue` changes it, because only a changed task restarts.
+inline constexpr auto requeue_variable = "COPPICE_SLURM_REQUEUED";
+
+/// The wrapper passes signal N on to the script, and this number plus N, a
+/// real-time signal, as N to the steps.
+inline constexpr int step_signal_offset = 34;
+inline constexpr int max_step_signal = 30;
+
+/// Returns whether Slurm or a worker sets a variable for each job.
+bool is_set_for_each_job(std::string_view name);
+
+/// Returns the variables that `--export=VALUE` selects from *environment*.
+variables exported_variables(std::string_view value,
+                             const variables& environment);
+
+/// What the wrapper of a job knows only on the node.
+struct job_instance {
+  task_id task;
+  std::string host;
+  uint32_t restarts = 0;
+};
+
+/// Returns the variables that the wrapper adds to *environment*.
+variables instance_variables(const job_instance& x,
+                             const variables& environment);
+
+/// Returns the values for `fill_file_pattern` in a job or a step.
+std::map<char, std::string> file_pattern_values(const variables& environment);
+
+} // namespace coppice::slurm

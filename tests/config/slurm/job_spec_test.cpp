@@ -1,0 +1,131 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "config/slurm/job_spec.hpp"
+
+#include "config/slurm/batch_script.hpp"
+#include "runtime/spec/kind_table.hpp"
+#include "runtime/spec/spec_check.hpp"
+
+#include <caf/test/unit_test.hpp>
+
+#include <string>
+
+using namespace coppice;
+using namespace coppice::slurm;
+
+namespace {
+
+struct fixture {
+  fixture() {
+    add_node("small", 4, 0).add_labels("partition=cpu");
+    auto& large = add_node("large", 64, 8);
+    for (auto* label : {"partition=gpu", "gpu=a100", "avx=yes"})
+      large.add_labels(label);
+    who.folder = "/home/a";
+    who.unique_key = "key";
+    who.find_tasks = [](auto&) { return words{"1.1.7"}; };
+  }
+
+  proto::Node& add_node(const std::string& name, uint32_t slots,
+                        uint32_t gpus) {
+    auto& x = *cluster.add_nodes();
+    x.set_name(name);
+    x.set_worker(true);
+    x.set_slots(slots);
+    x.mutable_resources()->set_ram_bytes(uint64_t{slots} << 30);
+    x.mutable_resources()->set_gpus(gpus);
+    return x;
+  }
+
+  result<translated_job> translate(const std::string& line,
+                                   const words& given = {}) {
+    const job_script script{"job.sh", "#!/bin/sh\n#SBATCH " + line + "\n", {}};
+    auto options
+      = combine_options(read_directives(script.text).value(), who.environment,
+                        parse_options(given, sbatch_options()).value());
+    return options ? translate_job(options.value(), script, who, cluster)
+                   : options.error();
+  }
+
+  proto::TaskSpec spec_of(const std::string& line, const words& given = {}) {
+    auto job = translate(line, given);
+    auto okay = job ? check_spec(job.value().spec, 0, 1'000, built_in_kinds())
+                    : job.error();
+    CAF_REQUIRE_EQUAL(okay ? "" : okay.error().message, "");
+    return job.value().spec;
+  }
+
+  proto::NodesReply cluster;
+  submitter who;
+};
+
+} // namespace
+
+CAF_TEST_FIXTURE_SCOPE(job_spec_tests, fixture)
+
+CAF_TEST(resources multiply) {
+  auto x = spec_of("-n 4 -c2 --mem-per-cpu=1G --gpus-per-task=1");
+  CAF_CHECK(x.weight() == 8 && x.exec().resources().gpus() == 4);
+  CAF_CHECK(x.exec().resources().ram_bytes() == uint64_t{8} << 30);
+  x = spec_of("-p cpu --exclusive --mem=0");
+  CAF_CHECK(x.weight() == 4);
+  CAF_CHECK(x.exec().resources().ram_bytes() == uint64_t{4} << 30);
+}
+
+CAF_TEST(partitions and features become labels of a node that fits) {
+  auto x = spec_of("-p cpu,gpu --gres=gpu:A100:2 -C 'sse|avx'");
+  CAF_CHECK(join_list({x.labels().begin(), x.labels().end()})
+            == "partition=gpu,gpu=a100,avx=yes");
+}
+
+CAF_TEST(variables override the script and the command line overrides both) {
+  CAF_CHECK(spec_of("-J first --job-n 'a b' # c").name() == "a b");
+  who.environment["SBATCH_JOB_NAME"] = "variable";
+  CAF_CHECK(spec_of("-J script").name() == "variable");
+  CAF_CHECK(spec_of("-J script", {"-Jline"}).name() == "line");
+}
+
+CAF_TEST(the variables of the submitter are private) {
+  who.environment = {{"TOKEN", "secret"}, {"SLURM_NTASKS", "9"}};
+  auto x = spec_of("-J a");
+  CAF_CHECK(x.exec().env().count("TOKEN") == 0);
+  CAF_CHECK(x.exec().private_env().size() == 1);
+  CAF_CHECK(spec_of("--export=NONE").exec().private_env().empty());
+}
+
+CAF_TEST(an array keeps braces and limits its running elements) {
+  auto x = spec_of("-a 1-5:2%2 -o '{{x}}.out' -d afternotok:10000007");
+  CAF_CHECK(x.split().items_size() == 3 && x.split().keep_going());
+  CAF_CHECK(x.pools(0).ends_with(":2") && x.after_failure(0) == "1.1.7");
+}
+
+CAF_TEST(options without effect get one warning) {
+  auto warnings = translate("-A lab --qos=high").value().warnings;
+  CAF_REQUIRE(warnings.size() == 1);
+  CAF_CHECK(warnings[0].find("--qos") != std::string::npos);
+}
+
+CAF_TEST(what no node can do is refused) {
+  for (auto* line :
+       {"-N2", "-n 4 --ntasks-per-node=2", "-w small,large", "-c 65",
+        "-p cpu --gpus=1", "-p none", "-C sse", "--gres=gpu:h100", "--bogus",
+        "--container=x", "-x small,large", "-d aftercorr:10000001", "-t 2h",
+        "--mem=1G --mem-per-cpu=1G", "--signal=LOUD", "-a 5-1", "stray"})
+    if (translate(line))
+      CAF_ERROR("accepted: " << line);
+}
+
+CAF_TEST(a job waits if a fleet may bring a larger node) {
+  cluster.add_fleets();
+  CAF_CHECK(translate("-c 65").value().warnings.size() == 1);
+}
+
+CAF_TEST(a directive that does not count gets a warning) {
+  for (auto* text : {"true\n#SBATCH -c2", " #SBATCH -c2", "#PBS -l x"}) {
+    auto found = read_directives(text).value();
+    CAF_CHECK(found.sbatch.empty() && found.warnings.size() == 1);
+  }
+}
+
+CAF_TEST_FIXTURE_SCOPE_END()
