@@ -1,0 +1,59 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "config/slurm/option_parser.hpp"
+
+#include <span>
+
+// The tables that `squeue`, `sinfo` and `sacct` print. A row is a set of named
+// texts.
+
+namespace coppice::slurm {
+
+/// A field that a format can name.
+struct listing_field {
+  /// For `%` formats; 0 if it has none.
+  char letter = 0;
+  /// For lists of names. The case does not matter.
+  std::string_view name;
+  std::string_view heading;
+  /// Key of its text in a row.
+  std::string_view key;
+};
+
+struct listing_column {
+  std::string_view heading;
+  std::string_view key;
+  /// Longer texts are cut; 0: any.
+  size_t width = 0;
+  bool is_right_aligned = false;
+  /// Text that follows it.
+  std::string suffix{};
+};
+
+using listing_layout = std::vector<listing_column>;
+
+/// Parses a format such as `%.18i %t`.
+result<listing_layout>
+parse_percent_format(std::string_view text,
+                     std::span<const listing_field> fields);
+
+/// Parses a format such as `JobID:.18,State`.
+result<listing_layout>
+parse_named_format(std::string_view text,
+                   std::span<const listing_field> fields);
+
+/// Renders the line of a row, without a line end.
+/// @param cut_mark Ends a text that was cut.
+std::string render_row(const listing_layout& layout, const variables& row,
+                       std::string_view cut_mark = {});
+
+std::string render_heading(const listing_layout& layout);
+
+/// Sorts *rows* by a list of letters, each with `-` for descending order.
+result<> sort_rows(std::vector<variables>& rows, std::string_view order,
+                   std::span<const listing_field> fields);
+
+} // namespace coppice::slurm
