@@ -1,0 +1,310 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/commands/attach/session.hpp"
+#include "apps/slurm/job_query.hpp"
+#include "config/slurm/job_tables.hpp"
+#include "config/slurm/job_variables.hpp"
+#include "runtime/batch.hpp"
+#include "runtime/task/attach_rules.hpp"
+#include "runtime/text/spelling.hpp"
+
+#include <algorithm>
+#include <csignal>
+#include <fstream>
+#include <iostream>
+
+// The commands scancel and scontrol.
+
+namespace coppice::slurm {
+
+namespace {
+
+constexpr size_t ids_per_request = 1'000;
+
+error invalid_job() {
+  return {ec::not_found, "Invalid job id specified"};
+}
+
+std::vector<words> id_batches(const std::vector<job_record>& jobs) {
+  words ids;
+  for (auto& x : jobs)
+    ids.push_back(to_string(x.task));
+  return in_batches(ids, ids_per_request);
+}
+
+/// Returns the first error of the items of a reply, unless it has the code
+/// *harmless*.
+result<> check_items(const auto& items, std::optional<ec> harmless = {}) {
+  for (auto& x : items)
+    if (x.has_error() && static_cast<ec>(x.error().code()) != harmless)
+      return error{ec::conflict, x.error().message()};
+  return ok();
+}
+
+command_result cancel_jobs(session& self, const std::vector<job_record>& jobs) {
+  for (auto& ids : id_batches(jobs)) {
+    proto::Request request;
+    request.mutable_cancel()->mutable_ids()->Add(ids.begin(), ids.end());
+    auto reply = self.ask(std::move(request));
+    // A conflict means that the job has just ended.
+    if (auto okay
+        = reply ? check_items(reply.value().cancel().items(), ec::conflict)
+                : reply.error();
+        !okay)
+      return okay.error();
+  }
+  return 0;
+}
+
+command_result signal_jobs(session& self, const std::vector<job_record>& jobs,
+                           int signal, const parsed_options& options) {
+  auto is_for_steps = !options.has("batch") && !options.has("full");
+  auto code = 0;
+  for (auto& job : jobs) {
+    proto::AttachRequest request;
+    request.set_id(to_string(job.task));
+    request.mutable_signal()->set_name(
+      std::to_string(signal + (is_for_steps ? step_signal_offset : 0)));
+    request.mutable_signal()->set_to_group(options.has("full"));
+    if (auto sent = self.ask(session_envelope(std::move(request))); !sent) {
+      self.report("error: job " + job.fields.at("id") + ": "
+                  + sent.error().message);
+      code = 1;
+    }
+  }
+  return code;
+}
+
+/// Finds the jobs that the user has named. None at all is an error.
+result<std::vector<job_record>> find_named(session& self, const words& names,
+                                           job_filter filter) {
+  auto parsed = parse_job_names(names);
+  if (!parsed || parsed.value().empty())
+    return invalid_job();
+  filter.jobs = parsed.value();
+  auto jobs = find_jobs(self, filter);
+  if (jobs && jobs.value().empty())
+    return error{ec::not_found,
+                 filter.ended_since
+                   ? invalid_job().message
+                   : "Job has already finished, or its id is invalid"};
+  return jobs;
+}
+
+command_result show_jobs(session& self, const words& names, bool is_one_line) {
+  auto jobs = names.empty() ? find_jobs(self, {})
+                            : find_named(self, names, {.ended_since = 0});
+  if (!jobs && jobs.error().code == ec::not_found) {
+    std::cerr << "slurm_load_jobs error: " << jobs.error().message << '\n';
+    return 1;
+  }
+  if (auto added = jobs ? add_hosts(self, jobs.value()) : jobs.error(); !added)
+    return added.error();
+  for (auto& x : jobs.value())
+    std::cout << render_job_details(x, is_one_line);
+  if (jobs.value().empty())
+    std::cout << "No jobs in the system\n";
+  return 0;
+}
+
+command_result show(session& self, const words& args, bool is_one_line) {
+  auto entity = args.empty() ? "" : lower_case(args[0]);
+  words rest{args.begin() + (args.empty() ? 0 : 1), args.end()};
+  if (auto equals = entity.find('='); equals != entity.npos)
+    rest.push_back(entity.substr(equals + 1));
+  if (entity.starts_with("job"))
+    return show_jobs(self, rest, is_one_line);
+  if (entity == "config") {
+    std::cout << "ClusterName             = coppice\nJobRequeue              = "
+                 "1\nMaxArraySize            = "
+              << max_array_size << "\nMinJobAge               = 300 sec\n";
+    return 0;
+  }
+  if (!entity.starts_with("hostname") && !entity.starts_with("hostlist"))
+    return error{
+      ec::invalid_argument,
+      "Coppice can show job, hostnames, hostlist and config, but not "
+        + in_quotes(entity)};
+  auto hosts = expand_hosts(
+    rest.empty() ? value_in(own_environment(), "SLURM_JOB_NODELIST") : rest[0]);
+  if (!hosts || hosts->empty())
+    return error{ec::invalid_argument, "host list is empty or invalid"};
+  std::cout << (entity.starts_with("hostlist") ? compress_hosts(*hosts)
+                                               : join_list(*hosts, "\n"))
+            << '\n';
+  return 0;
+}
+
+command_result hold_jobs(session& self, const words& names, bool releases) {
+  auto jobs = find_named(self, names, {.keeps_arrays_whole = true});
+  if (!jobs)
+    return jobs.error();
+  for (auto& ids : id_batches(jobs.value())) {
+    proto::Request request;
+    request.mutable_hold()->set_resume(releases);
+    request.mutable_hold()->mutable_ids()->Add(ids.begin(), ids.end());
+    auto reply = self.ask(std::move(request));
+    if (auto okay
+        = reply ? check_items(reply.value().hold().items()) : reply.error();
+        !okay)
+      return okay.error();
+  }
+  return 0;
+}
+
+result<> requeue_job(session& self, const job_record& job) {
+  auto id = to_string(job.task);
+  if (job.fields.at("requeue") == "0" || job.state == "COMPLETED"
+      || job.state == "COMPLETING")
+    return error{ec::conflict,
+                 "job " + job.fields.at("id") + " cannot be requeued: it "
+                   + (job.fields.at("requeue") == "0" ? "has --no-requeue"
+                                                      : "is " + job.state)};
+  proto::Request request;
+  if (job.ended != 0) {
+    request.mutable_retry()->add_ids(id);
+  } else {
+    auto& change = *request.mutable_change();
+    change.set_id(id);
+    change.set_now(true);
+    change.mutable_change()->add_options("env");
+    (*change.mutable_change()
+        ->mutable_values()
+        ->mutable_exec()
+        ->mutable_env())[requeue_variable]
+      = std::to_string(job.attempt);
+  }
+  // First the mark, because the script may end or be stopped at any time.
+  auto mark = id == value_in(own_environment(), "COPPICE_TASK_ID")
+                ? job_folder() / requeue_mark
+                : "";
+  const std::ofstream file{mark};
+  auto reply = self.ask(std::move(request));
+  if (std::error_code ignored; !reply)
+    std::filesystem::remove(mark, ignored);
+  return reply ? check_items(reply.value().retry().items()) : reply.error();
+}
+
+command_result requeue_jobs(session& self, const words& names) {
+  auto jobs = find_named(self, names, {.ended_since = 0});
+  if (!jobs)
+    return jobs.error();
+  for (auto& job : jobs.value()) {
+    // Of a whole array, those elements stay as they are.
+    if (job.state == "PENDING"
+        || (job.state == "COMPLETED" && jobs.value().size() > 1))
+      continue;
+    if (auto okay = requeue_job(self, job); !okay)
+      return okay.error();
+  }
+  return 0;
+}
+
+command_result update_jobs(session& self, const words& args) {
+  variables given;
+  for (auto& word : args)
+    given[lower_case(word.substr(0, word.find('=')))]
+      = word.substr(word.find('=') + 1);
+  auto names = value_in(given, "jobid", value_in(given, "job"));
+  auto text = value_in(given, "timelimit");
+  for (const std::string sign : {"+", "-"})
+    if (given.contains("timelimit" + sign))
+      text = sign + given["timelimit" + sign];
+  if (given.size() != 2 || names.empty() || text.empty())
+    return error{ec::invalid_argument,
+                 "Coppice can update only JobId=JOB TimeLimit=TIME; 'coppice "
+                 "change' changes other options"};
+  auto sign = text[0] == '+' ? 1 : text[0] == '-' && text != "-1" ? -1 : 0;
+  auto time = parse_time_limit(text.substr(sign == 0 ? 0 : 1));
+  auto jobs = time ? find_named(self, {names}, {.keeps_arrays_whole = true})
+                   : error{ec::invalid_argument, "Invalid TimeLimit value"};
+  if (!jobs)
+    return jobs.error();
+  for (auto& job : jobs.value()) {
+    auto limit = sign == 0 ? *time : job.time_limit + sign * *time;
+    if (sign != 0 && (job.time_limit == 0 || limit <= 0))
+      return error{ec::invalid_argument, "Invalid TimeLimit value"};
+    proto::Request request;
+    request.mutable_change()->set_id(to_string(job.task));
+    auto& change = *request.mutable_change()->mutable_change();
+    change.add_options("attempt_timeout");
+    change.mutable_values()->mutable_timeouts()->mutable_attempt()->set_seconds(
+      limit);
+    if (auto reply = self.ask(std::move(request)); !reply)
+      return reply.error();
+  }
+  return 0;
+}
+
+} // namespace
+
+const option_table& scancel_options() {
+  static const option_table out{
+    "batch|b full|f me name|jobname|n= nodelist|w= partition|p= quiet|Q "
+    "signal|s= states|state|t= user|u=",
+    "clusters|cluster|M= ctld hurry|H verbose|v",
+    "account|A= interactive|i qos|q= reservation|R= wckey="};
+  return out;
+}
+
+command_result scancel(session& self, const parsed_options& options) {
+  auto filter = read_filter(options);
+  auto names = filter ? parse_job_names(options.arguments) : filter.error();
+  auto signal
+    = names ? parse_signal(options.text("signal", "KILL")) : names.error();
+  if (!signal)
+    return signal.error();
+  if (std::ranges::any_of(options.arguments,
+                          [](auto& x) { return x.find('.') != x.npos; }))
+    return error{ec::invalid_argument, "Coppice cannot cancel a single step"};
+  if (signal.value() > max_step_signal)
+    return error{ec::invalid_argument,
+                 "Unknown job signal: " + options.text("signal")};
+  auto& wanted = filter.value();
+  wanted.jobs = names.value();
+  if (wanted.jobs.empty() && wanted.users.empty() && wanted.names.empty()
+      && wanted.states.empty() && wanted.partitions.empty()
+      && wanted.nodes.empty())
+    return error{ec::invalid_argument, "No job identification provided"};
+  // A filter without a user must not let an operator cancel everybody's jobs.
+  if (wanted.jobs.empty() && wanted.users.empty())
+    wanted.users = {own_user()};
+  auto cancels = signal.value() == SIGKILL;
+  if (!cancels)
+    wanted.states = {"RUNNING"};
+  wanted.keeps_arrays_whole = wanted.states.empty() && wanted.nodes.empty();
+  wanted.expands_arrays = cancels;
+  self.warn(describe_without_effect(options.without_effect));
+  auto jobs = find_jobs(self, wanted);
+  if (!jobs)
+    return jobs.error();
+  return cancels ? cancel_jobs(self, jobs.value())
+                 : signal_jobs(self, jobs.value(), signal.value(), options);
+}
+
+const option_table& scontrol_options() {
+  static const option_table out{"all|a details|d local oneliner|o quiet|Q",
+                                "clusters|cluster|M= verbose|v", "json yaml"};
+  return out;
+}
+
+command_result scontrol(session& self, const parsed_options& options) {
+  auto& args = options.arguments;
+  auto verb = args.empty() ? "" : lower_case(args[0]);
+  const words rest{args.begin() + (args.empty() ? 0 : 1), args.end()};
+  self.warn(describe_without_effect(options.without_effect));
+  if (verb == "show")
+    return show(self, rest, options.has("oneliner"));
+  if (verb == "hold" || verb == "uhold" || verb == "release")
+    return hold_jobs(self, rest, verb == "release");
+  if (verb == "requeue")
+    return requeue_jobs(self, rest);
+  if (verb == "update")
+    return update_jobs(self, rest);
+  return error{
+    ec::invalid_argument,
+    "Coppice supports the commands show, hold, release, requeue and update"};
+}
+
+} // namespace coppice::slurm

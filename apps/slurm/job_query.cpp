@@ -1,0 +1,244 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/slurm/job_query.hpp"
+
+#include "apps/cli/task_pages.hpp"
+#include "runtime/batch.hpp"
+#include "runtime/task/task_state.hpp"
+#include "runtime/text/spelling.hpp"
+#include "runtime/text/utf8.hpp"
+
+#include <algorithm>
+#include <ctime>
+
+namespace coppice::slurm {
+
+namespace {
+
+/// Each has its spec, with its script.
+constexpr size_t tasks_per_request = 100;
+
+bool passes(const words& wanted, const std::string& value) {
+  return wanted.empty() || std::ranges::count(wanted, value) > 0;
+}
+
+bool is_recent(const job_filter& filter, const proto::Task& x) {
+  return !has_ended(x.state())
+         || (filter.ended_since
+             && x.changed_ms() / 1'000 >= *filter.ended_since);
+}
+
+bool is_selected(const job_filter& filter, const job_record& x) {
+  auto has = [&](const words& wanted, const char* field) {
+    return passes(wanted, value_in(x.fields, field));
+  };
+  return (x.ended == 0
+          || (filter.ended_since && x.ended >= *filter.ended_since))
+         && (has(filter.users, "user") || has(filter.users, "owner")
+             || has(filter.users, "uid"))
+         && has(filter.names, "name") && has(filter.states, "state")
+         && has(filter.partitions, "partition") && has(filter.nodes, "node");
+}
+
+/// Calls *visit* for each task of all pages of a list.
+result<> visit_list(session& self, proto::Request request, const auto& visit) {
+  request.mutable_list()->set_limit(1'000);
+  do {
+    auto reply = self.ask(request);
+    if (!reply)
+      return reply.error();
+    std::ranges::for_each(*reply.value().mutable_list()->mutable_tasks(),
+                          visit);
+    request.mutable_list()->set_after(reply.value().list().next());
+  } while (!request.list().after().empty());
+  return ok();
+}
+
+/// For each job, its selected indexes; none for all of them.
+using job_selection = std::map<task_id, std::vector<uint32_t>>;
+
+result<job_selection> list_jobs(session& self, const job_filter& filter) {
+  auto request = filter.ended_since ? proto::Request{} : unfinished_tasks();
+  auto& list = *request.mutable_list();
+  list.set_kind("exec");
+  list.set_mine(filter.users == words{own_user()});
+  if (filter.names.size() == 1 && is_valid_utf8(filter.names[0]))
+    list.set_name(filter.names[0]);
+  job_selection out;
+  auto listed = visit_list(self, request, [&](const proto::Task& x) {
+    if (auto id = parse_task_id(x.id());
+        id && is_slurm_job(x) && is_recent(filter, x))
+      out[id.value()];
+  });
+  return listed ? result<job_selection>{out} : listed.error();
+}
+
+job_selection merge_names(const std::vector<job_name>& names) {
+  job_selection out;
+  for (auto& x : names) {
+    auto [known, is_new] = out.try_emplace(x.task, x.indexes);
+    auto& all = known->second;
+    if (x.indexes.empty())
+      all.clear();
+    else if (!is_new && !all.empty())
+      all.insert(all.end(), x.indexes.begin(), x.indexes.end());
+  }
+  for (auto& [task, indexes] : out)
+    std::ranges::sort(indexes);
+  return out;
+}
+
+/// Returns the pieces of an array that have been queued, by their numbers.
+result<std::map<uint32_t, proto::Task>>
+get_pieces(session& self, const proto::Task& job, const job_filter& filter,
+           const array_view& view) {
+  auto indexes = array_indexes(job);
+  std::map<uint32_t, proto::Task> out;
+  words detailed;
+  proto::Request request;
+  request.mutable_list()->set_of(job.id());
+  auto listed = visit_list(self, request, [&](proto::Task& x) {
+    auto is_wanted
+      = x.piece() < indexes.size()
+        && (view.indexes.empty()
+            || std::ranges::binary_search(view.indexes, indexes[x.piece()]));
+    if (is_wanted && is_recent(filter, x) && has_own_record(job, x))
+      detailed.push_back(x.id());
+    out[x.piece()].Swap(&x);
+  });
+  auto tasks = listed ? get_tasks(self, detailed) : listed.error();
+  if (!tasks)
+    return tasks.error();
+  for (auto& x : tasks.value())
+    out[x.piece()].Swap(&x);
+  return out;
+}
+
+result<std::vector<job_record>> describe_task(session& self, proto::Task x,
+                                              array_view view,
+                                              const job_filter& filter) {
+  auto now = std::time(nullptr);
+  if (x.has_piece()) { // The user has named an element by its own number.
+    auto piece = x.piece();
+    auto jobs = get_tasks(self, {x.parent()});
+    if (!jobs)
+      return jobs.error();
+    x = jobs.value().empty() ? proto::Task{} : jobs.value()[0];
+    auto indexes = array_indexes(x);
+    if (piece >= indexes.size())
+      return std::vector<job_record>{};
+    view.indexes = {indexes[piece]};
+  }
+  if (!is_slurm_job(x) || (!x.has_pieces() && !view.indexes.empty()))
+    return std::vector<job_record>{};
+  if (!x.has_pieces() || (filter.keeps_arrays_whole && view.indexes.empty()))
+    return std::vector{describe_job(x, now)};
+  auto pieces = get_pieces(self, x, filter, view);
+  if (!pieces)
+    return pieces.error();
+  return describe_array(x, pieces.value(), view, now);
+}
+
+} // namespace
+
+result<std::vector<job_name>> parse_job_names(const words& lists) {
+  std::vector<job_name> out;
+  for (auto& text : split_outside_brackets(join_list(lists))) {
+    auto name = parse_job_name(text.substr(0, text.find('.')));
+    if (!name || std::ranges::count(text, '.') > 1)
+      return error{ec::invalid_argument, "Invalid job id " + text};
+    out.push_back(*name);
+  }
+  return out;
+}
+
+result<job_filter> read_filter(const parsed_options& options) {
+  auto jobs = parse_job_names(options.list("jobs"));
+  auto nodes = expand_hosts(options.text("nodelist"));
+  if (!jobs || !nodes)
+    return jobs ? error{ec::invalid_argument, "Invalid node name specified"}
+                : jobs.error();
+  job_filter out{.jobs = jobs.value(),
+                 .users = options.list("user"),
+                 .names = options.list("name"),
+                 .partitions = options.list("partition"),
+                 .nodes = *nodes};
+  if (options.has("me"))
+    out.users.push_back(own_user());
+  // An unset variable in a script must not select every job.
+  for (const std::string name :
+       {"user", "name", "partition", "nodelist", "states"})
+    if (options.has(name) && options.list(name).empty())
+      return error{ec::invalid_argument, "--" + name + " is empty"};
+  for (auto& name : options.list("states")) {
+    if (lower_case(name) == "all")
+      continue;
+    if (out.states.emplace_back(parse_job_state(name)).empty())
+      return error{ec::invalid_argument,
+                   "Invalid job state specified: " + in_quotes(name)};
+  }
+  return out;
+}
+
+result<std::vector<proto::Task>> get_tasks(session& self, const words& ids) {
+  std::vector<proto::Task> out;
+  for (auto& some : in_batches(ids, tasks_per_request)) {
+    proto::Request request;
+    request.mutable_get()->set_full(true);
+    request.mutable_get()->mutable_ids()->Add(some.begin(), some.end());
+    auto reply = self.ask(std::move(request));
+    if (!reply)
+      return reply.error();
+    for (auto& item : *reply.value().mutable_get()->mutable_items())
+      if (item.has_task())
+        out.push_back(std::move(*item.mutable_task()));
+      else if (static_cast<ec>(item.error().code()) != ec::not_found)
+        return error{ec::conflict, item.error().message()};
+  }
+  return out;
+}
+
+result<std::vector<job_record>> find_jobs(session& self,
+                                          const job_filter& filter) {
+  auto selection
+    = filter.jobs.empty() ? list_jobs(self, filter) : merge_names(filter.jobs);
+  if (!selection)
+    return selection.error();
+  words ids;
+  for (auto& [task, indexes] : selection.value())
+    if (task.product != 0 && task.binding != 0 && task.sequence != 0)
+      ids.push_back(to_string(task));
+  // Even for no valid id, a cluster that is unreachable must be an error.
+  auto reached
+    = ids.empty() && !filter.jobs.empty() ? self.nodes() : proto::NodesReply{};
+  auto tasks = reached ? get_tasks(self, ids) : reached.error();
+  if (!tasks)
+    return tasks.error();
+  std::vector<job_record> out;
+  for (auto& x : tasks.value()) {
+    const array_view view{selection.value()[parse_task_id(x.id()).value()],
+                          filter.expands_arrays};
+    auto records = describe_task(self, std::move(x), view, filter);
+    if (!records)
+      return records;
+    for (auto& record : records.value())
+      if (is_selected(filter, record))
+        out.push_back(std::move(record));
+  }
+  return out;
+}
+
+result<> add_hosts(session& self, std::vector<job_record>& jobs) {
+  auto cluster = self.nodes();
+  if (!cluster)
+    return cluster.error();
+  variables hosts{{"", "n/a"}};
+  for (auto& x : cluster.value().nodes())
+    hosts[x.name()] = x.host();
+  for (auto& x : jobs)
+    x.fields["host"] = value_in(hosts, x.fields["node"], x.fields["node"]);
+  return ok();
+}
+
+} // namespace coppice::slurm

@@ -1,0 +1,47 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "apps/slurm/session.hpp"
+#include "config/slurm/job_record.hpp"
+
+// Finds the tasks that are Slurm's jobs.
+
+namespace coppice::slurm {
+
+/// An empty list selects everything.
+struct job_filter {
+  std::vector<job_name> jobs{};
+  words users{};
+  words names{};
+  words states{};
+  words partitions{};
+  words nodes{};
+  /// Also selects the jobs that have ended since then, Unix time in seconds.
+  std::optional<int64_t> ended_since{};
+  /// Each element of an array gets a record.
+  bool expands_arrays = false;
+  /// An array whose elements are not named gets a single record.
+  bool keeps_arrays_whole = false;
+};
+
+/// Reads the options `jobs`, `user`, `me`, `name`, `states`, `partition` and
+/// `nodelist`.
+result<job_filter> read_filter(const parsed_options& options);
+
+/// Parses lists of jobs such as `12,13_[1-3]`. Steps stand for their jobs.
+result<std::vector<job_name>> parse_job_names(const words& lists);
+
+/// Returns the selected jobs in the order of their ids. Unknown ids are left
+/// out.
+result<std::vector<job_record>> find_jobs(session& self,
+                                          const job_filter& filter);
+
+/// Returns those of the tasks that exist, with their specs and attempts.
+result<std::vector<proto::Task>> get_tasks(session& self, const words& ids);
+
+/// Sets the field `host` of *jobs* to the machine of their node.
+result<> add_hosts(session& self, std::vector<job_record>& jobs);
+
+} // namespace coppice::slurm

@@ -1,0 +1,143 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/slurm/job_query.hpp"
+#include "config/slurm/job_tables.hpp"
+#include "config/slurm/node_table.hpp"
+
+#include <algorithm>
+#include <ctime>
+#include <iostream>
+
+// The commands squeue, sacct and sinfo.
+
+namespace coppice::slurm {
+
+namespace {
+
+/// How long `squeue --states` shows a job that has ended.
+constexpr int64_t min_job_age = 300;
+
+command_result print_table(const result<std::string>& text) {
+  if (!text)
+    return text.error();
+  std::cout << text.value();
+  return 0;
+}
+
+/// Adds an option from a variable, unless the command line has one of *names*.
+parsed_options with_default(parsed_options options, const char* variable,
+                            const words& names) {
+  auto value = value_in(own_environment(), variable);
+  if (!value.empty()
+      && std::ranges::none_of(names, [&](auto& x) { return options.has(x); }))
+    options.given.emplace_back(names[0], value);
+  return options;
+}
+
+} // namespace
+
+const option_table& squeue_options() {
+  static const option_table out{
+    "all|a array|r format|o= Format|O= jobs|j= local long|l me name|n= "
+    "nodelist|nodes|w= noheader|h partition|p= sort|S= states|t= user|users|u=",
+    "clusters|cluster|M= federation hide noconvert verbose|v",
+    "account|A= iterate|i= json licenses|L= qos|q= reservation|R= start "
+    "steps|s? yaml"};
+  return out;
+}
+
+command_result squeue(session& self, const parsed_options& options) {
+  auto filter = read_filter(options);
+  if (!filter)
+    return filter.error();
+  self.warn(describe_without_effect(options.without_effect));
+  auto& wanted = filter.value();
+  wanted.expands_arrays = options.has("array");
+  if (options.has("states"))
+    wanted.ended_since = std::time(nullptr) - min_job_age;
+  auto jobs = find_jobs(self, wanted);
+  if (jobs && jobs.value().empty() && wanted.jobs.size() == 1) {
+    // Tools take this error as the end of the job.
+    auto known
+      = find_jobs(self, {.jobs = wanted.jobs,
+                         .ended_since = std::time(nullptr) - min_job_age,
+                         .keeps_arrays_whole = true});
+    if (known && known.value().empty()) {
+      std::cerr << "slurm_load_jobs error: Invalid job id specified\n";
+      return 1;
+    }
+  }
+  auto shown
+    = with_default(options, "SQUEUE_FORMAT", {"format", "Format", "long"});
+  auto shows_host = shown.text("format").find('B') != std::string::npos
+                    || shown.has("Format");
+  if (auto added = !jobs        ? jobs.error()
+                   : shows_host ? add_hosts(self, jobs.value())
+                                : result<>{ok()};
+      !added)
+    return added.error();
+  if (options.has("long") && !options.has("noheader"))
+    std::cout << format_date(std::time(nullptr), "%a %b %d %T %Y") << '\n';
+  return print_table(render_queue(jobs.value(), shown));
+}
+
+const option_table& sacct_options() {
+  static const option_table out{
+    "allclusters|L allocations|X allusers|a array brief|b clusters|cluster|M= "
+    "delimiter= endtime|E= format|fields|o= jobs|j= local name= nodelist|N= "
+    "noheader|n parsable|p parsable2|P partition|r= starttime|S= "
+    "states|state|s= user|uid|u=",
+    "duplicates|D noconvert truncate|T units= verbose|v",
+    "accounts|A= batch-script|B env-vars json long|l qos|q= wckeys|W= yaml"};
+  return out;
+}
+
+command_result sacct(session& self, const parsed_options& options) {
+  auto filter = read_filter(options);
+  if (!filter)
+    return filter.error();
+  auto now = std::time(nullptr);
+  auto& wanted = filter.value();
+  auto begin = parse_date(options.text("starttime", "today"), now, false);
+  auto end = parse_date(options.text("endtime", "tomorrow"), now, false);
+  if (!begin || !end)
+    return error{ec::invalid_argument,
+                 "Invalid time specification: "
+                   + options.text(begin ? "endtime" : "starttime")};
+  self.warn(describe_without_effect(options.without_effect));
+  wanted.ended_since
+    = wanted.jobs.empty() || options.has("starttime") ? *begin : 0;
+  wanted.expands_arrays = options.has("array");
+  if (wanted.users.empty() && wanted.jobs.empty() && !options.has("allusers"))
+    wanted.users = {own_user()};
+  auto jobs = find_jobs(self, wanted);
+  if (!jobs)
+    return jobs.error();
+  // The cluster's clock may be ahead, and a tool must not miss its new job.
+  if (*end < now)
+    std::erase_if(jobs.value(), [&](auto& x) { return x.submitted > *end; });
+  return print_table(render_accounting(
+    jobs.value(), with_default(options, "SACCT_FORMAT", {"format", "brief"})));
+}
+
+const option_table& sinfo_options() {
+  static const option_table out{
+    "all|a exact|e format|o= Format|O= local long|l Node|N nodes|n= noheader|h "
+    "partition|p= sort|S= states|t= summarize|s",
+    "clusters|cluster|M= federation hide noconvert verbose|v",
+    "dead|d iterate|i= json list-reasons|R reservation|T responding|r yaml"};
+  return out;
+}
+
+command_result sinfo(session& self, const parsed_options& options) {
+  self.warn(describe_without_effect(options.without_effect));
+  auto cluster = self.nodes();
+  if (!cluster)
+    return cluster.error();
+  return print_table(render_partitions(
+    cluster.value(), with_default(options, "SINFO_FORMAT",
+                                  {"format", "Format", "long", "summarize"})));
+}
+
+} // namespace coppice::slurm

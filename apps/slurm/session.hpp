@@ -1,0 +1,83 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "apps/cli/command.hpp"
+#include "config/slurm/option_parser.hpp"
+
+#include <filesystem>
+#include <optional>
+
+// What all of Slurm's commands have in common.
+
+namespace coppice::slurm {
+
+/// One run of a command.
+class session {
+public:
+  explicit session(std::string name) : name_(std::move(name)) {}
+
+  /// Returns the client's context, which is made when it is first needed.
+  result<context*> cluster();
+
+  /// Sends a request. A refusal of the whole request is an error.
+  result<proto::Reply> ask(proto::Request request);
+
+  result<proto::NodesReply> nodes();
+
+  /// Prints "NAME: TEXT" as one line of standard error.
+  void report(const std::string& text) const;
+
+  /// Prints a warning, unless *text* is empty.
+  void warn(const std::string& text) const;
+
+private:
+  std::string name_;
+  std::optional<context> context_;
+};
+
+/// A command gives its exit code, or an error that is not printed yet.
+using command_result = result<int>;
+
+variables own_environment();
+
+/// Returns the user's login; inside a job, that of its submitter.
+std::string own_user();
+
+std::string own_host();
+
+/// Returns the folder that the wrapper has made for the job that this process
+/// belongs to; empty outside of a job.
+std::filesystem::path job_folder();
+
+/// A file in that folder. It tells the wrapper that a requeue is on its way.
+inline constexpr auto requeue_mark = "requeue";
+
+/// Creates links to this program in *folder*, one for each of *names*.
+result<> create_links(const std::filesystem::path& folder, const words& names);
+
+words command_names();
+
+const option_table& squeue_options();
+const option_table& sacct_options();
+const option_table& sinfo_options();
+const option_table& scancel_options();
+const option_table& scontrol_options();
+
+command_result sbatch(session& self, const parsed_options& options);
+command_result srun(session& self, const parsed_options& options);
+command_result squeue(session& self, const parsed_options& options);
+command_result sacct(session& self, const parsed_options& options);
+command_result sinfo(session& self, const parsed_options& options);
+command_result scancel(session& self, const parsed_options& options);
+command_result scontrol(session& self, const parsed_options& options);
+
+/// Runs `srun` outside of a job: submits one, and follows it.
+command_result srun_as_job(session& self, const parsed_options& options);
+
+/// Runs the script on standard input as a job. It is the command of each task.
+/// @param args The job's mark, the name of its script, and its arguments.
+command_result wrap_job(session& self, const words& args);
+
+} // namespace coppice::slurm
