@@ -10,12 +10,14 @@
 #include "apps/launcher/launcher.hpp"
 #include "apps/node_command.hpp"
 #include "apps/restore_command.hpp"
+#include "apps/slurm/slurm_command.hpp"
 
 #include <fcntl.h>
 #include <google/protobuf/stubs/logging.h>
 
 #include <cstdio>
 #include <cstdlib>
+#include <filesystem>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -34,6 +36,13 @@ void open_standard_descriptors() {
       open("/dev/null", useless[fd]);
 }
 
+/// Skips the destructors of the actor system, which wait for a peer that may
+/// hang.
+[[noreturn]] void exit_at_once(int code) {
+  std::fflush(nullptr);
+  std::_Exit(code);
+}
+
 } // namespace
 
 int run_program(int argc, char** argv, node_code code) {
@@ -41,6 +50,14 @@ int run_program(int argc, char** argv, node_code code) {
   // Whoever parses a message reports what is wrong with it.
   google::protobuf::SetLogHandler(nullptr);
   std::string_view word = argc > 1 ? argv[1] : "";
+  if (auto name = std::filesystem::path{argv[0]}.filename().string();
+      slurm::is_slurm_command(name)) {
+    std::vector<std::string> args{argv, argv + argc};
+    args[0] = name;
+    exit_at_once(slurm::run_slurm_command(args));
+  }
+  if (word == "slurm")
+    exit_at_once(slurm::run_slurm_command({argv + 2, argv + argc}));
   if (word == "node")
     return run_below_init([&] {
       return run_node_command({find_program(argv[0]), {argv + 2, argv + argc}},
@@ -61,11 +78,7 @@ int run_program(int argc, char** argv, node_code code) {
     std::fputs(command_overview().c_str(), word.empty() ? stderr : stdout);
     return word.empty() ? 2 : 0;
   }
-  auto end = run_command({argv + 1, argv + argc});
-  // Skips the destructors of the actor system, which wait for a peer that may
-  // hang.
-  std::fflush(nullptr);
-  std::_Exit(end);
+  exit_at_once(run_command({argv + 1, argv + argc}));
 }
 
 } // namespace coppice

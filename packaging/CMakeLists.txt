@@ -16,6 +16,13 @@ add_custom_command(
 add_custom_target(coppice_texts ALL DEPENDS ${made})
 
 install(TARGETS coppice RUNTIME COMPONENT program)
+# Not in the PATH, where they would hide a real Slurm.
+set(slurm_links "${CMAKE_CURRENT_BINARY_DIR}/slurm")
+file(MAKE_DIRECTORY "${slurm_links}")
+foreach(name sacct sbatch scancel scontrol sinfo squeue srun)
+  file(CREATE_LINK ../../../bin/coppice "${slurm_links}/${name}" SYMBOLIC)
+endforeach()
+install(DIRECTORY "${slurm_links}" DESTINATION lib/coppice COMPONENT program)
 install(FILES "${texts}/coppice.1" DESTINATION "${CMAKE_INSTALL_MANDIR}/man1" COMPONENT program)
 install(FILES "${texts}/coppice.bash" DESTINATION share/bash-completion/completions RENAME coppice
   COMPONENT program)

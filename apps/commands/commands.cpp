@@ -100,8 +100,8 @@ const command* find_command(const std::string& name) {
 }
 
 error unknown_command(const std::string& name) {
-  std::vector<std::string> names{"node", "restore", "check", "help",
-                                 "--version"};
+  std::vector<std::string> names{"node",  "restore", "check",
+                                 "slurm", "help",    "--version"};
   for (auto& x : all_commands())
     names.emplace_back(x.name);
   auto text = "there is no command " + quote(name);
@@ -236,6 +236,12 @@ result<invocation> parse(const std::vector<std::string>& args) {
   return result;
 }
 
+result<client_options> default_connection() {
+  client_options out;
+  auto okay = read_connection({}, out);
+  return okay ? result<client_options>{out} : okay.error();
+}
+
 std::vector<std::string> option_names(const command& x) {
   po::options_description own;
   if (x.declare != nullptr)
@@ -274,6 +280,8 @@ std::string command_overview() {
     for (auto& x : group.commands)
       add(x.name, x.brief);
   }
+  out << "\nFor scripts and tools that were written for Slurm:\n";
+  add("slurm", "run sbatch, squeue and Slurm's other commands");
   out << "\nID is a task (1.1.42), a job or piece of one (1.1.42/price/5), or "
          "the\n"
          "last run of a flow or trigger (etl/nightly, etl/nightly/price).";

@@ -29,6 +29,9 @@ const std::vector<command>& all_commands();
 /// @returns `invalid_argument` with a message of one line.
 result<invocation> parse(const std::vector<std::string>& args);
 
+/// Returns how a command without options reaches the cluster.
+result<client_options> default_connection();
+
 /// Returns the options of a command, except those for the connection.
 std::vector<std::string> option_names(const command& x);
 

@@ -1,0 +1,138 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/slurm/child_processes.hpp"
+
+#include <fcntl.h>
+#include <spawn.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <csignal>
+#include <cstring>
+#include <filesystem>
+#include <fstream>
+
+namespace coppice::slurm {
+
+namespace {
+
+int await_signal(const sigset_t& wanted, std::chrono::milliseconds timeout) {
+  const timespec time{timeout.count() / 1'000,
+                      timeout.count() % 1'000 * 1'000'000};
+  return std::max(sigtimedwait(&wanted, nullptr, &time), 0);
+}
+
+std::vector<char*> c_strings(words& xs) {
+  std::vector<char*> out;
+  for (auto& x : xs)
+    out.push_back(x.data());
+  out.push_back(nullptr);
+  return out;
+}
+
+result<unique_fd> open_stream(const std::string& path, int flags) {
+  unique_fd out{open(lower_case(path) == "none" ? "/dev/null" : path.c_str(),
+                     flags | O_CLOEXEC, 0666)};
+  if (!out)
+    return error{ec::system_failure,
+                 "cannot open " + path + ": " + std::strerror(errno)};
+  return out;
+}
+
+} // namespace
+
+void block_signals() {
+  sigset_t all;
+  sigfillset(&all);
+  pthread_sigmask(SIG_BLOCK, &all, nullptr);
+  std::signal(SIGCHLD, SIG_DFL); // If it is ignored, children leave no status.
+}
+
+received_signal next_signal(std::chrono::milliseconds timeout) {
+  sigset_t wanted;
+  sigfillset(&wanted);
+  sigdelset(&wanted, SIGCONT);
+  sigdelset(&wanted, SIGPIPE);
+  auto number = await_signal(wanted, timeout);
+  // A worker that stops a command sends SIGCONT right after SIGTERM.
+  sigemptyset(&wanted);
+  sigaddset(&wanted, SIGCONT);
+  return {number,
+          number == SIGTERM
+            && await_signal(wanted, std::chrono::milliseconds{200}) != 0};
+}
+
+void signal_tree(pid_t root, int signal) {
+  namespace fs = std::filesystem;
+  // All are found first, since the children of a dead process move away.
+  std::vector<pid_t> all{root};
+  for (size_t i = 0; i < all.size(); ++i) {
+    std::error_code why;
+    for (fs::directory_iterator thread{
+           "/proc/" + std::to_string(all[i]) + "/task", why};
+         thread != fs::directory_iterator{}; thread.increment(why)) {
+      std::ifstream children{thread->path() / "children"};
+      for (pid_t child = 0; children >> child;)
+        all.push_back(child);
+    }
+  }
+  for (auto pid : all)
+    kill(pid, signal);
+}
+
+result<pid_t> start_program(const words& argv, const variables& environment,
+                            const std::array<int, 3>& streams) {
+  posix_spawnattr_t attributes;
+  posix_spawnattr_init(&attributes);
+  sigset_t signals;
+  sigemptyset(&signals);
+  posix_spawnattr_setsigmask(&attributes, &signals);
+  sigfillset(&signals);
+  posix_spawnattr_setsigdefault(&attributes, &signals);
+  posix_spawnattr_setflags(&attributes,
+                           POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
+  posix_spawn_file_actions_t actions;
+  posix_spawn_file_actions_init(&actions);
+  for (size_t i = 0; i < streams.size(); ++i)
+    if (streams[i] >= 0)
+      posix_spawn_file_actions_adddup2(&actions, streams[i],
+                                       static_cast<int>(i));
+  auto arguments = argv;
+  words entries;
+  for (auto& [name, value] : environment)
+    entries.push_back(name + '=' + value);
+  pid_t pid = 0;
+  auto code
+    = posix_spawnp(&pid, argv.at(0).c_str(), &actions, &attributes,
+                   c_strings(arguments).data(), c_strings(entries).data());
+  posix_spawn_file_actions_destroy(&actions);
+  posix_spawnattr_destroy(&attributes);
+  if (code != 0)
+    return error{ec::system_failure,
+                 "execve(): " + argv[0] + ": " + std::strerror(code)};
+  return pid;
+}
+
+result<unique_fd> open_output(const std::string& path, bool appends) {
+  // Several processes may write to it, so each write goes to the end.
+  return open_stream(path,
+                     O_WRONLY | O_CREAT | O_APPEND | (appends ? 0 : O_TRUNC));
+}
+
+result<unique_fd> open_input(const std::string& path) {
+  return open_stream(path, O_RDONLY);
+}
+
+bool write_fully(int fd, std::string_view bytes) {
+  while (!bytes.empty()) {
+    auto n = write(fd, bytes.data(), bytes.size());
+    if (n < 0 && errno != EINTR)
+      return false;
+    bytes.remove_prefix(static_cast<size_t>(std::max<ssize_t>(n, 0)));
+  }
+  return true;
+}
+
+} // namespace coppice::slurm

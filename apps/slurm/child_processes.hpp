@@ -1,0 +1,47 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "config/slurm/option_parser.hpp"
+#include "runtime/os/unique_fd.hpp"
+
+#include <sys/types.h>
+
+#include <array>
+#include <chrono>
+
+// How the wrapper of a job and `srun` start programs and pass signals on.
+
+namespace coppice::slurm {
+
+/// Blocks all signals, so that `next_signal` gets them. Call it before any
+/// thread starts.
+void block_signals();
+
+struct received_signal {
+  /// 0: the time has passed.
+  int number = 0;
+  /// The worker is stopping the job, and has sent SIGTERM to all its processes.
+  bool is_stop = false;
+};
+
+received_signal next_signal(std::chrono::milliseconds timeout);
+
+/// Sends a signal to a process and to all its descendants.
+void signal_tree(pid_t root, int signal);
+
+/// Starts a program, which is looked up in this process's PATH.
+/// @param streams Its descriptors 0 to 2; -1 inherits one.
+result<pid_t> start_program(const words& argv, const variables& environment,
+                            const std::array<int, 3>& streams);
+
+/// Opens a file for the output of a job or step. `none` discards the output.
+result<unique_fd> open_output(const std::string& path, bool appends);
+
+result<unique_fd> open_input(const std::string& path);
+
+/// Writes all of *bytes*, and returns whether that has worked.
+bool write_fully(int fd, std::string_view bytes);
+
+} // namespace coppice::slurm

@@ -1,0 +1,230 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/commands/task/split_option.hpp"
+#include "apps/slurm/child_processes.hpp"
+#include "apps/slurm/job_query.hpp"
+#include "apps/slurm/step_registry.hpp"
+#include "config/slurm/job_variables.hpp"
+#include "runtime/os/files.hpp"
+#include "runtime/spec/script.hpp"
+
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <csignal>
+#include <ctime>
+#include <fstream>
+#include <future>
+#include <iostream>
+#include <thread>
+#include <utility>
+
+// The first process of each job. It sets Slurm's variables, opens the output
+// files, starts the script, and passes signals on.
+
+namespace coppice::slurm {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+/// How much of a failed job's output goes into the log of its task.
+constexpr off_t output_end_bytes = 2'048;
+
+/// Asks for the job's own task, but gives up after *patience*.
+std::optional<proto::Task> fetch_own_task(const std::string& id,
+                                          std::chrono::seconds patience) {
+  std::promise<std::optional<proto::Task>> promise;
+  auto answer = promise.get_future();
+  std::thread{[id, promise = std::move(promise)]() mutable {
+    session own{"coppice"};
+    auto found = get_tasks(own, {id});
+    promise.set_value(found && !found.value().empty()
+                        ? std::optional{found.value()[0]}
+                        : std::nullopt);
+  }}.detach();
+  return answer.wait_for(patience) == std::future_status::ready ? answer.get()
+                                                                : std::nullopt;
+}
+
+class job_wrapper {
+public:
+  command_result run(const words& args) {
+    block_signals();
+    auto id = parse_task_id(get("COPPICE_TASK_ID"));
+    if (!id || args.size() < 2 || !environment_.contains(uid_variable))
+      return error{ec::invalid_argument, "only a job of sbatch can run this"};
+    folder_ = std::filesystem::path{get("COPPICE_ATTEMPT_FOLDER")} / "slurm";
+    set_variables(id.value());
+    auto argv = prepare_script();
+    auto opened = argv ? open_streams() : argv.error();
+    if (!opened)
+      return opened.error();
+    argv.value().insert(argv.value().end(), args.begin() + 2, args.end());
+    auto script = start_program(argv.value(), environment_,
+                                {input_.get(), output_.get(), errors_.get()});
+    if (!script) {
+      write_fully(errors_.get(),
+                  "slurmstepd: error: " + script.error().message + '\n');
+      return script.error();
+    }
+    return conclude(await_script(script.value()));
+  }
+
+private:
+  std::string get(std::string_view name) const {
+    return value_in(environment_, name);
+  }
+
+  void set_variables(const task_id& id) {
+    // Attempts that a node has refused are no restarts.
+    auto earlier = parse_number(get("COPPICE_ATTEMPT")).value_or(1) - 1;
+    auto task = earlier > 0 ? fetch_own_task(to_string(id), 10s) : std::nullopt;
+    auto own = instance_variables(
+      {id, own_host(),
+       task ? count_past_runs(*task) : static_cast<uint32_t>(earlier)},
+      environment_);
+    own["SLURM_JOB_UID"] = std::to_string(getuid());
+    own["SLURM_JOB_GID"] = std::to_string(getgid());
+    own["SLURM_TASK_PID"] = std::to_string(getpid());
+    own["PATH"] = (folder_ / "bin").string() + ':' + get("PATH");
+    own.merge(environment_);
+    environment_ = std::move(own);
+  }
+
+  /// Writes the script and the links that it calls, and returns its command.
+  result<words> prepare_script() {
+    auto names = command_names();
+    names.emplace_back("coppice");
+    auto linked = create_links(folder_ / "bin", names);
+    auto text = linked ? read_input("script", "-") : linked.error();
+    if (!text)
+      return text.error();
+    auto file = folder_ / "slurm_script";
+    if (std::ofstream out{file};
+        !(out << text.value()).flush() || chmod(file.c_str(), 0700) != 0)
+      return error{ec::system_failure, "cannot write " + file.string()};
+    auto argv = interpreter_of(text.value());
+    argv.push_back(file);
+    return argv;
+  }
+
+  result<> open_streams() {
+    umask(static_cast<mode_t>(parse_number(get(umask_variable)).value_or(022)));
+    auto values = file_pattern_values(environment_);
+    auto input = open_input(fill_file_pattern(
+      value_in(environment_, input_variable, "none"), values));
+    if (!input)
+      return input.error();
+    input_ = std::move(input.value());
+    auto output = fill_file_pattern(get(output_variable), values);
+    error_path_ = environment_.contains(error_variable)
+                    ? fill_file_pattern(get(error_variable), values)
+                    : output;
+    if (output.empty())
+      return ok(); // `srun` follows the log of the task.
+    for (auto [path, stream] :
+         {std::pair{&output, &output_}, {&error_path_, &errors_}}) {
+      auto file = open_output(*path, get(open_mode_variable) == "append");
+      if (!file)
+        return file.error();
+      *stream = std::move(file.value());
+    }
+    std::cout << "the output of this job is in "
+              << (std::filesystem::path{get("PWD")} / output).string()
+              << std::endl;
+    return ok();
+  }
+
+  /// Returns the wait status of the script.
+  int await_script(pid_t script) {
+    for (auto status = 0;;) {
+      auto signal = next_signal(1h);
+      if (signal.is_stop)
+        report_stop();
+      else if (signal.number > step_signal_offset)
+        signal_steps(signal.number - step_signal_offset);
+      else if (signal.number != 0 && signal.number != SIGCHLD)
+        kill(script, signal.number);
+      if (waitpid(script, &status, WNOHANG) == script)
+        return status;
+    }
+  }
+
+  void signal_steps(int signal) const {
+    if (auto steps = step_registry::open_in(folder_))
+      for (auto pid : steps.value().running_steps())
+        kill(pid, signal);
+  }
+
+  void report_stop() {
+    if (std::exchange(is_stopping_, true))
+      return;
+    auto now = std::time(nullptr);
+    auto task
+      = fetch_own_task(get("COPPICE_TASK_ID"), 1s).value_or(proto::Task{});
+    auto is_late
+      = task.deadline_ms() != 0 && task.deadline_ms() / 1'000 <= now + 1;
+    write_fully(errors_ ? errors_.get() : STDERR_FILENO,
+                "slurmstepd: error: *** JOB " + get("SLURM_JOB_ID") + " ON "
+                  + get("SLURMD_NODENAME") + " CANCELLED AT " + format_date(now)
+                  + (is_late ? " DUE TO TIME LIMIT" : "") + " ***\n");
+  }
+
+  /// Lets `coppice task` and the dashboard show why the job has failed.
+  void log_end_of_output() const {
+    struct stat file {};
+    if (stat(error_path_.c_str(), &file) != 0 || !S_ISREG(file.st_mode))
+      return;
+    auto opened = open_input(error_path_);
+    auto begin = std::max<off_t>(file.st_size - output_end_bytes, 0);
+    if (auto text
+        = opened ? read_part(opened.value().get(), static_cast<uint64_t>(begin),
+                             output_end_bytes, error_path_)
+                 : opened.error())
+      write_fully(STDERR_FILENO, text.value());
+  }
+
+  /// Ends as the script has ended.
+  int conclude(int status) {
+    // If the attempt ended by itself, it would not be started again.
+    auto give_up_at = std::chrono::steady_clock::now() + 2min;
+    while (!is_stopping_
+           && access((folder_ / requeue_mark).c_str(), F_OK) == 0) {
+      if (next_signal(1s).is_stop)
+        report_stop();
+      if (std::chrono::steady_clock::now() >= give_up_at)
+        return 1;
+    }
+    if (status != 0)
+      log_end_of_output();
+    if (!WIFSIGNALED(status))
+      return WEXITSTATUS(status);
+    sigset_t fatal;
+    sigemptyset(&fatal);
+    sigaddset(&fatal, WTERMSIG(status));
+    std::signal(WTERMSIG(status), SIG_DFL);
+    pthread_sigmask(SIG_UNBLOCK, &fatal, nullptr);
+    raise(WTERMSIG(status));
+    return 128 + WTERMSIG(status);
+  }
+
+  variables environment_ = own_environment();
+  std::filesystem::path folder_;
+  unique_fd input_;
+  unique_fd output_;
+  unique_fd errors_;
+  std::string error_path_;
+  bool is_stopping_ = false;
+};
+
+} // namespace
+
+command_result wrap_job(session&, const words& args) {
+  return job_wrapper{}.run(args);
+}
+
+} // namespace coppice::slurm

@@ -1,0 +1,227 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/commands/task/exec_spec.hpp"
+#include "apps/commands/task/follow_run.hpp"
+#include "apps/commands/task/split_option.hpp"
+#include "apps/slurm/job_query.hpp"
+#include "config/slurm/batch_script.hpp"
+#include "config/slurm/job_spec.hpp"
+#include "config/slurm/job_step.hpp"
+#include "planning/format_needs.hpp"
+#include "runtime/spec/idempotency_key.hpp"
+#include "runtime/task/task_state.hpp"
+#include "runtime/text/spelling.hpp"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <ctime>
+#include <iostream>
+
+// Submits jobs: sbatch, and srun outside of a job.
+
+namespace coppice::slurm {
+
+namespace {
+
+result<job_script> read_job_script(const parsed_options& options) {
+  auto& args = options.arguments;
+  if (options.has("wrap") && !args.empty())
+    return error{ec::conflict,
+                 "Script arguments not permitted with --wrap option"};
+  if (options.has("wrap"))
+    return job_script{"wrap", "#!/bin/sh\n" + options.text("wrap") + '\n', {}};
+  auto text = read_input("script", args.empty() ? "-" : args[0]);
+  if (!text)
+    return error{ec::conflict,
+                 "Unable to open file " + (args.empty() ? "-" : args[0])};
+  if (auto okay = check_script(text.value()); !okay)
+    return okay.error();
+  if (args.empty())
+    return job_script{"sbatch", text.value(), {}};
+  return job_script{args[0], text.value(), {args.begin() + 1, args.end()}};
+}
+
+result<words> find_dependency(session& self, const std::string& text) {
+  auto name = parse_job_name(text);
+  auto jobs
+    = name ? find_jobs(
+        self, {.jobs = {*name}, .ended_since = 0, .keeps_arrays_whole = true})
+           : std::vector<job_record>{};
+  if (!jobs)
+    return jobs.error();
+  words out;
+  for (auto& x : jobs.value())
+    out.push_back(to_string(x.task));
+  if (out.empty())
+    return error{ec::conflict,
+                 "Job dependency problem: there is no job " + in_quotes(text)};
+  return out;
+}
+
+result<submitter> describe_submitter(session& self) {
+  std::error_code why;
+  auto folder = std::filesystem::current_path(why);
+  if (why)
+    return error{ec::system_failure,
+                 "the current folder is unknown: " + why.message()};
+  auto mask = umask(0);
+  umask(mask);
+  return submitter{
+    own_user(),
+    getuid(),
+    own_host(),
+    folder,
+    mask,
+    own_environment(),
+    std::time(nullptr),
+    make_idempotency_key(),
+    [&self](const std::string& text) { return find_dependency(self, text); }};
+}
+
+/// Applies the words of the `#COPPICE` lines.
+result<> add_own_options(const words& given, proto::TaskSpec& spec) {
+  boost::program_options::options_description known;
+  declare_run_options(known);
+  auto args = parse_arguments(given, known, false);
+  auto okay = args ? expect_words(args.value(), 0, 0, "") : args.error();
+  for (auto& name :
+       split_list("script split max-failed keep-going wait follow json quiet "
+                  "stdin folder input readonly-input output resume setup image",
+                  " "))
+    if (okay && args.value().has(name))
+      okay = usage_error("--" + name + " does not work in a Slurm job");
+  if (okay)
+    okay = add_run_options(args.value(), spec);
+  if (!okay)
+    return error{ec::invalid_argument, "#COPPICE: " + okay.error().message};
+  auto& exec = *spec.mutable_exec();
+  for (auto& [name, value] : exec.env())
+    exec.mutable_private_env()->erase(name);
+  for (auto& name : exec.secrets())
+    exec.mutable_private_env()->erase(name);
+  return ok();
+}
+
+/// Warns of the mistake after which a job fails without any output.
+void warn_of_missing_folders(session& self, const parsed_options& options) {
+  const std::filesystem::path folder = options.text("chdir", ".");
+  for (auto* name : {"output", "error"})
+    if (auto parent = (folder / options.text(name)).parent_path();
+        parent.native().find('%') == std::string::npos
+        && access(parent.c_str(), F_OK) != 0)
+      return self.warn("the job will fail unless the folder "
+                       + in_quotes(parent.native()) + " exists when it starts");
+}
+
+result<proto::TaskSpec> build_spec(session& self, const parsed_options& options,
+                                   const job_script& script,
+                                   const directives& lines) {
+  auto who = describe_submitter(self);
+  auto cluster = who ? self.nodes() : who.error();
+  auto job = cluster
+               ? translate_job(options, script, who.value(), cluster.value())
+               : cluster.error();
+  if (!job)
+    return job.error();
+  auto& spec = job.value().spec;
+  spec.set_product(self.cluster().value()->connection().product);
+  if (auto okay = lines.coppice.empty() ? result<>{ok()}
+                                        : add_own_options(lines.coppice, spec);
+      !okay)
+    return okay.error();
+  for (auto& warnings : {lines.warnings, job.value().warnings})
+    for (auto& text : warnings)
+      self.warn(text);
+  warn_of_missing_folders(self, options);
+  return std::move(spec);
+}
+
+/// Returns the id of the new task, or `nullopt` after it has printed why not.
+std::optional<task_id> submit_job(session& self, const proto::TaskSpec& spec) {
+  auto& ctx = *self.cluster().value();
+  auto code = exit_code::success;
+  proto::SubmitReply::Item item;
+  if (!ctx.expect_format(format_needed_by(spec), code)
+      || !start_with_items(ctx, spec, item, code))
+    return std::nullopt;
+  return parse_task_id(item.id()).value();
+}
+
+/// Waits for a job, and returns the highest exit code of its elements.
+command_result await_job(session& self, const task_id& id) {
+  proto::Request request;
+  request.mutable_get()->add_ids(to_string(id));
+  request.mutable_get()->set_wait_ms(2'000);
+  for (auto has_come = false; !has_come;) {
+    auto reply = self.ask(request);
+    if (!reply)
+      return reply.error();
+    has_come = std::ranges::all_of(reply.value().get().items(), [](auto& x) {
+      return !x.has_task() || has_ended(x.task().state());
+    });
+  }
+  auto jobs = find_jobs(self, {.jobs = {{id}}, .ended_since = 0});
+  if (!jobs)
+    return jobs.error();
+  uint64_t code = jobs.value().empty() ? 1 : 0;
+  for (auto& x : jobs.value())
+    if (x.state != "COMPLETED")
+      code = std::max<uint64_t>(
+        {code, 1,
+         parse_number(split_list(x.fields["exitcode"], ":")[0], 255)
+           .value_or(1)});
+  return static_cast<int>(code);
+}
+
+} // namespace
+
+command_result sbatch(session& self, const parsed_options& command_line) {
+  auto script = read_job_script(command_line);
+  auto lines = script ? read_directives(script.value().text) : script.error();
+  auto combined
+    = lines ? combine_options(lines.value(), own_environment(), command_line)
+            : lines.error();
+  auto spec = combined ? build_spec(self, combined.value(), script.value(),
+                                    lines.value())
+                       : combined.error();
+  if (!spec)
+    return spec.error();
+  auto& options = combined.value();
+  if (options.has("test-only")) {
+    self.report("Job would use " + std::to_string(spec.value().weight())
+                + " processors; it was not submitted");
+    return 0;
+  }
+  auto id = submit_job(self, spec.value());
+  if (!id)
+    return 1;
+  if (!options.has("quiet"))
+    std::cout << (options.has("parsable") ? "" : "Submitted batch job ")
+              << job_number(*id) << std::endl;
+  return options.has("wait") ? await_job(self, *id) : 0;
+}
+
+command_result srun_as_job(session& self, const parsed_options& options) {
+  if (options.has("jobid"))
+    return error{ec::conflict,
+                 "--jobid works only inside that job; use 'coppice exec'"};
+  auto [job, step] = divide_srun(options);
+  auto spec = build_spec(
+    self, job, {options.arguments[0], "#!/bin/sh\nexec srun \"$@\"\n", step},
+    {});
+  if (!spec)
+    return spec.error();
+  if (struct stat input{};
+      fstat(STDIN_FILENO, &input) == 0
+      && (S_ISFIFO(input.st_mode) || S_ISREG(input.st_mode))
+      && !options.has("input"))
+    self.warn("the job does not get this standard input; use --input FILE");
+  run_follower follower{*self.cluster().value()};
+  auto id = submit_job(self, spec.value());
+  return id ? static_cast<int>(follower.follow(to_string(*id), true)) : 1;
+}
+
+} // namespace coppice::slurm

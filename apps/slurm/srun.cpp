@@ -1,0 +1,251 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/slurm/child_processes.hpp"
+#include "apps/slurm/session.hpp"
+#include "apps/slurm/step_registry.hpp"
+#include "config/slurm/job_values.hpp"
+#include "config/slurm/job_variables.hpp"
+
+#include <fcntl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <csignal>
+#include <cstring>
+#include <mutex>
+#include <set>
+#include <thread>
+#include <utility>
+
+// Starts the tasks of a step as local processes.
+
+namespace coppice::slurm {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+/// Returns the ends for reading and for writing.
+result<std::pair<unique_fd, unique_fd>> create_pipe() {
+  std::array<int, 2> ends{};
+  if (pipe2(ends.data(), O_CLOEXEC) != 0)
+    return error{ec::system_failure,
+                 std::string{"cannot create a pipe: "} + std::strerror(errno)};
+  return std::pair{unique_fd{ends[0]}, unique_fd{ends[1]}};
+}
+
+/// Calls *f* with all that can be read from *fd*, until it returns false.
+void read_chunks(int fd, const auto& f) {
+  std::array<char, 16'384> buffer{};
+  for (ssize_t n = 0; (n = read(fd, buffer.data(), buffer.size())) > 0;)
+    if (!f(std::string_view{buffer.data(), static_cast<size_t>(n)}))
+      return;
+}
+
+void copy_with_label(unique_fd from, unique_fd to, const std::string& label) {
+  constexpr size_t max_line_bytes = 65'536;
+  static std::mutex writing;
+  std::string line;
+  auto flush = [&] {
+    const std::lock_guard guard{writing};
+    return write_fully(to.get(), label + std::exchange(line, {}) + '\n');
+  };
+  read_chunks(from.get(), [&](std::string_view chunk) {
+    return std::ranges::all_of(chunk, [&](char c) {
+      if (c != '\n')
+        line += c;
+      return (c != '\n' && line.size() < max_line_bytes) || flush();
+    });
+  });
+  if (!line.empty())
+    flush();
+}
+
+void copy_input(std::vector<unique_fd> tasks) {
+  read_chunks(STDIN_FILENO, [&](std::string_view chunk) {
+    std::erase_if(tasks, [&](auto& x) { return !write_fully(x.get(), chunk); });
+    return !tasks.empty();
+  });
+}
+
+class step_runner {
+public:
+  step_runner(session& self, const parsed_options& options, step_plan plan)
+    : self_(self),
+      options_(options),
+      plan_(std::move(plan)) {}
+
+  command_result run(step_registry& registry) {
+    auto gpus = await_resources(registry);
+    block_signals();
+    auto step = registry.add_step();
+    for (uint32_t task = 0; task < plan_.tasks && code_ == 0; ++task)
+      if (auto started = start_task(
+            task, task_environment(options_, job_, plan_, step, task, gpus));
+          !started) {
+        self_.report("error: " + started.error().message);
+        code_ = 2;
+        signal_tasks(SIGKILL);
+      }
+    if (!inputs_.empty())
+      std::thread{copy_input, std::move(inputs_)}.detach();
+    await_tasks();
+    for (auto& x : labellers_)
+      x.join();
+    return code_;
+  }
+
+private:
+  std::vector<uint32_t> await_resources(step_registry& registry) {
+    auto id = value_in(job_, "SLURM_JOB_ID");
+    for (auto polls = 0;; ++polls) {
+      if (auto gpus = registry.try_to_take(plan_)) {
+        if (polls > 0 && !options_.has("quiet"))
+          self_.report("Step created for job " + id);
+        return *gpus;
+      }
+      if (polls == 0 && !options_.has("quiet"))
+        self_.report("Job " + id
+                     + " step creation temporarily disabled, retrying "
+                       "(Requested nodes are busy)");
+      std::this_thread::sleep_for(100ms);
+    }
+  }
+
+  result<unique_fd> input_of(uint32_t task,
+                             const std::map<char, std::string>& values) {
+    auto name = options_.text("input", "all");
+    auto only = parse_number(name);
+    if (lower_case(name) != "all" && only != task)
+      return open_input(only ? "none" : fill_file_pattern(name, values));
+    if (only || plan_.tasks == 1)
+      return unique_fd{};
+    auto ends = create_pipe();
+    if (!ends)
+      return ends.error();
+    inputs_.push_back(std::move(ends.value().second));
+    return std::move(ends.value().first);
+  }
+
+  /// @param stream 1 or 2.
+  result<unique_fd> output_of(uint32_t task, int stream,
+                              const std::map<char, std::string>& values) {
+    auto pattern = options_.text(
+      stream == 2 && options_.has("error") ? "error" : "output", "all");
+    auto path = fill_file_pattern(pattern, values);
+    auto appends = lower_case(options_.text("open-mode",
+                                            value_in(job_, open_mode_variable)))
+                     .starts_with('a');
+    auto file = lower_case(pattern) == "all"
+                  ? unique_fd{fcntl(stream, F_DUPFD_CLOEXEC, 3)}
+                  : open_output(path, !opened_.insert(path).second || appends);
+    if (!file || !options_.has("label"))
+      return file;
+    auto ends = create_pipe();
+    if (!ends)
+      return ends.error();
+    auto number = std::to_string(task);
+    number.insert(0, std::to_string(plan_.tasks - 1).size() - number.size(),
+                  ' ');
+    labellers_.emplace_back(copy_with_label, std::move(ends.value().first),
+                            std::move(file.value()), number + ": ");
+    return std::move(ends.value().second);
+  }
+
+  result<> start_task(uint32_t task, const variables& environment) {
+    auto values = file_pattern_values(environment);
+    auto input = input_of(task, values);
+    auto output = input ? output_of(task, 1, values) : input.error();
+    auto errors = output ? output_of(task, 2, values) : output.error();
+    auto argv = options_.arguments;
+    // Slurm also looks for the program in the working folder.
+    if (std::error_code ignored;
+        argv[0].find('/') == std::string::npos
+        && std::filesystem::is_regular_file(argv[0], ignored)
+        && access(argv[0].c_str(), X_OK) == 0)
+      argv[0] = "./" + argv[0];
+    auto pid = errors
+                 ? start_program(argv, environment,
+                                 {input.value().get(), output.value().get(),
+                                  errors.value().get()})
+                 : errors.error();
+    if (!pid)
+      return pid.error();
+    tasks_[pid.value()] = task;
+    return ok();
+  }
+
+  void signal_tasks(int signal) const {
+    for (auto [pid, task] : tasks_)
+      signal_tree(pid, signal);
+  }
+
+  void await_tasks() {
+    auto began = std::chrono::steady_clock::now();
+    auto is_late = false;
+    while (!tasks_.empty()) {
+      auto signal = next_signal(1s);
+      if (signal.number != 0 && signal.number != SIGCHLD && !signal.is_stop)
+        signal_tasks(signal.number);
+      auto overdue = std::chrono::steady_clock::now() - began
+                     - std::chrono::seconds{plan_.time_limit};
+      if (plan_.time_limit > 0 && overdue > 0s && (!is_late || overdue > 30s)) {
+        if (!is_late)
+          self_.report("error: *** STEP CANCELLED DUE TO TIME LIMIT ***");
+        signal_tasks(std::exchange(is_late, true) ? SIGKILL : SIGTERM);
+      }
+      auto status = 0;
+      for (pid_t pid = 0; (pid = waitpid(-1, &status, WNOHANG)) > 0;)
+        if (auto ended = tasks_.extract(pid); ended && status != 0)
+          record_failure(ended.mapped(), status);
+    }
+  }
+
+  void record_failure(uint32_t task, int status) {
+    auto is_signal = WIFSIGNALED(status);
+    self_.report("error: " + value_in(job_, "SLURMD_NODENAME") + ": task "
+                 + std::to_string(task) + ": "
+                 + (is_signal ? strsignal(WTERMSIG(status))
+                              : "Exited with exit code "
+                                  + std::to_string(WEXITSTATUS(status))));
+    code_ = std::max(code_,
+                     is_signal ? 128 + WTERMSIG(status) : WEXITSTATUS(status));
+    if (options_.text("kill-on-bad-exit", "0") != "0")
+      signal_tasks(SIGKILL);
+  }
+
+  session& self_;
+  const parsed_options& options_;
+  step_plan plan_;
+  variables job_ = own_environment();
+  /// The numbers of the running tasks, by process id.
+  std::map<pid_t, uint32_t> tasks_;
+  std::vector<unique_fd> inputs_;
+  std::vector<std::thread> labellers_;
+  /// Files that are truncated already.
+  std::set<std::string> opened_;
+  int code_ = 0;
+};
+
+} // namespace
+
+command_result srun(session& self, const parsed_options& options) {
+  if (options.arguments.empty())
+    return error{ec::conflict, "No command given to execute."};
+  if (job_folder().empty())
+    return srun_as_job(self, options);
+  auto plan = plan_step(options, own_environment());
+  auto registry = plan ? step_registry::open_in(job_folder()) : plan.error();
+  if (!registry)
+    return registry.error();
+  if (auto folder = options.text("chdir", "."); chdir(folder.c_str()) != 0)
+    return error{ec::system_failure,
+                 "cannot enter " + folder + ": " + std::strerror(errno)};
+  self.warn(plan.value().warning);
+  return step_runner{self, options, plan.value()}.run(registry.value());
+}
+
+} // namespace coppice::slurm

@@ -1,0 +1,44 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "config/slurm/job_step.hpp"
+#include "runtime/os/unique_fd.hpp"
+
+#include <sys/types.h>
+
+#include <filesystem>
+#include <optional>
+
+namespace coppice::slurm {
+
+/// The steps of one job, and the processors and GPUs that they use. Each is a
+/// locked byte of one file, so whatever ends a step also frees what it held.
+class step_registry {
+public:
+  /// @param folder See `job_folder`.
+  static result<step_registry> open_in(const std::filesystem::path& folder);
+
+  /// Takes what a step needs, until this process ends.
+  /// @returns The positions of its GPUs, or `nullopt` if it must wait.
+  std::optional<std::vector<uint32_t>> try_to_take(const step_plan& x);
+
+  /// Registers this process as the next step, and returns the step's number.
+  uint32_t add_step();
+
+  /// Returns the `srun` process of each step that is running.
+  std::vector<pid_t> running_steps() const;
+
+private:
+  explicit step_registry(unique_fd file) : file_(std::move(file)) {}
+
+  bool lock(int command, short type, off_t first, off_t count = 1) const;
+
+  std::vector<uint32_t> take_free(off_t first, size_t total,
+                                  size_t wanted) const;
+
+  unique_fd file_;
+};
+
+} // namespace coppice::slurm
