@@ -52,7 +52,7 @@ class Client:
         return self.submit(kind_spec(kind, options) | {"text": JSON_MARK + to_exact_json(argument)})
 
     def map(self, what: str | Iterable[Word], items: Iterable[object], *, max_failed: int | str = "",
-            **options: Unpack[CommandOptions]) -> Job:
+            keep_going: bool = False, **options: Unpack[CommandOptions]) -> Job:
         """Starts a piece for each item. *what* is a command with {{item}}, or the name of a Worker's function."""
         if callable(what):
             raise TypeError("to send a function, use coppice.Executor().map(function, items)")
@@ -60,9 +60,10 @@ class Client:
             raise TypeError("the items are one string; put it into a list")
         spec = kind_spec(what, options) | {"text": JSON_MARK} if isinstance(what, str) else command_spec(what, options)
         texts = [to_exact_json(x) if isinstance(what, str) else to_text(x) for x in items]
-        spec["split"] = {"items": texts, "maxFailed": str(max_failed)}
+        spec["split"] = {"items": texts, "maxFailed": str(max_failed)} | ({"keepGoing": True} if keep_going else {})
         if not texts:  # A distributed job needs a piece.
-            spec = {"kind": "noop"} | {x: spec[x] for x in ("product", "name", "idempotencyKey") if x in spec}
+            kept = "product", "name", "idempotencyKey", "after", "afterAny", "afterFailure", "paused"
+            spec = {"kind": "noop"} | {x: spec[x] for x in kept if x in spec}
         return Job(self._gateways, self.submit(spec).id)
 
     def submit(self, spec: Json) -> Task:

@@ -20,7 +20,7 @@ import traceback
 import types
 import urllib.parse
 import weakref
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from multiprocessing.reduction import ForkingPickler
 from typing import IO, Any
 
@@ -33,6 +33,8 @@ ANSWER_SECONDS = 20.0
 FIRST_PATIENCE = 4.0
 USUAL_PATIENCE = 60.0
 PASSING_STATUSES = {408, 429, 502, 503, 504}
+#: A proxy that finds a request too large will do so again.
+TOO_LARGE_STATUSES = {413, 414, 431}
 
 # The tokens that this process and its parents have pickled, by keys that tell others nothing.
 TOKENS: dict[str, str] = {}
@@ -77,12 +79,15 @@ def stated_login() -> str:
         return ""
 
 
-def problem_of(answer: http.client.HTTPResponse) -> Error:
+def problem_of(answer: http.client.HTTPResponse, has_reached_gateway: bool) -> Error:
+    """Once a gateway has been reached, any answer that is not from one means an outage."""
     try:
         problem = json.loads(answer.read())
         detail, code = problem["detail"], problem["code"]
     except (ValueError, KeyError, TypeError):  # From a proxy.
         detail, code = f"HTTP {answer.status} {answer.reason}", ""
+        if has_reached_gateway and answer.status not in TOO_LARGE_STATUSES:
+            return Unavailable(detail)
     if answer.status == 401:
         detail += "; Client takes it from token= or COPPICE_TOKEN, or from 'coppice login'"
     return Unavailable(detail) if answer.status in PASSING_STATUSES else Refused(detail, code)
@@ -104,7 +109,7 @@ class Gateways:
         self.credential, self.login = credential, stated_login()
         self.tls = read_trust(ca, credential) if any(x.startswith("https") for x in self.urls) else None
         self.current = 0
-        self.was_answered = False
+        self.was_answered = self.has_reached_gateway = False
         self.idle: Idle = {}
         weakref.finalize(self, close_all, self.idle)
 
@@ -114,18 +119,27 @@ class Gateways:
         TOKENS[key] = self.token
         return restore, (self.urls, key, self.ca, self.patience, self.credential)
 
-    def ask(self, path: str, body: object = None, *, key: str = "", within: float | None = None) -> Json:
-        """Sends a GET, or with a *body* a POST. *within* limits the whole time."""
-        sink = io.BytesIO()
-        self.fetch(path, sink, body if body is None or isinstance(body, bytes) else to_json(body).encode(), key, within)
-        try:
-            return dict(json.loads(sink.getvalue()))
-        except (ValueError, TypeError):
-            raise Error(f"{self.urls[self.current]} is not a gateway of Coppice: its answer is not JSON") from None
+    def ask(self, path: str, body: object = None, *, key: str = "", within: float | None = None,
+            needs: str = "") -> Json:
+        """Sends a GET, or with a *body* a POST. *within* limits the whole time. Each answer has the field *needs*."""
+        def read() -> None:
+            with contextlib.suppress(ValueError):
+                if isinstance(answer := json.loads(sink.getvalue()), dict) and (not needs or needs in answer):
+                    self.has_reached_gateway = True
+                    return out.update(answer)
+            if self.has_reached_gateway:
+                raise Unavailable("the answer is not from a gateway of Coppice")
+            raise Error(f"{self.urls[self.current]} is not a gateway of Coppice: its answer is not JSON")
 
-    def fetch(self, path: str, sink: IO[bytes], body: bytes | None = None, key: str = "",
-              within: float | None = None) -> None:
-        """Leaves the whole body of one answer in *sink*."""
+        sink = io.BytesIO()
+        out: Json = {}
+        self.fetch(path, sink, body if body is None or isinstance(body, bytes) else to_json(body).encode(), key, within,
+                   read)
+        return out
+
+    def fetch(self, path: str, sink: IO[bytes], body: bytes | None = None, key: str = "", within: float | None = None,
+              check: Callable[[], None] = lambda: None) -> None:
+        """Leaves the whole body of one answer in *sink*. It asks again if *check* raises Unavailable."""
         headers = {"Content-Type": body and "application/json", "Idempotency-Key": key.encode(),
                    "Authorization": self.token and f"Bearer {self.token}", "Coppice-User": self.login}
         send = functools.partial(self.exchange, path, body, {name: x for name, x in headers.items() if x}, sink)
@@ -135,7 +149,8 @@ class Gateways:
             turn = self.current
             left = ANSWER_SECONDS if within is None else began + within - time.monotonic()
             try:
-                return send(self.urls[turn], min(max(left, 0.1), ANSWER_SECONDS))
+                send(self.urls[turn], min(max(left, 0.1), ANSWER_SECONDS))
+                return check()
             except Unavailable as why:
                 if not troubles and within is None:
                     began = time.monotonic()  # A download may have taken long.
@@ -186,7 +201,7 @@ class Gateways:
                 answer = on_error.enter_context(connection.getresponse())
                 self.was_answered = True
                 if answer.status >= 300:
-                    raise problem_of(answer)
+                    raise problem_of(answer, self.has_reached_gateway)
             copy_body(answer, sink)
             if connection.sock:
                 on_error.pop_all()

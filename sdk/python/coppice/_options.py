@@ -12,9 +12,19 @@ import signal
 import warnings
 from collections.abc import Callable, Collection, Iterable, Mapping
 from datetime import datetime, timezone
-from typing import Any, TypedDict
+from typing import Any, Literal, Protocol, TypedDict, Union
 
 from ._values import AnyPath, Json, Size, Time, Word, duration, seconds, size, word
+
+
+class HasId(Protocol):
+    id: str
+
+
+#: A task, or its id.
+Awaited = Union[str, HasId]
+
+RETRY_ON = {"failure": "RETRY_ON_FAILURE", "loss": "RETRY_ON_LOSS", "never": "RETRY_NEVER"}
 
 
 class KindOptions(TypedDict, total=False):
@@ -40,6 +50,12 @@ class TaskOptions(KindOptions, total=False):
     no_answer: Time | None
     keep: Time | None
     notify: bool | None
+    exclude_node: str | Iterable[str] | None
+    retry_on: Literal["failure", "loss", "never"] | None
+    after: Awaited | Iterable[Awaited] | None
+    after_any: Awaited | Iterable[Awaited] | None
+    after_failure: Awaited | Iterable[Awaited] | None
+    paused: bool | None
 
 
 class CommandOptions(TaskOptions, total=False):
@@ -56,6 +72,9 @@ class CommandOptions(TaskOptions, total=False):
     resume: AnyPath | Iterable[AnyPath] | None
     resume_every: Time | None
     continue_on: int | Iterable[int] | None
+    attempt_timeout: Time | None
+    warn_signal: str | signal.Signals | None
+    warn_before: Time | None
     stop_signal: str | signal.Signals | None
     stop_timeout: Time | None
     preemptible: bool | None
@@ -82,6 +101,20 @@ def count(x: int) -> int:
     return x
 
 
+def task_ids(xs: Any) -> list[str]:
+    return [word(getattr(x, "id", x)) for x in ([xs] if isinstance(xs, str) or hasattr(xs, "id") else xs)]
+
+
+def retry_on(x: str) -> str:
+    if x not in RETRY_ON:
+        raise ValueError(f"{x!r} is not 'failure', 'loss' or 'never'")
+    return RETRY_ON[x]
+
+
+def signal_name(x: str | signal.Signals) -> str:
+    return x.name if isinstance(x, signal.Signals) else word(x)
+
+
 FIELDS: dict[str, tuple[str, Callable[[Any], object]]] = {
     "timeout": ("timeouts.total", duration),
     "stall_timeout": ("timeouts.stall", duration),
@@ -102,6 +135,12 @@ FIELDS: dict[str, tuple[str, Callable[[Any], object]]] = {
     "at": ("notBefore", lambda x: datetime.astimezone(x, timezone.utc).isoformat()),
     "keep": ("keep", duration),
     "notify": ("notify", lambda x: x),
+    "exclude_node": ("excludeNodes", words),
+    "retry_on": ("retry.retryOn", retry_on),
+    "after": ("after", task_ids),
+    "after_any": ("afterAny", task_ids),
+    "after_failure": ("afterFailure", task_ids),
+    "paused": ("paused", lambda x: x),
     "input": ("exec.files.inputs", lambda xs: [{"path": x} for x in words(xs)]),
     "readonly_input": ("exec.files.inputs", lambda xs: [{"path": x, "isReadonly": True} for x in words(xs)]),
     "output": ("exec.files.outputs", words),
@@ -115,7 +154,10 @@ FIELDS: dict[str, tuple[str, Callable[[Any], object]]] = {
     "resume": ("exec.files.resume", words),
     "resume_every": ("exec.files.resumeEvery", duration),
     "continue_on": ("exec.continueOn", lambda xs: [int(x) for x in words(xs)]),
-    "stop_signal": ("exec.stopSignal", lambda x: x.name if isinstance(x, signal.Signals) else word(x)),
+    "stop_signal": ("exec.stopSignal", signal_name),
+    "attempt_timeout": ("timeouts.attempt", duration),
+    "warn_signal": ("timeouts.warnSignal", signal_name),
+    "warn_before": ("timeouts.warnBefore", duration),
     "stop_timeout": ("timeouts.stop", duration),
     "preemptible": ("exec.preemptible", lambda x: x),
     "cpus": ("exec.resources.cpus", count),

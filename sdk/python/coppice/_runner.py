@@ -69,6 +69,10 @@ class LeaseChannel:
             raise Stopped("the function was told to stop")
 
 
+#: Runs the task of a lease, and returns the body of its finish.
+Work = Callable[[LeaseChannel], Json]
+
+
 def argument_of(lease: Json) -> Any:
     spec = lease["spec"]
     if "data" in spec:
@@ -78,7 +82,8 @@ def argument_of(lease: Json) -> Any:
     return spec.get("text") or lease.get("item", "")
 
 
-def run_function(function: Callable[[Any], object], channel: LeaseChannel) -> Json:
+def run_function(functions: Functions, channel: LeaseChannel) -> Json:
+    function = functions[channel.lease["spec"]["kind"]]
     try:
         signal.signal(signal.SIGTERM, channel.stop)
         value = function(argument_of(channel.lease))
@@ -102,7 +107,7 @@ def end_with(parent: int) -> None:
     os.killpg(0, signal.SIGKILL)
 
 
-def serve_slot(functions: Functions, line: Connection, slot: int) -> None:
+def serve_slot(work: Work, line: Connection, slot: int) -> None:
     def leave() -> None:
         """Messages of forked processes would mix."""
         line.close()
@@ -118,16 +123,15 @@ def serve_slot(functions: Functions, line: Connection, slot: int) -> None:
     while True:
         channel = LeaseChannel(line, line.recv())
         enter(channel)
-        channel.send("finish", run_function(functions[channel.lease["spec"]["kind"]], channel))
+        channel.send("finish", work(channel))
 
 
 class Runner:
     """The slot's side of the process. Signals also reach what the function has started."""
 
-    def __init__(self, functions: Functions) -> None:
+    def __init__(self, work: Work) -> None:
         self.line, theirs = multiprocessing.Pipe()
-        self.process = multiprocessing.get_context("fork").Process(target=serve_slot,
-                                                                   args=[functions, theirs, os.getpid()])
+        self.process = multiprocessing.get_context("fork").Process(target=serve_slot, args=[work, theirs, os.getpid()])
         self.process.start()
         theirs.close()
 

@@ -14,7 +14,7 @@ import uuid
 
 from ._errors import Error, Refused, Unavailable
 from ._gateways import Gateways, target
-from ._runner import Functions, Runner
+from ._runner import Runner, Work
 from ._values import Json, seconds
 
 log = logging.getLogger("coppice")
@@ -33,11 +33,14 @@ class Lease:
         self.kill_at = math.inf
         self.is_held = True
 
-    def step(self) -> bool:
-        """Listens to the runner for a while, and reports. Returns whether there is more to do."""
+    def listen(self) -> None:
+        """Takes the runner's messages for a while."""
         until = time.monotonic() + min(self.third / 2, 1)
         while "finish" not in self.news and (left := until - time.monotonic()) > 0:
             self.news |= self.runner.receive(self.id, left)
+
+    def act(self) -> bool:
+        """Reports, and stops the runner if it must. Returns whether there is more to do."""
         if self.is_held:
             self.report()
         if self.kill_at < math.inf and "finish" in self.news:
@@ -54,6 +57,8 @@ class Lease:
                 self.post("checkpoint")
                 del self.news["checkpoint"]
             elif end:
+                if self.news["progress"] and end["outcome"] != "SUCCEEDED":
+                    self.post("progress")  # It shows how far the attempt came.
                 self.post("finish")
                 self.is_held = False
             else:
@@ -77,8 +82,8 @@ class Lease:
 
 
 class Slot:
-    def __init__(self, gateways: Gateways, request: Json, functions: Functions) -> None:
-        self.gateways, self.functions = gateways, functions
+    def __init__(self, gateways: Gateways, request: Json, work: Work) -> None:
+        self.gateways, self.work = gateways, work
         self.request = request | {"wait": f"{POLL_SECONDS}s"}
         self.worker = os.getpid()
         self.is_ending = False
@@ -88,12 +93,12 @@ class Slot:
         signal.signal(signal.SIGINT, signal.SIG_IGN)
         signal.signal(signal.SIGTERM, lambda *_: setattr(self, "is_ending", True))
         signal.pthread_sigmask(signal.SIG_UNBLOCK, [signal.SIGINT, signal.SIGTERM])
-        runner = Runner(self.functions)
+        runner = Runner(self.work)
         try:
             while lease := self.next_lease():
                 if not runner.is_usable():
                     runner.close()
-                    runner = Runner(self.functions)
+                    runner = Runner(self.work)
                 self.run(lease, runner)
         except Error as why:
             log.error("cannot lease tasks: %s", why)
@@ -123,7 +128,8 @@ class Slot:
                         kind)
         runner.start(lease)
         held = Lease(self.gateways, lease, runner)
-        while held.step() and os.getppid() == self.worker:
-            pass
+        held.listen()
+        while held.act() and os.getppid() == self.worker:
+            held.listen()
         if error := held.news.get("finish", {}).get("error"):
             log.warning("attempt %s of %r has ended with %s", held.id, kind, error["message"])

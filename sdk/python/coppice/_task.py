@@ -53,7 +53,7 @@ class Task:
 
     def info(self) -> Json:
         """Returns what `coppice task --json` prints."""
-        return self._gateways.ask(target("tasks", self.id))
+        return self._gateways.ask(target("tasks", self.id), needs="id")
 
     def part(self, name: str | int) -> Task:
         """Returns a job of this run, or a piece of this distributed job."""
@@ -66,6 +66,13 @@ class Task:
         except Refused as why:
             if why.code != "conflict" or self.info()["state"] not in ENDED:
                 raise
+
+    def pause(self) -> None:
+        """Lets no further attempt start. One that is running continues."""
+        self._gateways.ask(target("tasks", self.id, "pause"), b"")
+
+    def resume(self) -> None:
+        self._gateways.ask(target("tasks", self.id, "resume"), b"")
 
     def change(self, argv: Iterable[Word] | None = None, *, now: bool = False,
                **options: Unpack[CommandOptions]) -> Json:
@@ -90,7 +97,7 @@ class Task:
             left = max(deadline - time.monotonic(), 0)
             path = target("tasks", self.id, wait=f"{math.ceil(1000 * min(left, POLL_SECONDS))}ms")
             try:
-                info = self._gateways.ask(path, within=None if timeout is None else left + 2)
+                info = self._gateways.ask(path, within=None if timeout is None else left + 2, needs="id")
             except Unavailable as why:
                 if time.monotonic() < deadline:
                     raise

@@ -12,7 +12,7 @@ import time
 import warnings
 from collections.abc import Iterator
 
-from ._errors import Error, Refused
+from ._errors import Error, Refused, Unavailable
 from ._gateways import Gateways, target
 from ._ignore import read_rules
 from ._scan import Found, Sieve, check_names, sources_of, walk
@@ -129,6 +129,8 @@ def send_chunks(gateways: Gateways, product: str, inputs: list[Input]) -> list[s
     while len(counts) < 4 or min(counts[-3:]) < min(counts[:-3]):
         answers = [x.offer(product) for x in inputs]
         missing = {digest: x.places[digest] for x, said in zip(inputs, answers) for digest in said.get("missing", [])}
+        if not missing and not all("tree" in x for x in answers):
+            raise Unavailable("the answer is not from a gateway of Coppice")
         if not missing:
             return [x["tree"] for x in answers]
         counts.append(len(missing))

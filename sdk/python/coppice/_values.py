@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Turns Python values into the texts and numbers of the API, and back."""
 
+import enum
 import json
 import numbers
 import os
@@ -49,6 +50,8 @@ def size(x: Size) -> int:
 def word(x: Word) -> str:
     """Returns an argument of a command. None, lists and bytes are mistakes that str() would hide."""
     text = os.fspath(x) if isinstance(x, os.PathLike) else x
+    if isinstance(text, enum.Enum) and isinstance(text, (str, numbers.Real)):
+        text = text.value  # str() would give its name.
     if not isinstance(text, (str, numbers.Real)):
         raise TypeError(f"{x!r} is not a string, path or number")
     return str(text)

@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import contextlib
+import functools
 import inspect
 import multiprocessing
 import re
@@ -20,6 +21,7 @@ from ._client import Client
 from ._errors import Error
 from ._gateways import target
 from ._options import KindOptions, fields_of, words
+from ._runner import run_function
 from ._slot import Slot, log
 from ._values import Json, to_json
 
@@ -97,7 +99,7 @@ class Worker:
             return  # A pool that a function has spawned imports the program again.
         if not self._functions:
             raise ValueError("the worker has no kinds; declare one with @worker.task")
-        slot = Slot(self._gateways, self._request(), self._functions)
+        slot = Slot(self._gateways, self._request(), functools.partial(run_function, self._functions))
         signals: list[int] = []
         processes: list[BaseProcess] = []
         before = {x: signal.signal(x, lambda number, _: signals.append(number)) for x in SIGNALS}
