@@ -1,29 +1,44 @@
 # SPDX-FileCopyrightText: 2026 The Coppice contributors
 # SPDX-License-Identifier: BSD-3-Clause
 
-"""The command of each task of an Executor: runs the calls on its standard input. It imports little, to start fast."""
+"""Runs the calls of one task on a worker. It imports little, to start fast."""
 
 from __future__ import annotations
 
 import binascii
 import builtins
+import faulthandler
+import functools
 import mmap
 import os
 import pickle
 import sys
 import time
-from typing import Any
 
-#: Has this program, the packages and the large values.
+from . import unpacking
+from .capture import start_capture, transcript
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Callable
+    from typing import Any
+
+#: Has the program, the packages and the large values.
 HOME = ".coppice"
 OUTPUT = ".coppice-outcomes"
 #: The exit status if the only call has raised.
 RAISED = 70
 #: The exit status if this worker cannot run the calls.
 UNFIT = 78
-#: Calls that have not begun after this time, or this size of results, are handed back.
+#: Calls that have not begun this long after the first has ended, or after this size of results, are handed back.
 SHARED_SECONDS, SHARED_BYTES = 10, 8 << 20
 INLINE_BYTES = 11_000
+#: Begins a result that is the hash of the file OUTPUT.
+IN_FILE = "#"
+
+
+class Unfit(Exception):
+    """This worker cannot load a call."""
 
 
 class ImportClock:
@@ -42,40 +57,28 @@ class ImportClock:
             if builtins.__import__ is self.original:
                 builtins.__import__ = self.measure
 
-
-def give_up(why: str) -> None:
-    print(why, file=sys.stderr)
-    sys.exit(UNFIT)
-
-
-def become_python(wanted: str) -> None:
-    own = "{}.{}".format(*sys.version_info)
-    if own == wanted:
-        return
-    if "COPPICE_ENVIRONMENT" not in os.environ and sys.argv[-1] != "again":
-        try:
-            os.execvp(f"python{wanted}", [f"python{wanted}", *sys.argv, "again"])
-        except OSError:
-            pass
-    give_up(f"the caller has Python {wanted}, and this worker {own}; use setup=, image= or python=")
+    def stop(self) -> None:
+        if builtins.__import__ == self.measure:
+            builtins.__import__ = self.original
 
 
-def read(part: bytes | str, top: str) -> Any:
+def read(part: bytes | str, folder: str) -> Any:
     """Each call gets its own copy of a large value, as far as it writes to it."""
     if isinstance(part, bytes):
         return bytearray(part)
-    with open(os.path.join(top, HOME, part), "rb") as file:
+    with open(os.path.join(folder, part), "rb") as file:
         return mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_COPY)
 
 
-def load(parts: list[bytes | str], top: str) -> Any:
+def load(parts: list[bytes | str], folder: str) -> Any:
     try:
-        return pickle.loads(read(parts[0], top), buffers=[read(x, top) for x in parts[1:]])
+        return pickle.loads(read(parts[0], folder), buffers=[read(x, folder) for x in parts[1:]])
     except ModuleNotFoundError as why:
-        give_up(f"this worker lacks the module {why.name!r}; install it with setup=, or send it with input=, "
-                "and name a folder above it in PYTHONPATH")
+        raise Unfit(f"this worker lacks the module {why.name!r}; install it with setup=, or send it with input=, "
+                    "and name a folder above it in PYTHONPATH") from None
     except (AttributeError, KeyError) as why:
-        give_up(f"this worker cannot unpickle the call: {why!r}; move its functions and classes to a module in input=")
+        raise Unfit(f"this worker cannot unpickle the call: {why!r}; move its functions and classes to a module in "
+                    "input=") from None
 
 
 def dump(value: object) -> bytes:
@@ -86,7 +89,7 @@ def dump(value: object) -> bytes:
 def dump_exception(why: BaseException) -> tuple[bytes, str]:
     import traceback
     text = "".join(traceback.format_exception(type(why), why, why.__traceback__ and why.__traceback__.tb_next))
-    print(text, end="", file=sys.stderr)
+    print(text, end="", file=sys.__stderr__)  # For the log; the caller gets it with the exception.
     # Many exceptions have an __init__ that pickle cannot call.
     for form in why, (type(why), why.args, vars(why)), (type(why), (str(why),), {}):
         try:
@@ -98,9 +101,9 @@ def dump_exception(why: BaseException) -> tuple[bytes, str]:
     return dump(RuntimeError(text.splitlines()[-1])), text
 
 
-def call(function: Any, arguments: list[tuple[str | None, Any]], top: str) -> tuple[bytes, str]:
+def call(function: Any, arguments: list[tuple[str | None, Any]], folder: str) -> tuple[bytes, str]:
     """Returns the pickled value or exception, and the traceback."""
-    values = {id(x): load(x, top) for _, x in arguments}
+    values = {id(x): load(x, folder) for _, x in arguments}
     try:
         return dump(function(*[values[id(x)] for name, x in arguments if name is None],
                              **{name: values[id(x)] for name, x in arguments if name is not None})), ""
@@ -108,37 +111,88 @@ def call(function: Any, arguments: list[tuple[str | None, Any]], top: str) -> tu
         return dump_exception(why)
 
 
-def main() -> int:
-    become_python(sys.argv[1])
-    top, began = os.getcwd(), time.monotonic()
-    sys.path.insert(1, top)
-    order = pickle.loads(read(pickle.load(sys.stdin.buffer), top))
-    report = open(os.dup(int(os.environ["COPPICE_PROGRESS_FD"])), "wb", buffering=0)
-    if is_shared := len(order["calls"]) > 1:
+class Batch:
+    """The calls of one task. *folder* has their large values."""
+
+    def __init__(self, order: dict[str, Any], folder: str) -> None:
+        self.order, self.folder = order, folder
+        self.is_shared = len(order["calls"]) > 1
+        self.outcomes: list[tuple[bytes, str]] = []
+        self.outputs: list[str] = []
+        #: Of each call, without its imports.
+        self.seconds: list[float] = []
+        self.began = time.monotonic()
+
+    def run(self, report: Callable[[float], object]) -> None:
+        """*report* gets the progress, from which the caller learns which call has crashed."""
+        if self.order["log_levels"] is not None:
+            start_capture(self.order["log_levels"])
+        unpacking.future_results = {token: functools.partial(load, x, self.folder)
+                                    for token, x in self.order["futures"].items()}
+        function, imports = load(self.order["function"], self.folder), ImportClock()
+        try:
+            self.run_calls(function, imports, report)
+        finally:
+            imports.stop()
+
+    def run_calls(self, function: Any, imports: ImportClock, report: Callable[[float], object]) -> None:
+        size, later_seconds = 0, 0.0
+        for arguments in self.order["calls"]:
+            began = time.monotonic() - imports.seconds
+            outcome = call(function, arguments, self.folder)
+            seconds, output = max(time.monotonic() - imports.seconds - began, 0), transcript.take()
+            is_retried = outcome[1] and self.order["retries"]
+            if is_retried and self.outcomes:
+                return  # It gets its attempts as the first call of the next task.
+            later_seconds += seconds if self.outcomes else 0  # The first call may have loaded a model.
+            size += len(outcome[0]) + len(output)
+            self.outcomes.append(outcome)
+            self.outputs.append(output)
+            self.seconds.append(seconds)
+            if is_retried or later_seconds > SHARED_SECONDS or size > SHARED_BYTES:
+                return
+            if self.is_shared:
+                report(100 * len(self.outcomes) / len(self.order["calls"]))
+
+    def finish(self, file: str, attempt: int, is_warm: bool = False) -> tuple[str, bool]:
+        """Returns the result of the task, and whether the attempt must fail. Large outcomes go to *file*."""
+        timed = self.seconds[1:] or self.seconds
+        more = {"outputs": self.outputs if any(self.outputs) else [], "is_cold": len(self.seconds) == 1 and not is_warm}
+        data = pickle.dumps((self.outcomes, sum(timed) / len(timed), time.monotonic() - self.began - sum(self.seconds),
+                             more))
+        is_inline = len(data) <= INLINE_BYTES
+        # Only a success has outputs, so a large exception waits for the last attempt.
+        has_raised = len(self.outcomes) == 1 and bool(self.outcomes[0][1])
+        fails = has_raised and (is_inline or attempt <= self.order["retries"])
+        if is_inline:
+            return binascii.b2a_base64(data, newline=False).decode(), fails
+        import hashlib
+        with open(file, "wb") as out:
+            out.write(data)
+        return IN_FILE + hashlib.sha256(data).hexdigest(), fails
+
+
+def run_alone(order: dict[str, Any], home: str) -> int:
+    batch, output = Batch(order, home), os.path.abspath(OUTPUT)
+    channel = open(os.dup(int(os.environ["COPPICE_PROGRESS_FD"])), "wb", buffering=0)
+    if batch.is_shared:
         del os.environ["COPPICE_PROGRESS_FD"]  # One call must not find the checkpoint of another.
-    function, imports, outcomes = load(order["function"], top), ImportClock(), []
-    working, size = time.monotonic(), 0
-    for arguments in order["calls"]:
-        outcomes.append(call(function, arguments, top))
-        if is_shared and outcomes[-1][1] and order["retries"] and len(outcomes) > 1:
-            outcomes.pop()  # It gets its attempts as the first call of the next task.
-            break
-        if time.monotonic() - working - imports.seconds > SHARED_SECONDS or (outcomes[-1][1] and order["retries"]):
-            break
-        if (size := size + len(outcomes[-1][0])) > SHARED_BYTES:
-            break
-        if is_shared:
-            report.write(b"progress %.3f\n" % (100 * len(outcomes) / len(order["calls"])))
-    work = max(time.monotonic() - working - imports.seconds, 0)
-    data = pickle.dumps((outcomes, work / len(outcomes), time.monotonic() - began - work))
-    is_inline = len(data) <= INLINE_BYTES
-    with open(os.path.join(top, OUTPUT), "wb") as file:
-        file.write(b"" if is_inline else data)
-    report.write(b"result " + binascii.b2a_base64(data if is_inline else b""))
-    # Only a success has outputs, so a large exception waits for the last attempt.
-    may_fail = is_inline or int(os.environ["COPPICE_ATTEMPT"]) <= order["retries"]
-    return RAISED if len(outcomes) == 1 and outcomes[0][1] and may_fail else 0
+    faulthandler.enable()
+    batch.run(lambda percent: channel.write(b"progress %.3f\n" % percent))
+    open(output, "wb").close()
+    result, fails = batch.finish(output, int(os.environ["COPPICE_ATTEMPT"]))
+    channel.write(f"result {result}\n".encode())
+    return RAISED if fails else 0
 
 
-if __name__ == "__main__":
-    sys.exit(main())
+def main() -> int:
+    home = os.path.abspath(HOME)
+    order = pickle.loads(read(pickle.load(sys.stdin.buffer), home))
+    try:
+        if "queue" not in order:
+            return run_alone(order, home)
+        from .pool_process import PoolProcess
+        return PoolProcess(order, home).serve()
+    except Unfit as why:
+        print(why, file=sys.stderr)
+        return UNFIT

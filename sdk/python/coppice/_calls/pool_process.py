@@ -1,0 +1,204 @@
+# SPDX-FileCopyrightText: 2026 The Coppice contributors
+# SPDX-License-Identifier: BSD-3-Clause
+"""One of the long-lived commands of an Executor with max_workers. It leases calls from the executor's private queue.
+
+A child process runs the initializer and the calls, so that a crash ends neither the lease nor the command.
+"""
+
+from __future__ import annotations
+
+import base64
+import faulthandler
+import json
+import logging
+import math
+import os
+import pathlib
+import pickle
+import signal
+import sys
+import time
+import traceback
+import uuid
+from typing import Any
+
+from .._channel import CommandChannel
+from .._errors import Error, Unavailable
+from .._gateways import Gateways, target
+from .._inside import enter
+from .._profile import task_profile
+from .._runner import LeaseChannel, Runner, failure
+from .._slot import Lease
+from .._values import Json
+from . import remote
+from .capture import start_capture
+from .transfer import fetch_checked, store_files
+
+log = logging.getLogger("coppice")
+
+KIND = "private-queue"
+POLL_SECONDS = 1
+#: Without an answer the attempt fails, so that the caller hears of a gateway that workers cannot reach.
+FIRST_ANSWER_SECONDS = 10
+#: Of the large values that the current call does not need.
+CACHE_BYTES = 1 << 30
+#: The id of the first order for a new child, which is not a lease.
+INITIALIZE = "initialize"
+
+
+def connect(setup: dict[str, Any], home: str) -> Gateways:
+    """Trusts the cluster's CA, and the certificates that the caller trusts."""
+    own, trusted = task_profile(), pathlib.Path(home, "trusted.pem")
+    if not own.urls:
+        raise Error("max_workers needs a gateway, but this worker knows none")
+    certificates = setup["certificates"] + (pathlib.Path(own.credential).read_text() if own.credential else "")
+    trusted.write_text(certificates)
+    return Gateways(own.urls, own.token, None, math.inf, str(trusted) if certificates else None)
+
+
+class CallRunner:
+    """The child's part."""
+
+    def __init__(self, setup: dict[str, Any], home: str, product: str) -> None:
+        self.setup, self.home, self.product, self.gateways = setup, home, product, connect(setup, home)
+        self.values = pathlib.Path(home, "values")
+        self.values.mkdir(exist_ok=True)
+        self.crash_file = pathlib.Path(home, "crash")
+        #: Hashes of the functions that have run here.
+        self.warm: set[int] = set()
+
+    def __call__(self, channel: LeaseChannel) -> Json:
+        try:
+            return self.initialize() if channel.lease["id"] == INITIALIZE else self.run(channel)
+        except remote.Unfit as why:
+            return failure(f"exit_{remote.UNFIT}", str(why))
+        except Error as why:  # The store has refused a value.
+            return failure(type(why).__name__, str(why))
+        finally:
+            sys.stdout.flush()
+
+    def initialize(self) -> Json:
+        os.environ.pop("COPPICE_PROGRESS_FD", None)
+        enter(None)
+        faulthandler.enable(self.crash_file.open("w"), all_threads=False)
+        if self.setup["log_levels"] is not None:
+            start_capture(self.setup["log_levels"])
+        initializer = remote.load(self.setup["initializer"], self.home)
+        try:
+            initializer and initializer()
+        except BaseException as why:
+            traceback.print_exc()
+            return failure("initializer", f"the initializer has raised {why!r}")
+        return {"outcome": "SUCCEEDED"}
+
+    def run(self, channel: LeaseChannel) -> Json:
+        payload = json.loads(channel.lease["spec"]["text"])
+        self.fetch_values(payload["files"])
+        order = pickle.loads(remote.read(pickle.loads(base64.b64decode(payload["order"])), str(self.values)))
+        batch, function = remote.Batch(order, str(self.values)), hash(order["function"][0])
+        if batch.is_shared:
+            enter(None)  # One call must not find the checkpoint of another.
+        signal.signal(signal.SIGTERM, channel.stop)
+        try:
+            batch.run(lambda percent: channel.progress(percent, ""))
+        finally:
+            signal.signal(signal.SIGTERM, signal.SIG_DFL)
+        file = pathlib.Path(self.home, remote.OUTPUT)
+        result, fails = batch.finish(str(file), channel.lease["attempt"], function in self.warm)
+        self.warm.add(function)
+        if fails:
+            return failure(f"exit_{remote.RAISED}", batch.outcomes[0][1].splitlines()[-1]) | {"result": result}
+        if result.startswith(remote.IN_FILE):
+            tree = store_files(self.gateways, self.product, {remote.OUTPUT: file})
+            self.gateways.ask(target("leases", channel.lease["id"], "outputs"),
+                              {"id": tree, "files": 1, "bytes": file.stat().st_size})
+            file.unlink()
+        return {"outcome": "SUCCEEDED", "result": result}
+
+    def fetch_values(self, names_by_tree: dict[str, list[str]]) -> None:
+        for tree, names in names_by_tree.items():
+            for name in names:
+                if not (self.values / name).exists():
+                    with open(draft := pathlib.Path(self.home, "draft"), "w+b") as file:
+                        path = target("inputs", tree, "content", path=f"{remote.HOME}/{name}")
+                        fetch_checked(self.gateways, path, file, name)
+                    draft.replace(self.values / name)
+                (self.values / name).touch()
+        if names_by_tree:
+            self.trim_cache({x for names in names_by_tree.values() for x in names})
+
+    def trim_cache(self, needed: set[str]) -> None:
+        others = [(x.stat(), x) for x in self.values.iterdir() if x.name not in needed]
+        total = 0
+        for count, (info, file) in enumerate(sorted(others, key=lambda x: -x[0].st_mtime_ns)):
+            if (total := total + info.st_size) > CACHE_BYTES or count >= 100:
+                file.unlink()
+
+
+class PoolProcess:
+    def __init__(self, setup: dict[str, Any], home: str) -> None:
+        self.gateways, self.channel, self.idle_seconds = connect(setup, home), CommandChannel(), setup["idle_seconds"]
+        task = os.environ["COPPICE_TASK_ID"]
+        product = self.gateways.ask(target("tasks", task), needs="id", within=FIRST_ANSWER_SECONDS)["product"]
+        self.request = {"client": task, "kinds": [KIND], "queue": setup["queue"], "product": product,
+                        "wait": f"{POLL_SECONDS}s"}
+        self.key, self.active_at = uuid.uuid4().hex, 0.0
+        self.work = CallRunner(setup, home, product)
+        self.stop_request = pathlib.Path(os.environ["COPPICE_ATTEMPT_FOLDER"], "checkpoint-wanted")
+
+    def serve(self) -> int:
+        # A command that has a checkpoint is moved only after its next one, which comes between two calls.
+        self.allow_stop()
+        runner = self.start_runner()
+        try:
+            self.active_at = time.monotonic()
+            while time.monotonic() - self.active_at < self.idle_seconds:
+                if self.stop_request.exists():
+                    self.allow_stop()
+                    time.sleep(0.5)
+                elif not runner.is_usable():
+                    runner.close()
+                    runner = self.start_runner()
+                elif not (lease := self.next_lease()):
+                    continue
+                else:
+                    self.run(lease, runner)
+                self.active_at = time.monotonic()
+        finally:
+            runner.close()
+        return 0
+
+    def allow_stop(self) -> None:
+        self.channel.save(uuid.uuid4().hex.encode())
+
+    def start_runner(self) -> Runner:
+        runner = Runner(self.work)
+        runner.start({"id": INITIALIZE})
+        while not (end := runner.receive(INITIALIZE, 1).get("finish")):
+            pass
+        if "error" in end:
+            runner.close()
+            print(self.work.crash_file.read_text(), end="", file=sys.stderr)
+            raise remote.Unfit(end["error"]["message"])
+        return runner
+
+    def next_lease(self) -> Json | None:
+        try:
+            answer = self.gateways.ask(target("leases"), self.request, key=self.key, within=POLL_SECONDS + 4)
+        except Unavailable as why:
+            log.warning("waiting for the cluster: %s", why)
+            self.active_at = time.monotonic()  # Calls may be waiting.
+            return None
+        self.key = uuid.uuid4().hex
+        return dict(answer["leases"][0]) if "leases" in answer else None
+
+    def run(self, lease: Json, runner: Runner) -> None:
+        runner.start(lease)
+        held = Lease(self.gateways, lease, runner)
+        while True:
+            held.listen()
+            error = held.news.get("finish", {}).get("error", {})
+            if error.get("code", "").startswith("signal_") and "\n" not in error["message"]:
+                error["message"] += "\n\n" + self.work.crash_file.read_text()[:3000]
+            if not held.act():
+                return

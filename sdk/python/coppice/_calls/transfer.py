@@ -1,0 +1,35 @@
+# SPDX-FileCopyrightText: 2026 The Coppice contributors
+# SPDX-License-Identifier: BSD-3-Clause
+"""Moves large values between a process and the cluster's store of files."""
+
+from __future__ import annotations
+
+import hashlib
+import os
+from collections.abc import Mapping
+from pathlib import Path, PurePosixPath
+from typing import IO
+
+from .._errors import Unavailable
+from .._gateways import Gateways
+from .._scan import Found
+from .._upload import Input, send_chunks
+
+
+def store_files(gateways: Gateways, product: str, files: Mapping[str, str | Path]) -> str:
+    """Stores local *files* under their keys, and returns the id of their tree."""
+    found = (Found(str(x), PurePosixPath(name), os.stat(x)) for name, x in files.items())
+    (some := Input(gateways, "the values of a call", found)).add_hashes()
+    return send_chunks(gateways, product, [some])[0]
+
+
+def fetch_checked(gateways: Gateways, path: str, sink: IO[bytes], sha256: str) -> None:
+    """Asks again until the answer has this hash: a proxy may send a page of its own."""
+    def check() -> None:
+        digest = hashlib.sha256()
+        sink.seek(0)
+        while part := sink.read(1 << 20):
+            digest.update(part)
+        if digest.hexdigest() != sha256:
+            raise Unavailable("a file has arrived with other content")
+    gateways.fetch(path, sink, check=check)

@@ -1,0 +1,60 @@
+# SPDX-FileCopyrightText: 2026 The Coppice contributors
+# SPDX-License-Identifier: BSD-3-Clause
+"""What pickles of calls refer to, and so what workers call while they read them."""
+
+from __future__ import annotations
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Callable
+    from typing import Any
+
+#: The globals of functions that are sent by value, by the name of their module.
+namespaces: dict[str, dict[str, Any]] = {}
+#: A hash of each such variable or class, as the caller has last sent it.
+received: dict[tuple[int, str], bytes] = {}
+#: Loads the result of each future among the arguments of the current call.
+future_results: dict[int, Callable[[], object]] = {}
+#: Those of joblib's initializers that have run in this process.
+initialized: set[bytes] = set()
+
+
+def shared_globals(module: str, basics: dict[str, Any]) -> dict[str, Any]:
+    return namespaces.setdefault(module, basics)
+
+
+def restore_function(function: Any, packed: tuple[Any, Any, dict[str, bytes]]) -> None:
+    """Keeps what this process has put into a global variable, such as a model, until the caller changes it."""
+    restore, state, hashes = packed
+    own = function.__globals__
+    for name, digest in hashes.items():
+        if received.setdefault((id(own), name), digest) == digest and name in own:
+            del state[1]["__globals__"][name]
+        received[id(own), name] = digest
+    restore(function, state)
+
+
+def restore_class(kind: type, packed: tuple[Any, Any, dict[str, bytes]]) -> None:
+    """Does the same for the attributes of a class."""
+    restore, state, hashes = packed
+    for name, digest in hashes.items():
+        if received.get((id(kind), name)) == digest and name in vars(kind):
+            del state[0][name]
+        received[id(kind), name] = digest
+    restore(kind, state)
+
+
+def with_cache(function: Callable[..., Any], parameters: dict[str, Any]) -> object:
+    import functools
+    return functools.lru_cache(**parameters)(function)
+
+
+def result_of_future(token: int) -> object:
+    return future_results[token]()
+
+
+def call_initialized(mark: bytes, initializer: Callable[[], object], batch: Callable[[], object]) -> object:
+    if mark not in initialized:
+        initializer()
+        initialized.add(mark)
+    return batch()
