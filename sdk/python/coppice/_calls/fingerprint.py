@@ -1,10 +1,16 @@
 # SPDX-FileCopyrightText: 2026 The Coppice contributors
 # SPDX-License-Identifier: BSD-3-Clause
 
-"""A hash of code and values that is the same in each process, which a pickle is not."""
+"""A hash of code and values that is the same in each process, which a pickle is not.
+
+Stored tasks have these hashes, so `Fingerprints.of` must not change. What it misses goes into `details`.
+"""
 
 from __future__ import annotations
 
+import concurrent.futures
+import dataclasses
+import dis
 import hashlib
 import io
 import types
@@ -12,12 +18,26 @@ from typing import Any
 
 import cloudpickle  # type: ignore[import]
 
+from .packing import CachedFunction, is_sent_by_value
+
 ATOMS = type(None), bool, float, complex, str, type(...)
 CODE_PARTS = ("co_code", "co_consts", "co_names", "co_varnames", "co_freevars", "co_cellvars", "co_argcount",
               "co_posonlyargcount", "co_kwonlyargcount", "co_flags", "co_exceptiontable")
 #: Of a class: what Python derives, or what only says where it was written.
 INCIDENTAL = {"__dict__", "__weakref__", "_abc_impl", "__slotnames__", "__firstlineno__", "__static_attributes__",
               "__doc__"}
+#: Attributes that differ in each run and do not change a result, by the name of their class.
+VOLATILE = {"sklearn.callback._callback_context.CallbackContext": {"root_uuid", "init_time"}}
+
+
+def details_of(x: Any) -> tuple[object, ...]:
+    if isinstance(x, CachedFunction):
+        return x.__qualname__, x.__wrapped__
+    if not isinstance(x, type):
+        return x.__qualname__, x.__doc__, x.__annotations__
+    # The docstring that a dataclass gets by default has the addresses of objects.
+    is_generated = dataclasses.is_dataclass(x) and str(x.__doc__).startswith(f"{x.__name__}(")
+    return x.__qualname__, None if is_generated else x.__doc__, type(x)
 
 
 class ClassNames:
@@ -43,6 +63,17 @@ class Fingerprints:
         self.known: dict[int, tuple[object, bytes]] = {}
         self.open: dict[int, int] = {}
         self.cycles = 0
+        #: Names of the modules that the objects so far refer to.
+        self.modules: set[str] = set()
+        #: The definitions among them that are sent by value.
+        self.definitions: dict[int, Any] = {}
+
+    def details(self) -> bytes:
+        """Returns a hash of the docstrings, annotations, metaclasses and cached functions in the objects so far."""
+        done: dict[int, bytes] = {}
+        while pending := [x for key, x in self.definitions.items() if key not in done]:
+            done |= {id(x): self.of(details_of(x)) for x in pending}
+        return hashlib.sha256(b"".join(sorted(set(done.values())))).digest()
 
     def of(self, x: Any) -> bytes:
         if id(x) in self.known:
@@ -69,20 +100,32 @@ class Fingerprints:
     def parts(self, x: Any) -> Any:
         if type(x) in (list, tuple, dict):
             return x.items() if type(x) is dict else x
+        if isinstance(x, concurrent.futures.Future):
+            return [getattr(x, "_fingerprint", b"") or x.result()]
+        if isinstance(x, types.ModuleType):
+            self.modules.add(x.__name__)
+        if isinstance(x, CachedFunction) and is_sent_by_value(x):
+            self.definitions[id(x)] = x
+        if volatile := VOLATILE.get(f"{type(x).__module__}.{type(x).__qualname__}"):
+            return [(name, y) for name, y in vars(x).items() if name not in volatile]
         if isinstance(x, types.CodeType):
+            self.modules.update(y.argval for y in dis.get_instructions(x) if y.opname == "IMPORT_NAME")
             return [getattr(x, name, None) for name in CODE_PARTS]
         if isinstance(x, (type, types.FunctionType)):
             return self.parts_of_code(x)
         reducer = self.pickler.dispatch_table.get(type(x))
         reduced = reducer(x) if reducer else x.__reduce_ex__(4)
         if isinstance(reduced, str):
+            self.modules.add(getattr(x, "__module__", None) or "")
             return getattr(x, "__module__", None), reduced
         return [*reduced[:3], *(list(items or ()) for items in reduced[3:5])]
 
     def parts_of_code(self, x: Any) -> Any:
         reduced = self.pickler.reducer_override(x)
         if reduced is NotImplemented or len(reduced) < 3:  # Workers import it.
+            self.modules.add(x.__module__ or "")
             return x.__module__, x.__qualname__
+        self.definitions[id(x)] = x
         if isinstance(x, type):
             self.classes.assign(x)
             return x.__name__, x.__bases__, sorted(y for y in vars(x).items() if y[0] not in INCIDENTAL)

@@ -3,140 +3,156 @@
 
 from __future__ import annotations
 
-import base64
 import copy
 import functools
 import hashlib
 import json
-import os
-import pickle
+import logging
 import re
-import sys
 import uuid
-from collections.abc import Callable, Mapping
-from pathlib import Path, PurePosixPath
-
-import cloudpickle  # type: ignore[import]
+from collections.abc import Callable
+from pathlib import Path
 
 from .._client import Client
 from .._errors import Error, Refused
 from .._gateways import target
-from .._options import command_spec
-from .._scan import Found
 from .._task import Task
-from .._upload import Input, product_of, send_chunks, store_inputs
-from .._values import Json
+from .._values import AnyPath, Json
 from . import remote
 from .call import Call
-from .packing import Blob, part_of
+from .packing import Blob, Part
+from .pool import Pool
+from .series import Series
+from .template import Template, encode_order, short_hash
 
-#: A variable of each task: the number of its calls, and their fingerprint.
+# The marks of each task, which a command has as variables.
+#: The number of its calls, and their fingerprint.
 CALLS = "COPPICE_CALLS"
-#: Another: a hash of the options.
+#: A hash of the options.
 OPTIONS = "COPPICE_CALL_OPTIONS"
+#: With a key: a hash of each thing that the results depend on, as JSON. Tasks of version 0.10 do not have it.
+PARTS = "COPPICE_CALL_PARTS"
+
+#: If several calls share a task, another attempt would only repeat such a crash.
+CRASHES = [f"signal_{x}" for x in (4, 6, 7, 8, 11)]
+#: With max_workers, these fields are about each call, and the others about the processes.
+CALL_FIELDS = "retry", "keep", "notify", "pools", "delay", "notBefore", "after", "afterAny", "afterFailure", "paused"
 
 
-def own_files() -> dict[str, Path]:
-    """Returns this package and cloudpickle, by the names that workers find them under."""
-    files = {"call.py": Path(remote.__file__)}
-    for top in Path(__file__).parents[1], Path(cloudpickle.__file__).parent:
-        for pattern in "*.py", f"*.{sys.implementation.cache_tag}.pyc":
-            files |= {str(x.relative_to(top.parent)): x for x in top.rglob(pattern)}
-    return files
+def log_levels() -> dict[str, int]:
+    """Returns the levels of this program's loggers, if it has set up logging."""
+    loggers = list(logging.root.manager.loggerDict.items())
+    levels = {name: x.level for name, x in loggers if isinstance(x, logging.Logger) and x.level}
+    return levels | {"": logging.root.level} if logging.root.handlers else {}
+
+
+def certificates_in(file: AnyPath | None) -> str:
+    """Leaves out anything else, such as a private key."""
+    text = Path(file).read_text(errors="replace") if file and Path(file).is_file() else ""
+    return "".join(f"{x}\n" for x in re.findall("-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----", text))
+
+
+def marks_in(spec: Json) -> Json:
+    return dict(json.loads(spec["text"])["marks"] if "queue" in spec else spec.get("exec", {}).get("env", {}))
 
 
 class Sender:
     """Makes tasks of calls, or finds the tasks that an earlier program has made of them."""
 
-    def __init__(self, client: Client, python: str, options: Mapping[str, object]) -> None:
-        self.client, self.gateways = client, client._gateways
-        self.given = command_spec([python, f"{remote.HOME}/call.py", "{}.{}".format(*sys.version_info)], options)
-        self.given.setdefault("product", client._product or "")
-        self.key: str = self.given.pop("idempotencyKey", "")
-        self.random_key = uuid.uuid4().hex
-        retry, files = self.given.setdefault("retry", {}), self.given["exec"].setdefault("files", {})
-        self.retries = retry["attempts"] - 1 if options.get("attempts") else 0
-        final = [remote.UNFIT] if self.retries else [remote.UNFIT, remote.RAISED]
-        retry.setdefault("finalErrors", []).extend(f"exit_{x}" for x in final)
-        #: Calls that have their own files or limits cannot share a task.
-        self.may_share = not ({"outputs", "resume"} & set(files) or "total" in self.given.get("timeouts", {}))
-        files.setdefault("outputs", []).append(remote.OUTPUT)
-        files.setdefault("excludes", []).append("__pycache__")
-        self.basis, self.options = "", hashlib.sha256(json.dumps(self.given, sort_keys=True).encode()).hexdigest()[:16]
-        self.store_basis()
+    def __init__(self, client: Client, template: Template, shows_output: bool) -> None:
+        self.client, self.gateways, self.template = client, client._gateways, template
+        self.key, self.random_key, self.shows_output = template.key, uuid.uuid4().hex, shows_output
+        self.pool: Pool | None = None
 
-    def store_basis(self) -> None:
-        """Sends what all calls have in common."""
-        spec, command = copy.deepcopy(self.given), self.given["exec"]
-        files = [sorted((y["path"], y.get("chunks"), y.get("target")) for y in x.files)
-                 for x in store_inputs(self.gateways, spec)]
-        settings = [command.get(x) for x in ("argv", "runsIn", "secrets")], sorted(command.get("env", {}).items())
-        basis = hashlib.sha256(ascii((files, settings)).encode()).hexdigest()
-        if self.basis not in ("", basis):
-            raise Error("the inputs have changed, and the cluster no longer has the first ones; make a new Executor")
-        spec["exec"]["files"].setdefault("inputs", []).append(self.store(own_files()))
-        self.spec, self.basis = spec, basis
-        self.stored: dict[tuple[str, ...], Json] = {}
+    def use_pool(self, size: int, idle_seconds: float, initializer: list[Part], marks: Json) -> None:
+        """*marks* are those of the initializer. With a key, the same options lead to the same queue."""
+        def process(key: str) -> Json:
+            order = {"queue": queue, "idle_seconds": idle_seconds, "initializer": initializer,
+                     "log_levels": log_levels() if self.shows_output else None,
+                     "certificates": certificates_in(self.gateways.ca)}
+            spec = self.template.command(order, {x for x in initializer if isinstance(x, Blob)})
+            spec = {name: x for name, x in spec.items() if name not in CALL_FIELDS}
+            spec["timeouts"] = {name: x for name, x in spec.get("timeouts", {}).items() if name in ("stop", "noAnswer")}
+            spec["retry"] = {"attempts": 10, "backoff": "0.100s", "maxBackoff": "2s",
+                             "finalErrors": [f"exit_{remote.UNFIT}", "cannot_start"]}
+            spec["exec"].setdefault("preemptible", True)
+            del spec["exec"]["files"]["outputs"]
+            return spec | {"name": pool.name, "idempotencyKey": key}
 
-    def store(self, files: Mapping[str, str | Path]) -> Json:
-        found = (Found(str(x), PurePosixPath(remote.HOME, name), os.stat(x)) for name, x in files.items())
-        (some := Input(self.gateways, "the arguments", found)).add_hashes()
-        return {"path": remote.HOME, "tree": send_chunks(self.gateways, product_of(self.given), [some])[0]}
+        same = self.key, self.template.basis, self.template.options, sorted(marks.items())
+        queue = short_hash(same) if self.key else self.random_key
+        self.pool = pool = Pool(self.gateways, size, queue, lambda key: self.submit(functools.partial(process, key)),
+                                bool(self.key))
 
-    def inputs_for(self, blobs: set[Blob]) -> list[Json]:
-        """The largest are inputs by themselves, so that each is read once."""
-        ordered, out = sorted(blobs, key=lambda x: (-x.size, x.name)), []
-        for some in filter(None, [*([x] for x in ordered[:8]), ordered[8:]]):
-            if (names := tuple(x.name for x in some)) not in self.stored:
-                self.stored[names] = self.store({x.name: x.path for x in some})
-            out.append(self.stored[names])
+    def marks_of(self, series: Series, calls: list[Call]) -> Json:
+        digest = hashlib.sha256(self.template.basis.encode() + b"".join(x.fingerprint for x in calls))
+        out = {CALLS: f"{len(calls)} {digest.hexdigest()}", OPTIONS: self.template.options}
+        if self.key:
+            own = {"code": short_hash(calls[0].fingerprint[:32]),
+                   "arguments": short_hash([x.fingerprint[32:] for x in calls])}
+            out[PARTS] = json.dumps(own | self.template.marks | series.marks, sort_keys=True)
         return out
 
-    def mark_of(self, calls: list[Call]) -> str:
-        digest = hashlib.sha256(self.basis.encode() + b"".join(x.fingerprint for x in calls))
-        return f"{len(calls)} {digest.hexdigest()}"
-
-    def spec_of(self, name: str, calls: list[Call]) -> Json:
-        order = part_of(pickle.dumps({"function": calls[0].function, "calls": [x.arguments for x in calls],
-                                      "retries": self.retries}))
-        blobs = {y for x in calls for y in x.blobs()} | ({order} if isinstance(order, Blob) else set())
-        spec = copy.deepcopy(self.spec)
-        spec.setdefault("name", f"{name} #{calls[0].position}" + f"-{calls[-1].position}" * (len(calls) > 1))
-        spec["exec"]["stdin"] = base64.b64encode(pickle.dumps(order)).decode()
-        spec["exec"]["files"]["inputs"] += self.inputs_for(blobs)
-        spec["exec"].setdefault("env", {}).update({CALLS: self.mark_of(calls), OPTIONS: self.options})
+    def spec_of(self, series: Series, calls: list[Call]) -> Json:
+        order = {"function": calls[0].function, "calls": [x.arguments for x in calls], "futures": calls[0].results,
+                 "retries": self.template.retries, "log_levels": log_levels() if self.shows_output else None}
+        blobs, marks = {y for x in calls for y in x.blobs()}, self.marks_of(series, calls)
+        if self.pool:
+            spec = self.queued_spec(self.pool.queue, order, blobs, marks)
+        else:
+            spec = self.template.command(order, blobs)
+            spec["exec"].setdefault("env", {}).update(marks)
+        spec["retry"]["finalErrors"] += CRASHES if len(calls) > 1 else []
+        spec.setdefault("name", f"{series.name} #{calls[0].position}" + f"-{calls[-1].position}" * (len(calls) > 1))
         spec["idempotencyKey"] = f"{self.key or self.random_key}/{calls[0].position}{calls[0].key_suffix}"
         return spec
 
-    def send(self, name: str, calls: list[Call], following: Callable[[int], list[Call]]) -> tuple[Task, list[Call]]:
-        """Returns a task with its calls. An earlier one may have another number, which *following* finds."""
+    def queued_spec(self, queue: str, order: Json, blobs: set[Blob], marks: Json) -> Json:
+        given = self.template.given
+        spec = {x: copy.deepcopy(given[x]) for x in (*CALL_FIELDS, "product", "priority", "name") if x in given}
+        spec["timeouts"] = {name: x for name, x in given.get("timeouts", {}).items() if name in ("total", "stall")}
+        text = encode_order(order, blobs)
+        files = {x["tree"]: names for names, x in self.template.store_blobs(blobs).items()}
+        return spec | {"kind": "private-queue", "queue": queue, "trees": list(files),
+                       "text": json.dumps({"order": text, "files": files, "marks": marks})}
+
+    def submit(self, spec: Callable[[], Json]) -> Json:
         try:
-            try:
-                answer = self.gateways.ask(target("tasks"), self.spec_of(name, calls))
-            except Refused as why:
-                if why.code != "not_found":
-                    raise
-                self.store_basis()  # Unused files leave the store.
-                answer = self.gateways.ask(target("tasks"), self.spec_of(name, calls))
+            return self.gateways.ask(target("tasks"), spec(), needs="id")
+        except Refused as why:
+            if why.code != "not_found":
+                raise
+        self.template.store_basis()  # Unused files leave the store.
+        return self.gateways.ask(target("tasks"), spec(), needs="id")
+
+    def send(self, series: Series, calls: list[Call]) -> tuple[Task, list[Call]]:
+        """Returns a task with its calls. The task of an earlier program may have more or fewer."""
+        try:
+            answer = self.submit(lambda: self.spec_of(series, calls))
         except Refused as why:
             if why.code != "conflict" or not (known := re.search(r"(\d+\.\d+\.\d+) with another spec", str(why))):
                 raise
             answer = {"id": known[1], "duplicate": True}
         task = self.client.task(answer["id"])
-        return self.attach(name, task, following) if answer.get("duplicate") else (task, calls)
+        return self.attach(series, calls[0], task) if answer.get("duplicate") else (task, calls)
 
-    def attach(self, name: str, task: Task, following: Callable[[int], list[Call]]) -> tuple[Task, list[Call]]:
-        info, about = task.info(), f"the key {self.key!r} has task {task.id} for call {following(1)[0].position}"
+    def attach(self, series: Series, first: Call, task: Task) -> tuple[Task, list[Call]]:
+        info, about = task.info(), f"the key {self.key!r} has task {task.id} for call {first.position}"
         if self.key and (not self.owner or info.get("owner") != self.owner):
             raise Error(f"{about}, which belongs to {info.get('owner', 'nobody')}; choose another key")
-        mark = info["spec"].get("exec", {}).get("env", {}).get(CALLS, "0")
-        calls = following(int(mark.partition(" ")[0]))
-        if mark != self.mark_of(calls):
-            raise Error(f"{about}, with other code, arguments, inputs or setup; choose another key")
+        stored = marks_in(info["spec"])
+        calls = series.following(first, int(stored.get(CALLS, "0").partition(" ")[0]))
+        if difference := difference_of(stored, self.marks_of(series, calls)):
+            raise Error(f"{about}, with other {difference}; choose another key")
+        queue = info["spec"].get("queue")
+        is_stranded = queue and queue != (self.pool and self.pool.queue)
+        if is_stranded and info["state"] == "WAITING":
+            task.cancel()
+            info = task.wait()
         if info["state"] in ("CANCELLED", "FAILED", "TIMED_OUT") and self.key:
-            if info["spec"]["exec"]["env"].get(OPTIONS) != self.options:
-                calls[0].key_suffix += "c"
-                return self.send(name, calls, following)
+            if is_stranded or stored.get(OPTIONS) != self.template.options:
+                first.key_suffix += "c"
+                return self.send(series, calls)
             task.retry()  # It keeps its checkpoint.
         for x in calls:
             x.is_old = bool(self.key) and info["state"] == "SUCCEEDED"
@@ -144,4 +160,12 @@ class Sender:
 
     @functools.cached_property
     def owner(self) -> str:
-        return str(self.client.submit({"kind": "noop", "product": self.given["product"]}).info().get("owner", ""))
+        spec = {"kind": "noop", "product": self.template.given["product"]}
+        return str(self.client.submit(spec).info().get("owner", ""))
+
+
+def difference_of(stored: Json, own: Json) -> str:
+    """Names what differs between the marks of two tasks; empty if they have the same calls."""
+    old, new = (json.loads(x[PARTS] if PARTS in stored else "{}") for x in (stored, own))
+    differing = ", ".join(sorted(name for name in old.keys() | new.keys() if old.get(name) != new.get(name)))
+    return differing or ("" if stored.get(CALLS) == own[CALLS] else "code, arguments, inputs or setup")
