@@ -98,12 +98,12 @@ class ExecutorTest(ClusterTest):
         first.kill()
         data.touch()
         self.assertEqual(self.sweep(2).communicate(timeout=PATIENCE)[0], "39800\n")
-        for change in {"factor": 3}, {"names": "abc"}, {"pause": 0}:
-            self.assertIn("with other code", self.sweep(3, **change).stdout.read())
+        for part, change in ("code", {"factor": 3}), ("arguments", {"names": "abc"}), ("code", {"pause": 0}):
+            self.assertIn(f"with other {part};", self.sweep(3, **change).stdout.read())
         other = cli("token", "create", "other", "--role=operator")
         self.assertIn("belongs to tests", self.sweep(3, other).stdout.read())
         data.write_text("2")
-        self.assertIn("with other code", self.sweep(3).stdout.read())
+        self.assertIn("with other inputs", self.sweep(3).stdout.read())
         self.assertEqual(sorted(map(int, ledger.read_text().split())), list(range(200)))
 
     def test_a_key_repeats_what_has_failed_with_new_options_and_knows_its_classes(self):

@@ -3,10 +3,11 @@
 
 from __future__ import annotations
 
-import atexit
 import concurrent.futures
+import functools
 import math
-import sys
+import operator
+import threading
 import time
 import weakref
 from collections.abc import Callable, Iterable, Iterator
@@ -14,66 +15,90 @@ from typing import TYPE_CHECKING, Any
 
 from .._client import Client
 from .._options import CommandOptions
-from .bar import Bar
-from .call import Call, Future
+from .._values import Time, seconds
+from .call import Call, Future, summary_of
+from .endings import conclude, watch
 from .fingerprint import ClassNames, Fingerprints
+from .map_results import MapResults, Row
+from .own_modules import OwnModules
 from .packing import Packer
 from .sender import Sender
-from .series import Series
-from .tracker import Tracker
+from .series import Series, Timing
+from .template import Template, short_hash
+from .tracker import Tracker, count_slots
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
 
-trackers: weakref.WeakSet[Tracker] = weakref.WeakSet()
+NOT_WITH_POOL = {"output", "resume", "resume_every", "continue_on", "attempt_timeout", "warn_signal", "warn_before"}
 
 
-def conclude(tracker: Tracker, is_interrupted: bool) -> None:
-    """Waits for all calls. Ctrl-C cancels them, unless they have a key."""
-    try:
-        if not is_interrupted:
-            tracker.is_idle.wait()
-    finally:
-        if not tracker.is_idle.is_set() and not tracker.sender.key:
-            tracker.cancel(even_running=True)
-
-
-@atexit.register
-def conclude_all() -> None:
-    for x in list(trackers):
-        conclude(x, isinstance(getattr(sys, "last_value", None), KeyboardInterrupt))
+def shut_later(tracker: Tracker) -> None:
+    """The garbage collector may run inside any lock or request."""
+    threading.Thread(target=tracker.shut, daemon=True).start()
 
 
 class Executor(concurrent.futures.Executor):
-    """Runs functions as commands on the workers of a cluster. It reads its inputs once, when it is made.
+    """Runs functions as tasks on the workers of a cluster. It reads its inputs once, when it is made.
 
+    With *max_workers* or an *initializer*, processes stay alive between calls, until they are idle for *idle_timeout*.
     With a *key*, a later program that makes the same calls in the same order gets their results.
     """
 
-    def __init__(self, client: Client | None = None, *, python: str = "python3", progress: bool = True,
-                 **options: Unpack[CommandOptions]) -> None:
-        if "max_workers" in options or not isinstance(client, (Client, type(None))):
-            raise TypeError('the first argument is a Client; to run 4 calls at a time, write pool="NAME:4"')
-        if unfit := {"stdin", "folder"} & set(options):
-            raise TypeError(f"the option {unfit.pop()!r} does not apply here")
-        self._tracker = Tracker(Sender(client or Client(), python, options))
-        self._is_kept, self._shows_progress = bool(self._tracker.sender.key), progress
-        self._positions, self._is_shut = 0, False
-        self._classes = ClassNames(self._tracker.sender.key)
-        trackers.add(self._tracker)
+    def __init__(self, client: Client | int | None = None, *, max_workers: int | None = None,
+                 initializer: Callable[..., object] | None = None, initargs: Iterable[Any] = (),
+                 idle_timeout: Time | None = None, python: str = "python3", progress: bool = True,
+                 show_output: bool = True, **options: Unpack[CommandOptions]) -> None:
+        if isinstance(client, int) and max_workers is None:  # As for Python's own executors.
+            client, max_workers = None, client
+        if not isinstance(client, (Client, type(None))):
+            raise TypeError("the first argument is a Client, or max_workers")
+        if max_workers is not None and operator.index(max_workers) < 1:
+            raise ValueError("max_workers must be greater than 0")
+        if initializer is not None and not callable(initializer):
+            raise TypeError("initializer must be a callable")
+        is_pooled = bool(max_workers or initializer)
+        given = {name for name, x in options.items() if x is not None}
+        if unfit := ({"stdin", "folder"} & set(options)) | (NOT_WITH_POOL & given if is_pooled else set()):
+            raise TypeError(f"the option {unfit.pop()!r} does not apply here" + " with max_workers" * is_pooled)
+        if idle_timeout is not None and (not is_pooled or seconds(idle_timeout) <= 0):
+            raise ValueError("idle_timeout needs max_workers, and must be above 0")
+        client = client or Client()
+        sender = Sender(client, Template(client, python, options), show_output)
+        self._is_kept, self._shows_progress = bool(sender.key), progress
+        self._positions = 0
+        self._classes, self._modules = ClassNames(sender.key), OwnModules()
+        self._marks: dict[str, str] = {}
+        if is_pooled:
+            self._use_pool(sender, max_workers, initializer and functools.partial(initializer, *initargs), idle_timeout)
+        self._tracker = Tracker(sender)
+        watch(self._tracker)
+        if is_pooled:
+            weakref.finalize(self, shut_later, self._tracker).atexit = False
+
+    @property
+    def _max_workers(self) -> int:
+        """Dask reads this to decide how many calls to submit at a time."""
+        return self._tracker.slots
 
     def submit(self, fn: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Future:
-        """Returns once the call is a durable task."""
+        """Returns once the call is a durable task, unless it must wait for a future or for the cluster."""
         return self._start(fn, [[*((None, x) for x in args), *kwargs.items()]], 1)[1][0]
 
     def map(self, fn: Callable[..., Any], *iterables: Iterable[Any], timeout: float | None = None,
-            chunksize: int | None = None) -> Iterator[Any]:
-        """Yields the results in order. Without a *chunksize*, short calls share tasks, by their measured time."""
-        if chunksize is not None and chunksize < 1:
-            raise ValueError("chunksize must be at least 1")
+            chunksize: int | None = None, buffersize: int | None = None) -> Iterator[Any]:
+        """Yields the results in order. Without a *chunksize*, short calls share tasks, by their measured time.
+
+        With a *buffersize*, at most that many calls are submitted whose results have not been yielded.
+        """
+        for name, value in ("chunksize", chunksize), ("buffersize", buffersize):
+            if value is not None and operator.index(value) < 1:
+                raise ValueError(f"{name} must be at least 1")
         deadline = math.inf if timeout is None else time.monotonic() + timeout
-        size = chunksize or (None if self._tracker.sender.may_share else 1)
-        return self._results(*self._start(fn, [[(None, x) for x in args] for args in zip(*iterables)], size), deadline)
+        size = chunksize or (None if self._tracker.sender.template.may_share else 1)
+        rows = ([(None, x) for x in args] for args in zip(*iterables))
+        results = MapResults(self._tracker, functools.partial(self._start, fn, size=size), rows, buffersize)
+        return results.read(deadline, self._shows_progress and not buffersize)
 
     def joblib(self) -> Any:
         """Returns a context manager within which joblib, and so scikit-learn, uses this executor."""
@@ -83,45 +108,48 @@ class Executor(concurrent.futures.Executor):
         return joblib.parallel_backend(Backend(self))
 
     def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
-        self._is_shut = True
+        self._tracker.is_shut = True
         if cancel_futures:
             self._tracker.cancel(even_running=False)
-        if wait:
-            conclude(self._tracker, False)
+        conclude(self._tracker, False) if wait else self._tracker.shut()
 
     def __exit__(self, kind: object, why: BaseException | None, trace: object) -> None:
-        self._is_shut = True
+        self._tracker.is_shut = True
         conclude(self._tracker, isinstance(why, KeyboardInterrupt))
 
-    def _start(self, function: Callable[..., Any], rows: list[list[tuple[str | None, Any]]],
-               size: int | None) -> tuple[Series, list[Future]]:
-        packer, prints = Packer(), Fingerprints(self._classes)
-        with self._tracker.lock:
-            if self._is_shut:
-                raise RuntimeError("cannot schedule new futures after shutdown")
-            marks = [prints.of(function) + prints.of(row) if self._is_kept else b"" for row in rows]
-            calls = [Call(position, packer.pack(function), [(name, packer.pack(x)) for name, x in row],
-                          mark, Future(self._is_kept))
-                     for position, (row, mark) in enumerate(zip(rows, marks), self._positions)]
-            self._positions += len(calls)
-            series = Series(str(getattr(function, "__name__", type(function).__name__))[:40], calls, size)
-            self._tracker.add(series)
-        return series, [x.future for x in calls]
+    def _use_pool(self, sender: Sender, size: int | None, initializer: object, idle_timeout: Time | None) -> None:
+        if self._is_kept and initializer:
+            prints = Fingerprints(self._classes)
+            self._marks = {"initializer": short_hash((prints.of(initializer), sorted(self._marks_of(prints).items())))}
+        packer = Packer()
+        parts = packer.pack(initializer)
+        if packer.futures_in(initializer):
+            raise TypeError("an initializer cannot have a future as an argument")
+        sender.use_pool(size or count_slots(sender.gateways), seconds(idle_timeout or 60), parts, self._marks)
 
-    def _results(self, series: Series, futures: list[Future], deadline: float) -> Iterator[Any]:
-        bar = Bar(series.name, len(futures), self._shows_progress)
-        for x in futures:
-            x.add_done_callback(bar.count)
-        futures.reverse()
-        try:
-            while futures:
-                bar.draw()
-                left = max(deadline - time.monotonic(), 0)
-                if not left or concurrent.futures.wait(futures[-1:], min(left, 0.2)).done:
-                    yield futures.pop().result(0)
-        except BaseException as why:
-            if not self._is_kept and not sys.is_finalizing():
-                self._tracker.cancel(series, even_running=isinstance(why, KeyboardInterrupt))
-            raise
-        finally:
-            bar.draw("\n")
+    def _marks_of(self, prints: Fingerprints) -> dict[str, str]:
+        details = short_hash(prints.details())
+        modules = {f"source of module {name}": x for name, x in self._modules.hashes(prints.modules).items()}
+        return {"classes or docstrings": details} | modules | self._marks
+
+    def _start(self, function: Callable[..., Any], rows: list[Row], size: int | None,
+               timing: Timing | None = None) -> tuple[Series, list[Future]]:
+        packer, prints = Packer(), Fingerprints(self._classes)
+        marks = [prints.of(function) + prints.of(row) if self._is_kept else b"" for row in rows]
+        common = self._marks_of(prints) if self._is_kept else {}
+        with self._tracker.lock:
+            if self._tracker.broken:
+                raise self._tracker.broken
+            if self._tracker.is_shut:
+                raise RuntimeError("cannot schedule new futures after shutdown")
+            calls = []
+            for position, (row, mark) in enumerate(zip(rows, marks), self._positions):
+                packed = packer.pack(function), [(name, packer.pack(x)) for name, x in row]
+                awaited = [*packer.futures_in(function), *(y for _, x in row for y in packer.futures_in(x))]
+                future = Future(self._is_kept)
+                future._fingerprint = mark
+                calls.append(Call(position, *packed, mark, future, [summary_of(x) for _, x in row], awaited))
+            self._positions += len(calls)
+            name = str(getattr(function, "__name__", type(function).__name__))[:40]
+            self._tracker.add(series := Series(name, calls, size, common, bool(self._tracker.pool), timing))
+        return series, [x.future for x in calls]

@@ -4,123 +4,186 @@
 from __future__ import annotations
 
 import base64
+import contextlib
 import functools
 import io
 import logging
 import math
 import pickle
+import sys
 import threading
 import time
+from concurrent.futures import BrokenExecutor
 
-from .._errors import Refused, TaskFailed, Unavailable
-from .._gateways import target
+from .._errors import Error, Refused, TaskFailed, Unavailable
+from .._gateways import Gateways, target
 from .._task import ENDED, Task
 from .._values import Json
 from . import remote
-from .call import Call
+from .call import Call, RemoteTraceback
+from .pool import cancel_tasks, look_at, read_task
 from .sender import Sender
 from .series import Series
+from .transfer import fetch_checked
 
 log = logging.getLogger("coppice")
 
-IDS_AT_ONCE = 100
+
+def count_slots(gateways: Gateways) -> int:
+    nodes = gateways.ask(target("nodes"), needs="nodes")["nodes"]
+    return max(sum(int(x.get("slots", 0)) for x in nodes if x.get("state") == "healthy"), 1)
 
 
 class Tracker:
     """A thread that submits the chunks of an Executor, and completes their futures. It runs while there are any."""
 
     def __init__(self, sender: Sender) -> None:
-        self.sender, self.gateways = sender, sender.gateways
+        self.sender, self.gateways, self.pool = sender, sender.gateways, sender.pool
         #: Held while calls change from unsent to open, or back.
         self.lock = threading.RLock()
         self.waiting: dict[Series, None] = {}
         self.open: dict[str, tuple[Series, list[Call]]] = {}
         self.is_idle, self.has_news = threading.Event(), threading.Event()
         self.is_idle.set()
+        self.is_cut_off = self.is_shut = False
+        self.broken: BrokenExecutor | None = None
 
     def add(self, series: Series) -> None:
         """Submits the probes at once, so that the caller gets any refusal."""
         with self.lock:
-            if self.is_idle.is_set():
-                self.is_idle.clear()
-                threading.Thread(target=self.run, name="coppice", daemon=True).start()
-            for position in sorted(series.probes):
-                self.send(series, series.unsent[position], 1)
-            self.waiting[series] = None
-        self.has_news.set()
+            for call in series.unsent.values():
+                for awaited in call.awaited:
+                    awaited.add_done_callback(lambda _: self.has_news.set())
+            try:
+                for position in sorted(series.probes):
+                    if not self.is_cut_off and not series.unsent[position].awaited:
+                        self.send(series, series.unsent[position], 1)
+            except Unavailable:
+                self.is_cut_off = True  # The thread waits for the cluster.
+            except BaseException:
+                series.unsent.clear()
+                raise
+            finally:
+                self.waiting[series] = None
+                self.has_news.set()
+                if self.is_idle.is_set():
+                    self.is_idle.clear()
+                    self.start_thread()
 
-    def cancel(self, only: Series | None = None, *, even_running: bool) -> None:
+    def start_thread(self) -> None:
+        try:
+            threading.Thread(target=self.run, name="coppice", daemon=True).start()
+        except RuntimeError:  # No thread starts while the program ends.
+            self.run()
+
+    def cancel(self, only: Series | None = None, *, even_running: bool, within: float | None = None) -> None:
         with self.lock:
             calls = [x for series in self.waiting if only in (None, series) for x in series.unsent.values()]
             tasks = {name: xs for name, (series, xs) in self.open.items() if only in (None, series)}
             for x in calls:
                 x.future._drop()
-        names = list(tasks) if even_running else [x["id"] for x in self.look_at(list(tasks)) if not x.get("attempt")]
-        for at in range(0, len(names), IDS_AT_ONCE):
-            for name in names[at:at + IDS_AT_ONCE]:
-                for x in tasks[name]:
-                    x.future._drop()
-            self.gateways.ask(target("tasks", "cancel"), {"ids": names[at:at + IDS_AT_ONCE]})
+        names = list(tasks) if even_running else [x["id"] for x in look_at(self.gateways, list(tasks))
+                                                  if not x.get("attempt")]
+        for name in names:
+            for x in tasks[name]:
+                x.future._drop()
+        cancel_tasks(self.gateways, names, within)
+
+    def shut(self) -> None:
+        """Ends the processes of the pool once no call is left."""
+        self.is_shut = True
+        if self.is_idle.is_set():
+            self.stop_pool()
+
+    def stop_pool(self) -> None:
+        with contextlib.suppress(Error):  # They also end when they are idle.
+            self.pool and self.pool.stop(within=5)
 
     def run(self) -> None:
         pause = 0.0
         while True:
             began = time.monotonic()
-            self.step()
+            self.has_news.clear()
+            self.step(0.02 if pause < 0.02 else 0)
             with self.lock:
                 self.waiting = {x: None for x in self.waiting if x.unsent}
                 if not self.open and not self.waiting:
+                    if self.is_shut:
+                        self.stop_pool()
                     return self.is_idle.set()
             pause = 0 if self.has_news.is_set() else min(pause * 1.1 + 0.001, 1)
-            self.has_news.clear()
-            time.sleep(0.005)
-            self.has_news.wait(max(pause, min(time.monotonic() - began, 1) if pause else 0))
+            if len(self.open) != 1 or pause >= 0.02 or self.is_cut_off:
+                time.sleep(0.005)
+                self.has_news.wait(max(pause, min(time.monotonic() - began, 1) if pause else 0))
 
-    def step(self) -> None:
+    def step(self, wait: float) -> None:
+        """If only one task is open, it waits up to *wait* seconds for its end."""
         try:
-            for info in self.look_at(list(self.open)):
+            with self.lock:
+                names, waiting = list(self.open), list(self.waiting)
+            if self.pool:
+                self.pool.maintain(len(names) + sum(len(x.unsent) for x in waiting))
+            is_single = len(names) == 1 and wait
+            for info in ([read_task(self.gateways, names[0], f"{round(1000 * wait)}ms")] if is_single
+                         else look_at(self.gateways, names)):
                 self.follow(info)
             for series in list(self.waiting):
                 self.send_all(series)
+            self.is_cut_off = False
         except Unavailable as why:
+            self.is_cut_off = True
             log.warning("waiting for the cluster: %s", why)
         except Exception as why:  # Such as a token that was revoked.
-            with self.lock:
-                calls = [x for series in self.waiting for x in series.unsent.values()]
-                calls += [x for _, some in self.open.values() for x in some]
-                self.waiting, self.open = {}, {}
-            for x in calls:
-                x.future._fail(why)
+            self.fail_all(why)
 
-    def look_at(self, names: list[str]) -> list[Json]:
-        found = {x["id"]: x for at in range(0, len(names), IDS_AT_ONCE)
-                 for x in self.gateways.ask(target("tasks", id=names[at:at + IDS_AT_ONCE])).get("tasks", [])}
-        return [found.get(x) or {"id": x, "state": "FAILED"} for x in names]
+    def fail_all(self, why: Exception) -> None:
+        with self.lock:
+            calls = [x for series in self.waiting for x in series.unsent.values()]
+            calls += [x for _, some in self.open.values() for x in some]
+            names, self.waiting, self.open = list(self.open), {}, {}
+            self.broken = why if isinstance(why, BrokenExecutor) else self.broken
+        if self.broken:
+            with contextlib.suppress(Error):
+                cancel_tasks(self.gateways, names)
+            self.stop_pool()
+        for x in calls:
+            x.future._fail(why)
 
     @functools.cached_property
     def slots(self) -> int:
-        nodes = self.gateways.ask(target("nodes")).get("nodes", [])
-        return max(sum(int(x.get("slots", 0)) for x in nodes if x.get("state") == "healthy"), 1)
+        return self.pool.size if self.pool else count_slots(self.gateways)
 
     def send_all(self, series: Series) -> None:
-        size = series.chunk_size(self.slots) if series.unsent else 0
-        for position in sorted(series.unsent) if size else ():
+        if not series.unsent:
+            return
+        rounds, timing = series.count / self.slots, series.timing
+        if not series.size and timing.wants_pair(rounds):
+            timing.await_pair(first := series.unsent[min(series.unsent)])
+            self.send_if_ready(series, first.position, 2)
+            if first.position in series.unsent or first.future.done():
+                timing.unmeasured.clear()
+        size = series.size or timing.chunk_size(rounds)
+        for position in sorted(series.unsent if size else series.alone & series.unsent.keys()):
+            self.send_if_ready(series, position, size or 1)
+
+    def send_if_ready(self, series: Series, position: int, size: int) -> None:
+        if not (first := series.unsent.get(position)) or not first.resolve():
+            return
+        try:
             with self.lock:
-                if not (first := series.unsent.get(position)):
-                    continue
-                try:
-                    if not first.future.done():
-                        self.send(series, first, size)
-                except Unavailable:
-                    raise
-                except Exception as why:
-                    for x in series.unsent.values():
-                        x.future._fail(why)
-                series.unsent.pop(position, None)
+                if not first.future.done():
+                    return self.send(series, first, size)
+        except Unavailable:
+            raise
+        except Exception as why:
+            for x in list(series.unsent.values()):
+                x.future._fail(why)
+        with self.lock:
+            series.unsent.pop(position, None)
+            series.timing.unmeasured.discard(position)
 
     def send(self, series: Series, first: Call, size: int) -> None:
-        task, calls = self.sender.send(series.name, series.next_chunk(first, size),
-                                       functools.partial(series.following, first))
+        task, calls = self.sender.send(series, series.next_chunk(first, size))
         self.open[task.id] = series, calls
         for x in calls:
             series.unsent.pop(x.position).future.task = task
@@ -128,21 +191,17 @@ class Tracker:
     def follow(self, info: Json) -> None:
         series, calls = self.open[info["id"]]
         if info["state"] == "RUNNING" and not calls[0].future.running():
-            series.note_start()
+            series.timing.note_start()
             for x in calls:
                 x.future._begin()
         if info["state"] not in ENDED:
             return
         try:
-            outcomes, seconds, start_seconds = pickle.loads(data := self.outcomes_of(info))
-            series.measure(calls[0], seconds, start_seconds, len(data) / len(outcomes))
-            for x, (value, trace) in zip(calls, outcomes):
-                if trace and x.is_old:
-                    series.repeat_alone(x)
-                else:
-                    x.future._end(value, trace)
-        except (TaskFailed, Refused, EOFError, ValueError, pickle.PickleError) as why:
-            series.measure(calls[0], math.inf, 0, 0)
+            self.deliver(series, calls, self.outcomes_of(info))
+        except TaskFailed as why:
+            self.handle_failure(series, calls, why)
+        except (Refused, EOFError, ValueError, pickle.PickleError) as why:
+            series.timing.measure(calls[0], math.inf, 0, 0, False)
             for x in calls:
                 x.future._fail(why)
         with self.lock:
@@ -151,13 +210,47 @@ class Tracker:
             series.unsent |= {x.position: x for x in calls if not x.future.done()}
             self.waiting[series] = None
             del self.open[info["id"]]
+        if self.pool:
+            self.pool.ended_tasks += 1
         self.has_news.set()
 
+    def deliver(self, series: Series, calls: list[Call], data: bytes) -> None:
+        outcomes, seconds, start_seconds, more = (*pickle.loads(data), {})[:4]  # Version 0.10 stored three.
+        series.timing.measure(calls[0], seconds, start_seconds, len(data) / len(outcomes), more.get("is_cold", False))
+        if (text := "".join(more.get("outputs", ()))) and self.sender.shows_output:
+            with contextlib.suppress(OSError, ValueError):
+                print(text, end="" if text.endswith("\n") else "\n", file=sys.stderr, flush=True)
+        for x, (value, trace) in zip(calls, outcomes):
+            if trace and x.is_old:
+                series.repeat_alone(x)
+            else:
+                x.future._end(value, trace)
+
+    def handle_failure(self, series: Series, calls: list[Call], why: TaskFailed) -> None:
+        info = why.args[0]
+        if len(calls) > 1 and why.state == "FAILED" and why.code != f"exit_{remote.UNFIT}":
+            # The call that was running gets a task of its own, and the others are sent again.
+            done = round(info.get("progress", {}).get("percent", 0) * len(calls) / 100)
+            series.alone.add(calls[min(done, len(calls) - 1)].position)
+            series.timing.unmeasured.discard(calls[0].position)
+            calls[0].key_suffix += "s"
+            return
+        series.timing.measure(calls[0], math.inf, 0, 0, False)
+        if len(calls) == 1 and why.cause:
+            cause = why.cause.partition(': File "')[0]  # The last line of a stack says nothing.
+            why = TaskFailed(info | {"cause": f"{calls[0].describe(series.name)}, {cause}"}, info)
+        why.__cause__ = RemoteTraceback(f"in {why.id}\n{why.output}") if why.output else None
+        for x in calls:
+            x.future._fail(why)
+
     def outcomes_of(self, info: Json) -> bytes:
-        if info.get("result") and (info["state"] == "SUCCEEDED" or info.get("exitStatus") == remote.RAISED):
-            return base64.b64decode(info["result"])
+        result, has_raised = info.get("result", ""), info.get("error", {}).get("code") == f"exit_{remote.RAISED}"
+        is_inline = result and not result.startswith(remote.IN_FILE)
+        if is_inline and (info["state"] == "SUCCEEDED" or has_raised):
+            return base64.b64decode(result)
         if info["state"] != "SUCCEEDED":
             whole = Task(self.gateways, info["id"]).info()
             raise TaskFailed(whole, whole)
-        self.gateways.fetch(target("files", info["id"], "content", path=remote.OUTPUT), sink := io.BytesIO())
+        path, sink = target("files", info["id"], "content", path=remote.OUTPUT), io.BytesIO()
+        fetch_checked(self.gateways, path, sink, result[1:]) if result else self.gateways.fetch(path, sink)
         return sink.getvalue()

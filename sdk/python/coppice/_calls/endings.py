@@ -1,0 +1,65 @@
+# SPDX-FileCopyrightText: 2026 The Coppice contributors
+# SPDX-License-Identifier: BSD-3-Clause
+"""What happens to the calls of all executors when the program exits, or gets SIGTERM."""
+
+from __future__ import annotations
+
+import atexit
+import contextlib
+import os
+import signal
+import sys
+import threading
+import weakref
+
+from .._errors import Error
+from .packing import Blob
+from .tracker import Tracker
+
+trackers: weakref.WeakSet[Tracker] = weakref.WeakSet()
+os.register_at_fork(after_in_child=trackers.clear)
+
+
+def watch(tracker: Tracker) -> None:
+    """Handles SIGTERM too, unless the program does that itself."""
+    trackers.add(tracker)
+    is_main = threading.current_thread() is threading.main_thread()
+    if is_main and not tracker.sender.key and signal.getsignal(signal.SIGTERM) == signal.SIG_DFL:
+        signal.signal(signal.SIGTERM, terminate)
+
+
+def terminate(number: int, _: object) -> None:
+    signal.signal(number, signal.SIG_DFL)
+    signal.signal(signal.SIGALRM, lambda *_: os.kill(os.getpid(), number))
+    signal.alarm(10)  # The cluster may be away.
+    for x in list(trackers):
+        with contextlib.suppress(Error):
+            conclude(x, True)
+    Blob.remove_all()
+    os.kill(os.getpid(), number)
+
+
+def conclude(tracker: Tracker, is_interrupted: bool) -> None:
+    """Waits for all calls. Ctrl-C cancels them, unless they have a key."""
+    try:
+        if not is_interrupted:
+            tracker.is_idle.wait()
+    finally:
+        if not tracker.is_idle.is_set() and not tracker.sender.key:
+            tracker.cancel(even_running=True)
+        if tracker.is_idle.is_set() or not tracker.sender.key:
+            tracker.stop_pool()
+
+
+@atexit.register
+def conclude_all() -> None:
+    try:
+        is_interrupted = isinstance(getattr(sys, "last_value", None), KeyboardInterrupt)
+        # The callback of one executor may submit to another.
+        while not is_interrupted and (busy := [x for x in trackers if not x.is_idle.is_set()]):
+            busy[0].is_idle.wait()
+    finally:
+        for x in list(trackers):
+            x.is_shut = True  # Nothing would wait for the calls of a later exit handler.
+            conclude(x, True)
+        Blob.remove_all()

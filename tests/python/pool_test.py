@@ -1,0 +1,127 @@
+# SPDX-FileCopyrightText: 2026 The Coppice contributors
+# SPDX-License-Identifier: BSD-3-Clause
+
+import concurrent.futures
+import contextlib
+import io
+import logging
+import os
+import pathlib
+import signal
+import subprocess
+import sys
+import time
+import warnings
+
+import coppice
+import joblib
+from clocked_cluster import PATIENCE, eventually
+from real_cluster import ClusterTest, cli
+
+
+class PoolTest(ClusterTest):
+    """Executors with max_workers, and what both modes have in common."""
+
+    def pool(self, **options):
+        return self.enterContext(coppice.Executor(python=sys.executable, backoff=0.01, **options))
+
+    def living(self, product):
+        return list(self.client.tasks(product=product, kind="exec", state=["waiting", "leased", "running"]))
+
+    def script(self, text):
+        return self.enterContext(subprocess.Popen([sys.executable, "-c", f"import coppice, os, sys, time\n{text}"],
+                                                  stdout=subprocess.PIPE, text=True))
+
+    def test_processes_stay_and_values_of_any_size_travel(self):
+        pool = self.pool(max_workers=2, initializer=os.chdir, initargs=["/"])
+        seen = {pool.submit(lambda: (os.getpid(), os.getcwd())).result() for _ in range(10)}
+        self.assertTrue(len(seen) <= 2 and {folder for _, folder in seen} == {"/"}, seen)
+        large = os.urandom(3_000_000)
+        self.assertEqual(pool.submit(lambda x: x[::-1], large).result(), large[::-1])
+        self.assertEqual(pool.submit(sum, [pool.submit(abs, -2), 3]).result(), 5)
+        self.assertRaises(ZeroDivisionError, pool.submit(abs, pool.submit(divmod, 1, 0)).result)
+
+    def test_a_crash_fails_only_its_call(self):
+        def work(x):
+            if x == 7:
+                os.kill(os.getpid(), signal.SIGSEGV)
+            return x
+        for size in None, 1:
+            results = self.pool(max_workers=size).map(work, range(10), chunksize=5)
+            self.assertEqual([next(results) for _ in range(7)], list(range(7)))
+            with self.assertRaisesRegex(coppice.TaskFailed, r"work\(7\)") as caught:
+                next(results)
+            self.assertIn("in work", str(caught.exception.__cause__))
+
+    def test_an_initializer_that_raises_breaks_the_pool(self):
+        pool = self.pool(initializer=divmod, initargs=(1, 0))
+        self.assertRaisesRegex(concurrent.futures.BrokenExecutor, "ZeroDivision", pool.submit(abs, 1).result)
+
+    def test_prints_warnings_and_log_records_reach_the_caller(self):
+        def talk():
+            print("printed")
+            warnings.warn("warned")
+            logging.getLogger("mine").error("logged")
+            print("x" * 1_000_000)
+        for size, shows in (None, True), (1, True), (1, False):
+            with contextlib.redirect_stderr(io.StringIO()) as seen:
+                self.pool(max_workers=size, show_output=shows).submit(talk).result()
+            self.assertRegex(seen.getvalue(), "(?s)printed.*warned.*logged" if shows else "^$")
+            self.assertLess(len(seen.getvalue()), 70_000)
+
+    def test_map_with_a_buffer_and_joblib(self):
+        items, pool = iter(range(1_000)), self.pool(max_workers=1)
+        self.assertEqual(next(pool.map(abs, items, buffersize=4)), 0)
+        self.assertEqual(next(items), 4)
+        with pool.joblib():
+            self.assertEqual(joblib.Parallel()(map(joblib.delayed(abs), range(30))), list(range(30)))
+
+    def test_only_the_owner_can_lease_a_call(self):
+        task = self.client.submit({"kind": "private-queue", "queue": "mine", "text": "secret"})
+        self.addCleanup(task.cancel)
+        stranger = coppice.Client(token=cli("token", "create", "stranger", "--role=operator"))._gateways
+        request = {"client": "c", "kinds": ["private-queue"], "wait": "0.2s"}
+        for wanted in request, request | {"queue": "mine"}:
+            self.assertEqual(stranger.ask("/v1/leases", wanted), {})
+        [lease] = self.client._gateways.ask("/v1/leases", request | {"queue": "mine", "wait": "20s"})["leases"]
+        end = f"/v1/leases/{lease['id']}/finish", {"outcome": "SUCCEEDED"}
+        self.assertRaises(coppice.Refused, stranger.ask, *end)
+        self.client._gateways.ask(*end)
+
+    def test_each_call_ends_once_while_the_worker_and_the_leaders_are_killed(self):
+        def work(x, ledger=self.home / "ledger"):
+            time.sleep(0.05)
+            with open(ledger, "a") as file:
+                file.write(f"{x} {(mark := os.urandom(8).hex())}\n")
+            return f"{x} {mark}"
+
+        def await_lines(count):
+            eventually(lambda: len(ledger.read_text().splitlines()) >= count, "more calls have run")
+
+        (ledger := pathlib.Path("ledger")).touch()
+        results = self.pool(max_workers=3, product="ledger").map(work, range(90), chunksize=1)
+        await_lines(20)
+        with self.cluster.leader_killed():
+            await_lines(40)
+        with self.cluster.leader_killed("shard-1"):
+            self.cluster.worker.kill()
+            self.cluster.worker.start()
+            results = list(results)
+        lines = ledger.read_text().splitlines()
+        self.assertEqual([int(x.split()[0]) for x in results], list(range(90)))
+        self.assertTrue(set(results) <= set(lines) and len(lines) <= 90 + 9, lines)
+        calls = [self.client.task(x["id"]).info() for x in self.client.tasks(product="ledger", kind="private-queue")]
+        self.assertEqual([sum(y["outcome"] == "SUCCEEDED" for y in x["attempts"]) for x in calls], [1] * 90)
+
+    def test_a_killed_client_leaves_no_process(self):
+        client = self.script("pool = coppice.Executor(2, idle_timeout=1, product='killed', python=sys.executable)\n"
+                             "print(pool.submit(os.getpid).result(), flush=True); os.kill(os.getpid(), 9)")
+        pid = int(client.stdout.readline())
+        eventually(lambda: not self.living("killed") and not os.path.exists(f"/proc/{pid}"), "the pool ends")
+
+    def test_sigterm_cancels_the_calls(self):
+        client = self.script("coppice.Executor(1, product='term', python=sys.executable).submit(time.sleep, 999).result()")
+        eventually(lambda: len(list(self.client.tasks(product="term", state="running"))) == 2, "the call runs")
+        client.terminate()
+        self.assertEqual(client.wait(PATIENCE), -signal.SIGTERM)
+        eventually(lambda: {x["state"] for x in self.client.tasks(product="term")} == {"CANCELLED"}, "all is cancelled")
