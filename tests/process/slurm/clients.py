@@ -1,0 +1,82 @@
+# SPDX-FileCopyrightText: 2026 The Coppice contributors
+# SPDX-License-Identifier: BSD-3-Clause
+"""Programs that use Slurm through a library: clients.py NAME. Each has one failing job.
+
+Each creates the file `started` in a job, which then waits for the file `go`.
+"""
+
+import os
+import pathlib
+import sys
+import time
+
+HERE = pathlib.Path.cwd()
+
+
+def square(x, folder=HERE):
+    import time  # Parsl sends only the function.
+    (folder / "started").touch()
+    while not (folder / "go").exists():
+        time.sleep(0.1)
+    if x == 2:
+        raise ValueError("two")
+    return x * x
+
+
+def check(futures):
+    assert "two" in str(futures[2].exception()), futures[2].exception()
+    assert [futures[x].result() for x in (0, 1, 3)] == [0, 1, 9]
+
+
+class Counter:
+    """Counts until it has been restarted."""
+
+    def __init__(self):
+        self.steps = 0
+
+    def __call__(self):
+        while "SLURM_RESTART_COUNT" not in os.environ:
+            time.sleep(1)
+            self.steps += 1
+        return self.steps
+
+    def checkpoint(self):
+        import submitit
+        return submitit.helpers.DelayedSubmission(self)
+
+
+def with_submitit():
+    import submitit
+    pool = submitit.AutoExecutor("logs", cluster="slurm")
+    pool.update_parameters(timeout_min=1, slurm_signal_delay_s=40, mem_gb=1)
+    counter = pool.submit(Counter())
+    pool.update_parameters(timeout_min=10, slurm_array_parallelism=2)
+    jobs = pool.map_array(square, range(4))
+    check(jobs)
+    assert counter.result() > 5
+    while jobs[2].get_info("force")["State"] != "FAILED":
+        time.sleep(1)
+
+
+def with_dask():
+    import dask_jobqueue
+    import distributed
+    with (dask_jobqueue.SLURMCluster(cores=1, memory="1GB", walltime="00:10:00",
+                                     scheduler_options={"host": "127.0.0.1", "dashboard_address": None},
+                                     worker_extra_args=["--host 127.0.0.1", "--no-dashboard"]) as cluster,
+          distributed.Client(cluster) as client):
+        cluster.scale(jobs=2)
+        check(client.map(square, range(4)))
+
+
+def with_parsl():
+    import parsl
+    from parsl.providers import SlurmProvider
+    provider = SlurmProvider(walltime="00:10:00", launcher=parsl.launchers.SrunLauncher(), max_blocks=1)
+    pool = parsl.HighThroughputExecutor(address="127.0.0.1", max_workers_per_node=2, provider=provider)
+    with parsl.load(parsl.Config(executors=[pool], usage_tracking=0)):
+        check([parsl.python_app(square)(x) for x in range(4)])
+
+
+if __name__ == "__main__":
+    globals()[f"with_{sys.argv[1]}"]()

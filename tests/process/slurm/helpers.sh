@@ -1,0 +1,39 @@
+# SPDX-FileCopyrightText: 2026 The Coppice contributors
+# SPDX-License-Identifier: BSD-3-Clause
+# shellcheck shell=bash
+# Functions for cases.txt.
+
+# job FILE LINE...: writes a script.
+job() {
+  local file=$1
+  shift
+  printf '%s\n' '#!/bin/bash' "$@" >"$file"
+}
+
+await() {
+  local deadline=$((SECONDS + 300))
+  until "$@"; do
+    ((SECONDS < deadline)) || { echo "timeout: $*"; return; }
+    sleep 0.1
+  done
+}
+
+has_field() { [[ $(squeue -h -j "$1" -o "$2" 2>/dev/null) == "$3" ]]; }
+
+# Slurm's accounting lags behind its queue.
+has_ended() {
+  local states
+  has_field "$1" %i '' && states=$(sacct -nP -j "$1" -o State,JobName) &&
+    [[ -n $states && ! $states =~ RUNNING|PENDING|REQUEUED|allocation ]]
+}
+
+running() { await has_field "$1" %t R; }
+
+reason() { await has_field "$1" %r "$2"; }
+
+ended() { await has_ended "$1"; }
+
+written() { await test -s "$1"; }
+
+# Submits a job, sets j to its id, and waits for its end.
+finished() { j=$(sbatch --parsable "$@") && ended "$j"; }

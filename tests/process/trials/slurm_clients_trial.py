@@ -1,0 +1,111 @@
+#!/usr/bin/env python3
+# SPDX-FileCopyrightText: 2026 The Coppice contributors
+# SPDX-License-Identifier: BSD-3-Clause
+
+
+"""Tools that call Slurm's commands run unchanged, each with a failing job and a kill of the leader.
+
+Needs Debian's Snakemake and Open MPI, and in SLURM_CLIENTS a conda environment with submitit, dask-jobqueue and Parsl.
+"""
+
+import concurrent.futures
+import os
+import pathlib
+import shutil
+
+import side_by_side
+from clocked_cluster import eventually
+from slurm_cluster import SlurmCluster
+
+WAIT = "touch started; until [ -e go ]; do sleep 0.1; done"
+
+SNAKEFILE = f"""
+rule all:
+    input: "good.txt", "bad.txt"
+rule make:
+    output: "{{name}}.txt"
+    resources: mem_mb=1000, runtime=10
+    shell: "{WAIT}; [ {{wildcards.name}} = good ] && echo $SLURM_JOB_ID >{{output}}"
+"""
+
+MPI_PROGRAM = """
+#include <mpi.h>
+#include <stdio.h>
+int main(void) {
+  int rank, sum;
+  MPI_Init(NULL, NULL);
+  MPI_Comm_rank(MPI_COMM_WORLD, &rank);
+  MPI_Reduce(&rank, &sum, 1, MPI_INT, MPI_SUM, 0, MPI_COMM_WORLD);
+  if (rank == 0) printf("sum %d\\n", sum);
+  return MPI_Finalize();
+}
+"""
+
+NEXTFLOW_JOB = """#!/bin/bash
+#SBATCH -J nf-step_({0})
+#SBATCH -o {1}/{0}.log
+#SBATCH --no-requeue
+#SBATCH --signal B:USR2@30
+#SBATCH -c 2
+#SBATCH -t 01:00:00
+#SBATCH --mem 1024M
+{2}; exit {0}
+"""
+
+
+def through_a_kill(x, command):
+    """Runs a command, and kills the leader while a job runs."""
+    with concurrent.futures.ThreadPoolExecutor(1) as threads:
+        done = threads.submit(x.shell, command, False, 600)
+        eventually(lambda: done.done() or (x.work / "started").exists(), "a job runs", 300)
+        x.kill_leader()
+        (x.work / "go").touch()
+    eventually(lambda: x.shell("squeue -h") == "", "no job is left", pause=0.5)
+    return done.result()
+
+
+def library(name):
+    def check(binary, folder, port):
+        with SlurmCluster(binary, folder, port, "abc") as x:
+            shutil.copy(pathlib.Path(__file__).resolve().parents[1] / "slurm/clients.py", x.work)
+            done = through_a_kill(x, f"PATH={os.environ['SLURM_CLIENTS']}/bin:$PATH python clients.py {name}")
+            assert done.returncode == 0, done
+    check.__name__ = name
+    return check
+
+
+def snakemake(binary, folder, port):
+    with SlurmCluster(binary, folder, port, "abc") as x:
+        (x.work / "Snakefile").write_text(SNAKEFILE)
+        done = through_a_kill(x, "USER=$(id -un) snakemake --slurm --jobs 2 --keep-going")
+        assert done.returncode == 1 and "Error in rule make" in done.stderr, done
+        assert x.shell("sacct -XnP -j $(cat good.txt) -o State") == "COMPLETED" and not (x.work / "bad.txt").exists()
+
+
+def mpirun(binary, folder, port):
+    with SlurmCluster(binary, folder, port, "abc") as x:
+        (x.work / "sum.c").write_text(MPI_PROGRAM)
+        x.shell("mpicc sum.c -o sum")
+        only_loopback = "OMPI_MCA_oob_tcp_if_include=lo OMPI_MCA_btl=self,vader"
+        done = through_a_kill(
+            x, f"{only_loopback} sbatch -W -n 4 -o out --wrap '{WAIT}; mpirun --allow-run-as-root ./sum'")
+        assert done.returncode == 0 and "sum 6" in x.shell("cat out"), (done, x.shell("cat out"))
+        # Four separate programs would be a wrong result.
+        assert x.shell("sbatch -W -n 4 --wrap 'srun ./sum'", check=False).returncode != 0
+
+
+def command_lines_of_nextflow(binary, folder, port):
+    with SlurmCluster(binary, folder, port, "abc") as x:
+        for status in 0, 1:
+            (x.work / f"{status}.run").write_text(NEXTFLOW_JOB.format(status, x.work, WAIT))
+        done = through_a_kill(x, """
+            sbatch 0.run; sbatch 1.run
+            list() { squeue --noheader -o '%i %t' -t all -u "$(id -un)"; }
+            while states=$(list); grep -qE ' (R|PD)' <<<"$states"; do sleep 0.2; done
+            sort <<<"$states"
+            scancel $(sbatch --parsable -H 0.run)""")
+        assert (done.returncode, done.stderr) == (0, ""), done
+        assert done.stdout.split("\n")[1:] == ["Submitted batch job 10000002", "10000001 CD", "10000002 F", ""], done
+
+
+side_by_side.main([*map(library, ("submitit", "dask", "parsl")), snakemake, mpirun, command_lines_of_nextflow])

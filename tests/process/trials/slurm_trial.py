@@ -1,0 +1,93 @@
+#!/usr/bin/env python3
+# SPDX-FileCopyrightText: 2026 The Coppice contributors
+# SPDX-License-Identifier: BSD-3-Clause
+
+
+"""Dependencies, attempt timeouts and Slurm's jobs, through kills of nodes."""
+
+import json
+
+import side_by_side
+from clocked_cluster import eventually
+from slurm_cluster import SlurmCluster
+
+COUNT = """
+n=$(cat state 2>/dev/null || echo 0)
+trap 'echo $n >state; echo warned >>"$LEDGER"' USR1
+while [ $n -lt 30 ]; do sleep 0.1; n=$((n + 1)); done
+"""
+
+
+def dependencies_survive_a_kill_of_the_leader(binary, folder, port):
+    with SlurmCluster(binary, folder, port, "abc") as x:
+        def run(*options):
+            return x.ask("run", f"--folder={x.work}", "--attempts=1", *options).strip()
+
+        first = run("--paused", "--split=1-5:2", "--keep-going", "--", "sh", "-c", "touch {{item}}; [ {{item}} != 1 ]")
+        never, cleanup = (run(f"{option}={first}", "--", "true") for option in ("--after", "--after-failure"))
+        last = run(f"--after-any={first},{cleanup}", "--", "ls")
+        x.kill_leader()
+        x.ask("resume", first)
+        x.ask("watch", last)
+        assert x.ask("logs", last).split() == ["1", "3", "5"]
+        assert f"it can never start: task {first} must succeed" in " ".join(x.run("explain", never).stdout.split())
+        x.refuses("same product", "run", "--product=other", f"--after={first}", "--", "true")
+
+
+def a_last_try_does_not_wait_for_an_excluded_node(binary, folder, port):
+    x = SlurmCluster(binary, folder, port)
+    x.add_worker("n2")
+    with x:
+        done = x.run("run", "--wait", "--exclude-node=n1", "--attempts=3", "--backoff=10ms", "--", "false")
+        assert [y["node"] for y in x.task(done.stdout.strip())["attempts"]] == ["n2"] * 3
+
+
+def a_task_saves_and_continues_at_its_attempt_timeout(binary, folder, port):
+    with SlurmCluster(binary, folder, port) as x:
+        options = "--attempt-timeout=2s", "--warn-signal=USR1", "--warn-before=1s", "--attempts=1"
+        name = x.ask("run", *options, "--resume=state", f"--env=LEDGER={x.work}/ledger", "--", "sh", "-c", COUNT).strip()
+        x.ask("watch", name)
+        assert x.task(name)["attempt"] > 1 and (x.work / "ledger").read_text().startswith("warned")
+        assert x.run("run", "--follow", "--attempt-timeout=200ms", "--attempts=1", "--", "sleep", "99").returncode == 124
+
+
+def a_lost_job_restarts_unless_it_has_no_requeue(binary, folder, port):
+    with SlurmCluster(binary, folder, port) as x:
+        script = "'echo restart ${SLURM_RESTART_COUNT:-0}; touch $SLURM_JOB_NAME; [ $SLURM_RESTART_COUNT ] || sleep 99'"
+        again, once = (x.shell(f"sbatch --parsable -J {name} {option} --wrap {script}")
+                       for name, option in (("again", ""), ("once", "--no-requeue")))
+        x.await_file("again")
+        x.await_file("once")
+        x.worker.kill()
+        x.worker.start()
+        x.await_state(again, "COMPLETED")
+        x.await_state(once, "NODE_FAIL")
+        assert x.shell(f"cat slurm-{again}.out slurm-{once}.out") == "restart 1\nrestart 0"
+
+
+def a_job_requeues_itself(binary, folder, port):
+    with SlurmCluster(binary, folder, port) as x:
+        script = "'echo ${SLURM_RESTART_COUNT:-0} >>runs; [ $SLURM_RESTART_COUNT = 2 ] || scontrol requeue $SLURM_JOB_ID'"
+        x.shell(f"sbatch --wait --wrap {script}")
+        assert x.shell("cat runs").split() == ["0", "1", "2"]
+
+
+def a_job_is_an_ordinary_task_with_private_variables(binary, folder, port):
+    with SlurmCluster(binary, folder, port) as x:
+        (x.work / "job.sh").write_text("#!/bin/sh\n#COPPICE --product lab\n#SBATCH -J mine\necho $TOKEN >seen\nsleep 99\n")
+        job = x.shell("TOKEN=hidden-value sbatch --parsable job.sh")
+        eventually(lambda: x.shell("cat seen || true") == "hidden-value", "the variable")
+        task = x.task("mine")
+        assert task["product"] == "lab" and "hidden-value" not in json.dumps(task), task
+        assert x.ask("exec", "mine", "--", "pwd").strip() == str(x.work)
+        assert "#SBATCH" in x.run("run", "--paused", "--script", x.work / "job.sh").stderr
+        assert x.shell("squeue -h -o %i") == job
+        x.first.kill()
+        for command in "squeue", "sacct -j 1", "sinfo", f"scancel {job}", "sbatch job.sh":
+            done = x.shell(command, check=False)
+            assert done.returncode != 0 and not done.stdout and done.stderr.count("\n") == 1, done
+
+
+side_by_side.main([dependencies_survive_a_kill_of_the_leader, a_task_saves_and_continues_at_its_attempt_timeout,
+                   a_lost_job_restarts_unless_it_has_no_requeue, a_job_requeues_itself,
+                   a_job_is_an_ordinary_task_with_private_variables, a_last_try_does_not_wait_for_an_excluded_node])
