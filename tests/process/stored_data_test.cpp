@@ -78,11 +78,24 @@ struct fixture : stored_data {
     CAF_CHECK(eventually([&] { return says({"logs", "1.1.2"}, "kept"); }));
     CAF_CHECK_EQUAL(node.stop(), 0);
   }
+
+  void check_format_26() {
+    start();
+    check_tasks(formats / "26/tasks.json", 4);
+    CAF_CHECK(says({"task", "1.1.3", "--json"}, "RETRY_NEVER"));
+    CAF_CHECK(says({"explain", "1.1.3"}, "waits for task 1.1.2 to succeed"));
+    CAF_CHECK(says({"explain", "1.1.4"}, "private queue"));
+    CAF_CHECK_EQUAL(coppice({"resume", "1.1.2"}).code, 0);
+    CAF_CHECK(eventually([&] { return says({"logs", "1.1.3"}, "kept"); }));
+    CAF_CHECK_EQUAL(node.stop(), 0);
+  }
 };
 
 constexpr int64_t format_24_at = 1'798'692'335;
 
 constexpr int64_t format_25_at = 1'798'706'964;
+
+constexpr int64_t format_26_at = 1'798'731'721;
 
 } // namespace
 
@@ -131,6 +144,18 @@ CAF_TEST(a backup of format 25 opens whole) {
   set_date(format_25_at);
   restore(formats / "25/backup.coppice.zst");
   check_format_25();
+}
+
+CAF_TEST(a data folder of format 26 opens whole) {
+  set_date(format_26_at);
+  unpack(formats / "26/data.tar.zst");
+  check_format_26();
+}
+
+CAF_TEST(a backup of format 26 opens whole) {
+  set_date(format_26_at);
+  restore(formats / "26/backup.coppice.zst");
+  check_format_26();
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()
