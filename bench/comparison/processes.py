@@ -20,7 +20,7 @@ def last_line(text: str) -> str:
 
 def output_of(*command: object, lines: int = 0) -> str:
     """Runs a command with that many lines of input."""
-    done = subprocess.run(list(map(str, command)), input="x\n" * lines, capture_output=True, text=True, timeout=600)
+    done = subprocess.run(list(map(str, command)), input="x\n" * lines, capture_output=True, text=True, timeout=1800)
     if done.returncode != 0:
         raise Failure(f"exit {done.returncode}: {last_line(done.stderr)}")
     return done.stdout

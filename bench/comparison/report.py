@@ -46,6 +46,10 @@ MEASURES = [
     Measure("pandas", "200 that import pandas, s"),
     Measure("array", "50 that share 50 MB, s"),
     Measure("call", "one call, ms"),
+    Measure("pooled", "with max_workers: one call, ms"),
+    Measure("imports", "200 calls, an import of 3 s, s"),
+    Measure("sbatch", "1,000 calls of sbatch, s"),
+    Measure("elements", "an array of 1,000 jobs, s"),
     Measure("failover", "leader killed to next write, ms"),
     Measure("idle", "idle node, % of a core"),
     Measure("idle", "idle node, wake-ups/s", place=1)]

@@ -6,6 +6,7 @@ import contextlib
 import dataclasses
 import functools
 import math
+import os
 import pathlib
 import random
 import time
@@ -19,7 +20,10 @@ TASKS = 200_000
 STARTS = 100
 COMMANDS = 2_000
 LARGE_MIB = 1_024
-CALLS = {"tiny": 2_000, "pandas": 200, "array": 50, "call": 30}
+CALLS = {"tiny": 2_000, "pandas": 200, "array": 50, "call": 30, "pooled": 200, "imports": 200}
+JOBS = 1_000
+SLURM_WORK = pathlib.Path(__file__).resolve().with_name("slurm_work.sh")
+SLURM_WORKS = "sbatch", "elements"
 
 
 @dataclasses.dataclass
@@ -58,8 +62,8 @@ def coppice(setup: Setup, name: str, binary: pathlib.Path, terms: str) -> System
         return lambda: setup.drive("coppice_work", work, count, "--products", setup.count(products), "--binary", binary)
 
     @contextlib.contextmanager
-    def node(http: int = 0) -> Iterator[tuple[int, Callable[..., float]]]:
-        port = free_port()
+    def node(http: int = 0, port: int = 0) -> Iterator[tuple[int, Callable[..., float]]]:
+        port = port or free_port()
         run = functools.partial(seconds_of, binary, "run", f"--connect=127.0.0.1:{port}", "--quiet", "--wait")
         with server(port, binary, "node", "--node.id=bench", "--node.roles=manager,worker,gateway", "--data.dir=data",
                     f"--node.listen=127.0.0.1:{port}", f"--http.listen=127.0.0.1:{http}",
@@ -83,6 +87,12 @@ def coppice(setup: Setup, name: str, binary: pathlib.Path, terms: str) -> System
         with node(http := free_port()):
             return map_in_python(setup, f"http://127.0.0.1:{http}", work)
 
+    def jobs(work: str) -> list[float]:
+        output_of(binary, "slurm", "link", "bin")
+        with node(port=(port := free_port())):
+            return figures_of("env", f"COPPICE_ADDRESS=127.0.0.1:{port}", f"PATH={os.getcwd()}/bin:/usr/bin:/bin",
+                              SLURM_WORK, work, setup.count(JOBS))
+
     def idle() -> list[float]:
         with node() as (pid, _):
             return idle_cost(pid, setup.count(4))
@@ -98,7 +108,8 @@ def coppice(setup: Setup, name: str, binary: pathlib.Path, terms: str) -> System
         "data": commands("--input=input", "--", "/bin/true", files=1, size=200_000_000),
         "large": lambda: large_in_coppice(binary, setup.count(LARGE_MIB) << 20),
         "small": lambda: small_in_coppice(binary, 10 * setup.count(10_000)),
-        "failover": driven("failover", 5), "idle": idle, **{x: functools.partial(calls, x) for x in CALLS}})
+        "failover": driven("failover", 5), "idle": idle, **{x: functools.partial(calls, x) for x in CALLS},
+        **{x: functools.partial(jobs, x) for x in SLURM_WORKS}})
 
 
 def redis(setup: Setup, name: str, records: str, terms: str) -> System:
@@ -130,6 +141,16 @@ def temporal(setup: Setup, terms: str) -> System:
         "commands": lambda: run("commands", setup.count(500))})
 
 
+def slurm(setup: Setup, terms: str) -> System:
+    root = SLURM_WORK.parents[2]
+
+    def jobs(work: str) -> list[float]:
+        return figures_of(root / "scripts/with-slurm", SLOTS, SLURM_WORK, work, setup.count(JOBS))
+
+    return System("Slurm", lambda: (root / "build/slurm/version").read_text().strip(), terms,
+                  {x: functools.partial(jobs, x) for x in SLURM_WORKS})
+
+
 def starter(name: str, count: int, *command: str) -> System:
     return System(name, version_of(command[0]), f"`{' '.join(command)}`. Nothing is durable, and no output is kept.",
                   {"commands": lambda: [count / seconds_of(*command, lines=count)]})
@@ -148,6 +169,8 @@ def peers(setup: Setup) -> list[System]:
         System("Dask", lambda: output_of("/usr/bin/python3", "-c", "import dask; print(dask.__version__)").strip(),
                "A local cluster of processes with one thread each; the array is scattered. Nothing is durable.",
                {x: functools.partial(map_in_python, setup, "dask", x) for x in CALLS}),
+        slurm(setup, "One node, with accounting in MariaDB, and a scheduler without delays: `batch_sched_delay=0,"
+              "sched_interval=1,sched_min_interval=0`. The time is from the first submit to the last end."),
         System("rsync", version_of("rsync"), "`rsync --fsync` to three local folders. Nothing is named by its hash.",
                {"large": lambda: large_in_rsync(setup.count(LARGE_MIB) << 20)}),
         System("restic", lambda: output_of("restic", "version").partition(" compiled")[0],
