@@ -5,6 +5,7 @@
 #include "apps/slurm/child_processes.hpp"
 #include "apps/slurm/job_query.hpp"
 #include "apps/slurm/step_registry.hpp"
+#include "config/slurm/job_spec.hpp"
 #include "config/slurm/job_variables.hpp"
 #include "runtime/os/files.hpp"
 #include "runtime/spec/script.hpp"
@@ -52,18 +53,24 @@ std::optional<proto::Task> fetch_own_task(const std::string& id,
 
 class job_wrapper {
 public:
+  /// @param args The task's script, `job_mark`, the name of the job's script,
+  ///             and its arguments.
   command_result run(const words& args) {
     block_signals();
     auto id = parse_task_id(get("COPPICE_TASK_ID"));
-    if (!id || args.size() < 2 || !environment_.contains(uid_variable))
+    if (!id || !environment_.contains(uid_variable))
       return error{ec::invalid_argument, "only a job of sbatch can run this"};
+    if (args.size() < 3 || args[1] != job_mark)
+      return error{ec::invalid_argument,
+                   "the command of a Slurm job cannot be changed; submit it "
+                   "again with sbatch"};
     folder_ = std::filesystem::path{get("COPPICE_ATTEMPT_FOLDER")} / "slurm";
     set_variables(id.value());
     auto argv = prepare_script();
     auto opened = argv ? open_streams() : argv.error();
     if (!opened)
       return opened.error();
-    argv.value().insert(argv.value().end(), args.begin() + 2, args.end());
+    argv.value().insert(argv.value().end(), args.begin() + 3, args.end());
     auto script = start_program(argv.value(), environment_,
                                 {input_.get(), output_.get(), errors_.get()});
     if (!script) {

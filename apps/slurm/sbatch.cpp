@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <csignal>
 #include <ctime>
 #include <iostream>
 
@@ -44,18 +45,22 @@ result<job_script> read_job_script(const parsed_options& options) {
   return job_script{args[0], text.value(), {args.begin() + 1, args.end()}};
 }
 
-result<words> find_dependency(session& self, const std::string& text) {
-  auto name = parse_job_name(text);
-  auto jobs
-    = name ? find_jobs(
-        self, {.jobs = {*name}, .ended_since = 0, .keeps_arrays_whole = true})
-           : std::vector<job_record>{};
+result<words> find_task_ids(session& self, job_filter filter) {
+  filter.keeps_arrays_whole = true;
+  auto jobs = find_jobs(self, filter);
   if (!jobs)
     return jobs.error();
   words out;
   for (auto& x : jobs.value())
     out.push_back(to_string(x.task));
-  if (out.empty())
+  return out;
+}
+
+result<words> find_dependency(session& self, const std::string& text) {
+  auto name = parse_job_name(text);
+  auto out
+    = name ? find_task_ids(self, {.jobs = {*name}, .ended_since = 0}) : words{};
+  if (out && out.value().empty())
     return error{ec::conflict,
                  "Job dependency problem: there is no job " + in_quotes(text)};
   return out;
@@ -78,7 +83,10 @@ result<submitter> describe_submitter(session& self) {
     own_environment(),
     std::time(nullptr),
     make_idempotency_key(),
-    [&self](const std::string& text) { return find_dependency(self, text); }};
+    [&self](const std::string& text) { return find_dependency(self, text); },
+    [&self](const std::string& name) {
+      return find_task_ids(self, {.users = {own_user()}, .names = {name}});
+    }};
 }
 
 /// Applies the words of the `#COPPICE` lines.
@@ -93,6 +101,13 @@ result<> add_own_options(const words& given, proto::TaskSpec& spec) {
                   " "))
     if (okay && args.value().has(name))
       okay = usage_error("--" + name + " does not work in a Slurm job");
+  // These would not reach Slurm's variables, by which `srun` goes.
+  for (auto& name : split_list("cpus weight ram gpus", " "))
+    if (okay && args.value().has(name))
+      okay = usage_error("instead of --" + name + ", use an #SBATCH line");
+  if (okay && args.value().has("attempts")
+      && spec.retry().retry_on() == proto::RETRY_ON_LOSS)
+    spec.mutable_retry()->clear_retry_on();
   if (okay)
     okay = add_run_options(args.value(), spec);
   if (!okay)
@@ -219,8 +234,15 @@ command_result srun_as_job(session& self, const parsed_options& options) {
       && (S_ISFIFO(input.st_mode) || S_ISREG(input.st_mode))
       && !options.has("input"))
     self.warn("the job does not get this standard input; use --input FILE");
+  std::signal(SIGINT, SIG_DFL); // A shell ignores it in the background.
   run_follower follower{*self.cluster().value()};
+  // As Ctrl-C does, these cancel the job.
+  for (auto signal : {SIGTERM, SIGHUP})
+    if (std::signal(signal, [](int) { raise(SIGINT); }) == SIG_IGN)
+      std::signal(signal, SIG_IGN);
   auto id = submit_job(self, spec.value());
+  if (id && !options.has("quiet"))
+    self.report("job " + job_number(*id) + " queued and waiting for resources");
   return id ? static_cast<int>(follower.follow(to_string(*id), true)) : 1;
 }
 

@@ -21,8 +21,10 @@ namespace coppice::slurm {
 
 namespace {
 
-/// The script of the task. The job's own script is its standard input.
-constexpr auto start_wrapper = "exec \"$COPPICE_PROGRAM\" slurm wrap \"$@\"\n";
+/// The script of the task. The job's own script is its standard input. A shell
+/// would drop the variables that hold Bash's functions, such as `module`.
+constexpr auto start_wrapper
+  = "#!/usr/bin/env -S ${COPPICE_PROGRAM} slurm wrap\n";
 
 /// Slurm requeues a job this often after the failure of its node.
 constexpr uint32_t max_requeues = 5;
@@ -187,6 +189,8 @@ private:
     if (!number || number.value() > max_step_signal || !seconds
         || targets.find_first_not_of("br") != text.npos)
       return invalid_option("signal");
+    if (spec().timeouts().attempt().seconds() == 0)
+      out_.warnings.emplace_back("--signal has no effect without --time");
     auto is_for_script = targets.find('b') != text.npos;
     auto& timeouts = *spec().mutable_timeouts();
     timeouts.set_warn_signal(std::to_string(
@@ -221,12 +225,8 @@ private:
     if (parts.size() == 1 && parse_job_name(parts[0]))
       parts.insert(parts.begin(), "afterany");
     auto type = parts.empty() ? "" : lower_case(parts[0]);
-    if (type == "singleton" && parts.size() == 1) {
-      sha256 hash;
-      hash.update(who_.user + ' ' + spec().name());
-      spec().add_pools("singleton-" + hash.finish().substr(0, 16) + ":1");
-      return ok();
-    }
+    if (type == "singleton" && parts.size() == 1)
+      return add_singleton();
     auto* ids = type == "afterok"      ? spec().mutable_after()
                 : type == "afterany"   ? spec().mutable_after_any()
                 : type == "afternotok" ? spec().mutable_after_failure()
@@ -241,6 +241,19 @@ private:
         return found.error();
       ids->Add(found.value().begin(), found.value().end());
     }
+    return ok();
+  }
+
+  result<> add_singleton() {
+    auto earlier = who_.find_namesakes(spec().name());
+    if (!earlier)
+      return earlier.error();
+    spec().mutable_after_any()->Add(earlier.value().begin(),
+                                    earlier.value().end());
+    // The pool separates jobs that are submitted at the same moment.
+    sha256 hash;
+    hash.update(who_.user + ' ' + spec().name());
+    spec().add_pools("singleton-" + hash.finish().substr(0, 16) + ":1");
     return ok();
   }
 

@@ -26,6 +26,8 @@ struct submitter {
   std::string unique_key;
   /// Returns the ids of the tasks behind a job name such as `12_3`.
   std::function<result<words>(const std::string&)> find_tasks;
+  /// Returns the ids of the user's unfinished jobs that have this name.
+  std::function<result<words>(const std::string&)> find_namesakes;
 };
 
 struct job_script {

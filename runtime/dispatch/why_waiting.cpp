@@ -107,6 +107,8 @@ std::string to_string(const why_waiting& x) {
         return "it is for the node " + x.rule.substr(node_label_prefix.size())
                + ", which is not connected, takes no tasks, or does not run "
                + kind;
+      if (x.rule.find(other_node_prefix) != std::string::npos)
+        return "it avoids or excludes each connected worker that could run it";
       return "no connected worker that runs " + kind
              + " has the labels it asks for: " + x.rule;
     case why_waiting::cause::too_heavy:

@@ -22,6 +22,7 @@ void try_script(const std::string& text) {
   submitter who;
   who.folder = "/home";
   who.find_tasks = [](auto&) { return words{"1.1.1"}; };
+  who.find_namesakes = who.find_tasks;
   auto job = options
                ? translate_job(options.value(), {"job", text, {}}, who, {})
                : options.error();

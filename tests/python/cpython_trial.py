@@ -60,6 +60,8 @@ sys.stderr = sys.{"stdout" if "apple" in script else "stderr"}  # The prints of 
         def setUp(self):
             suite.assert_python_ok = run_script
             super().setUp()
+            if self._testMethodName == "test_cancel_futures":  # It expects that a process is there at once.
+                self.executor.submit(abs, 1).result()
 
         def get_context(self):
             return None
@@ -81,6 +83,7 @@ def main():
     from real_cluster import Cluster
     from test import test_concurrent_futures as suite
 
+    suite.support.verbose = 0
     cluster, failed = Cluster(), False
     cluster.start("more", next(cluster.ports),
                   {"node.roles": "worker", "worker.slots": 4, "worker.managers": os.environ["COPPICE_ADDRESS"]})

@@ -53,6 +53,19 @@ class PoolTest(ClusterTest):
                 next(results)
             self.assertIn("in work", str(caught.exception.__cause__))
 
+    def test_the_globals_of_an_initializer_stay(self):
+        client = self.script("""
+settings, sys.stderr = {"rate": 1}, sys.stdout
+with coppice.Executor(1, initializer=lambda: settings.update(model=5), python=sys.executable) as pool:
+    settings["rate"] = 2
+    print(pool.submit(lambda: settings).result())""")
+        self.assertRegex(client.stdout.read(), "(?s)uses the global 'settings'.*{'rate': 1, 'model': 5}")
+
+    def test_processes_that_have_not_started_are_withdrawn(self):
+        pool = self.pool(max_workers=9, cpus=4, product="wide")
+        concurrent.futures.wait([pool.submit(abs, x) for x in range(9)])
+        eventually(lambda: len(self.living("wide")) == 1, "one process is left")
+
     def test_an_initializer_that_raises_breaks_the_pool(self):
         pool = self.pool(initializer=divmod, initargs=(1, 0))
         self.assertRaisesRegex(concurrent.futures.BrokenExecutor, "ZeroDivision", pool.submit(abs, 1).result)

@@ -133,6 +133,7 @@ result<action> prepare_option_change(const arguments& args,
   return with_tasks_to_change(
     ids.value(), [request = std::move(request),
                   json = args.has("json")](context& ctx, auto& found) {
+      warn_of_slurm_directives(ctx, request.change().values());
       return change_options(ctx, request, found, json);
     });
 }

@@ -8,6 +8,7 @@
 #include "apps/render/text.hpp"
 #include "config/node/task_options.hpp"
 #include "config/node/values.hpp"
+#include "config/slurm/batch_script.hpp"
 #include "runtime/spec/option_defaults.hpp"
 #include "runtime/spec/option_fields.hpp"
 #include "runtime/spec/spec_change.hpp"
@@ -344,6 +345,13 @@ result<> add_run_options(const arguments& args, proto::TaskSpec& spec) {
     if (okay)
       okay = set(args, spec);
   return okay;
+}
+
+void warn_of_slurm_directives(context& ctx, const proto::TaskSpec& spec) {
+  if (auto lines = slurm::read_directives(spec.exec().script());
+      lines && !lines.value().sbatch.empty())
+    ctx.complain("warning: the script runs without its #SBATCH lines and "
+                 "Slurm's variables; for those, use 'coppice slurm sbatch'");
 }
 
 result<proto::TaskSpec> exec_spec(const arguments& args) {

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "apps/cli/arguments.hpp"
+#include "apps/cli/command.hpp"
 #include "proto/task.pb.h"
 #include "runtime/error.hpp"
 
@@ -24,6 +25,9 @@ void declare_run_options(boost::program_options::options_description& x);
 /// Applies the options of `coppice run` to a spec that has its command already.
 /// Ignores those for the command, for pieces and for the output of `run`.
 result<> add_run_options(const arguments& args, proto::TaskSpec& spec);
+
+/// Warns if the script of *spec* has `#SBATCH` lines.
+void warn_of_slurm_directives(context& ctx, const proto::TaskSpec& spec);
 
 /// Creates the spec of `coppice run`. Reads the file that `--stdin` names.
 /// @returns `invalid_argument` for what can never work, `system_failure` if the

@@ -12,7 +12,6 @@
 #include "apps/commands/task/watch.hpp"
 #include "apps/render/json.hpp"
 #include "apps/render/render.hpp"
-#include "config/slurm/batch_script.hpp"
 #include "runtime/files/file_paths.hpp"
 #include "runtime/flow/task_warnings.hpp"
 #include "runtime/spec/spec_check.hpp"
@@ -65,10 +64,7 @@ bool submit_run(context& ctx, run_order what, proto::SubmitReply::Item& item,
     what.spec.set_idempotency_key(make_idempotency_key());
   if (!what.quiet)
     warn_of_placeholders(ctx, what.spec);
-  if (auto lines = slurm::read_directives(what.spec.exec().script());
-      lines && !lines.value().sbatch.empty())
-    ctx.complain("warning: 'run' ignores the #SBATCH lines of the script; to "
-                 "apply them, use 'coppice slurm sbatch'");
+  warn_of_slurm_directives(ctx, what.spec);
   if (!ctx.expect_format(format_needed_by(what.spec), code))
     return false;
   if (!start_with_items(ctx, what.spec, item, code))

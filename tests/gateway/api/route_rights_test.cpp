@@ -60,7 +60,7 @@ constexpr route_row route_rows[] = {
 
   {"POST", "/v1/inputs?product=PRODUCT", op, reach::products, R"({"files": [{"path": "a"}]})"},
   {"POST", "/v1/inputs/chunks?product=PRODUCT", op, reach::products, R"({"chunks": ["YQ=="]})"},
-  {"GET", "/v1/inputs/TREE/content?path=a", viewer, reach::products},
+  {"GET", "/v1/inputs/TREE/content?path=a", viewer, reach::anything}, // The answer is filtered.
   {"GET", "/v1/files/TASK", viewer, reach::products},
   {"GET", "/v1/files/TASK/content?path=a", viewer, reach::products},
 

@@ -82,6 +82,8 @@ def a_job_is_an_ordinary_task_with_private_variables(binary, folder, port):
         assert x.ask("exec", "mine", "--", "pwd").strip() == str(x.work)
         assert "#SBATCH" in x.run("run", "--paused", "--script", x.work / "job.sh").stderr
         assert x.shell("squeue -h -o %i") == job
+        x.shell("srun -J brief sh -c 'touch runs; sleep 99' & until [ -e runs ]; do sleep 0.1; done; kill $!; wait")
+        assert x.task("brief")["state"] == "CANCELLED"
         x.first.kill()
         for command in "squeue", "sacct -j 1", "sinfo", f"scancel {job}", "sbatch job.sh":
             done = x.shell(command, check=False)

@@ -21,6 +21,13 @@ from .tracker import Tracker
 Row = list[tuple[Any, Any]]
 
 
+def take_result(future: Future) -> Any:
+    """The thread of the tracker may still hold the future, which must not keep a large result alive."""
+    value = future.result(0)
+    future._result = None  # type: ignore[attr-defined]
+    return value
+
+
 class MapResults:
     """Submits the calls of a `map`, all at once or up to *limit* at a time, and reads their results."""
 
@@ -48,7 +55,7 @@ class MapResults:
                 bar.draw()
                 left = max(deadline - time.monotonic(), 0)
                 if not left or concurrent.futures.wait([self.futures[0]], min(left, 0.2)).done:
-                    yield self.futures.popleft().result(0)
+                    yield take_result(self.futures.popleft())
                     self.refill()
         except BaseException as why:
             for series in () if self.tracker.sender.key or sys.is_finalizing() else list(self.parts):

@@ -3,6 +3,9 @@
 
 from __future__ import annotations
 
+import logging
+import math
+import re
 import time
 import uuid
 from collections.abc import Callable
@@ -14,8 +17,12 @@ from .._task import ENDED, Task, list_tasks
 from .._values import Json
 from .call import RemoteTraceback
 
+log = logging.getLogger("coppice")
+
 IDS_AT_ONCE = 100
 CHECK_SECONDS = 0.5
+#: After this time without any running process, the log says why.
+EXPLAIN_SECONDS = 10
 
 
 def look_at(gateways: Gateways, names: list[str]) -> list[Json]:
@@ -51,6 +58,9 @@ class Pool:
         #: For each command, how many tasks of calls had ended when it was started.
         self.processes: dict[str, int] = {}
         self.ended_tasks = 0
+        #: The commands that have not been seen to run.
+        self.unstarted: set[str] = set()
+        self.explain_at = math.inf
         self.key, self.check_at = uuid.uuid4().hex, 0.0
 
     def maintain(self, calls: int) -> None:
@@ -63,11 +73,38 @@ class Pool:
             for info in look_at(self.gateways, list(self.processes)):
                 self.follow(info)
             self.check_at = time.monotonic() + CHECK_SECONDS
+            self.explain_wait()
         while len(self.processes) < min(calls, self.size):
-            self.processes[self.start(self.key)["id"]] = self.ended_tasks
-            self.key = uuid.uuid4().hex
+            self.processes[name := self.start(self.key)["id"]] = self.ended_tasks
+            self.unstarted.add(name)
+            self.key, self.explain_at = uuid.uuid4().hex, time.monotonic() + EXPLAIN_SECONDS
+
+    def explain_wait(self) -> None:
+        if self.processes and self.unstarted >= self.processes.keys() and time.monotonic() >= self.explain_at:
+            self.explain_at, name = math.inf, next(iter(self.processes))
+            lines = self.gateways.ask(target("tasks", name, "explain")).get("lines", [])
+            log.warning("no process of the pool has started yet; task %s: %s", name, "; ".join(lines[:2]))
+
+    def withdraw_unstarted(self) -> None:
+        """Without calls, these would only take slots, and idle."""
+        waiting = [x["id"] for x in look_at(self.gateways, list(self.unstarted)) if x["state"] == "WAITING"]
+        cancel_tasks(self.gateways, waiting)
+        self.processes = {name: x for name, x in self.processes.items() if name not in waiting}
+        self.unstarted.clear()
+
+    def clarify(self, cause: str) -> str:
+        """Names the process in the cause of a failed call, and why it has ended if it fell silent."""
+        if not (client := re.search(r"client:queue:\w+:([\d.]+\d)", cause)):
+            return cause
+        if " was silent " in cause:
+            attempts = read_task(self.gateways, client[1]).get("attempts", [])
+            if errors := [x["error"]["message"] for x in attempts if "error" in x]:
+                return f"its process, task {client[1]}, has ended: {errors[-1]}"
+        return cause.replace(f"on {client[0]}", f"in task {client[1]}")
 
     def follow(self, info: Json) -> None:
+        if info["state"] != "WAITING":
+            self.unstarted.discard(info["id"])
         if info["state"] not in ENDED:
             return
         if info["state"] != "SUCCEEDED" and self.processes.get(info["id"]) == self.ended_tasks:

@@ -8,7 +8,9 @@ A child process runs the initializer and the calls, so that a crash ends neither
 from __future__ import annotations
 
 import base64
+import contextlib
 import faulthandler
+import functools
 import json
 import logging
 import math
@@ -33,6 +35,7 @@ from .._values import Json
 from . import remote
 from .capture import start_capture
 from .transfer import fetch_checked, store_files
+from .unpacking import keep_globals
 
 log = logging.getLogger("coppice")
 
@@ -89,6 +92,7 @@ class CallRunner:
         except BaseException as why:
             traceback.print_exc()
             return failure("initializer", f"the initializer has raised {why!r}")
+        keep_globals()
         return {"outcome": "SUCCEEDED"}
 
     def run(self, channel: LeaseChannel) -> Json:
@@ -195,6 +199,22 @@ class PoolProcess:
     def run(self, lease: Json, runner: Runner) -> None:
         runner.start(lease)
         held = Lease(self.gateways, lease, runner)
+        signal.signal(signal.SIGTERM, functools.partial(self.give_up, held, runner))
+        try:
+            self.follow(held)
+        finally:
+            signal.signal(signal.SIGTERM, signal.SIG_DFL)
+
+    def give_up(self, held: Lease, runner: Runner, number: int, _: object) -> None:
+        """Ends the call with this command, so that nobody waits for its lease to expire."""
+        runner.send_signal(signal.SIGKILL)
+        with contextlib.suppress(Error):
+            end = failure("process_stopped", "its process was stopped")
+            self.gateways.ask(target("leases", held.id, "finish"), end, within=2)
+        signal.signal(number, signal.SIG_DFL)
+        signal.raise_signal(number)
+
+    def follow(self, held: Lease) -> None:
         while True:
             held.listen()
             error = held.news.get("finish", {}).get("error", {})

@@ -74,8 +74,8 @@ def load(parts: list[bytes | str], folder: str) -> Any:
     try:
         return pickle.loads(read(parts[0], folder), buffers=[read(x, folder) for x in parts[1:]])
     except ModuleNotFoundError as why:
-        raise Unfit(f"this worker lacks the module {why.name!r}; install it with setup=, or send it with input=, "
-                    "and name a folder above it in PYTHONPATH") from None
+        raise Unfit(f"this worker lacks the module {why.name!r} in {sys.executable}; choose another with python=, "
+                    "install it with setup=, or send it with input= and name a folder above it in PYTHONPATH") from None
     except (AttributeError, KeyError) as why:
         raise Unfit(f"this worker cannot unpickle the call: {why!r}; move its functions and classes to a module in "
                     "input=") from None

@@ -129,6 +129,8 @@ class Tracker:
                 self.follow(info)
             for series in list(self.waiting):
                 self.send_all(series)
+            if self.pool and not self.open and not any(x.unsent for x in list(self.waiting)):
+                self.pool.withdraw_unstarted()
             self.is_cut_off = False
         except Unavailable as why:
             self.is_cut_off = True
@@ -238,6 +240,7 @@ class Tracker:
         series.timing.measure(calls[0], math.inf, 0, 0, False)
         if len(calls) == 1 and why.cause:
             cause = why.cause.partition(': File "')[0]  # The last line of a stack says nothing.
+            cause = self.pool.clarify(cause) if self.pool else cause
             why = TaskFailed(info | {"cause": f"{calls[0].describe(series.name)}, {cause}"}, info)
         why.__cause__ = RemoteTraceback(f"in {why.id}\n{why.output}") if why.output else None
         for x in calls:

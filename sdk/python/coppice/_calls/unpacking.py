@@ -13,6 +13,8 @@ if TYPE_CHECKING:
 namespaces: dict[str, dict[str, Any]] = {}
 #: A hash of each such variable or class, as the caller has last sent it.
 received: dict[tuple[int, str], bytes] = {}
+#: The variables that existed once the initializer had run.
+kept: set[tuple[int, str]] = set()
 #: Loads the result of each future among the arguments of the current call.
 future_results: dict[int, Callable[[], object]] = {}
 #: Those of joblib's initializers that have run in this process.
@@ -23,14 +25,25 @@ def shared_globals(module: str, basics: dict[str, Any]) -> dict[str, Any]:
     return namespaces.setdefault(module, basics)
 
 
+def keep_globals() -> None:
+    kept.update((id(own), name) for own in namespaces.values() for name in own)
+
+
 def restore_function(function: Any, packed: tuple[Any, Any, dict[str, bytes]]) -> None:
-    """Keeps what this process has put into a global variable, such as a model, until the caller changes it."""
+    """Keeps what this process has put into a global variable, such as a model, until the caller changes it.
+
+    The variables of an initializer are never replaced.
+    """
     restore, state, hashes = packed
     own = function.__globals__
     for name, digest in hashes.items():
-        if received.setdefault((id(own), name), digest) == digest and name in own:
+        is_changed = received.setdefault(key := (id(own), name), digest) != digest
+        if is_changed and key in kept:
+            import warnings
+            warnings.warn(f"the initializer uses the global {name!r}, so calls do not see that you have changed it")
+        if name in own and (key in kept or not is_changed):
             del state[1]["__globals__"][name]
-        received[id(own), name] = digest
+        received[key] = digest
     restore(function, state)
 
 
