@@ -33,7 +33,6 @@ NOT_APPLICABLE = {
 REASONS = {f"test_{name}": why for why, names in NOT_APPLICABLE.items() for name in names.split()}
 
 
-
 def adapter(suite, coppice, is_pooled):
     """Returns a mixin that puts Executor in the place of ProcessPoolExecutor."""
     class Adapted(coppice.Executor):

@@ -133,7 +133,8 @@ with coppice.Executor(1, initializer=lambda: settings.update(model=5), python=sy
         eventually(lambda: not self.living("killed") and not os.path.exists(f"/proc/{pid}"), "the pool ends")
 
     def test_sigterm_cancels_the_calls(self):
-        client = self.script("coppice.Executor(1, product='term', python=sys.executable).submit(time.sleep, 999).result()")
+        client = self.script("coppice.Executor(1, product='term', python=sys.executable)"
+                             ".submit(time.sleep, 999).result()")
         eventually(lambda: len(list(self.client.tasks(product="term", state="running"))) == 2, "the call runs")
         client.terminate()
         self.assertEqual(client.wait(PATIENCE), -signal.SIGTERM)

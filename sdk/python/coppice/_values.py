@@ -51,7 +51,7 @@ def word(x: Word) -> str:
     """Returns an argument of a command. None, lists and bytes are mistakes that str() would hide."""
     text = os.fspath(x) if isinstance(x, os.PathLike) else x
     if isinstance(text, enum.Enum) and isinstance(text, (str, numbers.Real)):
-        text = text.value  # str() would give its name.
+        text = getattr(text, "value")  # str() would give its name.
     if not isinstance(text, (str, numbers.Real)):
         raise TypeError(f"{x!r} is not a string, path or number")
     return str(text)

@@ -45,10 +45,11 @@ def a_last_try_does_not_wait_for_an_excluded_node(binary, folder, port):
 def a_task_saves_and_continues_at_its_attempt_timeout(binary, folder, port):
     with SlurmCluster(binary, folder, port) as x:
         options = "--attempt-timeout=2s", "--warn-signal=USR1", "--warn-before=1s", "--attempts=1"
-        name = x.ask("run", *options, "--resume=state", f"--env=LEDGER={x.work}/ledger", "--", "sh", "-c", COUNT).strip()
+        name = x.ask("run", *options, "--resume=state", f"--env=LEDGER={x.work}/ledger", "--", "sh", "-c",
+                     COUNT).strip()
         x.ask("watch", name)
         assert x.task(name)["attempt"] > 1 and (x.work / "ledger").read_text().startswith("warned")
-        assert x.run("run", "--follow", "--attempt-timeout=200ms", "--attempts=1", "--", "sleep", "99").returncode == 124
+        assert x.run("run", "-f", "--attempt-timeout=200ms", "--attempts=1", "--", "sleep", "99").returncode == 124
 
 
 def a_lost_job_restarts_unless_it_has_no_requeue(binary, folder, port):
@@ -67,14 +68,15 @@ def a_lost_job_restarts_unless_it_has_no_requeue(binary, folder, port):
 
 def a_job_requeues_itself(binary, folder, port):
     with SlurmCluster(binary, folder, port) as x:
-        script = "'echo ${SLURM_RESTART_COUNT:-0} >>runs; [ $SLURM_RESTART_COUNT = 2 ] || scontrol requeue $SLURM_JOB_ID'"
+        script = "'n=${SLURM_RESTART_COUNT:-0}; echo $n >>runs; [ $n = 2 ] || scontrol requeue $SLURM_JOB_ID'"
         x.shell(f"sbatch --wait --wrap {script}")
         assert x.shell("cat runs").split() == ["0", "1", "2"]
 
 
 def a_job_is_an_ordinary_task_with_private_variables(binary, folder, port):
     with SlurmCluster(binary, folder, port) as x:
-        (x.work / "job.sh").write_text("#!/bin/sh\n#COPPICE --product lab\n#SBATCH -J mine\necho $TOKEN >seen\nsleep 99\n")
+        (x.work / "job.sh").write_text(
+            "#!/bin/sh\n#COPPICE --product lab\n#SBATCH -J mine\necho $TOKEN >seen\nsleep 99\n")
         job = x.shell("TOKEN=hidden-value sbatch --parsable job.sh")
         eventually(lambda: x.shell("cat seen || true") == "hidden-value", "the variable")
         task = x.task("mine")

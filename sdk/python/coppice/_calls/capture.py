@@ -61,7 +61,7 @@ class Tee:
 def start_capture(log_levels: dict[str, int]) -> None:
     """*log_levels* are those of the caller's loggers, by name."""
     if not isinstance(sys.stderr, Tee):
-        sys.stdout, sys.stderr = Tee(sys.stdout), Tee(sys.stderr)
+        sys.stdout, sys.stderr = Tee(sys.stdout), Tee(sys.stderr)  # type: ignore[assignment]
     if not log_levels:
         return
     import logging

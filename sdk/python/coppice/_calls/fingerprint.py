@@ -32,7 +32,7 @@ VOLATILE = {"sklearn.callback._callback_context.CallbackContext": {"root_uuid", 
 
 def details_of(x: Any) -> tuple[object, ...]:
     if isinstance(x, CachedFunction):
-        return x.__qualname__, x.__wrapped__
+        return x.__qualname__, x.__wrapped__  # type: ignore[attr-defined]
     if not isinstance(x, type):
         return x.__qualname__, x.__doc__, x.__annotations__
     # The docstring that a dataclass gets by default has the addresses of objects.

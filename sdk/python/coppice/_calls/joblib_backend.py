@@ -49,9 +49,10 @@ class Backend(AutoBatchingMixin, ParallelBackendBase):  # type: ignore[misc]
         return 1 if self.pool._is_kept else int(super().compute_batch_size())
 
     def submit(self, func: Callable[[], object], callback: Callable[[Any], object] | None = None) -> Any:
+        if self.initializer:
+            func = functools.partial(call_initialized, *self.initializer, func)
         try:
-            future = self.pool.submit(functools.partial(call_initialized, *self.initializer, func) if self.initializer
-                                      else func)
+            future = self.pool.submit(func)
         except Exception as why:  # joblib submits from callbacks, where it would be lost.
             (future := Future(False))._fail(why)
             # Before version 1.3, the callback only submits the next batch.

@@ -40,7 +40,8 @@ def files_of(package: str) -> dict[str, Path]:
 
 def read_package(package: str) -> tuple[str, set[str]]:
     """Returns a hash that ignores comments and layout, empty for other people's packages; and what it imports."""
-    files, digest, imports = files_of(package), hashlib.sha256(), set()
+    files, digest = files_of(package), hashlib.sha256()
+    imports: set[str] = set()
     for name, file in sorted(files.items()):
         data = file.read_bytes()
         with contextlib.suppress(SyntaxError, ValueError, RecursionError):

@@ -90,7 +90,7 @@ class ValuePickler(cloudpickle.CloudPickler):  # type: ignore[misc]
             self.futures.append(x)
             return unpacking.result_of_future, (id(x),)
         if isinstance(x, CachedFunction) and is_sent_by_value(x):
-            return unpacking.with_cache, (x.__wrapped__, x.cache_parameters())
+            return unpacking.with_cache, (x.__wrapped__, x.cache_parameters())  # type: ignore[attr-defined]
         reduced = super().reducer_override(x)
         is_by_value = reduced is not NotImplemented and len(reduced) == 6 and isinstance(x, (type, types.FunctionType))
         return self.reduce_definition(x, reduced) if is_by_value else reduced

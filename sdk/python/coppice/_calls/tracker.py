@@ -97,7 +97,8 @@ class Tracker:
 
     def stop_pool(self) -> None:
         with contextlib.suppress(Error):  # They also end when they are idle.
-            self.pool and self.pool.stop(within=5)
+            if self.pool:
+                self.pool.stop(within=5)
 
     def run(self) -> None:
         pause = 0.0
