@@ -115,8 +115,8 @@ constexpr std::string_view job_details[] = {
   "UserId={{user}}({{uid}})",
   "Priority={{priority}} Nice=0 Account=(null) QOS=(null)",
   "JobState={{state}} Reason={{reason}} Dependency={{dependency}}",
-  "Requeue={{requeue}} Restarts={{restarts}} BatchFlag=1 Reboot=0 "
-  "ExitCode={{exitcode}}",
+  ("Requeue={{requeue}} Restarts={{restarts}} BatchFlag=1 Reboot=0 "
+   "ExitCode={{exitcode}}"),
   "RunTime={{elapsed}} TimeLimit={{timelimit}} TimeMin=N/A",
   "SubmitTime={{submit}}",
   "StartTime={{start}} EndTime={{endtime}} Deadline=N/A",

@@ -118,11 +118,11 @@ def check_bookings(trial):
     trial.kill_node_process()
     trial.ask("apply", "-", text=EVERY_NODE)
     second = trial.gated("second", "--product=b", "--ram=600M")
-    trial.explains(second, "it needs 640 MiB; the most that is free is 384 MiB, on n")
+    trial.explains(second, "it needs 600 MiB; the most that is free is 424 MiB, on n")
     assert trial.ask("run", "--follow", "--gpus=1", "--", "printenv", "CUDA_VISIBLE_DEVICES") == "7"
     eventually(lambda: "a cluster of its own" in trial.node.log(), "the node knows the trigger")
     trial.ask("trigger", "fire", "p/own")
-    eventually(lambda: (x := trial.resources()).get("promisedRamBytes") == str(640 * MIB)
+    eventually(lambda: (x := trial.resources()).get("promisedRamBytes") == str(600 * MIB)
                and x.get("promisedGpus") == 1 and "usedRamBytes" in x, "the figures of the node")
     too_large = trial.run("run", "--ram=1.5G", "--", "true")
     assert "it books 1536 MiB, and waits" in too_large.stderr, too_large
