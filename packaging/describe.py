@@ -33,7 +33,8 @@ class Command:
 def read(program):
     """Returns the first lines, and all commands."""
     def ask(*words):
-        return subprocess.run([program, *words, "--help"], check=True, capture_output=True, text=True).stdout
+        option = "--help-all" if words == ("run",) else "--help"
+        return subprocess.run([program, *words, option], check=True, capture_output=True, text=True).stdout
     overview = ask()
     found = [COMMAND.match(line) for line in overview.splitlines()]
     return overview, [Command(x[1], x[2], ask(x[1])) for x in found if x]

@@ -118,6 +118,9 @@ struct command {
   bool takes_command = false;
   /// `-c` is not short for `--connect`.
   bool own_c = false;
+  /// What `--help` prints if the whole help is too long for one screen. The
+  /// command then also has `--help-all`.
+  const char* short_help = nullptr;
 };
 
 } // namespace coppice

@@ -7,6 +7,7 @@
 #include "apps/client/profile.hpp"
 #include "apps/render/text.hpp"
 #include "config/node/values.hpp"
+#include "runtime/task/task_id.hpp"
 #include "runtime/text/spelling.hpp"
 #include "runtime/text/task_token.hpp"
 
@@ -21,6 +22,8 @@
 #include <cstring>
 #include <iostream>
 #include <sstream>
+#include <string_view>
+#include <utility>
 
 namespace po = boost::program_options;
 
@@ -89,6 +92,8 @@ po::options_description options_of(const command& x) {
       "how long to try to connect at first (default 4s); a lost connection is "
       "retried for at least 60s");
   result.add_options()("help,h", "show this help");
+  if (x.short_help != nullptr)
+    result.add_options()("help-all", "show the whole help");
   return result;
 }
 
@@ -171,13 +176,32 @@ screen screen_of(int fd) {
   return result;
 }
 
-exit_code run_invocation(const invocation& x) {
+/// Commands for nodes that people try on tasks, with the command that they
+/// want.
+constexpr std::pair<std::string_view, std::string_view> commands_for_tasks[]
+  = {{"kill", "cancel"}, {"stop", "cancel"}, {"top", "task"}, {"log", "logs"}};
+
+/// Returns advice if a command for nodes got a task id, or else nothing. It is
+/// shown only after a failure, because a node may have such a name.
+std::string hint_for_task_id(const std::vector<std::string>& args) {
+  auto id = std::ranges::find_if(
+    args, [](auto& x) { return parse_task_id(x).has_value(); });
+  for (auto [given, wanted] : commands_for_tasks)
+    if (id != args.end() && args[0] == given)
+      return "'" + args[0] + "' is for nodes; for a task, use 'coppice "
+             + std::string{wanted} + ' ' + *id + "'";
+  return {};
+}
+
+exit_code run_invocation(const invocation& x, const std::string& hint) {
   context ctx{x.connection, std::cout, std::cerr};
   ctx.out_screen = [] { return screen_of(STDOUT_FILENO); };
   ctx.err_screen = [] { return screen_of(STDERR_FILENO); };
   if (auto screen = ctx.out_screen(); screen.is_terminal)
     fit_tables(screen.columns);
   auto code = x.run(ctx);
+  if (code == exit_code::refused && !hint.empty())
+    ctx.complain(hint);
   std::cout.flush();
   if (!std::cout) {
     ctx.complain("cannot write the output");
@@ -190,6 +214,10 @@ exit_code run_invocation(const invocation& x) {
 }
 
 exit_code report_usage(const error& x, const std::vector<std::string>& args) {
+  if (auto hint = hint_for_task_id(args); !hint.empty()) {
+    std::cerr << "coppice: " << hint << std::endl;
+    return exit_code::usage;
+  }
   auto known = !args.empty() && find_command(args[0]) != nullptr;
   std::cerr << "coppice: " << (known ? args[0] + ": " : "")
             << printable(x.message)
@@ -222,7 +250,8 @@ result<invocation> parse(const std::vector<std::string>& args) {
                       result.what->takes_command);
   if (!words)
     return words.error();
-  if (words.value().has("help")) {
+  result.wants_all_help = words.value().has("help-all");
+  if (result.wants_all_help || words.value().has("help")) {
     result.help = true;
     return result;
   }
@@ -271,6 +300,7 @@ std::string command_overview() {
     out << "  " << pad(name, width) << brief << "\n";
   };
   out << "coppice - a cluster runtime for long-running work\n\n"
+      << "Example: coppice run --follow -- echo hello\n\n"
       << "Usage: coppice COMMAND [options]\n\nOn the machine of a node:\n";
   add("node", "start a node from its config file");
   add("restore", "create a node's data folder from a backup");
@@ -306,9 +336,12 @@ int run_command(std::vector<std::string> args) {
   } else if (auto x = parse(args); !x) {
     code = report_usage(x.error(), args);
   } else if (x.value().help) {
-    std::cout << command_help(*x.value().what);
+    auto& what = *x.value().what;
+    std::cout << (what.short_help && !x.value().wants_all_help
+                    ? what.short_help
+                    : command_help(what));
   } else {
-    code = run_invocation(x.value());
+    code = run_invocation(x.value(), hint_for_task_id(args));
   }
   return static_cast<int>(code);
 }

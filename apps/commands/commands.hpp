@@ -17,6 +17,8 @@ struct invocation {
   const command* what = nullptr;
   /// Only print the help text.
   bool help = false;
+  /// Print all of it, even if there is a short form.
+  bool wants_all_help = false;
   client_options connection;
   action run;
 };

@@ -14,7 +14,7 @@ COMMAND = re.compile(r"  ([a-z][a-z-]*)  +\S.*")
 # As Boost prints it: `  -p [ --parameter ] NAME=VALUE  text`, and the indented lines below.
 OPTION = re.compile(r"^  (?:(-\w) \[ )?(--[\w-]+)(?: \])?( \S+)?(?=\s)(.*(?:\n {4,}.*)*)", re.MULTILINE)
 # The introduction of the page explains these once.
-COMMON_OPTIONS = ["--connect", "--patience", "--help"]
+COMMON_OPTIONS = ["--connect", "--patience", "--help", "--help-all"]
 
 # Handwritten notes reach from this line to the next command or group.
 NOTES_MARKER = "<!-- Notes on {}: edit them here. -->"

@@ -8,7 +8,8 @@ from collections.abc import Iterable
 
 
 def help_of(program: pathlib.Path, *command: str) -> str:
-    return subprocess.run([program, *command, "--help"], check=True, capture_output=True, encoding="utf-8").stdout
+    option = "--help-all" if command == ("run",) else "--help"
+    return subprocess.run([program, *command, option], check=True, capture_output=True, encoding="utf-8").stdout
 
 
 def table(header: list[str], rows: Iterable[list[str]]) -> str:

@@ -144,6 +144,32 @@ result<action> prepare_run(const arguments& args) {
   return action{[what](context& ctx) { return run(ctx, what); }};
 }
 
+constexpr auto short_run_help =
+  R"(Usage: coppice run [options] -- COMMAND [ARGUMENT...]
+
+Runs a command on a worker, without a shell, and prints the id of its task.
+The command starts in an empty folder: send it files with --input.
+
+Files:      --input PATH          send this file or folder; may be repeated
+            --output PATH         keep this; 'coppice get ID' fetches it
+            --resume PATH         give this restart file to the next attempt
+Software:   --script FILE         send this script and run it
+            --setup FILE          conda environment or requirements.txt
+            --env KEY=VALUE       set an environment variable
+Resources:  --cpus N, --ram SIZE, --gpus N
+Limits:     --timeout TIME        over all attempts, such as 2h
+            --attempts N          how often it may fail (default 3)
+When:       --after ID            start when this task has succeeded
+            --split N|@FILE       run N times, or once for each line
+Watching:   -w, --wait            show progress until the task has ended
+            -f, --follow          print its output, and exit with its status
+
+Example: coppice run -f --input data.txt --output sorted.txt -- \
+           sort -o sorted.txt data.txt
+
+'coppice run --help-all' shows all options, and the exit codes.
+)";
+
 } // namespace
 
 const command run_command_info{
@@ -171,6 +197,7 @@ const command run_command_info{
   .declare = declare_run_options,
   .prepare = prepare_run,
   .takes_command = true,
+  .short_help = short_run_help,
 };
 
 } // namespace coppice

@@ -8,6 +8,7 @@
 
 #include <caf/test/unit_test.hpp>
 
+#include <algorithm>
 #include <cstdlib>
 #include <fstream>
 
@@ -192,6 +193,21 @@ CAF_TEST(every command explains itself with its exit codes and an example) {
   }
   CAF_CHECK(mentions(command_overview(), "  node "));
   CAF_CHECK(mentions(command_overview(), "  restore "));
+}
+
+CAF_TEST(the short help of run fits on a screen and names real options) {
+  auto invocation = parse({"run", "--help-all"}).value();
+  CAF_CHECK(invocation.help && invocation.wants_all_help);
+  const std::string text = invocation.what->short_help;
+  CAF_CHECK(std::ranges::count(text, '\n') < 24);
+  auto known = option_names(*invocation.what);
+  known.emplace_back("--help-all");
+  for (auto at = text.find(" --"); at != text.npos;
+       at = text.find(" --", at + 1))
+    if (auto name
+        = text.substr(at + 1, text.find_first_of(" ,.'", at + 1) - at - 1);
+        name != "--")
+      CAF_CHECK(std::ranges::count(known, name) == 1);
 }
 
 CAF_TEST(help wins over what else is wrong) {
