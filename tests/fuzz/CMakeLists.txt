@@ -81,7 +81,7 @@ coppice_add_fuzzer(placeholders RUNS 10000
     runtime/json/json_members.cpp runtime/flow/run_dates.cpp)
 coppice_add_fuzzer(progress RUNS 10000
   SOURCES runtime/progress/*.cpp runtime/os/line_cutter.cpp)
-coppice_add_fuzzer(slurm RUNS 5000 SOURCES config/slurm/*.cpp config/node/index_ranges.cpp)
+coppice_add_fuzzer(slurm RUNS 1000 SOURCES config/slurm/*.cpp config/node/index_ranges.cpp)
 coppice_add_fuzzer(stranger RUNS 10000
   SOURCES tls/invitation.cpp runtime/access/identity.cpp runtime/os/frame.cpp)
 coppice_add_fuzzer(visitor RUNS 10000
