@@ -313,14 +313,15 @@ bool starts_later(const proto::TaskSpec& spec) {
 }
 
 std::vector<std::string> label_rules_of(const proto::TaskSpec& spec) {
+  // No worker runs it, so it needs none that can switch to its owner's account.
+  if (!spec.queue().empty())
+    return {
+      label_of_queue({spec.run_as().owner(), spec.product(), spec.queue()})};
   std::vector<std::string> out{spec.labels().begin(), spec.labels().end()};
   if (!spec.node().empty())
     out.push_back(std::string{node_label_prefix} + spec.node());
   for (auto& node : spec.exclude_nodes())
     out.push_back(std::string{other_node_prefix} + node);
-  if (!spec.queue().empty())
-    out.push_back(
-      label_of_queue({spec.run_as().owner(), spec.product(), spec.queue()}));
   std::ranges::move(capabilities_needed_by(spec), std::back_inserter(out));
   return out;
 }

@@ -204,6 +204,23 @@ def check_children(x):
     x.ask("cancel", parent, client="bo")
 
 
+def check_pools_and_slurm_jobs(x):
+    """A member's pool of Python processes and their Slurm jobs run under their account."""
+    pool = """import coppice, os
+with coppice.Executor(2) as pool:
+    uid, data = pool.submit(lambda data: (os.getuid(), data * 2), os.urandom(100_000)).result(60)
+print(uid, len(data))"""
+    done = subprocess.run([sys.executable, "-c", pool], env=x.environment("ann"), capture_output=True, text=True,
+                          timeout=2 * PATIENCE)
+    assert done.stdout == f"{UIDS['ann']} 200000\n", done
+    home = x.folder.parent / "ann"
+    job = x.ask("slurm", "sbatch", "--parsable", "--wait", f"--chdir={home}", "--output=out", "--wrap=srun id -un",
+                client="ann").strip()
+    assert (home / "out").read_text() == "ann\n"
+    assert job in x.ask("slurm", "sacct", "-j", job, client="ann")
+    assert job not in x.run("slurm", "sacct", "-j", job, client="bo").stdout
+
+
 def check_events(x):
     """A trigger under an account takes events only from its owner and admins."""
     for who in "bo", "cy", "otto", "ann":
@@ -274,8 +291,8 @@ def main():
                                ["bo", "member", "--product=text", "--user=bo"], ["cy", "member", "--product=vision"],
                                ["olga", "operator", "--user=olga"], ["otto", "operator"]):
                 x.ask("tls", "join", x.first.address, x.invite("client", who, *rest), client=who)
-            for check in (check_accounts, check_both_ways, check_colleagues, check_children, check_events,
-                          check_changes, check_revocation):
+            for check in (check_accounts, check_both_ways, check_colleagues, check_children, check_pools_and_slurm_jobs,
+                          check_events, check_changes, check_revocation):
                 print(check.__doc__, flush=True)
                 check(x)
     return 0
