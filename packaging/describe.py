@@ -145,7 +145,7 @@ def fish(commands):
 def main(program, folder):
     version = subprocess.run([program, "--version"], check=True, capture_output=True, text=True).stdout.strip()
     overview, commands = read(program)
-    if len(commands) < 10 or not all(x.options for x in commands if x.name not in ("restore", "check")):
+    if len(commands) < 10 or not all(x.options for x in commands if x.name not in ("restore", "check", "slurm")):
         sys.exit("describe.py does not understand the help texts any more")
     out = pathlib.Path(folder)
     out.mkdir(parents=True, exist_ok=True)

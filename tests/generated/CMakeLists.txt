@@ -10,3 +10,5 @@ foreach(page options commands routes)
   coppice_add_test(process.${page}_page
     COMMAND ../../scripts/reference/generate.py --check --only ${page} $<TARGET_FILE:coppice>)
 endforeach()
+coppice_add_test(process.man_page COMMAND python3 "${PROJECT_SOURCE_DIR}/packaging/describe.py"
+  $<TARGET_FILE:coppice> "${CMAKE_CURRENT_BINARY_DIR}/texts")
