@@ -132,15 +132,6 @@ with coppice.Executor(1, initializer=lambda: settings.update(model=5), python=sy
         pid = int(client.stdout.readline())
         eventually(lambda: not self.living("killed") and not os.path.exists(f"/proc/{pid}"), "the pool ends")
 
-    def test_a_program_with_a_key_exits_while_its_call_continues(self):
-        client = self.script("pool = coppice.Executor(key='left', python=sys.executable)\n"
-                             "print(pool.submit(time.sleep, 999).task.id, flush=True)")
-        self.addCleanup(client.kill)
-        task = self.client.task(client.stdout.readline().strip())
-        self.addCleanup(task.cancel)
-        self.assertEqual(client.wait(PATIENCE), 0)
-        eventually(lambda: task.info()["state"] == "RUNNING", "the call runs")
-
     def test_sigterm_cancels_the_calls(self):
         client = self.script("coppice.Executor(1, product='term', python=sys.executable)"
                              ".submit(time.sleep, 999).result()")

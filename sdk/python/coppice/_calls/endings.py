@@ -51,21 +51,13 @@ def conclude(tracker: Tracker, is_interrupted: bool) -> None:
             tracker.stop_pool()
 
 
-def delays_exit(tracker: Tracker) -> bool:
-    """Calls with a key and without a pool continue by themselves, so they only have to be sent."""
-    if tracker.sender.key and not tracker.pool:
-        with tracker.lock:
-            return any(x.unsent for x in tracker.waiting)
-    return not tracker.is_idle.is_set()
-
-
 @atexit.register
 def conclude_all() -> None:
     try:
         is_interrupted = isinstance(getattr(sys, "last_value", None), KeyboardInterrupt)
         # The callback of one executor may submit to another.
-        while not is_interrupted and (busy := [x for x in list(trackers) if delays_exit(x)]):
-            busy[0].is_idle.wait(0.05)
+        while not is_interrupted and (busy := [x for x in trackers if not x.is_idle.is_set()]):
+            busy[0].is_idle.wait()
     finally:
         for x in list(trackers):
             x.is_shut = True  # Nothing would wait for the calls of a later exit handler.
