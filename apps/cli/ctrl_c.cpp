@@ -31,7 +31,7 @@ deferred_ctrl_c::deferred_ctrl_c(const char* notice) {
   has_ctrl_c = false;
   ctrl_c_notice = notice;
   sigaction(SIGINT, nullptr, &before_);
-  // Shells start commands in the background that way.
+  // Shells start background commands with SIGINT ignored; keep it ignored.
   if (before_.sa_handler == SIG_IGN)
     return;
   struct sigaction once {};

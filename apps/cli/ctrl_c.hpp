@@ -7,16 +7,16 @@
 
 namespace coppice {
 
-/// While it exists, the first Ctrl-C is only recorded, and the second ends the
-/// process. Only one may exist at a time.
+/// While this object exists, the first Ctrl-C is only recorded, and the second
+/// ends the process. Only one object may exist at a time.
 class deferred_ctrl_c {
 public:
   /// @param notice Written to standard error at the first Ctrl-C. It must live
   ///               as long as this object.
   explicit deferred_ctrl_c(const char* notice);
 
-  /// Ends the process by SIGINT if there was one: a script goes on after Ctrl-C
-  /// unless its command dies of that.
+  /// Raises SIGINT if Ctrl-C was pressed. A shell script continues after Ctrl-C
+  /// unless its current command dies of that signal.
   ~deferred_ctrl_c();
 
   deferred_ctrl_c(const deferred_ctrl_c&) = delete;

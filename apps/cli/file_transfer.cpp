@@ -15,18 +15,22 @@ namespace coppice {
 
 namespace {
 
-/// @param is_unanswered Set if a refusal stands for silence.
+/// Sends the requests with up to `window.size()` in flight, and returns their
+/// replies in order. The first error is also the reply to all later requests.
+/// @param is_unanswered Set if that error means that no manager answered.
 std::vector<proto::Reply> ask_in_window(client& cluster, request_window& window,
                                         std::vector<proto::Request> xs,
                                         bool& is_unanswered) {
   std::vector<proto::Reply> out;
   using std::chrono::steady_clock;
-  std::deque<std::pair<client::call_ptr, steady_clock::time_point>> open;
-  for (auto next = xs.begin(); out.size() < xs.size(); open.pop_front()) {
-    for (; next != xs.end() && open.size() < window.size(); ++next)
-      open.emplace_back(cluster.begin(std::move(*next)), steady_clock::now());
-    auto reply = cluster.finish(open.front().first);
-    window.answered(steady_clock::now() - open.front().second, open.size());
+  std::deque<std::pair<client::call_ptr, steady_clock::time_point>> in_flight;
+  for (auto next = xs.begin(); out.size() < xs.size(); in_flight.pop_front()) {
+    for (; next != xs.end() && in_flight.size() < window.size(); ++next)
+      in_flight.emplace_back(cluster.begin(std::move(*next)),
+                             steady_clock::now());
+    auto reply = cluster.finish(in_flight.front().first);
+    window.answered(steady_clock::now() - in_flight.front().second,
+                    in_flight.size());
     is_unanswered = !reply;
     out.push_back(reply ? std::move(reply.value()) : refusal(reply.error()));
     if (out.back().has_error())

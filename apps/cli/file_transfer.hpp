@@ -12,12 +12,14 @@
 
 namespace coppice {
 
-/// A transfer of a command. Shows its progress on standard error if it takes a
-/// while: in one line on a terminal, else in a line now and then.
+/// An upload or download by a CLI command. Shows progress on standard error
+/// after the first second: as one updating line on a terminal, and otherwise as
+/// a new line every five seconds.
 class file_transfer {
 public:
-  /// @param what Such as "sending data.csv"; empty to show nothing.
-  /// @param product The one that is charged for what it stores.
+  /// @param what Label of the progress line, such as "sending data.csv"; empty
+  ///             to show no progress.
+  /// @param product The product that is charged for uploaded files.
   file_transfer(context& ctx, std::string what, std::string_view product = {});
 
   file_transfer(const file_transfer&) = delete;
@@ -30,7 +32,7 @@ public:
     return access_;
   }
 
-  /// Reports why it has failed, and returns the exit code for that.
+  /// Prints why the transfer failed, and returns the matching exit code.
   exit_code fail(const error& why);
 
 private:
@@ -44,9 +46,12 @@ private:
 
   file_access access_;
 
+  /// Earliest time at which to print progress again.
   std::chrono::steady_clock::time_point show_at_;
 
   transfer_meter meter_;
+  /// The terminal shows a progress line that must be erased before other
+  /// output.
   bool has_open_line_ = false;
 
   /// No manager has answered a request.

@@ -14,15 +14,16 @@ result<> read_ignore_file(const std::filesystem::path& file,
   auto bytes = read_user_input(file, size_t{1} << 20);
   if (!bytes)
     return usage_error(bytes.error().message);
-  auto foreign = out.add(bytes.value());
+  auto non_utf8_line = out.add(bytes.value());
   if (out.size() > 10'000) {
     out = {};
     return usage_error(in_quotes(file.string())
                        + " has more than 10000 patterns");
   }
-  // It would match nothing, and files would be sent that were meant to stay.
-  if (foreign != 0)
-    return usage_error("line " + std::to_string(foreign) + " of "
+  // A pattern in another encoding would match nothing, so files that the user
+  // meant to exclude would be uploaded.
+  if (non_utf8_line != 0)
+    return usage_error("line " + std::to_string(non_utf8_line) + " of "
                        + in_quotes(file.string())
                        + " is not UTF-8; save the file in that encoding");
   return ok();
@@ -33,12 +34,12 @@ std::optional<bool> ignore_files::decide(const file_source& x, bool is_folder) {
     folder = source_above(folder);
     auto below = std::string_view{x.name}.substr(
       folder.name.empty() ? 0 : folder.name.size() + 1);
-    if (auto said = rules_in(folder).judge(below, is_folder))
-      return said;
+    if (auto decision = rules_in(folder).judge(below, is_folder))
+      return decision;
   }
   for (auto i = others_.rbegin(); i != others_.rend(); ++i)
-    if (auto said = (*i)->judge(x.name, is_folder))
-      return said;
+    if (auto decision = (*i)->judge(x.name, is_folder))
+      return decision;
   return std::nullopt;
 }
 

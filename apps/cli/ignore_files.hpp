@@ -10,30 +10,32 @@
 
 namespace coppice {
 
-/// Reads a file of at most 1 MiB and 10,000 patterns.
+/// Adds the patterns of an ignore file to *out*. The file may have at most 1
+/// MiB and 10,000 patterns.
 result<> read_ignore_file(const std::filesystem::path& file, ignore_rules& out);
 
-/// The files of one name, such as .coppiceignore, in the folders of an input.
+/// Applies all ignore files with a given name, such as .coppiceignore, that are
+/// in the folders of an input.
 class ignore_files {
 public:
-  /// @param base Has the one for the top of the tree.
-  /// @param others Count where no such file has a match.
+  /// @param base The folder that holds the top-level ignore file.
+  /// @param others Fallback rules for paths that no ignore file matches.
   ignore_files(const char* name, std::filesystem::path base,
                std::vector<const ignore_rules*> others = {})
     : name_(name),
       base_(std::move(base)),
       others_(std::move(others)) {}
 
-  /// Returns whether *x* is left out, apart from the folders above it;
-  /// `nullopt` if no pattern matches it.
+  /// Returns whether *x* is ignored, or `nullopt` if no pattern matches it.
+  /// Does not check whether a parent folder is ignored.
   std::optional<bool> decide(const file_source& x, bool is_folder);
 
-  /// Whether there is a file of that name, even if it is empty.
+  /// Returns whether an ignore file was found, even an empty one.
   bool has_found() const {
     return has_found_;
   }
 
-  /// Why a file could not be read.
+  /// Returns the first error from reading an ignore file, if any.
   const result<>& okay() const {
     return okay_;
   }

@@ -14,7 +14,8 @@ namespace coppice {
 
 namespace {
 
-/// A virtual environment has dozens of links that all mean the same.
+/// Maximum number of warnings for one input. A Python virtual environment has
+/// dozens of symlinks that would all cause the same warning.
 constexpr size_t max_input_warnings = 3;
 
 /// Returns a folder above *x* that a wildcard of *pattern* has matched, and
@@ -31,6 +32,8 @@ std::string find_matched_folder(file_source x, const std::string& pattern,
   return {};
 }
 
+/// Adds a warning if a file in an excluded folder is uploaded anyway, because
+/// the input pattern matches the file directly.
 void doubt_matches(const std::string& pattern,
                    const std::vector<file_source>& xs,
                    const proto::TaskFiles& of, std::vector<std::string>& out) {
@@ -69,7 +72,7 @@ result<file_scan> scan_input(const std::string& path,
       + (base == "." ? "" : " in " + in_quotes(base.string())));
   ignore_files own{".coppiceignore", base, std::move(listed)};
   ignore_files git{".gitignore", base};
-  std::set<std::string> of_git;
+  std::set<std::string> gitignored_names;
   auto has_ignored = false;
   rules.ignores = [&](const file_source& x, bool is_folder) {
     auto is_ignored = own.decide(x, is_folder);
@@ -77,7 +80,7 @@ result<file_scan> scan_input(const std::string& path,
         && git.decide(x, is_folder) == true) {
       is_ignored = of.gitignore();
       if (!of.gitignore())
-        of_git.insert(in_quotes(x.name));
+        gitignored_names.insert(in_quotes(x.name));
     }
     has_ignored |= is_ignored == true;
     return is_ignored == true;
@@ -92,19 +95,19 @@ result<file_scan> scan_input(const std::string& path,
     return own.okay() ? out.error() : own.okay().error();
   if (of.gitignore() && !git.okay())
     return git.okay().error();
-  auto& said = out.value().warnings;
-  shorten_warnings(said);
-  doubt_matches(path, sources, of, said);
-  if (!own.has_found() && !of_git.empty())
-    said.push_back("the input " + in_quotes(path)
-                   + " has files that .gitignore names: "
-                   + some_names({of_git.begin(), of_git.end()})
-                   + "; leave them out with --gitignore, or say what to leave "
-                     "out in a .coppiceignore, which may be empty");
+  auto& scan_warnings = out.value().warnings;
+  shorten_warnings(scan_warnings);
+  doubt_matches(path, sources, of, scan_warnings);
+  if (!own.has_found() && !gitignored_names.empty())
+    scan_warnings.push_back(
+      "the input " + in_quotes(path) + " has files that .gitignore names: "
+      + some_names({gitignored_names.begin(), gitignored_names.end()})
+      + "; leave them out with --gitignore, or say what to leave "
+        "out in a .coppiceignore, which may be empty");
   if (has_ignored && std::ranges::all_of(out.value().files, [](auto& x) {
         return x.entry.kind() == proto::FileEntry::FOLDER;
       }))
-    said.push_back(
+    scan_warnings.push_back(
       "all files of the input " + in_quotes(path)
       + " are left out by .coppiceignore, --gitignore or --exclude-from");
   for (auto& x : out.value().files)

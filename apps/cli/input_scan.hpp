@@ -8,15 +8,16 @@
 
 namespace coppice {
 
-/// Finds the files of one input on the user's machine, with all that leaves
-/// some out.
-/// @param listed The rules of `exclude_from`.
+/// Lists the files of one input on the user's machine, after applying excludes
+/// and ignore files.
+/// @param listed The rules read from the `exclude_from` files.
 result<file_scan> scan_input(const std::string& path,
                              const proto::TaskFiles& of,
                              const std::filesystem::path& base,
                              std::vector<const ignore_rules*> listed);
 
-/// Returns why an exclude cannot mean what it says; empty if it can.
+/// Returns a warning if an exclude pattern probably does not do what the user
+/// intends; otherwise an empty string.
 std::string doubt_exclude(const std::string& pattern,
                           const std::filesystem::path& base);
 

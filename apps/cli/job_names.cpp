@@ -17,7 +17,8 @@ namespace coppice {
 
 namespace {
 
-/// Says what may surprise about the run *id* among the last ones.
+/// Describes the chosen run *id*: adds its scheduled time if that differs from
+/// its submit time, and names another of *runs* that is still active.
 std::string describe_choice(const std::string& id,
                             const proto::ListReply& runs) {
   auto out = id;
@@ -30,17 +31,19 @@ std::string describe_choice(const std::string& id,
   return out + other;
 }
 
+/// What a command does with a task. Decides how an ambiguous name is resolved.
 enum class task_use { reads, changes, attaches };
 
-/// What the first two steps of a path stand for.
+/// The latest run of the flow or trigger that a path such as PRODUCT/FLOW/JOB
+/// begins with.
 struct last_run {
-  /// Empty if there is none.
+  /// Task id of the run; empty if there is no run.
   std::string id;
 
-  /// What to tell the user about it, or why there is none.
+  /// Message for the user: which run was chosen, or why there is none.
   std::string remark;
 
-  /// Each node has its own runs.
+  /// The trigger fires on each node separately, so there is no single last run.
   bool is_on_nodes = false;
 };
 
@@ -83,8 +86,8 @@ bool find_named(context& ctx, const std::string& name, task_use use,
   return !out.list().tasks().empty() || find({});
 }
 
-/// Replaces *path*, or its first step, with the id of the user's task of that
-/// name, if there is one.
+/// Replaces *path*, or its first component, with the id of the user's task of
+/// that name, if there is one.
 exit_code replace_name(context& ctx, std::string& path, task_use use) {
   for (auto length : std::set<size_t, std::greater<>>{
          path.size(), std::min(path.find('/'), path.size())}) {
@@ -117,7 +120,8 @@ exit_code report_unknown_name(context& ctx, const std::string& path) {
   return exit_code::usage;
 }
 
-/// Makes a path begin with an id.
+/// Replaces the flow, trigger or task name at the start of *path* with a task
+/// id.
 exit_code resolve_start(context& ctx, std::string& path, task_use use) {
   if (path.empty() || begins_with_id(path))
     return exit_code::success;

@@ -11,21 +11,23 @@
 
 namespace coppice {
 
-/// A command's action on tasks.
+/// The body of a CLI command that operates on a list of task ids.
 using task_action
   = std::function<exit_code(context&, const std::vector<std::string>&)>;
 
-/// Makes *f* a command that also accepts paths, such as 1.1.42/price/5 or
-/// etl/nightly/price, and names of the user's tasks: it gets their ids. Empty
-/// texts stay empty. Of several tasks with a name, it takes the newest.
+/// Returns an action that resolves *paths* to task ids and passes them to *f*.
+/// Accepts ids, paths such as 1.1.42/price/5 or etl/nightly/price, and names of
+/// the user's tasks. Empty strings stay empty. If several tasks have the same
+/// name, the newest is used.
 /// @param stale See `Request.stale`.
 action with_tasks(std::vector<std::string> paths, task_action f,
                   bool stale = false);
 
-/// Does the same, but refuses a name that several tasks have.
+/// Like `with_tasks`, but refuses a name that several tasks have.
 action with_tasks_to_change(std::vector<std::string> paths, task_action f);
 
-/// Does the same for one task, but ignores ended ones if another has the name.
+/// Like `with_tasks_to_change` for one task, but prefers unfinished tasks when
+/// it resolves a name.
 action with_running_task(std::string path, task_action f);
 
 /// Replaces the name of a user's task at the start of *path* with its id.

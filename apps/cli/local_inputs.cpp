@@ -27,10 +27,12 @@ bool is_local_input(const proto::FileInput& x) {
 result<stored_files> store_input(const file_access& how,
                                  const std::vector<scanned_file>& xs) {
   auto out = store_files(how, xs);
-  // The collector may have overtaken a transfer that stood still.
+  // If the upload stalled, garbage collection may have deleted its first
+  // objects, so try once more.
   return !out && out.error().code == ec::not_found ? store_files(how, xs) : out;
 }
 
+/// Prefixes an error with the option name and path of the input that caused it.
 /// @param x One of `all_inputs_of(exec)`.
 error about_input(const proto::ExecPayload& exec, const proto::FileInput& x,
                   const error& why) {
@@ -44,15 +46,16 @@ error about_input(const proto::ExecPayload& exec, const proto::FileInput& x,
 
 void warn_of_growth(context& ctx, const std::vector<scanned_file>& xs) {
   for (auto& x : xs)
-    if (struct stat facts{}; x.entry.kind() == proto::FileEntry::FILE
-                             && ::stat(x.from.c_str(), &facts) == 0
-                             && facts.st_size > x.stamp.size)
+    if (struct stat file_info{}; x.entry.kind() == proto::FileEntry::FILE
+                                 && ::stat(x.from.c_str(), &file_info) == 0
+                                 && file_info.st_size > x.stamp.size)
       ctx.complain("warning: " + quote(x.entry.path())
                    + " has grown meanwhile; the task gets its first "
                    + std::to_string(x.stamp.size) + " bytes");
 }
 
-/// Paths from elsewhere keep only their last part, so two may become one.
+/// Refuses two inputs that would have the same name in the task's folder. Paths
+/// outside of *base* keep only their last component, so they can collide.
 result<> check_flattened(const proto::TaskFiles& x,
                          const std::filesystem::path& base) {
   std::map<std::string, std::string> paths;
@@ -76,9 +79,9 @@ result<> local_inputs::scan(const proto::TaskSpec& x,
   if (auto okay = check_files(x.exec()); !okay)
     return okay;
   for (auto& y : x.exec().files().excludes())
-    if (auto doubt = excludes_.insert(y).second ? doubt_exclude(y, base) : "";
-        !doubt.empty())
-      warnings.push_back(doubt);
+    if (auto warning = excludes_.insert(y).second ? doubt_exclude(y, base) : "";
+        !warning.empty())
+      warnings.push_back(warning);
   if (auto read = read_local_setup(x.exec().runs_in(), base); !read)
     return read.error();
   for (auto* y : all_inputs_of(x.exec()))
@@ -153,8 +156,8 @@ local_inputs::find(const proto::FileInput& x, const proto::ExecPayload& exec,
   auto found = scan_input(x.path(), of, base, std::move(listed));
   if (!found)
     return about_input(exec, x, found.error());
-  auto& said = found.value().warnings;
-  warnings.insert(warnings.end(), said.begin(), said.end());
+  auto& scan_warnings = found.value().warnings;
+  warnings.insert(warnings.end(), scan_warnings.begin(), scan_warnings.end());
   return &(inputs_[key] = {std::move(found.value().files)});
 }
 

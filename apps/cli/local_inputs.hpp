@@ -16,29 +16,30 @@
 
 namespace coppice {
 
-/// Stores what specs name on the user's machine, each path once.
+/// Uploads the local input files that task specs refer to, each path only once.
 class local_inputs {
 public:
   explicit local_inputs(bool is_quiet = false) : is_quiet_(is_quiet) {
     // nop
   }
 
-  /// Looks for the inputs of *x*; needs no cluster.
-  /// @param base Where relative paths begin.
-  /// @param warnings Gets those of inputs that it has not seen before.
+  /// Finds and checks the input files of *x*, without contacting the cluster.
+  /// @param base The folder against which relative paths are resolved.
+  /// @param warnings Receives the warnings for inputs not scanned before.
   /// @returns An error that begins with the key or the path of an option.
   result<> scan(const proto::TaskSpec& x, const std::filesystem::path& base,
                 std::vector<std::string>& warnings);
 
-  /// Stores the inputs of *x*. Reports what goes wrong.
-  /// @param product The one that is charged for them; empty for none.
+  /// Uploads the inputs of *x*, and writes their tree ids into *x*. Prints
+  /// errors.
+  /// @param product The product that is charged for the files; empty for none.
   exit_code store(context& ctx, proto::TaskSpec& x,
                   const std::filesystem::path& base, std::string_view product);
 
 private:
   struct input {
     std::vector<scanned_file> files;
-    /// Empty until it is stored.
+    /// Id of the stored tree; empty until the files are uploaded.
     std::string tree{};
   };
 
@@ -46,13 +47,13 @@ private:
                       const std::filesystem::path& base,
                       std::vector<std::string>& warnings);
 
-  /// By excludes, base and path.
+  /// Scanned inputs, keyed by exclude options, base folder and path.
   std::map<std::vector<std::string>, input> inputs_;
 
-  /// The files of `exclude_from`, which may be pipes.
+  /// Cached rules of the `exclude_from` files; a pipe can be read only once.
   std::map<std::filesystem::path, ignore_rules> lists_;
 
-  /// The excludes that were checked.
+  /// Exclude patterns that were already checked, so that each warns only once.
   std::set<std::string> excludes_;
 
   bool is_quiet_;

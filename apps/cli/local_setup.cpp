@@ -23,7 +23,7 @@ result<std::string> read_setup_text(const std::filesystem::path& file) {
   return decode_lines(text.value());
 }
 
-/// Adds the files beside a uv.lock that uv reads, too.
+/// Adds the files next to a uv.lock that uv also reads to the inputs of *x*.
 void add_uv_project(proto::Environment& x, const std::filesystem::path& base) {
   for (auto* name : {"pyproject.toml", ".python-version"}) {
     auto path = std::filesystem::path{x.setup().path()}.replace_filename(name);
@@ -73,7 +73,7 @@ bool complete_setup(context& ctx, proto::Environment& x,
     add_uv_project(x, base);
   if (tool == tool_for(x))
     return true;
-  // In an older cluster, the name of the file chooses the workers.
+  // An older cluster has no `tool` field, and chooses workers by the file name.
   auto format = ctx.find_format(members_format, code);
   if (format >= members_format)
     x.mutable_setup()->set_tool(tool);

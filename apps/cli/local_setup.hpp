@@ -3,7 +3,7 @@
 
 #pragma once
 
-// The setup file or the image of a task, on the client's machine.
+// Checks a task's setup file or image archive on the client's machine.
 
 #include "apps/cli/command.hpp"
 
@@ -12,13 +12,15 @@
 
 namespace coppice {
 
-/// Checks the setup or the archive of *x*, if that is a file below *base*.
-/// @returns The text of a setup; otherwise nothing.
+/// Checks the setup file or image archive of *x*, if it is a local file.
+/// Relative paths are resolved against *base*.
+/// @returns The text of the setup file; empty if there is no local one.
 result<std::string> read_local_setup(const proto::Environment& x,
                                      const std::filesystem::path& base);
 
-/// Adds what follows from a setup file: the project of a uv.lock, and the tool
-/// if the name of the file suggests another. Fails as `context::ask` does.
+/// Adds to *x* what its setup file implies: the project files of a uv.lock, and
+/// the tool if the content needs a different one than the file name suggests.
+/// @returns False if the cluster cannot be queried; then *code* is set.
 bool complete_setup(context& ctx, proto::Environment& x,
                     const std::filesystem::path& base, exit_code& code);
 

@@ -22,7 +22,7 @@ bool find_tasks(context& ctx, proto::Request request, size_t limit,
       static_cast<uint32_t>(std::min<size_t>(missing(), max_page_tasks)));
     if (!ctx.ask(request, out, code))
       return false;
-    // An older manager ignores the name.
+    // An older manager ignores the name filter, so apply it here too.
     for (auto& x : *out.mutable_list()->mutable_tasks())
       if (list.name().empty() || list.name() == x.name())
         *found.Add() = std::move(x);

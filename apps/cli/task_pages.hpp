@@ -7,8 +7,8 @@
 
 namespace coppice {
 
-/// Lists tasks until there are *limit*, or no more: a manager reads only so
-/// many rows for one request, and may find none among them.
+/// Requests pages until it has *limit* tasks or the list ends. A manager scans
+/// a limited number of rows per request, so a page may be empty.
 /// @param out Gets the tasks, and the other fields of the last page.
 /// @returns Whether *out* is set; if not, *code* is.
 bool find_tasks(context& ctx, proto::Request request, size_t limit,

@@ -10,7 +10,8 @@
 
 namespace coppice {
 
-/// Returns the profile that belongs to a credential; empty if it has none.
+/// Loads the client profile that is saved next to a credential file. Returns an
+/// empty profile if there is none.
 result<proto::ClientProfile>
 load_profile(const std::filesystem::path& credential);
 

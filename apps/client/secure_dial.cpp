@@ -1,7 +1,8 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// How a client chooses between TLS, a local socket and BASP.
+// How a client chooses between TLS, a local socket and BASP (CAF's unencrypted
+// protocol).
 
 #include "actors/links/tcp_dial.hpp"
 #include "apps/client/secure_link.hpp"
@@ -22,10 +23,11 @@ namespace {
 
 constexpr auto credential_variable = "COPPICE_CREDENTIAL";
 
-/// Time for one handshake, so that other managers get their turn.
+/// Time limit for one handshake, so that the client can try other managers.
 constexpr std::chrono::milliseconds handshake_patience{2'000};
 
-/// How long a command waits for a renewal. The next one tries again.
+/// How long a command waits for its credential to be renewed. After a timeout,
+/// the next command tries again.
 constexpr std::chrono::milliseconds renewal_patience{1'000};
 
 std::filesystem::path path_in(const char* variable) {
@@ -114,7 +116,8 @@ result<greeted_link> dial_with_file(const std::filesystem::path& file,
       || !tls::needs_renewal(own.value(), x.value().greeting, wall_clock_ms()))
     return x;
   auto next = renew(*x.value().link, own.value(), file);
-  // Connecting with the next one tells the cluster that it is saved.
+  // Connecting with the new credential confirms to the cluster that it is
+  // saved.
   if (next)
     return dial_with(next.value(), target, host);
   if (next.error().code != ec::unreachable)
@@ -160,14 +163,15 @@ dial_securely(const client_options& options, const host_port& target,
   } else if (fd.value()) {
     tls::session plain{fd.value().get()};
     x = await_greeting(std::move(fd.value()), std::move(plain), target);
-    // Not refused: the node is there, and BASP would not get further.
+    // The node exists but did not answer, so falling back to BASP would not
+    // help.
     is_socket = is_socket || (!x && x.error().code == ec::unreachable);
   }
   if (x)
     return std::move(x.value().link);
   auto why = x.error();
   auto speaks_no_tls = why.code == ec::conflict;
-  // On loopback nobody can pretend that there is no TLS.
+  // Fall back to BASP only locally, where no attacker can force a downgrade.
   if ((is_local && !is_socket) || (speaks_no_tls && is_loopback(target)))
     return nullptr;
   if (speaks_no_tls)

@@ -47,7 +47,7 @@ void secure_link::send(const link_sending_ptr& x) {
 
 void secure_link::run() {
   line_.io.read_ahead();
-  // Input comes first: this process may have been suspended.
+  // Read before checking the timeout: this process may have been suspended.
   while (read() && write()
          && tls::deadline::clock::now() - heard_ < net::liveness{}.timeout) {
     short events = written_ < output_.size() ? POLLIN | POLLOUT : POLLIN;

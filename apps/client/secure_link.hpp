@@ -20,7 +20,7 @@ namespace coppice {
 /// Its thread fails all open requests when the node hangs up or falls silent.
 class secure_link {
 public:
-  /// @param address For messages.
+  /// @param address The node's address, for error messages.
   secure_link(tls::link line, std::string address);
 
   ~secure_link();
@@ -40,14 +40,16 @@ private:
 
   bool read();
 
+  /// Returns the error for a lost connection.
   error lost() const;
 
   tls::link line_;
   std::string address_;
   /// Readable when there is something to write, or the thread must end.
   unique_fd wake_;
+  /// When data last arrived from the node.
   tls::deadline heard_ = tls::deadline::clock::now();
-  /// What is being written, and how much of it is.
+  /// The bytes being sent; the first `written_` of them are already written.
   std::string output_;
   size_t written_ = 0;
 
@@ -55,6 +57,7 @@ private:
   std::mutex mutex_;
   net::paced_frames<proto::ClientFrame, proto::NodeFrame> frames_{
     line_.io.is_secure()};
+  /// Requests that await a reply, by frame number.
   std::map<uint64_t, link_sending_ptr> open_;
   uint64_t last_number_ = 0;
   bool is_over_ = false;
@@ -62,8 +65,8 @@ private:
   std::thread thread_;
 };
 
-/// Connects with the client's credential, and renews that if it is due; without
-/// one, through the node's local socket.
+/// Connects over TLS with the client's credential, and renews the credential if
+/// it is due. Without a credential, connects through the node's local socket.
 /// @param host Numeric address of *target*.
 /// @returns Null if the client should speak BASP instead.
 result<std::unique_ptr<secure_link>>
