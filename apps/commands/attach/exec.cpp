@@ -21,20 +21,23 @@ namespace coppice {
 
 namespace {
 
-/// The exit code if Coppice fails, and not the command; as in `run --follow`.
+/// Exit code when Coppice itself fails rather than the command, as in `run
+/// --follow`.
 constexpr auto exec_failed = static_cast<exit_code>(125);
 
 unique_fd copy_of(int fd) {
   return unique_fd{::fcntl(fd, F_DUPFD_CLOEXEC, 3)};
 }
 
+/// How an `exec` session ended: the command's exit status, if it is known, and
+/// messages to print.
 struct exec_end {
   std::optional<int> status;
   std::vector<std::string> notices;
 };
 
-/// Passes a signal of this process on.
-/// @returns False if it asks this process to end.
+/// Forwards a signal that this process received to the remote command.
+/// @returns False if the signal means that this process should exit.
 bool pass_signal(int number, frame_mailbox& to) {
   proto::AttachFrame frame;
   if (number == SIGINT)
@@ -47,7 +50,8 @@ bool pass_signal(int number, frame_mailbox& to) {
   return true;
 }
 
-/// Connects the command to the descriptors of this process until it has ended.
+/// Relays this process's standard streams to and from the remote command until
+/// the command ends.
 exec_end relay_command(frame_mailbox& frames, signal_pipe& signals) {
   channel_pump pump{frames};
   auto input = copy_of(STDIN_FILENO);

@@ -28,16 +28,17 @@ namespace coppice {
 namespace {
 
 struct forward_order {
+  /// Task id, task name or service name.
   std::string target;
-  /// 0: that of the service's instance.
+  /// Remote port; 0 means the port of the service's instance.
   uint16_t port = 0;
-  /// Absent: the same if that is free, and otherwise any.
+  /// Local port. If absent: the same as *port* if that is free, otherwise any.
   std::optional<uint16_t> local{};
   bool is_service = false;
 };
 
 /// Listens on loopback.
-/// @param port 0: any. Gets the one that was taken.
+/// @param port The port to bind, or 0 for any. Receives the bound port.
 result<unique_fd> listen_locally(uint16_t& port) {
   unique_fd out{
     ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)};
@@ -46,7 +47,7 @@ result<unique_fd> listen_locally(uint16_t& port) {
   socklen_t size = sizeof(address);
   const int on = 1;
   ::setsockopt(out.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
-  // Connections inherit it.
+  // Accepted connections inherit this option.
   ::setsockopt(out.get(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
   if (::bind(out.get(), raw, size) != 0 || ::listen(out.get(), SOMAXCONN) != 0
       || ::getsockname(out.get(), raw, &size) != 0)
@@ -70,7 +71,8 @@ bool read_service_row(context& ctx, const std::string& name,
   return true;
 }
 
-/// Forwards a port, through one session after the other.
+/// Forwards a local port to a task or service, and opens a new session whenever
+/// the attempt or instance changes.
 class port_forwarder {
 public:
   port_forwarder(context& ctx, forward_order order)
@@ -100,14 +102,15 @@ public:
   }
 
 private:
-  /// Says why it ends.
+  /// Prints *why*, and returns *code*.
   exit_code end(exit_code code, const std::string& why) {
     ctx_.complain(why);
     return code;
   }
 
-  void say(const std::string& text) {
-    if (std::exchange(said_, text) != text)
+  /// Prints *text*, unless it repeats the previous message.
+  void print_if_new(const std::string& text) {
+    if (std::exchange(last_message_, text) != text)
       ctx_.complain(text);
   }
 
@@ -116,8 +119,9 @@ private:
     ::poll(nullptr, 0, 500);
   }
 
-  /// Names the task in *out* if it runs.
-  /// @returns The exit code if it never will.
+  /// Sets the task id in *out* if the task is running.
+  /// @returns The exit code if forwarding must end, e.g. because the task
+  ///          ended.
   std::optional<exit_code> aim_at_task(proto::AttachRequest& out) {
     proto::Request request;
     request.mutable_get()->add_ids(order_.target);
@@ -134,11 +138,12 @@ private:
     if (task.value().state() == proto::RUNNING)
       out.set_id(order_.target);
     else
-      say("waiting until task " + order_.target + " runs");
+      print_if_new("waiting until task " + order_.target + " runs");
     return std::nullopt;
   }
 
-  /// @copydoc aim_at_task
+  /// Sets a ready instance of the service in *out*, if there is one.
+  /// @returns The exit code if forwarding must end.
   std::optional<exit_code> aim_at_service(proto::AttachRequest& out) {
     std::optional<proto::ServiceRow> row;
     if (auto code = exit_code::success;
@@ -150,7 +155,8 @@ private:
     auto ready = std::ranges::find(row->places(), proto::SERVICE_READY,
                                    &proto::ServicePlace::status);
     if (ready == row->places().end()) {
-      say("waiting until an instance of " + order_.target + " is ready");
+      print_if_new("waiting until an instance of " + order_.target
+                   + " is ready");
       return std::nullopt;
     }
     out.set_service(order_.target);
@@ -168,16 +174,16 @@ private:
             || session.error().code == ec::forbidden))
       return end(exit_code::refused, session.error().message);
     if (!session) {
-      say(session.error().message);
+      print_if_new(session.error().message);
       return std::nullopt;
     }
     if (std::exchange(has_served_, true))
-      say("connected again");
+      print_if_new("connected again");
     else
       ctx_.out << address_ << std::endl;
     relay(session.value()->frames());
     if (auto why = session.value()->failure(); !why.empty())
-      say(why);
+      print_if_new(why);
     return std::nullopt;
   }
 
@@ -195,7 +201,7 @@ private:
       pump.turn(listener_.get(), [&](const proto::AttachFrame& x) {
         has_ended |= x.has_exit_status();
         if (x.has_notice())
-          say(x.notice());
+          print_if_new(x.notice());
       });
     }
   }
@@ -204,7 +210,7 @@ private:
   forward_order order_;
   unique_fd listener_;
   std::string address_;
-  std::string said_;
+  std::string last_message_;
   bool has_served_ = false;
 };
 

@@ -15,7 +15,7 @@ namespace coppice {
 
 namespace {
 
-/// Returns whether the way to the worker may be back soon.
+/// Returns whether an error is temporary, so that the request may be retried.
 bool may_come_back(ec code) {
   return code == ec::unreachable || code == ec::deadline_exceeded
          || code == ec::not_leader || code == ec::overloaded;

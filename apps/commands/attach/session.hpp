@@ -14,31 +14,30 @@
 
 namespace coppice {
 
-/// Returns the request that carries *x*, which gets a new session if it has
-/// none.
+/// Wraps *x* in a `Request`, and gives it a random session id if it has none.
 proto::Request session_envelope(proto::AttachRequest x);
 
-/// The client's end of a session with a running command. Two threads carry its
-/// frames, each on a connection of its own: one waits for the worker's frames,
-/// and the other sends the client's.
+/// The client's end of a session with a running command. Two threads carry the
+/// frames, each on a separate connection: one long-polls for the worker's
+/// frames, and the other sends the client's.
 class client_session {
 public:
   /// Opens a session.
-  /// @param first Its first request.
+  /// @param first The request that opens the session.
   static result<std::unique_ptr<client_session>>
   open(context& ctx, proto::AttachRequest first);
 
-  /// @param next The fields that all its requests have.
+  /// @param next Template for all later requests of the session.
   client_session(const client_options& how, proto::AttachRequest next);
 
-  /// Closes the session on the worker, if that can be reached.
+  /// Closes the session on the worker, if the worker is reachable.
   ~client_session();
 
   client_session(const client_session&) = delete;
 
   client_session& operator=(const client_session&) = delete;
 
-  /// It is closed if the session breaks.
+  /// Returns the frame queues, which are closed if the session breaks.
   frame_mailbox& frames() {
     return frames_;
   }
@@ -47,7 +46,8 @@ public:
   std::string failure();
 
 private:
-  /// Sends a request until it is answered, or the session is over.
+  /// Retries a request until it is answered or the session is over.
+  /// @returns Whether the request was answered.
   bool exchange(client& to, proto::AttachRequest x);
 
   void read_frames();

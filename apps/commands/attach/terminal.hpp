@@ -13,10 +13,12 @@
 
 namespace coppice {
 
-/// Returns the size of the terminal, if input and output both are one.
+/// Returns the terminal's size, if standard input and output are both
+/// terminals.
 std::optional<proto::WindowSize> own_window();
 
-/// While it exists, the terminal passes on each key, Ctrl-C too.
+/// Keeps the terminal in raw mode while this object exists, so that every key,
+/// including Ctrl-C, arrives as input.
 class raw_terminal {
 public:
   raw_terminal();
@@ -31,13 +33,14 @@ private:
   termios before_{};
 };
 
-/// Turns signals into bytes of a pipe for the rest of the process, and ignores
-/// SIGPIPE. Signals that the process ignores stay ignored.
+/// A self-pipe: for the rest of the process's life, the given signals are
+/// written to a pipe as bytes, and SIGPIPE is ignored. Signals that were
+/// ignored before stay ignored.
 class signal_pipe {
 public:
   explicit signal_pipe(std::initializer_list<int> signals);
 
-  /// Returns a descriptor that is readable when `take` is due.
+  /// Returns a descriptor that is readable when `take` has a signal to return.
   int fd() const {
     return read_end_.get();
   }

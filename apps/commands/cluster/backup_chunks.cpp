@@ -31,9 +31,9 @@ public:
     while (!xs.empty()) {
       how_.on_progress(done_, all);
       retries_.progress(done_);
-      batch_room room{{max_message_objects, size_t{4} * large_chunk_bytes}};
+      batch_room batch{{max_message_objects, size_t{4} * large_chunk_bytes}};
       size_t n = 0;
-      for (; n < xs.size() && room.take(xs[n].size()); ++n)
+      for (; n < xs.size() && batch.take(xs[n].size()); ++n)
         done_ += xs[n].size();
       if (auto okay = copy(xs.first(n)); !okay)
         return okay;
@@ -42,6 +42,7 @@ public:
     return ok();
   }
 
+  /// Chunks that could not be read because they are missing or corrupt.
   std::vector<proto::FileObject> lost;
 
 private:
@@ -49,7 +50,8 @@ private:
     std::vector<std::string> ids;
     for (auto& x : xs)
       ids.push_back(x.id());
-    // The store erases nothing while these requests arrive.
+    // Backup requests keep the store from deleting chunks while they are
+    // copied.
     proto::Request hold;
     hold.mutable_backup()->set_knows_chunks(true);
     for (;;) {
@@ -60,6 +62,7 @@ private:
     }
   }
 
+  /// Copies a batch. If a chunk is corrupt, copies one at a time to find it.
   result<> copy(chunk_rows xs) {
     auto data = fetch(xs);
     if (!data && data.error().code != ec::corrupt_store)

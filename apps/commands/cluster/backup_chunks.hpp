@@ -10,8 +10,9 @@
 
 namespace coppice {
 
-/// Adds the chunk files that the groups in a backup name. Reports what fails.
-/// @param lost Gets a sentence about those that no manager has any more.
+/// Adds to a backup the chunk files that its tables refer to. Prints errors.
+/// @param lost Receives a message about the chunks that no manager has any
+///             more.
 exit_code back_up_chunks(context& ctx, backup_writer& out, std::string& lost);
 
 } // namespace coppice

@@ -19,9 +19,9 @@ namespace {
 constexpr size_t short_environment_id = 8;
 
 struct environments_order {
-  /// Empty: all workers.
+  /// Nodes to query; empty means all workers.
   std::vector<std::string> nodes;
-  /// Not empty for a removal.
+  /// The environment to remove; empty to list environments.
   std::string id;
   bool json = false;
 };
@@ -32,7 +32,7 @@ void declare_environments(boost::program_options::options_description& x) {
     "json", "print one JSON object per line");
 }
 
-/// Finds the workers that are up, and names those that are not.
+/// Lists the healthy workers in *out*, and warns about those that are down.
 bool find_workers(context& ctx, std::vector<std::string>& out,
                   exit_code& code) {
   proto::Request request;
@@ -87,7 +87,7 @@ exit_code run_environments(context& ctx, environments_order order) {
                                : *request.mutable_remove_environment();
     x.set_node(node);
     x.set_id(order.id);
-    // One node that fails does not hide the others.
+    // If one node fails, still show the results of the others.
     if (proto::Reply reply; ctx.ask(std::move(request), reply, code))
       for (auto& found : reply.environments().environments())
         all.emplace_back(found).set_node(node);

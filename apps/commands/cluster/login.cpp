@@ -18,8 +18,8 @@ namespace coppice {
 
 namespace {
 
-/// Returns one address or URL of each node that this machine can use, those of
-/// healthy nodes first.
+/// Returns each node's address or URL, as selected by *place_of*, healthy nodes
+/// first. Leaves out the loopback addresses of other machines.
 template <class F>
 std::vector<std::string>
 usable_places(const proto::NodesReply& nodes, F place_of) {
@@ -36,7 +36,7 @@ usable_places(const proto::NodesReply& nodes, F place_of) {
   return out;
 }
 
-/// The steps of a login. Each complains if it fails.
+/// The steps of a login. Each step prints an error and sets `code` if it fails.
 class login_steps {
 public:
   explicit login_steps(context& ctx) : ctx_(ctx) {}
@@ -54,7 +54,8 @@ public:
       return fail(loaded.error().message, exit_code::usage);
     auto& x = loaded.value();
     x.clear_managers();
-    // It may be the only one that works from here.
+    // The current address comes first: it may be the only one reachable from
+    // here.
     x.add_managers(to_string(ctx_.connection().address));
     auto of_manager = [](auto& y) { return y.manager() ? y.address() : ""; };
     for (auto& address : usable_places(nodes_.nodes(), of_manager))
@@ -85,7 +86,7 @@ public:
     std::string token;
     if (has_tls() && !sign_in(true, token))
       return false;
-    // Browsers send nothing after the #, so the token is in no log.
+    // Browsers do not send the part after the #, so no server logs the token.
     ctx_.out << printable(urls[0]) << (token.empty() ? "/" : "/#token=" + token)
              << "\n";
     return true;

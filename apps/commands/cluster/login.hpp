@@ -9,8 +9,8 @@
 
 namespace coppice {
 
-/// Writes the profile of a client that has just joined at *manager*. If the
-/// cluster cannot complete it, that is only a warning.
+/// Writes the profile of a client that has just joined through *manager*. Only
+/// warns if the addresses or the sign-in cannot be fetched from the cluster.
 exit_code begin_profile(context& ctx, const host_port& manager,
                         const std::string& product);
 

@@ -48,7 +48,8 @@ exit_code list_people(context& ctx, bool json) {
   return code;
 }
 
-/// Refuses an unknown name, which is probably mistyped.
+/// Applies a change to a person, but refuses an unknown name as a probable
+/// typo.
 exit_code change_known_person(context& ctx, const proto::PersonCommand& x) {
   proto::Request request;
   request.mutable_credentials();

@@ -9,7 +9,8 @@
 
 namespace coppice {
 
-/// @param verb The action that takes them.
+/// Declares --product and --user.
+/// @param verb The subcommand that takes these options, for the help text.
 void declare_person(boost::program_options::options_description& x,
                     const std::string& verb);
 

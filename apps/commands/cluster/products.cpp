@@ -119,10 +119,10 @@ result<action> prepare_bind(const arguments& args) {
 struct limit_option {
   const char* flag;
   const char* brief;
-  /// Absent for a size.
-  std::optional<uint64_t> least;
+  /// Minimum value of a count; absent if the option is a size in bytes.
+  std::optional<uint64_t> min_count;
   void (*set)(proto::ProductLimits&, uint64_t);
-  uint64_t least_bytes = least_ram_bytes;
+  uint64_t min_bytes = least_ram_bytes;
 };
 
 constexpr std::array<limit_option, 5> limit_options{{
@@ -140,7 +140,7 @@ constexpr std::array<limit_option, 5> limit_options{{
 
 void declare_limits(po::options_description& x) {
   for (auto& y : limit_options)
-    x.add_options()(y.flag, text_value(y.least ? "N" : "SIZE"), y.brief);
+    x.add_options()(y.flag, text_value(y.min_count ? "N" : "SIZE"), y.brief);
 }
 
 result<proto::LimitsChange> read_limits(const arguments& args) {
@@ -153,8 +153,8 @@ result<proto::LimitsChange> read_limits(const arguments& args) {
       x.set(*out.mutable_reset(), 0);
       continue;
     }
-    auto n = x.least ? parse_count(text, {*x.least, max_share})
-                     : parse_size(text, {x.least_bytes, most_ram_bytes});
+    auto n = x.min_count ? parse_count(text, {*x.min_count, max_share})
+                         : parse_size(text, {x.min_bytes, most_ram_bytes});
     if (!n)
       return usage_error(std::string{"--"} + x.flag + ": " + n.error().message);
     x.set(*out.mutable_set(), n.value());

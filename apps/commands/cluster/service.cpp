@@ -40,7 +40,7 @@ void declare_service(po::options_description& x) {
 
 // -- reading ------------------------------------------------------------------
 
-/// Returns the latest measurements of memory; none if the leader has none yet.
+/// Returns the latest memory measurements; empty if the leader has none yet.
 proto::HistoryReply ask_for_memory(context& ctx, const std::string& of) {
   proto::Request request;
   request.mutable_history()->set_of(of);
@@ -86,8 +86,8 @@ result<action> prepare_apply(const std::string& file, bool waits,
   auto text = read_user_input(file, max_file_bytes);
   if (!text)
     return text.error();
-  std::vector<std::string> doubts;
-  auto services = parse_service_file(text.value(), file, doubts);
+  std::vector<std::string> warnings;
+  auto services = parse_service_file(text.value(), file, warnings);
   if (!services)
     return services.error();
   auto base = std::filesystem::path{file}.parent_path();
@@ -95,12 +95,12 @@ result<action> prepare_apply(const std::string& file, bool waits,
     base = ".";
   auto inputs = std::make_shared<local_inputs>();
   for (auto& x : services.value())
-    if (auto found = inputs->scan(task_options_of(x), base, doubts); !found)
+    if (auto found = inputs->scan(task_options_of(x), base, warnings); !found)
       return usage_error(file + ": service." + x.name() + ": "
                          + found.error().message);
-  return action{[xs = std::move(services.value()), doubts, waits, only_checks,
+  return action{[xs = std::move(services.value()), warnings, waits, only_checks,
                  base, inputs](context& ctx) mutable {
-    for (auto& x : doubts)
+    for (auto& x : warnings)
       ctx.complain(x);
     if (only_checks) {
       for (auto& x : xs)

@@ -16,13 +16,14 @@ namespace coppice {
 
 namespace {
 
-/// A change that the cluster has accepted.
+/// A service change that the cluster has accepted and `--wait` is following.
 struct awaited_service {
   proto::ServiceRow row;
   /// The last progress that was printed.
-  std::string told{};
-  /// When no instance was last seen unwell.
-  std::chrono::steady_clock::time_point well = std::chrono::steady_clock::now();
+  std::string last_printed{};
+  /// The last time at which all instances looked healthy.
+  std::chrono::steady_clock::time_point last_healthy_at
+    = std::chrono::steady_clock::now();
 };
 
 /// Prints the progress of a change if it is new.
@@ -33,13 +34,13 @@ bool tell_progress(context& ctx, awaited_service& x,
   auto now = progress_of(x.row, find_service(all, name));
   auto time = std::chrono::steady_clock::now();
   if (!now.is_unwell)
-    x.well = time;
-  else if (time > x.well + unwell_patience_of(x.row.spec()))
+    x.last_healthy_at = time;
+  else if (time > x.last_healthy_at + unwell_patience_of(x.row.spec()))
     now.state = deploy_progress::state_type::failed;
   if (now.state == deploy_progress::state_type::failed) {
     ctx.complain(name + ": " + now.text);
     code = exit_code::work_failed;
-  } else if (std::exchange(x.told, now.text) != now.text) {
+  } else if (std::exchange(x.last_printed, now.text) != now.text) {
     ctx.out << printable(name + ": " + now.text) << std::endl;
   }
   return now.state != deploy_progress::state_type::under_way;
@@ -78,9 +79,9 @@ ask_for_change(context& ctx, const proto::ServiceRequest& x, exit_code& code) {
   return reply.service().service();
 }
 
-/// Makes *out* apply the spec that a rollback returns to. Unlike a request to
-/// go back by one, that may be repeated.
-/// @returns What it does, or `conflict`.
+/// Makes *out* apply the spec that a rollback returns to. This is idempotent,
+/// unlike a request to go back by one revision.
+/// @returns A description of the rollback for the user, or `conflict`.
 result<std::string> plan_rollback(const proto::ServiceRow& x,
                                   proto::ServiceRequest& out) {
   if (x.has_failed()) {
@@ -98,8 +99,9 @@ result<std::string> plan_rollback(const proto::ServiceRow& x,
   return "returns to the settings of revision " + std::to_string(to.revision());
 }
 
-/// Makes the request for a verb that needs the current row.
-/// @returns What it does; `nullopt` after a complaint.
+/// Builds the request for `restart` or `rollback`, which depend on the
+/// service's current state.
+/// @returns A description for the user; `nullopt` after printing an error.
 std::optional<std::string>
 plan_revision(context& ctx, const std::string& verb, const std::string& name,
               proto::ServiceRequest& out, exit_code& code) {

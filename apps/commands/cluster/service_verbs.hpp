@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-// The verbs of `coppice service` that have files of their own.
+// The subcommands of `coppice service` that are implemented in separate files.
 
 namespace coppice {
 
@@ -23,7 +23,8 @@ fetch_service(context& ctx, const std::string& name, exit_code& code);
 exit_code apply_services(context& ctx,
                          const std::vector<proto::ServiceSpec>& xs, bool waits);
 
-/// @param verb remove, move, stop, start, restart or rollback.
+/// Sends one change for a service, and with *waits* follows it to its end.
+/// @param verb remove, move, kill, stop, start, restart or rollback.
 exit_code change_service(context& ctx, const std::string& verb,
                          const std::string& name, bool waits);
 

@@ -37,7 +37,7 @@ void declare_tls(po::options_description& x) {
 
 /// Returns an action that sends *request*, and lets *print* show the reply.
 template <class F>
-action asking(proto::Request request, F print) {
+action request_action(proto::Request request, F print) {
   return [request, print](context& ctx) {
     proto::Reply reply;
     auto code = exit_code::success;
@@ -59,7 +59,7 @@ result<action> prepare_fleet(const arguments& args, proto::Request request) {
   if (!life)
     return life.error();
   request.mutable_invite()->set_for_ms(life.value().value_or(days{30}).count());
-  return asking(request, [](context& ctx, const proto::Reply& reply) {
+  return request_action(request, [](context& ctx, const proto::Reply& reply) {
     auto made = tls::parse_word(reply.invite().word());
     if (!made)
       return ctx.complain_of_silence(made.error());
@@ -104,8 +104,8 @@ result<action> prepare_invite(const arguments& args) {
       invite.add_products(product);
   if (args.has("user"))
     invite.set_account(args.text("user"));
-  auto is_apart = x.role() == proto::MEMBER || args.has("user");
-  if (auto okay = read_person(args, x.name()); is_apart && !okay)
+  auto needs_members_format = x.role() == proto::MEMBER || args.has("user");
+  if (auto okay = read_person(args, x.name()); needs_members_format && !okay)
     return okay.error();
   if (x.role() == proto::VIEWER && args.has("user"))
     return usage_error("a viewer runs no commands, so --user has no effect");
@@ -113,7 +113,7 @@ result<action> prepare_invite(const arguments& args) {
   auto product = invite.products().empty() || x.role() == proto::MEMBER
                    ? ""
                    : invite.products(0);
-  auto ask = asking(
+  auto ask = request_action(
     request, [whom, product](context& ctx, const proto::Reply& reply) {
       auto made = tls::parse_word(reply.invite().word());
       if (!made)
@@ -124,9 +124,9 @@ result<action> prepare_invite(const arguments& args) {
                    + reply.invite().address() + " WORD");
       return exit_code::success;
     });
-  return action{[ask, is_apart](context& ctx) {
+  return action{[ask, needs_members_format](context& ctx) {
     auto code = exit_code::success;
-    return !is_apart
+    return !needs_members_format
                || ctx.expect_format({members_format, "members and --user"},
                                     code)
              ? ask(ctx)
@@ -189,20 +189,21 @@ std::string render_credentials(const proto::CredentialsReply& xs) {
 result<action> prepare_tls_list(const arguments& args) {
   proto::Request request;
   request.mutable_credentials();
-  return asking(request, [json = args.has("json")](context& ctx, auto& reply) {
-    if (!json)
-      ctx.out << render_credentials(reply.credentials());
-    else
-      for (auto& x : reply.credentials().credentials())
-        ctx.out << to_json(x) << "\n";
-    return exit_code::success;
-  });
+  return request_action(request,
+                        [json = args.has("json")](context& ctx, auto& reply) {
+                          if (!json)
+                            ctx.out << render_credentials(reply.credentials());
+                          else
+                            for (auto& x : reply.credentials().credentials())
+                              ctx.out << to_json(x) << "\n";
+                          return exit_code::success;
+                        });
 }
 
 result<action> prepare_ca(const arguments&) {
   proto::Request request;
   request.mutable_credentials()->set_only_concerns(true);
-  return asking(request, [](context& ctx, const proto::Reply& reply) {
+  return request_action(request, [](context& ctx, const proto::Reply& reply) {
     auto& text = reply.credentials().authorities();
     if (text.empty())
       ctx.complain("the leading manager runs without TLS");
@@ -233,23 +234,24 @@ result<action> prepare_trust(const arguments& args) {
     done = "the former CA is no longer trusted; replace your copies of tls.dir "
            "and of 'coppice tls ca'";
   }
-  return asking(request, [done](context& ctx, const proto::Reply& reply) {
-    ctx.out << done << std::endl;
-    if (!reply.trust().warning().empty())
-      ctx.complain("warning: " + reply.trust().warning());
-    return exit_code::success;
-  });
+  return request_action(request,
+                        [done](context& ctx, const proto::Reply& reply) {
+                          ctx.out << done << std::endl;
+                          if (!reply.trust().warning().empty())
+                            ctx.complain("warning: " + reply.trust().warning());
+                          return exit_code::success;
+                        });
 }
 
 // -- tls ----------------------------------------------------------------------
 
 struct tls_verb {
   std::string_view name;
-  /// Its arguments, and how many of them.
+  /// Description of the arguments, for error messages.
   const char* what;
-  size_t least;
-  size_t most;
-  /// The option that it takes.
+  size_t min_args;
+  size_t max_args;
+  /// The option that this subcommand accepts; empty if none.
   std::string_view option;
   result<action> (*prepare)(const arguments&);
 };
@@ -285,7 +287,7 @@ result<action> prepare_tls(const arguments& args) {
   if (args.has("connect") && verb->option == "config")
     return usage_error("--connect does not work with " + name);
   auto counted
-    = expect_words(args, verb->least + 1, verb->most + 1, verb->what);
+    = expect_words(args, verb->min_args + 1, verb->max_args + 1, verb->what);
   if (!counted)
     return counted.error();
   return verb->prepare(args);

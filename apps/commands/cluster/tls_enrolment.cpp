@@ -29,12 +29,14 @@ result<node_config> config_in(const fs::path& file) {
   if (std::error_code err; file.empty() && !fs::exists(packaged_config, err))
     return error{ec::invalid_argument,
                  "--config FILE is missing: the config file of this node"};
-  // Its address may be one that needs the credential.
+  // Load as insecure: the listen address may require the credential that does
+  // not exist yet.
   return load(file.empty() ? packaged_config : file,
               {{"node.insecure", "yes", "--node.insecure"}});
 }
 
-/// Where the credential for an invitation goes.
+/// Where to save the credential for an invitation, and the host names that its
+/// certificate must cover.
 struct enrolment {
   fs::path file;
   tls::host_list hosts{};
@@ -62,7 +64,7 @@ result<enrolment> plan_enrolment(const proto::Identity& holder,
   return enrolment{client_credential_file()};
 }
 
-/// Keeps a join from destroying the valid credential of somebody else.
+/// Refuses a join that would overwrite somebody else's credential.
 result<> check_replaceable(const fs::path& file, const proto::Invitation& x) {
   if (std::error_code ignored; !fs::exists(file, ignored))
     return ok();
@@ -131,7 +133,7 @@ exit_code join_cluster(context& ctx, const host_port& manager,
   if (!plan)
     return stop_enrolment(ctx, plan.error());
   auto& [file, hosts] = plan.value();
-  // Before the invitation is used up.
+  // Check the file first, because joining uses up the invitation.
   auto ready = check_replaceable(file, invitation);
   if (ready)
     ready = tls::prepare_private_file(file);

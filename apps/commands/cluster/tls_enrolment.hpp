@@ -11,10 +11,12 @@
 
 namespace coppice {
 
-/// @param config The node's config file; empty for that of the package.
+/// Creates the cluster's CA and the credential of its first manager.
+/// @param config The node's config file; empty for /etc/coppice/node.conf.
 exit_code create_credential(context& ctx, const std::filesystem::path& config);
 
-/// @param config As above; for an invited node only.
+/// Redeems an invitation at *manager*, and saves the credential.
+/// @param config As for `create_credential`; only used for an invited node.
 exit_code join_cluster(context& ctx, const host_port& manager,
                        const proto::Invitation& invitation,
                        const std::filesystem::path& config);

@@ -32,7 +32,7 @@ void declare_usage(po::options_description& x) {
 struct usage_order {
   proto::UsageRequest request;
   std::chrono::milliseconds since{0};
-  /// That of the first column.
+  /// Heading of the first column: PRODUCT, OWNER or DAY.
   std::string heading;
   bool json = false;
 };
