@@ -36,26 +36,26 @@ void declare_apply(po::options_description& x) {
     "strict", "treat warnings as errors: apply nothing if there is one");
 }
 
-/// What the files say.
+/// The definitions read from all files, and the options of `coppice apply`.
 struct apply_order {
   proto::DefinitionCommand all;
   std::vector<definition_file> files;
   std::vector<std::string> warnings;
   bool is_strict = false;
   bool is_diff = false;
-  /// Files by the names of their flows, and of their other definitions.
+  /// The file that defines each flow, and each trigger or calendar, by name.
   std::map<std::string, std::string> flow_files;
   std::map<std::string, std::string> other_files;
 };
 
-/// Returns the folder in which the relative paths of a definition begin.
+/// Returns the folder against which a definition's relative paths are resolved.
 std::filesystem::path folder_of_file(const std::string& file) {
   auto base = std::filesystem::path{file}.parent_path();
   return base.empty() ? "." : base;
 }
 
-/// Calls *fun* for each task with files, with the folder and the product of its
-/// definition, until it returns false.
+/// Calls *fun* for each task that uses files, passing the folder and product of
+/// its definition. Stops when *fun* returns false.
 template <class F>
 bool for_each_with_files(apply_order& x, F fun) {
   auto visit
@@ -77,7 +77,8 @@ bool for_each_with_files(apply_order& x, F fun) {
   return true;
 }
 
-/// Calls *check* for each task with files, and adds the full key to its error.
+/// Calls *check* for each task that uses files, and prefixes the first error
+/// with the task's full TOML key.
 result<> check_tasks_with_files(const proto::DefinitionCommand& x,
                                 const auto& check) {
   result<> out = ok();
@@ -95,8 +96,8 @@ result<> check_tasks_with_files(const proto::DefinitionCommand& x,
   return out;
 }
 
-/// Looks for the inputs, and adds their warnings.
-/// @returns Why one cannot be sent; empty if all can.
+/// Scans the input files of all definitions, and adds their warnings to *x*.
+/// @returns Why an input cannot be uploaded; empty if all can.
 std::string scan_inputs(apply_order& x, local_inputs& inputs) {
   for (auto& file : x.files) {
     auto scan = [&](const proto::TaskSpec& task) {
@@ -110,8 +111,8 @@ std::string scan_inputs(apply_order& x, local_inputs& inputs) {
   return {};
 }
 
-/// Refuses a `split` that names a file which exists, here or beside the
-/// definition.
+/// Refuses a `split` value that names an existing file, in the current folder
+/// or next to the definition. `split` does not read files.
 result<> check_split_files(const definition_file& x) {
   std::error_code ignored;
   for (auto& flow : x.change.put())
@@ -198,27 +199,27 @@ template <class T>
 void take_changes(google::protobuf::RepeatedPtrField<T>& from,
                   const std::map<std::string, T>& known,
                   google::protobuf::RepeatedPtrField<T>& to,
-                  std::string& said) {
+                  std::string& summary) {
   using google::protobuf::util::MessageDifferencer;
   for (auto& x : from) {
     auto old = known.find(x.name());
     auto is_new = old == known.end();
     auto same = !is_new && MessageDifferencer::Equals(old->second, x);
-    said += printable(x.name())
-            + (same     ? std::string{" is as it was"}
-               : is_new ? " is new" + jobs_text(x)
-                        : " is changed" + jobs_text(x))
-            + "\n";
+    summary += printable(x.name())
+               + (same     ? std::string{" is as it was"}
+                  : is_new ? " is new" + jobs_text(x)
+                           : " is changed" + jobs_text(x))
+               + "\n";
     if (!same && !is_new)
       for (auto& line : describe_changes(old->second, x))
-        said += "  " + printable(line) + "\n";
+        summary += "  " + printable(line) + "\n";
     if (!same)
       to.Add(std::move(x));
   }
 }
 
 /// Prints warnings.
-/// @returns Whether to go on.
+/// @returns Whether to continue: in strict mode, any warning stops the command.
 bool warn_of(context& ctx, const std::vector<std::string>& warnings,
              bool is_strict) {
   for (auto& x : warnings)
@@ -269,20 +270,21 @@ exit_code apply_all(context& ctx, apply_order order) {
   proto::Request request;
   request.mutable_change_flows()->set_strict(order.is_strict);
   auto& change = *request.mutable_change_flows()->mutable_change();
-  std::string said;
-  take_changes(*all.mutable_put(), known.flows, *change.mutable_put(), said);
+  std::string summary;
+  take_changes(*all.mutable_put(), known.flows, *change.mutable_put(), summary);
   take_changes(*all.mutable_put_triggers(), known.triggers,
-               *change.mutable_put_triggers(), said);
+               *change.mutable_put_triggers(), summary);
   take_changes(*all.mutable_put_calendars(), known.calendars,
-               *change.mutable_put_calendars(), said);
+               *change.mutable_put_calendars(), summary);
   proto::Reply reply;
   if (change.ByteSizeLong() > 0 && !order.is_diff
       && !ctx.ask(std::move(request), reply, code))
     return code;
-  ctx.out << said;
+  ctx.out << summary;
   if (order.is_diff)
     ctx.complain("nothing was applied");
-  // The cluster knows the other definitions, but sees only what has changed.
+  // Only the cluster can warn about conflicts with other definitions. Skip the
+  // warnings that were already printed.
   for (auto& x : reply.change_flows().warnings())
     if (std::ranges::count(order.warnings, x) == 0)
       ctx.complain("warning: " + x);
@@ -317,7 +319,7 @@ std::set<std::string> flows_elsewhere(const proto::DefinitionCommand& all) {
 
 exit_code say_all_right(context& ctx, apply_order order) {
   auto& all = order.all;
-  // A build may make them between this check and the apply.
+  // A missing input is only a warning: a build may create it before the apply.
   local_inputs inputs;
   if (auto fault = scan_inputs(order, inputs); !fault.empty())
     order.warnings.push_back(fault);

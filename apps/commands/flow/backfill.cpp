@@ -22,7 +22,7 @@ namespace {
 constexpr int64_t day_s = 86'400;
 
 struct backfill_options {
-  /// Has the name of the flow, and the values of `-p`.
+  /// Holds the name of the flow, and the parameters from `-p`.
   proto::StartFlowRequest start;
   std::string trigger;
   std::string from;
@@ -33,7 +33,8 @@ struct backfill_options {
   bool json = false;
 };
 
-/// Gathers what the plan of a backfill needs, announces it, and carries it out.
+/// Runs `coppice flow backfill`: reads the flow, its trigger and earlier runs,
+/// prints the plan, and executes it.
 class backfill {
 public:
   backfill(context& ctx, const backfill_options& options)
@@ -178,7 +179,7 @@ private:
     return true;
   }
 
-  /// Says how many runs there will be, and which trigger they follow.
+  /// Prints how many runs will start, and which trigger's schedule they follow.
   bool announce(const backfill_plan& plan) {
     if (auto start = plan.start(request_.first); !start)
       return fail(exit_code::refused, start.error().message);
@@ -215,13 +216,14 @@ private:
   /// The flow, and those that its jobs run.
   proto::FlowsReply flows_;
 
+  /// The trigger whose schedule the backfill uses.
   followed_trigger followed_;
 
   schedule times_;
 
   backfill_request request_;
 
-  /// The cluster cannot list runs by their keys.
+  /// The cluster is too old to list runs by their idempotency keys.
   bool is_older_ = false;
 
   exit_code code_ = exit_code::success;

@@ -20,10 +20,11 @@ namespace coppice {
 
 namespace {
 
-/// Interval between checks of the runs in progress, unless all of them end.
+/// Interval between polls of the runs in progress. A poll returns early if all
+/// of them end.
 constexpr uint32_t look_interval_ms = 500;
 
-/// Returns whether a run will not change any more by itself.
+/// Returns whether a run has ended or has been removed from the history.
 bool is_settled_run(const keyed_run& x) {
   return x.forgotten() || has_ended(x.summary().state());
 }
@@ -31,10 +32,10 @@ bool is_settled_run(const keyed_run& x) {
 class backfill_runner {
 public:
   backfill_runner(context& ctx, const backfill_plan& plan,
-                  const backfill_pace& pace)
+                  const backfill_pace& options)
     : ctx_(ctx),
       plan_(plan),
-      pace_(pace) {
+      options_(options) {
     // nop
   }
 
@@ -43,7 +44,7 @@ public:
     auto okay = true;
     plan_.for_each_step([&](backfill_step x) {
       okay = !deferred_ctrl_c::was_pressed() && take(std::move(x))
-             && wait_for(pace_.parallel - 1);
+             && wait_for(options_.parallel - 1);
       return okay;
     });
     if (okay && wait_for(0))
@@ -53,21 +54,22 @@ public:
   }
 
 private:
-  /// The run of a due time.
+  /// The run for one scheduled time, *due*.
   struct tracked_run {
     int64_t due = 0;
     keyed_run run;
-    /// It had started before this backfill.
+    /// The run was started before this backfill.
     bool is_earlier = false;
   };
 
+  /// Starts the run for a step, or tracks the run that already exists for it.
   bool take(backfill_step x) {
     if (x.earlier)
       return adopt(x.due, *x.earlier);
     auto start = plan_.start(x.due);
     if (!start)
       return refuse(start.error());
-    if (pace_.has_random_keys)
+    if (options_.has_random_keys)
       start.value().set_idempotency_key(make_idempotency_key());
     keyed_run run;
     run.set_key(start.value().idempotency_key());
@@ -81,7 +83,7 @@ private:
       open_[item.id()] = {x.due, std::move(run), false};
       return true;
     }
-    // The trigger or another backfill has started it since the plan was made.
+    // The trigger or another backfill started this run after the plan was made.
     if (!look_up(run))
       return false;
     auto earlier = plan_.compare(run, x.due);
@@ -102,22 +104,23 @@ private:
     return true;
   }
 
-  /// Updates *x* with what the cluster remembers under its key, if anything.
+  /// Updates *x* with the run that the cluster has under its idempotency key,
+  /// if any.
   bool look_up(keyed_run& x) {
     proto::KeyRange keys;
     keys.set_first(x.key());
     keys.set_end(x.key() + ' ');
     std::optional<std::vector<keyed_run>> found;
-    if (!ask_keyed_runs(ctx_, pace_.flow, std::move(keys), found, code_))
+    if (!ask_keyed_runs(ctx_, options_.flow, std::move(keys), found, code_))
       return false;
     if (found && !found->empty())
       x = std::move(found->front());
     return true;
   }
 
-  /// Waits until at most *most* runs are in progress.
-  bool wait_for(size_t most) {
-    for (uint32_t wait_ms = 0; open_.size() > most;
+  /// Waits until at most *max_open* runs are in progress.
+  bool wait_for(size_t max_open) {
+    for (uint32_t wait_ms = 0; open_.size() > max_open;
          wait_ms = look_interval_ms) {
       if (deferred_ctrl_c::was_pressed())
         return false;
@@ -139,7 +142,7 @@ private:
   bool update(const std::string& id, const proto::GetReply::Item& x) {
     auto& run = open_[id].run;
     if (x.has_error()) {
-      // It has left the history since the last check.
+      // The run was removed from the history since the last poll.
       run.clear_summary();
       run.set_forgotten(true);
       if (!look_up(run))
@@ -152,18 +155,19 @@ private:
     return true;
   }
 
+  /// Prints and counts the outcome of a finished run.
   void settle(const tracked_run& x) {
     if (!x.run.has_summary()) {
       print(x,
             x.is_earlier ? "ran before, outcome unknown" : "outcome unknown");
       ++unknown_;
-      ++(x.is_earlier ? known_ : failed_);
+      ++(x.is_earlier ? ran_before_ : failed_);
       return;
     }
     auto state = x.run.summary().state();
     print(x, std::string{state_name(state)} + (x.is_earlier ? " before" : ""));
     ++(state != proto::SUCCEEDED ? failed_
-       : x.is_earlier            ? known_
+       : x.is_earlier            ? ran_before_
                                  : succeeded_);
   }
 
@@ -172,7 +176,7 @@ private:
              << outcome << std::endl;
   }
 
-  /// Says what goes on although the backfill ends early.
+  /// Prints the runs that continue although the backfill ends early.
   void report_open_runs() {
     ctx_.out.flush();
     if (open_.empty())
@@ -181,7 +185,7 @@ private:
     for (auto& [id, what] : open_)
       ids.push_back(id);
     ctx_.complain("no more runs start, but these go on: " + some_names(ids));
-    ctx_.complain("to cancel them: " + pace_.cancel_command);
+    ctx_.complain("to cancel them: " + options_.cancel_command);
   }
 
   bool refuse(const error& why) {
@@ -192,9 +196,9 @@ private:
 
   exit_code conclude() {
     auto bad = failed_ + different_;
-    ctx_.out << succeeded_ << " succeeded, " << bad << " did not, " << known_
-             << " had run before\n";
-    if (succeeded_ + known_ + bad == 0)
+    ctx_.out << succeeded_ << " succeeded, " << bad << " did not, "
+             << ran_before_ << " had run before\n";
+    if (succeeded_ + ran_before_ + bad == 0)
       ctx_.complain("it was not due in these days");
     if (unknown_ > 0)
       ctx_.complain(std::to_string(unknown_)
@@ -215,17 +219,19 @@ private:
 
   const backfill_plan& plan_;
 
-  const backfill_pace& pace_;
+  const backfill_pace& options_;
 
   /// Runs in progress, by id.
   std::map<std::string, tracked_run> open_;
 
   size_t succeeded_ = 0;
-  size_t known_ = 0;
+  /// Runs from before this backfill that succeeded or whose outcome is unknown.
+  size_t ran_before_ = 0;
   size_t failed_ = 0;
+  /// Earlier runs that had different parameters.
   size_t different_ = 0;
 
-  /// Runs without an outcome; they also count as known or failed.
+  /// Runs with an unknown outcome; also counted in `ran_before_` or `failed_`.
   size_t unknown_ = 0;
 
   exit_code code_ = exit_code::success;
@@ -273,8 +279,8 @@ exit_code cancel_backfill(context& ctx, const backfill_plan& plan, bool json) {
 }
 
 exit_code run_backfill(context& ctx, const backfill_plan& plan,
-                       const backfill_pace& pace) {
-  return backfill_runner{ctx, plan, pace}.run();
+                       const backfill_pace& options) {
+  return backfill_runner{ctx, plan, options}.run();
 }
 
 } // namespace coppice

@@ -13,8 +13,9 @@
 
 namespace coppice {
 
-/// Asks for the runs of *flow*'s product whose keys are in a range.
-/// @param out Gets them all; `nullopt` if the cluster is too old to say.
+/// Fetches the runs of *flow*'s product whose idempotency keys are in a range.
+/// @param out Receives the runs; `nullopt` if the cluster is too old to list
+///            them.
 /// @returns Whether there was an answer; otherwise *code* is set.
 bool ask_keyed_runs(context& ctx, const std::string& flow, proto::KeyRange keys,
                     std::optional<std::vector<keyed_run>>& out,
@@ -25,11 +26,11 @@ struct backfill_pace {
   std::string flow;
   /// Maximum number of runs in progress.
   size_t parallel = 1;
-  /// Gives each run a random key. Only so can a cluster that does not list its
-  /// keys repeat a run.
+  /// Gives each run a random idempotency key. That is the only way to repeat a
+  /// run on a cluster that is too old to list keys.
   bool has_random_keys = false;
 
-  /// The command line that cancels its runs.
+  /// The command line that cancels the backfill's runs, shown as a hint.
   std::string cancel_command;
 };
 
@@ -39,6 +40,6 @@ exit_code cancel_backfill(context& ctx, const backfill_plan& plan, bool json);
 /// Carries out a plan: starts its runs, waits for them, and prints a line for
 /// each due time.
 exit_code run_backfill(context& ctx, const backfill_plan& plan,
-                       const backfill_pace& pace);
+                       const backfill_pace& options);
 
 } // namespace coppice

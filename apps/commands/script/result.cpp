@@ -13,7 +13,7 @@ namespace coppice {
 namespace {
 
 exit_code report_result(context& ctx, const std::string& text) {
-  // Even of a text that is too large: the node must know that it is lost.
+  // Send even a result that is too large, so that the node records it as lost.
   for (auto& line : result_protocol_lines(text))
     if (auto code = write_protocol_line(ctx, line); code != exit_code::success)
       return code;

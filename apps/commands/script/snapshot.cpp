@@ -38,12 +38,12 @@ result<> copy_entry(const scanned_file& x, const std::filesystem::path& to) {
 
 result<> copy_tree(const std::filesystem::path& from,
                    const std::filesystem::path& draft) {
-  // The command may work in the folder of its attempt.
+  // Exclude Coppice's own files: the source may be the attempt's folder itself.
   const file_source top{from, checkpoint_entry};
   auto scan = scan_files({top}, {.excludes = {".coppice-*"}, .top = top});
   if (!scan)
     return scan.error();
-  // Otherwise one that could not be written would replace a good checkpoint.
+  // Refuse an empty checkpoint: a failed write must not replace a good one.
   if (scan.value().files.size() == 1 && scan.value().files[0].entry.size() == 0)
     return error{ec::invalid_argument, from.string() + " is empty"};
   auto done = make_folders(draft);

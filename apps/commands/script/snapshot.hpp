@@ -11,7 +11,7 @@ namespace coppice {
 
 /// Copies a large checkpoint into the folder of an attempt, where it replaces
 /// one that the node has not taken yet.
-/// @returns The path to name to the node.
+/// @returns The path of the copy, which the caller reports to the node.
 result<std::filesystem::path>
 write_snapshot(const std::filesystem::path& folder,
                const std::filesystem::path& from);

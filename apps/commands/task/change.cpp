@@ -23,8 +23,8 @@ namespace coppice {
 
 namespace {
 
-/// Stores the local files of a change. They are chosen by the task's own
-/// excludes, unless the change has others.
+/// Uploads the local input files of a change. The task's existing excludes
+/// apply, unless the change replaces them.
 exit_code send_files(context& ctx, local_inputs& files,
                      proto::ChangeRequest& x) {
   auto& values = *x.mutable_change()->mutable_values();
@@ -49,7 +49,7 @@ exit_code send_files(context& ctx, local_inputs& files,
     *own.mutable_excludes() = old.excludes();
   own.set_gitignore(own.gitignore() || old.gitignore());
   code = files.store(ctx, values, ".", task.value().product());
-  // A uv.lock brings its project.
+  // A uv.lock implicitly adds its project files as setup inputs.
   if (!values.exec().runs_in().inputs().empty()
       && !changes_option(x.change(), "setup_input"))
     x.mutable_change()->add_options("setup_input");

@@ -10,8 +10,8 @@ namespace coppice {
 /// Declares the options of a task that can be changed.
 void declare_changeable(boost::program_options::options_description& x);
 
-/// Returns the action that sends *request* for each task that *args* names,
-/// with the files that it needs.
+/// Returns an action that, for each task named in *args*, uploads the needed
+/// files and sends *request*.
 result<action> prepare_option_change(const arguments& args,
                                      proto::ChangeRequest request);
 

@@ -66,7 +66,8 @@ result<> set_start(const arguments& args, proto::TaskSpec& spec) {
   return ok();
 }
 
-/// Returns a folder as the node needs it: from the root.
+/// Returns the absolute path for `--folder`, because the node cannot resolve a
+/// relative one.
 result<std::string> absolute_folder(const std::string& text) {
   if (text.empty())
     return usage_error("--folder: the name of the folder is missing");
@@ -79,7 +80,8 @@ result<std::string> absolute_folder(const std::string& text) {
   return folder;
 }
 
-/// Returns the value of an option as a definition file would have it.
+/// Converts an option's command-line value to the form used in definition
+/// files: reads the file for --stdin, and makes --folder absolute.
 result<std::string> as_in_file(const std::string& flag,
                                const std::string& text) {
   if (flag == "stdin")
@@ -213,7 +215,7 @@ result<> set_command(const arguments& args, proto::TaskSpec& spec) {
 /// Adds an option of the table to a change. An empty value removes the option.
 result<> add_option(const arguments& args, const task_option& option,
                     proto::SpecChange& out) {
-  // The client applies it to the inputs, and sends none of it.
+  // The client applies `exclude_from` itself, so the cluster never receives it.
   if (std::string key{change_key_of(option.key)};
       key != "exclude_from" && !changes_option(out, key))
     out.add_options(key);
@@ -222,7 +224,7 @@ result<> add_option(const arguments& args, const task_option& option,
   return set_option(args, option, *out.mutable_values());
 }
 
-/// Sets the options that say what a new task waits for.
+/// Sets --paused and the dependencies (--after and its variants) of a new task.
 result<> set_waits(const arguments& args, proto::TaskSpec& out) {
   out.set_paused(out.paused() || args.has("paused"));
   for (auto [option, ids] : {std::pair{"after", out.mutable_after()},
@@ -245,7 +247,7 @@ result<> set_private_env(const arguments& args, proto::TaskSpec& out) {
     auto name = text.substr(0, text.find('='));
     auto* value = name.size() < text.size() ? text.c_str() + name.size() + 1
                                             : std::getenv(name.c_str());
-    // No message may quote the value.
+    // The value is secret, so no error message may quote it.
     if (!value)
       return usage_error("--private-env: you have no variable " + quote(name));
     if (!is_valid_utf8(name) || !is_valid_utf8(value))

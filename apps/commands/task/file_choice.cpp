@@ -42,7 +42,7 @@ result<file_choice> choose_in_tree(const file_access& how,
   return out;
 }
 
-/// Reads a checkpoint that the shard has in its tables.
+/// Reads a checkpoint that is stored in the shard's tables, not as a file tree.
 /// @param first The reply with its first chunk.
 result<file_choice> read_small_checkpoint(const file_access& how,
                                           proto::Request request,
@@ -68,7 +68,8 @@ result<file_choice> read_small_checkpoint(const file_access& how,
   return out;
 }
 
-/// Returns the files of a checkpoint under the paths that the command knows.
+/// Lists the files of a checkpoint tree, with paths relative to the command's
+/// working folder.
 result<file_choice> read_checkpoint_tree(const file_access& how,
                                          const std::string& tree) {
   auto all = read_manifests(how, {tree});
@@ -109,7 +110,8 @@ result<file_choice> choose_in_checkpoint(context& ctx, const file_access& how,
   return out;
 }
 
-/// Finds what a command has left that has succeeded although its task has not.
+/// Finds the outputs of a task that failed although its command succeeded, e.g.
+/// because one output was missing or too large.
 result<file_choice> salvage_outputs(context& ctx, const file_access& how,
                                     const get_order& what,
                                     const std::string& partial_tree) {

@@ -14,17 +14,19 @@ namespace coppice {
 /// The files that `files` lists and `get` fetches.
 struct file_choice {
   manifest files;
-  /// Where they are, if not in the store.
+  /// The attempt's folder on its node, if the files are not in the store.
   std::optional<attempt_folder> folder{};
-  /// They are only some of the outputs that were asked for.
+  /// Some of the requested outputs are missing from *files*.
   bool is_partial = false;
 
   /// The content of the only file, if that is a checkpoint without a tree.
   std::optional<std::string> data{};
 };
 
-/// Warns if they are not the outputs of a success.
-/// @returns `not_found` if there are none.
+/// Selects the outputs, attempt files or checkpoint that *what* asks for. Warns
+/// if the task has not succeeded.
+/// @param overflow Receives outputs in batches if there are very many.
+/// @returns `not_found` if there are no such files.
 result<file_choice> choose_files(context& ctx, const file_access& how,
                                  const get_order& what,
                                  const output_sink& overflow);

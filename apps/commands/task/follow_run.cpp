@@ -17,12 +17,12 @@ namespace coppice {
 
 namespace {
 
-// As timeout(1) and shells have them.
+// The exit codes that timeout(1) and shells use for these cases.
 constexpr auto ran_too_long = static_cast<exit_code>(124);
 constexpr auto cannot_be_started = static_cast<exit_code>(127);
 constexpr auto was_terminated = static_cast<exit_code>(128 + SIGTERM);
 
-/// Gets a task, and reports it if that fails.
+/// Fetches a task; prints an error if that fails.
 std::optional<proto::Task> fetch_task(context& ctx, const std::string& id) {
   proto::Request request;
   request.mutable_get()->add_ids(id);
@@ -75,7 +75,8 @@ exit_code run_follower::follow(const std::string& id, bool quiet) {
   auto watched = watch_quietly(ctx_, {id}, [&] { cancel_if_interrupted(id); });
   if (watched == exit_code::work_failed)
     return outcome(id);
-  // Whoever reads the output must not take a part of it for all.
+  // Fail if output was lost, so that nobody mistakes partial output as
+  // complete.
   return watched == exit_code::success && printed == exit_code::success
            ? exit_code::success
            : follow_failed;
@@ -87,7 +88,7 @@ void run_follower::cancel_if_interrupted(const std::string& id) {
   proto::Request request;
   request.mutable_cancel()->add_ids(id);
   proto::Reply reply;
-  // The item is refused only if the task has just ended.
+  // The reply is not checked: a cancel is refused only if the task has ended.
   if (auto code = exit_code::success;
       !ctx_.ask(std::move(request), reply, code))
     ctx_.complain("the task may go on; to stop it: coppice cancel " + id);
@@ -98,7 +99,7 @@ exit_code run_follower::outcome(const std::string& id) {
   if (task && task->state() == proto::FAILED && task->has_pieces()
       && !task->cause_id().empty())
     task = fetch_task(ctx_, task->cause_id());
-  // Somebody may have retried it since.
+  // Somebody may have retried the task since it failed.
   auto code = task ? exit_code_of(*task) : follow_failed;
   return code == exit_code::success ? follow_failed : code;
 }

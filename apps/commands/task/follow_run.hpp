@@ -14,15 +14,15 @@
 
 namespace coppice {
 
-/// Exit code of `run --follow` if the fault is not the command's. The usual
-/// codes would look like those of the command.
+/// Exit code of `run --follow` when Coppice fails rather than the command. The
+/// CLI's usual codes could be mistaken for those of the command.
 inline constexpr auto follow_failed = static_cast<exit_code>(125);
 
 /// Returns the exit code that a shell would give for an ended task.
 exit_code exit_code_of(const proto::Task& x);
 
-/// Follows one task. While it exists, the first Ctrl-C cancels the task, and
-/// the second ends the process. Only one may exist at a time.
+/// Follows one task. While this object exists, the first Ctrl-C cancels the
+/// task, and the second ends the process. Only one object may exist at a time.
 class run_follower {
 public:
   explicit run_follower(context& ctx);

@@ -30,8 +30,9 @@ namespace coppice {
 
 namespace {
 
-/// An input that comes back untouched must not undo what happened to it here
-/// meanwhile: an edit, a move, its removal.
+/// Removes from *xs* the outputs that are identical to uploaded inputs.
+/// Fetching those would undo local edits, moves or deletions made while the
+/// task ran.
 result<manifest> without_untouched(context& ctx, const file_access& how,
                                    const get_order& what, manifest xs) {
   auto sent = read_manifests(how, what.sent);
@@ -44,10 +45,10 @@ result<manifest> without_untouched(context& ctx, const file_access& how,
         before = found;
     if (!before || !is_same_entry(*before, x))
       return false;
-    if (struct stat facts{};
+    if (struct stat file_info{};
         x.kind() == proto::FileEntry::FILE
-        && ::stat(join_paths(what.folder, x.path()).c_str(), &facts) == 0
-        && stamp_of(facts).written_ns != x.written_ns())
+        && ::stat(join_paths(what.folder, x.path()).c_str(), &file_info) == 0
+        && stamp_of(file_info).written_ns != x.written_ns())
       ctx.complain(
         "warning: " + quote(x.path())
         + " has changed here during the task, so its older output is "
@@ -66,7 +67,8 @@ std::string mode_text(const proto::FileEntry& x) {
   return out;
 }
 
-/// Names what could not be had of a folder, and returns the exit code.
+/// Warns about files that could not be read from an attempt's folder, and
+/// returns the exit code.
 exit_code conclude(context& ctx, const get_order& what, const file_choice& x) {
   auto is_partial = x.is_partial;
   for (auto& flaw : x.folder ? x.folder->flaws : std::vector<error>{}) {
@@ -181,7 +183,7 @@ result<action> prepare_files(const arguments& args) {
     });
 }
 
-/// Says so if the outputs of a task may be incomplete.
+/// Prints the task's warning, if any, e.g. that its outputs may be incomplete.
 void repeat_warning(context& ctx, const std::string& id) {
   proto::Request request;
   request.mutable_get()->add_ids(id);

@@ -12,24 +12,29 @@
 
 namespace coppice {
 
+/// Which files of a task to list or fetch, and where to write them.
 struct get_order {
   std::string id;
-  /// Path or pattern; empty: all.
+  /// Path or pattern that selects files; empty selects all.
   std::string pattern;
+  /// Local folder to write to.
   std::string folder;
   bool is_quiet = false;
-  /// False for a task that names outputs, but may have no pieces.
+  /// Whether it is an error if the task has no outputs. False for a distributed
+  /// job that declares outputs but may have no pieces.
   bool must_have_outputs = true;
-  /// Trees of the inputs that were read from *folder*, in their order.
+  /// Tree ids of the inputs that were uploaded from *folder*, in their order.
   std::vector<std::string> sent{};
-  /// Instead of the outputs: the folder of this attempt; 0: of the latest.
+  /// If set, reads this attempt's folder instead of the outputs; 0 is the
+  /// latest.
   std::optional<uint32_t> attempt{};
 
-  /// Instead of both: the checkpoint, that of *attempt* if that is set.
+  /// Reads the checkpoint instead of the outputs: the one saved by *attempt*,
+  /// if that is set.
   bool is_checkpoint = false;
 };
 
-/// Fetches outputs of a task, and reports what goes wrong.
+/// Fetches the outputs of a task, and prints any errors.
 exit_code get_outputs(context& ctx, const get_order& what);
 
 } // namespace coppice

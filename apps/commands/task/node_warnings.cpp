@@ -18,11 +18,12 @@ namespace {
 /// Warns if the memory limit of a task is above what any node has.
 void warn_of_memory(context& ctx, const proto::NodesReply& all,
                     uint64_t limit) {
-  uint64_t most = 0;
+  uint64_t max_memory = 0;
   for (auto& x : all.nodes())
-    most = std::max(most, x.memory_bytes());
-  if (most > 0 && limit > most)
-    ctx.complain("--memory: no node has more than " + std::to_string(most >> 20)
+    max_memory = std::max(max_memory, x.memory_bytes());
+  if (max_memory > 0 && limit > max_memory)
+    ctx.complain("--memory: no node has more than "
+                 + std::to_string(max_memory >> 20)
                  + "MiB, so this limit has no effect");
 }
 

@@ -8,7 +8,7 @@
 namespace coppice {
 
 /// Warns if no node of the cluster suits the options of a task.
-/// @param is_quiet Only warns of an option that has no effect.
+/// @param is_quiet Limits the warnings to a --memory limit that has no effect.
 void warn_of_nodes(context& ctx, const proto::TaskSpec& spec, bool is_quiet);
 
 } // namespace coppice

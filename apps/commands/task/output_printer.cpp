@@ -58,7 +58,8 @@ private:
     ctx_.err << printable(text) << std::endl;
   }
 
-  /// Keeps a note from looking like the rest of a line of output.
+  /// Ends a partial line of output on the terminal, so that a note starts on a
+  /// new line.
   void end_line() {
     if (std::exchange(is_in_line_, false) && shares_terminal_)
       ctx_.err << '\n';
@@ -85,7 +86,7 @@ exit_code print_all(context& ctx, Reader reader, output_notes notes,
       printer.print(x);
     if (!ctx.out)
       return exit_code::usage;
-    // The client has already waited for failures that may pass.
+    // The client has already retried temporary failures.
     if (step.failure) {
       printer.complain(step.failure->message);
       return exit_code::refused;

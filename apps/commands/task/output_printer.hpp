@@ -11,7 +11,8 @@
 
 namespace coppice {
 
-/// What goes to standard error, besides notes on missing output.
+/// Which annotations are printed on standard error. Notes about missing output
+/// are always printed.
 enum class output_notes { none, headings, all };
 
 /// Prints output unchanged on standard output, and reports what is missing.
@@ -21,7 +22,7 @@ enum class output_notes { none, headings, all };
 exit_code print_output(context& ctx, output_order order, output_notes notes,
                        const std::function<void()>& before_print = nullptr);
 
-/// Does the same for a service, with all notes.
+/// Prints the output of a service in the same way, with all notes.
 exit_code print_output(context& ctx, service_log_order order);
 
 } // namespace coppice

@@ -107,7 +107,7 @@ result<action> prepare_with_options(const arguments& args,
   return prepare_option_change(args, std::move(request));
 }
 
-/// Without an id before it, `--` only ends the options.
+/// If no id precedes `--`, treats the words after it as ids, not as a command.
 arguments with_ids_after_dashes(arguments x) {
   if (x.words.empty()) {
     x.words = std::exchange(x.tail, {});

@@ -32,7 +32,7 @@ struct run_order {
   bool quiet = false;
 };
 
-/// Prints the ended task, for programs.
+/// Prints the finished task as JSON.
 exit_code print_task(context& ctx, const std::string& id, exit_code outcome) {
   proto::Request request;
   request.mutable_get()->add_ids(id);
@@ -82,7 +82,8 @@ exit_code send_files(context& ctx, run_order& what) {
 }
 
 exit_code follow_to_end(context& ctx, const run_order& what, std::string& id) {
-  // Before the submit, so that no Ctrl-C leaves a task behind.
+  // Catch Ctrl-C before submitting, so that an interrupt always cancels the
+  // task.
   run_follower follower{ctx};
   proto::SubmitReply::Item item;
   if (auto code = exit_code::success; !submit_run(ctx, what, item, code))
@@ -119,7 +120,7 @@ exit_code run(context& ctx, run_order what) {
     warn_of_unsent_argument(ctx, what.spec);
   if (!what.wait)
     return code;
-  // Programs only want to read the id.
+  // Progress goes to standard error, so that standard output has only the id.
   code = what.quiet ? watch_quietly(ctx, {item.id()})
                     : watch_tasks(ctx, {item.id()}, ctx.err, ctx.err_screen);
   if (code == exit_code::work_failed)

@@ -26,22 +26,23 @@ namespace coppice {
 
 namespace {
 
-/// Nodes have lower limits; this one only keeps a mistake from filling the
-/// memory.
+/// Maximum size of a file that `read_input` reads. Nodes have lower limits;
+/// this one only keeps a mistake from filling the client's memory.
 constexpr size_t most_input = 256 << 20;
 
 /// The highest `task.max_payload` that a cluster can have.
 constexpr size_t largest_spec = 16 << 20;
 
-/// Moves the items of *spec* to the store of files, if the cluster has one.
+/// Moves the items of *spec* to the file store, if the cluster has one.
 exit_code store_long_list(context& ctx, proto::TaskSpec& spec) {
   proto::Request request;
   request.mutable_managers();
   proto::Reply reply;
   if (auto code = exit_code::success; !ctx.ask(std::move(request), reply, code))
     return code;
-  // An older cluster may have a higher task.max_payload. A new one has the
-  // first format for a moment.
+  // A cluster without a file store may still accept the spec, if its
+  // task.max_payload is high enough. A new cluster briefly reports the first
+  // format, so that format does not count as old.
   if (auto format = reply.managers().format();
       format != first_tables_format && format < files_format)
     return exit_code::success;
@@ -76,7 +77,8 @@ proto::Request submit_request(const proto::TaskSpec& spec) {
   return out;
 }
 
-/// Managers of all versions name the option, and have no code for this.
+/// Returns whether a submit was refused for its size. There is no error code
+/// for this, but managers of all versions name the option in the message.
 bool is_too_large(const proto::SubmitReply& x) {
   return x.items_size() == 1
          && x.items(0).error().message().find("task.max_payload in the config")

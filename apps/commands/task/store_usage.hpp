@@ -7,14 +7,14 @@
 
 #include <string>
 
-// The forms of the command `files` that are about the store's room.
+// The forms of `coppice files` that show or free space in the file store.
 
 namespace coppice {
 
-/// Prints how much the store has, and of which products.
+/// Prints the size of the file store, in total and for each product.
 exit_code show_store(context& ctx, bool json);
 
-/// Frees the outputs of a task, and reports how much that is.
+/// Deletes the outputs of a task, and prints their number and size.
 exit_code free_outputs(context& ctx, const std::string& id, bool json);
 
 } // namespace coppice

@@ -20,7 +20,7 @@ namespace coppice {
 
 namespace {
 
-/// Returns whether *path* is a file here that the task does not get.
+/// Returns whether *path* is a local file that is not uploaded with the task.
 bool is_unsent(const proto::ExecPayload& exec, const std::string& path) {
   auto has
     = [&](auto& pattern) { return is_selected(pattern, tidy_path(path)); };

@@ -11,11 +11,12 @@
 
 namespace coppice {
 
-/// Warns if the program, or the script that it is given, is a file in the
-/// current folder that is not sent.
+/// Warns if the program or one of its arguments names a local file that is not
+/// uploaded with the task.
 void warn_of_unsent_argument(context& ctx, const proto::TaskSpec& spec);
 
-/// Gives a hint if a task has failed over a missing file that exists here.
+/// Prints a hint if a task failed because of a missing file that exists
+/// locally.
 void hint_at_unsent_file(context& ctx, const std::string& id,
                          const proto::TaskSpec& spec);
 

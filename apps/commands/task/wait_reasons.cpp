@@ -15,7 +15,8 @@ proto::Reply ask_quietly(context& ctx, const proto::Request& x) {
   return reply ? reply.value() : proto::Reply{};
 }
 
-/// Explains a task or, if it has parts, the first that has not ended.
+/// Fetches the explanation for a task. For a run or distributed job with
+/// nothing running, explains its first unfinished job or piece instead.
 proto::ExplainReply explain_first_part(context& ctx, const std::string& id) {
   proto::Request request;
   request.mutable_explain()->set_id(id);
@@ -38,16 +39,18 @@ proto::ExplainReply explain_first_part(context& ctx, const std::string& id) {
 std::string wait_reasons::news(context& ctx) {
   if (clock::now() < due_)
     return {};
-  pause_ = std::min<clock::duration>(4 * pause_, std::chrono::hours{1});
-  due_ = clock::now() + pause_;
+  poll_delay_
+    = std::min<clock::duration>(4 * poll_delay_, std::chrono::hours{1});
+  due_ = clock::now() + poll_delay_;
   auto x = explain_first_part(ctx, id_);
   auto out = x.task().id() + " waits:";
   for (auto i = 0; i < std::min(x.lines_size(), 3); ++i)
     out += ' ' + printable(x.lines(i));
   auto waits = x.stuck() || !x.task().node_wait().empty()
                || (x.task().state() == proto::WAITING && x.task().tries() == 0);
-  return waits && !x.lines().empty() && std::exchange(told_, out) != out ? out
-                                                                         : "";
+  return waits && !x.lines().empty() && std::exchange(last_line_, out) != out
+           ? out
+           : "";
 }
 
 } // namespace coppice

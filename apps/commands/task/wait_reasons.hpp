@@ -15,17 +15,18 @@ class wait_reasons {
 public:
   explicit wait_reasons(std::string id) : id_(std::move(id)) {}
 
-  /// Asks the cluster after 3 s, and then less and less often.
-  /// @returns A line for the user if there is a new reason; otherwise nothing.
+  /// Queries the cluster if a poll is due: first after 3 s, then with backoff.
+  /// @returns A line for the user if there is a new reason; otherwise empty.
   std::string news(context& ctx);
 
 private:
   using clock = std::chrono::steady_clock;
 
   std::string id_;
-  clock::duration pause_ = std::chrono::seconds{3};
-  clock::time_point due_ = clock::now() + pause_;
-  std::string told_;
+  clock::duration poll_delay_ = std::chrono::seconds{3};
+  clock::time_point due_ = clock::now() + poll_delay_;
+  /// The last line that `news` returned, so that it is not repeated.
+  std::string last_line_;
 };
 
 } // namespace coppice
