@@ -19,39 +19,41 @@ namespace coppice {
 
 /// How long a keeper waits while it cleans up after a node.
 struct cleanup_timeouts {
-  /// For the launcher to kill its commands. Then the launcher is killed.
+  /// Time for the launcher to kill its commands, before the keeper kills it.
   std::chrono::milliseconds launcher = std::chrono::seconds{30};
-  /// For killed processes to end, until a warning is logged. A keeper that was
-  /// told to stop waits no longer.
+  /// Time for killed processes to exit before a warning is logged. A keeper
+  /// that is shutting down waits no longer than this.
   std::chrono::milliseconds warning = std::chrono::seconds{5};
-  /// For killed processes to end, until the keeper continues without that.
+  /// Time for killed processes to exit before the keeper stops waiting.
   std::chrono::milliseconds killed = std::chrono::seconds{30};
 };
 
-/// The keeper's side of its launcher, which may serve one node after the other.
+/// The keeper's handle on its launcher process. The launcher can outlive a node
+/// process and serve the next one.
 class keeper_launcher {
 public:
   /// Waits until something happens or a deadline passes, and calls `listen` and
   /// `ended` as needed. Returns whether the keeper was told to stop.
   using waiter = std::function<bool(std::chrono::steady_clock::time_point)>;
 
-  /// Takes over a launcher that keeps commands, and makes it become this
-  /// program. Without a *line* there is none.
+  /// Takes over a running launcher that has kept its commands, and tells it to
+  /// exec the keeper's binary. If the socket *line* is invalid, there is no
+  /// launcher yet.
   keeper_launcher(pid_t pid, unique_fd line, waiter wait,
                   cleanup_timeouts timeouts = {});
 
   // -- modifiers --------------------------------------------------------------
 
-  /// Gives *socket* to the launcher, which is started if there is none.
+  /// Passes a new node's *socket* to the launcher; starts a launcher if needed.
   /// @param lock The lock of the data folder.
   result<> serve(int socket, int lock);
 
-  /// Reads what the launcher has said, if anything.
+  /// Reads a pending message from the launcher, if any.
   void listen();
 
-  /// Waits until the launcher has ended, or has killed all that it does not
-  /// keep. Kills the launcher if that times out.
-  /// @pre Its node is gone.
+  /// Waits until the launcher has exited, or has killed all commands that it
+  /// does not keep for the next node. Kills the launcher if that times out.
+  /// @pre The node process has exited.
   void await_clearance();
 
   /// Ends the launcher, and returns once no command is alive, or when waiting
@@ -61,31 +63,33 @@ public:
   /// Closes the socket, which makes the launcher kill all commands and end.
   void dismiss();
 
-  /// Records that its process was reaped.
+  /// Records that the launcher process was reaped.
   void ended();
 
   // -- properties -------------------------------------------------------------
 
-  /// Returns its process; -1 if there is none.
+  /// Returns the launcher's pid; -1 if there is no launcher.
   pid_t pid() const {
     return pid_;
   }
 
-  /// Returns the socket to it; -1 if it is closed.
+  /// Returns the socket to the launcher; -1 if it is closed.
   int line() const {
     return line_.get();
   }
 
-  /// Returns whether its node is gone, and it keeps commands for the next one.
+  /// Returns whether the launcher is keeping commands for the next node
+  /// process.
   bool keeps() const {
     return keeps_;
   }
 
 private:
-  /// Kills what a killed launcher left behind: it has become our child.
+  /// Kills the processes that a killed launcher left behind, which have become
+  /// children of the keeper.
   void end_remains();
 
-  /// Describes a process that `end_remains` must still wait for, if any.
+  /// Describes a process that `kill_leftover_processes` must still wait for.
   std::optional<std::string> describe_pending(const survivors& left) const;
 
   void leave_alone(const std::vector<pid_t>& foreign);
@@ -95,7 +99,7 @@ private:
   pid_t pid_ = -1;
   unique_fd line_;
   bool keeps_ = false;
-  /// Processes of other users that the log has named.
+  /// Processes of other users that were already logged, so each is logged once.
   std::vector<pid_t> foreign_;
   /// Killed processes that did not end in time, and are not waited for again.
   std::vector<pid_t> stuck_;

@@ -7,8 +7,8 @@
 
 namespace coppice {
 
-/// Prints a line in the node's log format. A logger would have to be torn down
-/// after each fork.
+/// Prints a line in the node's log format. The keeper has no logger object,
+/// because one would have to be torn down after each fork.
 void keeper_log(const char* level, const std::string& text);
 
 } // namespace coppice

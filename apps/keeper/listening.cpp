@@ -31,7 +31,7 @@ unique_fd try_listen(const endpoint& where,
   unique_fd fd{
     ::socket(where.address.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0)};
   set_socket_flag(fd, SO_REUSEADDR, true);
-  // Sockets that all have this flag do not conflict.
+  // With SO_REUSEPORT on all of them, the new socket can bind next to the old.
   set_socket_flag(fd, SO_REUSEPORT, !replaced.empty());
   for (auto& x : replaced)
     set_socket_flag(x, SO_REUSEPORT, true);

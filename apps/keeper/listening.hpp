@@ -11,12 +11,12 @@
 
 namespace coppice {
 
-/// Opens a listening socket. Waits up to 2 s for a port that a node killed just
-/// before still holds.
+/// Opens a listening socket. If the port is in use, retries for 2 s, because a
+/// node that was just killed may still hold it.
 /// @param option The option that contains *where*, for error messages.
-/// @param replaced Sockets that are about to be closed. With any, it only
-/// checks
-///                 that nobody else is in the way.
+/// @param replaced Our own sockets that are about to be closed. If there are
+///                 any, only binds, to check that no other process has the
+///                 port.
 /// @returns `system_failure` if listening there is impossible.
 result<unique_fd> listen_on(const node_config& config, const char* option,
                             const host_port& where,

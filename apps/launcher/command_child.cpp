@@ -1,10 +1,11 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// A fork copies the launcher's page tables only for the exec to drop them. With
-// vfork the launcher would wait for the exec, and hang with it on a dead
-// network mount. So the child shares the memory and runs beside the launcher.
-// It must not call the C library, since even `errno` is shared.
+// `fork` would copy the launcher's page tables only for the exec to drop them.
+// `vfork` would block the launcher until the exec, which can hang on a dead
+// network mount. So the child is cloned with shared memory, and runs
+// concurrently with the launcher. It must not call the C library, since even
+// `errno` is shared.
 
 #include "apps/launcher/command_child.hpp"
 
@@ -20,7 +21,7 @@
 #include <cstdint>
 #include <utility>
 
-// Sanitizers keep state of their own for each thread.
+// Sanitizers keep per-thread state that the child must not share.
 #if defined(__x86_64__) && !defined(__SANITIZE_ADDRESS__)                      \
   && !defined(__SANITIZE_THREAD__) && !defined(COPPICE_SANITIZE_ADDRESS)       \
   && !defined(COPPICE_SANITIZE_THREAD)
@@ -61,10 +62,11 @@ void reset_signals() {
               signal_set_bytes);
 }
 
-/// The kernel kills the command if the launcher is killed: nobody else would.
+/// Makes the kernel kill the command if the launcher dies, since no other
+/// process would.
 long die_with_launcher(const child_setup& x) {
   call_kernel(SYS_prctl, PR_SET_PDEATHSIG, SIGKILL);
-  // The launcher may have been killed before.
+  // The launcher may have died before the prctl.
   return call_kernel(SYS_getppid) == x.launcher ? 0 : -ESRCH;
 }
 
@@ -76,11 +78,11 @@ long become_user(const child_setup& x) {
     done = call_kernel(SYS_setresgid, gid, gid, gid);
   if (done == 0)
     done = call_kernel(SYS_setresuid, uid, uid, uid);
-  // That has cleared the signal.
+  // Changing the user clears the parent-death signal, so set it again.
   return done == 0 ? die_with_launcher(x) : done;
 }
 
-/// Gives the child a session of its own, and descriptors 0 to 3.
+/// Gives the child its own session, and descriptors 0 to 3.
 long set_up_child(const child_setup& x) {
   reset_signals();
   auto done = die_with_launcher(x);
@@ -161,7 +163,8 @@ pid_t create_child(child_setup& x) {
 #ifdef COPPICE_CHILD_SHARES_MEMORY
   auto shared
     = clone(run_child, x.stack.data() + x.stack.size(), CLONE_VM | SIGCHLD, &x);
-  // Emulators and sandboxes know only the usual flags.
+  // Emulators and sandboxes may reject these clone flags; then fall back to
+  // fork.
   if (shared >= 0 || errno == EAGAIN || errno == ENOMEM)
     return shared;
 #endif

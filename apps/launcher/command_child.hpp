@@ -12,14 +12,14 @@
 #include <string>
 #include <vector>
 
-// The life of a command's process from its creation to its exec.
+// What a command's child process does between its creation and its exec.
 
 namespace coppice {
 
 /// Number of a command's progress descriptor.
 inline constexpr int progress_descriptor = 3;
 
-/// Strings, and pointers to them as exec expects.
+/// A list of strings, with the `char*` array that execve needs for it.
 struct exec_words {
   void assign(std::vector<std::string> xs);
 
@@ -33,43 +33,46 @@ struct child_limit {
   rlimit64 value{};
 };
 
-/// Everything that the child needs. It shares the launcher's memory, so this
-/// must stay where and as it is until the child has closed *status*.
+/// Everything that the child needs before its exec. The child shares the
+/// launcher's memory, so this object must not move or change until the child
+/// has closed *status*.
 struct child_setup {
-  /// Files to try, in order.
+  /// Paths of the program to try with execve, in order.
   exec_words candidates;
   exec_words argv;
-  /// Runs a file without a `#!` line; the child puts its name in second place.
+  /// Arguments for running a file without a `#!` line through /bin/sh. The
+  /// child writes the file's path to index 1.
   std::vector<const char*> shell_argv;
   exec_words environment;
   std::string folder;
-  /// Descriptors above 3.
+  /// These become the command's descriptors 0 to 3. Each must be above 3.
   int input = -1;
   int log = -1;
   int errors = -1;
   int progress = -1;
-  /// `cgroup.procs` of its control group, or -1.
+  /// Open `cgroup.procs` file of the command's control group, or -1.
   int group = -1;
-  /// Gets a `child_failure`, or is closed by the exec.
+  /// Pipe to which the child writes a `child_failure`. A successful exec closes
+  /// it.
   int status = -1;
-  /// The input becomes its controlling terminal.
+  /// Makes *input* the command's controlling terminal.
   bool has_terminal = false;
 
   std::vector<child_limit> limits;
-  /// Absolute nice value; absent: that of the launcher.
+  /// Absolute nice value; if absent, the command inherits the launcher's.
   std::optional<int> niceness;
-  /// Absent: those of the launcher.
   struct user_ids {
     uid_t uid = 0;
     gid_t gid = 0;
     std::vector<gid_t> groups;
   };
+  /// The user to run as; if absent, the launcher's user.
   std::optional<user_ids> user;
   pid_t launcher = 0;
   alignas(16) std::array<std::byte, 16'384> stack;
 };
 
-/// What a child could not do.
+/// The step at which a child failed before its exec, and the reason.
 struct child_failure {
   enum class step : int {
     set_up,

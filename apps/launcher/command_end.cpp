@@ -20,29 +20,34 @@ namespace {
 using command_record = proto::CommandRecord;
 
 /// How long to wait for a progress pipe to be closed once no process is known
-/// to belong to the command. One that is in an exec shows no environment.
+/// to belong to the command. A process in the middle of an exec shows no
+/// environment, so it may not have been recognized.
 constexpr auto drain_time = std::chrono::milliseconds{200};
 
-/// Interval between checks for leftovers whose end another process reaps.
+/// Interval between checks for leftover processes that another process reaps,
+/// so that the launcher gets no SIGCHLD for them.
 constexpr auto leftover_interval = std::chrono::seconds{1};
 
 /// Interval between checks for the answer of an `output_probe`.
 constexpr uint64_t probe_interval_ms = 10;
 
-/// How long the end of a command waits for a slow disk to take its output.
+/// How long to delay a command's exit report while its log is written to a slow
+/// disk.
 constexpr auto flush_time = std::chrono::seconds{5};
 
 constexpr int max_named_leftovers = 10;
 
-/// In a control group the kernel judges, which counts shared memory otherwise.
+/// Returns whether the memory that the node measured exceeds the command's
+/// limit. In a control group the kernel enforces the limit instead, and counts
+/// shared memory differently.
 bool is_over_limit(const command_record& x) {
   return x.started().guard() == proto::NOTES && x.ram_bytes() > 0
          && x.started().peak_bytes() > x.ram_bytes();
 }
 
 int64_t deadline_after(launch_time now, uint64_t ms) {
-  constexpr auto longest = uint64_t{24} * 3600 * 1000;
-  return (now + std::chrono::milliseconds{std::min(ms, longest)}).count();
+  constexpr auto max_delay_ms = uint64_t{24} * 3600 * 1000;
+  return (now + std::chrono::milliseconds{std::min(ms, max_delay_ms)}).count();
 }
 
 uint64_t to_microseconds(const timeval& x) {
@@ -50,9 +55,9 @@ uint64_t to_microseconds(const timeval& x) {
          + static_cast<uint64_t>(x.tv_usec);
 }
 
-/// Leaves only those processes that may be signalled, unlike those of another
-/// user after `sudo`.
-/// @returns Whether anything is left to wait for.
+/// Removes from *orphans* the processes that have exited or may not be
+/// signalled, such as those of another user after `sudo`.
+/// @returns Whether any process of the command is left to wait for.
 bool has_leftovers(command_record& x, std::vector<pid_t>& orphans) {
   x.mutable_exited()->clear_outlived_by();
   std::erase_if(orphans, [&](pid_t pid) {
@@ -74,7 +79,7 @@ void name_leftovers(const std::vector<pid_t>& xs, proto::CommandExited& out) {
   }
 }
 
-/// Puts off the stop of leftovers that may be writing outputs.
+/// Delays stopping the leftover processes while they may be writing outputs.
 void spare_writers(launcher_command& command, const std::vector<pid_t>& orphans,
                    launch_time now) {
   using enum output_probe::finding;
@@ -82,14 +87,14 @@ void spare_writers(launcher_command& command, const std::vector<pid_t>& orphans,
   if (x.phase() != command_record::LINGERS || now.count() < x.deadline_ns()
       || now.count() >= x.writing_until_ns())
     return;
-  if (auto found = command.probe.look(x, orphans); found != quiet)
+  if (auto found = command.probe.check(x, orphans); found != quiet)
     x.set_deadline_ns(
       std::min(x.writing_until_ns(),
                deadline_after(now, found == busy ? x.leftovers().linger_ms()
                                                  : probe_interval_ms)));
 }
 
-/// Enters the phases whose time has come.
+/// Advances the command to the next stop phase if its deadline has passed.
 void pass_deadlines(command_record& x, const std::vector<pid_t>& orphans,
                     launch_time now) {
   auto before = x.phase();
@@ -105,7 +110,7 @@ void pass_deadlines(command_record& x, const std::vector<pid_t>& orphans,
     name_leftovers(orphans, *x.mutable_exited());
 }
 
-/// @param whom As for `kill`.
+/// @param whom A pid, or a negated process group id, as for `kill`.
 void send_stop_signal(const command_record& x, pid_t whom) {
   auto is_asked = x.stop() != proto::REASON_UNSPECIFIED && x.stop_signal() != 0;
   kill(whom, is_asked ? x.stop_signal() : SIGTERM);
@@ -138,7 +143,7 @@ bool kill_all(const command_record& x, const std::vector<pid_t>& orphans) {
     kill(-x.pid(), SIGKILL);
   for (auto pid : orphans)
     kill_tree(pid);
-  // Also the pid: before its setsid the child is still in our own group.
+  // Also kill by pid: before its setsid, the child is in the launcher's group.
   return x.has_exited() || kill(x.pid(), SIGKILL) == 0 || errno != EPERM;
 }
 
@@ -151,7 +156,8 @@ launch_time next_check(const command_record& x, launch_time now) {
   return x.ends_at_ns() > 0 ? std::min(out, launch_time{x.ends_at_ns()}) : out;
 }
 
-/// Handles a command of which no known process is left.
+/// Finishes a command that has no known process left, once its progress pipe
+/// and log are drained. Returns when to check again.
 launch_time finish_quietly(launcher_command& command, const log_pump& logs,
                            launch_time now) {
   auto& x = command.record;
@@ -225,12 +231,12 @@ launch_time advance_end(launcher_command& command, std::vector<pid_t> orphans,
     return finish_quietly(command, logs, now);
   spare_writers(command, orphans, now);
   pass_deadlines(x, orphans, now);
-  // Before the exec there may be no group yet.
+  // Before its exec, the child may not have its own process group yet.
   if (x.phase() == command_record::TERMINATED && !command.exec_status)
     terminate_all(x, orphans);
   if (x.phase() != command_record::KILLED || kill_all(x, orphans))
     return next_check(x, now);
-  // Nobody could ever end it, so it is not waited for.
+  // The launcher may not kill the main process, so stop waiting for it.
   record_exit(x, SIGKILL, {}, now);
   return now;
 }

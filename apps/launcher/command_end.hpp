@@ -11,18 +11,18 @@
 
 #include <vector>
 
-// How a command ends: its main process, then all the others.
+// How the launcher stops a command: its main process, then any leftovers.
 
 namespace coppice {
 
 /// Begins to stop a command, or shortens its grace period.
 void request_stop(proto::CommandRecord& x, uint64_t grace_ms, launch_time now);
 
-/// Records how much memory a command uses, and begins to kill it if that is too
-/// much.
+/// Records a command's peak memory, and starts killing the command if that
+/// exceeds its limit.
 void record_memory(proto::CommandRecord& x, uint64_t bytes, launch_time now);
 
-/// Adds to the exit what `record_memory` has seen.
+/// Copies the peak from `record_memory` into the command's exit report.
 void report_memory(proto::CommandRecord& x);
 
 /// Records the end of the main process.
@@ -33,7 +33,7 @@ void record_exit(proto::CommandRecord& x, int wait_status, const rusage& usage,
 /// the command is left.
 /// @param orphans Processes of the command that have become our children. They
 ///                matter only once its main process has ended.
-/// @returns When to call it again, unless something happens before.
+/// @returns When to call this function again, unless an event occurs earlier.
 launch_time advance_end(launcher_command& x, std::vector<pid_t> orphans,
                         const log_pump& logs, launch_time now);
 

@@ -27,7 +27,7 @@ namespace {
 
 using group_path = std::filesystem::path;
 
-/// Begins the name of a command's group; its launch id follows.
+/// Prefix of the name of a command's control group; the launch id follows.
 constexpr std::string_view group_prefix = "command-";
 
 std::vector<group_path> groups_below(const group_path& dir) {
@@ -40,7 +40,7 @@ std::vector<group_path> groups_below(const group_path& dir) {
   return out;
 }
 
-/// Removes a group, and those that its command has made below it.
+/// Removes a control group, and any subgroups that its command created.
 bool remove_group(const group_path& dir) {
   if (rmdir(dir.c_str()) == 0 || errno == ENOENT)
     return true;
@@ -53,7 +53,8 @@ bool remove_group(const group_path& dir) {
 bool limit_group(const group_path& dir, uint64_t bytes) {
   // The file is missing where swap is not counted.
   write_control_file(dir / "memory.swap.max", "0");
-  // With the group, so that a parent cannot go on without a killed child.
+  // memory.oom.group makes an OOM kill hit all processes of the command, so
+  // that a parent cannot continue without its killed child.
   return write_control_file(dir / "memory.max", std::to_string(bytes))
          && write_control_file(dir / "memory.oom.group", "1");
 }
@@ -96,7 +97,7 @@ void command_groups::close(proto::CommandRecord& x) {
   };
   auto& out = *x.mutable_exited();
   out.set_group_time_us(number("cpu.stat", "usage_usec"));
-  // Without "oom", a limit further up was reached.
+  // A kill without an "oom" event was caused by the limit of a parent group.
   if (x.ram_bytes() > 0 && number("memory.events", "oom") > 0
       && number("memory.events", "oom_kill") > 0) {
     out.set_exceeded_ram(true);

@@ -15,22 +15,23 @@
 
 namespace coppice {
 
-/// Gives commands control groups (version 2) of their own. Does nothing unless
+/// Gives each command its own control group (cgroup v2). Does nothing unless
 /// the keeper has claimed a delegated group.
 class command_groups {
 public:
   /// @param root See `claimed_control_group`; empty if there is none.
   explicit command_groups(std::filesystem::path root);
 
-  /// Creates the group of a command, and names it in *x*.
-  /// @returns Its file `cgroup.procs`; nothing if it gets no group.
+  /// Creates a command's control group, and records its path in *x*.
+  /// @returns The open `cgroup.procs` file; invalid if the command gets no
+  ///          group.
   unique_fd create(proto::CommandRecord& x);
 
-  /// Records what the group of a command that is over has used, kills what is
-  /// left in it, and removes it.
+  /// Records the resource usage of a finished command's group, kills the
+  /// processes that are left in the group, and removes it.
   void close(proto::CommandRecord& x);
 
-  /// Returns the command in whose group a process is.
+  /// Returns the id of the command whose control group contains *pid*.
   std::optional<uint64_t> owner_of(pid_t pid) const;
 
   /// Removes the groups of commands that an earlier launcher has left.
@@ -39,7 +40,8 @@ public:
 private:
   std::filesystem::path root_;
 
-  /// Groups that still had dying processes.
+  /// Groups whose removal must be retried, because they still had dying
+  /// processes.
   std::vector<std::filesystem::path> left_;
 
   bool has_warned_ = false;

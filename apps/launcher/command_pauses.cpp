@@ -20,8 +20,8 @@ namespace {
 /// How long the launcher waits for processes to act on SIGSTOP.
 constexpr auto freezing_time = std::chrono::milliseconds{300};
 
-/// Waits until none of *xs* runs, and removes them.
-/// @returns False if one still runs at *end*.
+/// Waits until no process in *xs* is runnable, and removes each from *xs*.
+/// @returns False if a process is still runnable at *end*.
 bool await_frozen(std::vector<pid_t>& xs,
                   std::chrono::steady_clock::time_point end) {
   for (; !xs.empty(); xs.pop_back())
@@ -46,12 +46,14 @@ void command_pauses::begin(const proto::CommandRecord& x,
   std::set<pid_t> known{to.processes.begin(), to.processes.end()};
   auto freezing = to.processes;
   auto end = std::chrono::steady_clock::now() + freezing_time;
-  // Twice, because those in other groups may fork until they are stopped.
+  // Two passes: processes in other process groups may fork until they are
+  // stopped.
   for (auto round = 0; round < 2; ++round)
     for (auto pid : with_descendants(tops)) {
       if (!known.insert(pid).second)
         continue;
-      // A shell with job control that sees its job stop begins the next one.
+      // Stop parents first: a shell with job control that sees its job stop
+      // would start the next command.
       if (getpgid(pid) != to.group && !await_frozen(freezing, end))
         return;
       if (kill(pid, SIGSTOP) == 0)

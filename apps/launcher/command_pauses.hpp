@@ -12,15 +12,15 @@
 
 namespace coppice {
 
-/// The commands that are frozen with SIGSTOP. Each pause has a deadline, so
-/// none depends on the node for its end.
+/// The commands that are frozen with SIGSTOP. Each pause has a deadline, so a
+/// command resumes even if the node never asks for that.
 class command_pauses {
 public:
-  /// Freezes a running command, or moves the end of its pause.
+  /// Freezes a running command, or changes the deadline of its pause.
   void begin(const proto::CommandRecord& x, const process_owners& owners,
              launch_time until);
 
-  /// Lets a command go on, if it is paused.
+  /// Resumes a command, if it is paused.
   void end(uint64_t id);
 
   /// Ends the pauses whose time is up at *now*.
@@ -30,8 +30,9 @@ public:
 private:
   struct pause {
     launch_time until{0};
+    /// The command's process group.
     pid_t group = 0;
-    /// Parents before their children.
+    /// The stopped processes, parents before their children.
     std::vector<pid_t> processes;
   };
 

@@ -35,7 +35,7 @@ using variable_map = std::map<std::string, std::string>;
 
 // -- failures -----------------------------------------------------------------
 
-/// Returns which limit of the node an `errno` stands for; empty if none.
+/// Describes the resource limit that an `errno` indicates; empty if none.
 std::string_view exhausted_by(int number) {
   switch (number) {
     case EAGAIN:
@@ -53,7 +53,8 @@ std::string_view exhausted_by(int number) {
   }
 }
 
-/// Returns `overloaded` if `errno` says that the node lacks something.
+/// Returns an `overloaded` error if `errno` indicates a resource limit;
+/// otherwise returns *x*.
 error or_exhausted(error x) {
   auto limit = exhausted_by(errno);
   return limit.empty() ? std::move(x)
@@ -117,7 +118,8 @@ result<> check_start(const proto::StartCommand& x) {
   return ok();
 }
 
-/// Returns the launcher's environment, as far as it is meant for commands.
+/// Returns the launcher's environment, without the variables that commands must
+/// not inherit.
 variable_map inherited_variables() {
   variable_map out;
   for (auto** entry = environ; *entry; ++entry) {
@@ -130,8 +132,9 @@ variable_map inherited_variables() {
   for (auto* name :
        {"NOTIFY_SOCKET", "WATCHDOG_PID", "WATCHDOG_USEC", claim_variable})
     out.erase(name);
-  // The output of a command goes to a file. Many programs only look whether
-  // this is set, and then write for the journal, or to it.
+  // A command's output goes to a file. Many programs only check whether this
+  // variable is set, and then format their output for journald or send it
+  // there.
   out.erase(log::journal_variable);
   // Python buffers what it writes to a pipe, and loses that when it is stopped.
   out.emplace("PYTHONUNBUFFERED", "1");
@@ -150,18 +153,18 @@ variable_map variables_for(const proto::StartCommand& x, int pipe) {
     out.erase("PWD");
   for (auto& entry : x.environment())
     out[entry.name()] = entry.value();
-  struct stat facts {};
-  fstat(pipe, &facts);
+  struct stat file_info {};
+  fstat(pipe, &file_info);
   out["COPPICE_PROGRESS_FD"] = std::to_string(progress_descriptor);
   out["COPPICE_PROGRESS_PIPE"] = "/proc/" + std::to_string(getpid()) + "/fd/"
                                  + std::to_string(pipe) + ":"
-                                 + std::to_string(facts.st_ino);
+                                 + std::to_string(file_info.st_ino);
   out[launch_id_variable] = std::to_string(x.id());
   if (auto& prefix = x.variable_prefix(); !prefix.empty())
     for (auto* name : {"COPPICE_PROGRESS_FD", "COPPICE_PROGRESS_PIPE",
                        "PYTHONUNBUFFERED", launch_id_variable})
       out.emplace(prefix + name, out[name]);
-  // Nobody reads the reports of a command that runs beside a task.
+  // Nobody reads the progress reports of a `coppice exec` command.
   if (x.has_streams())
     std::erase_if(out, [](auto& y) {
       return y.first.ends_with("COPPICE_PROGRESS_FD")
@@ -234,7 +237,7 @@ result<unique_fd> open_pipe(unique_fd& read_end) {
   int fds[2];
   if (pipe2(fds, O_CLOEXEC) != 0)
     return with_errno("cannot create a pipe");
-  // Only our end: commands expect a blocking pipe.
+  // Only our end is non-blocking: commands expect a blocking pipe.
   fcntl(fds[0], F_SETFL, O_NONBLOCK);
   read_end = unique_fd{fds[0]};
   return unique_fd{fds[1]};
@@ -257,7 +260,7 @@ result<unique_fd> open_output(const proto::StartCommand& x, log_pump& logs) {
   return out;
 }
 
-/// Opens one of `CommandStreams`, and gives it to the user of the command.
+/// Opens a path from `CommandStreams`, and makes the command's user its owner.
 result<unique_fd> open_stream(const proto::StartCommand& x,
                               const std::string& path, int mode) {
   unique_fd out{open(path.c_str(), (x.streams().is_terminal() ? O_RDWR : mode)
@@ -269,8 +272,8 @@ result<unique_fd> open_stream(const proto::StartCommand& x,
   return out;
 }
 
-/// Sets who runs the command. That user gets its pipes, since /dev/stderr opens
-/// one again.
+/// Sets the user that runs the command. That user must own the command's pipes,
+/// because opening /dev/stderr reopens the pipe with a permission check.
 result<> set_user(const proto::StartCommand& x, child_setup& out) {
   auto& user = x.user();
   out.user
@@ -372,7 +375,8 @@ bool read_exec_status(launcher_command& x) {
   started.set_at_ms(wall_clock_ms());
   started.set_guard(x.record.group().empty() ? proto::NOTES
                                              : proto::CONTROL_GROUP);
-  // The session of a child that was killed early may still be ours.
+  // A child that was killed before its setsid is still in the launcher's
+  // session.
   if (x.setup && x.setup->niceness && getsid(started.pid()) == started.pid())
     lower_session(started.pid());
   x.setup.reset();

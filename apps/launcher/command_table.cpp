@@ -21,7 +21,7 @@ namespace coppice {
 
 namespace {
 
-/// Minimum interval between the news of a command.
+/// Minimum interval between two progress updates of a command.
 constexpr auto news_interval = std::chrono::milliseconds{50};
 
 } // namespace
@@ -134,7 +134,7 @@ void command_table::note(const proto::NoteMemory& x) {
 }
 
 void command_table::pause(const proto::PauseCommand& x) {
-  constexpr uint64_t longest_ms = 60'000;
+  constexpr uint64_t max_pause_ms = 60'000;
   auto* command = find(x.id());
   if (x.ms() == 0 || !command || !command->record.has_started()
       || command->record.phase() != proto::CommandRecord::RUNS)
@@ -142,7 +142,7 @@ void command_table::pause(const proto::PauseCommand& x) {
   owners_.refresh();
   pauses_.begin(command->record, owners_,
                 read_boot_time()
-                  + std::chrono::milliseconds{std::min(x.ms(), longest_ms)});
+                  + std::chrono::milliseconds{std::min(x.ms(), max_pause_ms)});
 }
 
 void command_table::send_signal(const proto::SignalCommand& x) {
@@ -180,7 +180,7 @@ void command_table::adopt(uint64_t id) {
   if (!x || std::exchange(x->is_watched, true))
     return;
   send_start(*x);
-  x->has_news = false;
+  x->has_update = false;
   send_news(*x, x->digest.take_summary());
   if (x->is_over())
     send_end(*x);
@@ -213,7 +213,8 @@ void command_table::lose_node() {
 
 void command_table::watch_pipe(int operation, const unique_fd& pipe,
                                uint64_t id) {
-  // By edge, because a pipe without writers stays open and is always ready.
+  // Edge-triggered, because a pipe without writers stays open and is always
+  // ready.
   epoll_event event{EPOLLIN | EPOLLET, {}};
   event.data.u64 = id;
   if (pipe)
@@ -221,7 +222,8 @@ void command_table::watch_pipe(int operation, const unique_fd& pipe,
 }
 
 void command_table::close_pipe(unique_fd& pipe) {
-  // Children have copies until their exec, which would keep it in the set.
+  // Remove the pipe explicitly: children hold copies until their exec, which
+  // would keep it in the epoll set.
   watch_pipe(EPOLL_CTL_DEL, pipe, 0);
   pipe.reset();
 }
@@ -236,7 +238,7 @@ void command_table::read_pipes() {
     check_exec(x);
     if (x.read_progress() == launcher_command::read_bytes)
       watch_pipe(EPOLL_CTL_MOD, x.progress, id); // Reports it again.
-    if (x.has_news)
+    if (x.has_update)
       timed_.insert(id);
   }
 }
@@ -307,15 +309,15 @@ launch_time command_table::attend(launcher_command& x, launch_time now) {
     finish(x);
     return launch_time::max();
   }
-  if (!x.has_news || !x.is_watched)
+  if (!x.has_update || !x.is_watched)
     return x.check_at;
   if (now >= x.news_at) {
     x.news_at = now + news_interval;
-    x.has_news = node_.is_congested();
-    if (!x.has_news)
+    x.has_update = node_.is_congested();
+    if (!x.has_update)
       send_news(x, x.digest.take_news());
   }
-  return x.has_news ? std::min(x.check_at, x.news_at) : x.check_at;
+  return x.has_update ? std::min(x.check_at, x.news_at) : x.check_at;
 }
 
 void command_table::finish(launcher_command& x) {
@@ -326,9 +328,10 @@ void command_table::finish(launcher_command& x) {
   owners_.remove(id, x.record.pid());
   report_memory(x.record);
   groups_.close(x.record);
-  // The signal may have reached the commands first, and ended them.
+  // When the whole node is stopped, the signal may have killed the command
+  // before it reached the launcher.
   x.record.mutable_exited()->set_stopped(is_stopping_());
-  if (x.is_watched && x.has_news)
+  if (x.is_watched && x.has_update)
     send_news(x, x.digest.take_news());
   send_end(x);
   if (!x.is_kept())
@@ -342,7 +345,7 @@ void command_table::send_start(const launcher_command& x) {
     return;
   proto::LaunchEvent event;
   *event.mutable_started() = x.record.started();
-  // Not in the record, which an older program may have written.
+  // Not stored in the record, which an older launcher version may have written.
   event.mutable_started()->set_can_attach(true);
   node_.send(event);
 }

@@ -18,15 +18,15 @@
 
 namespace coppice {
 
-/// All commands of a launcher: carries out the node's requests, and tells it
-/// what happens. Never blocks. A command that only runs costs nothing in a
-/// turn.
+/// All commands of a launcher. Executes the node's requests, and sends it
+/// events. Never blocks. A command that is simply running costs nothing per
+/// iteration of the event loop.
 class command_table {
 public:
-  /// @param node Gets the events.
-  /// @param estate What an earlier program has left, if any, and the limit of
-  ///               open files.
-  /// @param is_stopping Tells whether the whole node is being stopped.
+  /// @param node The connection to the node, which receives the events.
+  /// @param estate The state inherited from before the launcher's exec, if any,
+  ///               and the limit of open files.
+  /// @param is_stopping Returns whether the whole node is being stopped.
   command_table(launcher_channel& node, const proto::LauncherEstate& estate,
                 std::function<bool()> is_stopping);
 
@@ -40,26 +40,29 @@ public:
   /// Reaps the children that have ended.
   void reap();
 
-  /// Does what is due.
-  /// @returns When to call it again, unless something happens before.
+  /// Handles expired timers: ends pauses, advances stops, and sends progress
+  /// updates.
+  /// @returns When to call this function again, unless an event occurs earlier.
   launch_time attend();
 
-  /// Kills the commands that do not outlive the node, which is gone.
+  /// Handles the exit of the node process: kills all commands that are not kept
+  /// for the next one.
   void lose_node();
 
-  /// Saves all commands for the next program.
+  /// Saves all commands in *out*, before the launcher execs a new binary.
   void bequeath(proto::LauncherEstate& out);
 
-  /// Undoes `bequeath`, because there is no next program.
+  /// Undoes `save_for_exec` after the exec has failed.
   void keep_estate();
 
   // -- properties -------------------------------------------------------------
 
-  /// Returns a descriptor that is readable when `read_pipes` is due.
+  /// Returns a descriptor that is readable when `read_pipes` has work to do.
   int pipes() const {
     return pipes_.get();
   }
 
+  /// Returns the number of commands that outlive the node process.
   size_t count_kept() const;
 
   size_t size() const {
@@ -75,8 +78,10 @@ private:
 
   void stop(const proto::StopCommand& x);
 
+  /// Extends the time at which a command is killed, unless that has passed.
   void renew(const proto::RenewCommand& x);
 
+  /// Records a memory measurement that the node has taken.
   void note(const proto::NoteMemory& x);
 
   void pause(const proto::PauseCommand& x);
@@ -89,7 +94,7 @@ private:
 
   void forget(uint64_t id);
 
-  /// Makes the next `attend` look at the processes of *x*.
+  /// Makes the next `attend` check the processes of *x*.
   void check_soon(launcher_command& x);
 
   void watch_pipe(int operation, const unique_fd& pipe, uint64_t id);
@@ -98,7 +103,8 @@ private:
 
   void check_exec(launcher_command& x);
 
-  /// Attends to one command, and may erase it.
+  /// Handles the timers of one command, and erases the command if it is
+  /// finished and not kept.
   launch_time attend(launcher_command& x, launch_time now);
 
   void finish(launcher_command& x);
@@ -115,15 +121,15 @@ private:
 
   std::function<bool()> is_stopping_;
 
-  /// Limit of open files for commands without one of their own.
+  /// Limit of open files for commands that do not set one.
   rlim_t open_files_;
 
-  /// An epoll instance.
+  /// An epoll instance for the progress and exec-status pipes of all commands.
   unique_fd pipes_;
 
   std::map<uint64_t, launcher_command> commands_;
 
-  /// Commands that have something to wait for: a check, or their next news.
+  /// Commands with a pending timer: a process check or a progress update.
   std::set<uint64_t> timed_;
 
   command_groups groups_;

@@ -21,7 +21,7 @@ namespace coppice {
 
 namespace {
 
-/// The group of keeper, launcher, node and services.
+/// Name of the subgroup that holds keeper, launcher, node and services.
 constexpr auto node_group = "coppice-node";
 
 bool is_marked(const std::filesystem::path& group, const char* attribute) {
@@ -30,8 +30,8 @@ bool is_marked(const std::filesystem::path& group, const char* attribute) {
 }
 
 bool is_ours(const std::filesystem::path& group) {
-  struct stat facts {};
-  return stat(group.c_str(), &facts) == 0 && facts.st_uid == geteuid();
+  struct stat file_info {};
+  return stat(group.c_str(), &file_info) == 0 && file_info.st_uid == geteuid();
 }
 
 bool lists_memory(const std::filesystem::path& file) {
@@ -80,7 +80,8 @@ result<> claim_control_group() {
 }
 
 std::filesystem::path claimed_control_group() {
-  // A node that another one runs as a service is in the same group.
+  // Check who made the claim: a node that runs as a service of another node is
+  // in the same control group.
   auto* claimant = std::getenv(claim_variable);
   auto own = control_group_of(getpid());
   return claimant && claimant == std::to_string(getppid())

@@ -8,13 +8,13 @@
 
 namespace coppice {
 
-/// A program, and where it is looked for.
+/// A program name, and the context in which it is resolved to a file.
 struct program_search {
-  /// As it was given.
+  /// The name or path as the user gave it.
   std::string program;
-  /// Its working folder; empty: that of this process.
+  /// The command's working folder; empty for that of this process.
   std::string folder;
-  /// Its PATH.
+  /// The command's PATH variable.
   std::string path;
 };
 

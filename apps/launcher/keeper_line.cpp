@@ -13,7 +13,7 @@ namespace coppice {
 
 namespace {
 
-/// A message as the kernel wants it.
+/// The buffers that sendmsg and recvmsg need for one message.
 struct line_packet {
   line_packet() {
     header.msg_iov = &part;

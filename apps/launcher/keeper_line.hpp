@@ -14,12 +14,12 @@
 namespace coppice {
 
 enum class line_word : char {
-  /// To the launcher: the descriptor is the socket of the next node.
+  /// To the launcher: the attached descriptor is the socket of the next node.
   next_node = 'n',
-  /// To the launcher: become the program that the keeper is.
+  /// To the launcher: exec the keeper's binary, which may be a new version.
   renew = 'r',
-  /// To the keeper: the node is gone, and only kept commands are left. A
-  /// launcher without any ends instead.
+  /// To the keeper: the node has exited, and only the commands kept for the
+  /// next node are left. A launcher without such commands exits instead.
   keeps = 'k',
   /// Never sent: the other end is closed.
   closed = 0,
@@ -27,13 +27,14 @@ enum class line_word : char {
 
 struct line_message {
   line_word word = line_word::closed;
+  /// The descriptor that was attached to the message, if any.
   unique_fd passed{};
 };
 
 /// Sends a message without blocking, and returns whether that worked.
 bool send_word(int line, line_word x, int passed = -1);
 
-/// Returns the next message; `nullopt` if none waits.
+/// Returns the next message without blocking; `nullopt` if there is none.
 std::optional<line_message> receive_word(int line);
 
 } // namespace coppice

@@ -40,8 +40,8 @@ bool may_write_outputs(const proto::CommandRecord& x,
 
 } // namespace
 
-output_probe::finding output_probe::look(const proto::CommandRecord& x,
-                                         const std::vector<pid_t>& leftovers) {
+output_probe::finding output_probe::check(const proto::CommandRecord& x,
+                                          const std::vector<pid_t>& leftovers) {
   if (!answer_) {
     answer_ = std::make_shared<std::atomic<finding>>(finding::pending);
     auto find = [to = answer_, x, leftovers] {

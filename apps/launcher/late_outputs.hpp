@@ -13,21 +13,22 @@
 
 namespace coppice {
 
-/// Finds out whether the processes that a command has left behind may still be
-/// writing its outputs: one is missing, or one of them has it open for writing.
-/// It looks in a thread, because the folder may have links to a dead mount.
+/// Checks whether a command's leftover processes may still be writing its
+/// outputs: an output is missing, or a process has one open for writing. The
+/// check runs in a thread, because the folder may have links to a dead mount.
 class output_probe {
 public:
   enum class finding { pending, busy, quiet };
 
-  /// Begins to look, or returns what was found. The first look after a busy one
-  /// is busy, too: a script may open its output for each line.
-  /// @param leftovers Those that are children of the launcher.
-  finding look(const proto::CommandRecord& x,
-               const std::vector<pid_t>& leftovers);
+  /// Starts a check, or returns the result of the one in progress. The first
+  /// check after a busy one also reports `busy`, because a script may reopen
+  /// its output for each line.
+  /// @param leftovers The leftover processes that are children of the launcher.
+  finding check(const proto::CommandRecord& x,
+                const std::vector<pid_t>& leftovers);
 
 private:
-  /// Null unless a look has begun.
+  /// Result of the check in progress; null if there is none.
   std::shared_ptr<std::atomic<finding>> answer_;
 
   bool was_busy_ = false;

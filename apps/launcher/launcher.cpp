@@ -47,7 +47,7 @@ int watch_signals() {
   sigaddset(&watched, SIGCHLD);
   sigaddset(&watched, SIGTERM);
   sigprocmask(SIG_SETMASK, &watched, nullptr);
-  // It may be ignored when this process starts, and would then never arrive.
+  // SIGTERM may be inherited as ignored, and would then never arrive.
   signal(SIGTERM, SIG_DFL);
   return signalfd(-1, &watched, SFD_NONBLOCK | SFD_CLOEXEC);
 }
@@ -56,9 +56,9 @@ int watch_signals() {
 rlim_t raise_open_files() {
   rlimit before{};
   getrlimit(RLIMIT_NOFILE, &before);
-  auto most = before;
-  most.rlim_cur = most.rlim_max;
-  setrlimit(RLIMIT_NOFILE, &most);
+  auto raised = before;
+  raised.rlim_cur = raised.rlim_max;
+  setrlimit(RLIMIT_NOFILE, &raised);
   return before.rlim_cur;
 }
 
@@ -73,7 +73,7 @@ void occupy_low_descriptors() {
   }
 }
 
-/// Sets whether the descriptors of an estate stay open for the next program.
+/// Sets whether the keeper socket and the lock in *x* stay open across an exec.
 void set_inheritable(const proto::LauncherEstate& x, bool is_inherited) {
   for (auto fd : {x.keeper_line(), x.lock()})
     fcntl(fd, F_SETFD, is_inherited ? 0 : FD_CLOEXEC);
@@ -86,12 +86,12 @@ class launcher {
 public:
   launcher(unique_fd socket, proto::LauncherEstate estate)
     : signals_(watch_signals()),
-      estate_(std::move(estate)),
+      inherited_(std::move(estate)),
       node_(std::move(socket)),
       state_(node_.connected() ? state::serves : state::keeps),
-      commands_(node_, estate_, [this] { return take_signals(); }) {
-    estate_.clear_items();
-    estate_.clear_logs();
+      commands_(node_, inherited_, [this] { return take_signals(); }) {
+    inherited_.clear_items();
+    inherited_.clear_logs();
   }
 
   int run() {
@@ -109,12 +109,13 @@ public:
 
 private:
   enum class state {
-    /// It has a node.
+    /// Connected to a node.
     serves,
     /// The node is gone, and the commands that are not kept are being killed.
     clears,
-    /// It waits for the next node.
+    /// Keeping commands, and waiting for the next node.
     keeps,
+    /// Killing all commands and exiting.
     ends,
   };
 
@@ -134,7 +135,7 @@ private:
     std::array<pollfd, 4> fds{{{node_.socket(), node_.poll_events(), 0},
                                {commands_.pipes(), POLLIN, 0},
                                {signals_, POLLIN, 0},
-                               {estate_.keeper_line(), POLLIN, 0}}};
+                               {inherited_.keeper_line(), POLLIN, 0}}};
     auto left = std::min<launch_time>(deadline - read_boot_time(),
                                       std::chrono::minutes{1});
     auto ms = std::chrono::ceil<std::chrono::milliseconds>(left).count();
@@ -157,22 +158,25 @@ private:
         commands_.handle(x);
     if (node_.connected())
       return;
-    auto keeps = !node_.is_distrusted() && estate_.keeper_line() >= 0
+    auto keeps = !node_.is_distrusted() && inherited_.keeper_line() >= 0
                  && commands_.count_kept() > 0;
     state_ = keeps ? state::clears : state::ends;
     node_ = launcher_channel{};
     commands_.lose_node();
   }
 
+  /// Notifies the keeper once only the commands kept for the next node are
+  /// left.
   void follow_node() {
     if (state_ != state::clears || commands_.count_kept() < commands_.size())
       return;
-    state_ = send_word(estate_.keeper_line(), line_word::keeps) ? state::keeps
-                                                                : state::ends;
+    state_ = send_word(inherited_.keeper_line(), line_word::keeps)
+               ? state::keeps
+               : state::ends;
   }
 
   void follow_keeper() {
-    auto x = receive_word(estate_.keeper_line());
+    auto x = receive_word(inherited_.keeper_line());
     if (x && x->word == line_word::closed)
       state_ = state::ends;
     if (!x || state_ != state::keeps)
@@ -181,19 +185,21 @@ private:
       become_keepers_program();
     if (x->word != line_word::next_node)
       return;
-    // Out of descriptors, the socket is lost, and the node ends at once.
+    // If the launcher is out of descriptors, the passed socket is lost, and the
+    // new node exits at once.
     state_ = x->passed ? state::serves : state::ends;
     node_ = launcher_channel{std::move(x->passed)};
   }
 
-  /// Returns only if that fails.
+  /// Execs the keeper's binary, and passes all state to it. Returns only if the
+  /// exec fails.
   void become_keepers_program() {
-    auto all = estate_;
+    auto all = inherited_;
     commands_.bequeath(all);
     set_inheritable(all, true);
     unique_fd file{memfd_create("estate", 0)};
     auto number = std::to_string(file.get());
-    auto program = "/proc/" + std::to_string(estate_.keeper()) + "/exe";
+    auto program = "/proc/" + std::to_string(inherited_.keeper()) + "/exe";
     if (file && all.SerializeToFileDescriptor(file.get()))
       execl(program.c_str(), "coppice", launcher_word, resume_flag,
             number.c_str(), nullptr);
@@ -218,21 +224,22 @@ private:
 
   void pass_on_stop() const {
     // The keeper may have died, and its pid been reused.
-    if (estate_.keeper() != 0 && getppid() == estate_.keeper())
-      kill(estate_.keeper(), SIGTERM);
+    if (inherited_.keeper() != 0 && getppid() == inherited_.keeper())
+      kill(inherited_.keeper(), SIGTERM);
   }
 
   // -- member variables -------------------------------------------------------
 
   int signals_;
-  /// All but the commands.
-  proto::LauncherEstate estate_;
+  /// The state that is passed across an exec, except for commands and logs.
+  proto::LauncherEstate inherited_;
   launcher_channel node_;
   state state_;
   command_table commands_;
   /// A process has ended and must be reaped.
   bool has_dead_ = true;
-  /// The whole node is being stopped: commands do not end on their own.
+  /// The whole node is being stopped, so commands that exit were killed by
+  /// that.
   bool stopping_ = false;
 };
 
@@ -244,7 +251,8 @@ int run_launcher(const launcher_start& x) {
   setpgid(0, 0);
   ignore_signals();
   close_descriptors_but({x.socket, x.lock, x.keeper_line});
-  // Number 3 must stay occupied, but the socket is closed with its node.
+  // Move the socket above 3: descriptors 0 to 3 must stay occupied, and the
+  // socket is closed when its node exits.
   unique_fd socket{fcntl(x.socket, F_DUPFD_CLOEXEC, 4)};
   close(x.socket);
   occupy_low_descriptors();

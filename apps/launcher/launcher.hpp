@@ -10,10 +10,11 @@ namespace coppice {
 /// The process name of a launcher.
 inline constexpr const char* launcher_name = "coppice-launch";
 
-/// Calls between versions of the program, not for users. `coppice launcher
-/// --resume FD` runs `resume_launcher`. `coppice launcher --adopts ARGUMENTS`
-/// exits with 0 if `coppice node ARGUMENTS` would adopt commands;
-/// `--adopts-logs` asks the same about commands whose output is a pipe.
+/// Internal command lines with which one version of Coppice calls another.
+/// `coppice launcher --resume FD` runs `resume_launcher`. `coppice launcher
+/// --adopts ARGUMENTS` exits with 0 if `coppice node ARGUMENTS` would adopt
+/// commands; `--adopts-logs` asks the same about commands whose output is a
+/// pipe.
 inline constexpr const char* launcher_word = "launcher";
 inline constexpr const char* resume_flag = "--resume";
 inline constexpr const char* adopts_flag = "--adopts";
@@ -23,22 +24,25 @@ inline constexpr const char* adopts_logs_flag = "--adopts-logs";
 struct launcher_start {
   /// One end of a stream socket pair; the first node has the other one.
   int socket = -1;
-  /// See keeper_line.hpp; -1: there will be no further node.
+  /// The socket to the keeper (see keeper_line.hpp); -1 if there is no keeper
+  /// to start another node.
   int keeper_line = -1;
   /// A descriptor to keep open for as long as the launcher runs, or -1.
   int lock = -1;
-  /// Receives SIGTERM when this process does, since whoever ends one process of
-  /// a node means all of them; 0: nobody.
+  /// The process to which SIGTERM is forwarded, or 0. Whoever stops one process
+  /// of a node means to stop all of them.
   pid_t keeper = 0;
 };
 
-/// Starts commands for a node, and keeps those with a note for the next one.
+/// Starts commands for a node process. Commands that have a `note` keep running
+/// after that process exits, so that the next one can adopt them.
 ///
-/// Runs in a process of its own with a single thread, because a process with
+/// Runs in a separate process with a single thread, because a process with
 /// threads cannot fork safely. It speaks proto/launcher.proto with the node. It
-/// ends when the keeper says so or dies, when a node sends garbage, and when a
-/// node leaves nothing to keep. Then it kills every process that descends from
-/// a command, even those that left their process group.
+/// exits when the keeper says so or dies, when a node sends an invalid message,
+/// and when a node exits and leaves no command to keep. Then it kills every
+/// process that descends from a command, even those that left their process
+/// group.
 /// @returns The exit code of the process.
 /// @pre The process has one thread, no children, and does nothing else.
 int run_launcher(const launcher_start& x);

@@ -24,7 +24,7 @@ unique_fd inherit_descriptor(int fd) {
 void add_lines(launcher_command& to, const std::vector<line_cutter::line>& xs) {
   auto now = wall_clock_ms();
   for (auto& x : xs)
-    to.has_news |= to.digest.add(x, now);
+    to.has_update |= to.digest.add(x, now);
 }
 
 } // namespace
@@ -48,7 +48,7 @@ proto::LauncherEstate::Item launcher_command::bequeath() const {
     fcntl(fd, F_SETFD, 0);
   std::vector<line_cutter::line> begun;
   line_cutter{lines}.finish(begun);
-  // One more byte truncates it again.
+  // Add a byte, so that the line is detected as too long again after the exec.
   for (auto& x : begun)
     out.set_line(x.text + (x.truncated ? " " : ""));
   return out;
@@ -70,7 +70,8 @@ bool launcher_command::drain_progress() {
   auto size = 0;
   if (n > 0)
     ioctl(progress.get(), FIONREAD, &size);
-  // One read more than that, but no more: somebody may still be writing.
+  // Read what is buffered, plus once more to detect the end. Do not read on,
+  // because a process may still be writing.
   for (ssize_t left = size; n > 0 && left >= 0; left -= n)
     n = read_progress();
   return n != 0;

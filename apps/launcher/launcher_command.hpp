@@ -24,54 +24,59 @@ using launch_time = std::chrono::nanoseconds;
 struct launcher_command {
   launcher_command() = default;
 
-  /// Continues with a command that `bequeath` has saved.
+  /// Restores a command that `save_for_exec` has saved.
   explicit launcher_command(const proto::LauncherEstate::Item& x);
 
-  /// Saves the command for the next program, and keeps its descriptors open for
-  /// that one.
+  /// Saves the command before the launcher execs a new binary, and keeps its
+  /// descriptors open across the exec.
   proto::LauncherEstate::Item bequeath() const;
 
   /// Reads a limited amount from the progress pipe, so that a command that
   /// writes endlessly does not starve the others.
-  /// @returns The number of bytes; 0 if nobody can write, -1 if it is empty.
+  /// @returns The number of bytes read; 0 if the pipe has no writers, -1 if it
+  ///          is empty.
   ssize_t read_progress();
 
   /// Reads what is in the progress pipe.
   /// @returns Whether a process can still write to it.
   bool drain_progress();
 
-  /// Ends a last line that has no line feed, and adds the result to the exit.
+  /// Parses a last progress line that has no line feed, and adds the command's
+  /// result to its exit report.
   void end_progress();
 
   bool is_over() const {
     return record.phase() == proto::CommandRecord::OVER;
   }
 
-  /// Returns whether it outlives its node.
+  /// Returns whether the command keeps running after its node process exits.
   bool is_kept() const {
     return !record.note().empty();
   }
 
-  /// Bytes that `read_progress` takes at most.
+  /// Maximum number of bytes that one `read_progress` reads.
   static constexpr ssize_t read_bytes = 8 << 10;
 
   proto::CommandRecord record;
-  /// Open until the exec, which either closes it or reports why it failed.
+  /// Pipe from the child: its exec closes the pipe, or it reports why it
+  /// failed.
   unique_fd exec_status;
-  /// In use by the child until its exec or its end.
+  /// Shared with the child until that execs or exits.
   std::unique_ptr<child_setup> setup;
   /// Read end of the progress pipe. Open until the command is over, because its
   /// processes can open the pipe again through /proc.
   unique_fd progress;
-  /// The pipe to its log; not known after an exec of the launcher.
+  /// Identity of the command's output pipe; unknown after an exec of the
+  /// launcher.
   std::optional<file_id> log;
   output_probe probe;
   line_cutter lines;
   progress_digest digest;
-  /// The current node gets its events.
+  /// The current node process receives this command's events.
   bool is_watched = false;
-  bool has_news = false;
-  /// Earliest time for the next news.
+  /// There is a progress update that has not been sent to the node yet.
+  bool has_update = false;
+  /// Earliest time for the next progress update.
   launch_time news_at{0};
   /// When `advance_end` is due.
   launch_time check_at = launch_time::max();

@@ -25,7 +25,7 @@ namespace coppice {
 
 namespace {
 
-/// The usual size of a pipe.
+/// Bytes copied per read: the default capacity of a pipe.
 constexpr ssize_t pump_bytes = 64 << 10;
 
 void watch_input(const unique_fd& set, const unique_fd& fd, void* tag) {
@@ -76,7 +76,7 @@ void log_pump::add(uint64_t id, unique_fd pipe, unique_fd file) {
 bool log_pump::is_drained(uint64_t id) const {
   std::lock_guard lock{mutex_};
   auto [first, end] = lines_.equal_range(id);
-  // In this order: the thread is busy before it empties the pipe.
+  // Check in this order: the thread sets `busy_` before it empties the pipe.
   return std::all_of(first, end, [this](auto& x) {
     return bytes_in(x.second.pipe) == 0 && busy_ != &x.second;
   });
@@ -125,7 +125,7 @@ ssize_t log_pump::copy(entry& x) {
   std::array<char, pump_bytes> buffer;
   busy_ = &from;
   auto n = read(from.pipe.get(), buffer.data(), buffer.size());
-  // The work matters more than its log, so the command does not notice.
+  // If the log cannot be written, drop the output and let the command continue.
   if (n > 0 && !append_all(from.file, {buffer.data(), static_cast<size_t>(n)})
       && !std::exchange(from.has_failed, true))
     log::print(log::level::warn,
@@ -136,9 +136,11 @@ ssize_t log_pump::copy(entry& x) {
 }
 
 void log_pump::remove(entry& x) {
-  // Children have copies until their exec, which would keep it in the set.
+  // Remove the pipe explicitly: children hold copies until their exec, which
+  // would keep it in the epoll set.
   epoll_ctl(pipes_.get(), EPOLL_CTL_DEL, x.second.pipe.get(), nullptr);
-  // Closed after the lock is released, because that may wait for the disk.
+  // Close the file after the lock is released, because closing may block on
+  // I/O.
   auto file = std::move(x.second.file);
   std::lock_guard lock{mutex_};
   auto [first, end] = lines_.equal_range(x.first);

@@ -14,13 +14,15 @@
 
 namespace coppice {
 
-/// Copies the output of commands from their pipes to their log files. With the
-/// file itself as their output, `>/dev/stderr` would truncate it.
+/// Copies the output of commands from their pipes to their log files. If a
+/// command wrote to the file directly, `>/dev/stderr` would truncate the log.
 ///
-/// It has a thread of its own, so that a disk that hangs holds up no kill.
+/// Copying runs in a separate thread, so that a hanging disk cannot delay a
+/// kill.
 class log_pump {
 public:
-  /// Continues with what an earlier program has left.
+  /// Starts the thread, and resumes the logs inherited across the launcher's
+  /// exec.
   explicit log_pump(const proto::LauncherEstate& estate);
 
   log_pump(const log_pump&) = delete;
@@ -30,16 +32,18 @@ public:
   /// Copies what is left in the pipes.
   ~log_pump();
 
-  /// Copies until nobody can write to *pipe*, which must not block.
+  /// Copies the non-blocking *pipe* to *file* until the pipe has no writers.
   void add(uint64_t id, unique_fd pipe, unique_fd file);
 
   /// Returns whether all that a command has written so far is in its file.
   bool is_drained(uint64_t id) const;
 
-  /// Stops, and keeps its descriptors open for the next program.
+  /// Stops the thread, and saves the descriptors in *out* so they survive an
+  /// exec.
   void bequeath(proto::LauncherEstate& out);
 
-  /// Undoes `bequeath`: takes the descriptors back, and starts the thread.
+  /// Undoes `save_for_exec`: marks the descriptors close-on-exec, and starts
+  /// the thread.
   void keep_estate();
 
 private:
@@ -55,15 +59,15 @@ private:
 
   void run();
 
-  /// Copies one part.
-  /// @returns What `read` has returned.
+  /// Copies up to one buffer from a pipe to its file.
+  /// @returns The result of `read`.
   ssize_t copy(entry& x);
 
   void remove(entry& x);
 
   void set_inheritable(bool is_inherited) const;
 
-  /// An epoll instance.
+  /// An epoll instance for all pipes and `alarm_`.
   unique_fd pipes_;
 
   /// An eventfd that ends the thread.
@@ -72,10 +76,12 @@ private:
   /// Guards the map, not its elements. Never held during a write.
   mutable std::mutex mutex_;
 
-  /// By command. A stray process can keep a pipe open until the id is reused.
+  /// Keyed by command id. An id can occur twice, because a stray process can
+  /// keep a pipe open until the id is reused.
   std::unordered_multimap<uint64_t, line> lines_;
 
-  /// The line whose data may be between its pipe and its file.
+  /// The entry being copied: its data may have left the pipe but not reached
+  /// the file.
   std::atomic<const line*> busy_{nullptr};
 
   std::thread thread_;

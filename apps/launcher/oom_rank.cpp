@@ -18,7 +18,8 @@ namespace {
 
 constexpr auto rank_file = "/proc/self/oom_score_adj";
 
-/// A command counts as if it used half of all memory more.
+/// Added to a command's oom_score_adj: it counts as using 50% more of all
+/// memory.
 constexpr int command_handicap = 500;
 
 constexpr int highest_rank = 1'000;

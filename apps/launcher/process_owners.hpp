@@ -15,30 +15,31 @@
 
 namespace coppice {
 
-/// Knows which command each child of the launcher belongs to. A process whose
-/// parent ends becomes such a child, an *orphan*. Its control group tells
-/// its command, or else its session, its environment, or where it writes.
+/// Tracks which command each child of the launcher belongs to. A process whose
+/// parent exits becomes such a child, an *orphan*. Its command is identified by
+/// its control group, or else by its session, its environment, or the pipes
+/// that it writes to.
 class process_owners {
 public:
   explicit process_owners(const command_groups& groups) : groups_(groups) {}
 
   /// Adds a command whose main process is *pid*.
-  /// @param runs Whether that process has not been reaped.
-  /// @param outputs Its pipes for output and progress.
+  /// @param runs Whether the main process has not been reaped yet.
+  /// @param outputs The command's output and progress pipes.
   void add(uint64_t id, pid_t pid, bool runs, std::vector<file_id> outputs);
 
   /// Removes a command that is over.
   void remove(uint64_t id, pid_t pid);
 
   /// Forgets a child that was reaped or given up on.
-  /// @returns Its command, if that is known.
+  /// @returns The id of the child's command, if that is known.
   std::optional<uint64_t> release(pid_t pid);
 
   /// Looks for new orphans, and kills those of commands that are over.
   void refresh();
 
-  /// Kills the orphans of unknown origin that `refresh` has found, unless they
-  /// may belong to a command.
+  /// Kills the orphans of unknown origin that `refresh` has found, but only if
+  /// no command is left that they could belong to.
   void kill_unknown();
 
   std::vector<pid_t> orphans_of(uint64_t id) const;
@@ -61,10 +62,10 @@ private:
 
   std::unordered_map<uint64_t, std::vector<file_id>> outputs_;
 
-  /// Commands by their sessions.
+  /// Command ids by session id.
   std::unordered_map<pid_t, uint64_t> sessions_;
 
-  /// Commands of all known children.
+  /// Command ids by pid, for all known children.
   std::unordered_map<pid_t, uint64_t> owners_;
 
   std::vector<pid_t> unknown_;
