@@ -29,7 +29,7 @@ int refuse_check(const std::string& why) {
   return 2;
 }
 
-/// Prints one line, and returns the exit code for it.
+/// Prints the result for one replication group, and returns its exit code.
 int report_group(const std::string& group, const std::optional<error>& damage,
                  const file_findings& tables) {
   auto text = damage ? damage->message
@@ -40,11 +40,12 @@ int report_group(const std::string& group, const std::optional<error>& damage,
   return damage ? found_damage : found_whole;
 }
 
-/// Prints a line if there are chunk files, and returns the exit code for it.
-/// @param read Reads and verifies one.
+/// Verifies the chunk files that the tables refer to, prints the result if
+/// there are any, and returns the exit code.
+/// @param read Reads and verifies one chunk file.
 int check_chunks(const closed_tables& in, const auto& read) {
   auto rows = list_chunk_files(in);
-  // The line of the group has said why.
+  // If the tables cannot be read, `report_group` has already printed why.
   if (!rows || rows.value().empty())
     return found_whole;
   auto& missing = rows.value();

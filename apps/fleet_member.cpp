@@ -22,20 +22,22 @@ namespace coppice {
 
 namespace {
 
+/// Returns where a fleet's node keeps its own copy of the invitation.
 std::filesystem::path kept_invitation_of(const node_config& x) {
   return x.tls_folder() / "invitation";
 }
 
-/// Anybody may have created it first, in a folder such as /var/tmp.
+/// Creates the node's folder, and checks that this user owns it. In a shared
+/// folder such as /var/tmp, another user may have created it first.
 result<> make_home(const std::filesystem::path& dir) {
   if (auto made = make_folders(dir.parent_path()); !made)
     return made;
   if (::mkdir(dir.c_str(), 0700) != 0 && errno != EEXIST)
     return file_refusal(dir, "cannot be created", errno);
-  struct stat facts {};
+  struct stat file_info {};
   // `worker.user` must be able to pass through it.
-  if (::lstat(dir.c_str(), &facts) != 0 || !S_ISDIR(facts.st_mode)
-      || facts.st_uid != ::geteuid() || ::chmod(dir.c_str(), 0711) != 0)
+  if (::lstat(dir.c_str(), &file_info) != 0 || !S_ISDIR(file_info.st_mode)
+      || file_info.st_uid != ::geteuid() || ::chmod(dir.c_str(), 0711) != 0)
     return error{ec::conflict, dir.string() + " belongs to another user"};
   return ok();
 }
@@ -49,10 +51,10 @@ result<> enter_fleet(const node_config& x) {
   if (!own && own.error().code == ec::unreachable) {
     log::print(log::level::warn, "coppice node: " + own.error().message
                                    + "; it keeps trying for up to two minutes");
-    constexpr node_config::ms patience = std::chrono::minutes{2};
+    constexpr node_config::ms join_timeout = std::chrono::minutes{2};
     own = enrol_in_fleet(x, x.worker.lifetime.count() > 0
-                              ? std::min(patience, x.worker.lifetime / 2)
-                              : patience);
+                              ? std::min(join_timeout, x.worker.lifetime / 2)
+                              : join_timeout);
   }
   if (!own)
     return error{own.error().code,
@@ -79,7 +81,7 @@ std::vector<std::string> lasting_arguments(const node_arguments& given,
 }
 
 void leave_fleet(const node_config& x) {
-  // Another process has the same name.
+  // Another process runs under the same node name, and uses the folder.
   if (is_data_folder_in_use(x.data.dir))
     return;
   if (!has_unstored_outputs(x))

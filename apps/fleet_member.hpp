@@ -12,17 +12,17 @@
 
 namespace coppice {
 
-/// Creates the folder of a fleet's node and fetches its credential, unless it
-/// has them. Waits two minutes for a manager.
+/// Creates the folder of a fleet's node and fetches its credential, unless both
+/// exist. Waits up to two minutes for a manager.
 result<> enter_fleet(const node_config& x);
 
-/// Returns the arguments with which this node is itself again after a
-/// regeneration, even if the file that it joined with is gone.
+/// Returns the arguments that restart this node with the same identity after a
+/// regeneration, even if its original invitation file was deleted.
 std::vector<std::string> lasting_arguments(const node_arguments& given,
                                            const node_config& x);
 
-/// Removes the folder of a fleet's node that has stopped, unless it has outputs
-/// that nobody else has.
+/// Removes the folder of a stopped fleet node, unless it holds the only copy of
+/// some task outputs.
 void leave_fleet(const node_config& x);
 
 } // namespace coppice

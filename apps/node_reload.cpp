@@ -12,9 +12,11 @@ namespace coppice {
 
 namespace {
 
-/// Returns where the node's own user reaches the cluster without a credential.
+/// Returns the `--connect` value with which the node's own user reaches the
+/// cluster without a credential.
 std::string way_to_cluster(const node_config& x) {
-  // The running node may have started without the TLS that it is about to get.
+  // Prefer the local socket: the running node may not use TLS yet, even if its
+  // new configuration does.
   auto socket = tls::socket_of_node(x.data.dir);
   if (tls::dial_locally(socket))
     return socket;

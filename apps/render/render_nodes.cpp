@@ -22,7 +22,7 @@ std::string joined(const google::protobuf::RepeatedPtrField<std::string>& xs) {
   return result.empty() ? "-" : result;
 }
 
-/// Renders used, promised and total memory in GiB.
+/// Renders used, allocated and total memory in GiB.
 std::string ram_cell(const auto& node) {
   auto gib = [](uint64_t bytes) {
     auto tenths = (bytes * 10 + (uint64_t{1} << 29)) >> 30;

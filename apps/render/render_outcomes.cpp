@@ -18,7 +18,7 @@ namespace {
 constexpr size_t longest_work = 40;
 constexpr size_t longest_result = 80;
 
-/// Older managers send no cause.
+/// Returns why a task failed. Older managers send only an error, and no cause.
 std::string cause_or_error(const proto::Task& x) {
   return x.cause().empty() ? render_error(x.error()) : x.cause();
 }

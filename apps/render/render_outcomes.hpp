@@ -18,8 +18,8 @@ std::string render_failed(const std::vector<proto::Task>& xs);
 /// Renders the table of `coppice flow history`.
 std::string render_runs(const std::vector<proto::Task>& xs, unix_ms now);
 
-/// Returns the time that a run stands for, in its zone, if it was submitted at
-/// another time, as by a backfill.
+/// Returns a run's scheduled time in its time zone, if that differs from its
+/// submit time by a minute or more, as in a backfill; otherwise empty.
 std::string render_own_time(const proto::Task& run);
 
 /// Appends the cells of the columns LAST, ENDED and TOOK.

@@ -38,21 +38,21 @@ std::string place_state(const proto::ServiceRow& row,
   return describe(x.status());
 }
 
-/// Returns the memory of the largest instance that runs, as `memory_limit` is
-/// for each; empty if none was measured.
+/// Returns the memory use of the largest running instance, because
+/// `memory_limit` applies per instance; empty if none was measured.
 std::string memory_of(const proto::ServiceRow& row,
                       const proto::HistoryReply& memory,
                       std::optional<uint32_t> instance = {}) {
-  double most = 0;
+  double max_bytes = 0;
   for (auto& x : memory.series()) {
     auto runs = std::ranges::any_of(row.places(), [&](auto& y) {
       return y.instance() == x.instance() && is_staying(y);
     });
     if (x.of() == "service:" + row.spec().name() && runs
         && instance.value_or(x.instance()) == x.instance())
-      most = std::max(most, x.vital().value());
+      max_bytes = std::max(max_bytes, x.vital().value());
   }
-  return most > 0 ? render_bytes(static_cast<uint64_t>(most)) : "";
+  return max_bytes > 0 ? render_bytes(static_cast<uint64_t>(max_bytes)) : "";
 }
 
 std::string restarts_of(const proto::ServiceRow& row) {

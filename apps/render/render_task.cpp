@@ -154,7 +154,7 @@ void add_spec(page& out, const proto::TaskSpec& x) {
 
 std::string attempt_outcome(const proto::Attempt& x) {
   std::string result = state_name(x.outcome());
-  // That may have been the timeout of its run.
+  // Do not show "cancel requested": the cause may have been its run's timeout.
   if (auto why = reason_text(x.reason());
       !why.empty() && x.reason() != proto::CANCEL_REQUESTED)
     result += ", " + why;

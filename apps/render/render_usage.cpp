@@ -16,8 +16,8 @@ namespace coppice {
 
 namespace {
 
-/// Draws the value of each step in at most 60 characters.
-/// @param top The value of a full column, unless some are higher.
+/// Plots the value of each step as one line of at most 60 characters.
+/// @param top The top of the scale; it is raised if a value is higher.
 std::string plot_line(const proto::UsageSeries& x, double top,
                       const auto& value_of) {
   constexpr std::string_view ramp = "_.:-=+*#";

@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// What running commands use.
+// Renders the CPU, memory and GPU usage of running attempts.
 
 #pragma once
 
@@ -14,8 +14,8 @@
 
 namespace coppice {
 
-/// Returns the lines of `coppice task` about a running attempt, each with its
-/// name. Without a series, they have no plots.
+/// Returns the (label, text) lines of `coppice task` about a running attempt.
+/// The plots are empty if *series* is.
 std::vector<std::pair<std::string, std::string>>
 usage_lines(const proto::Task& x, const proto::UsageSeries& series,
             unix_ms now);

@@ -1,9 +1,10 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// The `coppice` that tasks find first. It is static and small, so it starts
-// quickly, and writes `progress`, `stage` and `result` if they are plainly
-// valid. All other calls, and so all errors, are left to the whole program.
+// A small static stand-in for `coppice` that comes first in a task's PATH. It
+// starts quickly, and handles `progress`, `stage` and `result` itself if their
+// arguments are clearly valid. For all other calls, including all errors, it
+// execs the full program.
 
 #include <sys/stat.h>
 #include <unistd.h>
@@ -42,13 +43,14 @@ bool is_stage(text x) {
 
 bool has_pipe() {
   auto* inode = std::strrchr(variable("COPPICE_PROGRESS_PIPE").data(), ':');
-  struct stat facts {};
+  struct stat file_info {};
   return inode && variable("COPPICE_PROGRESS_FD") == "3"
-         && ::fstat(progress_descriptor, &facts) == 0 && S_ISFIFO(facts.st_mode)
-         && facts.st_ino == std::strtoull(inode + 1, nullptr, 10);
+         && ::fstat(progress_descriptor, &file_info) == 0
+         && S_ISFIFO(file_info.st_mode)
+         && file_info.st_ino == std::strtoull(inode + 1, nullptr, 10);
 }
 
-/// A line that a pipe takes whole or not at all.
+/// A protocol line of at most PIPE_BUF bytes, so that writing it is atomic.
 class line {
 public:
   bool add(text word) {
@@ -91,7 +93,7 @@ bool report(text verb, std::span<char*> words) {
          && has_pipe() && out.write();
 }
 
-/// Becomes the first `coppice` in PATH that is no reporter, if there is one.
+/// Execs the first `coppice` in PATH that is not a reporter, if there is one.
 void hand_on(char** argv) {
   std::array<char, PATH_MAX> file;
   for (auto rest = variable("PATH"); !rest.empty();) {
@@ -109,7 +111,8 @@ void hand_on(char** argv) {
   }
 }
 
-/// In a container, becomes the node's program with the node's libraries.
+/// In a container, execs the node's binary with the node's loader and
+/// libraries.
 void load_from_node(std::span<char*> words) {
   auto* libraries = std::getenv("COPPICE_LIBRARIES");
   if (!libraries)

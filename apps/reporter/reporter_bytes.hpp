@@ -7,7 +7,7 @@
 
 namespace coppice {
 
-/// Returns the program that is built from main.cpp in this folder.
+/// Returns the embedded executable that is built from main.cpp in this folder.
 std::string_view reporter_bytes();
 
 } // namespace coppice

@@ -20,9 +20,9 @@ namespace coppice {
 
 namespace {
 
-/// Locks a folder: the history itself is replaced, so it cannot carry a lock.
-/// Goes on without if another shell was stopped while it held the lock, or if
-/// the file system has none.
+/// Locks the history's folder; the file itself is replaced, so it cannot carry
+/// a lock. Continues without the lock after a second, in case a suspended shell
+/// holds it, or if the file system does not support locks.
 unique_fd lock_history_folder(const std::filesystem::path& folder) {
   unique_fd fd{::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
   for (auto tries = 500; fd && tries > 0; --tries) {

@@ -66,7 +66,8 @@ received_signal next_signal(std::chrono::milliseconds timeout) {
 
 void signal_tree(pid_t root, int signal) {
   namespace fs = std::filesystem;
-  // All are found first, since the children of a dead process move away.
+  // Collect all pids first, because the children of a dead process are
+  // reparented.
   std::vector<pid_t> all{root};
   for (size_t i = 0; i < all.size(); ++i) {
     std::error_code why;

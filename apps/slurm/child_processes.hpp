@@ -20,7 +20,7 @@ namespace coppice::slurm {
 void block_signals();
 
 struct received_signal {
-  /// 0: the time has passed.
+  /// The signal number; 0 if the wait timed out.
   int number = 0;
   /// The worker is stopping the job, and has sent SIGTERM to all its processes.
   bool is_stop = false;

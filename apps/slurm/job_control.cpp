@@ -76,7 +76,7 @@ command_result signal_jobs(session& self, const std::vector<job_record>& jobs,
   return code;
 }
 
-/// Finds the jobs that the user has named. None at all is an error.
+/// Finds the jobs that the user has named. Finding none is an error.
 result<std::vector<job_record>> find_named(session& self, const words& names,
                                            job_filter filter) {
   auto parsed = parse_job_names(names);
@@ -175,7 +175,8 @@ result<> requeue_job(session& self, const job_record& job) {
         ->mutable_env())[requeue_variable]
       = std::to_string(job.attempt);
   }
-  // First the mark, because the script may end or be stopped at any time.
+  // If a job requeues itself, create the marker file first, because its script
+  // may end or be stopped at any time.
   auto mark = id == value_in(own_environment(), "COPPICE_TASK_ID")
                 ? job_folder() / requeue_mark
                 : "";
@@ -191,7 +192,7 @@ command_result requeue_jobs(session& self, const words& names) {
   if (!jobs)
     return jobs.error();
   for (auto& job : jobs.value()) {
-    // Of a whole array, those elements stay as they are.
+    // Skip pending jobs, and the completed ones among several jobs or elements.
     if (job.state == "PENDING"
         || (job.state == "COMPLETED" && jobs.value().size() > 1))
       continue;

@@ -16,7 +16,7 @@ namespace coppice::slurm {
 
 namespace {
 
-/// Each has its spec, with its script.
+/// Batch size for full tasks; small because each includes its spec and script.
 constexpr size_t tasks_per_request = 100;
 
 bool passes(const words& wanted, const std::string& value) {
@@ -55,7 +55,7 @@ result<> visit_list(session& self, proto::Request request, const auto& visit) {
   return ok();
 }
 
-/// For each job, its selected indexes; none for all of them.
+/// The selected array indexes of each job; an empty list selects all.
 using job_selection = std::map<task_id, std::vector<uint32_t>>;
 
 result<job_selection> list_jobs(session& self, const job_filter& filter) {
@@ -209,7 +209,8 @@ result<std::vector<job_record>> find_jobs(session& self,
   for (auto& [task, indexes] : selection.value())
     if (task.product != 0 && task.binding != 0 && task.sequence != 0)
       ids.push_back(to_string(task));
-  // Even for no valid id, a cluster that is unreachable must be an error.
+  // Even if no id is valid, an unreachable cluster must be reported as an
+  // error.
   auto reached
     = ids.empty() && !filter.jobs.empty() ? self.nodes() : proto::NodesReply{};
   auto tasks = reached ? get_tasks(self, ids) : reached.error();

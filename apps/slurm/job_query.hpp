@@ -6,11 +6,11 @@
 #include "apps/slurm/session.hpp"
 #include "config/slurm/job_record.hpp"
 
-// Finds the tasks that are Slurm's jobs.
+// Finds the Coppice tasks that were submitted as Slurm jobs.
 
 namespace coppice::slurm {
 
-/// An empty list selects everything.
+/// Selects Slurm jobs. An empty list in a field matches every job.
 struct job_filter {
   std::vector<job_name> jobs{};
   words users{};
@@ -18,7 +18,7 @@ struct job_filter {
   words states{};
   words partitions{};
   words nodes{};
-  /// Also selects the jobs that have ended since then, Unix time in seconds.
+  /// Also selects jobs that ended at or after this Unix time, in seconds.
   std::optional<int64_t> ended_since{};
   /// Each element of an array gets a record.
   bool expands_arrays = false;
@@ -30,7 +30,7 @@ struct job_filter {
 /// `nodelist`.
 result<job_filter> read_filter(const parsed_options& options);
 
-/// Parses lists of jobs such as `12,13_[1-3]`. Steps stand for their jobs.
+/// Parses lists of jobs such as `12,13_[1-3]`. A step id selects its job.
 result<std::vector<job_name>> parse_job_names(const words& lists);
 
 /// Returns the selected jobs in the order of their ids. Unknown ids are left
@@ -38,7 +38,7 @@ result<std::vector<job_name>> parse_job_names(const words& lists);
 result<std::vector<job_record>> find_jobs(session& self,
                                           const job_filter& filter);
 
-/// Returns those of the tasks that exist, with their specs and attempts.
+/// Fetches tasks with their specs and attempts. Unknown ids are left out.
 result<std::vector<proto::Task>> get_tasks(session& self, const words& ids);
 
 /// Sets the field `host` of *jobs* to the machine of their node.

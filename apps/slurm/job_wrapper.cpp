@@ -35,9 +35,9 @@ using namespace std::chrono_literals;
 /// How much of a failed job's output goes into the log of its task.
 constexpr off_t output_end_bytes = 2'048;
 
-/// Asks for the job's own task, but gives up after *patience*.
+/// Fetches the job's own task; gives up after *timeout*.
 std::optional<proto::Task> fetch_own_task(const std::string& id,
-                                          std::chrono::seconds patience) {
+                                          std::chrono::seconds timeout) {
   std::promise<std::optional<proto::Task>> promise;
   auto answer = promise.get_future();
   std::thread{[id, promise = std::move(promise)]() mutable {
@@ -47,8 +47,8 @@ std::optional<proto::Task> fetch_own_task(const std::string& id,
                         ? std::optional{found.value()[0]}
                         : std::nullopt);
   }}.detach();
-  return answer.wait_for(patience) == std::future_status::ready ? answer.get()
-                                                                : std::nullopt;
+  return answer.wait_for(timeout) == std::future_status::ready ? answer.get()
+                                                               : std::nullopt;
 }
 
 class job_wrapper {
@@ -87,7 +87,7 @@ private:
   }
 
   void set_variables(const task_id& id) {
-    // Attempts that a node has refused are no restarts.
+    // Attempts that a node refused to start do not count as restarts.
     auto earlier = parse_number(get("COPPICE_ATTEMPT")).value_or(1) - 1;
     auto task = earlier > 0 ? fetch_own_task(to_string(id), 10s) : std::nullopt;
     auto own = instance_variables(
@@ -102,7 +102,8 @@ private:
     environment_ = std::move(own);
   }
 
-  /// Writes the script and the links that it calls, and returns its command.
+  /// Writes the job script and the links for Slurm's commands, and returns the
+  /// command line that runs the script.
   result<words> prepare_script() {
     auto names = command_names();
     names.emplace_back("coppice");
@@ -181,7 +182,8 @@ private:
                   + (is_late ? " DUE TO TIME LIMIT" : "") + " ***\n");
   }
 
-  /// Lets `coppice task` and the dashboard show why the job has failed.
+  /// Copies the end of the job's error file to the task's log, so that `coppice
+  /// task` and the dashboard can show why the job failed.
   void log_end_of_output() const {
     struct stat file {};
     if (stat(error_path_.c_str(), &file) != 0 || !S_ISREG(file.st_mode))
@@ -195,9 +197,10 @@ private:
       write_fully(STDERR_FILENO, text.value());
   }
 
-  /// Ends as the script has ended.
+  /// Exits with the script's exit code, or dies of the same signal.
   int conclude(int status) {
-    // If the attempt ended by itself, it would not be started again.
+    // If a requeue is pending, wait for the worker to stop the job: an attempt
+    // that ends by itself is not restarted.
     auto give_up_at = std::chrono::steady_clock::now() + 2min;
     while (!is_stopping_
            && access((folder_ / requeue_mark).c_str(), F_OK) == 0) {

@@ -15,7 +15,7 @@ namespace coppice::slurm {
 
 namespace {
 
-/// How long `squeue --states` shows a job that has ended.
+/// Seconds for which `squeue --states` still shows a job that has ended.
 constexpr int64_t min_job_age = 300;
 
 command_result print_table(const result<std::string>& text) {
@@ -58,7 +58,7 @@ command_result squeue(session& self, const parsed_options& options) {
     wanted.ended_since = std::time(nullptr) - min_job_age;
   auto jobs = find_jobs(self, wanted);
   if (jobs && jobs.value().empty() && wanted.jobs.size() == 1) {
-    // Tools take this error as the end of the job.
+    // Workflow tools interpret this error as the end of the job.
     auto known
       = find_jobs(self, {.jobs = wanted.jobs,
                          .ended_since = std::time(nullptr) - min_job_age,

@@ -101,7 +101,7 @@ result<> add_own_options(const words& given, proto::TaskSpec& spec) {
                   " "))
     if (okay && args.value().has(name))
       okay = usage_error("--" + name + " does not work in a Slurm job");
-  // These would not reach Slurm's variables, by which `srun` goes.
+  // These options would not update the SLURM_* variables that `srun` relies on.
   for (auto& name : split_list("cpus weight ram gpus", " "))
     if (okay && args.value().has(name))
       okay = usage_error("instead of --" + name + ", use an #SBATCH line");
@@ -120,7 +120,8 @@ result<> add_own_options(const words& given, proto::TaskSpec& spec) {
   return ok();
 }
 
-/// Warns of the mistake after which a job fails without any output.
+/// Warns if the folder for --output or --error is missing, because the job
+/// would then fail without any output.
 void warn_of_missing_folders(session& self, const parsed_options& options) {
   const std::filesystem::path folder = options.text("chdir", ".");
   for (auto* name : {"output", "error"})
@@ -236,7 +237,7 @@ command_result srun_as_job(session& self, const parsed_options& options) {
     self.warn("the job does not get this standard input; use --input FILE");
   std::signal(SIGINT, SIG_DFL); // A shell ignores it in the background.
   run_follower follower{*self.cluster().value()};
-  // As Ctrl-C does, these cancel the job.
+  // Make SIGTERM and SIGHUP cancel the job, as Ctrl-C does.
   for (auto signal : {SIGTERM, SIGHUP})
     if (std::signal(signal, [](int) { raise(SIGINT); }) == SIG_IGN)
       std::signal(signal, SIG_IGN);

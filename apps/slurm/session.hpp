@@ -13,7 +13,7 @@
 
 namespace coppice::slurm {
 
-/// One run of a command.
+/// The state of one invocation of a Slurm command: its name and its connection.
 class session {
 public:
   explicit session(std::string name) : name_(std::move(name)) {}
@@ -37,7 +37,7 @@ private:
   std::optional<context> context_;
 };
 
-/// A command gives its exit code, or an error that is not printed yet.
+/// A command's exit code, or an error that has not been printed yet.
 using command_result = result<int>;
 
 variables own_environment();
@@ -51,7 +51,8 @@ std::string own_host();
 /// belongs to; empty outside of a job.
 std::filesystem::path job_folder();
 
-/// A file in that folder. It tells the wrapper that a requeue is on its way.
+/// Name of a marker file in `job_folder()`. It tells the job's wrapper that a
+/// requeue is pending.
 inline constexpr auto requeue_mark = "requeue";
 
 /// Creates links to this program in *folder*, one for each of *names*.
@@ -76,8 +77,10 @@ command_result scontrol(session& self, const parsed_options& options);
 /// Runs `srun` outside of a job: submits one, and follows it.
 command_result srun_as_job(session& self, const parsed_options& options);
 
-/// Runs the script on standard input as a job. It is the command of each task.
-/// @param args The job's mark, the name of its script, and its arguments.
+/// Runs the script on standard input as a job. Every task that `sbatch` submits
+/// runs this wrapper.
+/// @param args The task's script, `job_mark`, the name of the job's script, and
+///             its arguments.
 command_result wrap_job(session& self, const words& args);
 
 } // namespace coppice::slurm

@@ -37,7 +37,8 @@ struct slurm_command {
   const char* synopsis;
   const option_table& (*options)();
   command_result (*run)(session&, const parsed_options&);
-  /// Its first argument begins another command, which has its own options.
+  /// The first positional argument starts another command line, so option
+  /// parsing stops there.
   bool runs_program = false;
 };
 

@@ -7,7 +7,8 @@
 #include <string_view>
 #include <vector>
 
-// Slurm's commands. config/slurm has the translation, and this folder the I/O.
+// Slurm-compatible commands. config/slurm translates options and formats; this
+// folder does the I/O.
 
 namespace coppice::slurm {
 

@@ -28,7 +28,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// Returns the ends for reading and for writing.
+/// Creates a pipe, and returns its read end and write end.
 result<std::pair<unique_fd, unique_fd>> create_pipe() {
   std::array<int, 2> ends{};
   if (pipe2(ends.data(), O_CLOEXEC) != 0)
@@ -37,7 +37,8 @@ result<std::pair<unique_fd, unique_fd>> create_pipe() {
   return std::pair{unique_fd{ends[0]}, unique_fd{ends[1]}};
 }
 
-/// Calls *f* with all that can be read from *fd*, until it returns false.
+/// Calls *f* with each chunk read from *fd*, until the end or *f* returns
+/// false.
 void read_chunks(int fd, const auto& f) {
   std::array<char, 16'384> buffer{};
   for (ssize_t n = 0; (n = read(fd, buffer.data(), buffer.size())) > 0;)
@@ -223,9 +224,11 @@ private:
   variables job_ = own_environment();
   /// The numbers of the running tasks, by process id.
   std::map<pid_t, uint32_t> tasks_;
+  /// Write ends of the pipes that copy standard input to the tasks.
   std::vector<unique_fd> inputs_;
+  /// Threads that prefix output lines with the task number, for --label.
   std::vector<std::thread> labellers_;
-  /// Files that are truncated already.
+  /// Output files that were already opened, and must not be truncated again.
   std::set<std::string> opened_;
   int code_ = 0;
 };

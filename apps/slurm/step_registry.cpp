@@ -14,7 +14,7 @@ namespace coppice::slurm {
 
 namespace {
 
-// Positions of the locks. The first one guards all changes.
+// Byte offsets of the locks in the file. The first lock guards all changes.
 constexpr off_t registry_guard = 0;
 constexpr off_t first_cpu = 1;
 constexpr off_t first_gpu = 10'000;

@@ -13,15 +13,17 @@
 
 namespace coppice::slurm {
 
-/// The steps of one job, and the processors and GPUs that they use. Each is a
-/// locked byte of one file, so whatever ends a step also frees what it held.
+/// Tracks the steps of one job, and the processors and GPUs that they use. Each
+/// of these is a byte-range lock in one file, so the kernel releases a step's
+/// resources however its process ends.
 class step_registry {
 public:
   /// @param folder See `job_folder`.
   static result<step_registry> open_in(const std::filesystem::path& folder);
 
-  /// Takes what a step needs, until this process ends.
-  /// @returns The positions of its GPUs, or `nullopt` if it must wait.
+  /// Reserves the processors and GPUs of a step until this process ends.
+  /// @returns The indexes of its GPUs among the job's, or `nullopt` if the step
+  ///          must wait.
   std::optional<std::vector<uint32_t>> try_to_take(const step_plan& x);
 
   /// Registers this process as the next step, and returns the step's number.
