@@ -13,7 +13,7 @@ std::string crontab_source(const std::filesystem::path& file,
   std::error_code failed;
   auto path = fs::absolute(file == "-" ? "/dev/stdin" : file, failed)
                 .lexically_normal();
-  // Other links stay as they are: one may lead to a new copy after each edit.
+  // Other symlinks are not resolved: their target may change with each edit.
   if (path == "/dev/stdin" || path.parent_path() == "/dev/fd")
     path = fs::canonical(path, failed);
   return reader + ':'

@@ -19,7 +19,7 @@ namespace {
 using google::protobuf::FieldDescriptor;
 using google::protobuf::Message;
 
-/// Returns the key that sets a field in a file.
+/// Returns the key that sets the field *x* in a definition file.
 /// @param prefix Path of the field's message in a spec, if it is part of one.
 std::string key_of(const FieldDescriptor& x, const std::string& prefix) {
   auto key = key_for_field(prefix + x.name());
@@ -33,7 +33,8 @@ std::string prefix_within(const FieldDescriptor& x, const std::string& prefix) {
            : prefix + x.name() + '.';
 }
 
-/// Returns whether the fields within *x* have keys of their own.
+/// Returns whether the subfields of *x* have separate keys in a definition
+/// file.
 bool has_keys(const FieldDescriptor& x) {
   auto* type = x.message_type();
   return type != nullptr && !x.is_repeated()
@@ -65,7 +66,7 @@ std::vector<std::string> describe_changes(const Message& old,
   std::set<std::string> keys;
   add_changed_keys(old, x, "", keys);
   if (keys.size() > 1)
-    keys.erase("kind"); // It follows from the others.
+    keys.erase("kind"); // The kind follows from the other keys.
   if (keys.empty())
     return {};
   return {"changes " + boost::algorithm::join(keys, ", ")};

@@ -14,7 +14,8 @@ namespace coppice {
 std::vector<std::string> describe_changes(const google::protobuf::Message& old,
                                           const google::protobuf::Message& x);
 
-/// Does the same for two flows, with a line for each job that differs.
+/// Describes the differences between two flows, with a line for each changed
+/// job.
 std::vector<std::string> describe_changes(proto::Flow old, proto::Flow x);
 
 } // namespace coppice

@@ -46,7 +46,7 @@ result<> check_times(const proto::Schedule& x, const calendar_finder& find) {
   return times ? times.value().check_use() : times.error();
 }
 
-/// Masks control characters, which a key in quotes may have.
+/// Replaces control characters in an error message; a quoted key may have them.
 error on_one_line(error x) {
   auto is_control = [](unsigned char c) { return c < 0x20 || c == 0x7F; };
   std::replace_if(x.message.begin(), x.message.end(), is_control, '?');
@@ -152,8 +152,8 @@ std::optional<definition_file> without_own_entries(const definition_file& file,
 } // namespace
 
 error definition_file::locate(const error& x) const {
-  // A missing key has no line, but the default for it does, or else the section
-  // that lacks it.
+  // A missing key has no line number. Use the line of its default, or else that
+  // of the enclosing section.
   auto key = key_in(x);
   auto found = lines.find(key);
   if (found == lines.end() && key.starts_with("jobs."))

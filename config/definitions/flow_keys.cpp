@@ -66,7 +66,8 @@ toml_reader::key_readers job_keys(toml_reader& in, proto::FlowJob& job) {
   };
 }
 
-/// Makes the keys that a nested flow cannot use give a warning.
+/// Makes the task options that a job with a nested flow cannot use give a
+/// warning.
 void keep_flow_options(toml_reader& in, toml_reader::key_readers& keys) {
   constexpr std::array<std::string_view, 6> usable{
     "attempts", "label", "node", "pool", "priority", "timeout"};
@@ -83,7 +84,7 @@ void read_job(toml_reader& in, const toml_value& x, const toml_value* defaults,
   auto path = "jobs." + job.name();
   auto runs_flow = find_key(x, "flow") != nullptr;
   task_reader task{in, x, *job.mutable_task()};
-  // A nested flow has defaults of its own.
+  // A nested flow has its own defaults.
   if (defaults && !runs_flow)
     task.read_defaults(*defaults);
   auto default_inputs = job.task().exec().files().inputs_size();
@@ -133,7 +134,7 @@ void flow_reader::finish() {
     return in_.refuse("jobs", *jobs_,
                       "there are " + std::to_string(n) + "; at most "
                         + std::to_string(max_jobs) + " are allowed");
-  // Mistakes in it count even if no job reads it.
+  // Report mistakes in `[defaults]` even if no job uses them.
   if (proto::TaskSpec unused; defaults_)
     task_reader{in_, *defaults_, unused}.read_defaults(*defaults_);
   in_.each_section(*jobs_, "jobs", [this](auto& name, auto& x) {

@@ -56,8 +56,8 @@ void task_reader::read_defaults(const toml_value& defaults) {
       option_key(in_, option,
                  option.is_for_commands && !is_command() ? unused : out_));
   in_.each(defaults, "defaults", keys);
-  // A job's own environment replaces that of the defaults, if it is of the
-  // other kind.
+  // A job's `image` replaces a default `setup`, and its `setup` replaces a
+  // default `image`.
   if (auto& x = out_.exec();
       x.has_runs_in()
       && find_key(section_,
@@ -139,7 +139,8 @@ void task_reader::finish(const std::string& path) {
   if (auto* x = find_key(section_, "script"); x && out_.exec().script().empty())
     in_.refuse(path + ".script", *x, "is empty");
   drop_overruled(defaults_, out_);
-  // A maximum from the defaults is only for jobs that start below it.
+  // A default `ram_max` applies only to jobs whose `ram` is set and not above
+  // it.
   if (auto& x = out_.exec().resources();
       x.ram_max_bytes() > 0 && !find_key(section_, "ram_max")
       && (x.ram_bytes() == 0 || x.ram_bytes() > x.ram_max_bytes()))

@@ -17,11 +17,11 @@ public:
   /// @param in Must outlive this object, and so must *section* and *out*.
   task_reader(toml_reader& in, const toml_value& section, proto::TaskSpec& out);
 
-  /// Reads `[defaults]`, without what only commands have unless this is one.
-  /// Call it before any other key is read.
+  /// Reads `[defaults]`. Skips the options for commands unless this task is a
+  /// command or script. Call this before any other key is read.
   void read_defaults(const toml_value& defaults);
 
-  /// Returns the keys that say what the task runs, and how.
+  /// Returns the readers for the keys that define what the task runs, and how.
   toml_reader::key_readers keys();
 
   /// Completes the task. Call it after all keys were read.
@@ -47,11 +47,11 @@ private:
   proto::TaskSpec defaults_;
 };
 
-/// Returns a key for a priority.
+/// Returns a reader for a priority key, which passes the value to *set*.
 toml_reader::key_reader priority_key(toml_reader& in,
                                      std::function<void(int32_t)> set);
 
-/// Returns whether a key was set that says what the task runs.
+/// Returns whether *x* has something to run: a kind or a payload.
 bool has_work(const proto::TaskSpec& x);
 
 } // namespace coppice

@@ -32,7 +32,8 @@ size_t toml_token_size(std::string_view text) {
   return text[0] == '#' ? std::min(text.find('\n'), text.size()) : 1;
 }
 
-/// Measures TOML by its punctuation.
+/// Estimates the depth and number of entries of a TOML text from its
+/// punctuation, without parsing it.
 class toml_meter {
 public:
   void add(char c) {
@@ -78,7 +79,7 @@ private:
 
   /// Brackets and braces that are not closed yet.
   std::string open_;
-  /// Parts of the current key; 0 in a value.
+  /// Number of dotted parts in the current key; 0 while in a value.
   size_t key_parts_ = 1;
   size_t entries_ = 0;
   size_t dots_ = 0;

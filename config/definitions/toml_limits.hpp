@@ -15,16 +15,16 @@ inline constexpr size_t max_toml_bytes = size_t{64} << 20;
 
 /// Limits that bound the stack, memory and time of the TOML parser.
 struct toml_limits {
-  /// Levels of lists and inline tables, and parts of one key.
+  /// Maximum nesting of lists and inline tables, and maximum parts of a key.
   size_t depth = 16;
-  /// Keys, sections and list items.
+  /// Maximum number of keys, sections and list items.
   size_t entries = 2'000'000;
-  /// Dots in keys, and `[[sections]]`. For each, the parser searches a list of
-  /// the tables that the earlier ones made.
+  /// Maximum number of dots in keys, plus `[[sections]]`. For each of them, the
+  /// parser searches a list of all tables that the earlier ones created.
   size_t dots = 500'000;
 };
 
-/// A limit that a text exceeds.
+/// Where a text exceeds one of the `toml_limits`, and the message for that.
 struct toml_excess {
   size_t offset = 0;
   std::string what;

@@ -13,10 +13,12 @@ namespace coppice {
 
 namespace {
 
-/// Longer than any valid name. The path of each key in a section repeats it.
+/// Maximum length of a section name; longer than any valid name. The limit
+/// bounds memory, because the path of each key in the section repeats the name.
 constexpr size_t max_section_name = 1'024;
 
-/// More than a file can hold, since each job repeats the defaults.
+/// Maximum total size of all values read. It exceeds the limit for a file,
+/// because each job gets a copy of the defaults.
 constexpr size_t max_text_bytes = size_t{128} << 20;
 
 } // namespace

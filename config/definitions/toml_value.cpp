@@ -57,7 +57,8 @@ std::string written_scalar(std::string_view text) {
   return out.starts_with('+') ? out.substr(1) : out;
 }
 
-/// Copies values from the file, in one pass: toml++ keeps only their meaning.
+/// Fills in the text of the *unread* values from the source, in one pass.
+/// toml++ keeps only their parsed value, not their spelling.
 void read_as_written(std::string_view text, std::vector<toml_value*> unread) {
   auto place = [](auto* x) { return std::pair{x->line, x->column}; };
   std::ranges::sort(unread, {}, place);

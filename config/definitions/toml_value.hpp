@@ -21,7 +21,7 @@ struct toml_value {
   /// Where the value begins, counted from 1.
   uint32_t line = 1;
   uint32_t column = 1;
-  /// Its key, if it is in a table.
+  /// The value's key, if it is in a table.
   std::string name;
   /// The text of a scalar: users write 3 or "3". Numbers, dates and times are
   /// as written, but a number has no `_` or leading `+`, and is decimal.

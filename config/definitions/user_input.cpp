@@ -38,7 +38,8 @@ result<std::string> read_at_most(std::istream& in, const std::string& name,
 
 result<std::string> read_user_input(const std::string& file, size_t max_bytes) {
   if (file == "-") {
-    // Leaves the state of `std::cin` alone: the shell reads on from it.
+    // Use a separate stream, so that `std::cin` does not reach EOF: the
+    // interactive shell continues to read from it.
     std::istream in{std::cin.rdbuf()};
     return read_at_most(in, "the standard input", max_bytes);
   }

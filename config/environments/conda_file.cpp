@@ -38,7 +38,8 @@ error wrong_platform(const std::string& theirs, std::string_view own) {
 
 // -- explicit lists -----------------------------------------------------------
 
-/// Returns the platform in the URL of a package; empty if any will do.
+/// Returns the platform in a package's URL; empty if it is not
+/// platform-specific.
 std::string platform_in(std::string url) {
   url.erase(std::min(url.rfind('/'), url.size()));
   auto folder = url.substr(url.rfind('/') + 1);

@@ -23,7 +23,7 @@ constexpr auto foreign_lock_files = std::to_array<std::string_view>(
    "deno.lock", "flake.lock", "go.mod", "go.sum", "mix.lock", "pdm.lock",
    "pnpm-lock.yaml", "pubspec.lock", "renv.lock", "spack.lock", "yarn.lock"});
 
-/// A conda file begins with one of these, and no script does.
+/// A conda file begins with one of these strings, and no script does.
 constexpr auto conda_beginnings = std::to_array<std::string_view>(
   {"@EXPLICIT", "channels:", "dependencies:", "name:", "version:"});
 
@@ -152,8 +152,9 @@ result<> check_uv_project(const std::string& lock, const std::string& project) {
     = toml_member(toml_member(&root.value(), "project"), "dependencies");
   if (!wanted)
     return ok();
-  // 'uv lock --check' would also fail on a worker that has another index. A
-  // marker may exclude all platforms of the lock.
+  // 'uv lock --check' is not used, because it also fails on a worker with
+  // another package index. Requirements with a marker (';') are skipped,
+  // because the marker may exclude all platforms of the lock.
   for (auto& x : wanted->items)
     if (x.text.find(';') == std::string::npos && !is_locked_for(lock, x.text))
       return bad_setup("uv.lock was not made for " + in_quotes(x.text)

@@ -13,11 +13,12 @@
 
 namespace coppice {
 
-/// Like `tool_for`, but the content of the file counts before its name.
+/// Like `tool_for`, but the file's content takes precedence over its name.
 std::string_view tool_by_content(const proto::Environment& x,
                                  const std::string& text);
 
-/// Refuses a setup that would not give the environment that it describes.
+/// Refuses a setup file that would not produce the environment that it
+/// describes.
 result<> check_setup_text(const proto::Environment& x, const std::string& text);
 
 /// Refuses a uv.lock that does not have all dependencies of its pyproject.toml.

@@ -18,7 +18,7 @@ endpoints endpoints_of(const host_port& x) {
   return found ? found.value() : endpoints{};
 }
 
-/// Chooses among the addresses of this machine.
+/// Chooses an address or host name of this machine that other nodes can reach.
 std::string host_of_machine(const node_config& x, bool has_ipv6) {
   auto is_usable = [&](const endpoint& y) {
     return y.is_shareable() && (has_ipv6 || y.address.ss_family == AF_INET);

@@ -15,7 +15,7 @@ namespace coppice {
 
 namespace {
 
-/// What a backslash escapes in the double quotes of a command.
+/// The characters that a backslash escapes inside double quotes.
 constexpr std::string_view shell_escapes = "\"\\$`\n";
 
 /// Returns *word* in quotes, if it needs any.

@@ -17,7 +17,8 @@ namespace {
 
 using namespace option_kinds;
 
-/// Makes an option whose value is absent if it is *word*.
+/// Makes an option with a `std::optional` value, for which the keyword *word*
+/// means no value.
 template <class T, class Field, class Parse, class Print>
 option unless_word(heading x, const char* value_name, const char* word,
                    Field field, Parse parse, Print print) {

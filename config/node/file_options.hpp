@@ -9,10 +9,11 @@
 
 namespace coppice {
 
-/// Adds the rows of the section `files`.
+/// Adds the options of the config section `files` to the option table.
 void add_files(std::vector<option>& xs);
 
-/// Checks that these options fit together, and that the keys can be read.
+/// Checks that the `files` options are consistent, and that the S3 keys can be
+/// read.
 result<> check_file_options(const node_config& x);
 
 } // namespace coppice

@@ -18,7 +18,8 @@ namespace coppice {
 namespace {
 
 result<proto::Invitation> read_fleet_invitation(std::string_view text) {
-  // The file may also have what was printed on standard error.
+  // The file may also contain what `coppice tls invite` printed on standard
+  // error.
   auto lines = decode_text(text);
   auto x = tls::parse_word(lines.substr(0, lines.find("\ncoppice: ")));
   if (x && x.value().holder().kind() != proto::Identity::FLEET)
@@ -47,7 +48,7 @@ result<> check_fleet_options(const node_config& x) {
   return ok();
 }
 
-/// Returns a free port that *managers* can dial.
+/// Returns a listen address, with port 0, that *managers* can connect to.
 host_port listener_for(const std::vector<host_port>& managers) {
   auto is_v6 = std::ranges::any_of(
     managers, [](auto& x) { return x.host.find(':') != std::string::npos; });

@@ -11,12 +11,12 @@
 
 namespace coppice {
 
-/// Makes *x* the configuration of a worker in a fleet. Draws a name unless it
-/// has one.
-/// @param text The contents of `node.join`.
+/// Turns *x* into the configuration of a worker in a fleet. Generates a random
+/// node name unless one is set.
+/// @param text The invitation: the contents of the file `node.join`.
 result<> apply_fleet(node_config& x, std::string_view text);
 
-/// Returns the folder with all files of such a worker.
+/// Returns the folder that holds all files of a fleet's worker.
 inline std::filesystem::path home_of(const node_config& x) {
   return x.data.dir.parent_path();
 }

@@ -32,7 +32,8 @@ result<tls::keyring_ptr> load_keyring(const node_config& x) {
     return keys;
   auto own = keys.value()->get()->own;
   auto fits = check_holder(x, own.holder());
-  // A manager can sign itself another one, and a fleet's node can join again.
+  // Skip the expiry check where the node can recover: a manager can sign a new
+  // certificate for itself, and a fleet's node can join again.
   if (fits && !own.issuer_secret && x.fleet().empty())
     fits = tls::check_dates(own.own.get(), wall_clock_ms());
   if (!fits)

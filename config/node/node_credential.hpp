@@ -19,27 +19,29 @@ namespace coppice {
 
 std::filesystem::path credential_file_of(const node_config& x);
 
-/// Returns whether the node uses TLS: it does if it has that file.
+/// Returns whether the node has a credential file, and therefore uses TLS.
 bool has_credential(const node_config& x);
 
-/// Returns the names and addresses that its certificate must have for HTTPS.
+/// Returns the names and addresses that the node's certificate needs for HTTPS.
 tls::host_list hosts_of(const node_config& x);
 
-/// Checks that a credential for *holder* is one for this node.
+/// Checks that a credential for *holder* matches this node's name and role.
 result<> check_holder(const node_config& x, const proto::Identity& holder);
 
+/// The users, secrets and TLS keys that a node loads at its start.
 struct node_security {
   command_rights commands;
-  /// Either may be null.
+  /// The node's TLS credential; null if the node does not use TLS.
   tls::keyring_ptr keys;
+  /// The certificate from `http.certificate`; null if there is none.
   std::shared_ptr<tls::web_certificate> web;
 };
 
 /// Reads and checks the files for TLS and secrets, and writes nothing.
-/// @returns One line that says what to do about them.
+/// @returns On failure, a one-line error that says how to fix the files.
 result<node_security> load_security(const node_config& x);
 
-/// Adds what users should know of these files while the node runs.
+/// Adds warnings about a running node's certificate, secrets and credential.
 void add_troubles(const node_config& config, const node_security& x,
                   std::vector<std::string>& out);
 

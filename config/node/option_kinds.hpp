@@ -22,7 +22,7 @@ struct heading {
   const char* brief;
 };
 
-/// @param field Returns a reference to the field, for const and other configs.
+/// @param field Returns a reference to the field in a const or mutable config.
 /// @param parse Converts text to a `result` that the field accepts.
 /// @param print Converts the value of the field to text.
 template <class Field, class Parse, class Print>

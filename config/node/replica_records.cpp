@@ -83,7 +83,8 @@ result<> set_replicas_aside(const fs::path& dir, uint64_t number) {
     if (fs::rename(dir / name, order / name, err);
         err && err != std::errc::no_such_file_or_directory)
       return file_refusal(dir / name, "cannot be set aside", err.value());
-  // Nothing new may be made before the order is gone, or it would follow.
+  // Make the moves durable, and remove the marker before new replicas are
+  // created. Otherwise a restart would set the new replicas aside too.
   for (auto& folder : {order, dir})
     if (auto synced = sync_folder(folder); !synced)
       return synced;

@@ -11,8 +11,9 @@
 #include <set>
 #include <string>
 
-// What a manager knows about its replicas without their own files. Each record
-// is the name of an empty file, so it has no contents that could be damaged.
+// Records of which replicas a manager has, kept apart from the replicas' files.
+// Each record is the name of an empty file, so it has no contents that could be
+// damaged.
 
 namespace coppice {
 
@@ -20,8 +21,9 @@ namespace coppice {
 inline constexpr const char* records_folder_name = "replicas";
 
 struct replica_records {
+  /// The manager's member number; absent if there are no records.
   std::optional<uint64_t> member;
-  /// The groups whose logs it has written.
+  /// The replication groups whose logs this manager has written.
   std::set<std::string> groups;
 };
 
@@ -34,19 +36,19 @@ result<> record_replica(const std::filesystem::path& dir, uint64_t member,
 
 // -- regeneration -------------------------------------------------------------
 
-/// Makes the next start give up the groups and the member number. Durable on
-/// return.
+/// Creates a marker that makes the manager's next start discard its replicas
+/// and its member number. Durable on return.
 result<> order_new_replicas(const std::filesystem::path& dir);
 
-/// Carries out such an order, or completes it after a crash: moves both to a
-/// folder `damaged-NUMBER`.
+/// If `order_new_replicas` was called, moves the replicas and the member number
+/// to a folder `damaged-NUMBER`. Also completes that move after a crash.
 result<> set_replicas_aside(const std::filesystem::path& dir, uint64_t number);
 
 /// Returns the groups that have been set aside; `nullopt` if nothing has.
 std::optional<std::set<std::string>>
 groups_set_aside(const std::filesystem::path& dir);
 
-/// Deletes what has been set aside.
+/// Deletes the folders that `set_replicas_aside` has created.
 void discard_set_aside(const std::filesystem::path& dir);
 
 /// Returns the size of the files of all groups.

@@ -25,7 +25,7 @@ using spec = proto::TaskSpec;
 
 using option_value = const std::string&;
 
-/// Passes a value to *set*, or returns why there is none.
+/// Passes a parsed value to *set*, or returns the parse error.
 template <class T, class Set>
 result<> set_parsed(const result<T>& value, Set set) {
   if (!value)
@@ -441,7 +441,7 @@ void drop_contradicted(int defaults,
                        google::protobuf::RepeatedPtrField<std::string>& xs,
                        bool (*contradict)(const std::string&,
                                           const std::string&)) {
-  // No task may have that many; it is refused later.
+  // Skip the quadratic search for a list this long; the task is refused later.
   constexpr auto too_many = 100;
   if (xs.size() > too_many)
     return;

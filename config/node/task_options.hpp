@@ -26,26 +26,26 @@ struct task_option {
     flag,
   };
 
-  /// As in files. The command line has `-` for `_`.
+  /// The key in definition files. The command line uses `-` instead of `_`.
   const char* key;
   /// Placeholder for the value in the help text: `TIME`.
   const char* value_name;
   const char* brief;
   /// Parses one value and sets it, or adds it.
-  /// @returns `invalid_argument` with a clause that begins with the value.
+  /// @returns `invalid_argument` with a message that begins with the value.
   result<> (*assign)(proto::TaskSpec&, const std::string& value);
   shape form = shape::single;
-  /// Only commands and scripts have it.
+  /// The option applies only to commands and scripts.
   bool is_for_commands = false;
 
-  /// Returns its name on the command line, without dashes in front.
+  /// Returns the option's name on the command line, without the leading dashes.
   std::string flag() const;
 };
 
 const std::vector<task_option>& task_option_table();
 
-/// Removes the labels and pools from *defaults* that the later ones in *x*
-/// contradict.
+/// Removes from *x* the labels and pools inherited from *defaults* that its own
+/// labels and pools contradict.
 /// @pre The labels and pools of *x* begin with those of *defaults*.
 void drop_overruled(const proto::TaskSpec& defaults, proto::TaskSpec& x);
 

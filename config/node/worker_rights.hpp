@@ -8,9 +8,9 @@
 
 namespace coppice {
 
-/// Reads `worker.secrets`, and checks that `worker.user` can work, but cannot
-/// get at the node's data, credential or secrets. Writes nothing.
-/// @returns One line that says what to do.
+/// Reads `worker.secrets`, and checks that `worker.user` can run tasks but
+/// cannot access the node's data, credential or secrets. Writes nothing.
+/// @returns On failure, a one-line error that says how to fix the problem.
 result<command_rights> load_rights(const node_config& x);
 
 } // namespace coppice
