@@ -15,13 +15,13 @@
 namespace coppice {
 
 /// Checks that a member changes only their own definitions.
-/// @returns For anybody else, a warning for each definition of another person
-///          that they replace or remove.
+/// @returns If the caller is not a member: a warning for each definition of
+///          another person that the request replaces or removes.
 result<std::vector<std::string>> check_owners(const table_view& view,
                                               const proto::Request& x);
 
 /// Checks that a trigger that runs under its owner's uid starts only flows of
-/// that owner. Whoever replaces one of them would otherwise get that uid.
+/// that owner. Otherwise the author of such a flow could run code as that uid.
 result<> check_flow_owners(const table_view& view, const std::string& owner,
                            const proto::FlowRun& x);
 

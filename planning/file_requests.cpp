@@ -61,7 +61,7 @@ result<proto::StoreFilesCommand> command_to_store(proto::StoreFilesRequest x,
   out.mutable_touch()->Swap(x.mutable_ids());
   out.mutable_objects()->Swap(x.mutable_objects());
   out.mutable_damaged()->Swap(x.mutable_damaged());
-  // Only a manager says that a chunk is a file.
+  // Checksums mark a chunk as stored in a file; only managers may set them.
   for (auto& y : *out.mutable_objects())
     y.clear_sums();
   out.set_max_own_bytes(policy.max_own_bytes);
@@ -94,7 +94,7 @@ void set_limits(file_policy& x, const file_limits& given, uint64_t disk_bytes) {
     x.max_tree_bytes = given.max_size.value_or(uint64_t{1} << 40);
     return;
   }
-  // More than the total would wait for room for ever.
+  // A tree above the total limit would wait for free space forever.
   x.max_tree_bytes
     = std::min(given.max_size.value_or(
                  x.has_chunk_files ? UINT64_MAX : for_log.max_tree_bytes),
@@ -151,7 +151,7 @@ take_chunk_files(proto::StoreFilesCommand& x, uint64_t upload,
       chunk.set_id(y.id());
       chunk.set_size(y.size());
       chunk.set_ticket_ms(ticket_ms);
-      // Its data has been checked, unless it was sent in parts.
+      // The data has been checked already, unless it was sent in parts.
       set_sums(chunk, y.data());
       if (y.data().empty())
         continue;
@@ -165,7 +165,7 @@ take_chunk_files(proto::StoreFilesCommand& x, uint64_t upload,
 
 void add_chunk_files(const proto::ChunksReply& written,
                      proto::StoreFilesCommand& x) {
-  // Before the pages that name them.
+  // Chunks must come before the pages that refer to them.
   auto all = written.committed();
   all.MergeFrom(x.objects());
   x.mutable_objects()->Swap(&all);
@@ -179,13 +179,13 @@ result<proto::Reply> reply_for_files(const proto::Outcome& x,
       why.code() != 0)
     return error{static_cast<ec>(why.code()), why.message()};
   proto::Reply out;
-  auto& said = *out.mutable_store_files() = x.files().stored();
-  said.set_max_tree_bytes(policy.max_tree_bytes);
-  said.set_grace_ms(is_checkpoint ? checkpoint_grace_ms(policy.grace.count())
-                                  : policy.grace.count());
-  said.set_takes_parts(policy.takes_parts());
-  if (!said.bucket().folder().empty())
-    said.set_allocated_folder(said.release_bucket());
+  auto& stored = *out.mutable_store_files() = x.files().stored();
+  stored.set_max_tree_bytes(policy.max_tree_bytes);
+  stored.set_grace_ms(is_checkpoint ? checkpoint_grace_ms(policy.grace.count())
+                                    : policy.grace.count());
+  stored.set_takes_parts(policy.takes_parts());
+  if (!stored.bucket().folder().empty())
+    stored.set_allocated_folder(stored.release_bucket());
   return out;
 }
 

@@ -13,16 +13,19 @@
 #include <cstdint>
 #include <optional>
 
-// What leaders do with requests about files.
+// How leaders handle requests to the file store.
 
 namespace coppice {
 
 /// The options `files.*` of the manager that leads the group "files".
 struct file_policy {
+  /// Maximum size of one tree (`files.max_size`).
   uint64_t max_tree_bytes = uint64_t{256} << 20;
+  /// Maximum size of all objects on the managers (`files.max_total`).
   uint64_t max_own_bytes = uint64_t{10} << 30;
+  /// How long unused objects are kept (`files.grace`).
   std::chrono::milliseconds grace{600'000};
-  /// Where new chunks belong, if not with the managers.
+  /// Where new chunks are stored; absent: on the managers.
   std::optional<proto::Bucket> bucket{};
 
   /// Format of the tables.
@@ -31,6 +34,7 @@ struct file_policy {
   /// Whether managers keep large chunks as files.
   bool has_chunk_files = false;
 
+  /// Returns whether uploaders may send a large chunk in several parts.
   bool takes_parts() const {
     return has_chunk_files && !bucket;
   }
@@ -43,27 +47,28 @@ struct file_limits {
   std::optional<uint64_t> max_total;
 };
 
-/// Gives *x* its limits.
+/// Sets the size limits of *x*, and computes those that are "auto".
 /// @param disk_bytes Size of the smallest disk of a manager.
 void set_limits(file_policy& x, const file_limits& given, uint64_t disk_bytes);
 
-/// Returns whether *x* needs a command.
+/// Returns whether *x* modifies the store, and so must go through the log.
 bool changes_files(const proto::Request& x);
 
 /// Returns the command for a request that changes files.
-/// @returns `invalid_argument` if an object is too large, or not what its id
-///          says.
+/// @returns `invalid_argument` if an object is too large, or does not match the
+///          hash in its id.
 result<proto::Command> command_for_files(proto::Request x,
                                          const file_policy& policy);
 
-/// Takes the data of large chunks out of *x*, and returns the request that
-/// makes files of them; `nullopt` if there are none.
+/// Moves the data of large chunks out of *x* into a request that writes them to
+/// chunk files. Returns `nullopt` if *x* has no large chunks.
 /// @param ticket_ms The state time.
 std::optional<proto::ChunksRequest>
 take_chunk_files(proto::StoreFilesCommand& x, uint64_t upload,
                  int64_t ticket_ms);
 
-/// Adds the answer to that request to *x*, which can then be proposed.
+/// Adds the chunks that the request from `take_chunk_files` has written to *x*,
+/// which can then be proposed.
 void add_chunk_files(const proto::ChunksReply& written,
                      proto::StoreFilesCommand& x);
 
@@ -73,7 +78,8 @@ result<proto::Reply> reply_for_files(const proto::Outcome& x,
                                      const file_policy& policy,
                                      bool is_checkpoint = false);
 
-/// Returns a warning if the managers have 80 % of their limit; else nothing.
+/// Returns a warning if the store on the managers has reached 80 % of its
+/// limit; otherwise an empty string.
 std::string warn_of_full_store(uint64_t own_bytes, const file_policy& policy);
 
 /// Answers a request that changes nothing.

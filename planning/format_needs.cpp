@@ -59,8 +59,9 @@ bool has_path_form(const proto::TaskSpec& x) {
                    &text_part::keeps_slashes);
 }
 
-/// A feature, and how to find it. *in_task* gets each task by itself, also the
-/// jobs of flows and the tasks of triggers.
+/// A feature that needs a certain format, and predicates that detect its use.
+/// *in_task* is called for each task, including the jobs of flows and the tasks
+/// of triggers.
 struct format_row {
   format_need need;
   bool (*in_task)(const proto::TaskSpec&) = nullptr;

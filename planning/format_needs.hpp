@@ -11,10 +11,10 @@
 
 namespace coppice {
 
-/// The format that the tables must have before they take something. A manager
-/// that does not know it would ignore the fields that it adds.
+/// The minimum format that the tables need before they accept a feature. A
+/// manager that does not know the format would ignore the feature's fields.
 struct format_need {
-  uint32_t format = 0;   ///< 0 if any will do.
+  uint32_t format = 0;   ///< 0 if any format works.
   const char* what = ""; ///< The feature that needs it, in a user's words.
 };
 

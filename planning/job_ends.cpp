@@ -13,11 +13,11 @@ namespace coppice {
 
 namespace {
 
-/// Reading more pieces would hold up the other runs.
+/// Limits the search in `why_result_is_missing`, which delays other runs.
 constexpr uint32_t max_searched_pieces = 100'000;
 
-/// Tells why a distributed job has no result; empty if no piece gave one. The
-/// state machine reads only as many pieces as fit into a list.
+/// Returns why a distributed job has no result; empty if no piece produced one.
+/// The state machine reads only as many pieces as fit into a result list.
 std::string find_loss(const table_view& view, const id_range& pieces) {
   if (pieces.count > max_searched_pieces)
     return "the job has too many pieces for a list of their results";

@@ -13,18 +13,21 @@ namespace coppice {
 
 namespace {
 
-/// Time between plans, and more with many leases, since all are read.
+/// Minimum time between preemption plans. Each plan reads all leases, so the
+/// interval grows with their number.
 constexpr int64_t plan_interval_ms = 1'000;
 constexpr size_t leases_per_ms = 10;
 
-/// A younger attempt stays: it may well end by itself, or not be able to save.
+/// A younger attempt is not preempted: it may soon end by itself, or may not be
+/// able to save a checkpoint yet.
 constexpr int64_t least_run_ms = 5'000;
 
-/// If an attempt takes this much longer than its stop timeout, another is
-/// asked.
+/// If a preempted attempt overruns its stop timeout by this much, another
+/// attempt is preempted instead.
 constexpr int64_t move_patience_ms = 30'000;
 
-/// It is asked again after this long, since its node may have restarted.
+/// An attempt that overruns its stop timeout by this much can be preempted
+/// again, since its node may have restarted and lost the request.
 constexpr int64_t move_memory_ms = 120'000;
 
 } // namespace
@@ -38,7 +41,8 @@ move_book::find(const table_view& view, const lease_book& leases,
     = now_ms
       + std::max(plan_interval_ms,
                  static_cast<int64_t>(leases.size() / leases_per_ms));
-  // Another shard may have used the room, and not yet said that it is content.
+  // A preempted attempt has just ended. Skip one plan: another shard may have
+  // used the freed resources without having updated its demand yet.
   if (std::erase_if(told_, [&](auto& x) { return !leases.find(x.first); }) > 0)
     return {};
   std::vector<movable> out;
@@ -77,7 +81,7 @@ move_book::weigh(const table_view& view, const attempt_key& key,
                      : std::clamp<int64_t>(since_write, 0, out.stake_ms);
   } else if (get_checkpoint(view, key.task)) {
     out.stake_ms
-      = 1; // It loses no work, but its next checkpoint may be far off.
+      = 1; // No work is lost, but its next checkpoint may be far off.
   }
   auto told = told_.find(key);
   if (told == told_.end())

@@ -15,27 +15,30 @@
 
 namespace coppice {
 
-/// Knows which attempts of a shard could move aside, and which were told to.
-/// All times are state times.
+/// Tracks which attempts of a shard can be preempted, and which have been asked
+/// to stop. All times are state times.
 class move_book {
 public:
-  /// Returns the attempts for the next plan; none while it is too early for
-  /// one.
-  /// @param classes The preemptible ones, and what their tasks take.
+  /// Returns the candidates for the next preemption plan; none if it is too
+  /// early for another plan.
+  /// @param classes The preemptible classes, and the size of their tasks.
   std::vector<movable> find(const table_view& view, const lease_book& leases,
                             const std::map<uint32_t, resources>& classes,
                             int64_t now_ms);
 
+  /// Records that an attempt was asked to stop for a preemption.
   void told(const attempt_key& key, int64_t now_ms) {
     told_[key] = now_ms;
   }
 
 private:
-  /// Describes a preemptible attempt, without its size, unless it must stay.
+  /// Describes an attempt as a candidate for preemption, without its size.
+  /// Returns `nullopt` if the attempt must not be preempted.
   std::optional<movable> weigh(const table_view& view, const attempt_key& key,
                                const proto::TaskRow& row,
                                const lease_book::held& lease, int64_t now_ms);
 
+  /// When each attempt was asked to stop.
   std::map<attempt_key, int64_t> told_;
 
   spec_reader specs_;

@@ -21,7 +21,7 @@ constexpr task_id after_all_tasks{std::numeric_limits<uint32_t>::max(), 0, 0};
 bool is_due_to_lift(const proto::NodeRule& x, const node_rule_info& info,
                     int64_t now_ms) {
   auto is_over = now_ms >= x.until_ms();
-  // A busy node is worth any wait: elsewhere the whole command runs again.
+  // Keep waiting for a busy node: on any other, the whole command would rerun.
   if (x.is_wanted())
     return !info.can_be_met && (info.is_connected || is_over);
   return !info.can_be_met || is_over || info.succeeded_ms >= x.failed_ms();

@@ -13,7 +13,7 @@ namespace coppice {
 
 namespace {
 
-/// Each may have a result of 16 KiB.
+/// Maximum number of task ends in one batch; each may have a 16 KiB result.
 constexpr size_t max_announced_ends = 20;
 
 proto::RunEnd end_of_task(const proto::Task& x) {
@@ -26,7 +26,7 @@ proto::RunEnd end_of_task(const proto::Task& x) {
   *out.mutable_error() = x.error();
   out.mutable_cause()->set_text(x.cause());
   out.mutable_cause()->set_path(x.cause_path());
-  // Tells this end from those after a retry.
+  // The time distinguishes this end from later ones after a retry.
   out.set_key(x.id() + '/' + std::to_string(x.changed_ms()));
   return out;
 }
@@ -42,7 +42,7 @@ unannounced_ends find_unannounced(const table_view& view) {
     assign_ref(*item.mutable_id(), id);
     item.set_changed_ms(
       get_task(view, id).value_or(proto::TaskRow{}).changed_ms());
-    // If a user has retried it meanwhile, its next end counts.
+    // If a user has retried the task meanwhile, only its next end is announced.
     if (auto task = read_task(view, id, false);
         task && has_ended(task.value().state()))
       (*out.ends.add_runs() = end_of_task(task.value()))

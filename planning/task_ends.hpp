@@ -10,14 +10,15 @@ namespace coppice {
 
 /// Ends of tasks with `notify` that have not become events yet.
 struct unannounced_ends {
-  /// For the cluster group.
+  /// The request that reports the ends to the cluster group.
   proto::EndedRequest ends;
 
-  /// For the shard, once the cluster group has them.
+  /// The command that marks the ends as announced in the shard, to be proposed
+  /// once the cluster group has recorded them.
   proto::AnnouncedCommand done;
 };
 
-/// Returns the first of them.
+/// Returns the first batch of task ends that have not been announced.
 unannounced_ends find_unannounced(const table_view& view);
 
 } // namespace coppice

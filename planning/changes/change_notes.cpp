@@ -13,7 +13,7 @@ namespace coppice {
 
 namespace {
 
-/// Names the changed options that a running attempt does not follow.
+/// Lists the changed options that take effect only with the next attempt.
 std::string later_options(const proto::SpecChange& change,
                           const proto::TaskSpec& before,
                           const proto::TaskSpec& after) {
@@ -24,7 +24,7 @@ std::string later_options(const proto::SpecChange& change,
   return out;
 }
 
-/// Warns if the run of a job would time out before the job does.
+/// Returns a warning if a job's run would time out before the job does.
 std::string note_run_timeout(const table_view& view, const change_target& x,
                              const proto::TaskSpec& after) {
   auto row = x.row.in_run() ? get_parent(view, x.id, x.row) : std::nullopt;

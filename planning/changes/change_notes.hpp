@@ -11,8 +11,8 @@
 
 namespace coppice {
 
-/// Tells a user what to know about a change: when it takes effect, and what it
-/// leaves as it is.
+/// Returns notes for the user about a change: when it takes effect, and what it
+/// does not affect.
 /// @param after The new spec of the task.
 std::vector<std::string>
 change_notes(const table_view& view, const proto::ChangeRequest& request,

@@ -28,19 +28,20 @@ namespace coppice {
 
 namespace {
 
-/// Size of the specs of all parts that one change may rewrite.
+/// Maximum total size of the piece and job specs that one change may rewrite.
 constexpr size_t max_part_bytes = size_t{4} << 20;
 
-/// Pieces whose checkpoints are compared with new inputs before the change.
-/// Workers compare all others.
+/// Maximum number of pieces whose checkpoints are checked against new inputs
+/// before the change. Workers check the remaining pieces.
 constexpr size_t max_compared_pieces = 20;
 
+/// Returns whether `--keep` is the only option that *x* changes.
 bool only_keeps(const proto::SpecChange& x) {
   return x.options_size() == 1 && x.options(0) == "keep";
 }
 
-/// Returns why the task cannot take this request in its state and place; empty
-/// if it can.
+/// Returns why the task's state, or its role as a piece or job, forbids this
+/// request; empty if the request is allowed.
 std::string why_not_allowed(const table_view& view,
                             const proto::ChangeRequest& request,
                             const change_target& x) {
@@ -71,7 +72,8 @@ std::string why_not_allowed(const table_view& view,
   return {};
 }
 
-/// A repeated request and later turns must not move the start again.
+/// Replaces a relative delay with an absolute start time, so that repeating the
+/// request or starting the job later does not postpone the start again.
 void fix_start(proto::TaskSpec& x, int64_t date_ms) {
   if (!x.has_delay() || x.has_not_before())
     return;
@@ -81,7 +83,8 @@ void fix_start(proto::TaskSpec& x, int64_t date_ms) {
   x.clear_delay();
 }
 
-/// Fills in the values of its run, if the task is a job or a piece of one.
+/// If the task is a job of a run, or a piece of such a job, fills the run's
+/// values into the placeholders in *change*.
 result<proto::SpecChange>
 with_run_values(const table_view& view, const change_target& x,
                 proto::SpecChange change, size_t max_payload) {
@@ -91,7 +94,7 @@ with_run_values(const table_view& view, const change_target& x,
   auto spec = run ? spec_reader{}.read(view, job_of(id, row)) : std::nullopt;
   if (!spec)
     return change;
-  // Before its turn, only the names can be checked.
+  // Until the job starts, only the names of the placeholders can be checked.
   const job_end_reader sample = [](uint32_t, bool) {
     return job_end{proto::SUCCEEDED, "1"};
   };
@@ -138,8 +141,8 @@ public:
       kinds_.add(std::move(kind));
   }
 
-  /// Adds the task that the user has named, and its parts.
-  /// @returns Its new spec.
+  /// Adds the task that the user has named, and its pieces or jobs.
+  /// @returns The new spec of the task.
   result<proto::TaskSpec> add_named(const change_target& x,
                                     const proto::ChangeRequest& request) {
     auto filled
@@ -209,6 +212,8 @@ private:
       x.spec.exec().files().outputs(), after.exec().files().outputs()));
   }
 
+  /// Stores the change of a run's job, so that it also applies whenever the run
+  /// starts that job later.
   result<> set_for_turns(const change_target& x,
                          const proto::SpecChange& change,
                          proto::ChangeCommand::Item& item) const {
@@ -221,8 +226,8 @@ private:
     return ok();
   }
 
-  /// Adds the parts that have specs of their own and must follow: changed
-  /// pieces, and jobs that have their priority from their run.
+  /// Adds the parts that have separate specs and must change too: pieces that
+  /// were changed individually, and jobs that inherit their run's priority.
   result<> add_parts(const change_target& x, const proto::SpecChange& change) {
     auto parts = parts_of(x.id, x.row);
     if (!x.row.job().flow()) {
@@ -293,7 +298,7 @@ result<change_plan> plan_change(const table_view& view, proto::ChangeRequest x,
     return target.error();
   auto& task = target.value();
   auto& keys = x.change().options();
-  // A restart would only lose work.
+  // All changes take effect immediately, so a restart would only lose work.
   if (!keys.empty() && std::ranges::all_of(keys, applies_at_once))
     x.clear_now();
   change_plan out;

@@ -15,6 +15,7 @@
 
 namespace coppice {
 
+/// The settings and the time that planning a change depends on.
 struct change_terms {
   /// The option `task.max_payload`, in bytes.
   size_t max_payload = 0;
@@ -23,7 +24,7 @@ struct change_terms {
 };
 
 struct change_plan {
-  /// Has no kind if there is nothing to do.
+  /// The command to propose; empty if there is nothing to do.
   proto::Command command;
   proto::ChangeReply reply;
 };
@@ -32,11 +33,12 @@ struct change_plan {
 result<change_plan> plan_change(const table_view& view, proto::ChangeRequest x,
                                 const change_terms& terms);
 
-/// The checkpoints that new inputs must fit.
+/// The input files before and after a change, and the checkpoints that the new
+/// inputs must be compatible with.
 struct input_change {
   proto::TaskFiles before;
   proto::TaskFiles after;
-  /// That of the task, or those of its first pieces that have one.
+  /// The checkpoint of the task, or those of a limited number of its pieces.
   std::vector<proto::CheckpointHead> checkpoints;
 };
 

@@ -34,7 +34,7 @@ result<change_target> with_definition(const table_view& view, change_target x) {
   if (!job.flow().empty())
     x.spec.mutable_flow();
   else if (is_split(job))
-    x.spec.mutable_split()->add_items("1"); // Its turn brings the real ones.
+    x.spec.mutable_split()->add_items("1"); // Placeholder until the job starts.
   for (auto& change : changes_of_job(view, run, x.id))
     apply_change(change, x.spec);
   return x;

@@ -10,14 +10,16 @@
 
 namespace coppice {
 
-/// A task as a change finds it. It need not have a row yet.
+/// The current state of a task that a user wants to change. A piece or job may
+/// not have a row in the tables yet.
 struct change_target {
   task_id id;
-  /// For a task without a row: one that waits, with its parent.
+  /// For a task without a row: a stand-in with the state WAITING and its
+  /// parent.
   proto::TaskRow row;
   /// For a job that has no spec yet: its definition, with the changes so far.
   proto::TaskSpec spec;
-  /// False for such a job.
+  /// False for a job whose run has not given it a spec yet.
   bool has_spec = true;
   /// See `spec_round`.
   uint32_t round = 0;
@@ -27,8 +29,8 @@ struct change_target {
 result<change_target> find_change_target(const table_view& view,
                                          const task_id& id);
 
-/// Returns the changes that users have made to a job of *run*, unless the run
-/// has got another definition since.
+/// Returns the changes that users have made to a job of *run*; none if the run
+/// was retried with a newer definition since.
 std::vector<proto::SpecChange>
 changes_of_job(const table_view& view, const task_id& run, const task_id& job);
 
