@@ -27,7 +27,7 @@ job_makers::get(const table_view& view, const task_id& run, size_t& work) {
   if (!parse_message(spec, encoded))
     spec.Clear();
   auto bytes = sizeof(job_maker) + spec.SpaceUsedLong();
-  // Runs take turns, so evicting the least recently used would always miss.
+  // Runs are served round-robin, so with LRU eviction every lookup would miss.
   while (!entries_.empty() && bytes_ + bytes > max_maker_bytes)
     erase(entries_.rbegin()->first);
   auto made = std::make_shared<const job_maker>(std::move(spec), to_string(run),
@@ -38,8 +38,8 @@ job_makers::get(const table_view& view, const task_id& run, size_t& work) {
 }
 
 void job_makers::erase(const task_id& run) {
-  if (auto gone = entries_.extract(run))
-    bytes_ -= gone.mapped().bytes;
+  if (auto removed = entries_.extract(run))
+    bytes_ -= removed.mapped().bytes;
 }
 
 } // namespace coppice

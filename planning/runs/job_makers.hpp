@@ -13,7 +13,8 @@
 
 namespace coppice {
 
-/// Keeps the specs of runs decoded, in limited memory.
+/// A size-limited cache of the `job_maker` of each run, which holds the run's
+/// decoded spec.
 class job_makers {
 public:
   explicit job_makers(size_t max_payload) : max_payload_(max_payload) {

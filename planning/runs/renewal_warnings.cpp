@@ -33,7 +33,7 @@ public:
       latest_(latest),
       keeps_progress_(keeps_progress) {}
 
-  /// @param path The run as users name it.
+  /// @param path The name of the run as users write it, such as RUN/JOB.
   void add_run(const task_id& id, const std::string& path,
                const proto::Flow& now) {
     auto row = get_task(view_, id);
@@ -97,7 +97,8 @@ private:
     return google::protobuf::util::MessageDifferencer::Equals(x, y);
   }
 
-  /// Returns a clause on the progress of a job; empty if it has none.
+  /// Returns the part of a warning that describes the progress that a job would
+  /// lose; empty if the job has none.
   std::string describe_loss(const named_job& job,
                             const proto::TaskRow& row) const {
     if (auto head = get_checkpoint(view_, job.id))

@@ -9,10 +9,11 @@
 
 namespace coppice {
 
-/// Tells a user what a retry with the latest definition gives up: the progress
-/// of jobs whose work has changed, and what `coppice change` has set.
+/// Returns a warning about what a retry with the latest definition discards:
+/// the progress of jobs whose work has changed, and options set by `coppice
+/// change`.
 /// @param x A retry that has a spec, before it is applied.
-/// @returns An empty text if it gives up nothing.
+/// @returns An empty string if nothing is discarded.
 std::string warn_of_renewal(const table_view& view,
                             const proto::RetryCommand& x);
 

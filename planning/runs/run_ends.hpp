@@ -12,8 +12,8 @@
 
 namespace coppice {
 
-/// Records why a run that succeeded lacks its result, as an error with the code
-/// "result_lost".
+/// Replaces the result of a successful run with an error that has the code
+/// "result_lost" and explains why the result is missing.
 void lose_result(proto::RunEnd& x, const std::string& why);
 
 /// Returns the data of the event `ended:OF` or `failed:OF`, within

@@ -18,10 +18,12 @@ namespace coppice {
 
 namespace {
 
-/// Number of jobs decided for a run before the next run has its turn.
+/// Maximum number of jobs decided for one run before the planner moves on to
+/// the next run.
 constexpr size_t turns_at_a_time = 200;
 
-/// Approximate rows and bytes that one call handles: readers must be short.
+/// Approximate limit on the rows and bytes that one call of `next` handles, to
+/// keep read transactions short.
 constexpr batch_limit max_work{10'000, size_t{1} << 20};
 
 job_record to_record(const std::optional<proto::TaskRow>& x) {
@@ -34,7 +36,7 @@ run_record to_record(const proto::TaskRow& x) {
           x.job().cancel_now()};
 }
 
-/// Returns whether anything that a task is part of is paused.
+/// Returns whether any run or job that contains the task is paused.
 bool is_held_above(const table_view& view, task_id id, proto::TaskRow row) {
   while (auto above = get_parent(view, id, row)) {
     if (above->paused())
@@ -148,7 +150,7 @@ run_planner::turns_answered(const std::vector<job_turn>& turns,
       refuse(failure.turn, why.message());
       push(std::move(failure));
     } else {
-      // On a conflict the run has moved on, so all of it is reviewed.
+      // A conflict means that the run has changed, so all of it is read again.
       again.emplace_back(x.run, code == ec::conflict ? 0 : job_of_turn(x));
     }
   }
@@ -194,7 +196,7 @@ bool run_planner::has_more() const {
 }
 
 bool run_planner::has_room() const {
-  // Ends that wait for the cluster group must not hold up any turns.
+  // Ends that wait for the cluster group must not delay the start of jobs.
   return !work_.has_reached(max_work) && !turns_.is_full()
          && !(ends_.is_full() && ends_.has_batch());
 }
@@ -268,7 +270,8 @@ void run_planner::refresh(const table_view& view, const task_id& id,
     run.is_dropped = false;
   if (run.row.attempt() != 1 || run.row.cancel_requested())
     run.start = punctuality::settled;
-  // The tables may be ahead of the news, and a round may have another spec.
+  // The tables may be ahead of the calls of `changed`, and a new round may have
+  // a different spec.
   if (run.row.attempt() != before.attempt()
       || run.row.cancel_requested() != before.cancel_requested()) {
     run.graph.reset();
@@ -329,7 +332,7 @@ void run_planner::plan_turns(const table_view& view, const task_id& id,
     if (view.failure())
       return;
     push(std::move(turn));
-    // Only the end needs the spec again, and that may be far off.
+    // The spec is not needed again until the run ends, which may be far off.
     if (++run.turns == run.jobs.count)
       makers_.erase(id);
   }

@@ -29,10 +29,11 @@ namespace coppice {
 
 /// Limits on what a `run_planner` proposes.
 struct run_limits {
-  /// Maximum size of each list in a plan. An entry of the log has room for
-  /// twice these bytes.
+  /// Maximum size of each list in a plan. A log entry can hold twice as many
+  /// bytes.
   batch_limit batch{};
-  /// Unanswered turns at which no more are proposed; the same for ends.
+  /// Limit on job starts that are proposed but not answered yet. The same limit
+  /// applies separately to the ends of runs.
   batch_limit window{4'000, size_t{4} << 20};
   /// The option `task.max_payload`.
   size_t max_payload_bytes = size_t{1} << 20;
@@ -40,18 +41,21 @@ struct run_limits {
 
 /// What a leader proposes for the runs of its shard.
 struct run_plan {
+  /// Decisions to start or skip jobs.
   std::vector<job_turn> turns;
   /// Runs whose jobs have all ended, or that do not start.
   proto::FinishCommand ends;
-  /// The same runs, except those that start again: triggers may wait for them.
+  /// The runs in *ends* that are not retried, described for the triggers that
+  /// may wait for them.
   std::vector<proto::RunEnd> ended;
-  /// Runs that must make way for a later one of the same trigger.
+  /// Runs to cancel because a later run of the same trigger replaces them.
   std::vector<task_id> replaced;
   /// Runs that have not started within the time that their trigger allows.
   std::vector<task_id> late;
-  /// Runs that wait for other runs, and whose rows do not say so yet.
+  /// Runs that wait for other runs, and are not marked as queued in the tables
+  /// yet.
   proto::QueueCommand queued;
-  /// The run at which the view failed. The rest of the plan is valid.
+  /// The run whose rows could not be read. The rest of the plan is valid.
   std::optional<task_id> unreadable;
   /// Sizes to report to the planner once the proposals are answered.
   batch_size turns_size;
@@ -60,22 +64,22 @@ struct run_plan {
   bool more = false;
 };
 
-/// Decides for the runs of a shard. Everything it knows comes from the tables,
-/// so a new leader decides the same. Its proposals name the round of the run,
-/// and the tables refuse them once that round has ended, so proposing something
-/// twice or late does no harm.
+/// Decides which jobs of a shard's runs start, and when the runs end. All its
+/// state comes from the tables, so a new leader decides the same. Each proposal
+/// names the round of its run, and the tables refuse it once that round has
+/// ended, so duplicate or late proposals are harmless.
 ///
-/// Products take turns.
+/// Products are served round-robin.
 class run_planner {
 public:
   explicit run_planner(const run_limits& limits);
 
   // -- modifiers --------------------------------------------------------------
 
-  /// Reads which runs are under way.
+  /// Loads the list of active runs from the tables.
   void begin(const table_view& view);
 
-  /// Records that a run has something to decide.
+  /// Records that a run has changed and must be planned again.
   /// @param job Sequence number of its job that has ended or was proposed; 0 if
   ///            the run itself has changed.
   void changed(const task_id& run, uint64_t job);
@@ -83,8 +87,8 @@ public:
   /// Decides on the next batch of jobs and ends.
   run_plan next(const table_view& view);
 
-  /// Takes the reply to the turns of a plan. A job fails only if it was refused
-  /// for a fault of its own.
+  /// Processes the reply to `run_plan::turns`. A refused job fails only if the
+  /// job itself is invalid.
   /// @returns Arguments for `changed`, which retry the other refused turns.
   std::vector<std::pair<task_id, uint64_t>>
   turns_answered(const std::vector<job_turn>& turns, const batch_size& size,
@@ -95,9 +99,9 @@ public:
     ends_.answered(size);
   }
 
-  /// Returns the runs that have timed out, and the jobs that always run and
-  /// timed out while they waited; one batch at most. Also finds the runs that
-  /// are too late, and repeats what may have been lost: call `next` afterwards.
+  /// Returns up to one batch of timed-out tasks: runs, and waiting jobs with
+  /// `run_if` ALWAYS. Also finds runs that missed their start deadline, and
+  /// schedules proposals again that may have been lost: call `next` afterwards.
   std::vector<task_id> overdue(const table_view& view, const group_time& now);
 
   // -- properties -------------------------------------------------------------
@@ -110,16 +114,18 @@ public:
   bool has_more() const;
 
 private:
+  /// The state of a run's `within` deadline: not reached yet, missed, or no
+  /// longer relevant.
   enum class punctuality : uint8_t { open, late, settled };
 
   struct live_run {
-    /// `nullopt` if it must be read.
+    /// `nullopt` if the run must be loaded from the tables.
     std::optional<run_graph> graph;
-    /// Why the run, or one that it is part of, cannot go on; null if it can.
+    /// Why the run, or a run that contains it, cannot continue; null if it can.
     std::shared_ptr<const std::string> fault;
-    /// Number of turns since the graph was read.
+    /// Number of job decisions since the graph was loaded.
     size_t turns = 0;
-    /// Number of its turns that are not answered yet.
+    /// Number of job decisions that are proposed but not answered yet.
     size_t unanswered = 0;
     id_range jobs;
     /// Row of the run, as last read.
@@ -131,15 +137,16 @@ private:
     /// Maximum duration of the run; 0 means no limit.
     int64_t timeout_ms = 0;
     uint32_t attempts = 1;
-    /// Places that the run needs, taken in this order.
+    /// The concurrency limits, of its trigger and its flow, under which the run
+    /// needs a place. Places are taken in this order.
     std::vector<run_places::limit> places;
     /// Rule for overlapping runs, if the first place is that of a trigger.
     proto::Overlap overlap = proto::OVERLAP_ALLOW;
     /// Time in which a job must start; 0 means no limit.
     int64_t within_ms = 0;
-    /// What has become of that limit.
+    /// Whether the run has met or missed *within_ms*.
     punctuality start = punctuality::open;
-    /// The round ends without a turn.
+    /// The current round ends without starting any job.
     bool is_dropped = false;
     /// The run, or something that it is part of, is paused.
     bool is_held = false;
@@ -159,7 +166,8 @@ private:
   /// Returns the sequence number of a turn's job, for `changed`.
   uint64_t job_of_turn(const job_turn& x) const;
 
-  /// Returns the rules of the jobs; none if it finds a fault, which it records.
+  /// Returns the rules of a run's jobs. If the flow is invalid or damaged, sets
+  /// `run.fault` and returns none.
   std::vector<run_graph::rule> rules_of(const task_id& id,
                                         const job_maker& maker, live_run& run);
 
@@ -179,18 +187,18 @@ private:
 
   void push(job_turn x);
 
-  /// Returns whether this call of `next` may take on more.
+  /// Returns whether the current call of `next` may do more work.
   bool has_room() const;
 
-  /// Queues a run for its turn.
+  /// Queues a run to be planned.
   void enqueue(const task_id& id, live_run& run);
 
   void forget(run_map::iterator run);
 
-  /// Records that a run which was under way at the start has been read.
+  /// Removes a run from `unread_`. After the last one, wakes the queued runs.
   void was_read(const task_id& id);
 
-  /// Returns the next run that has something to decide.
+  /// Removes and returns the next run from `waiting_`, round-robin by product.
   std::optional<task_id> take_next();
 
   // -- runs that have not begun (run_planner_waits.cpp) -----------------------
@@ -199,30 +207,33 @@ private:
 
   bool has_places(const task_id& id, const live_run& run) const;
 
-  /// Takes the places that are the run's due, or gives up those it cannot use.
-  /// @returns whether it has all of them.
+  /// Takes the places under concurrency limits for which the run is next in
+  /// line, or releases those that it cannot use.
+  /// @returns Whether the run has all places that it needs.
   bool take_places(const task_id& id, live_run& run);
 
-  /// Lets other runs pass.
+  /// Lets other runs overtake this one in the queues for its places.
   void step_aside(const task_id& id, const live_run& run);
 
   void leave_places(const task_id& id, live_run& run);
 
-  /// Gives a turn to the runs that may take a place of this one's kind.
+  /// Wakes the next run in line for each concurrency limit of *run*.
   void wake_next(const live_run& run);
 
-  /// Decides what to do with a run that lacks a place.
+  /// Decides what to do with a run that a concurrency limit holds back.
   void plan_wait(const table_view& view, const task_id& id, live_run& run,
                  run_plan& out);
 
-  /// Applies the trigger's rule to a run that other runs of it keep waiting.
+  /// Applies the trigger's overlap policy to a run that is blocked by other
+  /// runs of the same trigger.
   void overlap(const task_id& id, live_run& run, run_plan& out);
 
-  /// Finds out whether a run is too late.
+  /// Updates `run.start` according to the run's `within` deadline.
   static void check_within(const table_view& view, const task_id& id,
                            live_run& run, const group_time& now);
 
-  /// Checks `within`, and repeats what was proposed for a waiting run.
+  /// Checks the `within` deadline, and plans a waiting run again in case a
+  /// proposal for it was lost.
   void check_wait(const table_view& view, const task_id& id, live_run& run,
                   const group_time& now);
 
@@ -230,18 +241,18 @@ private:
 
   run_limits limits_;
 
-  /// The tables can record that runs wait, and cancel those that are late.
+  /// The format of the tables supports queued runs, and cancelling late ones.
   bool records_waits_ = false;
 
   run_map runs_;
 
-  /// Runs that have something to decide, by product.
+  /// Runs that must be planned, by product.
   std::map<uint32_t, std::deque<task_id>> waiting_;
 
-  /// Product that had its turn last.
+  /// The product that was served last.
   uint32_t last_product_ = 0;
 
-  /// Runs that were under way at the start and have not been read yet.
+  /// Runs that were active when `begin` was called and have not been read yet.
   std::set<task_id> unread_;
 
   run_places places_;
@@ -252,7 +263,7 @@ private:
 
   batch_queue<planned_end> ends_;
 
-  /// Runs that wait for room in `ends_`.
+  /// Runs whose end is postponed because `ends_` is full.
   std::vector<task_id> postponed_;
 
   /// Rows and bytes that this call of `next` has handled.

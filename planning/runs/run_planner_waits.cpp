@@ -48,7 +48,7 @@ bool run_planner::take_places(const task_id& id, live_run& run) {
   auto has_begun = !is_queued && run.graph && run.graph->has_begun();
   if (has_begun)
     run.is_dropped = false;
-  // A turn that is under way may still begin the run.
+  // A job decision that is still unanswered may yet begin the run.
   auto is_admitted = has_places(id, run) && (!is_queued || run.unanswered > 0);
   if (run.is_dropped || (is_queued && row.cancel_requested())
       || (run.is_held && !has_begun && !is_admitted)) {
@@ -114,7 +114,7 @@ void run_planner::plan_wait(const table_view& view, const task_id& id,
 }
 
 void run_planner::overlap(const task_id& id, live_run& run, run_plan& out) {
-  // A run that is tried again waits.
+  // The policy does not apply to a retried run, which always waits.
   if (run.overlap == proto::OVERLAP_ALLOW || run.row.attempt() > 1
       || places_.has_place(run.places.front(), id))
     return;
@@ -147,8 +147,8 @@ void run_planner::check_wait(const table_view& view, const task_id& id,
   check_within(view, id, run, now);
   if (was_late || run.start == punctuality::late)
     enqueue(id, run);
-  // The request to record its wait, or to cancel the run before it, may have
-  // been lost.
+  // The proposal to mark this run as queued, or to cancel the run that it
+  // replaces, may have been lost.
   auto is_unrecorded = records_waits_ && run.row.job().queued_ms() == 0;
   if ((is_unrecorded || run.overlap == proto::OVERLAP_REPLACE)
       && !run.is_dropped && !has_places(id, run))

@@ -95,7 +95,8 @@ run_proposals::make_end(uint32_t attempts,
   }
   auto read = end_reader(view, jobs);
   auto out = end_as(proto::SUCCEEDED, proto::COMPLETED);
-  // Nobody asked for the result of a trigger's task, so its loss is passed on.
+  // A trigger's single task does not explicitly ask for a result, so a lost
+  // result is reported and does not fail the run.
   if (is_flow_of_task(maker.run().flow())) {
     auto end = read(0, true);
     out.set_result(std::move(end.result));

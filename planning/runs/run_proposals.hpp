@@ -16,20 +16,21 @@
 
 namespace coppice {
 
-/// A job of a run whose turn has come.
+/// The decision to start or skip one job of a run.
 struct job_turn {
   task_id run;
   proto::JobTurn turn;
   /// Encoded spec; empty if the job is skipped.
   std::string spec;
-  /// The spec lacks the outputs of earlier jobs; see `gather_inputs`.
+  /// The outputs of earlier jobs must still be added to the spec; see
+  /// `gather_inputs`.
   bool awaits_outputs = false;
 };
 
 /// Turns *x* into a failure of the job, for a reason that no retry can fix.
 void refuse(proto::JobTurn& x, const std::string& why);
 
-/// Words the proposals for the current round of a run.
+/// Builds the commands to propose for the current round of a run.
 struct run_proposals {
   const table_view& view;
   const task_id& id;
@@ -39,7 +40,8 @@ struct run_proposals {
   /// @param work See `job_maker::make`.
   job_turn make_turn(const job_decision& x, size_t& work) const;
 
-  /// Ends the round by the outcome of its jobs.
+  /// Returns the command that ends the round, based on the outcomes of its
+  /// jobs.
   /// @param attempts Maximum number of rounds that start automatically.
   proto::FinishCommand::Item
   make_end(uint32_t attempts, const std::vector<uint32_t>& failed) const;
@@ -55,7 +57,7 @@ struct run_proposals {
   proto::FinishCommand::Item fail(proto::Reason why, const char* code,
                                   const std::string& message) const;
 
-  /// Describes an end to the triggers.
+  /// Describes the end of the run for the triggers that wait for it.
   proto::RunEnd describe(const proto::FinishCommand::Item& end) const;
 };
 

@@ -82,7 +82,7 @@ result<proto::TaskRow> find_renewable(const table_view& view,
                  "task " + to_string(id)
                    + " is part of a run; use --latest with "
                    + to_string(run->id)};
-  // Its active jobs would go on with the old definition.
+  // The run's active jobs would continue with the old definition.
   if (!has_ended(run->row.state()))
     return error{ec::conflict, "run " + to_string(id)
                                  + " has not ended; wait for it, or cancel it"};

@@ -28,12 +28,13 @@ result<proto::RetryCommand> plan_retry(const table_view& view,
 /// Sets the origin of each retried task that is a run or a part of one.
 void add_origins(const table_view& view, proto::RetryReply& out);
 
-/// Returns whether a job must start from scratch because its run has got
-/// another definition, and *spec* differs from what the job last ran.
+/// Returns whether a job must start from scratch, because its run was retried
+/// with a newer definition and *spec* differs from what the job last ran.
 bool is_outdated(const table_view& view, const task_id& job,
                  const std::string& spec);
 
-/// Returns whether a job has had no spec, or one for other work than *spec*.
+/// Returns whether a job cannot keep its progress under *spec*, because it had
+/// no spec before or *spec* describes different work.
 bool has_other_work(const table_view& view, const task_id& job,
                     const std::string& spec);
 
