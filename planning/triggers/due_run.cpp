@@ -67,7 +67,7 @@ result<> make_run(const proto::Trigger& x, flow_reader& flows,
                   const std::string& event, due_run& out) {
   auto spec = make_firing(x, out.due, std::ref(flows), event);
   if (!spec) {
-    // A trigger has no command line.
+    // The hint to add `-p` does not apply, as a trigger has no command line.
     auto& text = spec.error().message;
     if (auto hint = text.find(": add -p "); hint != std::string::npos)
       text.replace(hint, std::string::npos,
@@ -81,7 +81,8 @@ result<> make_run(const proto::Trigger& x, flow_reader& flows,
     return okay;
   run.set_trigger(x.name());
   run.set_overlap(x.schedule().overlap());
-  // The run gets the time that is left, but enough to reach a free node.
+  // The run gets the rest of `within`, but at least enough to reach a free
+  // node.
   if (auto within = to_milliseconds(x.schedule().within());
       within.count() > 0) {
     auto late = std::chrono::seconds{std::max<int64_t>(out.late_s, 0)};

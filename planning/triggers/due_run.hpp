@@ -23,7 +23,7 @@
 
 namespace coppice {
 
-/// Pause before a refused run is tried again, in seconds.
+/// Delay before a refused start of a run is retried, in seconds.
 inline constexpr int64_t retry_pause_s = 1;
 
 /// Age from which a run counts as late, in seconds.
@@ -45,34 +45,35 @@ struct due_run {
   uint64_t event = 0;
   /// Only the node that has the trigger's service may start it.
   bool is_of_service = false;
-  /// Its event is in the backlog of the trigger.
+  /// The event that caused the run is in the trigger's backlog.
   bool is_backlogged = false;
   /// Seconds since it should have started.
   int64_t late_s = 0;
 
-  /// That of its trigger.
+  /// Owner of the trigger.
   std::string owner{};
 };
 
-/// What became of a try to start a run.
+/// The outcome of trying to start a run.
 struct run_fate {
   enum kind : uint8_t {
-    /// It has started, here or elsewhere.
+    /// The run has started, here or elsewhere.
     started,
-    /// It must be tried again a little later.
+    /// The start was refused, and must be retried a little later.
     refused,
-    /// It can never start.
+    /// The run can never start.
     hopeless,
   };
   kind what = started;
   std::string why{};
 };
 
-/// Reads the fate of one run from the answer to a submit. Only a fault of the
-/// run itself is final, never one of its batch or of the cluster.
+/// Returns the outcome for the run at index *place* of a submit. Only an error
+/// in the run itself is permanent, never one of its batch or of the cluster.
 run_fate fate_in(const proto::Reply& reply, size_t place);
 
-/// Copies the answer to a part of the runs to their *places* among all.
+/// Copies the errors from *x*, the reply for a subset of the runs, into *all*.
+/// *places* has the index in *all* of each run in the subset.
 void add_outcomes(const proto::Reply& x, const std::vector<int>& places,
                   proto::SubmitReply& all);
 
@@ -88,7 +89,8 @@ public:
   /// Adds a run, unless it must wait for the next plan.
   bool add(due_run x);
 
-  /// Counts work that gave no run: a plan holds the tables only briefly.
+  /// Counts work that produced no run. Limiting such work keeps the read
+  /// transaction short.
   void count_step() {
     steps_left_ -= steps_left_ > 0 ? 1 : 0;
   }
@@ -125,7 +127,8 @@ private:
   std::map<std::string, std::optional<proto::DefinitionRow>> flows_;
 };
 
-/// Completes *out*, which has its key and time, as a run of a trigger.
+/// Fills in the spec and owner of a trigger's run. *out* must already have its
+/// key and due time.
 /// @param event See `make_firing`.
 result<> make_run(const proto::Trigger& x, flow_reader& flows,
                   const std::string& event, due_run& out);

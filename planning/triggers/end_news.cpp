@@ -29,7 +29,7 @@ std::string run_or_key(const proto::RunEnd& x) {
   return x.id().empty() ? x.key() : x.id();
 }
 
-/// @param name The name of the event, which may have a "*".
+/// @param name The name of the event, which may contain a "*".
 proto::NoteCommand make_end_event(const proto::RunEnd& x, const std::string& of,
                                   const std::string& name) {
   auto is_failure = name.starts_with(failed_prefix);
@@ -43,7 +43,8 @@ proto::NoteCommand make_end_event(const proto::RunEnd& x, const std::string& of,
   return out;
 }
 
-/// Returns whether a run belongs to a trigger that waits for failures.
+/// Returns whether a run belongs to an alert: a trigger that waits for
+/// failures.
 bool belongs_to_alert(const table_view& view, const proto::RunEnd& x) {
   for (auto& name : {trigger_of_run(x), x.flow()})
     if (auto row = name.empty() ? std::nullopt : get_trigger(view, name);
@@ -52,10 +53,11 @@ bool belongs_to_alert(const table_view& view, const proto::RunEnd& x) {
   return false;
 }
 
-/// Returns the events that a failed run causes, whether or not anybody waits.
+/// Returns the names of the events that a failed run causes, whether or not a
+/// trigger waits for them.
 std::set<std::string> alarms_for(const proto::RunEnd& x) {
   std::set<std::string> out;
-  // The run that contains a nested one says whether its failure matters.
+  // For a nested run, the outer run decides whether the failure matters.
   if (!has_failed(x.state()) || x.is_nested() || x.is_alert())
     return out;
   for (auto& of : {trigger_of_run(x), x.flow()})
@@ -84,8 +86,8 @@ std::vector<proto::NoteCommand> events_of_task(const proto::RunEnd& x) {
   return out;
 }
 
-/// Counts a firing that its trigger has skipped for a run that was active. The
-/// cancel of a run, which is recorded nowhere else, resets the count.
+/// Counts a firing that was skipped because an earlier run was still active. A
+/// cancelled run, which is recorded nowhere else, resets the count.
 void add_skipped_firing(const proto::RunEnd& x, proto::DefinitionCommand& out) {
   auto is_overlap = x.reason() == proto::OVERLAPPED;
   if (x.trigger().empty()
@@ -97,7 +99,7 @@ void add_skipped_firing(const proto::RunEnd& x, proto::DefinitionCommand& out) {
 }
 
 void add_last_runs(const proto::RunEnd& x, proto::DefinitionCommand& out) {
-  // Another run counts in its place.
+  // The overlapping run, or the outer run, is recorded instead.
   if (x.reason() == proto::OVERLAPPED || x.is_nested())
     return;
   proto::LastRun last;
@@ -111,7 +113,7 @@ void add_last_runs(const proto::RunEnd& x, proto::DefinitionCommand& out) {
     last.set_began_ms(x.began_ms());
     (*out.add_last_runs() = last).set_flow(x.flow());
   }
-  // A cancel says nothing about the work, and must not hide a failure.
+  // A cancellation says nothing about success, and must not hide a failure.
   if (auto trigger = trigger_of_run(x);
       !trigger.empty() && x.state() != proto::CANCELLED)
     (*out.add_last_runs() = last).set_trigger(trigger);

@@ -12,14 +12,16 @@
 
 namespace coppice {
 
-/// What the cluster group must write before runs may end.
+/// What the cluster group must record about runs before they may end.
 struct end_news {
-  /// For the triggers that wait for them.
+  /// Events for the triggers that wait for these ends.
   std::vector<proto::NoteCommand> events;
+  /// Updates of the last run of each flow and trigger.
   proto::DefinitionCommand last_runs;
 };
 
-/// @param is_awaited Tells whether any trigger waits for an event.
+/// Returns the events and last-run records for the ends in *x*.
+/// @param is_awaited Returns whether any trigger waits for an event name.
 end_news
 plan_end_news(const table_view& view, const proto::EndedRequest& x,
               const std::function<bool(const std::string&)>& is_awaited);

@@ -23,15 +23,16 @@ namespace coppice {
 
 namespace {
 
-/// Approximate number of events taken at a time, counted once for each trigger.
+/// Approximate limit on the events read in one batch. An event counts once for
+/// each trigger that waits for it.
 constexpr size_t max_taken = 1'000;
 
 int64_t seconds_of(const proto::Event& x) {
   return x.at_ms() / 1'000;
 }
 
-/// Returns the events for which a trigger starts. On a node, the rule for
-/// missed firings decides on late ones, unless they have waited in the backlog.
+/// Returns the events for which a trigger starts a run. On a node, the `missed`
+/// policy decides about late events, unless they have waited in the backlog.
 std::vector<event_queue::event_ptr>
 choose(const proto::Schedule& rules, const firing_place& here,
        std::vector<event_queue::event_ptr> xs, int64_t now) {
@@ -45,16 +46,18 @@ choose(const proto::Schedule& rules, const firing_place& here,
     auto has_waited = x->name().starts_with(again_prefix);
     (now - seconds_of(*x) > fresh_s && !has_waited ? late : out).push_back(x);
   }
-  auto most = rules.missed() == proto::MISSED_ALL    ? max_late
-              : rules.missed() == proto::MISSED_ONCE ? size_t{out.empty()}
-                                                     : size_t{0};
-  auto first = late.end() - static_cast<ptrdiff_t>(std::min(most, late.size()));
+  auto max_runs = rules.missed() == proto::MISSED_ALL    ? max_late
+                  : rules.missed() == proto::MISSED_ONCE ? size_t{out.empty()}
+                                                         : size_t{0};
+  auto first
+    = late.end() - static_cast<ptrdiff_t>(std::min(max_runs, late.size()));
   out.insert(out.begin(), first, late.end());
   return out;
 }
 
-/// Removes the events that history has dealt with: nodes have started the
-/// trigger, or it was given up. New leaders and restores repeat such events.
+/// Removes the events that the trigger's history shows as handled: nodes have
+/// started runs for them, or they were given up. A new leader or a restore
+/// replays such events.
 void erase_settled(const table_view& view, const std::string& trigger,
                    std::vector<event_queue::event_ptr>& xs, int64_t now) {
   auto is_new = xs.empty() || seconds_of(*xs.front()) == now;
@@ -104,7 +107,7 @@ void event_planner::erase(const std::string& trigger) {
   late_.erase(trigger);
   condition_bytes_.erase(trigger);
   awaited_.erase(trigger);
-  // Its queue must see this change before the next one hides it.
+  // The trigger's queue must see this change before a later change hides it.
   if (turns_.find(trigger))
     turns_.set(trigger, {0, 0});
 }
@@ -112,7 +115,8 @@ void event_planner::erase(const std::string& trigger) {
 void event_planner::next(const table_view& view, firing_desk& desk, int64_t now,
                          trigger_plan& out) {
   fill_queues(view, desk, now);
-  // Each queue gets one turn at most: the next needs the records of this one.
+  // Each queue is planned at most once, because planning it again requires this
+  // plan's records to be in the tables.
   std::vector<std::string> planned;
   for (auto first = turns_.first();
        first && first->first <= now && !out.is_full(); first = turns_.first()) {

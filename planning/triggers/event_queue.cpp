@@ -20,7 +20,8 @@ namespace coppice {
 
 namespace {
 
-/// Tries that a node gets to begin following events before they are repeated.
+/// Number of tries to wait after an obstacle clears before backlogged events
+/// are repeated, so that the nodes can begin to follow events.
 constexpr int relay_patience = 3;
 
 proto::BacklogChange backlog_change(const std::string& trigger, uint64_t event,
@@ -59,17 +60,18 @@ struct event_queue::turn {
   trigger_plan& out;
   int64_t now;
   flow_reader flows;
-  /// After a refusal, one run finds out whether more are worth sending.
+  /// After a refusal, only one run is sent, to test whether starts work again.
   bool is_probe;
   /// Absent if the trigger was removed.
   std::optional<proto::Trigger> trigger{};
   bool is_paused = false;
-  /// Last event that came under an earlier schedule.
+  /// Number of the last event that arrived under an earlier schedule.
   uint64_t since_event = 0;
+  /// Why the trigger cannot start runs at the moment; empty if it can.
   std::string obstacle{};
 
-  /// Returns whether the events concern nobody here: the trigger is gone, or
-  /// the next owner of its service looks back at them.
+  /// Returns whether the events can be dropped here: the trigger was removed,
+  /// or its service has moved to a node that reads the past events itself.
   bool is_void() const {
     return !trigger
            || (!desk.here.node.empty() && !starts_at(desk.here, *trigger));
@@ -127,7 +129,7 @@ bool event_queue::take(turn& x, const proto::Event& event, bool is_backlogged) {
   if (x.out.is_full())
     return false;
   auto due = event.at_ms() / 1'000;
-  // Nodes number events on their own; the key has the cluster's number.
+  // Nodes have their own event numbers, but the key uses the cluster's number.
   auto which
     = x.desk.here.node.empty() ? std::to_string(event.number()) : event.key();
   due_run run{
@@ -158,7 +160,7 @@ bool event_queue::take(turn& x, const proto::Event& event, bool is_backlogged) {
 
 bool event_queue::relay(turn& x, const proto::Event& event,
                         const due_run& run) {
-  // The nodes themselves record what is not wanted.
+  // Unwanted events are recorded by the nodes themselves.
   if (get_format(x.view) >= backlog_format && !x.why_unwanted(event)) {
     clear_tries_
       = x.obstacle.empty() ? std::min(clear_tries_, relay_patience) + 1 : 0;
@@ -186,7 +188,7 @@ void event_queue::settled(const due_run& x, const run_fate& fate,
 
 void event_queue::remove(const due_run& x, bool has_started,
                          firing_desk& desk) {
-  // It may have been set aside since it was planned.
+  // The event may have moved to the backlog since its run was planned.
   if (fresh_.erase(x.event) == 0 || x.is_backlogged)
     desk.records.add(backlog_change(trigger_, x.event,
                                     has_started

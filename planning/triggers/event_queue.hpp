@@ -14,9 +14,9 @@
 
 namespace coppice {
 
-/// The events for which one trigger has yet to start, in order. They stay in
-/// memory while all goes well, and move to the trigger's backlog in the tables
-/// when it has to wait.
+/// The events for which one trigger has yet to start a run, in order. They
+/// normally stay in memory, and move to the trigger's backlog in the tables
+/// when the trigger has to wait.
 class event_queue {
 public:
   using event_ptr = std::shared_ptr<const proto::Event>;
@@ -36,15 +36,17 @@ public:
   void set_aside(const table_view& view, firing_desk& desk);
 
   /// Adds runs for the first events.
-  /// @pre The queue is not open, and the tables have all its earlier records.
+  /// @pre `!is_open()`, and all earlier records of this queue are in the
+  ///      tables.
   void plan(const table_view& view, firing_desk& desk, int64_t now,
             trigger_plan& out);
 
+  /// Records the outcome of starting a run that `plan` has added.
   void settled(const due_run& x, const run_fate& fate, firing_desk& desk);
 
   // -- properties -------------------------------------------------------------
 
-  /// Returns whether runs are planned and not settled.
+  /// Returns whether any planned run still awaits the outcome of its start.
   bool is_open() const {
     return open_ > 0;
   }
@@ -58,20 +60,21 @@ public:
     return fresh_.empty() && !may_have_backlog_ && !is_open();
   }
 
-  /// Returns the events that only memory has, by number.
+  /// Returns the events that are in memory and not in the backlog, by number.
   const std::map<uint64_t, event_ptr>& fresh() const {
     return fresh_;
   }
 
 private:
-  /// One call of `plan`.
+  /// The state of one call of `plan`.
   struct turn;
 
   /// Plans a run for an event, or gives it up.
-  /// @returns Whether to go on with the next event.
+  /// @returns Whether to continue with the next event.
   bool take(turn& x, const proto::Event& event, bool is_backlogged);
 
-  /// Like `take`, in the cluster for a trigger that nodes start.
+  /// Like `take`, but on the cluster's leader for a trigger whose runs are
+  /// started by nodes: repeats a backlogged event for those nodes.
   bool relay(turn& x, const proto::Event& event, const due_run& run);
 
   void remove(const due_run& x, bool has_started, firing_desk& desk);
@@ -80,6 +83,7 @@ private:
 
   std::map<uint64_t, event_ptr> fresh_;
 
+  /// Number of planned runs whose outcome is not known yet.
   size_t open_ = 0;
 
   bool is_stuck_ = false;

@@ -15,6 +15,7 @@ namespace coppice {
 
 namespace {
 
+/// Maximum length of the reason stored for a firing that did not start.
 constexpr size_t longest_reason = 1'000;
 
 /// Refusals for less than this are normal, for example during an election.
@@ -26,7 +27,7 @@ bool are_all_away(const table_view& view, const proto::Trigger& x) {
   for (auto& row : rows)
     if (row.state == node_state::left)
       row.state = node_state::down;
-  // However long ago that was.
+  // A time of 0 includes nodes however long ago they went down.
   auto own = workers_for(x, workers_in(rows, 0));
   return !own.empty() && std::ranges::none_of(own, &known_worker::healthy);
 }

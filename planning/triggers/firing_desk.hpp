@@ -11,7 +11,7 @@
 
 namespace coppice {
 
-/// What the planners of times and of events share.
+/// The state that the planners of scheduled and event-driven firings share.
 struct firing_desk {
   /// Name of this node, for messages.
   std::string node;
@@ -28,10 +28,11 @@ struct firing_desk {
   void give_up(const due_run& x, proto::TaskState state,
                const std::string& why);
 
-  /// Records that the last time of a trigger has passed without a run.
+  /// Records that a trigger's latest due time has passed without a run.
   void missed(const std::string& trigger, int64_t due);
 
-  /// Records what a try to start a run says about its trigger.
+  /// Records a failed start of a run: a refusal as a wait of its trigger, and a
+  /// permanent failure in the trigger's history.
   void settled(const due_run& x, const run_fate& fate, int64_t now);
 };
 

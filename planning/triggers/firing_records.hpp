@@ -10,9 +10,9 @@
 
 namespace coppice {
 
-/// What the planner of triggers must write to the log before it plans more:
-/// changes of backlogs, repeated events, and firings that it gave up. Cut into
-/// commands that fit into the log.
+/// What the trigger planner must write to the log before it plans more: backlog
+/// changes, repeated events, and firings that it gave up. The records are split
+/// into commands that each fit into a log entry.
 class firing_records {
 public:
   explicit firing_records(batch_limit limit) : limit_(limit), room_(limit) {
@@ -39,8 +39,8 @@ public:
     return commands_.empty();
   }
 
-  /// Returns the command to propose, to which nothing is added any more.
-  /// @pre There is one.
+  /// Returns the next command to propose. Later records go into a new command.
+  /// @pre `!empty()`
   const proto::DefinitionCommand& seal_first() {
     room_ = batch_room{limit_};
     return commands_.front();
@@ -59,7 +59,7 @@ private:
 
   batch_limit limit_;
 
-  /// Room in the last command.
+  /// Space left in the last command.
   batch_room room_;
 
   std::deque<proto::DefinitionCommand> commands_;

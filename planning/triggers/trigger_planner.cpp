@@ -15,19 +15,20 @@ namespace coppice {
 
 namespace {
 
-/// Rows read by one call of `load`: readers must be short.
+/// Rows read by one call of `load`, limited to keep read transactions short.
 constexpr size_t load_rows = 1'000;
 
-/// If the clock was set back by no more than this, it only has to catch up.
+/// If the clock is set back by at most this much, the planner waits for it to
+/// catch up instead of restarting.
 constexpr int64_t small_step_s = 10;
 
 due_list::entry entry_for(std::optional<int64_t> due, int64_t delay) {
   return due ? due_list::entry{*due, *due + delay} : due_list::entry{};
 }
 
-/// Returns a time from the tables, in seconds. One in the future is from a
-/// clock that was wrong, and says nothing. Then the last minute is checked
-/// again, in which the former leader may have died; keys show what has started.
+/// Converts a time from the tables to seconds. A time in the future came from a
+/// wrong clock and is ignored. The last minute is then checked again, in case
+/// the former leader died in it; idempotency keys prevent duplicate runs.
 int64_t known_time(int64_t ms, int64_t now) {
   auto time = ms / 1'000;
   return time <= now ? time : now - fresh_s;
@@ -54,10 +55,10 @@ std::vector<int64_t> times_to_start(const schedule& x,
   auto within = to_milliseconds(rules.within()).count() / 1'000;
   auto earliest = within > 0 ? std::max(first, now - within) : first;
   auto fresh = x.last(std::max(earliest, now - fresh_s) - 1, now, max_late);
-  auto most = rules.missed() == proto::MISSED_ALL    ? max_late
-              : rules.missed() == proto::MISSED_ONCE ? size_t{fresh.empty()}
-                                                     : size_t{0};
-  auto out = x.last(earliest - 1, now - fresh_s - 1, most);
+  auto max_runs = rules.missed() == proto::MISSED_ALL    ? max_late
+                  : rules.missed() == proto::MISSED_ONCE ? size_t{fresh.empty()}
+                                                         : size_t{0};
+  auto out = x.last(earliest - 1, now - fresh_s - 1, max_runs);
   out.insert(out.end(), fresh.begin(), fresh.end());
   return out;
 }
@@ -152,11 +153,12 @@ void trigger_planner::set(const table_view& view,
     return triggers_.set(trigger.name(), {});
   auto delay = delay_of(trigger);
   auto after = known_time(row.since_ms(), now);
-  // Nobody here knows whether runs have started that were due before this node
-  // had the service; the cluster does.
+  // Only the cluster knows whether runs have started that were due before the
+  // service moved to this node.
   if (service_of(trigger).empty())
     after = std::max(handled - delay, after);
-  // Without a schedule any time may be due. The next plan says what is wrong.
+  // With an invalid schedule any time may be due. The next plan reports the
+  // error.
   if (!times)
     return triggers_.set(trigger.name(),
                          {after + 1, std::min(now, after + 1 + delay)});
@@ -264,7 +266,7 @@ void trigger_planner::settled(const due_run& x, const run_fate& fate,
   }
   auto found = owed_.find(x.trigger);
   if (found == owed_.end() || found->second.open.erase(x.due) == 0)
-    return; // A user has changed it since, and it is planned again.
+    return; // A user has changed the trigger, so it is planned again.
   desk_.settled(x, fate, now);
   found->second.refused |= fate.what == run_fate::refused;
   if (found->second.open.empty())

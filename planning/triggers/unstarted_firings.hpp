@@ -8,8 +8,8 @@
 
 namespace coppice {
 
-/// Returns the firings of a trigger that have no run, and were
-/// not simply missed: they wait, or were given up.
+/// Returns the firings of a trigger that have no run because they are waiting
+/// or were given up. Firings that were simply missed are left out.
 proto::FiringsReply unstarted_firings(const table_view& view,
                                       const trigger_planner& planner,
                                       const firing_history& x, int64_t now);
