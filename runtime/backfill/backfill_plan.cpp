@@ -22,15 +22,15 @@ int64_t midnight_before(int64_t local) {
   return local - (local % backfill_day_s + backfill_day_s) % backfill_day_s;
 }
 
-/// Orders the runs of one time by how much they say: the latest with the wanted
-/// parameters comes last.
+/// Ranks the runs for one due time. The highest is the latest run with the
+/// wanted parameters.
 auto relevance_of(const earlier_run& x) {
   auto id = parse_task_id(x.run.id());
   auto rank = !x.other_parameter.empty() ? 0 : x.run.has_summary() ? 2 : 1;
   return std::pair{rank, id ? id.value() : task_id{}};
 }
 
-/// Returns the entry whose time is nearest to *local*; the later one of two.
+/// Returns the entry whose time is nearest to *local*; in a tie, the later one.
 /// @pre *times* is not empty.
 template <class Map>
 auto nearest_time(Map& times, int64_t local) {
@@ -60,7 +60,7 @@ std::vector<proto::KeyRange> backfill_plan::key_ranges() const {
   auto add_range = [&](const std::string& name) {
     auto& x = out.emplace_back();
     x.set_first(firing_keys_of_day(name, request_.first, zone()));
-    // Times follow the day after a 'T'.
+    // In a key the time follows the date after a 'T', and 'U' sorts after that.
     x.set_end(firing_keys_of_day(name, request_.last, zone()) + 'U');
   };
   add_range(followed_.trigger.name());
@@ -135,7 +135,8 @@ result<earlier_run> backfill_plan::compare(const keyed_run& x,
 }
 
 result<wanted_parameters> backfill_plan::parameters_at(int64_t due) const {
-  // Nothing is filled into the values of the user, so they are added later.
+  // The user's values must not be expanded as templates, so they are added
+  // later.
   auto trigger = followed_.trigger;
   for (auto& [name, value] : request_.parameters)
     (*trigger.mutable_with())[name].clear();

@@ -21,21 +21,22 @@ namespace coppice {
 
 using keyed_run = proto::KeyedRuns::Item;
 
-/// What a user asks of a backfill.
+/// The options of a backfill.
 struct backfill_request {
   /// Values of `-p`; they replace those of the trigger.
   flow_parameters parameters;
-  /// First and last moment that counts, Unix time in seconds.
+  /// The time range to fill, both ends included, as Unix time in seconds.
   int64_t first = 0;
   int64_t last = 0;
-  /// Repeats what has already run.
+  /// Starts runs even for times that already have one.
   bool again = false;
 };
 
-/// A run that exists.
+/// An existing run for a time in the backfill's range.
 struct earlier_run {
   keyed_run run;
-  /// A parameter that had another value than is wanted now; empty if none had.
+  /// Name of a parameter whose value differs from the requested one; empty if
+  /// all match.
   std::string other_parameter;
 };
 
@@ -43,20 +44,21 @@ struct earlier_run {
 struct backfill_step {
   /// Unix time in seconds.
   int64_t due = 0;
-  /// The run that stands for this time; absent: one must start.
+  /// The existing run that covers this time; absent if a run must start.
   std::optional<earlier_run> earlier;
 };
 
-/// Decides which due times of a trigger need a run. A run stands for its own
-/// time. If that is no longer in the schedule, it stands for the nearest time
-/// of the same day that has no run, so moving the hour repeats no day.
+/// Decides which due times of a trigger need a run. An existing run covers its
+/// own time. If that time is no longer in the schedule, the run covers the
+/// nearest uncovered time of the same day, so changing the hour does not repeat
+/// any day.
 class backfill_plan {
 public:
   /// @param find Finds the flow, and those that its jobs run.
   backfill_plan(followed_trigger followed, schedule times,
                 backfill_request request, flow_finder find);
 
-  /// Returns the keys whose runs `add` needs.
+  /// Returns the ranges of idempotency keys whose runs must be passed to `add`.
   std::vector<proto::KeyRange> key_ranges() const;
 
   /// Records an earlier run, unless it was for an event or of another flow.
@@ -77,10 +79,10 @@ public:
   }
 
 private:
-  /// A time as keys have it: what the clock showed.
+  /// A local wall-clock time, as it appears in idempotency keys.
   struct clock_time {
     int64_t local = 0;
-    /// The clock showed it for the second time.
+    /// The time occurred for the second time, after clocks were set back.
     bool is_repeated = false;
 
     auto operator<=>(const clock_time&) const = default;

@@ -14,10 +14,11 @@ namespace coppice {
 /// The trigger whose times, zone and parameters a backfill uses.
 struct followed_trigger {
   proto::Trigger trigger;
-  /// The flow has no trigger for this: *trigger* is due once a day.
+  /// The flow has no suitable trigger, so *trigger* is a stand-in that is due
+  /// once a day.
   bool is_made_up = false;
-  /// Runs whose keys name the flow count, too. They come from the time before
-  /// the flow had this trigger.
+  /// Runs whose keys contain the flow's name count, too. They were started
+  /// before the flow had this trigger.
   bool inherits_runs = false;
   /// Other triggers that start the flow on a schedule.
   std::vector<std::string> others;
@@ -25,7 +26,7 @@ struct followed_trigger {
 
 /// Chooses the trigger for a backfill of *flow*: the one that is named, else
 /// the flow's own, else the only other one with a schedule.
-/// @param triggers Includes all that start the flow, see `trigger_in`.
+/// @param triggers Must include all triggers of the flow; see `trigger_in`.
 /// @param named Value of `--trigger`; may be empty.
 /// @returns `invalid_argument` if the user must choose, or has chosen wrongly.
 result<followed_trigger>

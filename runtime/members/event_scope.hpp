@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// Keeps the events of members apart from those of other people.
+// Isolates the events of members from those of other people.
 
 #pragma once
 

@@ -23,12 +23,12 @@ namespace {
 
 enum class member_rule {
   refused,
-  /// Allowed; `censor_for_member` removes what is not theirs from the reply.
+  /// Allowed; `censor_for_member` removes other people's data from the reply.
   censored,
   reads_tasks,
   stops_tasks,
   changes_tasks,
-  /// See `member_check`.
+  /// Depends on the content of the request; see `member_check`.
   by_content,
 };
 
@@ -138,7 +138,8 @@ private:
     demand(check_own_product(member_, product_of_flow(name)));
   }
 
-  /// Kind and product are checked when a task is submitted, by whatever way.
+  /// Checks the files that a spec refers to. Kind and product are not checked
+  /// here, but whenever a task is submitted.
   void check_files(const proto::TaskSpec& x) {
     refuse_if(x.has_flow(), "submit a run; apply its flow, and start that");
     std::ranges::move(trees_of(x), std::back_inserter(out_.trees));
@@ -156,7 +157,8 @@ private:
         check_files(spec);
   }
 
-  /// These filters would tell what the tasks of others contain.
+  /// Restricts the filters that would reveal the content of other people's
+  /// tasks.
   void check_list(proto::ListRequest& x) {
     if (!x.of().empty())
       out_.tasks = {x.of()};
@@ -189,7 +191,7 @@ private:
     check_files(x.change().values());
   }
 
-  /// Later requests prove themselves with the random name of the session.
+  /// Later requests of the session are authenticated by its random name.
   void check_session(const proto::Request& x) {
     out_ = code_targets_of(x);
     out_.tasks_are = named_objects::to_change;
@@ -221,7 +223,7 @@ private:
     }
   }
 
-  /// The SERVICE_PLACER checks who owns it.
+  /// Ownership of the service is checked by the SERVICE_PLACER.
   void check_service(const proto::ServiceRequest& x) {
     refuse_if(x.has_pin(), "pin an image");
     refuse_if(x.has_apply() && x.apply().form() != proto::PROCESS_SERVICE,
@@ -247,6 +249,7 @@ struct owned_work {
   std::string owner;
   std::string product;
   std::string account;
+  /// The work runs under its owner's separate uid.
   bool is_apart = false;
 };
 
@@ -331,7 +334,8 @@ result<> check_service_access(const proto::PersonRow& caller,
 
 result<> check_object_access(const proto::PersonRow& member,
                              const proto::FileObject& x) {
-  // Only a tree or the content itself tells the hashes of pages and chunks.
+  // Pages and chunks need no check: only somebody who has the tree or the
+  // content can know their hashes.
   auto is_own = [&](auto& product) { return has_product(member, product); };
   if (!is_object_id(x.id(), object_kind::tree) || is_own(x.product())
       || std::ranges::any_of(x.readers(), is_own))

@@ -22,7 +22,8 @@ void keep_only(google::protobuf::RepeatedPtrField<T>& xs, auto is_visible) {
            xs.end());
 }
 
-/// Copies what may be shown, so that a new field is hidden.
+/// Copies only the fields that anybody may see, so new fields are hidden by
+/// default.
 proto::Task outline_of(const proto::Task& x) {
   proto::Task out;
   out.set_id(x.id());
@@ -96,7 +97,7 @@ void censor_definitions(const proto::PersonRow& member, proto::Reply& x) {
       row = without_secrets(std::move(row));
 }
 
-/// These quote the failures of anybody's work.
+/// Filters warnings, notes and events, which may quote anybody's failures.
 void censor_notes(const proto::PersonRow& member, proto::Reply& x) {
   if (x.has_counts())
     keep_only(*x.mutable_counts()->mutable_concerns(), [&](auto& concern) {

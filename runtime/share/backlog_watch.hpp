@@ -8,8 +8,8 @@
 
 namespace coppice {
 
-/// Notices that the tasks of a product keep arriving faster than they start.
-/// One large submit is not that.
+/// Detects that the tasks of a product keep arriving faster than they start. A
+/// single large submit does not count.
 class backlog_watch {
 public:
   using ms = std::chrono::milliseconds;
@@ -40,12 +40,15 @@ private:
   static constexpr auto least_rises = 3;
   static constexpr auto least_tasks = 10;
 
-  /// Arrivals minus starts since the rise began, and at the last sample.
+  /// Arrivals minus starts since the backlog began to grow: the current value,
+  /// and the value at the last sample.
   int64_t balance_ = 0;
   int64_t sampled_ = 0;
 
   ms sampled_at_ = -least_step;
+  /// Time between the last two samples.
   ms step_{0};
+  /// Number of consecutive samples at which the backlog had grown.
   int rises_ = 0;
 };
 

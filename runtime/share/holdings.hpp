@@ -11,7 +11,7 @@
 
 namespace coppice {
 
-/// What the tasks of each product hold, by its number.
+/// The resources allocated to the tasks of each product, by product number.
 using holdings = std::map<uint32_t, resources>;
 
 inline void add_holdings(holdings& to, const holdings& more) {

@@ -12,7 +12,7 @@ namespace coppice {
 
 namespace {
 
-/// Number of waiting tasks that one plan looks at.
+/// Maximum number of waiting tasks that one plan considers.
 constexpr auto most_planned = 64;
 
 class move_planner {
@@ -32,7 +32,7 @@ public:
     return shares_.level_with(product, held(product) + more);
   }
 
-  /// Plans room for one task, on the worker where that costs least.
+  /// Plans capacity for one task, on the worker where preemption costs least.
   std::optional<planned_room> place(const room_need& x) {
     const worker_key* where = nullptr;
     victims best;
@@ -86,12 +86,13 @@ private:
                                              : cost_of(x[0]) < cost_of(y[0]);
   }
 
-  /// @param gone What the other victims for *x* hold.
-  bool yields(const movable& y, const room_need& x, holdings& gone) {
+  /// Returns whether the attempt *y* may be preempted for *x*.
+  /// @param freed The resources of the victims already chosen for *x*.
+  bool yields(const movable& y, const room_need& x, holdings& freed) {
     auto product = y.key.task.product;
     if (product == x.product)
       return y.priority < x.priority;
-    return shares_.level_with(product, held(product).less(gone[product]))
+    return shares_.level_with(product, held(product).less(freed[product]))
              > level_of(x.product, x.size)
            || (held(x.product).slots == 0 && !x.is_preemptible && !y.has_moved);
   }
@@ -99,24 +100,24 @@ private:
   std::optional<victims> victims_for(const room_need& x, const site& here,
                                      resources room) {
     room = (room + here.freed).less(here.taken);
-    holdings gone;
+    holdings freed;
     for (victims out;;) {
       auto cap = exceeded_cap(shares_.limits_of(x.product),
-                              held(x.product).less(gone[x.product]), x.size);
+                              held(x.product).less(freed[x.product]), x.size);
       if (!cap && room.covers(x.size))
         return out;
       auto lacking = cap.value_or(x.size.less(room).scarcest());
       const movable* next = nullptr;
       for (auto* y : here.staying)
         if (y->size[lacking] > 0 && (!cap || y->key.task.product == x.product)
-            && yields(*y, x, gone) && (!next || cost_of(y) < cost_of(next))
+            && yields(*y, x, freed) && (!next || cost_of(y) < cost_of(next))
             && std::ranges::count(out, y) == 0)
           next = y;
       if (!next)
         return std::nullopt;
       out.push_back(next);
       room += next->size;
-      gone[next->key.task.product] += next->size;
+      freed[next->key.task.product] += next->size;
     }
   }
 

@@ -11,7 +11,7 @@
 #include <optional>
 #include <vector>
 
-// Which preemptible attempts move aside, and for whom.
+// Chooses which attempts to preempt, and for which waiting tasks.
 
 namespace coppice {
 
@@ -21,15 +21,15 @@ struct movable {
   worker_key worker;
   resources size;
   int priority = 0;
-  /// Running time that a move would waste.
+  /// Running time that preempting the attempt would waste.
   int64_t stake_ms = 0;
-  /// An earlier attempt of its task has moved aside.
+  /// An earlier attempt of the same task was preempted.
   bool has_moved = false;
-  /// It was told to move already.
+  /// The attempt has already been asked to stop.
   bool is_leaving = false;
 };
 
-/// Tasks of one product and class that find no room.
+/// Waiting tasks of one product and class that cannot start.
 struct room_need {
   uint32_t product = 0;
   uint32_t task_class = 0;
@@ -39,25 +39,27 @@ struct room_need {
   bool is_preemptible = false;
 };
 
-/// Room that a task of a class gets on a worker.
+/// The worker that a waiting task will get, and the attempts to preempt there.
 struct planned_room {
   uint32_t product = 0;
   uint32_t task_class = 0;
   worker_key worker;
-  /// Those that must move, besides those that are leaving.
+  /// The attempts to preempt, in addition to those that are already stopping.
   std::vector<attempt_key> moves;
 };
 
-/// Returns the free room for a class; `nullopt` if the worker cannot run it.
+/// Returns a worker's free resources for a class; `nullopt` if the worker
+/// cannot run the class.
 using room_finder
   = std::function<std::optional<resources>(uint32_t, const worker_key&)>;
 
-/// Makes room for a bounded number of tasks, the lowest level first.
+/// Plans preemptions for a limited number of tasks, starting with the product
+/// at the lowest fair-share level (see `share_book`).
 ///
-/// An attempt moves for another product only if its own level is higher than
-/// that one's will be. So each move evens the levels out, and none is undone.
-/// Where that leaves a product with nothing, a task moves once all the same,
-/// but only for one that cannot be moved back.
+/// An attempt is preempted for another product only if its own product's level
+/// is higher than the other's will be. So each preemption evens out the levels,
+/// and none is reversed. If that rule leaves a product with nothing, a task is
+/// still preempted once, but only for a task that is not preemptible itself.
 std::vector<planned_room>
 plan_moves(std::vector<room_need> needs, const std::vector<movable>& attempts,
            const share_book& shares, const room_finder& free_room);

@@ -15,7 +15,7 @@ namespace coppice {
 inline constexpr size_t max_owner_bytes = 65;
 
 /// Returns the owner for `Request.by`: "ann" for "client ann" and "token ann",
-/// "ann?" for "ann@laptop", and nobody for a mere address.
+/// "ann?" (unauthenticated) for "ann@laptop", and "" for a mere address.
 inline std::string owner_named_by(std::string_view by) {
   auto cut = [](auto x) { return clean_utf8(x, max_owner_bytes - 1); };
   if (auto at = by.rfind('@'); at != std::string_view::npos)
@@ -31,8 +31,8 @@ inline std::string author_for(const std::string& owner) {
                                 : "client " + owner;
 }
 
-/// Returns whether *owner* passes a filter: an empty one, or the same name,
-/// proven or not.
+/// Returns whether *filter* is empty or names *owner*. A trailing '?', which
+/// marks an unauthenticated name, is ignored.
 inline bool is_owner_wanted(std::string_view owner, std::string_view filter) {
   auto bare = [](auto x) { return x.substr(0, x.size() - x.ends_with('?')); };
   return filter.empty() || bare(owner) == bare(filter);

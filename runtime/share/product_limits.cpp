@@ -28,8 +28,8 @@ std::optional<resource> exceeded_cap(const proto::ProductLimits& x,
                                      const resources& held,
                                      const resources& size) {
   for (auto what : all_resources)
-    if (auto most = cap_of(x, what);
-        most && size[what] > 0 && held[what] + size[what] > *most)
+    if (auto cap = cap_of(x, what);
+        cap && size[what] > 0 && held[what] + size[what] > *cap)
       return what;
   return std::nullopt;
 }
@@ -64,8 +64,8 @@ std::string describe(const proto::LimitsChange& x) {
   if (x.set().has_share() || x.reset().has_share())
     add("share " + std::to_string(share_of(x.set())));
   for (auto what : all_resources)
-    if (auto most = cap_of(x.set(), what))
-      add("at most " + describe_amount(what, *most));
+    if (auto cap = cap_of(x.set(), what))
+      add("at most " + describe_amount(what, *cap));
     else if (cap_of(x.reset(), what))
       add(std::string{"no cap on "} + names.at(static_cast<size_t>(what)));
   if (x.set().has_max_file_bytes())

@@ -16,15 +16,15 @@ namespace coppice {
 
 inline constexpr uint32_t max_share = 1'000'000;
 
-/// By the numbers of the products that have any.
+/// The limits of each product that has any, by product number.
 using limits_by_product = std::map<uint32_t, proto::ProductLimits>;
 
 uint32_t share_of(const proto::ProductLimits& x);
 
 std::optional<uint64_t> cap_of(const proto::ProductLimits& x, resource what);
 
-/// Returns a resource of which a task of *size*, on top of *held*, would take
-/// more than the product may have.
+/// Returns a resource whose cap the product would exceed if a task of *size*
+/// were added to *held*.
 std::optional<resource> exceeded_cap(const proto::ProductLimits& x,
                                      const resources& held,
                                      const resources& size);

@@ -106,7 +106,8 @@ double share_book::level_with(uint32_t product, const resources& held) const {
   double share = share_of(limits_of(product));
   auto level = 0.0;
   for (auto what : all_resources) {
-    // What is held on drained nodes alone takes nothing from others.
+    // A resource that only drained nodes have is not contested, so it is
+    // ignored.
     if (capacity_[what] == 0 && what != resource::slots)
       continue;
     auto all = static_cast<double>(std::max<uint64_t>(capacity_[what], 1));

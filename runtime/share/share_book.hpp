@@ -17,22 +17,24 @@
 
 namespace coppice {
 
-/// Knows what each product holds in the whole cluster, and so whose turn it is.
+/// Tracks each product's allocation in the whole cluster, and ranks the
+/// products for fair-share scheduling.
 ///
-/// The *level* of a product is the largest part that it holds of any resource,
-/// divided by its share (A. Ghodsi et al., Dominant Resource Fairness, 2011).
-/// Holdings come from the workers, together with their free room. So they cover
-/// all shards, and room is never free while it still counts as held.
+/// The *level* of a product is the largest fraction that it holds of any
+/// resource, divided by its share (A. Ghodsi et al., Dominant Resource
+/// Fairness, 2011). Workers report allocations together with their free
+/// capacity. So allocations cover all shards, and resources never count as both
+/// free and held.
 class share_book {
 public:
   // -- member types -----------------------------------------------------------
 
   using ms = std::chrono::milliseconds;
 
-  /// Place of a product in the line for room; less is first.
+  /// Position of a product in the scheduling order; the smallest is first.
   struct rank {
     double level = 0;
-    /// When it last started a task, counted in starts.
+    /// Value of the start counter when the product last started a task.
     uint64_t served = 0;
     uint32_t product = 0;
 
@@ -40,13 +42,15 @@ public:
   };
 
   struct account {
-    /// On workers, on the way to them, or picked.
+    /// Resources of the product's tasks that are running, assigned or picked.
     resources held;
     /// The part of *held* that is not leased yet.
     resources picked;
+    /// See `rank::served`.
     uint64_t served = 0;
-    /// When its last task ended, if that was short.
+    /// When the product's last task ended, if that task was short.
     std::optional<ms> quick_at;
+    /// The product is in `advanced_`.
     bool has_advanced = false;
   };
 
@@ -54,18 +58,20 @@ public:
 
   void set_limits(limits_by_product xs);
 
-  /// Sets what all workers have together.
+  /// Sets the total resources of all workers.
   void set_capacity(const resources& x);
 
-  /// Counts room that was picked for a task.
+  /// Charges the resources of a picked task to its product.
   void pick(uint32_t product, const resources& size);
 
-  /// Ends a pick. The room stays held if it went to a worker.
+  /// Ends a pick. The resources stay charged if the task was leased to a
+  /// worker.
   void settle(uint32_t product, const resources& size,
               const worker_key* leased_to);
 
-  /// Replaces what a worker holds.
-  /// @returns A product that has got more there than by picks; else 0.
+  /// Replaces the allocations on a worker with those that it has reported.
+  /// @returns A product whose allocation there has grown by more than this
+  ///          shard's picks; 0 if there is none.
   uint32_t report(const worker_key& worker, holdings now);
 
   /// Puts a product behind the others of its level.
@@ -73,7 +79,7 @@ public:
 
   void count_end(uint32_t product, bool was_short, ms now);
 
-  /// Returns the products whose ranks may be less than at the last call.
+  /// Returns the products whose ranks may have improved since the last call.
   std::vector<uint32_t> take_advanced();
 
   // -- properties -------------------------------------------------------------
@@ -84,7 +90,7 @@ public:
 
   bool is_capped(uint32_t product) const;
 
-  /// Returns whether its caps leave room for *size* beside what it holds.
+  /// Returns whether a task of *size* would keep the product within its caps.
   bool allows(uint32_t product, const resources& size) const;
 
   /// Returns the level that a product would have with *held*.
@@ -109,6 +115,7 @@ private:
 
   uint64_t starts_ = 0;
 
+  /// The products that `take_advanced` will return.
   std::vector<uint32_t> advanced_;
 };
 

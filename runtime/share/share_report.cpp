@@ -11,7 +11,7 @@ namespace coppice {
 
 namespace {
 
-/// A shorter wait is worth no remark.
+/// Shorter waits are not reported.
 constexpr int64_t long_wait_ms = 60'000;
 
 std::string describe_standing(const share_facts& x) {

@@ -11,26 +11,28 @@
 
 namespace coppice {
 
-/// A queued task, and how its product stands.
+/// A queued task, and the allocation and limits of its product.
 struct share_facts {
   std::string product;
   proto::ProductLimits limits;
   resources held;
-  /// What all workers have.
+  /// Total resources of all workers.
   resources capacity;
   /// What the task takes.
   resources size = 1;
   int64_t waited_ms = 0;
   /// Time since an attempt of the product began or ended.
   int64_t unchanged_ms = 0;
+  /// The product's tasks keep arriving faster than they start.
   bool is_growing = false;
-  /// What is free below a cap is kept for another task.
+  /// The task waits so that a larger one can start within the product's cap.
   bool yields_cap = false;
 };
 
-/// Adds to an explanation what shares and caps have to do with the wait.
+/// Adds to the explanation of a waiting task how shares and caps affect it.
 /// @param now_ms Unix time in milliseconds.
-/// @pre *out* has the task, and its first line says what workers lack.
+/// @pre *out* has the task, and its first line explains the wait in terms of
+///      workers.
 void explain_share(const share_facts& x, int64_t now_ms,
                    proto::ExplainReply& out);
 

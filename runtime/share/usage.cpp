@@ -13,7 +13,7 @@ namespace {
 
 constexpr int64_t usage_day_ms = 86'400'000;
 
-/// Bounds the rows of one attempt, however a clock was set.
+/// Limits the number of daily rows for one attempt, even if a clock was wrong.
 constexpr int64_t longest_usage_ms = 3'660 * usage_day_ms;
 
 void add_hours(proto::UsageHours& to, const proto::UsageHours& x) {

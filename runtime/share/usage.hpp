@@ -32,8 +32,9 @@ struct attempt_usage {
   resources size;
   /// Unix time in milliseconds.
   int64_t began_ms = 0;
+  /// How long the attempt held its resources.
   int64_t held_ms = 0;
-  /// The last part of that, which was in vain.
+  /// The final part of *held_ms* whose work was lost.
   int64_t lost_ms = 0;
   uint64_t cpu_ms = 0;
   uint64_t peak_bytes = 0;
@@ -41,8 +42,8 @@ struct attempt_usage {
 
 uint32_t usage_day(int64_t date_ms);
 
-/// Adds an attempt to the days on which it ran. Replicas store the result, so
-/// it must never change.
+/// Splits an attempt's usage among the days on which it ran. Replicas store the
+/// result, so this calculation must never change.
 void spread_usage(const attempt_usage& x, usage_rows& out);
 
 void add_usage_row(proto::UsageRow& to, const proto::UsageRow& more);
