@@ -13,9 +13,9 @@ namespace coppice {
 
 namespace {
 
-/// One turn of a product with short tasks takes at most this many slots, and
-/// this part of all. Its rows lie together, so several cost little more than
-/// one.
+/// In one turn, a product with short tasks gets at most `max_picks_per_turn`
+/// slots, and at most 1 / `turns_per_cluster` of all slots. The rows of its
+/// tasks are adjacent, so leasing several costs little more than leasing one.
 constexpr uint32_t longest_turn = 64;
 constexpr uint32_t turns_per_cluster = 16;
 
@@ -113,7 +113,7 @@ bool dispatcher::serve(queue_reader& queue, class_state& x, size_t limit) {
       return y.task_class < dispatching::first_foreign_class;
     };
     if (std::none_of(turns_.upper_bound(x.at), turns_.end(), is_own))
-      return false; // Nothing here could take the room.
+      return false; // No task of this shard could take the capacity.
     leave_room(x, product, *worker);
     return true;
   }
@@ -141,15 +141,17 @@ bool dispatcher::is_quick(uint32_t product) const {
 bool dispatcher::defer(queue_reader& queue, class_state& x, uint32_t product,
                        const queue_position& at, worker_state& worker) {
   auto& own = shares_.of(product);
-  // The worker asks ahead for short tasks. They would hide its free slots from
-  // this product, while long ones would later take more than their share.
+  // The worker is only prefetching, which is meant for short tasks. A long task
+  // would later exceed its product's share. The offer is held back, because
+  // short tasks would otherwise hide the worker's free slots from this product.
   if (x.size.is_plain() && x.saved.on != &worker && worker.room.idle.slots == 0
       && own.held.slots > 0 && !is_quick(product)) {
     hold_back(worker, product, x.size);
     return true;
   }
   if (shares_.is_capped(product)) {
-    // Leases count until their ends are durable, and on silent workers.
+    // Leases count against a cap until their ends are durable, even on workers
+    // that have stopped reporting.
     if (exceeded_cap(shares_.limits_of(product),
                      queue.leased_by(product) + own.picked, x.size)) {
       leave_room(x, product, worker);
@@ -189,8 +191,8 @@ void dispatcher::pick_more(queue_reader& queue, class_state& x,
   if (!shares_.of(product).quick_at || !x.size.is_plain() || !x.pools.empty()
       || shares_.is_capped(product) || has_several_classes(product))
     return;
-  auto most = std::min(longest_turn, capacity_.slots / turns_per_cluster);
-  for (uint32_t n = 1; n < most && to_lease_.size() < limit; ++n) {
+  auto max_picks = std::min(longest_turn, capacity_.slots / turns_per_cluster);
+  for (uint32_t n = 1; n < max_picks && to_lease_.size() < limit; ++n) {
     auto* worker = best_worker(x, false);
     if (!worker || worker->room.idle.slots == 0)
       return;
@@ -223,7 +225,8 @@ std::vector<dispatcher::pick> dispatcher::pick_all(queue_reader& queue,
   forget_old_demands();
   advance_products();
   review_savings(queue);
-  // Turns only move back during a round, so the blocked ones stay in front.
+  // During a round, a class only moves backward in `turns_`, so the blocked
+  // classes stay in front.
   while (to_lease_.size() < limit) {
     auto next = round_.blocked.empty()
                   ? turns_.begin()
@@ -241,7 +244,7 @@ std::vector<dispatcher::pick> dispatcher::pick_all(queue_reader& queue,
       round_.blocked.push_back(&x);
     }
     if (savers_.size() < savings)
-      round_.blocked.clear(); // There is more room.
+      round_.blocked.clear(); // An ended reservation has freed capacity.
   }
   end_round();
   auto result = std::exchange(to_lease_, {});

@@ -22,26 +22,28 @@ namespace coppice {
 
 /// Decides which waiting task goes to which worker.
 ///
-/// Pure, and owned by the leader of a shard (JOB_SCHEDULER). It keeps no object
-/// per waiting task, only the pairs of product and class that may have some, a
-/// cursor into the queue for each, and the picks that are not committed yet.
-/// The `share_book` says which product is next. Within a product, priority and
-/// age decide among the tasks that find room.
+/// The dispatcher does no I/O, and is owned by the leader of a shard
+/// (JOB_SCHEDULER). It keeps no object per waiting task, only the pairs of
+/// product and class that may have waiting tasks, a queue cursor for each pair,
+/// and the picks that are not committed yet. The `share_book` decides which
+/// product is next. Within a product, priority and age decide among the tasks
+/// that fit.
 ///
-/// Tasks that wait in other shards take part in each round of picks. The room
-/// that they would get is left free, and their own leader takes it.
+/// Tasks that wait in other shards take part in each round of picks. The
+/// capacity that they would get is left free for their own leader to assign.
 ///
-/// A task goes to a node on which it has failed only if no other has room.
-/// Among idle workers, it prefers the one that has most of its files.
+/// A task goes to a node on which it has failed only if it fits on no other.
+/// Among idle workers, it prefers the one that has cached most of its files.
 ///
-/// Large tasks cannot starve: a class that is overtaken gets a
-/// `saving`, like the reservation in EASY backfilling (D. Lifka, The ANL/IBM SP
-/// Scheduling System, 1995). Kept room is idle, so only a few have one at a
-/// time. Workers pass the savings on to the other shards.
+/// Large tasks cannot starve: a class that is overtaken gets a reservation
+/// (`saving`), as in EASY backfilling (D. Lifka, The ANL/IBM SP Scheduling
+/// System, 1995). Reserved capacity is idle, so only a few classes have a
+/// reservation at a time. Workers pass the reservations on to the other shards.
 ///
-/// All shards see the same free room. So a pick of more than a single slot on a
-/// shared worker is first a *bid*: it joins the worker's line of savings, and
-/// is returned only if those ahead of it leave enough.
+/// All shards see the same free capacity. So a pick of more than a single slot
+/// on a shared worker is first a *bid*: it joins the worker's queue of
+/// reservations, and is returned only if the reservations ahead of it leave
+/// enough.
 class dispatcher {
 public:
   // -- member types -----------------------------------------------------------
@@ -55,7 +57,7 @@ public:
     bool operator==(const pick&) const = default;
   };
 
-  /// All savings of this shard on a worker.
+  /// For each worker, the complete list of this shard's reservations on it.
   using saving_orders = std::map<worker_key, std::vector<saving>>;
 
   // -- constructors, destructors, and assignment operators --------------------
@@ -86,13 +88,14 @@ public:
                   const std::optional<queue_position>& arrived = {});
 
   /// Records that a lease of *product* has ended.
-  /// @returns Whether its pools or caps may let another task start.
+  /// @returns Whether the product's pools or caps may allow another task to
+  ///          start.
   bool lease_ended(uint32_t product);
 
   void set_limits(limits_by_product xs);
 
-  /// Replaces what waits in another shard. It is forgotten unless it is
-  /// repeated.
+  /// Replaces the demand (the waiting tasks) of another shard. A demand expires
+  /// unless it is repeated.
   void hear(const proto::Demand& x);
 
   // -- modifiers: who works ---------------------------------------------------
@@ -105,17 +108,19 @@ public:
   void offer(const worker_key& worker, const std::vector<std::string>& kinds,
              const std::vector<std::string>& labels, const slot_offer& slots);
 
-  /// Records what a worker that has an offer says about savings.
+  /// Records the reservations that a worker reports. Ignored unless the worker
+  /// has an offer.
   void hear(const worker_key& worker, const saving_news& news);
 
-  /// Replaces what products hold on a worker, including the assignments that
-  /// were sent. The worker need not have an offer.
+  /// Replaces the resources allocated to each product on a worker, including
+  /// the assignments that were sent. The worker need not have an offer.
   void hear_holdings(const worker_key& worker, holdings held);
 
-  /// Records what a pull of *worker* says about files.
+  /// Records which files *worker* has cached, and for which products it has
+  /// outputs that wait for space in the store.
   void hear_files(const worker_key& worker, const proto::Pull& x);
 
-  /// Forgets that.
+  /// Forgets what `hear_files` has recorded for *worker*.
   void forget_files(const worker_key& worker);
 
   /// Records that a task of *product* has ended on its worker.
@@ -140,8 +145,8 @@ public:
   void claim_settled(uint32_t task_class, const worker_key& worker,
                      bool granted);
 
-  /// Sets the time, on any steady clock. Without it, no saving ends because
-  /// nothing happens.
+  /// Sets the current time, on any steady clock. Without calls of this, a
+  /// reservation never times out in an idle cluster.
   void set_time(std::chrono::milliseconds now);
 
   /// Picks up to *limit* waiting tasks for free slots, and keeps both reserved
@@ -152,16 +157,17 @@ public:
   /// the queue reader, or it was refused. In that case its slots are free
   /// again, and the task is considered again if it still waits. Unknown ids are
   /// ignored.
-  /// @returns Whether other tasks may start now, because this one counted
-  ///          twice for a pool or a cap until then, or is in another queue.
+  /// @returns Whether other tasks may be able to start: this task counted twice
+  ///          against a pool or a cap until it was settled, or it has moved to
+  ///          another queue.
   bool settled(const task_id& id, bool granted);
 
-  /// Returns the workers whose savings have changed since the last call. Tell
-  /// them only after the assignments of all settled picks, or another shard may
-  /// take the room.
+  /// Returns the reservations of the workers on which they have changed since
+  /// the last call. Send them only after the assignments of all settled picks,
+  /// or another shard may take the capacity.
   saving_orders take_orders();
 
-  /// Returns the attempts that must move aside for waiting tasks of any shard.
+  /// Returns the attempts to preempt for the waiting tasks of any shard.
   std::vector<attempt_key> make_room(queue_reader& queue,
                                      const std::vector<movable>& attempts);
 
@@ -171,8 +177,8 @@ public:
     return shares_;
   }
 
-  /// Returns what waits in this shard, for a bounded number of the first
-  /// products.
+  /// Summarizes the waiting tasks of this shard for the other shards. Only a
+  /// limited number of queues are included, in scheduling order.
   proto::Demand demand(queue_reader& queue);
 
   /// Returns whether tasks may be waiting in any shard.
@@ -191,8 +197,8 @@ public:
                  const std::vector<std::string>& labels,
                  const slot_offer& slots) const;
 
-  /// Returns for each of *classes* whether a task of it would find room, after
-  /// those before it have taken theirs.
+  /// Returns for each of *classes* whether one of its tasks would fit on a
+  /// worker, after one task of each earlier entry has been placed.
   /// @param avoided Nodes to leave out.
   std::vector<bool> rooms_for(const std::vector<uint32_t>& classes,
                               const std::set<std::string>& avoided) const;
@@ -212,8 +218,8 @@ public:
   /// Returns why tasks of *task_class* are not running.
   why_waiting explain(uint32_t task_class) const;
 
-  /// Returns whether a task must leave what is free below a cap to a larger one
-  /// ahead of it.
+  /// Returns whether a task must wait so that a larger task ahead of it, of the
+  /// same product, can start within the product's cap.
   bool yields_cap(uint32_t product, const resources& size,
                   const queue_position& at) const;
 
@@ -223,8 +229,8 @@ public:
                                       uint32_t task_class) const;
 
   /// Returns whether a worker holds many outputs of *product* for which the
-  /// store has no room. Its tasks with outputs then wait, as they would only
-  /// add more.
+  /// store has no space. The product's tasks with outputs then wait, as they
+  /// would only add more.
   bool awaits_store(uint32_t product) const;
 
 private:
@@ -244,19 +250,21 @@ private:
   profile* join_profile(std::vector<std::string> kinds,
                         std::vector<std::string> labels);
 
-  /// Gives the workers of a node a label with its name.
+  /// Adds a label with the node's name to its workers, so that rules can match
+  /// it.
   void single_out(const std::string& node);
 
   void set_offered(worker_state& x, const slot_offer& slots);
 
   void leave_profile(worker_state& x);
 
-  /// Removes *x* from the orders of its profile, before its numbers change.
+  /// Removes *x* from the sorted sets of its profile. Call this before changing
+  /// its free resources, and `relist` afterwards.
   void unlist(worker_state& x);
 
   void relist(worker_state& x);
 
-  /// Returns the worker for the next task of *x*, or null if none has room.
+  /// Returns the worker for the next task of *x*, or null if it fits on none.
   /// @param only_unwanted Leave out workers that ready classes could use.
   /// @param avoided Nodes to leave out.
   worker_state* best_worker(const class_state& x, bool only_unwanted,
@@ -269,11 +277,10 @@ private:
   /// Explains why a class waits although workers match it.
   void explain_room(const class_state& x, why_waiting& out) const;
 
-  // -- files (dispatcher_files.cpp)
-  // ----------------------------------------------
+  // -- files (dispatcher_files.cpp) -------------------------------------------
 
-  /// Returns the worker that has most of a task's files, among *best* and the
-  /// idle ones that are as suitable.
+  /// Returns the worker that has cached most of a task's files, among *best*
+  /// and the idle workers that are equally suitable.
   worker_state* nearest_worker(queue_reader& queue, const class_state& x,
                                const task_id& id, worker_state* best,
                                const std::vector<std::string>& avoided);
@@ -281,52 +288,59 @@ private:
   /// Returns whether the next task of *product* in *x* must wait for the store.
   bool waits_for_store(queue_reader& queue, class_state& x, uint32_t product);
 
-  // -- savings (dispatcher_savings.cpp) ---------------------------------------
+  // -- reservations (dispatcher_savings.cpp) ----------------------------------
 
-  /// Returns whether one more class may save.
+  /// Returns whether one more class may get a reservation.
   bool has_spare_saving() const;
 
-  /// Returns whether room is kept for a task of *x* and *product*.
-  /// @param passer The product of a task that overtakes it; 0 if none does.
+  /// Returns whether fairness entitles a task of *x* and *product* to a
+  /// reservation.
+  /// @param overtaker The product of a task that overtakes it; 0 if none does.
   bool is_owed(const class_state& x, uint32_t product, uint32_t passer) const;
 
-  /// Gives a saving to a class without room if it `is_owed` one. Returns
-  /// whether it did.
+  /// Gives a reservation to a class that fits on no worker, if
+  /// `deserves_reservation` holds. Returns whether it did.
   bool try_saving(queue_reader& queue, class_state& x, uint32_t passer);
 
-  /// Does so for the first blocked class that a start on *worker* would
-  /// overtake.
+  /// Gives a reservation to the first blocked class that a start on *worker*
+  /// would overtake. Returns whether it did.
   bool save_before(queue_reader& queue, const worker_state& worker,
                    uint32_t passer);
 
-  /// Ends a saving that keeps out a task of *x*, if that has a higher priority
-  /// in the same product. Returns whether it did.
+  /// Ends a reservation that blocks a task of *x*, if that task has a higher
+  /// priority in the same product. Returns whether it did.
   bool overrule_saving(queue_reader& queue, class_state& x);
 
-  /// Drops the savings that no task waits for, and moves those that are stuck.
+  /// Drops the reservations that no task waits for, and moves stuck ones to
+  /// another worker.
   void review_savings(queue_reader& queue);
 
+  /// Returns whether the reservation of *x* has waited too long, or its worker
+  /// has become unsuitable.
   bool is_stuck(const class_state& x) const;
 
-  /// Makes a bid for a pick, unless it needs none.
+  /// Asks a shared worker to confirm a pick, unless the pick needs no
+  /// confirmation.
   /// @returns Whether the pick must wait for the answer.
   bool bid(class_state& x, worker_state& worker, const task_id& id);
 
-  /// Ends the bids that are in the *line* of a worker.
+  /// Accepts or rejects the bids that appear in *line*, the queue of
+  /// reservations that a worker has reported.
   void decide_bids(worker_state& x, const std::vector<saving>& line);
 
-  /// Returns whether *x* may save room on *worker*.
+  /// Returns whether *worker* matches *x* and is large enough for a
+  /// reservation.
   static bool may_save(const class_state& x, const worker_state& worker);
 
-  /// Returns the worker that is closest to having room among the first *n*
-  /// after *after* on which *x* may save; null if there is none.
+  /// Returns the worker on which a task of *x* is closest to fitting, among the
+  /// first *n* suitable workers after *after*; null if there is none.
   worker_state* worker_to_save(class_state& x, const worker_key& after, int n);
 
   void begin_saving(class_state& x, worker_state& on);
 
-  /// Ends the saving of *x*, if it has one.
-  /// @param picked The worker that a task of it has got, if any.
-  /// @returns The number of the saving if it was on that worker, else 0.
+  /// Ends the reservation of *x*, if it has one.
+  /// @param picked The worker for which a task of *x* was picked, if any.
+  /// @returns The number of the reservation if it was on that worker, else 0.
   uint64_t end_saving(class_state& x, const worker_state* picked = nullptr);
 
   // -- other shards (dispatcher_rivals.cpp) -----------------------------------
@@ -335,39 +349,41 @@ private:
 
   void forget_old_demands();
 
-  /// Takes room out of this round, and counts it for *product*.
+  /// Keeps *size* on *worker* free for this round, and charges it to *product*.
   void hold_back(worker_state& worker, uint32_t product, const resources& size);
 
-  /// Does so for a task that is expected to take it soon, or else skips the
-  /// product.
+  /// Calls `hold_back` for a task that is expected to take the capacity soon.
+  /// Otherwise skips the product for this round.
   void leave_room(class_state& x, uint32_t product, worker_state& worker);
 
-  /// Records that somebody has come for room that may have been left.
+  /// Restarts the timeout for held-back capacity on *x*, because a task has
+  /// come to use the worker.
   void renew_left_room(worker_state& x) const;
 
   // -- preemption (dispatcher_moves.cpp) --------------------------------------
 
-  /// Returns whether attempts move aside on *worker* for another class than
-  /// *x*.
+  /// Returns whether attempts on *worker* are being preempted for a class other
+  /// than *x*.
   bool is_cleared_against(const class_state& x,
                           const worker_state& worker) const;
 
-  /// Keeps other tasks of this shard from taking the planned room.
+  /// Keeps other tasks of this shard from taking the capacity that preemption
+  /// frees for *wanted*.
   void protect(const class_state& wanted, worker_state& worker);
 
-  /// Does so for the plan of another shard.
+  /// Protects the capacity that another shard frees by preemption.
   void protect(const proto::Demand::Clearing& x);
 
   // -- turns (dispatcher_turns.cpp) -------------------------------------------
 
-  /// Returns the first product of a ready class.
+  /// Returns the product that is next in fair-share order in a ready class.
   uint32_t next_product(class_state& x);
 
-  /// Sets a product aside if its pools or the store are full, or its caps are
-  /// reached. Returns whether it did.
+  /// Excludes a product of a class from scheduling if one of its pools or the
+  /// store is full, or a cap is reached. Returns whether it did.
   bool set_aside(queue_reader& queue, class_state& x, uint32_t product);
 
-  /// Records that the next task of *product* in *x* is above a cap.
+  /// Records that the next task of *product* in *x* would exceed a cap.
   void wait_for_cap(queue_reader& queue, class_state& x, uint32_t product);
 
   /// Leaves a product of a class out of this round.
@@ -380,12 +396,12 @@ private:
   /// Counts a pick in the pools of its class, or removes it once it is settled.
   void count_picked(const class_state& x, uint32_t product, bool picked);
 
-  /// Moves a ready class to its place among the others.
+  /// Updates the position of a ready class in `turns_`.
   void take_turn(class_state& x);
 
   void drop_product(class_state& x, uint32_t product);
 
-  /// Moves the products forward that hold less than before.
+  /// Re-ranks the products whose allocation may have shrunk.
   void advance_products();
 
   bool has_several_classes(uint32_t product) const;
@@ -403,15 +419,16 @@ private:
 
   // -- picks (dispatcher.cpp) -------------------------------------------------
 
-  /// Gives a class its turn.
-  /// @returns False if it found no room; otherwise the turns have changed.
+  /// Tries to schedule the next task of a class.
+  /// @returns False if the task fits on no worker; otherwise `turns_` has
+  ///          changed.
   bool serve(queue_reader& queue, class_state& x, size_t limit);
 
   /// Returns whether short tasks of *product* have just ended.
   bool is_quick(uint32_t product) const;
 
-  /// Keeps the next task of *product* from *worker* if it must not have that
-  /// room yet. Returns whether it did.
+  /// Postpones the next task of *product* if it must not start on *worker* yet,
+  /// because of prefetching, a cap or a reservation. Returns whether it did.
   bool defer(queue_reader& queue, class_state& x, uint32_t product,
              const queue_position& at, worker_state& worker);
 
@@ -419,7 +436,7 @@ private:
   void pick_one(queue_reader& queue, class_state& x, uint32_t product,
                 const queue_position& at, worker_state* worker);
 
-  /// Picks further tasks in the same turn, if the product's last one was short.
+  /// Picks more tasks in the same turn, if the product's last task was short.
   void pick_more(queue_reader& queue, class_state& x, uint32_t product,
                  size_t limit);
 
@@ -429,7 +446,7 @@ private:
 
   std::unordered_map<uint32_t, class_state> classes_;
 
-  /// Classes with ready products.
+  /// The classes that may have waiting tasks, in scheduling order.
   std::set<turn> turns_;
 
   /// Products and the classes in which they are ready.
@@ -437,7 +454,7 @@ private:
 
   share_book shares_;
 
-  /// What all nodes with an offer have.
+  /// Total resources of all nodes that have an offer.
   resources capacity_;
 
   dispatching::round_state round_;
@@ -445,18 +462,18 @@ private:
   /// Number of the current round of picks.
   uint64_t rounds_ = 1;
 
-  /// By the names of their groups.
+  /// The demands of the other shards, by group name.
   std::map<std::string, dispatching::rival_shard> rivals_;
 
   uint32_t next_foreign_class_ = dispatching::first_foreign_class;
 
-  /// Products to which the last round has left room.
+  /// Products for which the last round held back capacity.
   std::set<uint32_t> left_to_;
 
-  /// By product.
+  /// For each product, the first large task that waits because of a cap.
   std::map<uint32_t, dispatching::cap_wait> cap_waits_;
 
-  /// Those of the last plan, until a demand has told them.
+  /// The preemptions of the last plan, until `demand` has reported them.
   std::vector<proto::Demand::Clearing> clearings_;
 
   /// A product that another shard has served since the last round; or 0.
@@ -466,13 +483,15 @@ private:
 
   std::map<worker_key, worker_state> workers_;
 
-  /// The last lists that were not empty; see `Pull`.
+  /// The last non-empty list of cached files from each worker; see `Pull`.
   std::map<worker_key, proto::CachedFiles> cached_;
+  /// For each worker, the products whose outputs wait for space in the store.
   std::map<worker_key, std::set<uint32_t>> awaiting_store_;
 
-  /// Nodes that tasks ask for by name. Only they need a profile of their own.
+  /// Nodes that tasks refer to by name. Only these need a separate profile.
   std::set<std::string> named_;
 
+  /// The picks that are not settled yet.
   std::unordered_map<task_id, flight> flights_;
 
   /// Picks that `pick_all` has not returned yet.
@@ -485,27 +504,29 @@ private:
   /// from which to read their queues again.
   std::map<std::pair<uint32_t, uint32_t>, std::optional<queue_position>> full_;
 
+  /// Number of times that a worker was chosen; see `worker_state::chosen`.
   uint64_t choices_ = 0;
 
-  /// Number of orders in `profile::free` that a class needs.
+  /// Number of the sorted sets in `profile::free` that are in use.
   size_t orders_ = 1;
 
-  /// Counts the changes of what workers have in all.
+  /// Incremented whenever the profile or total resources of a worker change.
   uint64_t shapes_ = 0;
 
-  /// Classes that have a saving, by its number.
+  /// Classes that have a reservation, by the reservation's number.
   std::map<uint64_t, class_state*> savers_;
 
-  /// Last number of a saving or a bid.
+  /// Last number given to a reservation or a bid.
   uint64_t last_number_ = 0;
 
-  /// Worker of the newest saving; the next search begins after it.
+  /// Worker of the newest reservation; the next search begins after it.
   worker_key last_saved_;
 
-  /// Workers that `take_orders` returns.
+  /// Workers whose reservations have changed since the last `take_orders`.
   std::set<worker_key> to_tell_;
 
-  /// Number of attempts that all workers have started: the clock of savings.
+  /// Number of attempts that all workers have started. The age of a reservation
+  /// is measured in these starts.
   uint64_t starts_ = 0;
 
   std::chrono::milliseconds now_{0};

@@ -42,7 +42,7 @@ dispatcher::worker_state*
 dispatcher::nearest_worker(queue_reader& queue, const class_state& x,
                            const task_id& id, worker_state* best,
                            const std::vector<std::string>& avoided) {
-  // Room that was kept for the task must be used.
+  // A task must use the capacity that was reserved for it.
   if (cached_.empty() || x.kind != "exec" || x.saved.on == best)
     return best;
   auto keys = queue.files_of(id);
@@ -58,14 +58,16 @@ dispatcher::nearest_worker(queue_reader& queue, const class_state& x,
                && (bytes >= unsaved_work_bytes
                    || std::ranges::count(avoided, w.key.node) == 0));
   };
-  uint64_t most = 0;
+  uint64_t best_bytes = 0;
   for (auto& [key, cached] : cached_) {
     auto bytes = count_cached_bytes(cached, keys);
-    auto i = bytes > 0 && bytes >= most ? workers_.find(key) : workers_.end();
+    auto i
+      = bytes > 0 && bytes >= best_bytes ? workers_.find(key) : workers_.end();
     if (i != workers_.end() && is_suitable(i->second, bytes)
-        && (bytes > most || most_free{x.size.scarcest()}(&i->second, best))) {
+        && (bytes > best_bytes
+            || most_free{x.size.scarcest()}(&i->second, best))) {
       best = &i->second;
-      most = bytes;
+      best_bytes = bytes;
     }
   }
   return best;

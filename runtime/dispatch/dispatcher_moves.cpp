@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// The part of the dispatcher that has preemptible attempts move aside.
+// The part of the dispatcher that preempts attempts.
 
 #include "runtime/dispatch/dispatcher.hpp"
 
@@ -12,7 +12,8 @@ namespace coppice {
 
 namespace {
 
-/// How long planned room is protected, unless the next plan has it too.
+/// How long capacity freed by preemption stays protected, unless the next plan
+/// renews the protection.
 constexpr auto plan_life = std::chrono::seconds{3};
 
 } // namespace
@@ -42,7 +43,7 @@ dispatcher::make_room(queue_reader& queue,
     auto& w = i->second;
     if (x.is_foreign() && now_ < w.left.lapsed_until)
       return std::nullopt;
-    // Any saving of another shard may be that of this class.
+    // Ignore reservations: any of another shard may belong to this very class.
     if (x.is_foreign() && !x.size.is_plain())
       return w.offered.less(w.reserved).idle;
     return w.room_for(x.saved.number).idle;
@@ -54,11 +55,11 @@ dispatcher::make_room(queue_reader& queue,
       continue;
     auto& wanted = classes_.at(x.task_class);
     protect(wanted, workers_.at(x.worker));
-    auto& told = clearings_.emplace_back();
-    told.set_node(x.worker.node);
-    told.set_incarnation(x.worker.incarnation);
-    told.set_product(x.product);
-    *told.mutable_size() = to_room(wanted.size);
+    auto& clearing = clearings_.emplace_back();
+    clearing.set_node(x.worker.node);
+    clearing.set_incarnation(x.worker.incarnation);
+    clearing.set_product(x.product);
+    *clearing.mutable_size() = to_room(wanted.size);
     for (auto& key : x.moves)
       if (key.task.product != x.product)
         shares_.count_served(key.task.product);
@@ -73,7 +74,7 @@ void dispatcher::protect(const class_state& wanted, worker_state& worker) {
   for (auto [number, other] : std::map{savers_})
     if (other != &wanted && other->saved.on == &worker)
       end_saving(*other);
-  // A large one may need the room of several, which comes free bit by bit.
+  // A large task may need several attempts to stop, which end one by one.
   worker.cleared_for = wanted.size.is_plain() ? nullptr : &wanted;
   worker.rests_until = now_ + plan_life;
 }

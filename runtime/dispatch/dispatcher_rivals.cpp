@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// The part of the dispatcher that leaves room to the tasks of other shards.
+// The part of the dispatcher that leaves capacity to the tasks of other shards.
 
 #include "runtime/dispatch/dispatcher.hpp"
 
@@ -13,11 +13,12 @@ namespace coppice {
 
 namespace {
 
-/// How long room is left to tasks that do not take it, and a demand lasts. That
-/// covers the election of their leader.
+/// How long the demand of another shard stays valid, and how long capacity is
+/// held back for tasks that do not take it. Long enough for a leader election.
 constexpr auto rival_patience = std::chrono::seconds{5};
 
-/// How long a worker then serves whoever comes first.
+/// After held-back capacity went unused, how long the worker holds nothing
+/// back.
 constexpr auto rival_lapse = std::chrono::minutes{1};
 
 constexpr auto most_demanded_queues = 100;
@@ -56,8 +57,9 @@ proto::Demand dispatcher::demand(queue_reader& queue) {
     *item.mutable_size() = to_room(x.size);
     item.set_priority(next->priority);
     item.set_is_quick(is_quick(rank.product));
-    auto most = x.pools.empty() ? most_demanded_tasks : 1;
-    while (next && next->priority == item.priority() && item.count() < most) {
+    auto max_count = x.pools.empty() ? most_demanded_tasks : 1;
+    while (next && next->priority == item.priority()
+           && item.count() < max_count) {
       item.set_count(item.count() + 1);
       place.after = next;
       next = next_waiting(queue, number, rank.product, place);
@@ -81,11 +83,11 @@ void dispatcher::hear(const proto::Demand& x) {
                    from_room(item.size()));
     item.set_task_class(number);
     hear_end(item.product(), item.is_quick());
-    // At equal levels, two leaders may each think that it is the other's turn.
+    // With equal fair-share levels, two leaders may each wait for the other.
     if (left_to_.contains(item.product()))
       shares_.count_served(item.product());
-    // Behind this shard's tasks of that product and priority. Otherwise two
-    // shards with such tasks would each leave the room to the other.
+    // Queue the demand behind this shard's tasks of that product and priority.
+    // Otherwise two shards with such tasks would each yield to the other.
     mark_ready(item.product(), number,
                queue_position{item.priority(), UINT32_MAX, UINT64_MAX});
   }
@@ -106,7 +108,7 @@ void dispatcher::forget_old_demands() {
       forget_demand(x);
 }
 
-// -- room that is left --------------------------------------------------------
+// -- capacity that is held back -----------------------------------------------
 
 void dispatcher::hear_holdings(const worker_key& worker, holdings held) {
   auto grown = shares_.report(worker, std::move(held));
@@ -132,7 +134,7 @@ void dispatcher::hold_back(worker_state& worker, uint32_t product,
 void dispatcher::leave_room(class_state& x, uint32_t product,
                             worker_state& worker) {
   auto& left = worker.left;
-  // Short tasks of several shards can all be asked for ahead.
+  // A prefetching worker can take short tasks from several shards at once.
   if (now_ < left.lapsed_until
       || (worker.room.idle.slots == 0 && is_quick(product)))
     return skip(x, product);

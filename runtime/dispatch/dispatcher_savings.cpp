@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// The part of the dispatcher that keeps room for tasks that find none.
+// The part of the dispatcher that reserves capacity for tasks that do not fit.
 
 #include "runtime/dispatch/dispatcher.hpp"
 
@@ -14,22 +14,24 @@ namespace coppice {
 
 namespace {
 
-/// One more class may save at a time for this many workers.
+/// One more class may have a reservation for every this many workers.
 constexpr size_t workers_per_saving = 32;
 
-/// Number of workers among which a saving chooses.
+/// Number of workers that are considered for a new reservation.
 constexpr int saving_choices = 32;
 
-/// A saving is stuck when the cluster has started this many times as many tasks
-/// as it has slots, ...
+/// A reservation is stuck once the cluster has started this many tasks per slot
+/// since the reservation began.
 constexpr uint64_t saving_patience = 4;
 
-/// ... or none for this long: a task on its worker may never end, or wait for
-/// one that the saving keeps out. Each time doubles both, so that the saving
+/// A reservation is also stuck if no task has started for this long: a task on
+/// its worker may never end, or may wait for a task that the reservation
+/// blocks. Both limits double each time, so that the reservation eventually
 /// outlasts any task that does end.
 constexpr auto saving_standstill = std::chrono::minutes{1};
 
-/// How long a stuck saving lets others in, if it cannot move.
+/// How long a stuck reservation is suspended if it cannot move to another
+/// worker.
 constexpr auto saving_rest = std::chrono::seconds{3};
 
 constexpr uint32_t most_doublings = 20;
@@ -78,7 +80,7 @@ void dispatcher::hear(const worker_key& worker, const saving_news& news) {
     decide_bids(x, news.line);
   if (news.line == x.news.line)
     return;
-  // The worker decides on the order, but may not know the latest of this shard.
+  // The worker decides the order, but may not know this shard's latest changes.
   std::vector<saving> line;
   for (auto& kept : news.line)
     if (kept.number == 0 || std::erase(x.news.line, kept) > 0)
@@ -120,7 +122,7 @@ void dispatcher::decide_bids(worker_state& x, const std::vector<saving>& line) {
     if (open) {
       auto task_class = flights_.at(open.mapped()).task_class;
       to_lease_.push_back({open.mapped(), task_class, x.key});
-      // Not earlier: a class that loses all its bids needs its saving.
+      // Only here: a class that loses all its bids still needs its reservation.
       end_saving(classes_.at(task_class));
     }
     if (open || kept.number == 0 || savers_.contains(kept.number))
@@ -143,10 +145,10 @@ dispatcher::saving_orders dispatcher::take_orders() {
   return out;
 }
 
-// -- who saves ----------------------------------------------------------------
+// -- which classes get reservations -------------------------------------------
 
 bool dispatcher::has_spare_saving() const {
-  // Those that got stuck do not count: that may be for good.
+  // Reservations that got stuck do not count, as they may stay stuck forever.
   auto young = std::ranges::count_if(savers_, [](auto& x) {
     return x.second->stuck == 0 && !x.second->size.is_plain();
   });
@@ -156,7 +158,8 @@ bool dispatcher::has_spare_saving() const {
 bool dispatcher::is_owed(const class_state& x, uint32_t product,
                          uint32_t passer) const {
   auto& held = shares_.of(product).held;
-  // Otherwise large tasks would take all room from small ones of equal right.
+  // Without this, large tasks would take all capacity from the small tasks of
+  // products with an equal claim.
   return held.slots == 0 || passer == product
          || shares_.level_with(product, held + x.size)
               <= shares_.rank_of(passer).level;
@@ -198,7 +201,7 @@ bool dispatcher::overrule_saving(queue_reader& queue, class_state& x) {
     auto own = peek(queue, x);
     auto kept = own ? peek(queue, *other) : std::nullopt;
     if (!own || !kept)
-      return own.has_value(); // That has ended the saving of the empty one.
+      return own.has_value(); // `peek` ended the empty class's reservation.
     if (own->first == kept->first
         && own->second.priority > kept->second.priority) {
       end_saving(*other);
@@ -259,7 +262,7 @@ bool dispatcher::yields_cap(uint32_t product, const resources& size,
   if (i == cap_waits_.end())
     return false;
   auto& x = i->second;
-  // Like a stuck saving, it lets others in after times that double.
+  // Like a stuck reservation, the wait is suspended at doubling intervals.
   auto age = now_ - x.since;
   auto rests
     = std::has_single_bit(static_cast<uint64_t>(age / saving_standstill))
@@ -267,7 +270,7 @@ bool dispatcher::yields_cap(uint32_t product, const resources& size,
   return x.round == rounds_ && x.at < at && size[x.lacks] > 0 && !rests;
 }
 
-// -- where --------------------------------------------------------------------
+// -- choice of the worker -----------------------------------------------------
 
 bool dispatcher::may_save(const class_state& x, const worker_state& worker) {
   return x.matching.contains(worker.what)
@@ -281,7 +284,7 @@ dispatcher::worker_to_save(class_state& x, const worker_key& after, int n) {
     return std::tuple{wastes_gpus, shortfall(x.size, w.room.idle),
                       w.news.line.size()};
   };
-  // A single slot needs a place in line only where larger tasks take turns.
+  // A single-slot task needs a reservation only where larger tasks have one.
   auto needs_saving = [&](const worker_state& w) {
     auto is_large = [](const saving& y) { return !y.size.is_plain(); };
     return !x.size.is_plain() || std::ranges::any_of(w.news.line, is_large);

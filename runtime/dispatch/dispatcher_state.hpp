@@ -24,7 +24,7 @@
 #include <utility>
 #include <vector>
 
-// What the `dispatcher` knows about classes, workers and picks. For it only.
+// The internal state of the `dispatcher`: classes, workers and picks.
 
 namespace coppice::dispatching {
 
@@ -33,17 +33,19 @@ inline constexpr uint32_t first_foreign_class = uint32_t{1} << 31;
 
 /// A product that may have waiting tasks in a class.
 struct ready_product {
-  /// Position to search from: everything up to it is in flight or gone.
+  /// Queue position to search from: all tasks up to it are in flight or no
+  /// longer waiting.
   std::optional<queue_position> after;
   /// Its entry in `class_state::order`.
   share_book::rank rank;
 };
 
-/// Position of a class among those that are ready; less is next.
+/// Position of a ready class in the scheduling order; the smallest is next.
 struct turn {
-  /// That of its next product, or less: ranks are raised only when they matter.
+  /// Rank of the class's next product. It may be too low, since ranks are
+  /// raised lazily.
   share_book::rank rank;
-  /// Where that product's next task is, or less.
+  /// A lower bound on the queue position of that product's next task.
   std::optional<queue_position> after{};
   uint32_t task_class = 0;
 
@@ -54,12 +56,12 @@ struct profile;
 
 struct worker_state;
 
-/// The saving of a class.
+/// The capacity that is reserved for the next task of a class.
 struct class_saving {
-  /// Null if it has none.
+  /// The worker with the reservation; null if the class has none.
   worker_state* on = nullptr;
   uint64_t number = 0;
-  /// Value of `starts_` at which it counts as stuck.
+  /// Value of `dispatcher::starts_` at which the reservation counts as stuck.
   uint64_t until = 0;
   std::chrono::milliseconds since{0};
 };
@@ -68,12 +70,12 @@ struct class_state {
   bool matches(const std::vector<std::string>& kinds,
                const std::vector<std::string>& offered) const;
 
-  /// Returns whether its tasks wait in another shard.
+  /// Returns whether the tasks of this class wait in another shard.
   bool is_foreign() const {
     return at.task_class >= first_foreign_class;
   }
 
-  /// Returns what one of its tasks adds to the holdings of its product.
+  /// Returns what one task of this class adds to its product's allocation.
   resources charge() const {
     return is_private_queue ? resources{} : size;
   }
@@ -90,19 +92,21 @@ struct class_state {
   std::unordered_map<uint32_t, ready_product> ready;
   /// The same products, by their ranks; see `turn`.
   std::set<share_book::rank> order;
-  /// Profiles of the workers that can run it.
+  /// Profiles of the workers that can run this class.
   std::set<profile*> matching;
-  /// Entry in `turns_` while it is ready and not set aside.
+  /// Entry in `turns_` while the class is ready and not set aside.
   turn at{};
   class_saving saved;
-  /// Number of its savings that got stuck since it was last served.
+  /// How often the class's reservation got stuck since a task of it last
+  /// started.
   uint32_t stuck = 0;
 
-  /// Value of `shapes_` when no worker was large enough.
+  /// Value of `capacity_version_` when no worker was large enough.
   std::optional<uint64_t> too_large_at;
 };
 
-/// Order in which workers are chosen: most room, then longest unused.
+/// Order in which workers are chosen: most free resources first, then least
+/// recently used.
 struct most_free {
   bool operator()(const worker_state* x, const worker_state* y) const;
 
@@ -129,14 +133,16 @@ struct profile {
 using profile_key
   = std::pair<std::vector<std::string>, std::vector<std::string>>;
 
-/// Room on a worker that is left to tasks which this shard cannot start.
+/// Capacity on a worker that is kept free for tasks that this shard cannot
+/// start.
 struct left_room {
-  /// In this round of picks.
+  /// The amount held back in the current round of picks.
   resources size;
-  /// The last round that left any, and since when each has done so in vain.
+  /// The last round that held back capacity, and since when every round has
+  /// done so without a task taking it.
   uint64_t round = 0;
   std::chrono::milliseconds since{0};
-  /// None is left before this time, because nobody came for it.
+  /// Nothing is held back before this time, because no task took the capacity.
   std::chrono::milliseconds lapsed_until{0};
 };
 
@@ -147,46 +153,50 @@ struct worker_state {
   slot_offer offered;
   /// Reserved for picks and claims.
   resources reserved;
-  /// When it was last chosen, counted in choices.
+  /// Value of `dispatcher::choices_` when this worker was last chosen.
   uint64_t chosen = 0;
+  /// The reservations of all shards on this worker.
   saving_news news;
-  /// Highest number that it has had in its line.
+  /// Highest reservation number that the worker has reported.
   uint64_t heard = 0;
-  /// Savings whose task is picked, but not assigned yet.
+  /// Reservations whose task is picked, but not assigned yet.
   std::vector<saving> served;
-  /// The tasks of those that are only bids, by number.
+  /// The tasks of the entries in *served* that are unconfirmed bids, by number.
   std::map<uint64_t, task_id> bids;
   left_room left;
-  /// Until this time, no class but *cleared_for* gets a saving here.
+  /// Until this time, only the class *preempted_for* can get a reservation
+  /// here.
   std::chrono::milliseconds rests_until{0};
-  /// The class for which attempts move aside meanwhile, if any.
+  /// The class for which attempts on this worker are being preempted, if any.
   const class_state* cleared_for = nullptr;
-  /// `room_for(0)`.
+  /// Cached value of `room_for(0)`.
   slot_offer room;
 
-  /// Returns the room for the task of a saving; 0: for any other.
+  /// Returns the capacity available to the task with the reservation *number*.
+  /// With 0, returns what tasks without a reservation can use.
   slot_offer room_for(uint64_t number) const;
 };
 
-/// What another shard has said.
+/// The latest demand that the leader of another shard has sent.
 struct rival_shard {
-  /// With the numbers that its classes have here.
+  /// The demand, with its class numbers translated to local ones.
   proto::Demand demand;
   std::chrono::milliseconds heard_at{0};
-  /// These numbers, by its own.
+  /// Maps the other shard's class numbers to local ones.
   std::map<uint32_t, uint32_t> classes;
 };
 
-/// The first task of a product for which its caps have no room yet.
+/// The first task of a product that cannot start without exceeding a cap.
 struct cap_wait {
   queue_position at;
+  /// The resource whose cap the task would exceed.
   resource lacks = resource::slots;
   std::chrono::milliseconds since{0};
-  /// The last round of picks that has found it.
+  /// The last round of picks in which the task was still waiting.
   uint64_t round = 0;
 };
 
-/// What a round of picks changes only while it lasts.
+/// Temporary changes of a round of picks, which are undone when it ends.
 struct round_state {
   struct skipped_product {
     class_state* in;
@@ -200,20 +210,22 @@ struct round_state {
     resources size;
   };
 
-  /// Classes that have found no room, in the order of their turns.
+  /// Classes whose next task fits on no worker, in scheduling order.
   std::vector<class_state*> blocked;
   std::vector<skipped_product> skipped;
   std::vector<room_for_product> left;
 };
 
+/// A pick whose lease is not committed yet.
 struct flight {
   uint32_t task_class;
   queue_position position;
   worker_key worker;
-  /// The saving that it has used, or 0.
+  /// Number of the reservation that the pick has used, or 0.
   uint64_t saving = 0;
 
-  /// Its class and position, if a user has changed them since it was picked.
+  /// The task's new class and position, if a user has changed them since the
+  /// pick.
   std::optional<std::pair<uint32_t, queue_position>> moved_to{};
 };
 

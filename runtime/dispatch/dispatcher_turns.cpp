@@ -38,7 +38,7 @@ void dispatcher::mark_ready(uint32_t product, uint32_t task_class,
     return;
   auto& x = i->second;
   auto before = arrived ? std::optional{just_before(*arrived)} : std::nullopt;
-  // Only ever moves back: what the cursor has not passed is read anyway.
+  // The cursor only moves back: positions after it will be read anyway.
   auto turn_back = [&](std::optional<queue_position>& after) {
     if (!before || (after && *before < *after))
       after = before;

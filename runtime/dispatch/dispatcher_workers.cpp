@@ -15,7 +15,7 @@ namespace coppice {
 
 namespace {
 
-/// Gives the workers with GPUs a profile of their own.
+/// Puts the workers with GPUs into separate profiles.
 constexpr auto has_gpus_label = "@has=gpus";
 
 void sort_unique(std::vector<std::string>& xs) {
@@ -233,7 +233,8 @@ dispatcher::rooms_for(const std::vector<uint32_t>& classes,
   for (auto& [key, x] : workers_)
     if (x.what && x.room.free > 0 && !avoided.contains(key.node))
       rooms.emplace_back(x.what, x.room);
-  // For each class, the number of rooms that are no use to it.
+  // For each class, the number of leading entries in `rooms` that it cannot
+  // use.
   std::map<uint32_t, size_t> passed;
   std::vector<bool> out;
   for (auto number : classes) {

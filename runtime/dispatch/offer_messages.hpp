@@ -10,7 +10,7 @@
 
 #include <vector>
 
-// Offers and savings, to and from the messages of workers.
+// Converts offers and reservations to and from the messages of workers.
 
 namespace coppice {
 

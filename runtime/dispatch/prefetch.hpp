@@ -9,12 +9,12 @@
 
 namespace coppice {
 
-/// Decides how many tasks a worker asks for beyond its free slots. A lease
+/// Decides how many tasks a worker requests beyond its free slots. A lease
 /// takes about as long as a short command, so a slot that waited for each lease
 /// would be idle half of the time.
 ///
-/// A task that then finds no slot soon must be given back, so this needs good
-/// evidence: a streak of short commands that still goes on.
+/// A prefetched task that does not get a slot soon must be given back, so
+/// prefetching needs strong evidence: an ongoing streak of short commands.
 class prefetch {
 public:
   using time_point = std::chrono::steady_clock::time_point;
@@ -26,12 +26,12 @@ public:
 
   /// Records the end of a command.
   void ended(time_point started, time_point now) {
-    auto goes_on = now - started <= short_time && now - last_ <= short_time;
-    streak_ = goes_on ? std::min(streak_ + 1, min_streak) : 0;
+    auto continues = now - started <= short_time && now - last_ <= short_time;
+    streak_ = continues ? std::min(streak_ + 1, min_streak) : 0;
     last_ = now;
   }
 
-  /// Returns the number of tasks to ask for ahead.
+  /// Returns the number of tasks to prefetch.
   uint32_t ahead(uint32_t slots, time_point now) const {
     auto is_on = streak_ == min_streak && now - last_ <= short_time;
     return is_on ? std::min(3 * slots, 64u) : 0;

@@ -14,8 +14,8 @@
 
 namespace coppice {
 
-/// Position of a waiting task in the queue of its product and class. Less comes
-/// first: the higher priority, then the older task.
+/// Position of a waiting task in the queue of its product and class. Smaller
+/// positions come first: higher priority, then older task.
 struct queue_position {
   int priority = 0;
   uint32_t binding = 0;
@@ -48,7 +48,7 @@ public:
   /// Returns the number of leased tasks in a pool of *product*.
   virtual uint32_t leased_in(uint32_t product, const std::string& pool) = 0;
 
-  /// Returns what the leases of *product* in this shard take together.
+  /// Returns the total resources leased to *product* in this shard.
   virtual resources leased_by(uint32_t product) = 0;
 
   /// Returns the nodes on which the last few attempts of a task have failed.
@@ -57,7 +57,7 @@ public:
     return {};
   }
 
-  /// Returns the `key_of_files` of all that a task would fetch.
+  /// Returns the `key_of_files` of each tree that a task would download.
   virtual std::vector<uint64_t> files_of(const task_id&) {
     return {};
   }

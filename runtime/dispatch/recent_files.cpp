@@ -6,7 +6,7 @@
 namespace coppice {
 
 void recent_files::add(std::string_view id, uint64_t bytes) {
-  if (bytes < least_bytes)
+  if (bytes < min_listed_bytes)
     return;
   auto key = key_of_files(id);
   std::lock_guard guard{lock_};

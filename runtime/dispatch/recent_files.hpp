@@ -21,25 +21,27 @@ inline uint64_t key_of_files(std::string_view id) {
   return stable_hash(id);
 }
 
-/// Returns the id of a folder in which a task has work that the store does not
-/// have.
+/// Returns the id under which a worker lists a task's folder that has work
+/// which is not uploaded to the store yet.
 inline std::string unsaved_work_id(const task_id& id) {
   return "unsaved " + to_string(id);
 }
 
-/// The size under which such a folder is listed: it outweighs any transfer.
+/// The size under which a folder with unsaved work is listed. It is huge so
+/// that the task prefers that worker over any other.
 inline constexpr uint64_t unsaved_work_bytes = uint64_t{1} << 60;
 
-/// The large trees that a worker has fetched or stored last, and so probably
-/// still has. A mistake costs only a transfer. Thread-safe.
+/// The large trees that a worker has most recently fetched or stored, and so
+/// probably still has. A wrong entry costs only a download. Thread-safe.
 class recent_files {
 public:
-  /// Fetching less takes about as long as starting a command.
-  static constexpr uint64_t least_bytes = uint64_t{1} << 20;
+  /// Smaller trees are not listed: fetching one takes about as long as starting
+  /// a command.
+  static constexpr uint64_t min_listed_bytes = uint64_t{1} << 20;
 
   static constexpr size_t most_trees = 64;
 
-  /// @param id That of a tree, or of the task that has these outputs.
+  /// @param id The id of a tree, or of the task that has these outputs.
   void add(std::string_view id, uint64_t bytes);
 
   void remove(std::string_view id);

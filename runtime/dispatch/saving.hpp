@@ -10,7 +10,8 @@
 
 namespace coppice {
 
-/// Room that is kept on a worker, as it becomes free, for a waiting task.
+/// A reservation: resources that a worker holds back for a waiting task as they
+/// become free.
 struct saving {
   /// Chosen by the leader of its shard, from 1. Other shards see 0.
   uint64_t number = 0;
@@ -19,9 +20,9 @@ struct saving {
   bool operator==(const saving&) const = default;
 };
 
-/// Returns the part of *idle* that other tasks may use while one of *size*
-/// waits. It gathers GPUs first, then memory, then slots: a task that waits a
-/// week for a GPU must not keep a slot empty for that week.
+/// Returns the part of *idle* that other tasks may use despite a reservation of
+/// *size*. A reservation collects GPUs first, then memory, then slots: a task
+/// that waits a week for a GPU must not keep a slot empty for that week.
 inline resources room_beside(const resources& idle, const resources& size) {
   auto has_gpus = idle.gpus >= size.gpus;
   auto has_ram = has_gpus && idle.ram_mib >= size.ram_mib;
@@ -29,13 +30,13 @@ inline resources room_beside(const resources& idle, const resources& size) {
     {has_ram ? size.slots : 0, has_gpus ? size.ram_mib : 0, size.gpus});
 }
 
-/// What a worker tells each leader about the savings of all.
+/// What a worker reports to each leader about the reservations on it.
 struct saving_news {
-  /// The savings of all shards, in the order in which they get room.
+  /// The reservations of all shards, in the order in which they get resources.
   std::vector<saving> line;
-  /// Number of attempts that it has started, for any shard.
+  /// Number of attempts that the worker has started, for any shard.
   uint64_t starts = 0;
-  /// Whether it serves other shards, too.
+  /// Whether the worker also serves other shards.
   bool is_shared = false;
 };
 

@@ -36,9 +36,9 @@ struct slot_offer {
 
   bool operator==(const slot_offer&) const = default;
 
-  /// What the worker has.
+  /// The worker's total resources.
   resources total;
-  /// What is not booked.
+  /// The resources that are not booked.
   resources idle;
   /// This shard's share of the free slots. It limits how many tasks the shard
   /// starts; a task that takes several slots takes them from all free ones.

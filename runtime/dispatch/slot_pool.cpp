@@ -21,11 +21,14 @@ struct slot_pool::machine {
   uint64_t ram_mib = 0;
   uint64_t taken_mib = 0;
   std::vector<std::string> devices;
-  /// An adopted attempt may have one that is not in *devices* any more.
+  /// Names of the booked GPUs. An adopted attempt may have one that is no
+  /// longer in *devices*.
   std::multiset<std::string> taken_devices;
-  /// Memory and GPUs of services. Their devices are among the taken ones.
+  /// Memory and GPUs set aside for services. Those GPUs are also in
+  /// *taken_devices*.
   uint64_t aside_mib = 0;
   std::set<std::string> aside_devices;
+  /// The reservations of all shards, oldest first.
   std::vector<entry> line;
   uint64_t starts = 0;
   uint32_t users = 0;

@@ -31,11 +31,11 @@ struct booking {
   uint32_t product = 0;
 };
 
-/// The slots, memory and GPUs of a worker, which several shards share. Each
-/// shard has its own part of the worker (a user), and each user offers its
-/// share of the free slots to the leader of its shard. Two leaders may use the
-/// same offer at the same time: whoever finds no room then waits a moment, and
-/// gives the task back. So only the pool books anything.
+/// The slots, memory and GPUs of a worker, which several shards share. The
+/// worker has one session per shard (a *user* of the pool), and each user
+/// offers its share of the free slots to the leader of its shard. Two leaders
+/// may assign the same resources at once: the task that then does not fit waits
+/// briefly and is given back. So only the pool books resources.
 ///
 /// Thread-safe.
 class slot_pool {
@@ -44,8 +44,9 @@ public:
   explicit slot_pool(uint32_t slots, uint64_t ram_mib = 0,
                      std::vector<std::string> devices = {});
 
-  /// Returns a pool with as many slots of its own, and the same memory and
-  /// GPUs. For the node's own cluster, which must not wait for a slot.
+  /// Returns a pool with the same number of separate slots, which shares memory
+  /// and GPUs with this one. It is for the node's own cluster, which must not
+  /// wait for a slot.
   std::shared_ptr<slot_pool> with_own_slots() const;
 
   // -- modifiers --------------------------------------------------------------
@@ -59,55 +60,57 @@ public:
   /// Takes *size*, or nothing if less is free.
   std::optional<booking> take(const resources& size, uint32_t product = 0);
 
-  /// Takes *x* for work that already runs, even if there is not so much.
+  /// Books *x* for work that is already running, even if that overcommits the
+  /// pool.
   void occupy(const booking& x);
 
   void give_back(const booking& x);
 
-  /// Takes room out of the pool, for a service. Tasks that have it keep it
-  /// until they end: see `is_vacated`.
-  /// @returns `nullopt` if other services have too much.
+  /// Removes resources from the pool for a service. Tasks that are using them
+  /// keep them until they end: see `is_vacated`.
+  /// @returns `nullopt` if other services leave too little.
   std::optional<booking> set_aside(const resources& size);
 
-  /// Does the same for a service that already runs.
+  /// Like `set_aside`, for a service that is already running.
   void keep_aside(const booking& x);
 
-  /// Undoes either.
+  /// Undoes `set_aside` or `keep_aside`.
   void put_back(const booking& x);
 
-  /// Records that work in *n* taken slots can outlive this process, or, with a
-  /// negative number, has ended.
+  /// Adds *n* to the number of taken slots whose work can outlive this process.
+  /// *n* is negative when such work ends.
   void count_adoptable(int64_t n);
 
-  /// Tells its users to ask for no more tasks.
+  /// Signals the pool's users to stop requesting tasks.
   void close() {
     is_closed_ = true;
   }
 
-  /// Replaces the savings of a shard. New ones go to the end of the line.
+  /// Replaces the reservations of a shard. New ones go to the end of the queue.
   /// @returns Whether anything has changed.
   bool save(uint32_t shard, const std::vector<saving>& xs);
 
   // -- properties -------------------------------------------------------------
 
   /// Returns the number of taken slots.
-  /// @param with_adoptable Whether those of `count_adoptable` count.
+  /// @param with_adoptable Whether to include the slots of `count_adoptable`.
   uint32_t taken(bool with_adoptable) const;
 
   /// Returns what one user may offer: at least one slot while any is free,
   /// because the others may have no work.
-  /// @param held Gets what products hold at the same moment.
+  /// @param held Receives the allocation of each product at the same moment.
   slot_offer share(holdings* held = nullptr) const;
 
-  /// Returns the savings as the leader of *shard* sees them.
+  /// Returns the reservations as the leader of *shard* sees them.
   saving_news news_for(uint32_t shard) const;
 
   bool has_gpus() const;
 
-  /// Returns whether no task has any of the room that was set aside as *x*.
+  /// Returns whether no task still uses the resources that were set aside as
+  /// *x*.
   bool is_vacated(const booking& x) const;
 
-  /// Returns all that it has, including what is set aside.
+  /// Returns the pool's total resources, including those that are set aside.
   resources capacity() const;
 
   bool is_closed() const {
@@ -120,7 +123,7 @@ public:
   }
 
 private:
-  /// What pools with their own slots have in common, and the lock for all.
+  /// The state and mutex shared by the pools that `with_own_slots` creates.
   struct machine;
 
   resources idle() const;
@@ -134,7 +137,9 @@ private:
 
   std::shared_ptr<machine> machine_;
   uint32_t total_;
+  /// Slots booked by tasks.
   uint32_t taken_ = 0;
+  /// Slots set aside for services.
   uint32_t aside_ = 0;
   holdings held_;
   int64_t adoptable_ = 0;

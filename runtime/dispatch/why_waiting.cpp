@@ -64,20 +64,20 @@ std::string describe_no_room(const why_waiting& x) {
                             : out + "; " + x.saved_on + " keeps room for it";
 }
 
-/// What some workers have, by the names of their nodes.
+/// Pairs of a node's name and its total or free resources.
 using node_amounts = std::vector<std::pair<const std::string*, resources>>;
 
-/// Sets the scarcest resource of which none of *xs* has enough, if there is
-/// one.
+/// Sets `out.lacking` to the scarcest resource of which no worker in *xs* has
+/// enough, if there is one.
 void find_lack(const node_amounts& xs, why_waiting& out) {
   for (auto what : all_resources) {
-    auto most
+    auto largest
       = std::ranges::max(xs, {}, [&](auto& x) { return x.second[what]; });
-    if (most.second[what] >= out.size[what])
+    if (largest.second[what] >= out.size[what])
       continue;
     out.lacking = what;
-    out.most = most.second[what];
-    out.most_on = *most.first;
+    out.most = largest.second[what];
+    out.most_on = *largest.first;
   }
 }
 

@@ -26,7 +26,7 @@ struct why_waiting {
     too_heavy,
     /// Workers match, but none has a free slot.
     all_busy,
-    /// Workers are large enough, but none has enough room.
+    /// Workers are large enough, but none has enough free resources at once.
     not_together,
     /// A slot is free: the task is about to run, or others come first.
     free_slots,
@@ -43,20 +43,22 @@ struct why_waiting {
   /// What a task of the class takes.
   resources size = 1;
   /// With `too_heavy` or `not_together`: the resource of which no matching
-  /// worker has enough, in all or free. Absent if it is the combination.
+  /// worker has enough in total or free, respectively. Absent if only the
+  /// combination of resources is unavailable.
   std::optional<resource> lacking;
-  /// The most that a worker has of it, and that worker.
+  /// The largest amount of *lacking* on any worker, and that worker's node.
   uint64_t most = 0;
   std::string most_on;
-  /// A worker has the room, but keeps it for a task that waits longer.
+  /// A worker has enough free resources, but they are reserved for a task that
+  /// has waited longer.
   bool is_behind = false;
-  /// The worker that keeps room for the class, if any.
+  /// The node on which the class has a reservation, if any.
   std::string saved_on;
   /// With `no_such_labels`: first rule that no worker meets, or all rules
   /// together if each is met by some worker.
   std::string rule;
 
-  /// Returns whether none of these workers could ever run it.
+  /// Returns whether none of the connected workers could ever run the class.
   bool is_stuck() const noexcept {
     return why >= cause::no_worker && why <= cause::too_heavy;
   }
