@@ -34,9 +34,9 @@ result<> scan_table(const closed_tables& in, table which, const auto& f) {
   return ok();
 }
 
-/// Adds the pages and trees that name any of *ids*.
+/// Adds the pages and trees that refer to any of *ids*.
 void add_parents(const closed_tables& in, id_set& ids) {
-  // By their ids, pages come before trees.
+  // Ids of pages sort before those of trees, so one pass is enough.
   std::ignore = scan_table(in, table::file_data, [&](auto id, auto data) {
     if (auto children = children_of(id, data);
         children && std::ranges::any_of(children.value(), [&](auto& x) {

@@ -18,7 +18,7 @@ namespace coppice {
 struct closed_tables {
   std::vector<std::string> groups;
 
-  /// Visits the rows of a group, given its position.
+  /// Visits the rows of the group with the given index in *groups*.
   std::function<file_findings(size_t, const check_step&)> scan;
 };
 

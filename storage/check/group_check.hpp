@@ -15,7 +15,7 @@ namespace coppice {
 /// Name of the folder with a group's log, within the folder of the group.
 inline constexpr const char* log_folder_name = "log";
 
-/// What is known about the files of a group that is not open.
+/// The result of checking the files of a group that is not open.
 struct group_findings {
   /// Returns any damage, that of the log first.
   std::optional<error> damage() const {
@@ -23,12 +23,12 @@ struct group_findings {
   }
 
   log_findings log;
-  /// Broken, too, if the log does not reach back to them.
+  /// Also marked as broken if there is a gap between the tables and the log.
   file_findings tables;
 };
 
-/// Makes every later check report *why*: the log in *folder* lacks entries,
-/// although its files look whole. Durable on return.
+/// Makes every later check report *why*: the log in *folder* is missing
+/// entries, although its files look intact. Durable on return.
 result<> mark_log_as_lost(const std::filesystem::path& folder,
                           const error& why);
 

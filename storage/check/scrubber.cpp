@@ -12,7 +12,7 @@ namespace coppice {
 
 namespace {
 
-/// How much longer than a step the pause after it is.
+/// The delay after a step is this many times the step's duration.
 constexpr auto rest_per_step = 200;
 
 /// Pause between two transactions that add checksums.
@@ -86,7 +86,7 @@ void scrubber::run() {
 bool scrubber::step(const group_map& groups) {
   auto converts = false;
   // Returns whether the file should be compacted.
-  auto tend = [&](lmdb_env& file) {
+  auto scrub = [&](lmdb_env& file) {
     auto more = file.add_checksums();
     converts = converts || (more && more.value());
     if (converts)
@@ -97,9 +97,9 @@ bool scrubber::step(const group_map& groups) {
     return rest && file.damage().rows().empty() && file.is_sparse();
   };
   for (auto& [group, x] : groups) {
-    if (auto log = x.log.lock(); log && tend(log->environment()))
+    if (auto log = x.log.lock(); log && scrub(log->environment()))
       report_compaction(log->environment(), log->environment().compact());
-    if (auto store = x.store.lock(); store && tend(store->environment()))
+    if (auto store = x.store.lock(); store && scrub(store->environment()))
       report_compaction(store->environment(), store->compact());
   }
   return converts;

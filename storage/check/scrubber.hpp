@@ -18,13 +18,15 @@
 
 namespace coppice {
 
-/// Looks after the files of a manager's groups, in a thread of its own: adds
-/// missing checksums, checks all data in small steps, and shrinks files that
-/// are mostly free. Each file records its own damage. Thread-safe.
+/// Maintains the files of a manager's groups in a background thread: adds
+/// missing checksums, checks all data in small steps, and compacts files that
+/// are mostly empty. Damage is recorded in each file's `lmdb_damage`.
+/// Thread-safe.
 class scrubber {
 public:
-  /// @param least_rest Shortest pause between two steps. A longer step makes it
-  ///                   longer, so that this takes 0.5 % of the time at most.
+  /// @param min_step_delay Minimum delay between two steps. The delay grows
+  ///                       with a step's duration, so that scrubbing takes at
+  ///                       most 0.5 % of the time.
   explicit scrubber(std::chrono::milliseconds least_rest
                     = std::chrono::seconds{5});
 
@@ -35,16 +37,16 @@ public:
   /// Waits for the end of the current step.
   ~scrubber();
 
-  /// Looks after these files for as long as others hold them, instead of the
-  /// earlier ones of *group*.
+  /// Scrubs these files for as long as they are in use elsewhere. They replace
+  /// the earlier files of *group*.
   void watch(const std::string& group, std::weak_ptr<lmdb_log_store> log,
              std::weak_ptr<tables> store);
 
-  /// Begins a pass over everything, without pauses, unless it has done so for
-  /// this *number* before. 0 withdraws the request.
+  /// Requests a check of all files at full speed, unless one was already
+  /// requested with this *number*. 0 withdraws the request.
   void check_all(uint64_t number);
 
-  /// Returns the number of the last `check_all` if that has found no damage.
+  /// Returns the number of the last `check_all` that found no damage.
   uint64_t checked() const noexcept {
     return checked_;
   }
@@ -63,7 +65,8 @@ private:
   /// @returns Whether rows are waiting for checksums.
   bool step(const group_map& groups);
 
-  /// Returns whether all of *groups* are whole.
+  /// Checks all files of *groups* completely, and returns whether they are
+  /// intact.
   bool pass(const group_map& groups) const;
 
   bool is_whole(lmdb_env& file) const;
@@ -74,7 +77,7 @@ private:
 
   std::atomic<uint64_t> checked_ = 0;
 
-  /// Where the slow pass goes on, by folder. Only for the thread.
+  /// Where the background check continues, by folder. Only `thread_` uses this.
   std::map<std::string, check_position> positions_;
 
   std::mutex lock_;
@@ -85,6 +88,7 @@ private:
 
   group_map groups_;
 
+  /// The number passed to the last `check_all`.
   uint64_t asked_ = 0;
 
   std::thread thread_;

@@ -15,19 +15,21 @@ class lag_watch {
 public:
   using time_point = std::chrono::steady_clock::time_point;
 
-  /// A voter lags if it lacks an entry that the leader had this long ago.
+  /// A voter lags if it is missing an entry that the leader had this long ago.
   static constexpr auto limit = std::chrono::seconds{10};
 
-  /// @param matches For each voter to judge: up to where it has the log.
-  /// @returns Those that lag.
+  /// Updates the progress of the voters.
+  /// @param matches The match index of each voter to check.
+  /// @returns The voters that lag.
   std::vector<uint64_t> look(const std::map<uint64_t, uint64_t>& matches,
                              uint64_t last_index, time_point now);
 
-  /// Returns whether a voter with the log up to *match* lacks an entry that the
-  /// leader is known to have had at *then*.
+  /// Returns whether a voter with the match index *match* is missing an entry
+  /// that the leader is known to have had at the time *then*.
   bool lacks(uint64_t member, uint64_t match, time_point then) const;
 
 private:
+  /// The log index that a voter must reach next, and when the leader had it.
   struct goal {
     uint64_t index = 0;
     time_point since;

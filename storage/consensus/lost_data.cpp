@@ -12,12 +12,12 @@ namespace coppice {
 
 namespace {
 
-/// The connected managers, as the log of one of them sees them.
+/// The connected managers, compared with the voters in one manager's log.
 struct roll_call {
   size_t voters = 0;
   /// Names of the managers that vote.
   std::vector<std::string> survivors;
-  /// Names of the managers that voted with another data folder.
+  /// Names of the managers that were voters, but have a new data folder.
   std::vector<std::string> emptied;
 };
 
@@ -34,8 +34,8 @@ roll_call call_roll(const proto::ManagerHello& witness,
   return out;
 }
 
-/// Returns whether a manager that names no voters has none to name. Others are
-/// still starting, or too old to tell.
+/// Returns whether a manager that reports no voters really has no state, as
+/// opposed to still starting or being too old a version to report them.
 bool has_no_state(const proto::ManagerHello& x) {
   return x.blank() || (!x.groups().empty() && !x.has_lineage());
 }
@@ -69,7 +69,7 @@ std::string describe_loss(const roll_call& x) {
 std::string explain_lost_data(std::vector<proto::ManagerHello> managers) {
   std::ranges::sort(managers, {}, &proto::ManagerHello::node);
   std::optional<roll_call> found;
-  // All logs must agree: one that is out of date has voters that were replaced.
+  // All logs must agree, since an outdated log lists voters that were replaced.
   for (auto& witness : managers) {
     if (witness.voters().empty() && has_no_state(witness))
       continue;

@@ -26,7 +26,7 @@ void replica::enqueue_messages(std::vector<engine_message>&& xs) {
       waiting_.push_back(std::move(x.message));
       continue;
     }
-    // A message that cannot be built counts as lost, but not silently.
+    // A message that cannot be built is dropped, and the error is recorded.
     if (auto filled = fill(std::move(x)); !filled)
       fault_ = filled.error();
   }
@@ -94,7 +94,8 @@ void replica::note_rejection(const peer_message& x) {
   auto* reply = std::get_if<append_reply>(&x.body);
   if (!reply || reply->rejected == 0)
     return;
-  // Until some of the shipment has arrived, it may answer an older heartbeat.
+  // Until some of the shipment has arrived, the rejection may be the reply to
+  // an older heartbeat.
   auto i = shipments_.find(x.from);
   if (i != shipments_.end()
       && (engine_.match_index(x.from) > i->second.after

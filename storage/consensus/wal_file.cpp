@@ -25,7 +25,8 @@ constexpr size_t wal_bytes = size_t{1} << 20;
 /// Records share no block, so a torn write cannot harm an earlier one.
 constexpr size_t wal_block_bytes = 4'096;
 
-/// Above this, writing the entries twice costs more than the second sync.
+/// For larger records, writing the entries twice costs more than LMDB's second
+/// sync.
 constexpr size_t max_record_bytes = size_t{64} << 10;
 
 /// Salt, size of the entries, and their checksum.
@@ -51,7 +52,8 @@ std::string encode_header(uint64_t salt, size_t end) {
   return out;
 }
 
-/// Returns how far the records with *salt* must reach, if the header is whole.
+/// Returns the offset up to which the records with *salt* are known to be
+/// synced; `nullopt` if the header is damaged.
 std::optional<size_t> decode_header(std::string_view in, uint64_t salt) {
   if (in.size() < wal_header_bytes)
     return std::nullopt;
@@ -90,7 +92,7 @@ std::string encode_record(uint64_t salt, std::span<const log_entry> xs) {
   return out;
 }
 
-/// Returns the body of the record at the start of *blocks*, if it is whole.
+/// Returns the body of the record at the start of *blocks*, if it is intact.
 std::optional<std::string_view> record_body(std::string_view blocks,
                                             uint64_t salt) {
   if (read_big_endian<uint64_t>(blocks, 0) != salt)
@@ -117,8 +119,8 @@ bool decode_record(std::string_view body, std::vector<log_entry>& out) {
   return body.empty();
 }
 
-/// Returns false if a record is missing before the last one, or one that the
-/// header knows.
+/// Decodes all records with *salt*. Returns false if there is a gap between
+/// them, or a record is missing that the header lists as synced.
 bool decode_wal(std::string_view all, uint64_t salt, bool has_header,
                 std::vector<log_entry>& out) {
   auto synced = has_header ? decode_header(all, salt) : 0;
@@ -184,7 +186,8 @@ result<wal_file> wal_file::open(const std::filesystem::path& file,
   if (auto synced = sync_file(x.fd_.get(), file); !synced)
     return synced.as_failure();
   x.entries_ = std::move(entries.value());
-  // The kernel may have cached it in large pieces, and would sync each whole.
+  // The kernel may have cached the file in large pages, and would write a whole
+  // such page on each sync.
   ::posix_fadvise(x.fd_.get(), 0, 0, POSIX_FADV_DONTNEED);
   return x;
 }
@@ -219,7 +222,8 @@ bool wal_file::append(std::span<const log_entry> xs) {
     return false;
   }
   end_ += size;
-  // Only after the sync, and durable with the next one: it may lag, never lead.
+  // The header is written after the sync and becomes durable with the next one,
+  // so it may lag behind the records but is never ahead of them.
   if (begin_ > 0)
     std::ignore = write_all(fd_.get(), 0, encode_header(*salt_, end_), path_);
   entries_.insert(entries_.end(), xs.begin(), xs.end());

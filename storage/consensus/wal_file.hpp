@@ -18,15 +18,16 @@ namespace coppice {
 /// A write-ahead file of a fixed size, for the newest entries of a log. An
 /// append costs one sync, where a commit of LMDB costs two (decision 8).
 ///
-/// Only the records with the current *salt* count, a random number that the
-/// owner stores. So it empties the file by storing another one.
+/// Only records with the current *salt* are valid. The salt is a random number
+/// that the owner stores elsewhere, so storing a new salt empties the file.
 class wal_file {
 public:
   // -- constructors, destructors, and assignment operators --------------------
 
   /// Creates an empty file, or replaces the one that is there.
-  /// @param has_header Whether its first block says how far the synced records
-  ///                   reach, which tells a damaged one from a torn one.
+  /// @param has_header Whether the first block records where the synced records
+  ///                   end, which distinguishes a damaged record from a torn
+  ///                   write.
   static result<wal_file> create(const std::filesystem::path& file,
                                  bool has_header);
 
@@ -56,7 +57,8 @@ public:
 
   // -- properties -------------------------------------------------------------
 
-  /// Returns an error if the next `open` would not find the whole file.
+  /// Returns an error if the file was deleted or resized, or its header is
+  /// damaged.
   std::optional<error> loss() const;
 
   std::span<const log_entry> entries() const {
@@ -72,7 +74,7 @@ private:
 
   std::optional<uint64_t> salt_;
 
-  /// Where the first record begins, and the next one.
+  /// Offsets of the first record and of the next one to write.
   size_t begin_;
 
   size_t end_ = 0;

@@ -99,7 +99,7 @@ private:
       return ok();
     });
     tables_.erase(i);
-    // The state after a crash while it was created.
+    // An empty file results from a crash during its creation.
     if (!done || (out_.meta.empty() && tables_.empty()))
       return done;
     if (done = read_mark(); !done)
@@ -209,7 +209,7 @@ file_findings check_file(const lmdb_file& x, const check_step& step) {
   auto done = head    ? file_check{x, *head, out}.run(step)
               : bytes ? file_is_damaged(x.name, "its header is invalid")
                       : bytes.error();
-  // A disk that cannot read a block has lost it.
+  // A read error counts as damage, because the disk has lost that block.
   if (!done)
     out.broken = error{ec::corrupt_store, done.error().message};
   return out;

@@ -16,13 +16,13 @@
 #include <string>
 #include <vector>
 
-// Checks a file of LMDB without LMDB, which trusts its pages and crashes on
-// damaged ones (decision 9). It only reads.
+// Checks an LMDB file without using LMDB, which trusts its pages and crashes on
+// damaged ones (decision 9). The check never writes.
 
 namespace coppice {
 
-/// For each table that a pass has not finished: the key at which it goes on.
-/// Empty before and after a pass.
+/// For each table that a check has not finished: the key at which to continue.
+/// Empty before and after a full pass.
 using check_position = std::map<std::string, std::string>;
 
 /// Gets the table, key and value of a row.
@@ -38,12 +38,13 @@ struct check_step {
   row_visitor visit{};
 };
 
-/// A step that is short enough for a start, and for an open transaction.
+/// Bytes per table for a check that is short enough to run at startup, or while
+/// a transaction is open.
 inline constexpr size_t quick_check_bytes = size_t{4} << 20;
 
 /// The bytes of a `data.mdb`.
 struct lmdb_file {
-  /// For messages.
+  /// The file's name, for error messages.
   std::filesystem::path name;
   uint64_t size = 0;
   /// Returns the bytes from an offset on, fewer at the end.
@@ -57,6 +58,7 @@ lmdb_file file_within(int fd, uint64_t offset, uint64_t size,
                       const std::filesystem::path& name,
                       uint32_t checksums_from);
 
+/// The result of checking an LMDB file.
 struct file_findings {
   /// Returns the worst damage, if there is any.
   std::optional<error> damage() const;
@@ -73,6 +75,7 @@ struct file_findings {
   bool has_checksums = false;
   /// The rows of the table `meta`.
   std::map<std::string, std::string, std::less<>> meta{};
+  /// Where the next step of the check continues.
   check_position rest{};
 };
 

@@ -19,8 +19,7 @@ namespace coppice {
 /// Name that LMDB gives its file in a folder.
 inline constexpr const char* lmdb_file_name = "data.mdb";
 
-/// A row whose key is sound and whose value is not. Reading it fails, and
-/// nothing else does.
+/// A row with an intact key and a damaged value. Only reads of this row fail.
 struct bad_row {
   std::string table;
   std::string key;
@@ -31,7 +30,7 @@ struct bad_row {
 /// A file with more bad rows counts as broken.
 inline constexpr size_t max_bad_rows = 1'000;
 
-/// Returns the `corrupt_store` for *file*.
+/// Returns a `corrupt_store` error that says that *file* is damaged.
 error file_is_damaged(const std::filesystem::path& file, std::string_view what);
 
 error file_is_damaged(const std::filesystem::path& file, const bad_row& x);
@@ -53,7 +52,7 @@ public:
   std::set<bad_row> rows() const;
 
 private:
-  /// Spares the lock while there is no damage.
+  /// Avoids taking the lock while there is no damage.
   std::atomic<bool> has_any_ = false;
 
   mutable std::mutex lock_;

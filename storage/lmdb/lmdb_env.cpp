@@ -38,8 +38,9 @@ int clarify(int rc, const fs::path& dir) {
   return !code && disk.available < scarce_bytes ? ENOSPC : rc;
 }
 
-/// Opens the files in *dir*. Leaves no new database half written, which LMDB
-/// would take for a damaged one ever after.
+/// Opens the files in *dir*. If the disk fills up while a new database is
+/// created, truncates it: LMDB would treat a half-written file as damaged
+/// forever.
 int open_files(MDB_env* env, const fs::path& dir, unsigned flags) {
   auto file = dir / lmdb_file_name;
   std::error_code code;
@@ -323,7 +324,8 @@ lmdb_damage& lmdb_env::damage() const noexcept {
 // -- properties ---------------------------------------------------------------
 
 result<> lmdb_env::read(const read_fun& fun) const {
-  // Before the transaction begins, which may be older than the last checksums.
+  // Loaded before the transaction begins: a flag that is set later may not hold
+  // for the transaction's snapshot.
   auto has_checksums = impl_->has_checksums.load();
   auto guard = impl_->map_lock.shared();
   auto reader = impl_->take_reader();

@@ -15,10 +15,10 @@ namespace coppice {
 
 namespace {
 
-/// What one transaction converts; other writers wait meanwhile.
+/// Bytes that one transaction converts; other writers wait meanwhile.
 constexpr size_t converted_bytes = size_t{1} << 20;
 
-/// What a row costs besides its bytes.
+/// Overhead counted for each row, in addition to its key and value.
 constexpr size_t converted_row_bytes = 64;
 
 /// Rows that are about to be written again.
@@ -30,7 +30,7 @@ struct converted_rows {
   };
 
   /// Adds the rows of a table from *key* on.
-  /// @returns The first key for which there is no room.
+  /// @returns The first key that did not fit into the batch, if any.
   result<std::optional<std::string>> add(const lmdb_txn& txn, MDB_dbi table,
                                          std::string_view key) {
     auto cursor = txn.cursor(table);
@@ -57,15 +57,15 @@ struct converted_rows {
 
 result<bool> lmdb_env::add_checksums() {
   auto is_due = false;
-  auto look = [&](const lmdb_txn& txn) -> result<> {
+  auto check_mark = [&](const lmdb_txn& txn) -> result<> {
     is_due = txn.mark_.exists() && !txn.mark_.is_complete;
     return ok();
   };
-  auto done = read(look);
+  auto done = read(check_mark);
   if (done && is_due)
     done = write([&](lmdb_txn& txn) {
       auto advanced = advance_mark(txn);
-      return advanced ? look(txn) : advanced;
+      return advanced ? check_mark(txn) : advanced;
     });
   if (!done)
     return done.as_failure();

@@ -48,11 +48,13 @@ struct doomed_file {
 
 result<file_findings> lmdb_env::inspect(const check_step& step) {
   auto& self = *impl_;
-  // Without room to grow, a writer would have to wait anyway.
+  // Grow the map first: it cannot grow during a long check, so a writer that
+  // needed more space would have to wait.
   if (step.bytes_per_table > quick_check_bytes)
     std::ignore = self.grow_ahead();
   auto guard = self.map_lock.shared();
-  // Keeps LMDB from reusing any page of this state or a later one.
+  // The read transaction keeps LMDB from reusing any page of this snapshot or a
+  // later one.
   auto reader = self.take_reader();
   if (!reader)
     return reader.as_failure();
@@ -127,7 +129,8 @@ result<bool> lmdb_env::compact() {
     done = sync_file(fd.get(), copy.name);
   if (!done)
     return done.as_failure();
-  // Freeing the blocks of the old file takes long, so that follows the lock.
+  // Freeing the old file's blocks is slow, so keep it open until the lock is
+  // released.
   unique_fd old{::open(self.file().c_str(), O_RDONLY | O_CLOEXEC)};
   // A copy for a backup may have the lock for minutes.
   auto guard = self.map_lock.alone_if_soon();
@@ -147,14 +150,14 @@ result<bool> lmdb_env::compact() {
 
 result<> lmdb_env::impl::reopen() {
   close();
-  // Another process that reads the old file would keep its state in there.
+  // Another process that reads the old file would share this lock file.
   ::unlink((dir / "lock.mdb").c_str());
   if (auto opened = open(); !opened)
     return opened;
   MDB_txn* raw = nullptr;
   auto rc = mdb_txn_begin(env, nullptr, MDB_RDONLY, &raw);
   lmdb_txn_ptr txn{raw};
-  // In the same order, the tables get the handles that their users have.
+  // Opening the tables in the same order gives them the same handles as before.
   for (MDB_dbi i = 0, got = 0; i < tables.size() && rc == MDB_SUCCESS; ++i)
     if (auto& name = tables[i].name; !name.empty())
       if (rc = mdb_dbi_open(raw, name.c_str(), 0, &got);

@@ -46,8 +46,9 @@ struct lmdb_env::impl : lmdb_context {
   /// Doubles the map, unless it has changed since it was *seen* bytes large.
   result<> grow(size_t seen);
 
-  /// Grows the map if it is more than half full. It cannot grow during a long
-  /// read, and a writer that needed it to would block everybody.
+  /// Grows the map if it is more than half full. The map cannot grow during a
+  /// long read, and a writer that waited for it would block all other
+  /// transactions.
   result<> grow_ahead();
 
   /// Takes a read transaction from the pool, or begins a new one.
@@ -56,13 +57,13 @@ struct lmdb_env::impl : lmdb_context {
 
   void give_back(lmdb_txn_ptr txn);
 
-  /// Closes the file, and opens the one that has its name.
+  /// Closes the file, and opens the file that has replaced it.
   /// @pre The caller holds `map_lock` exclusively.
   result<> reopen();
 
   // -- properties -------------------------------------------------------------
 
-  /// Returns why `env` must not be used, if so.
+  /// Returns why `env` must not be used; `nullopt` if it is usable.
   /// @pre The caller holds `map_lock`.
   std::optional<error> refusal() const {
     return lost ? lost : damage.broken();
@@ -95,7 +96,7 @@ struct lmdb_env::impl : lmdb_context {
   /// Held while the header of the file is written, or read without LMDB.
   std::mutex commit_lock;
 
-  /// Set once all rows have checksums: readers need not look at the mark.
+  /// Set once all rows have checksums, so readers can skip the `checksum_mark`.
   std::atomic<bool> has_checksums = false;
 
   std::atomic<int> last_code = MDB_SUCCESS;

@@ -49,7 +49,7 @@ bool is_page(std::string_view bytes, uint64_t number, uint16_t kind) {
          && field<uint16_t>(bytes, 10) == kind;
 }
 
-/// Of the older head, LMDB reads only this.
+/// Checks the fields that LMDB reads even from the older of its two meta pages.
 bool is_head(std::string_view bytes, uint64_t number) {
   return bytes.size() >= head_bytes && is_page(bytes, number, head_page)
          && field<uint32_t>(bytes, 16) == head_magic

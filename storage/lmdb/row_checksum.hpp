@@ -10,7 +10,7 @@
 #include <string_view>
 
 // LMDB has no checksums, so the value of each row begins with two: one of its
-// table and key, and one that covers the rest as well. A search can then check
+// table and key, and one that also covers the value. A search can then check
 // the keys that it passes without reading their values.
 
 namespace coppice {
@@ -27,7 +27,7 @@ inline constexpr std::string_view mark_row_key = "checksums";
 struct lmdb_table {
   lmdb_table() = default;
 
-  /// @param flags Those of LMDB.
+  /// @param flags LMDB's flags for the table.
   lmdb_table(std::string_view its_name, unsigned flags);
 
   /// Compares keys as LMDB does. An empty one comes first.
@@ -58,14 +58,15 @@ private:
   uint64_t key_hash_;
 };
 
-/// Tells which rows have checksums. Existing rows get them in the order of
-/// table names and keys, and the mark advances in the same transaction.
+/// Records which rows have checksums. Existing rows get checksums in the order
+/// of table names and keys, and the mark advances in the same transaction.
 struct checksum_mark {
-  /// Returns whether any rows have them.
+  /// Returns whether any rows have checksums.
   bool exists() const noexcept {
     return is_complete || format != 0;
   }
 
+  /// Returns whether the row with the key *row* in *where* has checksums.
   bool covers(const lmdb_table& where, std::string_view row) const noexcept {
     // Older versions must be able to read the format, to refuse it.
     if (where.is_meta && (row == format_row_key || row == mark_row_key))
@@ -78,7 +79,7 @@ struct checksum_mark {
   /// Repeats the format of the environment, whose own row has no checksum.
   uint32_t format = 0;
   bool is_complete = false;
-  /// Otherwise the first row without checksums.
+  /// Unless *is_complete*: the first row without checksums.
   std::string table{};
   std::string key{};
 };

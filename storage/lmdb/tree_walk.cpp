@@ -83,7 +83,8 @@ result<std::optional<std::string>> tree_walk::run(std::string_view from,
   if (tree_.root != lmdb_pages::no_page)
     if (auto done = visit_page(tree_.root, 1, {}); !done)
       return done.error();
-  // Between two steps the table changes, so only a whole walk can count.
+  // The table changes between steps, so only a complete walk can check the row
+  // count.
   if (from.empty() && !rest_ && rows_ != tree_.rows)
     return pages_->bad_count();
   return std::move(rest_);

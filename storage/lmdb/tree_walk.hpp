@@ -18,18 +18,18 @@
 
 namespace coppice {
 
-/// Reads the pages of a file, and refuses to hand one out twice.
+/// Reads the pages of a file, and reports an error if a page is used twice.
 class page_reader {
 public:
   page_reader(const lmdb_file& file, const lmdb_pages::head& head);
 
-  /// Records that a page has an owner.
+  /// Marks a page as used; fails if it is marked already or does not exist.
   result<> take(uint64_t number);
 
-  /// Takes and reads a page.
+  /// Marks a page as used, and reads it.
   result<std::string> read_page(uint64_t number);
 
-  /// Takes and reads a value that has pages of its own.
+  /// Marks the overflow pages of a large value as used, and reads the value.
   result<std::string> read_value(uint64_t number, size_t bytes);
 
   error bad_page(uint64_t number, const char* what) const;
@@ -57,11 +57,11 @@ public:
   tree_walk(page_reader& pages, const lmdb_pages::tree& tree, const visitor& f);
 
   /// Begins with the key *from*, and stops after about *bytes*.
-  /// @returns The key at which to go on, unless it has reached the end.
+  /// @returns The key at which to continue; `nullopt` at the end of the tree.
   result<std::optional<std::string>> run(std::string_view from, size_t bytes);
 
 private:
-  /// Keys from *lower* on and before *upper*; an empty one is no limit.
+  /// The keys in [lower, upper); an empty bound means no limit.
   struct key_range {
     std::string_view lower;
     std::string_view upper;
@@ -84,6 +84,7 @@ private:
 
   std::string_view from_;
 
+  /// Approximate number of bytes after which the walk stops.
   size_t room_ = 0;
 
   size_t bytes_ = 0;

@@ -5,8 +5,9 @@
 
 #include <cstdint>
 
-// Formats of the tables; `docs/disk-format.md` lists what each one has. What
-// only newer versions understand is used from a format on and never before.
+// Formats of the tables; `docs/disk-format.md` lists what each one adds. A
+// feature that older versions do not understand is used only once the tables
+// have its format.
 
 namespace coppice {
 
@@ -28,25 +29,25 @@ inline constexpr uint32_t triggers_format = 6;
 /// Adds named events, and triggers that nodes start by themselves.
 inline constexpr uint32_t events_format = 7;
 
-/// Adds hourly counts of ended tasks, the list of those that did not succeed,
-/// and who asked for a change.
+/// Adds hourly counts of ended tasks, the list of unsuccessful tasks, and the
+/// author of a change.
 inline constexpr uint32_t counts_format = 8;
 
 /// Adds the backlogs of triggers, and keys that outlast their events.
 inline constexpr uint32_t backlog_format = 9;
 
-/// Adds scripts, tasks for one node, lost results, and runs that wait for their
-/// turn.
+/// Adds scripts, tasks for one node, lost results, and queued runs.
 inline constexpr uint32_t scripts_format = 10;
 
 /// Adds leases that move to a later incarnation of their node.
 inline constexpr uint32_t adoption_format = 11;
 
-/// Adds deploys of services, and their keys for wear, overlap and visitors.
+/// Adds deploys of services, and their settings for wear, overlap and visitors.
 inline constexpr uint32_t deploys_format = 12;
 
-/// Adds the end of failed attempts' output, causes of runs, failed tasks by
-/// their end, the last runs of flows and triggers, and totals of ended tasks.
+/// Adds the tail of failed attempts' output, causes of runs, the index of
+/// failed tasks, the last runs of flows and triggers, and totals of ended
+/// tasks.
 inline constexpr uint32_t causes_format = 13;
 
 /// Adds credentials with their revocations and CA, and the names of secrets.
@@ -61,19 +62,21 @@ inline constexpr uint32_t files_format = 16;
 /// Adds a write-ahead file to the log.
 inline constexpr uint32_t wal_format = 17;
 
-/// Adds files that tasks resume from, regenerations of tasks, attempts that are
-/// no try because of their progress, their lost time, and their warnings.
+/// Adds files that tasks resume from, regenerations of tasks, attempts that do
+/// not count as tries because they saved progress, and the lost time and
+/// warnings of attempts.
 inline constexpr uint32_t resume_format = 18;
 
 /// Adds checksums to rows and log entries, a header to the write-ahead file,
 /// regenerations for damage, and marks in buckets.
 inline constexpr uint32_t checksums_format = 19;
 
-/// Adds owners of tasks, limits of products, what they hold and have used,
+/// Adds owners of tasks, the limits, allocation and usage of products,
 /// preemption, and sign-ins.
 inline constexpr uint32_t sharing_format = 20;
 
-/// Adds fleets, and the keys of services for their stops, inputs and resources.
+/// Adds fleets, and the settings of services for stopping, inputs and
+/// resources.
 inline constexpr uint32_t fleets_format = 21;
 
 /// Adds chunks that managers keep as files, shared folders, the products of
@@ -84,12 +87,12 @@ inline constexpr uint32_t chunks_format = 22;
 /// codes that continue a task.
 inline constexpr uint32_t offers_format = 22;
 
-/// Adds changes of tasks, rules for the node of their next attempt, the time
-/// that they are kept, and pieces that get a row before their turn.
+/// Adds changes of tasks, node rules for their next attempt, their retention
+/// time, and pieces that get a row before they are queued.
 inline constexpr uint32_t changes_format = 23;
 
-/// Adds the index of tasks, records of who has reached into a task, events for
-/// the ends of tasks, and the count of skipped firings.
+/// Adds the index of tasks, records of who has accessed a task, events for the
+/// ends of tasks, and the count of skipped firings.
 inline constexpr uint32_t index_format = 24;
 
 /// Adds members, Unix accounts, the owners of definitions and services, and
