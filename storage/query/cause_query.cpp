@@ -18,7 +18,8 @@ namespace coppice {
 
 namespace {
 
-/// Number of parts in which to look for one that has no record as the cause.
+/// Maximum number of pieces or jobs to search when no row records which one
+/// failed first.
 constexpr size_t most_searched = 2'000;
 
 using found_part = std::optional<std::pair<task_id, proto::TaskRow>>;
@@ -34,7 +35,7 @@ found_part find_guilty_part(const table_view& view, const task_id& id,
     return {{first, std::move(*row)}};
   found_part out;
   size_t rows = 0;
-  auto look = [&](const task_id& part, const proto::TaskRow& row) {
+  auto consider = [&](const task_id& part, const proto::TaskRow& row) {
     auto was_stopped = row.state() == proto::CANCELLED && row.attempt() > 0;
     if (parts.contains(part)
         && (has_failed(row.state()) || (was_stopped && !out)))
@@ -43,12 +44,12 @@ found_part find_guilty_part(const table_view& view, const task_id& id,
            && ++rows < most_searched;
   };
   if (whole.job().flow()) {
-    for_each_task(view, parts.before(), id.product, look);
+    for_each_task(view, parts.before(), id.product, consider);
     return out;
   }
   for (auto& part : get_listed(view, task_list::failed_pieces, parts.before(),
                                parts.last(), most_searched))
-    if (auto row = get_task(view, part); row && !look(part, *row))
+    if (auto row = get_task(view, part); row && !consider(part, *row))
       break;
   return out;
 }
@@ -78,7 +79,8 @@ std::string canceller_of(const table_view& view, const task_id& id,
            : "somebody";
 }
 
-/// Says what ended a task itself, whose last attempt is *last*.
+/// Describes why a task ended, without looking at its pieces or jobs. *last* is
+/// its last attempt.
 std::string describe_end(const table_view& view, const task_id& id,
                          const proto::TaskRow& row,
                          const proto::Attempt& last) {

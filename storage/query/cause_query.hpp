@@ -20,13 +20,13 @@ proto::Cause find_cause(const table_view& view, const task_id& id,
 proto::Cause find_any_cause(const table_view& view, const task_id& id,
                             const proto::TaskRow& row);
 
-/// Says that the task, if it is a run, or a run that it is part of has timed
-/// out; empty if none has.
+/// Returns a sentence about the timeout of the task, if it is a run, or of a
+/// run that contains it; empty if no such run has timed out.
 std::string describe_late_run(const table_view& view, task_id id,
                               proto::TaskRow row);
 
-/// Returns what users did to a task and to all that it is part of, the earliest
-/// first.
+/// Returns the actions of users on a task and on the jobs and runs that contain
+/// it, earliest first.
 google::protobuf::RepeatedPtrField<proto::TaskAction>
 actions_on(const table_view& view, const task_id& id,
            const proto::TaskRow& row);

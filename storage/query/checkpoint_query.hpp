@@ -9,7 +9,7 @@
 
 namespace coppice {
 
-/// Reads a checkpoint that a task has, or has set aside.
+/// Reads the current, previous or discarded checkpoint of a task.
 /// @returns `not_found` if there is none.
 result<proto::CheckpointReply>
 read_checkpoint(const table_view& view, const proto::CheckpointRequest& x);

@@ -25,7 +25,7 @@ namespace coppice {
 
 namespace {
 
-/// Rows that one answer looks at: readers must be short.
+/// Maximum rows read for one reply, to keep read transactions short.
 constexpr uint32_t rows_for_files = 1'000;
 
 std::optional<proto::StoredTree> outputs_of(const table_view& view,

@@ -7,25 +7,26 @@
 #include "runtime/error.hpp"
 #include "storage/tables/table_view.hpp"
 
-// Answers the requests about files that change nothing.
+// Answers read-only requests about files.
 
 namespace coppice {
 
-/// For the group "files". The caller fetches what is in buckets and
-/// chunk files.
+/// Reads objects in the group "files". The caller must fetch the data that is
+/// in buckets and chunk files.
 /// @returns `not_found` if an object is missing.
 result<proto::ReadFilesReply> read_objects(const table_view& view,
                                            const proto::ReadFilesRequest& x);
 
-/// For the group "files"; lists nothing for a change.
+/// Lists objects in the group "files" for the garbage collector. Lists nothing
+/// if the request is a `change`.
 proto::SweepFilesReply list_objects(const table_view& view,
                                     const proto::SweepFilesRequest& x);
 
-/// For the cluster group and for shards.
+/// Lists the trees that the rows of the cluster group or of a shard refer to.
 proto::FileMarksReply list_marks(const table_view& view,
                                  const proto::FileMarksRequest& x);
 
-/// For a shard.
+/// Finds the outputs of a task in a shard.
 /// @returns `not_found` if there is no such task.
 result<proto::OutputsReply> find_outputs(const table_view& view,
                                          const proto::OutputsRequest& x);

@@ -14,10 +14,11 @@ namespace {
 
 constexpr int64_t alert_patience_ms = 10'000;
 
-/// Limit for the runs that are looked at, and for their parts.
+/// Maximum number of alert runs to check, and of parts to check in each.
 constexpr uint32_t most_alert_rows = 100;
 
-/// Returns a queued task of a run that has not changed since *before_ms*.
+/// Returns a task in a run that has been queued since *before_ms* or earlier,
+/// and the time at which it was queued.
 std::optional<std::pair<task_id, int64_t>>
 find_held(const table_view& view, const task_id& id, int64_t before_ms) {
   auto row = get_task(view, id).value_or(proto::TaskRow{});
@@ -37,13 +38,13 @@ find_held(const table_view& view, const task_id& id, int64_t before_ms) {
 
 void warn_of_held_alerts(const table_view& view, const group_time& now,
                          proto::CountsReply& out) {
-  std::set<std::string> told;
+  std::set<std::string> warned;
   for (auto& id :
        get_listed(view, task_list::alerts, {},
                   {UINT32_MAX, UINT32_MAX, UINT64_MAX}, most_alert_rows)) {
     auto held = find_held(view, id, now.state_ms - alert_patience_ms);
     auto spec = held ? spec_reader{}.read(view, id) : std::nullopt;
-    if (!spec || !told.insert(spec->flow().trigger()).second)
+    if (!spec || !warned.insert(spec->flow().trigger()).second)
       continue;
     auto& x = *out.add_concerns();
     x.set_weight(proto::Concern::WARNING);

@@ -8,8 +8,8 @@
 
 namespace coppice {
 
-/// Adds a warning for each alert that has waited for a worker for 10 s: until
-/// it runs, nobody hears of the failure.
+/// Adds a warning for each alert that has waited 10 s for a worker, because
+/// nobody is notified of the failure until the alert runs.
 void warn_of_held_alerts(const table_view& view, const group_time& now,
                          proto::CountsReply& out);
 

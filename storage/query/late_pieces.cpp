@@ -15,7 +15,7 @@ namespace coppice {
 
 std::optional<late_piece> find_late_piece(const table_view& view,
                                           const task_id& id) {
-  // The row before it is that of the job, or of another piece.
+  // The preceding row belongs to the piece's job, or to another piece of it.
   auto before
     = get_task(view, id) ? std::nullopt : task_source{view}.last_before(id);
   if (!before)

@@ -3,7 +3,8 @@
 
 #pragma once
 
-// Pieces whose turn to be queued has not come. They have ids, but no rows.
+// Late pieces: pieces that their distributed job has not queued yet. They have
+// ids, but no rows.
 
 #include "storage/rows/task_tables.hpp"
 
@@ -19,8 +20,8 @@ struct late_piece {
   uint32_t number = 0;
 };
 
-/// Returns the job of *id* if that is such a piece, and the job may still queue
-/// it.
+/// Returns the job and number of *id* if it is a late piece that the job may
+/// still queue.
 std::optional<late_piece> find_late_piece(const table_view& view,
                                           const task_id& id);
 
@@ -28,7 +29,7 @@ std::optional<late_piece> find_late_piece(const table_view& view,
 proto::Task describe_late_piece(const table_view& view, const task_id& id,
                                 const late_piece& x);
 
-/// Makes a command give rows to those of *ids* that are such pieces.
+/// Makes the command *out* create rows for the late pieces among *ids*.
 void add_late_pieces(const table_view& view, const std::vector<task_id>& ids,
                      proto::Command& out);
 

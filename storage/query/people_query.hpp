@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// Questions to the cluster group about members and Unix accounts.
+// Queries to the cluster group about members and Unix accounts.
 
 #pragma once
 
@@ -16,25 +16,25 @@
 namespace coppice {
 
 /// Checks that each node requires TLS. Otherwise anybody can claim any name.
-/// @returns `conflict`
+/// @returns `conflict` if a node accepts connections without TLS.
 result<> check_only_tls(const table_view& view);
 
 /// Checks that no name becomes a member, or stops being one, while a credential
 /// or token has it. An invitation would otherwise change that person's rights.
-/// @returns `conflict`
+/// @returns `conflict` if the name is in use.
 result<> check_name_is_free(const table_view& view,
                             const proto::PersonCommand& x);
 
-/// Warns of nodes that undo the separation of members, if there are any.
+/// Adds warnings about nodes that break the isolation of members.
 void add_member_concerns(const table_view& view, proto::CredentialsReply& out);
 
-/// Returns the requests that pause the triggers and stop the services of a
-/// name.
+/// Returns the requests that pause the triggers and stop the services of
+/// *owner*.
 std::vector<proto::Request> requests_to_stop(const table_view& view,
                                              const std::string& owner);
 
-/// Returns the role of a token that its worker has confirmed.
-/// @returns `forbidden` if its owner is revoked.
+/// Returns the role for an attempt's token, which the worker has confirmed.
+/// @returns `forbidden` if the task's owner is revoked.
 result<proto::TokenRole> role_of_attempt(const table_view& view,
                                          const proto::CheckTokenReply& x);
 

@@ -8,11 +8,11 @@
 #include "storage/rows/spec_reader.hpp"
 #include "storage/rows/task_tables.hpp"
 
-// What `read_task` and the lists share.
+// Helpers shared by `read_task` and the task lists.
 
 namespace coppice {
 
-/// Makes a task of its row, without name, spec and attempts.
+/// Builds a `Task` from its row, without name, spec and attempts.
 proto::Task assemble(const table_view& view, const task_id& id,
                      const proto::TaskRow& row);
 

@@ -52,13 +52,14 @@ void copy_row(const table_view& view, const proto::TaskRow& row,
   out.set_tries(row.tries());
   out.set_submitted_ms(row.submitted_ms() + row.submitted_shift_ms());
   out.set_changed_ms(row.changed_ms() + row.changed_shift_ms());
-  // Also if anything that the task is part of is paused.
+  // A task also counts as paused if a job or run that contains it is paused.
   out.set_paused(row.paused()
                  || (row.due_ms() == never_due_ms && !row.has_dependencies()));
   if (row.has_dependencies() && row.state() == proto::WAITING)
     out.set_reason(proto::DEPENDENCIES);
   out.set_queued(row.job().queued_ms() != 0);
-  // Today's difference to the date would move it with each outage.
+  // Uses the stored offset from state time to the date. The current offset
+  // would shift the result after each outage.
   if (row.leased_ms() != 0 && !out.queued())
     out.set_began_ms(row.leased_ms()
                      + (row.leased_ms() == row.submitted_ms()
@@ -101,7 +102,7 @@ void add_parts(const table_view& view, const task_id& id,
   progress.set_percent(100.0 * ended / std::max(job.pieces(), 1u));
   if (has_ended(row.state()))
     return;
-  // Leased by the group itself, so it is always running.
+  // A job or run is leased to the group itself, so LEASED means running.
   out.set_state(proto::RUNNING);
   progress.set_message(out.queued() ? "waits for other runs"
                                     : parts_text(job, parts));
@@ -114,8 +115,9 @@ void add_latest(const table_view& view, const task_id& id,
   if (row.attempt() == 0 || row.state() == proto::SKIPPED)
     return;
   // Progress with which the next attempt will start, or the current one did.
-  auto goes_on = row.state() == proto::LEASED || row.state() == proto::WAITING;
-  if (auto head = goes_on ? get_checkpoint(view, id) : std::nullopt)
+  auto is_active
+    = row.state() == proto::LEASED || row.state() == proto::WAITING;
+  if (auto head = is_active ? get_checkpoint(view, id) : std::nullopt)
     *out.mutable_progress() = head->progress();
   if (row.state() == proto::LEASED) {
     if (auto node = get_node(view, row.node()))
@@ -125,7 +127,7 @@ void add_latest(const table_view& view, const task_id& id,
   auto last = get_attempt(view, id, row.attempt());
   if (!last)
     return;
-  if (!goes_on)
+  if (!is_active)
     *out.mutable_progress() = last->progress();
   if (last->has_error())
     *out.mutable_error() = last->error();
@@ -144,7 +146,8 @@ void add_usage(const table_view& view, const task_id& id,
     return;
   *out.mutable_largest() = row.job().largest();
   uint64_t begun = row.job().begun();
-  // Those that wait come last, and may be most of them.
+  // Sample only pieces that have started: the waiting ones come last, and may
+  // be the majority.
   auto reached = std::max<uint64_t>(
     begun - std::min<uint64_t>(begun, row.job().waiting()), 1);
   auto samples = std::min(reached, most_samples);

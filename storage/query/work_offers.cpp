@@ -21,7 +21,7 @@ namespace coppice {
 
 namespace {
 
-/// Maximum number of rows that one question reads.
+/// Maximum number of rows that one query reads.
 constexpr size_t max_offer_rows = 2'000;
 
 bool has_labels_for(const proto::Hello& x, const proto::ClassRow& needs) {
@@ -46,7 +46,8 @@ bool waits_for_node(const table_view& view, const task_id& id,
   return last && last->has_unsaved_work();
 }
 
-/// Returns whether the current attempt is doing better than those before it.
+/// Returns whether the current attempt has saved progress, or has run much
+/// longer than the previous one.
 bool has_recovered(const table_view& view, const task_id& id,
                    const proto::TaskRow& row, int64_t now_ms) {
   if (row.state() != proto::LEASED)

@@ -14,7 +14,8 @@
 #include <string>
 #include <vector>
 
-// What a leader reads to decide about work that nodes still have.
+// Queries for work offers, with which a node proposes to resume the commands or
+// folders that it still has from earlier attempts.
 
 namespace coppice {
 
@@ -25,12 +26,13 @@ proto::LeaseCommand
 leases_for_offers(const table_view& view, const proto::Hello& x,
                   const limits_by_product& limits, bool is_drained);
 
-/// Returns the leases that block offers in a hello: the task is leased to that
-/// very worker, which has never received the lease.
+/// Returns the leases that block offers in a hello: the task is leased to the
+/// offering worker, but the worker never received the lease.
 std::vector<attempt_key> undelivered_for_offers(const table_view& view,
                                                 const proto::Hello& x);
 
-/// Returns a command that ends the waits for any of *nodes*.
+/// Returns a command that wakes the tasks that wait for any of *nodes* to
+/// return with their unsaved work.
 /// @param until_ms State time by which all such waits end.
 proto::WakeCommand end_waits_for(const table_view& view,
                                  const std::set<std::string>& nodes,
