@@ -23,13 +23,14 @@ void put_backlog_size(table_view& view, const std::string& trigger,
     view.put(table::backlog_size, trigger, to_bytes(size));
 }
 
-/// Returns the number of the event, with which the keys of entries end.
+/// Returns the encoded event number at the end of a backlog entry's key.
 std::string event_in(std::string_view key) {
   return std::string{
     key.substr(key.size() - std::min(key.size(), sizeof(uint64_t)))};
 }
 
-/// Adds an entry, and a copy of its event if it is the first to name it.
+/// Adds an entry, and stores a copy of its event unless another entry already
+/// refers to the event.
 /// @param where `backlog` or `backlog_started`.
 /// @returns False if the entry exists, or the event does not.
 bool add_entry(table_view& view, table where, std::string_view key) {
@@ -49,7 +50,7 @@ bool add_entry(table_view& view, table where, std::string_view key) {
   return true;
 }
 
-/// Erases an entry, and the copy of its event if it was the last to name it.
+/// Erases an entry, and the copy of its event if no other entry refers to it.
 void erase_entry(table_view& view, table where, std::string_view key) {
   auto number = event_in(key);
   auto uses = get_number<uint64_t>(view, table::backlog_event, number + '#');
@@ -93,14 +94,14 @@ void change_backlog(table_view& view, const proto::BacklogChange& x,
   put_backlog_size(view, x.trigger(), get_backlog_size(view, x.trigger()) - 1);
 }
 
-void expire_started(table_view& view, int64_t now_ms, size_t most) {
+void expire_started(table_view& view, int64_t now_ms, size_t max_events) {
   auto limit = started_key(now_ms - longest_backup_ms);
   std::vector<std::string> old;
   for_each_row(view, table::backlog_started, {}, [&](auto key, auto) {
     if (key >= limit)
       return false;
     old.emplace_back(key);
-    return old.size() < most;
+    return old.size() < max_events;
   });
   for (auto& key : old)
     erase_entry(view, table::backlog_started, key);

@@ -11,14 +11,15 @@
 #include <string>
 #include <vector>
 
-// The backlog of a trigger names each event for which it has yet to start. So a
-// trigger that waits holds up no other, and loses no event. All backlogs share
-// one copy of an event.
+// The backlog of a trigger lists each event for which it has yet to start a
+// run. So a waiting trigger delays no other, and loses no event. All backlogs
+// share one copy of an event.
 
 namespace coppice {
 
-/// A backup copies the shards first, so it may lack a run that the cluster
-/// group knows as started. A restore repeats the starts of this long a time.
+/// A backup copies the shards first, so it may miss a run that the cluster
+/// group has recorded as started. A restore therefore repeats the starts of
+/// this period.
 inline constexpr int64_t longest_backup_ms = 3'600'000;
 
 /// Applies a change. Repeating it has no effect.
@@ -26,11 +27,12 @@ inline constexpr int64_t longest_backup_ms = 3'600'000;
 void change_backlog(table_view& view, const proto::BacklogChange& x,
                     int64_t now_ms);
 
-/// Forgets up to *most* events that left their backlogs too long ago to matter
-/// for a restore.
-void expire_started(table_view& view, int64_t now_ms, size_t most);
+/// Forgets up to *max_events* events that left their backlogs too long ago to
+/// matter for a restore.
+void expire_started(table_view& view, int64_t now_ms, size_t max_events);
 
-/// Puts the events that have started lately back into their backlogs.
+/// After a restore, puts the events whose runs started recently back into their
+/// backlogs.
 void rewind_backlogs(table_view& view, int64_t now_ms);
 
 uint64_t get_backlog_size(const table_view& view, const std::string& trigger);

@@ -21,8 +21,8 @@ proto::ChangeRow get_change(const table_view& view, const task_id& id);
 
 void put_change(table_view& view, const task_id& id, const proto::ChangeRow& x);
 
-/// Erases what changes have left of a task, and of the jobs of a run that never
-/// got a row.
+/// Erases the change records of a task and, for a run, those of its jobs that
+/// never got a row.
 /// @pre The task still has its row.
 void erase_changes(table_view& view, const task_id& id);
 
@@ -37,7 +37,7 @@ uint32_t spec_round(const table_view& view, const task_id& id,
 /// @param job The distributed job of a piece; otherwise null.
 bool has_newer_spec(const proto::TaskRow& row, const proto::TaskRow* job);
 
-/// Does the same for the task *id*.
+/// Like the overload above, but reads the rows of the task *id*.
 bool has_newer_spec(const table_view& view, const task_id& id);
 
 /// Returns the outermost task that contains *id*, or *id* itself.

@@ -27,12 +27,12 @@ void erase_dependency(table_view& view, const dependency_edge& x);
 /// Returns whether any task of the shard waits for another.
 bool has_any_dependency(const table_view& view);
 
-/// Returns what *waiting* waits for, at most *limit*.
+/// Returns up to *limit* dependencies of the task *waiting*.
 std::vector<dependency_edge> get_dependencies(const table_view& view,
                                               const task_id& waiting,
                                               size_t limit = SIZE_MAX);
 
-/// Returns what waits for *awaited*.
+/// Returns the dependencies of other tasks on the task *awaited*.
 std::vector<dependency_edge> get_dependants(const table_view& view,
                                             const task_id& awaited);
 

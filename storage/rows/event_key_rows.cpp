@@ -15,7 +15,8 @@ using namespace row_codec;
 
 namespace {
 
-/// Returns the key of the row: one that LMDB could not hold ends in its hash.
+/// Returns the row key for an event key. A key that is too long for LMDB is
+/// truncated, and its hash is appended.
 std::string stored_event_key(std::string_view key) {
   constexpr size_t longest_plain = 400;
   if (key.size() <= longest_plain)

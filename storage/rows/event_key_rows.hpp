@@ -13,7 +13,7 @@
 
 namespace coppice {
 
-/// When a key came.
+/// When an idempotency key was stored.
 struct event_key_age {
   /// Number of its event.
   uint64_t event = 0;
@@ -28,7 +28,8 @@ std::optional<uint64_t> find_event_key(const table_view& view,
 /// @pre The key is not known.
 void put_event_key(table_view& view, std::string_view key, event_key_age age);
 
-/// Erases the oldest key if it came before *limit*, by both number and time.
+/// Erases the oldest key if it is older than *limit* by both event number and
+/// time.
 void expire_event_key(table_view& view, event_key_age limit);
 
 } // namespace coppice

@@ -17,12 +17,12 @@ using namespace row_codec;
 
 namespace {
 
-/// Begin the two kinds of keys.
+/// Prefixes of the two kinds of keys: by end time, and by task id.
 constexpr char by_end_mark = 'e';
 constexpr char by_id_mark = 'i';
 
-/// Number of tasks that `index_failed` reads at most. It decides what replicas
-/// store, so it never changes.
+/// Maximum number of tasks that `index_failed` reads. It affects what replicas
+/// store, so it must never change.
 constexpr size_t most_indexed = 1'000'000;
 
 /// Reverses the order of keys, since cursors only go forward.
@@ -77,20 +77,21 @@ void for_each_failed(const table_view& view, const submission& after,
 void index_failed(table_view& view) {
   std::vector<submission> found;
   size_t rows = 0;
-  auto look = [&](const task_id& id, const proto::TaskRow& row) {
+  auto collect = [&](const task_id& id, const proto::TaskRow& row) {
     if (row.parent() == 0 && has_failed(row.state()))
       found.push_back({row.changed_ms() + row.changed_shift_ms(), id});
     return ++rows < most_indexed;
   };
   constexpr auto top = std::numeric_limits<uint32_t>::max();
   constexpr task_id last{top, top, std::numeric_limits<uint64_t>::max()};
-  // The list lacks the tasks that are older than itself.
+  // The list of unsuccessful tasks is missing those from before it was
+  // introduced.
   if (!get_listed(view, task_list::unlisted, {}, last, 1).empty())
-    for_each_task(view, {}, 0, look);
+    for_each_task(view, {}, 0, collect);
   for (auto& id :
        get_listed(view, task_list::unsuccessful, {}, last, most_indexed))
     if (auto row = get_task(view, id))
-      look(id, *row);
+      collect(id, *row);
   for (auto& x : found)
     put_failed(view, x.id, x.date_ms);
 }

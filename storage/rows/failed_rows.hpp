@@ -9,7 +9,8 @@
 #include <cstdint>
 #include <functional>
 
-// Tasks that failed or timed out, except parts of others, by their end.
+// An index of the top-level tasks that failed or timed out, ordered by end
+// time.
 
 namespace coppice {
 
@@ -21,11 +22,11 @@ void put_failed(table_view& view, const task_id& id, int64_t date_ms);
 void erase_failed(table_view& view, const task_id& id);
 
 /// Calls *fun* for the tasks that ended before *after*, the latest first, until
-/// it returns false. `submission{}` is before all of them.
+/// it returns false. Pass `submission{}` to start with the latest task.
 void for_each_failed(const table_view& view, const submission& after,
                      const std::function<bool(const submission&)>& fun);
 
-/// Adds the tasks that failed before the table was kept.
+/// Fills the index with the tasks that failed before it was introduced.
 void index_failed(table_view& view);
 
 } // namespace coppice

@@ -45,7 +45,7 @@ proto::FilesHead get_files_head(const table_view& view);
 
 void put_files_head(table_view& view, const proto::FilesHead& x);
 
-/// Returns the row of an object, with its id. Any text will do for *id*.
+/// Returns the row of an object, with its id. *id* need not be a valid id.
 std::optional<proto::FileObject> get_object(const table_view& view,
                                             std::string_view id);
 
@@ -66,7 +66,8 @@ void put_object_data(table_view& view, std::string_view id,
 std::vector<std::string> get_loose_ids(const table_view& view,
                                        std::string_view after, size_t limit);
 
-/// Adds a chunk file to the list of those, or removes it.
+/// Adds a chunk file to the table of chunk files if *is_there*; otherwise
+/// removes it.
 void list_chunk_file(table_view& view, const proto::FileObject& x,
                      bool is_there);
 

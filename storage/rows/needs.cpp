@@ -17,7 +17,7 @@ void need_table::add(const proto::ClassRow& x, uint64_t tasks) {
   if (has_queue_label(x.labels()))
     return; // More workers would not help.
   proto::Need out;
-  // Any new worker has the features that the other marked labels ask for.
+  // Other labels with '@' are left out: any new worker has those features.
   for (auto& rule : unpack_class_labels({x.labels().begin(), x.labels().end()}))
     if (!rule.starts_with('@') || rule.starts_with(node_label_prefix)
         || rule.starts_with(secret_label_prefix)

@@ -12,7 +12,7 @@
 
 namespace coppice {
 
-/// Sums up what waiting tasks ask for, by kind and labels.
+/// Sums up the resources that waiting tasks need, by kind and labels.
 class need_table {
 public:
   void add(const proto::ClassRow& x, uint64_t tasks);

@@ -14,8 +14,9 @@
 
 namespace coppice {
 
-/// Returns the first attempt whose folder or command may be taken over: no
-/// later attempt has saved anything, and the task has not been reset since.
+/// Returns the number of the earliest attempt whose folder or command may be
+/// reused: no later attempt has saved anything, and the task has not been reset
+/// since.
 uint32_t first_reusable_attempt(const table_view& view, const task_id& id,
                                 const proto::TaskRow& row);
 

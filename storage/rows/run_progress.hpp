@@ -9,9 +9,9 @@
 
 namespace coppice {
 
-/// Returns whether *row* is that of an active run in its first round, of which
-/// no job has started on a node, at any depth. A job that waits for its time or
-/// for approval counts as started: its flow asks for that delay.
+/// Returns whether *row* is an active run in its first round in which no job,
+/// at any depth, has started on a node. A job that waits for its start time or
+/// for approval counts as started, because its flow asks for that delay.
 ///
 /// The state machine relies on this, so its meaning must not change.
 bool has_yet_to_start(const table_view& view, const task_id& id,

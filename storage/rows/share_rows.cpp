@@ -20,7 +20,7 @@ using namespace row_codec;
 
 namespace {
 
-/// Size of day and product, which the owner follows.
+/// Size of the day and product at the start of a key; the owner follows them.
 constexpr size_t usage_head_size = 2 * sizeof(uint32_t);
 
 template <class F>

@@ -14,16 +14,18 @@
 #include <map>
 #include <utility>
 
-// What products may hold, hold, and have used.
+// The rows with the limits, current allocation and past usage of products.
 
 namespace coppice {
 
 /// Leases that began, minus those that ended, by product and class.
 using lease_changes = std::map<std::pair<uint32_t, uint32_t>, int32_t>;
 
-/// Returns what a task of a class takes.
+/// Returns the resources that one task of a class books.
 resources size_of_class(const table_view& view, uint32_t task_class);
 
+/// Returns the limits for each product's tasks, after subtracting what its
+/// services book.
 /// @pre *view* is of the cluster group.
 limits_by_product get_product_limits(const table_view& view);
 
@@ -39,8 +41,8 @@ inline int64_t lease_date_of(const proto::TaskRow& row) {
   return row.leased_ms() + row.changed_shift_ms();
 }
 
-/// Returns the time from that lease to a date. Not by state time, because
-/// commands work on while there is no leader.
+/// Returns the milliseconds from a task's lease until *date_ms*. Uses dates and
+/// not state time, because commands keep running while there is no leader.
 inline uint64_t held_until(const proto::TaskRow& row, int64_t date_ms) {
   return static_cast<uint64_t>(
     std::max<int64_t>(date_ms - lease_date_of(row), 0));

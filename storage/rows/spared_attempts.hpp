@@ -9,8 +9,8 @@
 
 namespace coppice {
 
-/// Returns whether it would be no try if the current attempt were lost with its
-/// node or ran out of memory, because it has saved progress.
+/// Returns whether the current attempt has saved progress, and so would not
+/// count as a try if it were lost with its node or ran out of memory.
 /// @param rules See `read_rules`.
 bool has_earned_try(const table_view& view, const task_id& id,
                     const proto::TaskRow& row, const proto::TaskSpec& rules);

@@ -29,13 +29,15 @@ constexpr int64_t hour_ms = 3'600'000;
 
 constexpr uint32_t hours_kept = 24;
 
-/// Limit for counting a queue, and for counting sleeping tasks.
+/// Maximum number of tasks counted in one queue, or counted as sleeping.
 constexpr size_t most_counted = 10'000;
 
+/// Maximum number of ids in `CountsReply.Item.first`.
 constexpr int most_first = 10;
 
-/// Tasks of one queue and priority among which the oldest is sought. Queues are
-/// ordered by id, so only tasks that came back can be ahead of an older one.
+/// Number of tasks per queue and priority that are read to find the oldest.
+/// Queues are ordered by id, so only requeued tasks can be ahead of one that
+/// has waited longer.
 constexpr size_t most_aged = 32;
 
 /// The hour under which the totals are stored.
@@ -56,11 +58,11 @@ uint32_t hour_of(int64_t date_ms) {
   return static_cast<uint32_t>(date_ms / hour_ms);
 }
 
-/// Returns how many keys begin with *prefix*, or *most* if there are more.
+/// Returns how many keys begin with *prefix*, up to *limit*.
 size_t count_rows(const table_view& view, table where, std::string_view prefix,
-                  size_t most) {
+                  size_t limit) {
   size_t n = 0;
-  for_each_row(view, where, prefix, [&](auto, auto) { return ++n < most; });
+  for_each_row(view, where, prefix, [&](auto, auto) { return ++n < limit; });
   return n;
 }
 
@@ -171,7 +173,8 @@ private:
 /// Adds the tasks of a queue, and the pieces that will follow them into it.
 void count_queue(const table_view& view, const queue_name& name,
                  proto::CountsReply::Item& out, need_table& needs) {
-  // A distributed job with such pieces has more than this many in the queue.
+  // A distributed job with unqueued pieces has more than this many in the
+  // queue, so sampling at this stride finds it.
   constexpr size_t stride = 100;
   auto queued = get_queued(view, name, most_counted + 1);
   auto n = std::min(queued.size(), most_counted);
@@ -194,7 +197,7 @@ void count_queue(const table_view& view, const queue_name& name,
   out.set_more_wait(out.more_wait() || queued.size() > most_counted);
 }
 
-/// Returns since when the oldest task of a queue waits, in state time.
+/// Returns the state time since which the oldest task of a queue has waited.
 int64_t oldest_in(const table_view& view, const queue_name& name) {
   auto oldest = std::numeric_limits<int64_t>::max();
   for (std::optional<queued_task> after;;) {
@@ -204,7 +207,7 @@ int64_t oldest_in(const table_view& view, const queue_name& name) {
         oldest = std::min(oldest, row->changed_ms());
     if (first.size() < most_aged)
       return oldest;
-    // Goes on with the next priority.
+    // Continue with the next priority.
     after = first.front();
     after->id.binding = std::numeric_limits<uint32_t>::max();
     after->id.sequence = std::numeric_limits<uint64_t>::max();

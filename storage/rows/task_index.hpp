@@ -1,10 +1,10 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// The index by which lists find tasks behind any number of others. For each
+// The index that lets lists find tasks without scanning all others. For each
 // term, such as a state or an owner, it counts the tasks in each block of
-// consecutive ids. So a batch of tasks costs a few rows, and not one each.
-// Parts of other tasks are not counted.
+// consecutive ids. So a batch of tasks costs a few rows, not one row per task.
+// Pieces and jobs are not counted.
 
 #pragma once
 
@@ -20,12 +20,13 @@ namespace coppice {
 
 inline constexpr uint64_t index_block_tasks = 64;
 
-/// Different owners or names may have the same term, so check the tasks.
+/// A hashed state, owner or name. Hashes can collide, so callers must check the
+/// tasks that they find.
 enum class index_term : uint64_t {};
 
 index_term state_term(proto::TaskState x);
 
-/// It is the same whether or not the owner is proven.
+/// Ignores the trailing '?' that marks an unauthenticated owner.
 index_term owner_term(std::string_view owner);
 
 index_term name_term(std::string_view name);
@@ -41,7 +42,8 @@ using index_changes = std::map<std::pair<index_term, task_id>, int32_t>;
 
 void update_index(table_view& view, const index_changes& xs);
 
-/// Returns the first block with a term, from that of *id* on, in its binding.
+/// Returns the first block that contains *term*, starting at the block of *id*
+/// and staying within its product and binding.
 std::optional<task_id> first_block(const table_view& view, index_term term,
                                    const task_id& id);
 

@@ -14,7 +14,7 @@ using namespace row_codec;
 
 namespace {
 
-/// No holder has this name.
+/// Key of the `TrustRow`; it is not a valid name for a credential's holder.
 constexpr std::string_view trust_key = "*";
 
 } // namespace

@@ -21,7 +21,7 @@ void put_trust(table_view& view, const proto::TrustRow& x);
 std::optional<proto::CredentialRow> get_credential(const table_view& view,
                                                    std::string_view name);
 
-/// Returns all of them by name, with `is_revoked`.
+/// Returns all credentials ordered by name, with `is_revoked` filled in.
 std::vector<proto::CredentialRow> get_credentials(const table_view& view);
 
 void put_credential(table_view& view, const proto::CredentialRow& x);
