@@ -1,7 +1,8 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// Who holds and has used what, and who did what to a task.
+// Records the allocation and usage of products, and the actions of users on
+// tasks.
 
 #include "runtime/share/owner.hpp"
 #include "storage/rows/reusable_work.hpp"

@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// What becomes of the work of an attempt that has ended.
+// Handles the checkpoints and lost time of an attempt that has ended.
 
 #include "runtime/health/regeneration/regeneration_rules.hpp"
 #include "runtime/task/lost_time.hpp"
@@ -40,8 +40,8 @@ void record_regeneration(context ctx, const task_id& id,
   append_regeneration(ctx.view, std::move(row), max_regenerations);
 }
 
-/// Returns whether the program itself has failed, as it may over a file that
-/// was copied while it was half written.
+/// Returns whether the program itself has failed, which may be caused by a
+/// checkpoint file that was copied while half written.
 bool may_blame_checkpoint(const proto::Attempt& x) {
   return x.reason() == proto::ATTEMPT_FAILED && x.exit_status() != 0
          && cause_of_loss(x) == "failed";
@@ -58,8 +58,8 @@ int64_t work_in(context ctx, const task_id& id,
     0);
 }
 
-/// Counts a failure against the current checkpoint, and swaps it with the other
-/// one if that may do better.
+/// Counts a failure against the current checkpoint, and swaps it with the
+/// task's other checkpoint if that one is more likely to work.
 /// @returns Whether the task has fallen back to the older one.
 bool blame_checkpoint(context ctx, const task_id& id, proto::TaskRow& row,
                       proto::CheckpointHead head) {
@@ -81,7 +81,7 @@ bool blame_checkpoint(context ctx, const task_id& id, proto::TaskRow& row,
   next.set_is_fallback(!head.is_fallback());
   *next.mutable_before() = head;
   put_checkpoint(ctx.view, id, next);
-  // Their folders may have the very files that are to blame.
+  // The folders of earlier attempts may contain the same bad files.
   row.set_discarded_until(row.attempt());
   return next.is_fallback();
 }
@@ -142,7 +142,7 @@ void settle_work(context ctx, const task_id& id, proto::TaskRow& row,
   auto head = get_checkpoint(ctx.view, id);
   auto has_saved = head && head->attempt() == row.attempt();
   auto has_progress = has_saved && head->is_progress();
-  // By the date, because commands work on while there is no leader.
+  // Uses dates, because commands keep running while there is no leader.
   auto safe_ms
     = std::max(lease_date_of(row), has_saved ? written_ms_of(*head) : 0);
   if (head && head->has_before() && !has_progress && may_blame_checkpoint(out)
@@ -163,8 +163,8 @@ void settle_work(context ctx, const task_id& id, proto::TaskRow& row,
   if (out.reason() != proto::TASK_REGENERATED)
     return;
   record_regeneration(ctx, id, out, item.regeneration(), has_progress);
-  // A node that has adopted the command while it stopped does not know the
-  // cause.
+  // A node that adopted the command while it was stopping does not know why it
+  // was regenerated.
   auto is_unknown
     = !item.has_regeneration() && get_format(ctx.view) >= offers_format;
   if (item.regeneration().cause() != proto::ASKED && !is_unknown) {

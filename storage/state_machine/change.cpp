@@ -1,7 +1,8 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// The command that gives tasks other specs. The leader has made the specs.
+// Applies `ChangeCommand`, which replaces the specs of tasks with ones that the
+// leader has prepared.
 
 #include "runtime/text/utf8.hpp"
 #include "storage/rows/change_rows.hpp"
@@ -22,7 +23,7 @@ using change_item = proto::ChangeCommand::Item;
 /// Number of changes that the history of a task keeps.
 constexpr int max_recorded_changes = 20;
 
-/// Returns whether the item was planned for the rows as they are.
+/// Returns whether the rows are unchanged since the leader planned the item.
 bool is_current_item(context ctx, const change_item& x) {
   auto id = to_id(x.id());
   if (auto row = get_task(ctx.view, id))
@@ -52,7 +53,8 @@ std::optional<error> why_not_changed(context ctx,
                            : std::nullopt;
 }
 
-/// Adds a change to the row that later turns and queries read.
+/// Records a change in the task's `ChangeRow`, for queries and for later starts
+/// of a job.
 void record_change(context ctx, const change_item& x, proto::ChangeRow& out) {
   out.set_number(get_change_count(ctx.view));
   if (!x.what().empty()) {
@@ -96,8 +98,8 @@ void for_each_leased(context ctx, const id_range& ids, const auto& f) {
     }
 }
 
-/// Passes the new spec of a distributed job on. Pieces that have ended or are
-/// leased follow when they wait again.
+/// Applies the new spec of a distributed job to its waiting pieces. Pieces that
+/// have ended or are leased get it when they are queued again.
 void change_pieces(context ctx, const task_id& id, proto::TaskRow row) {
   auto waiting = waiting_pieces(ctx, id, row);
   update_needs(ctx, id, row);
@@ -114,7 +116,7 @@ void change_pieces(context ctx, const task_id& id, proto::TaskRow row) {
   });
 }
 
-/// Makes the row of a task follow its new spec, as far as its state allows.
+/// Updates the row of a task for its new spec, as far as its state allows.
 void change_row(context ctx, const task_id& id, proto::TaskRow row,
                 const change_item& x) {
   auto has_pieces = row.has_job() && !row.job().flow();

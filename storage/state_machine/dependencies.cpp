@@ -48,7 +48,7 @@ void release_dependants(context ctx, const task_id& id,
   if (!*has_any)
     return;
   for (auto& x : get_dependants(ctx.view, id)) {
-    // The others stay, because a retry may still satisfy them.
+    // Unsatisfied dependencies stay, because a retry may still satisfy them.
     if (!satisfies(state, x.needs))
       continue;
     erase_dependency(ctx.view, x);

@@ -22,7 +22,8 @@ constexpr size_t max_note_bytes = size_t{1} << 10;
 /// Number of events that are kept.
 constexpr uint64_t max_events = 10'000;
 
-/// Old rows that each new one may erase: more than one, so a surplus shrinks.
+/// Maximum number of old rows erased per new event. It is above one so that a
+/// surplus shrinks.
 constexpr int erased_per_event = 2;
 
 uint64_t oldest_event(const table_view& view) {
@@ -48,7 +49,8 @@ void trim_events(table_view& view) {
   put_count(view, definition_count::events, count);
 }
 
-/// Stores a key. It lasts as long as its event, and at least for the window.
+/// Stores the idempotency key of an event. The key is kept as long as the
+/// event, and at least for `dedupe_ms`.
 void keep_event_key(context ctx, const proto::NoteCommand& x, uint64_t event) {
   event_key_age limit{oldest_event(ctx.view), ctx.now_ms - x.dedupe_ms()};
   for (auto i = 0; i < erased_per_event; ++i)

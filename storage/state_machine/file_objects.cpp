@@ -1,8 +1,8 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// Commands of the group "files". An object is there as long as any other names
-// it, so a tree that is there is complete.
+// Commands of the group "files". An object is kept as long as another object
+// refers to it, so every stored tree is complete.
 
 #include "runtime/files/file_object.hpp"
 #include "runtime/files/store_rules.hpp"
@@ -18,16 +18,17 @@ namespace coppice::state_machine {
 
 namespace {
 
-/// Longer than a backup may pause.
+/// How long a backup blocks deletions; longer than a backup may pause.
 constexpr int64_t backup_hold_ms = 60'000;
 
-/// A mark that is not in its bucket may still be on its way there.
+/// Number of recent marks that are remembered even if they are not found in
+/// their bucket, since they may still be uploading.
 constexpr auto recent_marks = 8;
 
-/// With more room, the next batch of an upload fits for certain.
+/// With at least this much free space, the next batch of an upload always fits.
 constexpr uint64_t little_room_bytes = uint64_t{64} << 20;
 
-/// Adds an object to the totals and lists, or with -1 removes it.
+/// Adds an object to the totals and lists, or removes it if *sign* is -1.
 void count_object(table_view& view, proto::FilesHead& head,
                   const proto::FileObject& x, int sign) {
   auto bytes = static_cast<uint64_t>(int64_t{x.size()} * sign);
@@ -105,12 +106,15 @@ private:
                 == head_.owner();
   }
 
-  /// The cluster that this one was restored from may delete its objects.
+  /// Returns whether an object must be uploaded again: it is damaged, or
+  /// belongs to the cluster that this one was restored from, which may delete
+  /// it.
   bool must_be_replaced(const proto::FileObject& x) const {
     return x.damaged() || (x.bucket() != 0 && !is_own_bucket(x.bucket()));
   }
 
-  /// A product must send a tree itself before its members may read it.
+  /// Returns whether the tree *id* was stored only by other products. A product
+  /// must upload a tree itself before its members may read it.
   bool is_foreign_tree(const std::string& id,
                        const proto::FileObject& x) const {
     auto& product = command_.uploader().product();
@@ -137,7 +141,8 @@ private:
             get_file_usage(ctx_.view, command_.uploader().product())};
   }
 
-  /// A lost chunk file still counts as stored, so its repair needs no room.
+  /// Returns whether an upload replaces a lost chunk file. That file still
+  /// counts as stored, so the upload needs no free space.
   static bool is_repair(const std::optional<proto::FileObject>& known) {
     return known && is_chunk_file(*known);
   }
@@ -149,7 +154,7 @@ private:
         || (is_outside ? !is_chunk || !x.data().empty()
                        : x.size() != x.data().size()))
       return error{ec::invalid_argument, "an object of the store is invalid"};
-    // The collector may have deleted it.
+    // The garbage collector may have deleted the uploaded data.
     if ((is_outside && x.ticket_ms() < head_.least_ticket_ms())
         || (x.bucket() != 0 && !is_own_bucket(x.bucket())))
       return object_is_gone(x.id());
@@ -225,13 +230,14 @@ private:
 };
 
 void erase_with_links(table_view& view, const proto::FileObject& x) {
-  // A chunk names nothing, and its bytes may be damaged on this replica.
+  // A chunk has no children, and its bytes may be damaged on this replica.
   auto is_chunk = is_object_id(x.id(), object_kind::chunk);
   auto ids = children_of(x.id(), is_chunk ? "" : get_object_data(view, x.id()));
   for (auto& id : ids ? ids.value() : std::vector<std::string>{})
     if (auto child = get_object(view, id); child && child->parents() > 0) {
       child->set_parents(child->parents() - 1);
-      // Rows name only trees, so it has been unused for as long as its parent.
+      // Rows refer only to trees, so the child has been unused as long as its
+      // parent.
       child->set_unused_ms(x.unused_ms());
       put_object(view, std::move(*child));
     }

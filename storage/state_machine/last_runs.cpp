@@ -15,13 +15,13 @@ namespace {
 /// Returns whether *x* is the last run of its trigger. Runs end in any order:
 /// a backfill of last week says nothing about last night.
 bool is_later(const proto::LastRun& x, const proto::LastRun& known) {
-  // A new leader may believe that a time was missed which had its run.
+  // A new leader may wrongly report a time as missed although it had a run.
   return x.state() == proto::SKIPPED && x.id().empty()
            ? x.scheduled_ms() > known.scheduled_ms()
            : x.scheduled_ms() >= known.scheduled_ms();
 }
 
-/// A firing may be reported twice.
+/// Counts a skipped firing, and ignores one that was already reported.
 /// @param due_ms 0 resets the count.
 void count_skipped(int64_t due_ms, proto::SkippedFirings& out) {
   if (due_ms == 0)
@@ -50,7 +50,7 @@ void record(context ctx, proto::LastRun x) {
     count_skipped(x.skipped().last_ms(), *known.mutable_skipped());
     return put_last_run(ctx.view, known);
   }
-  // It would hide all runs until the clock has caught up with it.
+  // A time in the future would hide all runs until the clock reaches it.
   if (known.scheduled_ms() > ctx.date_ms + 60'000)
     known.clear_scheduled_ms();
   if (is_trigger && !is_later(x, known))

@@ -17,13 +17,13 @@ void grow_memory(context ctx, const task_id& id, proto::TaskRow& row) {
   if (!spec)
     return;
   auto& limits = spec->exec().limits();
-  auto most = limits.memory_max_bytes() > 0 ? limits.memory_max_bytes()
-                                            : most_ram_bytes;
+  auto limit = limits.memory_max_bytes() > 0 ? limits.memory_max_bytes()
+                                             : most_ram_bytes;
   auto next = static_cast<double>(row.memory_bytes()) * limits.memory_growth();
   row.set_memory_bytes(
-    next < static_cast<double>(most)
+    next < static_cast<double>(limit)
       ? std::max(static_cast<uint64_t>(next), row.memory_bytes())
-      : std::max(most, row.memory_bytes()));
+      : std::max(limit, row.memory_bytes()));
 }
 
 void grow_ram(context ctx, const task_id& id, proto::TaskRow& row) {
@@ -60,10 +60,10 @@ void count_usage(context ctx, const task_id& id, const proto::TaskRow& row,
   auto* whole = is_piece(row) ? find_whole(ctx, id, row) : nullptr;
   if (!whole)
     return;
-  auto& most = *whole->mutable_job()->mutable_largest();
-  most.set_peak_memory_bytes(
-    std::max(most.peak_memory_bytes(), x.peak_memory_bytes()));
-  most.set_cpu_ms(std::max(most.cpu_ms(), x.cpu_ms()));
+  auto& largest = *whole->mutable_job()->mutable_largest();
+  largest.set_peak_memory_bytes(
+    std::max(largest.peak_memory_bytes(), x.peak_memory_bytes()));
+  largest.set_cpu_ms(std::max(largest.cpu_ms(), x.cpu_ms()));
 }
 
 } // namespace coppice::state_machine

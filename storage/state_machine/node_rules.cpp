@@ -1,9 +1,9 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// Rules that keep the next attempt of a task away from a node, or bind it to
-// one. A rule is a label in the class of the task, so the queues know no
-// exception. The leader lifts a rule that cannot be met.
+// Rules that keep the next attempt of a task off a node, or bind it to one. A
+// rule is a label in the task's class, so the queues need no special case. The
+// leader lifts a rule that cannot be met.
 
 #include "runtime/spec/class_labels.hpp"
 #include "runtime/spec/label_rules.hpp"
@@ -34,7 +34,7 @@ void begin_node_rule(context ctx, const task_id& id, proto::TaskRow& row,
     return;
   auto labels
     = unpack_class_labels({needs->labels().begin(), needs->labels().end()});
-  // Its owner has chosen the node.
+  // The task is already pinned to a node.
   if (std::ranges::any_of(
         labels, [](auto& x) { return x.starts_with(node_label_prefix); }))
     return;
@@ -53,8 +53,8 @@ void begin_node_rule(context ctx, const task_id& id, proto::TaskRow& row,
   put_listed(ctx.view, task_list::node_rules, id);
 }
 
-/// Returns when the first try of a task failed on *node*, unless one has failed
-/// elsewhere.
+/// Returns when the task first failed on *node*; `nullopt` if a try has failed
+/// on another node.
 std::optional<int64_t> first_failure_on(context ctx, const task_id& id,
                                         const proto::TaskRow& row,
                                         const std::string& node) {
@@ -107,7 +107,8 @@ void prefer_node_with_outputs(context ctx, const task_id& id,
     return;
   auto& code = last->error().code();
   auto owner = is_piece(row) ? job_of(id, row) : id;
-  // With the same outputs, a command that has missed one must run again.
+  // If the outputs are unchanged, a command that did not write one must run
+  // again.
   if (code != "bad_output"
       && !(code == "missing_output"
            && get_change(ctx.view, owner).has_other_outputs()))

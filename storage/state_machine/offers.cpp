@@ -14,7 +14,8 @@ namespace coppice::state_machine {
 
 namespace {
 
-/// Corrects the lost time of an attempt whose work until *until_ms* is used.
+/// Reduces the lost time of an attempt, because its work up to *until_ms* is
+/// reused.
 void reduce_lost_time(context ctx, const task_id& id, uint32_t attempt,
                       int64_t until_ms) {
   auto x = get_attempt(ctx.view, id, attempt);
@@ -47,7 +48,7 @@ void record_takeover(context ctx, const task_id& id, const proto::TakenOver& x,
                      proto::Attempt& out) {
   out.set_continues(x.attempt());
   reduce_lost_time(ctx, id, x.attempt(), x.until_ms());
-  // The command may have stored its outputs under the number that it had then.
+  // The command may have stored its outputs under its earlier attempt number.
   if (out.outcome() == proto::SUCCEEDED
       && get_task_files(ctx.view, id).outputs_attempt()
            >= std::max(x.attempt(), 1u))

@@ -18,7 +18,7 @@ namespace {
 
 using task_chain = std::vector<std::pair<task_id, proto::TaskRow>>;
 
-/// Returns a task and all that it is part of, the outermost last.
+/// Returns a task and the jobs and runs that contain it, the outermost last.
 task_chain chain_of(const table_view& view, task_id id) {
   task_chain out;
   for (auto row = get_task(view, id); row;) {
@@ -29,7 +29,8 @@ task_chain chain_of(const table_view& view, task_id id) {
   return out;
 }
 
-/// Jobs keep the outputs that they were given as inputs, and must let them go.
+/// Removes the outputs of *producers* from the inputs of a run's jobs, whose
+/// references would otherwise keep the files stored.
 void drop_inputs_from(table_view& view, const task_id& run,
                       const std::set<std::string>& producers) {
   auto row = get_task(view, run);
@@ -64,7 +65,7 @@ void apply_remove_outputs(context ctx,
     return set_error(*outcome.mutable_error(), ec::conflict,
                      to_string(whole)
                        + " has not ended, and may still need these outputs");
-  // By run: its jobs that lose outputs.
+  // For each run, the jobs whose outputs are removed.
   std::map<task_id, std::set<std::string>> producers;
   for (auto& text : command.tasks()) {
     auto task = parse_task_id(text);

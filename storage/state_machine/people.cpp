@@ -13,7 +13,8 @@ namespace coppice::state_machine {
 
 namespace {
 
-/// Fits into the default of `worker.member_uids`.
+/// Maximum number of people; fits into the default range of
+/// `worker.member_uids`.
 constexpr size_t max_people = 65'535;
 
 result<> change_person(context ctx, const proto::PersonCommand& x) {

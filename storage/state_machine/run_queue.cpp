@@ -12,7 +12,8 @@ namespace coppice::state_machine {
 
 namespace {
 
-/// Returns whether a job of a run is live, or has had its turn in this round.
+/// Returns whether a job of a run is active, or was started or skipped in this
+/// round.
 bool has_had_turn(context ctx, const task_id& id, const proto::TaskRow& run) {
   auto found = run.job().waiting() + run.job().leased() > 0;
   auto jobs = parts_of(id, run);

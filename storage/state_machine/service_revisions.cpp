@@ -16,8 +16,9 @@ namespace coppice::state_machine {
 
 namespace {
 
-/// Returns the newest revision that has worked. A first one counts as soon as
-/// an instance is ready: there is nothing better to return to.
+/// Returns the newest revision that has worked. A service's first revision
+/// counts as soon as an instance is ready, since there is nothing better to
+/// roll back to.
 std::optional<proto::ServiceRevision> last_good(const proto::ServiceRow& row) {
   if (row.deploy().has_good())
     return row.deploy().good();
@@ -66,7 +67,8 @@ void begin_deploy(proto::ServiceRow& row,
   auto& deploy = *row.mutable_deploy();
   if (good)
     *deploy.mutable_good() = std::move(*good);
-  // Its data may be migrated before the next start.
+  // The data of a stopped service may be migrated before its next start, so an
+  // automatic rollback is not safe.
   if (row.stopped())
     retire_good(row);
 }

@@ -15,8 +15,8 @@ namespace coppice::state_machine {
 
 bool is_same_spec(const proto::ServiceSpec& x, const proto::ServiceSpec& y);
 
-/// Makes *spec* the next revision. Instances that can continue with it do;
-/// otherwise a deploy begins.
+/// Makes *spec* the next revision. Running instances are kept if they are
+/// compatible with it; otherwise a deploy begins.
 void revise(proto::ServiceRow& row, const proto::ServiceSpec& spec);
 
 /// Begins a deploy of the current spec, as the next revision.
@@ -24,8 +24,9 @@ void redeploy(proto::ServiceRow& row);
 
 void finish_deploy(proto::ServiceRow& row);
 
-/// Returns to the last good revision, but never makes the service public again.
-/// @pre The deploy has one.
+/// Rolls back to the last good revision, but never makes the service public
+/// again.
+/// @pre The deploy has a last good revision.
 void give_up_deploy(proto::ServiceRow& row, const std::string& why,
                     int64_t date_ms);
 

@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// How the rows of tasks follow a spec that has changed.
+// Updates the rows of tasks after their spec has changed.
 
 #include "runtime/spec/pool_rule.hpp"
 #include "runtime/text/message_text.hpp"

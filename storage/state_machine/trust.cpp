@@ -23,7 +23,7 @@ result<> record_use(context ctx, const proto::CredentialRow& x) {
 }
 
 void put_next_trust(context ctx, proto::TrustRow x) {
-  // By the date, so that a restored cluster repeats no version.
+  // Based on the date, so that a restored cluster never repeats a version.
   x.set_version(std::max(x.version() + 1, ctx.date_ms));
   put_trust(ctx.view, x);
 }
@@ -34,7 +34,7 @@ result<> revoke_name(context ctx, const std::string& name) {
   auto known = get_credential(ctx.view, name).value_or(proto::CredentialRow{});
   proto::Revocation x;
   x.set_name(name);
-  // The manager that invited it may have a clock that is ahead.
+  // The clock of the manager that issued the invitation may be ahead.
   x.set_until_ms(std::max(ctx.date_ms, known.holder().since_ms()));
   auto trust = get_trust(ctx.view);
   add_revocation(trust, x);
