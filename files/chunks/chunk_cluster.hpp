@@ -10,8 +10,8 @@
 
 namespace coppice {
 
-/// What a manager knows about the chunk files of all managers. Each is known by
-/// its member number.
+/// What a manager knows about the chunk files of all managers. Managers are
+/// identified by their member numbers.
 struct chunk_cluster {
   /// Returns whether *ids* include a majority of the voters.
   bool is_majority(const auto& ids) const {
@@ -36,23 +36,26 @@ struct chunk_cluster {
     return out;
   }
 
+  /// This manager's member number.
   uint64_t self = 0;
 
-  /// See `ManagerHello`.
+  /// This manager's disk size, and the number up to which it has all chunks;
+  /// see `ManagerHello`.
   uint64_t disk_bytes = 0;
   uint64_t chunks_to = 0;
 
-  /// This manager lacks chunks that another one may have.
+  /// Whether this manager is missing chunks that another manager may have.
   bool is_fetching = false;
 
-  /// Those of the group "files", as this manager's log has them.
+  /// The members and voters of the group "files", according to this manager's
+  /// log.
   std::vector<uint64_t> members{};
   std::vector<uint64_t> voters{};
 
   /// The `chunks_to` of the other managers that are connected.
   std::map<uint64_t, uint64_t> peers{};
 
-  /// The last `disk_bytes` that each has told.
+  /// The `disk_bytes` that each manager last reported.
   std::map<uint64_t, uint64_t> disks{};
 };
 

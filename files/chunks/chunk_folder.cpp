@@ -23,10 +23,10 @@ namespace {
 
 constexpr auto drafts_folder = "incoming";
 
-/// Most room that chunks leave free above the reserve.
+/// Maximum space that chunks leave free in addition to `storage.reserve`.
 constexpr uint64_t room_for_logs = uint64_t{256} << 20;
 
-/// No sender draws this number for its upload.
+/// Upload number for this manager's own writes. No sender picks it.
 constexpr uint64_t own_upload = 0;
 
 result<std::string> read_chunk_range(const std::filesystem::path& path,
@@ -34,7 +34,7 @@ result<std::string> read_chunk_range(const std::filesystem::path& path,
   unique_fd file{::open(path.c_str(), O_RDONLY | O_CLOEXEC)};
   if (!file && errno != ENOENT && errno != EIO)
     return file_refusal(path, "cannot be opened", errno);
-  // A disk that cannot read a block has lost it.
+  // Treat a read error as lost data.
   auto data = file ? read_part(file.get(), offset, size, path) : std::string{};
   return data ? std::move(data.value()) : std::string{};
 }
@@ -122,8 +122,8 @@ void chunk_folder::remove(const proto::FileObject& x) {
 void chunk_folder::remove_abandoned(std::chrono::seconds age) const {
   auto latest = std::time(nullptr) - age.count();
   for (auto& path : entries_of(dir_ / drafts_folder))
-    if (struct stat facts{};
-        ::stat(path.c_str(), &facts) == 0 && facts.st_mtime <= latest)
+    if (struct stat info{};
+        ::stat(path.c_str(), &info) == 0 && info.st_mtime <= latest)
       ::unlink(path.c_str());
 }
 
@@ -150,7 +150,8 @@ result<> chunk_folder::write_draft(const std::filesystem::path& draft,
   if (!file)
     return file_refusal(draft, "cannot be created", errno);
   auto done = write_all(file.get(), offset, data, draft);
-  // Once a chunk is complete, the disk works while the next one arrives.
+  // Start writeback when a chunk is complete, so that it overlaps with
+  // receiving the next chunk.
   if (offset + data.size() == large_chunk_bytes
       || data.size() != max_message_data)
     ::sync_file_range(file.get(), 0, 0, SYNC_FILE_RANGE_WRITE);
@@ -177,7 +178,7 @@ result<> chunk_folder::publish(const std::filesystem::path& draft,
 result<> chunk_folder::make_subfolder(const std::filesystem::path& path) const {
   if (::access(path.c_str(), F_OK) == 0)
     return ok();
-  // All at once, which takes one sync.
+  // Create all subfolders at once, so that one sync covers them.
   std::vector all{dir_, dir_ / drafts_folder};
   for (unsigned i = 0; i < chunk_subfolders; ++i)
     all.push_back(dir_ / chunk_subfolder(i));
@@ -217,8 +218,8 @@ result<std::string> chunk_folder::read(const proto::FileObject& x,
 }
 
 bool chunk_folder::has(const proto::FileObject& x) {
-  struct stat facts {};
-  return ::stat(path_of(x).c_str(), &facts) == 0 && facts.st_size == x.size()
+  struct stat info {};
+  return ::stat(path_of(x).c_str(), &info) == 0 && info.st_size == x.size()
          && !findings_.with(
            [&](auto& found) { return found.damaged.contains(chunk_name(x)); });
 }

@@ -38,8 +38,8 @@ public:
 
   // -- writing ----------------------------------------------------------------
 
-  /// Checks that *bytes* more leave the logs their reserve, and some room above
-  /// it, so that tasks without files are still accepted.
+  /// Checks that writing *bytes* leaves `storage.reserve` and some headroom
+  /// free for the logs, so that tasks without files are still accepted.
   /// @returns `storage_failure`.
   result<> check_room(uint64_t bytes) const;
 
@@ -52,14 +52,14 @@ public:
   /// @pre `is_whole(x, data)`
   result<> put(const proto::FileObject& x, std::string_view data);
 
-  /// Does the same with the file of another folder, without a copy if both are
-  /// on one file system.
-  /// @returns `not_found` if that one lacks it.
+  /// Stores a chunk durably by taking its file from *other*: as a hard link if
+  /// possible, otherwise as a copy.
+  /// @returns `not_found` if the file in *other* is missing or damaged.
   result<> take_from(chunk_folder& other, const proto::FileObject& x);
 
   void remove(const proto::FileObject& x);
 
-  /// Removes the parts of uploads that have stood still for *age*.
+  /// Removes the partial uploads that have not been written to for *age*.
   void remove_abandoned(std::chrono::seconds age) const;
 
   // -- reading ----------------------------------------------------------------
@@ -86,10 +86,12 @@ public:
   }
 
 private:
+  /// Problems that `read` has detected.
   struct findings {
     /// The names of damaged files.
     std::set<std::string> damaged;
 
+    /// Numbers of the chunks that were missing or damaged.
     std::set<uint64_t> misses;
   };
 
@@ -98,11 +100,12 @@ private:
   result<> write_draft(const std::filesystem::path& draft, uint32_t offset,
                        std::string_view data) const;
 
-  /// Syncs a draft, and gives it the name of *x*. The name is not durable yet.
+  /// Syncs a temporary file and renames it to the path of *x*. The caller must
+  /// sync the folder.
   result<> publish(const std::filesystem::path& draft,
                    const proto::FileObject& x);
 
-  /// Creates a subfolder durably, but not the data folder if that is gone.
+  /// Creates a subfolder durably. Does not recreate a deleted data folder.
   result<> make_subfolder(const std::filesystem::path& path) const;
 
   const std::filesystem::path dir_;

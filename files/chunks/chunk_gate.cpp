@@ -7,7 +7,8 @@ namespace coppice {
 
 namespace {
 
-/// If a goal took longer to reach, the chunks since then are waited for, too.
+/// A goal that is reached when it is older than this is replaced, so that the
+/// gate also waits for the chunks stored in the meantime.
 constexpr auto goal_life = std::chrono::seconds{10};
 
 } // namespace

@@ -36,8 +36,9 @@ public:
               uint64_t last_chunk, time_point now);
 
 private:
+  /// The chunk number that the new voters must have reached.
   struct goal {
-    /// The voters at that time.
+    /// The voters when the goal was set.
     std::vector<uint64_t> voters;
 
     uint64_t last_chunk = 0;

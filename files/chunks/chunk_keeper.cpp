@@ -25,8 +25,8 @@ constexpr auto least_scrub_pause = std::chrono::seconds{5};
 
 constexpr auto abandoned_after = std::chrono::hours{1};
 
-/// Runs *work*, and returns how long to rest so that it takes one part in
-/// *parts* of the time.
+/// Runs *work*, and returns its duration times *parts*. Pausing for that long
+/// limits it to about 1/*parts* of the time.
 keeper_clock::duration rest_after(int parts, const auto& work) {
   auto began = keeper_clock::now();
   work();
@@ -88,7 +88,7 @@ result<proto::SweepFilesReply> chunk_keeper::rows_after(uint64_t number) const {
 
 void chunk_keeper::look_for_losses() {
   auto misses = chunks_->folder.take_misses();
-  // A reader may also ask for a chunk that has just been erased.
+  // Ignore misses for chunks that were erased just before they were read.
   std::erase_if(misses, [this](uint64_t number) {
     if (number == 0 || number > complete_to_ || lost_.contains(number))
       return true;
@@ -100,7 +100,7 @@ void chunk_keeper::look_for_losses() {
   log_losses(misses);
   auto peers = chunks_->snapshot().peers.size();
   auto has_new_peer = peers > std::exchange(peers_, peers);
-  // One missing file may mean many.
+  // If one file is missing, others may be too, so check all chunks again.
   if (!misses.empty() || (has_new_peer && !lost_.empty()))
     complete_to_ = counted_to_ = lacking_bytes_ = 0;
 }
@@ -145,8 +145,8 @@ result<bool> chunk_keeper::fetch_missing(const file_access& how,
       if (is_due())
         break;
     }
-    if (auto told = give_up(how, absent); !told)
-      return told.error();
+    if (auto reported = give_up(how, absent); !reported)
+      return reported.error();
     auto has_advanced = std::exchange(complete_to_, reached) < reached;
     if (!done)
       return done.error();
@@ -177,7 +177,8 @@ result<> chunk_keeper::count_lacking(const file_access& how,
 result<> chunk_keeper::give_up(const file_access& how, const row_list& xs) {
   if (xs.empty())
     return ok();
-  // This replica may be behind, and the others may have erased them.
+  // Ask the leader: this replica may be behind, and the chunks may have been
+  // erased.
   proto::SweepFilesRequest request;
   std::set<uint64_t> numbers;
   for (auto& x : xs) {
@@ -188,16 +189,16 @@ result<> chunk_keeper::give_up(const file_access& how, const row_list& xs) {
   if (!current)
     return current.error();
   proto::Request report;
-  std::set<uint64_t> news;
+  std::set<uint64_t> newly_lost;
   for (auto& x : current.value().objects())
     if (numbers.contains(x.number())) {
       lost_[x.number()] = x.id();
       if (!x.damaged())
         report.mutable_store_files()->add_damaged(x.id());
       if (!x.damaged() && !logged_.contains(x.number()))
-        news.insert(x.number());
+        newly_lost.insert(x.number());
     }
-  log_losses(news);
+  log_losses(newly_lost);
   if (!report.has_store_files())
     return ok();
   auto reply = ask_one(how, std::move(report));
@@ -217,7 +218,7 @@ void chunk_keeper::scrub() {
     if (!room.take(x.size()))
       return;
     scrubbed_to_ = x.number();
-    // The folder records what it finds.
+    // `read` records missing and damaged chunks as a side effect.
     std::ignore = chunks_->folder.read(x, 0, x.size());
   }
 }

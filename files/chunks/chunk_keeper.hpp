@@ -24,7 +24,7 @@ class chunk_keeper {
 public:
   using time_point = std::chrono::steady_clock::time_point;
 
-  /// Answers from this manager's replica of the group "files".
+  /// Answers a query from this manager's replica of the group "files".
   using row_reader = std::function<result<proto::SweepFilesReply>(
     const proto::SweepFilesRequest&)>;
 
@@ -36,7 +36,8 @@ public:
   /// @returns Whether the next round should follow at once.
   bool run_round(const file_access& how, time_point now);
 
-  /// Returns what this manager lacks, for `status`; empty if nothing.
+  /// Returns a warning for `status` about missing or damaged chunks; empty if
+  /// there are none.
   std::string trouble() const;
 
 private:
@@ -44,10 +45,11 @@ private:
 
   result<proto::SweepFilesReply> rows_after(uint64_t number) const;
 
-  /// Starts over if a chunk that it had is gone, or a lost one may be back.
+  /// Restarts the check of all chunks if a local chunk has disappeared, or a
+  /// newly connected peer may have a lost one.
   void look_for_losses();
 
-  /// Advances `complete_to_`.
+  /// Fetches missing chunks from other managers, and advances `complete_to_`.
   /// @returns Whether it has stopped only because its time was up.
   result<bool> fetch_missing(const file_access& how, uint64_t last_chunk);
 
@@ -56,7 +58,7 @@ private:
 
   void log_losses(const std::set<uint64_t>& numbers);
 
-  /// Reports as lost those of *xs* that the leader still has a row for.
+  /// Reports the chunks in *xs* as lost, if the leader still has their rows.
   result<> give_up(const file_access& how, const row_list& xs);
 
   /// Reads and verifies the next few chunks.
@@ -74,22 +76,25 @@ private:
   /// Up to this number, each chunk is here or in `lost_`.
   uint64_t complete_to_ = 0;
 
-  /// The last chunk of the previous round. Later ones may be on their way here.
+  /// Highest chunk number in the previous round. Later chunks may still be in
+  /// transit to this manager.
   std::optional<uint64_t> settled_to_;
 
   /// Size of the missing chunks from `complete_to_` up to `counted_to_`.
   uint64_t lacking_bytes_ = 0;
   uint64_t counted_to_ = 0;
 
-  /// Why the last round could not fetch them; empty if it could.
+  /// Why the last round could not fetch missing chunks; empty if it could.
   std::string obstacle_;
 
   /// The ids of the chunks that no manager has, by number.
   std::map<uint64_t, std::string> lost_;
 
-  /// The chunks that the last line in the log has counted.
+  /// The chunks that the last logged error counted, so that they are not logged
+  /// twice.
   std::set<uint64_t> logged_;
 
+  /// Number of connected peers in the previous round.
   size_t peers_ = 0;
 
   uint64_t scrubbed_to_ = 0;

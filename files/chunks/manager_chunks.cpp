@@ -29,7 +29,7 @@ result<std::string> fetch_from_peer(const file_access& how, uint64_t member,
   std::string out;
   for (auto& reply : replies.value())
     out += reply.chunks().data();
-  // The reader of a smaller range checks the whole chunk.
+  // For a partial range, the reader verifies the assembled chunk.
   if (out.size() != size || (size == x.size() && !is_whole(x, out)))
     return error{ec::unreachable, "a chunk was damaged on its way"};
   return out;
@@ -51,7 +51,8 @@ fetch_from_peers(const file_access& how, const chunk_cluster& cluster,
   std::vector<uint64_t> peers;
   for (auto [member, chunks_to] : cluster.peers)
     peers.push_back(member);
-  // Spreads the load, and asks those first that should have it.
+  // Spread the load over the peers, but first ask those that should have the
+  // chunk.
   if (!peers.empty())
     std::rotate(peers.begin(),
                 peers.begin()

@@ -16,7 +16,8 @@
 
 namespace coppice {
 
-/// What the parts of a manager share about chunk files. Thread-safe.
+/// The chunk files and related state that a manager's actors share.
+/// Thread-safe.
 struct manager_chunks {
   manager_chunks(const std::filesystem::path& data_dir, uint64_t reserve_bytes);
 
@@ -34,9 +35,9 @@ struct manager_chunks {
 using manager_chunks_ptr = std::shared_ptr<manager_chunks>;
 
 /// Reads a range of a chunk from any other manager that has it.
-/// @pre This manager lacks it.
-/// @returns `not_found` only if a majority of the voters lacks it, too: it was
-///          stored on a majority, so it is erased or lost.
+/// @pre This manager does not have the chunk.
+/// @returns `not_found` only if a majority of the voters does not have the
+///          chunk. It was stored on a majority, so it is then erased or lost.
 result<std::string>
 fetch_from_peers(const file_access& how, const chunk_cluster& cluster,
                  const proto::FileObject& x, uint32_t offset, uint32_t size);

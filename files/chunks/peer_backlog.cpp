@@ -10,18 +10,18 @@ namespace coppice {
 std::vector<uint64_t> peer_backlog::send(const chunk_cluster& cluster,
                                          bool is_commit) {
   std::vector<uint64_t> all;
-  size_t least = cluster.voters.size() > 1 ? SIZE_MAX : 0;
+  size_t min_open = cluster.voters.size() > 1 ? SIZE_MAX : 0;
   for (auto member : cluster.members) {
     if (!cluster.peers.contains(member))
       continue;
     all.push_back(member);
     if (std::ranges::count(cluster.voters, member) > 0)
-      least = std::min(least, peers_[member].open);
+      min_open = std::min(min_open, peers_[member].open);
   }
   std::vector<uint64_t> out;
   for (auto member : all) {
     auto& x = peers_[member];
-    x.is_behind |= x.open > most_behind && x.open - most_behind > least;
+    x.is_behind |= x.open > most_behind && x.open - most_behind > min_open;
     if (is_commit || !x.is_behind)
       out.push_back(member);
   }

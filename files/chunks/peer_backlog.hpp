@@ -17,11 +17,13 @@ namespace coppice {
 /// left out until it has caught up, and fetches those chunks later. Pure.
 class peer_backlog {
 public:
-  /// How many more open requests than the quickest voter a manager may have.
+  /// A manager is skipped once it has this many more unanswered requests than
+  /// the fastest voter.
   static constexpr size_t most_behind = 128;
 
-  /// Returns the connected members that get the next request, and counts it.
-  /// @param is_commit Whether it has no data, so that all get it.
+  /// Returns the connected members to send the next request to, and counts the
+  /// request as pending for each.
+  /// @param is_commit A commit carries no data, so it goes to all members.
   std::vector<uint64_t> send(const chunk_cluster& cluster, bool is_commit);
 
   /// Records the answer to a request, or its timeout.
@@ -29,6 +31,7 @@ public:
 
 private:
   struct load {
+    /// Number of unanswered requests.
     size_t open = 0;
 
     bool is_behind = false;
