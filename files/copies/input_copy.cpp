@@ -27,10 +27,10 @@ bool look_at(int dir, const std::string& path, struct stat& out) {
          == 0;
 }
 
-/// Looks at many paths in order, without walking each from the top.
+/// Stats many sorted paths, reusing the open parent folder between calls.
 struct path_viewer {
   /// Returns zeros if there is no such entry.
-  struct stat look(const std::string& path) {
+  struct stat stat_path(const std::string& path) {
     auto above = std::string_view{path}.substr(0, path.rfind('/') + 1);
     if (!above.empty() && above != folder)
       dir = unique_fd{
@@ -56,14 +56,15 @@ ssize_t attributes_of(target_folder& in, const std::string& path) {
   return dir ? ::flistxattr(dir.value(), nullptr, 0) : -1;
 }
 
-/// Returns the time of the file system, once that is after *time*.
-int64_t await_tick(int fd, int64_t time, std::chrono::nanoseconds patience) {
-  for (auto end = std::chrono::steady_clock::now() + patience;;) {
-    struct stat facts {};
-    if (::futimens(fd, nullptr) != 0 || ::fstat(fd, &facts) != 0)
+/// Waits up to *timeout* for the file system's clock to pass *time*, and
+/// returns that clock; 0 on error.
+int64_t await_tick(int fd, int64_t time, std::chrono::nanoseconds timeout) {
+  for (auto end = std::chrono::steady_clock::now() + timeout;;) {
+    struct stat info {};
+    if (::futimens(fd, nullptr) != 0 || ::fstat(fd, &info) != 0)
       return 0;
-    if (ctime_of(facts) > time || std::chrono::steady_clock::now() >= end)
-      return ctime_of(facts);
+    if (ctime_of(info) > time || std::chrono::steady_clock::now() >= end)
+      return ctime_of(info);
     std::this_thread::sleep_for(std::chrono::microseconds{200});
   }
 }
@@ -78,7 +79,7 @@ bool leads_to_entry(const manifest& xs, const std::string& folder) {
 } // namespace
 
 bool input_copy::is_like(const manifest_ptr& wanted) const {
-  // Creating a file costs about as much as writing this.
+  // Creating a file costs about as much as writing this many bytes.
   constexpr int64_t file_bytes = 64 << 10;
   int64_t balance = 0;
   if (wanted != wanted_)
@@ -104,7 +105,7 @@ bool input_copy::clean(target_folder& in, manifest_ptr wanted) {
     auto& [path, x] = *i;
     auto has_folder = is_complete_ || placed_.contains(folder_above(path));
     if (has_folder && (former == wanted_ || is_wanted(path, x))
-        && check(in, path, x, viewer.look(path))) {
+        && check(in, path, x, viewer.stat_path(path))) {
       ++i;
       continue;
     }
@@ -123,9 +124,9 @@ bool input_copy::check(target_folder& in, const std::string& path,
   auto identity = [](auto& y) {
     return std::tuple{y.st_dev, y.st_ino, y.st_mode, y.st_uid, y.st_gid};
   };
-  if (now.st_mode == 0 || identity(now) != identity(x.facts))
+  if (now.st_mode == 0 || identity(now) != identity(x.info))
     return false;
-  if (ctime_of(now) == ctime_of(x.facts) && now.st_size == x.facts.st_size)
+  if (ctime_of(now) == ctime_of(x.info) && now.st_size == x.info.st_size)
     return true;
   if (!S_ISDIR(now.st_mode) || attributes_of(in, path) != x.attributes)
     return false;
@@ -149,7 +150,7 @@ bool input_copy::sweep(target_folder& in, const std::string& path) {
         || ::unlinkat(dir.value(), name.c_str(), 0) == 0)
       continue;
     remove_folder("/proc/self/fd/" + std::to_string(dir.value()) + '/' + name);
-    if (struct stat facts{}; look_at(dir.value(), name, facts))
+    if (struct stat info{}; look_at(dir.value(), name, info))
       return false;
   }
   return errno == 0 && ::futimens(dir.value(), nullptr) == 0;
@@ -164,32 +165,33 @@ manifest input_copy::missing() const {
   return out;
 }
 
-void input_copy::record(target_folder& in, std::chrono::nanoseconds patience) {
-  auto news = std::exchange(touched_, {});
+void input_copy::record(target_folder& in, std::chrono::nanoseconds timeout) {
+  auto to_record = std::exchange(touched_, {});
   if (!std::exchange(is_complete_, true))
     for (auto& x : *wanted_)
       if (placed_.try_emplace(x.path(), placed{&x}).second)
-        for (auto path = x.path(); news.insert(path).second;)
+        for (auto path = x.path(); to_record.insert(path).second;)
           path = folder_above(path);
   int64_t latest = 0;
-  for (auto& path : news) {
+  for (auto& path : to_record) {
     auto& x = placed_[path];
-    if (!look_at(in.top(), path, x.facts))
-      x.facts = {};
-    if (S_ISDIR(x.facts.st_mode))
+    if (!look_at(in.top(), path, x.info))
+      x.info = {};
+    if (S_ISDIR(x.info.st_mode))
       x.attributes = attributes_of(in, path);
     else
-      latest = std::max(latest, ctime_of(x.facts));
+      latest = std::max(latest, ctime_of(x.info));
   }
-  auto now = await_tick(in.top(), latest, patience);
-  for (auto& path : news)
-    if (auto& facts = placed_[path].facts; ctime_of(facts) >= now)
-      facts.st_ctim = {};
+  auto now = await_tick(in.top(), latest, timeout);
+  for (auto& path : to_record)
+    if (auto& info = placed_[path].info; ctime_of(info) >= now)
+      info.st_ctim = {};
 }
 
 bool shows_all_writes(const std::filesystem::path& dir) {
   unique_fd clock{::open(dir.c_str(), O_DIRECTORY | O_CLOEXEC)};
-  // Network file systems, whose times may be stale, do not have this flag.
+  // Network file systems, whose timestamps may be stale, do not support
+  // O_TMPFILE.
   unique_fd file{::open(dir.c_str(), O_TMPFILE | O_RDWR | O_CLOEXEC, 0600)};
   struct stat before {};
   struct stat after {};
@@ -200,7 +202,8 @@ bool shows_all_writes(const std::filesystem::path& dir) {
     = ::mmap(nullptr, 1, PROT_READ | PROT_WRITE, MAP_SHARED, file.get(), 0);
   if (mapped == MAP_FAILED)
     return false;
-  // After a read, tmpfs does not notice a write.
+  // Read before writing: tmpfs then fails to update the ctime, which this test
+  // must detect.
   auto* byte = static_cast<volatile char*>(mapped);
   *byte = static_cast<char>(*byte + 1);
   ::munmap(mapped, 1);

@@ -17,38 +17,40 @@ namespace coppice {
 
 using manifest_ptr = std::shared_ptr<const manifest>;
 
-/// What was placed in a folder. After a command has used the folder, the ctime
-/// of each entry, which no command can set, tells whether it is still the same.
+/// Tracks the inputs that were written to a folder, so that the folder can be
+/// reused. The ctime of each entry, which no command can set, shows whether a
+/// command has changed it.
 class input_copy {
 public:
   explicit input_copy(manifest_ptr wanted) : wanted_(std::move(wanted)) {}
 
-  /// Returns whether most of it is among *wanted*.
+  /// Returns whether *wanted* includes most of this copy, weighted by size.
   bool is_like(const manifest_ptr& wanted) const;
 
   /// Removes from the folder all that is not an unchanged entry of *wanted*.
   /// @returns False if the folder cannot be trusted.
   bool clean(target_folder& in, manifest_ptr wanted);
 
-  /// Returns the entries that the folder lacks.
+  /// Returns the wanted entries that are not in the folder.
   manifest missing() const;
 
-  /// Records that those were placed.
-  /// @param patience How long to wait for the clock of the file system to tick.
-  /// What is not older than that clock counts as changed.
-  void record(target_folder& in, std::chrono::nanoseconds patience);
+  /// Records that the entries from `missing` have been written.
+  /// @param patience How long to wait for the file system's clock to tick. An
+  ///                 entry whose ctime is not older than that clock counts as
+  ///                 changed.
+  void record(target_folder& in, std::chrono::nanoseconds timeout);
 
 private:
   struct placed {
-    /// Null for a folder that only leads to entries.
+    /// Null for a parent folder that is not itself in the manifest.
     const proto::FileEntry* entry = nullptr;
-    struct stat facts {};
+    struct stat info {};
     /// For a folder: size of the names of its extended attributes, such as
     /// ACLs.
     ssize_t attributes = 0;
   };
 
-  /// Returns whether *x* stays.
+  /// Returns whether the entry *x* can be kept, given its current stat *now*.
   bool check(target_folder& in, const std::string& path, const placed& x,
              const struct stat& now);
 
@@ -58,7 +60,7 @@ private:
   manifest_ptr wanted_;
   /// By path; "" is the folder itself.
   std::map<std::string, placed> placed_;
-  /// Whether that has all of *wanted_*.
+  /// Whether `placed_` has every entry of `wanted_`.
   bool is_complete_ = false;
   /// Folders whose contents may have changed.
   std::set<std::string> touched_;

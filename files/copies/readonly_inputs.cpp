@@ -27,17 +27,18 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// In the folder of an attempt: the paths of its copies.
+/// File in an attempt's folder that lists the read-only copies it uses.
 constexpr auto copies_file = ".readonly";
 
-/// Beside a copy: the digest of its stamps, its size, and its outermost paths.
+/// File next to a copy that holds its `digest_stamps`, its size and its
+/// top-level paths.
 constexpr auto facts_file = "facts";
 
 constexpr std::string_view changed_input_text
   = "this or another task has changed a read-only input, or made a hard link "
     "to it; a task that does so needs --input";
 
-/// Reads texts that each end with a null byte.
+/// Reads a file of null-terminated strings.
 std::vector<std::string> read_texts(const fs::path& file) {
   // The command may have put a pipe in its place.
   std::error_code ignored;
@@ -49,13 +50,14 @@ std::vector<std::string> read_texts(const fs::path& file) {
   return out;
 }
 
-/// Uses the ctime, which no command can set back.
+/// Hashes the inode, size and ctime of everything in *copy*. No command can set
+/// the ctime back.
 std::string digest_stamps(const fs::path& copy) {
   uint64_t sum = 0;
-  for_each_below(copy, [&](auto&, auto& facts, int) {
-    const std::array<int64_t, 4> numbers{static_cast<int64_t>(facts.st_ino),
-                                         facts.st_size, facts.st_ctim.tv_sec,
-                                         facts.st_ctim.tv_nsec};
+  for_each_below(copy, [&](auto&, auto& info, int) {
+    const std::array<int64_t, 4> numbers{static_cast<int64_t>(info.st_ino),
+                                         info.st_size, info.st_ctim.tv_sec,
+                                         info.st_ctim.tv_nsec};
     sum += stable_hash(
       {reinterpret_cast<const char*>(numbers.data()), sizeof(numbers)});
   });
@@ -77,7 +79,8 @@ struct copy_facts {
   std::vector<std::string> outermost;
 };
 
-/// Returns the length of the first folder in *path* for which *test* is true.
+/// Returns the length of the shortest parent folder of *path* that satisfies
+/// *test*; `npos` if none does.
 size_t find_above(std::string_view path, const auto& test) {
   auto i = path.find('/');
   while (i != path.npos && !test(path.substr(0, i)))
@@ -85,7 +88,8 @@ size_t find_above(std::string_view path, const auto& test) {
   return i;
 }
 
-/// The shelf removes what is incomplete, so this outlasts short outages itself.
+/// Writes the files, and retries through short outages. Failing would lose the
+/// progress, because the cache deletes incomplete copies.
 result<> place_patiently(file_access how, const manifest& xs,
                          target_folder& to) {
   transfer_retries retries{transfer_kind::inputs};
@@ -107,11 +111,11 @@ result<> make_copy(const file_access& how, const attempt_place& at,
   if (!read)
     return read.error();
   auto& xs = read.value().front();
-  // It belongs to the node, and `worker.user` must be able to read it.
+  // The node owns the copy, and `worker.user` must be able to read it.
   for (auto& x : xs)
     x.set_mode((x.mode() & 0100) != 0 ? 0555 : 0444);
   auto to = target_folder::open(copy, {});
-  // Other users must not get there.
+  // Keep other users out of the copy.
   if (auto above = copy.parent_path();
       to && at.owner
       && (::chmod(above.c_str(), 0500) != 0
@@ -131,16 +135,17 @@ result<> make_copy(const file_access& how, const attempt_place& at,
     if (std::error_code ignored;
         !i->is_symlink(ignored) && i->is_directory(ignored))
       ::chmod(i->path().c_str(), 0555);
-  auto facts
+  auto info
     = digest_stamps(copy) + '\0' + std::to_string(measure(xs).bytes()) + '\0';
   for (auto& x : xs)
     if (find_above(x.path(), [&](auto above) { return find_entry(xs, above); })
         == std::string::npos)
-      facts.append(x.path()) += '\0';
-  return replace_file(copy.parent_path() / facts_file, facts);
+      info.append(x.path()) += '\0';
+  return replace_file(copy.parent_path() / facts_file, info);
 }
 
-/// Returns the folder of a copy that is as it was placed.
+/// Returns the folder and info of an unmodified copy of *tree*. Downloads the
+/// copy if it is missing or was changed.
 result<std::pair<fs::path, copy_facts>> obtain_copy(const file_access& how,
                                                     const attempt_place& at,
                                                     const std::string& tree) {
@@ -157,25 +162,27 @@ result<std::pair<fs::path, copy_facts>> obtain_copy(const file_access& how,
     auto copy = how.readonly_inputs->obtain(order);
     if (!copy)
       return copy.error();
-    if (copy_facts facts{copy.value()}; facts.is_unchanged)
-      return std::pair{copy.value(), std::move(facts)};
+    if (copy_facts info{copy.value()}; info.is_unchanged)
+      return std::pair{copy.value(), std::move(info)};
     how.readonly_inputs->discard(copy.value());
   }
   return error{ec::overloaded, "another task keeps changing a read-only input"};
 }
 
-/// Returns whether *path* is what placing *x* would create.
+/// Returns whether *path* exists and, if *x* is a file, has its size and
+/// modification time.
 bool is_placed(const proto::FileEntry& x, const fs::path& path) {
-  struct stat facts {};
-  if (::lstat(path.c_str(), &facts) != 0)
+  struct stat info {};
+  if (::lstat(path.c_str(), &info) != 0)
     return false;
   return x.kind() != proto::FileEntry::FILE
-         || (std::cmp_equal(facts.st_size, x.size())
-             && stamp_of(facts).written_ns == x.written_ns());
+         || (std::cmp_equal(info.st_size, x.size())
+             && stamp_of(info).written_ns == x.written_ns());
 }
 
-/// Removes the entries that the links lead to, and adds the links.
-/// @param copies By the path of a link: the copy that it leads into.
+/// Adds the links to read-only inputs to *xs*, and removes the entries that
+/// those links replace.
+/// @param copies Maps the path of each link to the copy that it points into.
 result<> add_links(const std::map<std::string, fs::path, std::less<>>& copies,
                    manifest& xs) {
   auto copy_above = [&](std::string_view path) {
@@ -222,11 +229,11 @@ result<> link_readonly_inputs(const file_access& how, const attempt_place& at,
     auto found = obtain_copy(how, at, x.tree());
     if (!found)
       return found.error();
-    auto& [copy, facts] = found.value();
-    for (auto& path : facts.outermost)
+    auto& [copy, info] = found.value();
+    for (auto& path : info.outermost)
       copies[path] = copy;
     list.append(copy.native()) += '\0';
-    how.cache->recent->add(x.tree(), facts.bytes);
+    how.cache->recent->add(x.tree(), info.bytes);
   }
   auto file = at.folder / copies_file;
   unique_fd out{
@@ -262,7 +269,8 @@ bool is_readonly_link(const attempt_place& at, const fs::path& path) {
   auto target = at.readonly_home.empty() ? "" : read_symlink(path, ignored);
   if (!target.native().starts_with(at.readonly_home.native() + '/'))
     return false;
-  // Links that the command has made are elsewhere.
+  // A link that the command has made has a different path than its target has
+  // in the copy.
   auto own = weakly_canonical(path.parent_path(), ignored) / path.filename();
   auto name
     = own.lexically_relative(weakly_canonical(at.working_folder, ignored));

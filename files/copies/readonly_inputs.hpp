@@ -8,14 +8,14 @@
 #include <filesystem>
 #include <vector>
 
-// A worker has one copy of each read-only input, and attempts get links to it.
-// Modes do not stop root, so a copy is compared with its stamps before each use
-// and before a success.
+// A worker keeps one copy of each read-only input, and attempts get symbolic
+// links to it. Permissions do not stop root, so a copy is checked for changes
+// before each use and before an attempt succeeds.
 
 namespace coppice {
 
-/// Places the copies that the worker lacks, and adds links to them to *inputs*,
-/// in place of the entries that the copies have, too.
+/// Downloads the read-only inputs that the worker does not have, and adds links
+/// to them to *inputs*. Removes the entries of *inputs* that the links replace.
 /// @returns `invalid_argument` if another input would change a copy.
 result<> link_readonly_inputs(const file_access& how, const attempt_place& at,
                               const proto::TaskFiles& files, manifest& inputs);
@@ -24,10 +24,10 @@ result<> link_readonly_inputs(const file_access& how, const attempt_place& at,
 std::vector<std::filesystem::path>
 readonly_copies_of(const std::filesystem::path& folder);
 
-/// Checks that nobody has changed those copies.
+/// Checks that the read-only inputs of an attempt are unmodified.
 result<> check_readonly_inputs(const attempt_place& at);
 
-/// Returns whether *x* is the error of that check.
+/// Returns whether *x* is the error of `check_readonly_inputs`.
 bool is_changed_input(const error& x);
 
 /// Returns whether *path* is one of the links that `link_readonly_inputs` adds.

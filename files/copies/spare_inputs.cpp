@@ -15,7 +15,7 @@ namespace coppice {
 spare_inputs::folder spare_inputs::take(uint64_t user,
                                         const manifest_ptr& wanted,
                                         const std::filesystem::path& to) {
-  // A transfer that is repeated goes on in its own folder.
+  // If *to* exists, this is a retried transfer, which continues there.
   if (auto found
       = ::access(to.c_str(), F_OK) == 0 ? std::nullopt : find(user, wanted)) {
     auto from = std::exchange(found->path, to);
@@ -37,7 +37,8 @@ spare_inputs::find(uint64_t user, const manifest_ptr& wanted) {
   std::unique_lock guard{lock_};
   for (auto began = clock::now();;) {
     size_t seen = 0;
-    for (auto i = spare_.begin(); i != spare_.end() && seen++ < most_; ++i)
+    for (auto i = spare_.begin(); i != spare_.end() && seen++ < max_folders_;
+         ++i)
       if (fits(*i)) {
         auto out = std::move(*i);
         spare_.erase(i);
@@ -45,7 +46,7 @@ spare_inputs::find(uint64_t user, const manifest_ptr& wanted) {
       }
     auto until = began;
     for (auto& [path, x] : lent_)
-      if (x.idle_since && (waited_ < x.cost || lent_.size() >= most_)
+      if (x.idle_since && (waited_ < x.cost || lent_.size() >= max_folders_)
           && fits(x))
         until = std::max(until, std::min(began, *x.idle_since)
                                   + std::min<clock::duration>(
@@ -81,11 +82,10 @@ void spare_inputs::take_back(const std::filesystem::path& path, bool is_free) {
     return;
   auto& x = found.mapped();
   x.path = dir_ / std::to_string(++last_number_);
-  struct stat facts {};
+  struct stat info {};
   // The command may have put a link in its place.
-  if (is_free && x.idle_since && ::lstat(path.c_str(), &facts) == 0
-      && S_ISDIR(facts.st_mode)
-      && ::rename(path.c_str(), x.path.c_str()) == 0) {
+  if (is_free && x.idle_since && ::lstat(path.c_str(), &info) == 0
+      && S_ISDIR(info.st_mode) && ::rename(path.c_str(), x.path.c_str()) == 0) {
     x.idle_since = clock::now();
     spare_.push_front(std::move(x));
   }
@@ -99,7 +99,7 @@ void spare_inputs::prune(clock::duration age) {
   {
     std::lock_guard guard{lock_};
     while (!spare_.empty()
-           && (spare_.size() > most_
+           && (spare_.size() > max_folders_
                || spare_.back().idle_since <= clock::now() - age))
       old.splice(old.end(), spare_, std::prev(spare_.end()));
   }

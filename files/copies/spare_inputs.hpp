@@ -12,66 +12,71 @@
 
 namespace coppice {
 
-/// Hands the working folders of attempts that have succeeded to later ones of
-/// their product. Each folder is known by its path. Thread-safe; blocks on the
-/// disk.
+/// Reuses the working folders of successful attempts for later attempts of the
+/// same product, to avoid copying the inputs again. Folders are identified by
+/// path. Thread-safe; blocks on the disk.
 class spare_inputs {
 public:
   using clock = std::chrono::steady_clock;
 
   struct folder {
-    /// Stands for the product and the uid that may reuse it.
+    /// Encodes the uid and the product that may reuse the folder.
     uint64_t user = 0;
     input_copy copy;
-    /// How long it took to fill.
+    /// How long it took to write the inputs into the folder.
     clock::duration cost{};
     std::filesystem::path path{};
-    /// Since when no process uses it.
+    /// When the folder became idle; absent while a command uses it.
     std::optional<clock::time_point> idle_since{};
   };
 
-  /// @param dir For the folders between two attempts, on the same file system.
-  spare_inputs(std::filesystem::path dir, size_t most)
+  /// @param dir Holds folders between attempts; must be on the same file system
+  ///            as the working folders.
+  spare_inputs(std::filesystem::path dir, size_t max_folders)
     : dir_(std::move(dir)),
-      most_(most) {}
+      max_folders_(max_folders) {}
 
-  /// Moves a cleaned folder with most of *wanted* to *to*, if there is one.
-  /// Waits for one that is expected, until waiting has cost as much as filling
-  /// another.
+  /// Cleans a spare folder that has most of *wanted* and moves it to *to*, if
+  /// there is one. May wait for a folder that is about to be returned, but no
+  /// longer than filling a new one takes.
   folder take(uint64_t user, const manifest_ptr& wanted,
               const std::filesystem::path& to);
 
   /// Records a folder in which a command is about to start.
   void lend(folder x);
 
-  /// Records that its command has succeeded, and that all processes are gone.
+  /// Records that the command in *path* has succeeded and all its processes
+  /// have ended, so that the folder will soon be returned.
   void expect(const std::filesystem::path& path);
 
-  /// Takes a folder away from its attempt if it was expected.
-  /// @param is_free False only forgets it.
+  /// Moves a folder into the pool of spares, if `expect` was called for it.
+  /// @param is_free If false, the folder is forgotten and not reused.
   void take_back(const std::filesystem::path& path, bool is_free);
 
-  /// Removes those that have been idle for *age*, or are too many.
+  /// Removes the spare folders that have been idle for *age* or exceed the
+  /// limit.
   void prune(clock::duration age);
 
 private:
   std::optional<folder> find(uint64_t user, const manifest_ptr& wanted);
 
-  /// Removes what an earlier start has left, once.
-  /// @returns Whether the file system is fit.
+  /// On first use, removes the spare folders of an earlier run of the node.
+  /// @returns Whether ctimes are reliable on this file system, as reuse
+  ///          requires.
   bool open();
 
   const std::filesystem::path dir_;
-  const size_t most_;
+  const size_t max_folders_;
   std::once_flag opened_;
   bool is_fit_ = false;
   std::mutex lock_;
   std::condition_variable returned_;
+  /// Folders that attempts are using, by path.
   std::map<std::string, folder> lent_;
-  /// The latest first.
+  /// Most recently returned first.
   std::list<folder> spare_;
   uint64_t last_number_ = 0;
-  /// Since the last new folder.
+  /// Total time spent waiting for spare folders since a new one was needed.
   clock::duration waited_{};
 };
 

@@ -9,14 +9,14 @@
 
 namespace coppice {
 
-/// Shares out the room on a worker's disk among the inputs of its attempts,
-/// each of which is known by its folder. Thread-safe; blocks on the disk.
+/// Reserves space on a worker's disk for the inputs of its attempts, which are
+/// identified by their folders. Thread-safe; blocks on the disk.
 class work_disk {
 public:
   struct limits {
     /// The option `storage.reserve`.
     uint64_t reserve_bytes = 0;
-    /// Whether one attempt at a time may use that.
+    /// Whether one attempt at a time may use the reserve.
     bool lends_reserve = false;
     size_t spare_folders = 0;
   };
@@ -25,9 +25,9 @@ public:
             std::shared_ptr<chunk_cache> cache,
             std::shared_ptr<environment_shelf> readonly_inputs = nullptr);
 
-  /// Makes room for files that are about to be written, unless the attempt has
-  /// a claim.
-  /// @returns `overloaded` if there is too little.
+  /// Reserves disk space for files that are about to be written. Does nothing
+  /// if the attempt already has a claim.
+  /// @returns `overloaded` if there is not enough space.
   result<> claim(const std::filesystem::path& attempt, const manifest& files);
 
   /// Ends the claim of an attempt, because its files are written.
@@ -37,8 +37,8 @@ public:
   void release(const std::filesystem::path& attempt);
 
   /// Removes spare folders, read-only inputs and cached chunks that are old or
-  /// in the way.
-  /// @returns The least that a waiting attempt asks for; 0 if none waits.
+  /// whose space is needed.
+  /// @returns The smallest size that a waiting attempt needs; 0 if none waits.
   uint64_t tend();
 
   std::shared_ptr<recent_files> recent() const {
@@ -52,11 +52,11 @@ public:
   spare_inputs spares;
 
 private:
-  /// Returns the least that a waiting attempt asks for; 0 if none waits.
+  /// Returns the smallest size that a waiting attempt needs; 0 if none waits.
   uint64_t least_wanted();
 
-  /// Returns the free bytes, after making room for *more* above claims and
-  /// reserve.
+  /// Tries to free *more* bytes beyond the claims and the reserve, and returns
+  /// the free disk space.
   uint64_t make_room(uint64_t more);
 
   const std::filesystem::path dir_;
@@ -65,8 +65,9 @@ private:
   const std::shared_ptr<environment_shelf> readonly_inputs_;
   std::mutex lock_;
   std::map<std::string, uint64_t> claims_;
-  /// Their sum.
+  /// Sum of `claims_`.
   std::atomic<uint64_t> claimed_ = 0;
+  /// Bytes needed by each attempt whose claim was refused.
   std::map<std::string, uint64_t> refused_;
   /// The attempt that uses the reserve; empty if none does.
   std::string borrower_;

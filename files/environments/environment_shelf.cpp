@@ -23,7 +23,8 @@ namespace fs = std::filesystem;
 
 constexpr int64_t failure_memory_ms = 600'000;
 
-/// Unless it is too old, the next piece of a job has this long to find one.
+/// An unused environment is not evicted for space within this time, so that the
+/// next piece of a job can find it.
 constexpr int64_t least_shelf_ms = 60'000;
 
 constexpr auto record_suffix = ".record";
@@ -39,7 +40,8 @@ struct ready_mark {
   uint64_t bytes = 0;
 };
 
-/// Also removes the links of those that have ended.
+/// Returns whether any attempt or instance uses the environment. Also removes
+/// the links of users that have ended.
 bool has_users(const fs::path& home) {
   auto out = false;
   for (auto& link : entries_of(home / "users"))
@@ -50,11 +52,11 @@ bool has_users(const fs::path& home) {
   return out;
 }
 
-/// Each link that comes or goes changes the time of its folder.
+/// Adding or removing a user's link updates the modification time of `users`.
 int64_t last_use_ms(const fs::path& home) {
-  struct stat facts {};
-  return ::stat((home / "users").c_str(), &facts) == 0
-           ? stamp_of(facts).written_ns / 1'000'000
+  struct stat info {};
+  return ::stat((home / "users").c_str(), &info) == 0
+           ? stamp_of(info).written_ns / 1'000'000
            : 0;
 }
 
@@ -70,7 +72,8 @@ std::vector<fs::path> discarded_in(const fs::path& home) {
   return out;
 }
 
-/// Makes an environment incomplete, which must be durable before its files go.
+/// Marks an environment as incomplete. That must be durable before its files
+/// are deleted.
 bool remove_ready_mark(const fs::path& home) {
   return ::unlink((home / "ready").c_str()) == 0 ? sync_folder(home).has_value()
                                                  : errno == ENOENT;
@@ -125,7 +128,8 @@ result<> environment_shelf::build(const order& x) const {
   auto keeps_discarded = has_users(home) || !remove_ready_mark(home);
   if (!keeps_discarded)
     remove_folder(home);
-  // Processes of a build that was cut off may still write to their own.
+  // Use a new folder: processes of an interrupted build may still write to
+  // theirs.
   auto name = std::to_string(std::random_device{}() % 1'000'000);
   auto own = target_folder::open(home / name, {});
   for (auto& way : {dir_.parent_path(), dir_, home, home / name})
@@ -140,8 +144,8 @@ result<> environment_shelf::build(const order& x) const {
                 : keeps_discarded ? home / name
                                   : home);
   uint64_t bytes = 0;
-  for_each_below(home / name, [&](auto&, auto& facts, int) {
-    bytes += static_cast<uint64_t>(facts.st_blocks) * 512;
+  for_each_below(home / name, [&](auto&, auto& info, int) {
+    bytes += static_cast<uint64_t>(info.st_blocks) * 512;
   });
   if (done)
     done = own.value().sync();

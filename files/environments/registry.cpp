@@ -46,7 +46,7 @@ constexpr auto network_faults = std::to_array<std::string_view>(
    "no route to host", "stream error", "internal server error", "bad gateway",
    "service unavailable", "gateway timeout"});
 
-/// Hubs count a GET of a manifest as a pull, but not a HEAD.
+/// Registries count a GET of a manifest against the pull limit, but not a HEAD.
 enum class registry_method : uint8_t { head, get };
 
 struct registry_answer {
@@ -98,8 +98,8 @@ registry_answer ask_registry(const s3::curl_library& curl,
   return out;
 }
 
-/// Returns a value in the registry's demand for a token; empty if there is
-/// none.
+/// Returns a parameter of the Bearer challenge in WWW-Authenticate; empty if it
+/// is absent.
 std::string challenge_value(const std::string& head, const std::string& name) {
   const std::string rest{
     boost::algorithm::ifind_first(head, "\nwww-authenticate: bearer").end(),
@@ -117,24 +117,24 @@ registry_answer ask_for_manifest(const s3::curl_library& curl,
                                  const std::string& login) {
   auto url
     = scheme + x.registry + "/v2/" + x.repository + "/manifests/" + x.version;
-  auto said = ask_registry(curl, method, url, "");
-  if (said.status != 401)
-    return said;
-  auto realm = challenge_value(said.head, "realm");
+  auto response = ask_registry(curl, method, url, "");
+  if (response.status != 401)
+    return response;
+  auto realm = challenge_value(response.head, "realm");
   if (!realm.starts_with("https://") && !realm.starts_with(scheme))
     return ask_registry(curl, method, url, login);
-  said = ask_registry(
+  response = ask_registry(
     curl, registry_method::get,
     realm + (realm.find('?') == realm.npos ? '?' : '&')
       + "scope=repository:" + x.repository + ":pull&service="
-      + encode_for(destination::url, challenge_value(said.head, "service"))
+      + encode_for(destination::url, challenge_value(response.head, "service"))
           .value_or(""),
     login);
-  if (said.status != 200)
-    return said;
+  if (response.status != 200)
+    return response;
   google::protobuf::Struct granted;
   std::ignore
-    = google::protobuf::util::JsonStringToMessage(said.body, &granted);
+    = google::protobuf::util::JsonStringToMessage(response.body, &granted);
   auto& fields = *granted.mutable_fields();
   return ask_registry(
     curl, method, url, "",
@@ -193,21 +193,24 @@ error describe_outage(const s3::curl_library& curl, const image_name& x,
                  : "")};
 }
 
-error describe_refusal(const image_name& x, const registry_answer& said) {
-  auto text
-    = "the registry " + x.registry + " answers " + std::to_string(said.status);
-  if (said.status == 401)
+error describe_refusal(const image_name& x, const registry_answer& response) {
+  auto text = "the registry " + x.registry + " answers "
+              + std::to_string(response.status);
+  if (response.status == 401)
     text += " (the name is wrong, or it needs --image-login)";
-  if (said.status == 429)
+  if (response.status == 429)
     text += " (too many requests)";
-  return {said.status >= 500 || said.status == 429 || said.status == 408
+  return {response.status >= 500 || response.status == 429
+              || response.status == 408
             ? ec::unreachable
             : ec::invalid_argument,
-          said.body.empty() ? text : text + ": " + clean_utf8(said.body, 300)};
+          response.body.empty() ? text
+                                : text + ": " + clean_utf8(response.body, 300)};
 }
 
 /// Asks for a manifest, unless the registry has asked for a delay.
-/// @returns An error for what asking in another way would not change.
+/// @returns An error only for failures that another HTTP method would not
+///          avoid.
 result<registry_answer> query_registry(registry_method method,
                                        const image_name& x,
                                        const std::string& login) {
@@ -217,17 +220,17 @@ result<registry_answer> query_registry(registry_method method,
   auto key = registry_delays::key(x, login, method);
   if (auto okay = registry_delays::all().check(key); !okay)
     return okay.error();
-  auto said = ask_for_manifest(*curl.value(), method, x, "https://", login);
-  if (said.code == CURLE_SSL_CONNECT_ERROR && x.is_local())
-    said = ask_for_manifest(*curl.value(), method, x, "http://", login);
-  if (said.code != CURLE_OK)
-    return describe_outage(*curl.value(), x, said.code);
-  auto why = describe_refusal(x, said);
-  // 501: it does not know HEAD.
-  if (why.code != ec::unreachable || said.status == 501)
-    return said;
-  if (seconds delay{said.retry_after_s};
-      delay.count() > 0 || said.status == 429)
+  auto response = ask_for_manifest(*curl.value(), method, x, "https://", login);
+  if (response.code == CURLE_SSL_CONNECT_ERROR && x.is_local())
+    response = ask_for_manifest(*curl.value(), method, x, "http://", login);
+  if (response.code != CURLE_OK)
+    return describe_outage(*curl.value(), x, response.code);
+  auto why = describe_refusal(x, response);
+  // 501 means that the registry does not support HEAD.
+  if (why.code != ec::unreachable || response.status == 501)
+    return response;
+  if (seconds delay{response.retry_after_s};
+      delay.count() > 0 || response.status == 429)
     registry_delays::all().add(key,
                                delay.count() > 0
                                  ? std::min(delay, max_registry_delay)
@@ -236,7 +239,8 @@ result<registry_answer> query_registry(registry_method method,
   return why;
 }
 
-/// One broken image must not delay others, or show its errors to their owners.
+/// Returns the backoff key for one image, so that a broken image neither delays
+/// other images nor shows its errors to their owners.
 std::string download_key(const image_name& x) {
   return x.registry + '/' + x.repository + '@' + x.version;
 }
@@ -254,19 +258,20 @@ std::string digest_header(const std::string& head) {
 } // namespace
 
 result<std::string> find_digest(const image_name& x, const std::string& login) {
-  auto said = query_registry(registry_method::head, x, login);
-  if (!said)
-    return said.error();
-  if (auto digest = digest_header(said.value().head);
-      said.value().status == 200 && !digest.empty())
+  auto response = query_registry(registry_method::head, x, login);
+  if (!response)
+    return response.error();
+  if (auto digest = digest_header(response.value().head);
+      response.value().status == 200 && !digest.empty())
     return digest;
   // The header is optional, and only a body says why a request was refused.
-  said = query_registry(registry_method::get, x, login);
-  if (!said)
-    return said.error();
-  auto& body = said.value().body;
-  if (said.value().status != 200 || body.find("\"schemaVersion\"") == body.npos)
-    return describe_refusal(x, said.value());
+  response = query_registry(registry_method::get, x, login);
+  if (!response)
+    return response.error();
+  auto& body = response.value().body;
+  if (response.value().status != 200
+      || body.find("\"schemaVersion\"") == body.npos)
+    return describe_refusal(x, response.value());
   sha256 sum;
   sum.update(body);
   return "sha256:" + sum.finish();
