@@ -28,13 +28,14 @@ constexpr size_t parallel_calls = 4;
 
 constexpr int max_call_tries = 4;
 
-/// Longest pause before the second try; it doubles.
+/// Maximum delay before the first retry. It doubles with each retry.
 constexpr auto first_call_pause = std::chrono::milliseconds{200};
 
 /// A connection that makes no progress for so long is given up.
 constexpr long silent_seconds = 10;
 
-/// Keeps connections between runs: each handle has its own.
+/// Borrows a libcurl multi handle from a pool, so that the handle's connections
+/// are reused between calls of `run_calls`.
 class multi_handle {
 public:
   explicit multi_handle(const curl_library& curl) {
@@ -76,7 +77,7 @@ private:
   CURLM* handle_;
 };
 
-/// One call, over all its tries.
+/// The HTTP transfer for one `call`, including its retries.
 class exchange {
 public:
   exchange(const curl_library& curl, CURLM* multi, call& x,
@@ -242,7 +243,7 @@ private:
   bool is_at_former_ = false;
 };
 
-/// Lets all exchanges go on, and erases those that are done.
+/// Advances all transfers, and erases the finished ones.
 result<> drive(const curl_library& curl, CURLM* multi,
                std::list<exchange>& xs) {
   auto n = 0;
@@ -250,10 +251,10 @@ result<> drive(const curl_library& curl, CURLM* multi,
   if (!started || curl.multi_perform(multi, &n) != CURLM_OK)
     return error{ec::system_failure, "libcurl is out of memory"};
   auto before = xs.size();
-  while (auto* news = curl.multi_info_read(multi, &n)) {
+  while (auto* finished = curl.multi_info_read(multi, &n)) {
     auto i = std::ranges::find_if(
-      xs, [&](auto& x) { return x.is(news->easy_handle); });
-    auto done = i->finish(news->data.result);
+      xs, [&](auto& x) { return x.is(finished->easy_handle); });
+    auto done = i->finish(finished->data.result);
     if (!done)
       return done.error();
     if (done.value())

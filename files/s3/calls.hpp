@@ -23,16 +23,16 @@ struct call {
   proto::Bucket bucket{};
   /// A key, or a query.
   std::string target{};
-  /// To put, with its SHA-256 in hexadecimal, which S3 checks.
+  /// For a put: the data, and its SHA-256 in hexadecimal, which S3 checks.
   std::string_view data{};
   std::string_view hash{};
-  /// To get a part: "FIRST-LAST".
+  /// For a partial get: the byte range, as "FIRST-LAST".
   std::string range{};
   std::string answer{};
-  /// S3 has no such key, which is no error.
+  /// Set if S3 has no such key. That is not an error.
   bool is_missing = false;
-  /// The same bucket at the address that it had, for a key that the new one
-  /// lacks.
+  /// The bucket's previous address, which is tried if the current address does
+  /// not have the key.
   std::optional<proto::Bucket> former{};
 };
 
@@ -40,8 +40,8 @@ struct call {
 result<access_keys> read_keys(const std::filesystem::path& file,
                               std::string_view bucket);
 
-/// Makes the calls, four at a time. Repeats for a few seconds what may pass.
-/// Blocks; thread-safe.
+/// Runs the calls, four at a time, and retries transient failures for a few
+/// seconds. Blocks; thread-safe.
 /// @param keys_file Read each time, since temporary keys are replaced.
 /// @returns `unreachable` with S3's reason.
 result<> run_calls(std::vector<call>& xs,
@@ -54,11 +54,12 @@ result<key_page> list_keys(const proto::Bucket& bucket,
                            const std::filesystem::path& keys_file,
                            const std::function<bool()>& is_cancelled);
 
-/// Creates the owner's place in a shared folder; S3 needs none. Nothing else
-/// does, so a node where the file system is not mounted writes nothing.
+/// Creates the cluster's subfolder in a shared folder; does nothing for S3. No
+/// other function creates it, so a node that has not mounted the file system
+/// writes nothing.
 result<> create_store(const proto::Bucket& x);
 
-/// Returns whether an error is one of these calls, and not of the cluster.
+/// Returns whether an error came from a bucket rather than from the cluster.
 inline bool is_of_bucket(const error& x) {
   return x.message.starts_with("S3 ") || x.message.starts_with("files.keys")
          || x.message.starts_with("files.store: ");

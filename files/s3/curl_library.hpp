@@ -9,8 +9,9 @@
 
 namespace coppice::s3 {
 
-/// The functions of libcurl. Linking it would load thirty libraries at each
-/// start of the program, which scripts start for each line of progress.
+/// Function pointers into libcurl, which is loaded on demand. Linking it would
+/// load thirty libraries at every start of the program, and scripts start it
+/// for each progress report.
 struct curl_library {
   decltype(&::curl_easy_init) easy_init;
   decltype(&::curl_easy_setopt) easy_setopt;
@@ -33,7 +34,7 @@ struct curl_library {
 /// @returns `system_failure` if it is not installed.
 result<const curl_library*> load_curl();
 
-/// Returns why the library on this machine is unfit for S3; empty if it is fit.
+/// Returns why this machine's libcurl cannot be used for S3; empty if it can.
 std::string doubt_curl();
 
 } // namespace coppice::s3

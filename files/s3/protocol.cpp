@@ -27,8 +27,8 @@ using xml_tree = boost::property_tree::ptree;
 
 /// Returns an empty tree if *text* is not XML.
 xml_tree parse_xml(const std::string& text) {
-  // The parser recurses. A page of 1,000 keys has up to 25,000 tags, all
-  // closed.
+  // Limit the nesting depth, because the parser is recursive. The number of
+  // tags is no guide: a page of 1,000 keys has up to 25,000.
   auto depth = 0;
   for (auto at = text.find('<'); at != text.npos; at = text.find('<', at + 1)) {
     auto end = text.find('>', at);

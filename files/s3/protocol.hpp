@@ -12,7 +12,7 @@
 #include <string_view>
 #include <vector>
 
-// What is said to S3, and what its answers mean. Pure.
+// Builds S3 requests and parses their responses. No I/O.
 
 namespace coppice::s3 {
 
@@ -27,13 +27,13 @@ struct access_keys {
 
 /// Reads a file in the format of AWS's credentials: the section that has the
 /// name of the bucket, or else [default].
-/// @returns `invalid_argument`, without any of the text.
+/// @returns `invalid_argument`, with a message that never quotes the file.
 result<access_keys> parse_keys(std::string_view text, std::string_view bucket);
 
 /// Parses s3://BUCKET, s3://BUCKET/PREFIX or /PATH.
 result<proto::Bucket> parse_store(std::string_view text);
 
-/// Returns what `parse_store` reads.
+/// Formats a store in the syntax that `parse_store` accepts.
 std::string describe_store(const proto::Bucket& x);
 
 /// Parses http://HOST[:PORT] or https://HOST[:PORT].
@@ -42,7 +42,7 @@ result<std::string> parse_endpoint(std::string_view text);
 /// Returns the URL of a bucket, with a slash at its end.
 std::string url_of(const proto::Bucket& x);
 
-/// Returns what all keys of its owner begin with.
+/// Returns the prefix of all keys of the cluster that owns *x*.
 std::string folder_of(const proto::Bucket& x);
 
 std::string key_of(const proto::Bucket& bucket, const proto::FileObject& x);
@@ -52,7 +52,7 @@ std::optional<proto::FileObject> parse_key(const proto::Bucket& bucket,
                                            std::string_view key);
 
 /// Returns the query that lists the keys of a bucket's owner.
-/// @param within Only those that go on with this.
+/// @param within Lists only the keys that continue with this prefix.
 std::string list_query(const proto::Bucket& x, std::string_view token,
                        std::string_view within = {});
 
@@ -69,9 +69,9 @@ result<key_page> parse_key_page(const std::string& xml);
 struct failure {
   /// Such as "NoSuchKey"; empty if it has none.
   std::string code;
-  /// For people.
+  /// Message for users.
   std::string text;
-  /// The same request may succeed in a moment.
+  /// Whether the failure is transient, so that a retry may succeed.
   bool may_pass = false;
 };
 

@@ -36,7 +36,8 @@ fs::path home_of(const proto::Bucket& x) {
   return fs::path{x.folder()} / x.owner();
 }
 
-/// A missing file counts as lost only if this folder is there.
+/// Checks that the cluster's folder is accessible. Only then does a missing
+/// file count as lost.
 result<> check_home(const proto::Bucket& x) {
   if (::access(home_of(x).c_str(), X_OK) == 0)
     return ok();
@@ -59,8 +60,8 @@ result<> make_durable_folder(const fs::path& dir) {
   return file_refusal(dir, "cannot be created", errno);
 }
 
-// A key gets its row only after this, and never other data. So it needs no
-// temporary name, and a second writer does no harm.
+// A key gets its row only after this write, and its data never changes. So no
+// temporary name is needed, and a concurrent writer does no harm.
 result<> put_key(const call& x, const fs::path& path) {
   if (auto made = make_durable_folder(path.parent_path()); !made)
     return made;
@@ -73,14 +74,14 @@ result<> put_key(const call& x, const fs::path& path) {
 
 result<> get_key(call& x, const fs::path& path) {
   unique_fd file{::open(path.c_str(), O_RDONLY | O_CLOEXEC)};
-  struct stat facts {};
-  if (!file || ::fstat(file.get(), &facts) != 0) {
+  struct stat info {};
+  if (!file || ::fstat(file.get(), &info) != 0) {
     x.is_missing = errno == ENOENT;
     return x.is_missing ? check_home(x.bucket)
                         : file_refusal(path, "cannot be opened", errno);
   }
   uint64_t first = 0;
-  auto end = std::min<uint64_t>(static_cast<uint64_t>(facts.st_size),
+  auto end = std::min<uint64_t>(static_cast<uint64_t>(info.st_size),
                                 large_chunk_bytes + 1);
   if (auto dash = x.range.find('-'); dash != x.range.npos) {
     first = std::stoull(x.range);

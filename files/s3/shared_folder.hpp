@@ -10,7 +10,7 @@
 
 namespace coppice::s3 {
 
-/// Makes those of the calls whose buckets are folders.
+/// Runs the calls whose bucket is a shared folder, and skips the others.
 result<> run_folder_calls(std::vector<call>& xs,
                           const std::function<bool()>& is_cancelled);
 
