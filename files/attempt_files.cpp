@@ -23,7 +23,8 @@ namespace coppice {
 
 namespace {
 
-/// The times of files are coarse, and the start is noted a little late.
+/// File timestamps are coarse, and the start time of a command is recorded
+/// slightly late.
 constexpr int64_t clock_slack_ms = 500;
 
 constexpr std::string_view missing_output_text = "the command did not write ";
@@ -53,7 +54,8 @@ result<manifest> merge_inputs(const file_access& how,
   return out;
 }
 
-/// Returns the same object for the same inputs, where that is cheap.
+/// Returns the merged manifest of the inputs. Attempts with the same inputs
+/// share one cached manifest, unless an input is split, read-only or replaced.
 result<manifest_ptr> inputs_of(const file_access& how, const attempt_place& at,
                                const proto::ExecPayload& exec,
                                const path_patterns& replaced) {
@@ -83,7 +85,7 @@ result<manifest_ptr> inputs_of(const file_access& how, const attempt_place& at,
   return out;
 }
 
-/// Writes files into *folder*, once the disk has room for them.
+/// Reserves disk space for *files*, then writes them into *folder*.
 result<target_folder>
 place_claimed(const file_access& how, const attempt_place& at,
               const manifest& files, const std::filesystem::path& folder) {
@@ -100,8 +102,8 @@ place_claimed(const file_access& how, const attempt_place& at,
   return to;
 }
 
-/// Does the same in a folder that an earlier attempt has left, or a later one
-/// can use.
+/// Writes the inputs into the working folder. Reuses the folder of an earlier
+/// attempt if there is one, and registers the folder for reuse.
 result<> place_in_spare(const file_access& how, const attempt_place& at,
                         const manifest_ptr& files) {
   auto user
@@ -143,8 +145,7 @@ std::string describe_excluded(std::vector<std::string> paths) {
   return text;
 }
 
-/// Returns *xs* without as many of its largest files as must go for the rest to
-/// have at most *max_bytes*.
+/// Drops the largest files from *xs* until the rest total at most *max_bytes*.
 std::vector<scanned_file> without_largest(std::vector<scanned_file> xs,
                                           uint64_t max_bytes) {
   std::ranges::stable_sort(xs, {}, [](auto& x) { return x.entry.size(); });
@@ -158,7 +159,8 @@ std::vector<scanned_file> without_largest(std::vector<scanned_file> xs,
 
 result<> store_what_fits(const file_access& how, const attempt_place& at,
                          const std::vector<scanned_file>& xs) {
-  // A store in a bucket refuses this, and so do older managers.
+  // Try a single request first. A store in a bucket rejects it, and so do older
+  // managers.
   if (auto packed = pack_small_files(xs))
     if (auto done = attach_tree(how, at, std::move(*packed));
         done || may_pass(done.error()))
@@ -174,7 +176,8 @@ result<> store_what_fits(const file_access& how, const attempt_place& at,
   return !rest && may_pass(rest.error()) ? rest.error() : whole.error();
 }
 
-/// The success frees the task's checkpoints, so they must not prevent it.
+/// Stores the outputs. If the store is full, retries with the size of the
+/// task's checkpoints as extra quota, since success will free them.
 result<> store_with_credit(file_access how, const attempt_place& at,
                            const std::vector<scanned_file>& xs) {
   auto done = store_what_fits(how, at, xs);
@@ -189,7 +192,7 @@ result<> store_with_credit(file_access how, const attempt_place& at,
   return store_what_fits(how, at, xs);
 }
 
-/// Records the inputs that are about to pass through the cache.
+/// Tells the cache which input trees it is about to hold.
 void add_cached_inputs(const file_access& how, const proto::TaskFiles& files) {
   for (auto& x : files.inputs())
     if (auto all = x.is_split() || x.is_readonly()
@@ -198,7 +201,8 @@ void add_cached_inputs(const file_access& how, const proto::TaskFiles& files) {
       how.cache->add_tree(x.tree(), measure(*all).bytes());
 }
 
-/// An input can pass for an output that the command forgot to write.
+/// Warns about outputs that are older than the attempt: such a file may be an
+/// input that the command forgot to overwrite.
 void warn_of_old_outputs(const attempt_place& at, const proto::TaskFiles& files,
                          const file_scan& scan, std::vector<std::string>& out) {
   if (files.inputs().empty() || !files.resume().empty())
@@ -248,7 +252,8 @@ store_and_attach(const file_access& how, const attempt_place& at,
   *x.mutable_tree() = tree;
   if (auto done = attach_tree(how, at, std::move(x)); !done)
     return done.error();
-  // A later job has a tree of its own, but names the task of the outputs.
+  // Record outputs under the task id: a later job's input is a different tree,
+  // but refers to this task.
   if (how.cache)
     how.cache->add_tree(is_checkpoint ? tree.id() : to_string(at.key.task),
                         tree.bytes());
@@ -262,7 +267,7 @@ result<> complete_spec(const file_access& how, proto::TaskSpec& spec) {
       return item.error();
     give_item(spec, item.value());
   }
-  // An item may have led a path out of the folder.
+  // Substituting the item may have made a path point outside the folder.
   return check_files(spec.exec());
 }
 

@@ -25,28 +25,28 @@ class work_disk;
 /// Name of the checkpoint in the folder of an attempt, and in its tree.
 inline constexpr auto checkpoint_entry = "checkpoint";
 
-/// Name of the subfolder in which a command with files works. The tree of its
-/// files to resume from has them below that name, too.
+/// Name of the working subfolder of a command that has files. Restart files are
+/// stored under the same name in a checkpoint's tree.
 inline constexpr auto work_entry = "work";
 
-/// An attempt of a command on this node.
+/// The folders, owner and disk of one attempt of a command on this node.
 struct attempt_place {
   attempt_key key;
-  /// Has Coppice's own files.
+  /// The attempt's folder, which holds Coppice's internal files.
   std::filesystem::path folder;
-  /// Has the inputs and outputs.
+  /// The command's working directory, which holds its inputs and outputs.
   std::filesystem::path working_folder;
   /// The user of the command, if that is not the node's.
   std::optional<file_owner> owner;
   /// When its command started, Unix time in milliseconds.
   int64_t started_ms = 0;
-  /// Null if its files need no claim, and its folder is always new.
+  /// Reserves disk space and reuses working folders; null to do neither.
   std::shared_ptr<work_disk> disk{};
 
-  /// Has the copies of its read-only inputs; empty if it has none.
+  /// Folder with the copies of the read-only inputs; empty if there are none.
   std::filesystem::path readonly_home{};
-  /// If set, replaces the number in *key*: a new attempt may take the command
-  /// over.
+  /// If set, overrides the attempt number in *key*, because a new attempt may
+  /// take over the running command.
   std::shared_ptr<const std::atomic<uint32_t>> number{};
 };
 
@@ -59,22 +59,23 @@ cached_manifest(const file_access& how, const std::string& tree);
 /// Fills in the item of a piece, and checks the paths of its files.
 result<> complete_spec(const file_access& how, proto::TaskSpec& spec);
 
-/// Does the same, and fetches the inputs.
-/// @param replaced Restart files and outputs that a checkpoint has. Inputs
-/// among them
-///                 are left out, because the command may have removed them.
+/// Calls `complete_spec`, then downloads the inputs into the working folder.
+/// @param replaced Patterns of the restart files and outputs in the checkpoint.
+///                 Matching inputs are skipped, because the command may have
+///                 deleted them.
 /// @pre *how* has a cache.
 result<> fetch_inputs(const file_access& how, const attempt_place& at,
                       proto::TaskSpec& spec,
                       const path_patterns& replaced = {});
 
-/// @param files Those of the checkpoint *tree*.
+/// Downloads a checkpoint into the attempt's folder.
+/// @param files The manifest of *tree*.
 result<> fetch_checkpoint(const file_access& how, const attempt_place& at,
                           const std::string& tree, const manifest& files);
 
-/// Stores the outputs, and gives them to the attempt. If some are missing or
-/// too large, it does that with the others before it fails.
-/// @param warnings Gets those of the scan.
+/// Uploads the outputs and attaches them to the attempt. If some are missing or
+/// too large, stores the others and then fails.
+/// @param warnings Receives the warnings from scanning the outputs.
 /// @returns The errors of `store_files`; `fenced` if another attempt has taken
 ///          its place. See also `is_missing_output` and `is_beyond_limits`.
 result<> store_outputs(const file_access& how, const attempt_place& at,
@@ -88,7 +89,7 @@ bool is_missing_output(const error& x);
 /// written an output that is not in the store.
 bool leaves_unstored(const error& x);
 
-/// Stores files, and gives their tree to the attempt.
+/// Uploads files and attaches their tree to the attempt.
 result<stored_files>
 store_and_attach(const file_access& how, const attempt_place& at,
                  const std::vector<scanned_file>& files, bool is_checkpoint);

@@ -36,7 +36,7 @@ const proto::Bucket& bucket_in(const proto::FilesHead& head, uint32_t number) {
   return head.buckets(static_cast<int>(number - 1));
 }
 
-/// Returns whether the cluster's own place in a bucket may not exist yet.
+/// Returns whether this cluster's folder in a bucket may not exist yet.
 bool is_unused(const proto::FilesHead& head, uint32_t number) {
   return bucket_in(head, number).owner() == head.owner()
          && (head.bucket_bytes() == 0
@@ -59,7 +59,8 @@ result<sorted_marks> read_marks(const file_access& how,
         names.push_back(key.substr(folder.size()));
     token = page.value().next;
   } while (!token.empty());
-  // After the list: a mark is in the tables before it is in the bucket.
+  // Read the tables after listing the bucket, because a mark is recorded in the
+  // tables before it is written to the bucket.
   auto state = ask_store(how, {});
   if (!state)
     return state.error();
@@ -108,8 +109,8 @@ result<> check_sole_user(const file_access& how, const proto::Bucket& bucket,
                  + store + key_of_mark(bucket, found.value().foreign.back())};
 }
 
-/// Deletes those of *keys* that are older than *least_ticket_ms* and have no
-/// row.
+/// Deletes the keys whose ticket is older than *least_ticket_ms* and that have
+/// no row in the store.
 result<> delete_orphans(const file_access& how, const proto::Bucket& bucket,
                         const std::vector<std::string>& keys,
                         int64_t least_ticket_ms) {
@@ -124,7 +125,8 @@ result<> delete_orphans(const file_access& how, const proto::Bucket& bucket,
   auto rows = ask_store(how, std::move(request));
   if (!rows)
     return rows.error();
-  // Whatever its bucket: two of them may be one, at different addresses.
+  // Ignore the bucket number: two entries may be the same bucket at different
+  // addresses.
   for (auto& row : rows.value().objects())
     if (row.bucket() != 0)
       orphans.erase(s3::key_of(bucket, row));
@@ -140,7 +142,8 @@ result<> clean_bucket(const file_access& how, const proto::Bucket& bucket,
   std::string token;
   do {
     auto page = s3::list_keys(bucket, token, {}, how.keys, how.is_cancelled);
-    // After the list: whoever has written these keys had a mark by then.
+    // Check after listing: any cluster that wrote these keys had written its
+    // mark by then.
     auto okay = page ? check_sole_user(how, bucket, number) : page.error();
     if (!okay)
       return okay;
@@ -217,7 +220,7 @@ result<> clean_buckets(const file_access& how, bool former_too) {
   auto out = change_store(how, close);
   if (!out)
     return out;
-  // One that was given up must not keep the others from being cleaned.
+  // An abandoned bucket must not prevent cleaning the others.
   for (uint32_t number = 1; std::cmp_less_equal(number, head.buckets_size());
        ++number) {
     auto& bucket = bucket_in(head, number);

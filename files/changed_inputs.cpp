@@ -63,7 +63,7 @@ std::vector<std::string> covered_patterns(const proto::CheckpointInfo& x,
                                           const proto::TaskFiles& files) {
   auto& resume = x.resume().empty() ? files.resume() : x.resume();
   std::vector<std::string> out{resume.begin(), resume.end()};
-  // The checkpoint of a script has no outputs.
+  // A checkpoint that a script saves itself contains no outputs.
   if (!resume.empty())
     out.insert(out.end(), x.outputs().begin(), x.outputs().end());
   return out;
@@ -73,7 +73,7 @@ bool is_covered_input(const proto::TaskFiles& files,
                       const std::vector<std::string>& patterns,
                       const std::string& path) {
   return std::ranges::any_of(patterns, [&](auto& pattern) {
-    // A checkpoint has no outputs that are excluded.
+    // Excluded outputs are not saved in a checkpoint.
     return is_selected(pattern, path)
            && (std::ranges::count(files.resume(), pattern) > 0
                || !is_in_excluded(files, path));

@@ -3,7 +3,8 @@
 
 #pragma once
 
-// Checkpoints of commands whose inputs have changed since. All functions block.
+// Updates a checkpoint after the task's inputs have changed. All functions
+// block.
 
 #include "files/file_access.hpp"
 #include "proto/command.pb.h"
@@ -17,11 +18,13 @@ namespace coppice {
 /// Returns the trees of the inputs that are copied into the folder as a whole.
 std::vector<std::string> copied_trees(const proto::TaskFiles& x);
 
-/// Returns the patterns of the files that a checkpoint has in place of inputs.
+/// Returns the path patterns for which the checkpoint's files replace the
+/// inputs.
 std::vector<std::string> covered_patterns(const proto::CheckpointInfo& x,
                                           const proto::TaskFiles& files);
 
-/// Returns whether an input is left out because such patterns cover its path.
+/// Returns whether the input at *path* is skipped because it matches
+/// *patterns*, the result of `covered_patterns`.
 bool is_covered_input(const proto::TaskFiles& files,
                       const std::vector<std::string>& patterns,
                       const std::string& path);

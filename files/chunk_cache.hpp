@@ -20,16 +20,17 @@
 
 namespace coppice {
 
-/// What even the smallest file takes on most disks.
+/// Disk space that even the smallest file occupies on most file systems.
 inline constexpr uint64_t disk_block_bytes = 4'096;
 
-/// The objects that a worker has fetched or stored last. Losing any of it costs
-/// only time, so it has no errors. Thread-safe.
+/// A worker's on-disk LRU cache of the objects that it has downloaded or
+/// uploaded. Losing an entry only costs time, so no function reports errors.
+/// Thread-safe.
 class chunk_cache {
 public:
   using turn = std::unique_lock<std::timed_mutex>;
 
-  /// Touches the disk only when it is first used.
+  /// Does not access the disk until the cache is first used.
   chunk_cache(std::filesystem::path dir, uint64_t max_bytes);
 
   /// Returns the data of an object, if the cache has it intact.
@@ -41,36 +42,37 @@ public:
     return max_bytes_;
   }
 
-  /// Sets how much of its disk new objects must leave free.
+  /// Sets the free disk space below which no objects are added.
   void keep_free(uint64_t bytes) {
     floor_ = bytes;
   }
 
-  /// Drops objects until that much of its disk is free.
-  /// @returns Whether it is.
+  /// Evicts objects until the disk has *bytes* free.
+  /// @returns Whether that much space is free.
   bool give_way(uint64_t bytes);
 
-  /// Waits until no other thread fetches, so that the pieces of a job share one
-  /// transfer. Returns no turn if the caller is cancelled first.
+  /// Waits until no other thread is downloading, so that the pieces of a job
+  /// share one transfer. The returned lock is not held if the caller is
+  /// cancelled first.
   turn await_turn(const std::function<bool()>& is_cancelled);
 
-  /// Returns the manifest of a tree; null unless it was used lately.
+  /// Returns the manifest of a tree if it is cached in memory, otherwise null.
   std::shared_ptr<const manifest> find_manifest(const std::string& tree);
 
   void put_manifest(const std::string& tree, std::shared_ptr<const manifest> x);
 
-  /// Records that all chunks of a tree have passed through it.
+  /// Records that all chunks of a tree have been added to the cache.
   /// @param id See `recent_files::add`.
   void add_tree(std::string_view id, uint64_t bytes) {
     if (bytes <= max_bytes_)
       recent->add(id, bytes);
   }
 
-  /// What the worker tells the scheduler.
+  /// The recently cached trees, which the worker reports to the scheduler.
   const std::shared_ptr<recent_files> recent = std::make_shared<recent_files>();
 
 private:
-  /// Marks an object as used last.
+  /// Marks an object as most recently used.
   /// @returns Whether the cache has it.
   bool touch(const std::string& id);
 
@@ -79,7 +81,7 @@ private:
     uint64_t bytes = 0;
   };
 
-  /// Reads what earlier starts of the node have left, once.
+  /// On first use, indexes the files that earlier runs of the node cached.
   void load();
 
   void add(const std::string& id, uint64_t size);
@@ -89,11 +91,12 @@ private:
   const std::filesystem::path dir_;
 
   const uint64_t max_bytes_;
+  /// Free disk space that new objects must leave; see `keep_free`.
   std::atomic<uint64_t> floor_ = 0;
 
   std::timed_mutex fetching_;
 
-  /// Guards all that follows.
+  /// Guards the members below.
   std::mutex lock_;
 
   bool is_loaded_ = false;
@@ -107,7 +110,7 @@ private:
 
   std::map<std::string, std::shared_ptr<const manifest>> manifests_;
 
-  /// Their entries.
+  /// Total number of entries in `manifests_`.
   size_t entries_ = 0;
 };
 

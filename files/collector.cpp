@@ -18,13 +18,16 @@ namespace coppice {
 
 namespace {
 
-/// Hashes of the ids of trees, sorted. Two with the same only keep one longer.
+/// Sorted hashes of the ids of the trees in use. A collision only keeps an
+/// unused tree for longer.
 using tree_marks = std::vector<uint64_t>;
 
-/// What one command may erase: each page changes the rows of all its chunks.
+/// Limits what one command erases, because erasing a page updates the rows of
+/// all its chunks.
 constexpr batch_limit sweep_limit{max_message_objects, size_t{1} << 20};
 
-/// @returns The number of shards, if that is the cluster group.
+/// Adds to *out* the trees that the rows of *group* refer to.
+/// @returns The number of shards if *group* is the cluster group.
 result<uint32_t> mark_group(const file_access& how, const std::string& group,
                             tree_marks& out) {
   proto::Request request;
@@ -62,7 +65,8 @@ bool is_due_at(const proto::FileObject& x, const store_state& began) {
          && x.unused_ms() + grace_of(x, began.head, rules) <= began.now_ms;
 }
 
-/// Returns the commands for those of *xs* that would change.
+/// Returns commands that mark objects as used or unused. Skips the objects
+/// whose state would not change.
 std::vector<proto::SweepFilesCommand>
 judge_objects(const proto::SweepFilesReply& xs, const tree_marks& marks,
               const store_state& began) {
@@ -81,8 +85,8 @@ judge_objects(const proto::SweepFilesReply& xs, const tree_marks& marks,
   return out;
 }
 
-/// Makes the store refuse old tickets, so that chunks which have one and no row
-/// can be deleted.
+/// Makes the store reject old upload tickets, so that a chunk with an old
+/// ticket and no row can safely be deleted.
 result<> close_tickets(const file_access& how, store_state& began) {
   if (began.head.buckets().empty() && began.head.last_chunk() == 0
       && !began.takes_parts)
@@ -110,7 +114,8 @@ result<> sweep_kind(const file_access& how, object_kind kind,
     for (auto& command : judge_objects(loose.value(), marks, began))
       if (auto okay = change_store(how, std::move(command)); !okay)
         return okay;
-    // Listing a bucket costs more, so that is rare, and finds what this misses.
+    // Delete erased objects from buckets right away. Whatever this misses is
+    // found by listing the buckets, which is expensive and therefore rare.
     std::vector<proto::FileObject> erased;
     std::ranges::copy_if(xs, std::back_inserter(erased), [&](auto& x) {
       return x.bucket() != 0 && is_due_at(x, began);

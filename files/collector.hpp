@@ -5,13 +5,15 @@
 
 #include "files/file_access.hpp"
 
-// Removes from the store what no row names. It keeps nothing between rounds,
-// and a former leader may go on with one: the state machine decides.
+// Garbage collection for the file store. It keeps no state between rounds, and
+// it is safe for a former leader to finish a round, because the state machine
+// decides what is erased.
 
 namespace coppice {
 
-/// Marks the trees that the rows of all groups name, and reports the others.
-/// The store erases those that were unused `files.grace` before, too.
+/// Runs one round of mark and sweep: finds the trees that any group refers to,
+/// and reports the other objects as unused. The store erases objects that have
+/// been unused for `files.grace`.
 /// @returns An error, and erases nothing, if a group cannot be read.
 result<> collect_files(const file_access& how);
 

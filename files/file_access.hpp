@@ -17,26 +17,26 @@ namespace coppice {
 class chunk_cache;
 class environment_shelf;
 
-/// Asks the cluster, a few requests at a time and in order, and blocks until it
-/// has a reply or a refusal for each.
+/// Sends requests to the cluster in order, a few at a time, and blocks until
+/// each has a reply or an error.
 using file_asker
   = std::function<std::vector<proto::Reply>(std::vector<proto::Request>)>;
 
-/// How a client or a node reaches the store of files. All functions that take
-/// it block, and may be repeated after an error: they go on where they were.
+/// How a client or node reaches the file store. All functions that take it
+/// block, and resume where they stopped if they are retried after an error.
 struct file_access {
   file_asker ask;
   /// The option `files.keys`. Without it, managers relay what is in buckets.
   std::filesystem::path keys{};
   /// Null except on workers.
   std::shared_ptr<chunk_cache> cache{};
-  /// Only nodes may say that an object is damaged.
+  /// Whether the caller is a node. Only nodes may report damaged objects.
   bool is_node = false;
   std::function<bool()> is_cancelled = [] { return false; };
-  /// Called with the bytes that are done, and all bytes.
+  /// Called with the bytes transferred so far and the total bytes.
   std::function<void(uint64_t, uint64_t)> on_progress
     = [](uint64_t, uint64_t) {};
-  /// Called with a clause for users when something slow begins.
+  /// Called with a status text for users when a slow step begins.
   std::function<void(const std::string&)> on_stage = [](auto&) {};
 
   proto::Uploader uploader{};
@@ -51,13 +51,14 @@ struct file_access {
   bool fills_cache = true;
 };
 
-/// @returns The first refusal, if there is one.
+/// Sends requests, and waits for all replies.
+/// @returns The first error reply, if there is one.
 result<std::vector<proto::Reply>> ask_all(const file_access& how,
                                           std::vector<proto::Request> xs);
 
 result<proto::Reply> ask_one(const file_access& how, proto::Request x);
 
-/// Returns whether the same transfer may succeed later.
+/// Returns whether an error is transient, so that a retry may succeed.
 bool may_pass(const error& x);
 
 } // namespace coppice

@@ -51,13 +51,13 @@ copy_scanned(const scanned_file& x, const std::filesystem::path& to,
   };
   const error changed{ec::conflict, in_quotes(x.from.string())
                                       + " changed while it was read"};
-  // If it has become a pipe since, the open must not wait.
+  // O_NONBLOCK: the file may have been replaced by a FIFO since the scan.
   unique_fd in{::open(x.from.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC)};
   if (!in)
     return errno == ENOENT ? changed : failure();
   auto is_unchanged = [&] {
-    struct stat facts {};
-    return ::fstat(in.get(), &facts) == 0 && stamp_of(facts) == x.stamp;
+    struct stat info {};
+    return ::fstat(in.get(), &info) == 0 && stamp_of(info) == x.stamp;
   };
   if (!is_unchanged())
     return changed;

@@ -13,9 +13,8 @@ namespace coppice {
 /// Copies a regular file with its attributes to the new file *to*. Shares the
 /// blocks where the file system can.
 /// @param on_part Called before each part of 16 MiB.
-/// @param skip_bytes Unless it shares the blocks, the copy begins with a hole
-/// of
-///                   this size.
+/// @param skip_bytes Unless blocks are shared, the copy starts with a hole of
+///                   this size instead of the data.
 /// @returns The size of the hole; `conflict` if the file has changed since it
 ///          was scanned.
 result<uint64_t> copy_scanned(

@@ -51,7 +51,8 @@ fs::path target_in_tree(const file_source& x, const fs::path& target,
   auto folder = fs::path{x.name}.parent_path();
   std::error_code ignored;
   auto real_top = fs::weakly_canonical(top.from, ignored);
-  // What it points to may be a link, too, and that one stays.
+  // Resolve only the parent folder: if the target is itself a link, it must
+  // stay one.
   auto place = (x.from.parent_path() / target).lexically_normal();
   place
     = fs::weakly_canonical(fs::absolute(place.parent_path(), ignored), ignored)
@@ -113,7 +114,7 @@ private:
                                     + ": " + why};
   }
 
-  /// Only what somebody has named must be there.
+  /// Skips *x* with a warning, or fails if the user named it explicitly.
   result<> leave_out(const file_source& x, const std::string& why) {
     if (!x.is_match)
       return unreadable(x, why);
@@ -146,38 +147,38 @@ private:
             "only in .coppiceignore");
       return ok();
     }
-    struct stat facts {};
-    if ((follows ? ::stat : ::lstat)(x.from.c_str(), &facts) != 0)
+    struct stat info {};
+    if ((follows ? ::stat : ::lstat)(x.from.c_str(), &info) != 0)
       return follows && (errno == ENOENT || errno == ELOOP)
                ? leave_out(x, std::strerror(errno))
                : unreadable(x, std::strerror(errno));
     if (x.is_match && rules_.ignores
-        && rules_.ignores(x, S_ISDIR(facts.st_mode)))
+        && rules_.ignores(x, S_ISDIR(info.st_mode)))
       return ok();
-    if (rules_.owner && facts.st_uid != *rules_.owner)
+    if (rules_.owner && info.st_uid != *rules_.owner)
       return unreadable(x, "it does not belong to worker.user");
     if (out_.files.size() >= max_manifest_entries)
       return too_many_files();
     proto::FileEntry entry;
     entry.set_path(x.name);
-    entry.set_mode(facts.st_mode & 0777);
-    if (S_ISDIR(facts.st_mode)) {
+    entry.set_mode(info.st_mode & 0777);
+    if (S_ISDIR(info.st_mode)) {
       entry.set_kind(proto::FileEntry::FOLDER);
       if (rules_.enters_folders)
         folders_.push_back(x);
-    } else if (S_ISLNK(facts.st_mode)) {
+    } else if (S_ISLNK(info.st_mode)) {
       if (auto okay = read_link(x, entry); !okay)
         return okay;
-    } else if (S_ISREG(facts.st_mode)) {
-      entry.set_size(static_cast<uint64_t>(facts.st_size));
-      entry.set_written_ns(stamp_of(facts).written_ns);
+    } else if (S_ISREG(info.st_mode)) {
+      entry.set_size(static_cast<uint64_t>(info.st_size));
+      entry.set_written_ns(stamp_of(info).written_ns);
     } else {
       return leave_out(x, x.is_match
                             ? "it is not a regular file"
                             : "it is neither a regular file nor a folder");
     }
     if (!x.name.empty())
-      out_.files.push_back({std::move(entry), x.from, stamp_of(facts)});
+      out_.files.push_back({std::move(entry), x.from, stamp_of(info)});
     return ok();
   }
 
@@ -207,7 +208,7 @@ private:
 
   const scan_rules& rules_;
 
-  /// Those whose contents are yet to be added.
+  /// Folders whose contents have not been scanned yet.
   std::vector<file_source> folders_;
 
   file_scan out_;
@@ -250,8 +251,8 @@ std::vector<file_source> find_sources(const fs::path& base,
     return {path, whole.substr(whole.rfind('/') + 1)};
   };
   auto literal = start + std::string{pattern};
-  if (struct stat facts{}; ::lstat(literal.c_str(), &facts) == 0
-                           || (errno != ENOENT && errno != ENOTDIR))
+  if (struct stat info{}; ::lstat(literal.c_str(), &info) == 0
+                          || (errno != ENOENT && errno != ENOTDIR))
     return {source(literal)};
   std::vector<file_source> out;
   for (auto& path : expand_wildcards(without_wildcards(start).append(pattern)))

@@ -27,14 +27,15 @@ namespace coppice {
 struct file_source {
   std::filesystem::path from;
   std::string name;
-  /// Nobody has named it: a pattern matches it.
+  /// Whether it was found by a wildcard or inside a folder, rather than named
+  /// explicitly.
   bool is_match = false;
 };
 
-/// Returns the folder that has *x*.
+/// Returns the parent folder of *x*.
 file_source source_above(const file_source& x);
 
-/// Tells whether a file has changed.
+/// File metadata that is compared to detect changes.
 struct file_stamp {
   uint64_t device = 0;
   uint64_t inode = 0;
@@ -46,11 +47,12 @@ struct file_stamp {
 
 file_stamp stamp_of(const struct stat& x);
 
-/// Gives an open file the mode and time of *x*; build tools go by that time.
+/// Gives an open file the mode and modification time of *x*; build tools rely
+/// on that time.
 /// @returns False, with `errno`, if that fails.
 bool restore_attributes(int fd, const proto::FileEntry& x);
 
-/// The beginning of a growing file, as the store has it.
+/// The prefix of a growing file that is already in the store.
 struct stored_head {
   uint64_t bytes() const {
     return uint64_t{chunk_bytes} * chunks.size();
@@ -60,56 +62,63 @@ struct stored_head {
   std::vector<std::string> chunks;
   uint32_t chunk_bytes = 0;
 
-  /// Set by the reader if the file no longer begins like that.
+  /// Set during the upload if the file no longer starts with these chunks.
   bool is_rewritten = false;
 };
 
 struct scanned_file {
-  /// Without chunks, unless the store has them and the file need not be read.
+  /// Lists chunks only if the store already has them, so that the file need not
+  /// be read.
   proto::FileEntry entry;
   std::filesystem::path from;
   file_stamp stamp;
-  /// If it only grows while it is read, it counts with its first length.
+  /// Whether the file may grow while it is read. It is stored with its scanned
+  /// length.
   bool may_grow = false;
 
-  /// If set, *from* is a copy that has a hole in place of this.
+  /// If set, *from* is a copy with a hole in place of this prefix.
   std::shared_ptr<stored_head> head{};
-  /// It is stored after the others, so that it cannot take their space.
+  /// Optional files are uploaded last, so that they cannot use up the space for
+  /// required ones.
   bool is_optional = false;
 };
 
 struct scan_rules {
   /// See `is_excluded`.
   std::vector<std::string> excludes{};
-  /// If set, everything must belong to this user: the node can read more.
+  /// If set, every file must belong to this user. The node can read more than
+  /// the user may.
   std::optional<uid_t> owner{};
-  /// If set, links that lead to somewhere below this are made to do so wherever
+  /// If set, links that point below this folder are rewritten to work wherever
   /// the tree is placed.
   std::optional<file_source> top{};
   /// Whether links among the sources are followed.
   bool follows = true;
   /// Whether what is in the folders among the sources is listed.
   bool enters_folders = true;
-  /// Leaves more out of what nobody has named; gets whether that is a folder.
+  /// Returns whether to skip an entry that was not named explicitly. The second
+  /// argument is true for a folder.
   std::function<bool(const file_source&, bool)> ignores{};
 };
 
 struct file_scan {
-  /// Ordered by path, each once.
+  /// Sorted by path, without duplicates.
   std::vector<scanned_file> files;
-  /// About what is left out, or will not work elsewhere.
+  /// Warnings about skipped files, and about links that will not work
+  /// elsewhere.
   std::vector<std::string> warnings;
   /// Paths of what the excludes have left out.
   std::vector<std::string> excluded;
 };
 
-/// Returns what *pattern* names, literally or as in a shell; perhaps nothing.
-/// A path below *base* keeps its name, others only their last part.
+/// Returns the files that *pattern* matches, literally or as a shell glob; may
+/// be empty. A path below *base* keeps its relative name; any other keeps only
+/// its last component.
 std::vector<file_source> find_sources(const std::filesystem::path& base,
                                       std::string_view pattern,
                                       const scan_rules& rules);
 
-/// Lists *xs* with all below them. Follows no link that is not in *xs*.
+/// Lists *xs* recursively. Follows no link that is not itself in *xs*.
 result<file_scan> scan_files(const std::vector<file_source>& xs,
                              const scan_rules& rules);
 

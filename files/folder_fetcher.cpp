@@ -24,7 +24,7 @@ namespace coppice {
 
 namespace {
 
-/// Parts of a file that are asked for at once.
+/// Number of parts of a file that are requested at once.
 constexpr size_t parts_at_once = 32;
 
 proto::Request folder_request(const attempt_folder& from,
@@ -214,7 +214,7 @@ result<> fetch_folder(const file_access& how, attempt_folder& from,
     if (!is_file(x))
       continue;
     auto is_same = copy.fetch(x);
-    // One that cannot be read costs no other.
+    // An unreadable file must not stop the download of the others.
     if (!is_same && is_same.error().code != ec::not_found)
       return is_same.error();
     if (!is_same) {

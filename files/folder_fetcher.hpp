@@ -12,13 +12,13 @@
 #include <string_view>
 #include <vector>
 
-// Gets files from the folder that an attempt has on its node.
+// Downloads files from an attempt's folder on its node.
 
 namespace coppice {
 
 struct attempt_folder {
   std::string task;
-  /// 0: the latest.
+  /// Attempt number; 0 means the latest.
   uint32_t attempt = 0;
   /// Gets `not_found` for each file or folder that cannot be read, and
   /// `conflict` for each file that changes while it is fetched.
@@ -27,14 +27,13 @@ struct attempt_folder {
 
 /// Lists what *pattern* selects, without chunks; see `is_selected`.
 /// @param from Gets the number of the attempt.
-/// @param only_outputs Lists only what a command that has succeeded was to
-///                     store.
+/// @param only_outputs Lists only the outputs that a successful command should
+///                     have stored.
 result<manifest> list_folder(const file_access& how, attempt_folder& from,
                              std::string_view pattern, bool only_outputs);
 
-/// Writes what `list_folder` has returned. Goes on where an earlier call was
-/// interrupted, unless that file has changed.
-/// Removes from *xs* what cannot be read.
+/// Downloads the files that `list_folder` returned. Resumes an interrupted
+/// download unless the file has changed. Removes unreadable files from *xs*.
 result<> fetch_folder(const file_access& how, attempt_folder& from,
                       manifest& xs, target_folder& to);
 

@@ -45,15 +45,15 @@ unique_fd open_below(const unique_fd& top, std::string_view path) {
 }
 
 /// @returns `nullopt` for anything but a file, a folder or a link.
-std::optional<proto::FileEntry> entry_of(const struct stat& facts) {
+std::optional<proto::FileEntry> entry_of(const struct stat& info) {
   proto::FileEntry out;
-  out.set_mode(facts.st_mode & 0777);
-  if (S_ISREG(facts.st_mode)) {
-    out.set_size(static_cast<uint64_t>(facts.st_size));
-    out.set_written_ns(stamp_of(facts).written_ns);
-  } else if (S_ISDIR(facts.st_mode) || S_ISLNK(facts.st_mode)) {
-    out.set_kind(S_ISDIR(facts.st_mode) ? proto::FileEntry::FOLDER
-                                        : proto::FileEntry::LINK);
+  out.set_mode(info.st_mode & 0777);
+  if (S_ISREG(info.st_mode)) {
+    out.set_size(static_cast<uint64_t>(info.st_size));
+    out.set_written_ns(stamp_of(info).written_ns);
+  } else if (S_ISDIR(info.st_mode) || S_ISLNK(info.st_mode)) {
+    out.set_kind(S_ISDIR(info.st_mode) ? proto::FileEntry::FOLDER
+                                       : proto::FileEntry::LINK);
   } else {
     return std::nullopt;
   }
@@ -61,10 +61,10 @@ std::optional<proto::FileEntry> entry_of(const struct stat& facts) {
 }
 
 std::optional<proto::FileEntry> entry_at(int dir, const std::string& name) {
-  struct stat facts {};
-  if (::fstatat(dir, name.c_str(), &facts, AT_SYMLINK_NOFOLLOW) != 0)
+  struct stat info {};
+  if (::fstatat(dir, name.c_str(), &info, AT_SYMLINK_NOFOLLOW) != 0)
     return std::nullopt;
-  auto out = entry_of(facts);
+  auto out = entry_of(info);
   if (out && out->kind() == proto::FileEntry::LINK) {
     std::array<char, PATH_MAX> target{};
     auto n = ::readlinkat(dir, name.c_str(), target.data(), target.size());
@@ -83,7 +83,7 @@ result<proto::FolderReply> list_entries(unique_fd fd,
     return cannot_read_entry(x.path(), std::strerror(errno));
   auto own = fd.release();
   auto hides = x.path().empty() && !x.has_files();
-  // Only the first ones, so that any folder takes little memory.
+  // Keep only the first names in sort order, to bound memory for huge folders.
   constexpr size_t most_names = 4'096;
   std::set<std::string> names;
   proto::FolderReply out;
@@ -115,21 +115,21 @@ result<proto::FolderReply> list_entries(unique_fd fd,
 
 result<proto::FolderReply> read_data(const unique_fd& fd, uid_t owner,
                                      std::string_view path, uint64_t offset) {
-  struct stat facts {};
-  if (!fd || ::fstat(fd.get(), &facts) != 0)
+  struct stat info {};
+  if (!fd || ::fstat(fd.get(), &info) != 0)
     return cannot_read_entry(path, std::strerror(errno));
-  if (!S_ISREG(facts.st_mode))
+  if (!S_ISREG(info.st_mode))
     return cannot_read_entry(path, "it is not a regular file");
-  // It may be another name of a file that only the node can read.
-  if (owner != ::geteuid() && facts.st_uid != owner)
+  // The file may be a hard link to a file that only the node may read.
+  if (owner != ::geteuid() && info.st_uid != owner)
     return cannot_read_entry(path, "it does not belong to worker.user");
   auto data = read_part(fd.get(), offset, folder_part_bytes, path);
   if (!data)
     return cannot_read_entry(path, data.error().message);
-  // After the data, so that it shows any change before that.
-  ::fstat(fd.get(), &facts);
+  // Stat after reading, so that the reply reveals any change during the read.
+  ::fstat(fd.get(), &info);
   proto::FolderReply out;
-  *out.add_entries() = entry_of(facts).value_or(proto::FileEntry{});
+  *out.add_entries() = entry_of(info).value_or(proto::FileEntry{});
   out.set_data(std::move(data.value()));
   return out;
 }
@@ -147,13 +147,13 @@ result<proto::FolderReply> read_folder(const std::filesystem::path& folder,
     return error{ec::invalid_argument,
                  in_quotes(x.path()) + " is not a path inside the folder"};
   unique_fd top{::open(folder.c_str(), O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)};
-  struct stat facts {};
-  if (!top || ::fstat(top.get(), &facts) != 0)
+  struct stat info {};
+  if (!top || ::fstat(top.get(), &info) != 0)
     return cannot_read_entry("", std::strerror(errno));
   auto fd
     = open_below(top, join_paths(x.has_files() ? work_entry : "", x.path()));
   if (x.has_offset())
-    return read_data(fd, facts.st_uid, x.path(), x.offset());
+    return read_data(fd, info.st_uid, x.path(), x.offset());
   if (!fd)
     return cannot_read_entry(x.path(), std::strerror(errno));
   auto out = list_entries(std::move(fd), x);

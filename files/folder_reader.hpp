@@ -14,7 +14,7 @@
 
 namespace coppice {
 
-/// Most bytes of a file in one reply.
+/// Maximum bytes of file data in one reply.
 inline constexpr size_t folder_part_bytes = size_t{240} << 10;
 
 /// Name of the file, in the folder of an attempt, that has the `TaskFiles` of a
@@ -25,8 +25,8 @@ inline constexpr auto unstored_entry = ".coppice-outputs";
 /// attempt for its own use.
 bool is_nodes_own(std::string_view name);
 
-/// Answers from the folder of an attempt. Follows no link, and reads no file of
-/// another user than the owner of that folder, unless that is the node's own.
+/// Answers a request from an attempt's folder. Follows no links. Reads only
+/// files that belong to the folder's owner, unless that is the node's user.
 result<proto::FolderReply> read_folder(const std::filesystem::path& folder,
                                        const proto::FolderRequest& x);
 
