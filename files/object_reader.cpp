@@ -16,13 +16,15 @@ namespace coppice {
 
 namespace {
 
-/// More than any batch of pages, or of chunks that a manifest describes truly.
+/// Limit for one fetch. No batch of pages, or of chunks from a valid manifest,
+/// is that large.
 constexpr uint64_t most_read_bytes = uint64_t{256} << 20;
 
-/// More pages than a tree can name.
+/// No valid tree has this many pages.
 constexpr size_t most_pages = 4'096;
 
-/// Most calls that a manager makes for one request; it must answer in time.
+/// Maximum bucket calls that a manager makes for one request, so that it
+/// answers in time.
 constexpr size_t most_relayed = 64;
 
 error senseless_reply() {
@@ -58,7 +60,7 @@ class object_fetch {
 public:
   using object_map = std::map<std::string, std::string>;
 
-  /// @param xs Has the ids, and gets their data.
+  /// @param xs Its keys are the ids to fetch; its values receive the data.
   object_fetch(const file_access& how, object_map& xs) : how_(how), xs_(xs) {
     blank_.set_is_direct(!how.keys.empty());
     blank_.set_folder(how.shared_folder);
@@ -96,19 +98,19 @@ private:
       return replies.error();
     for (size_t i = 0; i < asked.size(); ++i) {
       auto& ranges = asked[i].read_files().ranges();
-      auto& said = replies.value()[i].read_files();
-      if (said.objects_size() != ranges.size())
+      auto& response = replies.value()[i].read_files();
+      if (response.objects_size() != ranges.size())
         return senseless_reply();
       for (auto j = 0; j < ranges.size(); ++j)
-        if (auto okay = take(ranges[j], said, j); !okay)
+        if (auto okay = take(ranges[j], response, j); !okay)
           return okay;
     }
     return ok();
   }
 
   result<> take(const proto::ReadFilesRequest::Range& range,
-                const proto::ReadFilesReply& said, int place) {
-    auto& x = said.objects(place);
+                const proto::ReadFilesReply& response, int place) {
+    auto& x = response.objects(place);
     auto& data = xs_.at(range.id());
     auto [row, is_first] = rows_.try_emplace(range.id());
     if (is_first) {
@@ -120,8 +122,8 @@ private:
     if (bytes_ > most_read_bytes || x.size() != row->second.size()
         || range.offset() + x.data().size() > x.size())
       return object_is_damaged(range.id());
-    if (is_read_directly(blank_, said.head(), x)) {
-      auto call = call_to_get(said, x);
+    if (is_read_directly(blank_, response.head(), x)) {
+      auto call = call_to_get(response, x);
       if (!call)
         return call.error();
       calls_.push_back(std::move(call.value()));
@@ -130,7 +132,8 @@ private:
     }
     data.resize(x.size());
     std::ranges::copy(x.data(), data.begin() + range.offset());
-    // The first range of a request always has room, so its data is lost.
+    // The first range of a request always fits in the reply, so empty data
+    // means that the object is lost.
     if (place == 0 && x.data().empty())
       return ok();
     auto end = is_first ? x.size()

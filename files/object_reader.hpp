@@ -10,8 +10,9 @@
 #include <string>
 #include <vector>
 
-// Reads from the store. Whatever these functions return has the hash in its id.
-// They return `not_found` for what is gone, and `corrupt_store` for damage.
+// Reads objects from the store, and verifies them against their hashes or
+// checksums. Errors are `not_found` for a missing object and `corrupt_store`
+// for a damaged one.
 
 namespace coppice {
 
@@ -32,12 +33,12 @@ result<std::string> read_item(const file_access& how, const std::string& tree,
 using chunk_source = std::function<result<std::string>(const proto::FileObject&,
                                                        uint32_t, uint32_t)>;
 
-/// Returns whether the reply to *x* lacks data that is outside the tables, and
-/// that the caller cannot read itself.
+/// Returns whether the manager must add data from chunk files or buckets to the
+/// reply, because the sender of *x* cannot read it directly.
 bool needs_relay(const proto::ReadFilesRequest& x,
                  const proto::ReadFilesReply& reply);
 
-/// Adds that data to the reply, as far as it fits.
+/// Adds data from chunk files and buckets to the reply, as far as it fits.
 result<> relay_reads(const file_access& how, const proto::ReadFilesRequest& x,
                      proto::ReadFilesReply& reply, const chunk_source& chunks);
 

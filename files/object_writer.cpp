@@ -16,11 +16,13 @@ namespace coppice {
 
 namespace {
 
-/// Clients cut trees of up to this size as the HTTP API does. So an input has
-/// one id whoever sends it, which idempotency keys and definitions rely on.
+/// Clients split trees up to this size into the same small chunks as the HTTP
+/// API. An input then has the same id whoever uploads it, which idempotency
+/// keys and definitions rely on.
 constexpr uint64_t finely_cut_bytes = uint64_t{256} << 20;
 
-/// Parts are lost if the leader changes before their chunk is committed.
+/// Maximum tries to send a chunk in parts. The parts are lost if the leader
+/// changes before the chunk is committed.
 constexpr int most_part_rounds = 3;
 
 uint64_t draw_upload() {
@@ -44,7 +46,8 @@ result<object_writer> object_writer::open(const file_access& how) {
 }
 
 result<> object_writer::put(std::vector<proto::FileObject> xs) {
-  // Nothing names them before the end, which may be far off.
+  // Touch the objects uploaded so far, so that they are not collected. Nothing
+  // refers to them until the upload ends, which may take long.
   if (clock::now() - kept_at_
       > std::chrono::milliseconds{terms_.grace_ms() / 2}) {
     kept_at_ = clock::now();
@@ -62,7 +65,8 @@ result<> object_writer::put(std::vector<proto::FileObject> xs) {
   if (xs.empty())
     return ok();
   if (!is_object_id(xs.front().id(), object_kind::chunk)) {
-    // Requests may overtake each other, and the tree needs its pages.
+    // Send the tree last: requests may be reordered, and its pages must exist
+    // first.
     std::vector<proto::FileObject> last;
     if (xs.size() > 2) {
       last.push_back(std::move(xs.back()));

@@ -12,15 +12,17 @@
 
 namespace coppice {
 
-/// Adds objects to the store, and keeps them there while it goes on.
+/// Uploads objects to the store, and protects them from garbage collection
+/// until the upload is done.
 class object_writer {
 public:
   /// Asks the store for its limits.
   static result<object_writer> open(const file_access& how);
 
-  /// Sends those of *xs* that the store lacks; they are durable afterwards.
+  /// Uploads the objects in *xs* that the store does not have; they are durable
+  /// afterwards.
   /// @pre *xs* has only chunks, or only pages followed by their tree.
-  /// @returns `not_found` if something that they name is gone.
+  /// @returns `not_found` if an object that they refer to is missing.
   result<> put(std::vector<proto::FileObject> xs);
 
   /// Returns the size that the chunks of a tree of this size should have.
@@ -30,7 +32,7 @@ public:
     return terms_.max_tree_bytes();
   }
 
-  /// Returns the size of the chunks that it has sent.
+  /// Returns the total size of the chunks uploaded so far.
   uint64_t sent_bytes() const {
     return sent_bytes_;
   }
@@ -45,7 +47,8 @@ private:
 
   bool writes_to_bucket() const;
 
-  /// Returns those of *ids* that the store lacks.
+  /// Restarts the grace period of *ids*, and returns those that the store does
+  /// not have.
   result<std::vector<std::string>> touch(const std::vector<std::string>& ids);
 
   result<> put_chunks(std::vector<proto::FileObject> xs);
@@ -53,22 +56,24 @@ private:
   /// Sends large chunks in parts, which the managers write to files.
   result<> send_in_parts(const std::vector<proto::FileObject>& xs) const;
 
-  /// Uploads chunks, and replaces their data by their place.
+  /// Uploads chunks to the bucket, and replaces their data in *xs* with their
+  /// location.
   result<> upload(std::vector<proto::FileObject>& xs) const;
 
   result<> send(std::vector<proto::FileObject> xs) const;
 
-  /// Names the uploader in requests, and sends them.
+  /// Adds the uploader and the upload number to requests, and sends them.
   result<std::vector<proto::Reply>> ask(std::vector<proto::Request> xs) const;
 
   const file_access* how_;
 
-  /// See `StoreFilesRequest`.
+  /// Random number that identifies this upload; see `StoreFilesRequest`.
   uint64_t upload_;
 
+  /// The store's latest reply, with its limits, bucket and upload ticket.
   proto::StoreFilesReply terms_;
 
-  /// All objects so far, and when they were last touched.
+  /// Ids of all objects of this upload, and when they were last touched.
   std::vector<std::string> kept_;
   clock::time_point kept_at_ = clock::now();
 

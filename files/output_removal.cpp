@@ -75,7 +75,7 @@ private:
 
   const file_access& how_;
 
-  /// The tasks to ask for their outputs and parts.
+  /// Tasks whose outputs and parts have not been queried yet.
   std::vector<std::string> open_;
 
   proto::Request request_;

@@ -30,10 +30,10 @@ private:
 
   pid_t main_process_;
 
-  /// Absent before the first call.
+  /// File stamps from the previous call; absent before the first.
   std::optional<file_stamps> stamps_;
 
-  /// Sorted.
+  /// Result of the previous call, sorted.
   std::vector<std::string> busy_;
 };
 

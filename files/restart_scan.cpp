@@ -20,14 +20,15 @@ namespace coppice {
 
 namespace {
 
-/// Links in a row that a named path may lead through.
+/// Maximum length of a chain of symbolic links that is followed.
 constexpr int max_link_depth = 8;
 
-/// Larger restart files count as changed whenever they are written.
+/// Up to this total size, restart files are compared by content. Above it, they
+/// count as changed whenever they are written.
 constexpr uint64_t max_compared_bytes = uint64_t{16} << 20;
 
-/// Adds *path* under the name that it really has below *top*, and if it is a
-/// link to something there, that too.
+/// Adds *path* under its real name below *top*. If it is a link, also adds its
+/// target.
 result<> add_source(const std::filesystem::path& top,
                     std::filesystem::path path, std::vector<file_source>& out) {
   for (auto depth = 0; depth < max_link_depth; ++depth) {
@@ -56,7 +57,8 @@ result<scanned_files> scan_patterns(const attempt_place& at,
   auto rules = rules_for(at);
   rules.top = {at.working_folder, work_entry};
   rules.follows = false;
-  // The rules of the scan would see the paths below `work_entry`.
+  // `rules.excludes` cannot be used: it would be matched against paths that
+  // start with `work_entry`.
   auto is_left_out = [&](std::string_view name) {
     return are_outputs
            && std::ranges::any_of(files.excludes(), [&](auto& pattern) {
@@ -79,7 +81,7 @@ result<scanned_files> scan_patterns(const attempt_place& at,
       auto added = is_readonly_link(at, x.from)
                      ? ok()
                      : add_source(top, top / x.name, sources);
-      // An output that leads out of the folder stays where it is.
+      // An output that points outside the folder is skipped.
       if (!added && !are_outputs)
         return added.error();
     }
@@ -89,9 +91,9 @@ result<scanned_files> scan_patterns(const attempt_place& at,
   return std::move(found.value().files);
 }
 
-/// Lists the folders and links on the way to the patterns, without their
-/// contents. Programs create them when they start from scratch, and count on
-/// them later.
+/// Lists the parent folders and links of the patterns, without their contents.
+/// Programs create these on a fresh start, and expect them to exist when they
+/// resume.
 result<scanned_files> scan_parents(const attempt_place& at,
                                    const proto::TaskFiles& files) {
   std::error_code ignored;
@@ -117,7 +119,8 @@ result<scanned_files> scan_parents(const attempt_place& at,
   return std::move(found.value().files);
 }
 
-/// Returns both lists in one; what is in both comes from *first*.
+/// Merges two sorted lists, and marks the files from *optional* as optional.
+/// For a path in both, *first* wins.
 scanned_files merge_lists(scanned_files first, scanned_files optional) {
   for (auto& x : optional)
     x.is_optional = true;
@@ -131,9 +134,10 @@ scanned_files merge_lists(scanned_files first, scanned_files optional) {
   return out;
 }
 
-/// Returns the hash of a file's content; its time if it cannot be read.
+/// Returns the hash of a file's content, or its modification time if it cannot
+/// be read.
 uint64_t hash_content(const scanned_file& x) {
-  // If it has become a pipe since, the open must not wait.
+  // O_NONBLOCK: the file may have been replaced by a FIFO since the scan.
   const unique_fd file{
     ::open(x.from.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC)};
   auto data = read_part(file.get(), 0, x.entry.size(), x.from);

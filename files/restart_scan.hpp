@@ -32,8 +32,7 @@ using file_stamps = std::map<std::string, file_stamp>;
 
 file_stamps stamps_of(const scanned_files& xs);
 
-/// Returns those *patterns* of outputs to which the command has not written
-/// yet.
+/// Returns the output patterns that match no file written by this attempt.
 std::vector<std::string>
 find_unwritten_outputs(const attempt_place& at,
                        const std::vector<std::string>& patterns);

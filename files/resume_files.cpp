@@ -25,10 +25,11 @@ namespace coppice {
 
 namespace {
 
-/// Longer than a tick of the clock for files, and than a process takes to stop.
+/// Longer than one tick of file timestamps, and than a process takes to stop.
 constexpr auto settling_time = std::chrono::milliseconds{20};
 
-/// The time of a mapped file may be this far behind its contents.
+/// The modification time of a memory-mapped file may lag this far behind its
+/// contents.
 constexpr int64_t mapped_lag_ms = 60'000;
 
 constexpr int max_captures = 5;
@@ -56,7 +57,7 @@ result<> make_empty_folder(const std::filesystem::path& dir) {
   return ok();
 }
 
-/// Makes *x* stand for a copy of its file.
+/// Copies the file of *x* to *to*, and points *x* at the copy.
 result<> replace_by_copy(scanned_file& x, const std::filesystem::path& to,
                          const command_holder& hold) {
   auto hole = copy_scanned(
@@ -130,7 +131,7 @@ resume_files::saved resume_files::save_running(const file_access& how,
                     : moment.error();
     };
     auto out = save(false);
-    // What was not copied has changed.
+    // A file that was not copied changed during the upload, so copy all files.
     if (!out && out.error().code == ec::conflict && !how.is_cancelled())
       out = save(true);
     if (out && out.value())
@@ -159,7 +160,7 @@ resume_files::save_what_fits(const file_access& how,
   auto out = save(true);
   if (out || files_.outputs().empty() || how.is_cancelled())
     return out;
-  // After any other failure, the next try may well store everything.
+  // Other failures are transient, so a retry may still include the outputs.
   if (auto code = out.error().code; code != ec::invalid_argument
                                     && code != ec::storage_failure
                                     && code != ec::conflict)
@@ -191,8 +192,8 @@ result<resume_files::listing> resume_files::capture(const command_holder& hold,
   return out;
 }
 
-// The pause only makes success likely. The proof of one moment is that all
-// stamps are the same before and after the copy.
+// Freezing the command only makes success likely. The snapshot is known to be
+// consistent because all stamps are the same before and after the copy.
 result<resume_files::listing>
 resume_files::copy_moment(const command_holder& hold, capture_rules rules) {
   if (auto made = make_empty_folder(copies_); !made)
@@ -203,10 +204,10 @@ resume_files::copy_moment(const command_holder& hold, capture_rules rules) {
   if (!out)
     return out;
   auto before = stamps_of(out.value());
-  // Any later write gets another time.
+  // Wait for the clock to tick, so that any later write changes a timestamp.
   std::this_thread::sleep_for(settling_time);
   auto quiet_since_ns = (wall_clock_ms() - mapped_lag_ms) * 1'000'000;
-  std::vector<scanned_file*> lively;
+  std::vector<scanned_file*> to_copy;
   uint64_t bytes = 0;
   for (auto& x : out.value()) {
     auto known = saved_.find(x.entry.path());
@@ -217,12 +218,12 @@ resume_files::copy_moment(const command_holder& hold, capture_rules rules) {
         || (is_quiet && !rules.copies_all))
       continue;
     x.head = rules.copies_all ? nullptr : head_of(x);
-    lively.push_back(&x);
+    to_copy.push_back(&x);
     bytes += x.entry.size() - (x.head ? x.head->bytes() : 0);
   }
   auto done = check_room(copies_, bytes);
-  for (size_t i = 0; done && i < lively.size(); ++i)
-    done = replace_by_copy(*lively[i], copies_ / std::to_string(i), hold);
+  for (size_t i = 0; done && i < to_copy.size(); ++i)
+    done = replace_by_copy(*to_copy[i], copies_ / std::to_string(i), hold);
   if (!done)
     return done.error();
   hold(true);
@@ -270,7 +271,7 @@ resume_files::saved resume_files::store(const file_access& how, listing xs,
     if (x.head && x.head->is_rewritten)
       rewritten_.insert(x.entry.path());
   if (!done && done.error().code == ec::not_found)
-    stored_.clear(); // Their chunks may be the ones that are gone.
+    stored_.clear(); // The reused chunks may have been erased.
   if (!done)
     return done.error();
   stored_ = std::move(done.value().large_files);

@@ -15,16 +15,17 @@
 
 namespace coppice {
 
-/// Freezes a command for some seconds more, or lets it go on.
+/// Called with true to freeze a command for a few more seconds, or with false
+/// to let it continue.
 using command_holder = std::function<void(bool)>;
 
-/// Saves the files that the next attempt of a command finds in place: its
-/// restart files, and its outputs so far if the store takes them. All functions
-/// block, and only `check_fit` may run beside another.
+/// Saves checkpoints for `--resume`: a command's restart files and, if the
+/// store accepts them, its outputs so far. All functions block, and only
+/// `check_fit` may run concurrently with another.
 class resume_files {
 public:
   struct checkpoint {
-    /// It is attached to the attempt.
+    /// Already attached to the attempt.
     proto::StoredTree tree;
     proto::CheckpointInfo info;
   };
@@ -32,19 +33,21 @@ public:
   /// `nullopt` if there is nothing new.
   using saved = result<std::optional<checkpoint>>;
 
-  /// @param initial_digest See `FolderRecord`. Such files are not saved.
+  /// @param initial_digest Restart files with this digest are not saved; see
+  ///                       `FolderRecord`.
   resume_files(attempt_place at, proto::TaskFiles files,
                uint64_t initial_digest = 0);
 
-  /// Records that the files as they are need no saving.
+  /// Records the current files as already saved.
   void mark_as_saved();
 
-  /// Checks that the store would take the restart files as they are.
+  /// Checks that the current restart files are within the store's limits.
   result<> check_fit(const file_access& how) const;
 
-  /// Saves one moment of a running command, unless nothing has changed since
-  /// the last. The command is frozen while changed files are copied aside.
-  /// @returns `conflict` if they keep changing all the same.
+  /// Saves a consistent snapshot of a running command's files, unless nothing
+  /// has changed since the last save. The command is frozen while changed files
+  /// are copied.
+  /// @returns `conflict` if the files change even while the command is frozen.
   saved save_running(const file_access& how, const command_holder& hold);
 
   /// Saves what a command has left, unless it has changed nothing.
@@ -62,7 +65,7 @@ private:
 
   struct capture_rules {
     bool adds_outputs = false;
-    /// Even the files that have not changed for long.
+    /// Also copy the files that have not changed recently.
     bool copies_all = false;
   };
 
@@ -70,19 +73,21 @@ private:
 
   result<> check_fit(const file_access& how, bool adds_outputs) const;
 
-  /// Calls *save* to add the outputs, and if that fails, to leave them out.
+  /// Calls `save(true)` to include the outputs. If that fails in a way that a
+  /// retry would not fix, calls `save(false)`.
   saved save_what_fits(const file_access& how,
                        const std::function<saved(bool)>& save);
 
   bool is_worth_saving(const listing& xs, bool adds_outputs) const;
 
-  /// Returns files that stay as they are while the command goes on.
+  /// Returns a snapshot of the files that stays valid while the command
+  /// continues.
   result<listing> capture(const command_holder& hold, capture_rules rules);
 
   result<listing> copy_moment(const command_holder& hold, capture_rules rules);
 
-  /// Spares an output from being read if it has not changed since it was
-  /// stored.
+  /// Reuses the stored chunk ids of an unchanged output, so that it is not read
+  /// again.
   void add_stored_chunks(scanned_file& x) const;
 
   /// Returns the part of a file that needs no copy if the file has only grown.
@@ -94,7 +99,7 @@ private:
 
   proto::TaskFiles files_;
 
-  /// Has the copies; the user of the command cannot reach it.
+  /// Folder for the snapshot copies. The command's user cannot access it.
   std::filesystem::path copies_;
 
   uint64_t initial_digest_;
@@ -107,16 +112,17 @@ private:
   /// The files at the start, if they needed no saving.
   std::optional<stamps> first_;
 
-  /// Those of the checkpoint, or else those at the start.
+  /// Stamps of the files in the last checkpoint, or else of those at the start.
   stamps saved_;
 
-  /// Those that were last captured.
+  /// Stamps of the files in the last snapshot.
   stamps captured_;
 
   /// The large files of the checkpoint, with their chunks.
   manifest stored_;
 
-  /// Files with an earlier time were complete when `stored_` was read.
+  /// Files last modified before this time were complete when `stored_` was
+  /// read.
   int64_t stored_quiet_ns_ = 0;
 
   /// Paths of files that have changed in other ways than by growing.

@@ -25,7 +25,7 @@ result<> change_store(const file_access& how, proto::SweepFilesCommand x) {
 }
 
 result<store_state> read_store(const file_access& how) {
-  // A command, which brings the state time up to date.
+  // Send an empty command first, which brings the state time up to date.
   proto::Request nothing;
   nothing.mutable_store_files();
   auto terms = ask_one(how, std::move(nothing));

@@ -7,7 +7,7 @@
 
 #include <cstdint>
 
-// What the parts of the collector ask the store.
+// Queries and commands that the garbage collector sends to the store.
 
 namespace coppice {
 
@@ -21,6 +21,7 @@ struct store_state {
   int64_t now_ms = 0;
   int64_t grace_ms = 0;
   proto::FilesHead head;
+  /// Whether the tables record bucket marks.
   bool keeps_marks = false;
 
   /// See `StoreFilesReply`.

@@ -20,12 +20,12 @@ struct file_owner {
   gid_t group = 0;
 };
 
-/// A folder that a tree is written to. It follows no link below itself, neither
-/// one of the tree nor one that was there, so nothing is written outside.
+/// A folder that a tree is written to. It never follows a link below itself,
+/// whether from the tree or already there, so nothing is written outside it.
 class target_folder {
 public:
   /// Opens *path*, and creates it if need be.
-  /// @param owner Gets all that is created below it.
+  /// @param owner Becomes the owner of everything created below *path*.
   static result<target_folder> open(const std::filesystem::path& path,
                                     std::optional<file_owner> owner);
 
@@ -39,15 +39,15 @@ public:
     return top_.get();
   }
 
-  /// Gives *name* in the folder *dir* to the owner.
+  /// Changes the owner of *name* in the folder *dir* to the configured owner.
   /// @returns False, with `errno`, if that fails.
   bool give(int dir, const char* name) const;
 
   /// Makes all that was written durable.
   result<> sync() const;
 
-  /// Returns the error for `errno`: `storage_failure` if the disk may do better
-  /// later, else `invalid_argument`.
+  /// Returns the error for `errno`: `storage_failure` if a retry may succeed,
+  /// otherwise `invalid_argument`.
   error cannot_write(std::string_view path) const;
 
 private:

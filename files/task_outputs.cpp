@@ -21,10 +21,11 @@ namespace {
 /// Longer lists of items are stored, so that the spec fits under any limit.
 constexpr size_t most_listed_bytes = size_t{16} << 10;
 
-/// Most files in the trees that are read at once.
+/// Trees are read in batches of about this many files.
 constexpr uint64_t files_at_once = 10'000;
 
-/// Where a pattern begins.
+/// Whether a pattern is matched against the paths within each part, or against
+/// whole paths that start with the names of the parts.
 enum class pattern_start { in_each_part, above_parts };
 
 class output_walk {
@@ -111,11 +112,11 @@ private:
       return ok();
     if (!overflow_)
       return too_many_files();
-    // One stays, to show that there were any.
+    // Keep one file, to show that the result was not empty.
     sort_manifest(out_.files);
-    auto most = std::exchange(out_.files, {out_.files.back()});
-    most.pop_back();
-    return overflow_(std::move(most));
+    auto batch = std::exchange(out_.files, {out_.files.back()});
+    batch.pop_back();
+    return overflow_(std::move(batch));
   }
 
   void take(const std::string& folder, proto::FileEntry& x) {
@@ -132,7 +133,7 @@ private:
   const output_sink& overflow_;
   std::string_view pattern_;
   pattern_start start_;
-  /// Folders and ids of the tasks to ask for their parts.
+  /// Folder and id of each task whose parts have not been queried yet.
   std::vector<std::pair<std::string, std::string>> open_;
   /// Trees to read, with their folders.
   std::vector<std::string> folders_;
@@ -168,7 +169,8 @@ std::pair<std::string_view, std::string_view> in_piece(std::string_view folder,
           slash == path.npos ? "" : path.substr(slash + 1)};
 }
 
-/// Checks that all pieces have stored an output if *wanted* has a part of it.
+/// If *wanted* includes files of *output*, checks that every successful piece
+/// has stored that output.
 result<> check_all_pieces(const file_access& how, const mixed_job& job,
                           const std::string& output, const manifest& wanted) {
   auto any_piece = fill_in(output, [](auto) { return std::string_view{"*"}; });
@@ -194,7 +196,7 @@ result<> check_all_pieces(const file_access& how, const mixed_job& job,
 
 result<> gather_input(const file_access& how, proto::FileInput& x,
                       proto::TaskSpec& job) {
-  auto found = x.job_id().empty() // It has not had its turn.
+  auto found = x.job_id().empty() // That job has not run.
                  ? task_outputs{}
                  : read_outputs(how, x.job_id(), x.path());
   if (!found)
@@ -204,7 +206,7 @@ result<> gather_input(const file_access& how, proto::FileInput& x,
                  "the outputs of that job were removed; to make them again: "
                  "coppice retry RUN --from "
                    + x.job()};
-  // Only a list of pieces may be empty.
+  // Only a distributed job may succeed without any outputs.
   if (auto& y = found.value();
       y.is_missed || (y.has_succeeded && !y.has_outputs && !y.has_pieces))
     return error{ec::invalid_argument, "that job has no such output"};

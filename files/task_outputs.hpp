@@ -15,7 +15,7 @@ namespace coppice {
 /// have stored other ones.
 struct mixed_job {
   std::string id;
-  /// Of its outputs among all.
+  /// Folder of this job's outputs within `task_outputs::files`.
   std::string folder;
   /// See `OutputsReply`.
   std::vector<std::string> required;
@@ -28,11 +28,11 @@ struct task_outputs {
   manifest files;
   bool has_succeeded = false;
   bool has_pieces = false;
-  /// Whether there are any, selected or not.
+  /// Whether the task has any outputs, even if the pattern selects none.
   bool has_outputs = false;
   /// The task has succeeded and has outputs, but the pattern names none.
   bool is_missed = false;
-  /// A user has removed some or all of them.
+  /// Whether a user has removed some or all of the outputs.
   bool is_removed = false;
 
   /// See `OutputsReply`; not among *files*.
@@ -41,11 +41,12 @@ struct task_outputs {
   std::vector<mixed_job> mixed_jobs;
 };
 
-/// Takes outputs away whenever many have been found.
+/// Receives outputs in batches when there are too many to hold in memory.
 using output_sink = std::function<result<>(manifest)>;
 
-/// Returns the outputs that *pattern* selects; see `is_selected`. It is for the
-/// folder of each attempt or, if it finds nothing there, for the whole paths.
+/// Returns the outputs that *pattern* selects; see `is_selected`. The pattern
+/// is matched within each attempt's folder or, if that finds nothing, against
+/// whole paths.
 result<task_outputs> read_outputs(const file_access& how, const std::string& id,
                                   std::string_view pattern,
                                   const output_sink& overflow = nullptr);

@@ -11,15 +11,17 @@ namespace coppice {
 
 namespace {
 
-/// After this, another node tries to fetch, or a newer checkpoint follows.
+/// How long a stalled transfer is retried. After that, another node fetches the
+/// inputs, or a newer checkpoint replaces this one.
 constexpr auto transfer_patience = std::chrono::seconds{20};
 
-/// After this, going on from an older checkpoint is better than waiting.
+/// How long the final checkpoint is retried without progress. After that,
+/// resuming from an older one is better than waiting.
 constexpr auto last_checkpoint_patience = std::chrono::minutes{10};
 
 constexpr auto transfer_pause = std::chrono::seconds{2};
 
-/// Each try reads all outputs again.
+/// Longer, because each retry reads all outputs again.
 constexpr auto full_store_pause = std::chrono::seconds{15};
 
 constexpr int max_store_races = 3;
@@ -38,12 +40,13 @@ std::optional<std::chrono::seconds> transfer_retries::failed(const error& why,
   stuck_since_ = stuck_since_.value_or(now);
   auto is_full = why.code == ec::storage_failure;
   auto is_repeated = false;
-  // A checkpoint that has changed is a mix of two.
+  // A checkpoint that changed during the upload is not retried: it would mix
+  // two states.
   if ((why.code == ec::not_found && kind_ != transfer_kind::inputs)
       || (why.code == ec::conflict && kind_ == transfer_kind::outputs))
     is_repeated = ++races_ < max_store_races;
   else if (kind_
-           == transfer_kind::outputs) // It may get a new lease, or is dropped.
+           == transfer_kind::outputs) // A fenced attempt may get a new lease.
     is_repeated = may_pass(why) || why.code == ec::fenced;
   else if (is_last_)
     is_repeated

@@ -20,7 +20,8 @@ class transfer_retries {
 public:
   using time_point = std::chrono::steady_clock::time_point;
 
-  /// @param is_last For a checkpoint: its command has ended, so none follows.
+  /// @param is_last Whether this is the final checkpoint of a command that has
+  ///                ended.
   explicit transfer_retries(transfer_kind kind, bool is_last = false)
     : kind_(kind),
       is_last_(is_last) {
@@ -30,10 +31,11 @@ public:
   /// Records how many bytes are done.
   void progress(uint64_t bytes);
 
-  /// Returns the pause before the next try; `nullopt` if there is none.
+  /// Records a failure, and returns the delay before the next try; `nullopt` to
+  /// give up.
   std::optional<std::chrono::seconds> failed(const error& why, time_point now);
 
-  /// Does the same by the real clock, and sleeps for that pause.
+  /// Calls `failed` with the current time, and sleeps for the returned delay.
   /// @param on_pause Called before it sleeps.
   /// @returns Whether to try again.
   bool pause_after(
@@ -47,10 +49,11 @@ private:
 
   uint64_t most_bytes_ = 0;
 
-  /// The first failure since it last got further than ever.
+  /// Time of the first failure since the transfer last made new progress.
   std::optional<time_point> stuck_since_;
 
-  /// Failures because files changed, or the collector overtook the transfer.
+  /// Number of failures because files changed, or because the garbage collector
+  /// erased objects during the transfer.
   int races_ = 0;
 };
 

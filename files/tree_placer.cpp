@@ -30,23 +30,23 @@ namespace {
 struct entry_place {
   int dir = -1;
   std::string name;
-  /// Its name until it is complete.
+  /// Temporary name until the entry is complete.
   std::string draft;
 };
 
-/// Returns how many chunks at the beginning of a file are those of *x*.
+/// Returns how many leading chunks of an existing file match *x*.
 int count_same_chunks(int dir, const std::string& name,
                       const proto::FileEntry& x, bool is_draft) {
   unique_fd file{::openat(dir, name.c_str(),
                           O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)};
-  struct stat facts {};
-  // Another name of it may be outside the folder.
-  if (!file || ::fstat(file.get(), &facts) != 0 || !S_ISREG(facts.st_mode)
-      || facts.st_nlink != 1)
+  struct stat info {};
+  // Do not reuse a file with hard links, which may be outside the folder.
+  if (!file || ::fstat(file.get(), &info) != 0 || !S_ISREG(info.st_mode)
+      || info.st_nlink != 1)
     return 0;
   if (!is_draft
-      && (static_cast<uint64_t>(facts.st_size) != x.size()
-          || (facts.st_mode & 07777) != x.mode()))
+      && (static_cast<uint64_t>(info.st_size) != x.size()
+          || (info.st_mode & 07777) != x.mode()))
     return 0;
   auto n = 0;
   for (; n < x.chunks_size(); ++n) {
@@ -56,7 +56,7 @@ int count_same_chunks(int dir, const std::string& name,
     if (!data || !is_intact(x.chunks(n), data.value()))
       break;
   }
-  // It stays, with the time of *x*.
+  // The existing file is kept, and gets the modification time of *x*.
   if (!is_draft && n == x.chunks_size() && !restore_attributes(file.get(), x))
     return 0;
   return n;
@@ -83,7 +83,7 @@ public:
   }
 
 private:
-  /// A file to write, from a chunk on.
+  /// A file to write, starting at the chunk *first*.
   struct open_file {
     const proto::FileEntry* entry;
     int first = 0;
@@ -103,7 +103,8 @@ private:
                        ".coppice-part-" + std::to_string(stable_hash(last))};
   }
 
-  /// Creates a folder or link, or finds out what a file lacks.
+  /// Creates a folder or link, or records which chunks of a file must be
+  /// fetched.
   result<> begin(const proto::FileEntry& x) {
     auto place = place_of(x);
     if (!place)
@@ -211,7 +212,8 @@ private:
   uint64_t all_bytes_;
   uint64_t done_bytes_ = 0;
   std::vector<open_file> files_;
-  /// The chunks of `files_`, in order, and the first that is not fetched.
+  /// The chunks that `files_` needs, in order, and the index of the first one
+  /// not fetched yet.
   std::vector<std::pair<const proto::FileEntry*, int>> wanted_;
   size_t next_ = 0;
   std::vector<std::string> fetched_;

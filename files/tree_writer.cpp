@@ -84,7 +84,8 @@ private:
     return make_object(object_kind::chunk, std::move(data.value()));
   }
 
-  /// Reads from the file itself. The hash proves that it has not changed there.
+  /// Reads a chunk of the already stored prefix from the original file, and
+  /// checks by its hash that it has not changed.
   result<proto::FileObject> cut_head(const scanned_file& x, stored_head& head) {
     if (offset_ == 0)
       open(head.file);
@@ -99,7 +100,7 @@ private:
   }
 
   void open(const std::filesystem::path& path) {
-    // If it has become a pipe since, the open must not wait.
+    // O_NONBLOCK: the file may have been replaced by a FIFO since the scan.
     file_ = unique_fd{::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC)};
   }
 
@@ -118,18 +119,19 @@ private:
     auto n = std::min<uint64_t>(chunk_bytes_, x.entry.size() - offset_);
     auto data = file_ ? read_part(file_.get(), offset_, n, x.entry.path())
                       : std::string{};
-    if (!data) // No waiting helps, as it does if the store is full.
+    if (!data) // Unlike a full store, a read error is not worth a retry.
       return error{ec::invalid_argument, data.error().message};
-    struct stat facts {};
-    if (data.value().size() != n || ::fstat(file_.get(), &facts) != 0
-        || (stamp_of(facts) != x.stamp
-            && !has_only_grown(x, stamp_of(facts),
+    struct stat info {};
+    if (data.value().size() != n || ::fstat(file_.get(), &info) != 0
+        || (stamp_of(info) != x.stamp
+            && !has_only_grown(x, stamp_of(info),
                                offset_ + n == x.entry.size())))
       return changed(x);
     return data;
   }
 
-  /// With the last chunk, reads the earlier ones again.
+  /// Returns whether the file has only been appended to. At the last chunk,
+  /// verifies that by reading the earlier chunks again.
   bool has_only_grown(const scanned_file& x, const file_stamp& now,
                       bool is_last) const {
     if (!x.may_grow || now.inode != x.stamp.inode || now.size <= x.stamp.size)
@@ -206,7 +208,7 @@ result<> put_chunks(const file_access& how, object_writer& to,
     how.on_progress(done, all_bytes);
     for (auto& x : batch.value())
       done += x.size();
-    // Reads and hashes the next one meanwhile, if it can have a thread.
+    // Read and hash the next batch during the upload, if a thread is available.
     auto next = std::async(read);
     if (auto okay = to.put(std::move(batch.value())); !okay)
       return okay;

@@ -11,27 +11,28 @@
 #include <string>
 #include <vector>
 
-// Adds trees to the store. Each is durable afterwards, and stays for
-// `files.grace`, or for as long as a row names it.
+// Uploads trees to the store. A stored tree is durable, and is kept for
+// `files.grace` or for as long as a row refers to it.
 
 namespace coppice {
 
 struct stored_files {
   proto::StoredTree tree;
-  /// Size of the chunks that the store lacked.
+  /// Total size of the chunks that had to be uploaded.
   uint64_t sent_bytes = 0;
 
-  /// The entries of the files that have several chunks.
+  /// The entries of the files that are larger than `small_chunk_bytes`.
   manifest large_files{};
 };
 
-/// Reads files, and sends what the store lacks.
+/// Reads files, and uploads the chunks that the store does not have.
 /// @returns `invalid_argument` if they are too large or cannot be read;
 ///          `conflict` if one has changed since it was scanned.
 result<stored_files> store_files(const file_access& how,
                                  const std::vector<scanned_file>& xs);
 
-/// Returns the tree of a few small files with all its objects, for one request.
+/// Packs a few small files, with their tree, into one request; `nullopt` if
+/// they are too many, too large or unreadable.
 std::optional<proto::AttachFilesRequest>
 pack_small_files(const std::vector<scanned_file>& xs);
 

@@ -32,7 +32,8 @@ bool is_untouched_input(const input_manifests& inputs, const std::string& path,
   });
 }
 
-/// Returns whether nobody would miss *path*, or anything below it.
+/// Returns whether *path* is an output, excluded or internal, and so needs no
+/// warning.
 bool is_accounted_for(const proto::TaskFiles& files, const std::string& path) {
   // Without files, the command works in the folder of its attempt.
   auto is_shared = files.inputs().empty() && files.outputs().empty()

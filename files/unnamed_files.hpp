@@ -16,7 +16,8 @@ namespace coppice {
 /// Finds regular files that a command has written, and that are neither outputs
 /// nor excluded. Blocks on the disk.
 /// @param folder Where the command has worked.
-/// @param cache Knows the inputs. One that it has forgotten counts as written.
+/// @param cache Supplies the input manifests. An input whose manifest is not
+///              cached counts as written.
 /// @returns At most *limit* paths, in order.
 std::vector<std::string> find_unnamed_files(const std::filesystem::path& folder,
                                             const proto::TaskFiles& files,
