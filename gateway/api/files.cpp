@@ -22,13 +22,13 @@ namespace coppice::api {
 
 namespace {
 
-/// A download outlasts a change of the leader.
+/// Enough retries for a download to survive a change of leader.
 constexpr int most_download_failures = 20;
 
 constexpr auto download_pause = std::chrono::milliseconds{500};
 
-/// Walks from a task to its tree, and reads objects one after the other. Each
-/// is checked before anything of it is passed on.
+/// Finds a task's output tree, and reads its objects one at a time. Each object
+/// is verified before any of it is sent to the client.
 class outputs_stream : public stream {
 public:
   /// @param source A task, or a tree.
@@ -94,7 +94,7 @@ protected:
 
   proto::FileTree tree_;
 
-  /// The head of the answer is sent.
+  /// Whether the response headers have been sent.
   bool has_begun_ = false;
 
 private:
@@ -220,7 +220,8 @@ private:
   http::response head() const {
     auto name
       = encode_for(destination::url, path_.substr(path_.rfind('/') + 1));
-    // Never a page: it would run with the rights of the dashboard.
+    // Always serve a download: an HTML page would run with the dashboard's
+    // origin.
     return {200,
             "application/octet-stream",
             {{"Content-Disposition",

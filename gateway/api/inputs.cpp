@@ -63,11 +63,12 @@ protected:
 private:
   std::string product_;
 
-  /// The next one is at the back.
+  /// Requests not yet answered, in reverse order.
   std::vector<proto::Request> requests_;
 };
 
-/// Asks for the chunks of some files, and stores their tree if all are there.
+/// Checks that the store has the chunks of some files, and if so stores their
+/// tree.
 class input_stream : public store_stream {
 public:
   input_stream(manifest files, bool only_checks, std::string product)
@@ -106,7 +107,8 @@ private:
   bool only_checks_;
 };
 
-/// The store checks the name.
+/// Returns the product whose quota the upload counts against. The store
+/// validates the name.
 std::string charged_product(const call& x) {
   return std::string{x.parameter("product").value_or("")};
 }
@@ -124,8 +126,8 @@ result<stream_ptr> open_input(const call& x) {
     std::move(files.value()), check.value(), charged_product(x))};
 }
 
-/// Reads a body without blanks and escapes, several times faster than
-/// `from_json`.
+/// Fast path for a JSON body without whitespace or escapes; several times
+/// faster than `from_json`.
 bool read_plain_chunks(std::string_view json, proto::InputChunks& out) {
   proto::InputChunks read;
   for (std::string_view before = R"({"chunks":[")"; json != "\"]}";

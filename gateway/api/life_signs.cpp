@@ -14,10 +14,11 @@ namespace coppice::api {
 
 namespace {
 
-/// nginx gives up after 60 s.
+/// Maximum time between keep-alives. nginx closes a silent response after 60 s.
 constexpr std::chrono::seconds longest_text_silence{30};
 
-/// Takes only a plain "gzip" for a yes: without it the answer is still right.
+/// Recognises only a plain "gzip", without a q-value. Missing one is harmless,
+/// since an unencoded response is still correct.
 bool asks_for_gzip(const call& x) {
   for (auto rest = http::find_header(x.headers, "accept-encoding");
        !rest.empty();) {
@@ -30,13 +31,13 @@ bool asks_for_gzip(const call& x) {
   return false;
 }
 
-/// Breaks the silence of endless text: with an empty block if it is packed,
-/// else with a note.
+/// Sends keep-alives on an idle endless text stream: an empty block with gzip,
+/// otherwise a line of text.
 class lively_text : public stream {
 public:
-  lively_text(stream_ptr text, bool packs)
+  lively_text(stream_ptr text, bool uses_gzip)
     : text_(std::move(text)),
-      packs_(packs) {
+      uses_gzip_(uses_gzip) {
     // nop
   }
 
@@ -57,7 +58,7 @@ public:
     auto is_due = !out.part.empty() || silence_ >= longest_text_silence;
     if (is_due)
       silence_ = {};
-    if (packs_)
+    if (uses_gzip_)
       pack(out, is_due);
     else if (is_due)
       fill(out);
@@ -82,7 +83,7 @@ private:
   }
 
   stream_ptr text_;
-  bool packs_;
+  bool uses_gzip_;
   http::gzip_writer gzip_;
   /// Sum of the waits since the last part.
   std::chrono::milliseconds silence_{0};
@@ -93,11 +94,12 @@ private:
 } // namespace
 
 stream_ptr with_life_signs(const call& x, stream_ptr text) {
-  auto packs = asks_for_gzip(x);
-  // That is how nginx asks until somebody configures it, timeouts included.
-  if (!packs && !x.is_http_1_0)
+  auto uses_gzip = asks_for_gzip(x);
+  // An unconfigured nginx uses HTTP/1.0 and has a read timeout, so such clients
+  // get keep-alives even without gzip.
+  if (!uses_gzip && !x.is_http_1_0)
     return text;
-  return std::make_unique<lively_text>(std::move(text), packs);
+  return std::make_unique<lively_text>(std::move(text), uses_gzip);
 }
 
 } // namespace coppice::api

@@ -32,10 +32,10 @@ class task_poll : public stream {
 public:
   using ms = std::chrono::milliseconds;
 
-  task_poll(const call& x, proto::Request request, ms patience)
+  task_poll(const call& x, proto::Request request, ms max_wait)
     : call_{x.path, {}, {}, {}},
       request_(std::move(request)),
-      patience_(patience) {
+      max_wait_(max_wait) {
     restart_wait();
   }
 
@@ -48,7 +48,7 @@ public:
 
 protected:
   void restart_wait() {
-    ends_ = clock::now() + patience_;
+    ends_ = clock::now() + max_wait_;
   }
 
   static step whole(http::response x) {
@@ -65,12 +65,12 @@ protected:
            || time_left().count() <= 0;
   }
 
-  /// Only its path: the body may be large.
+  /// Copy of the call with only its path, because the body may be large.
   call call_;
 
   proto::Request request_;
 
-  ms patience_;
+  ms max_wait_;
 
 private:
   using clock = std::chrono::steady_clock;
@@ -95,7 +95,7 @@ private:
     if (x.has_error())
       return whole(refused(x.error()));
     accepted_ = answer_submit(call_, x);
-    if (patience_.count() == 0 || accepted_.status >= 300)
+    if (max_wait_.count() == 0 || accepted_.status >= 300)
       return whole(std::move(accepted_));
     restart_wait();
     request_.mutable_get()->add_ids(x.submit().items(0).id());
@@ -114,9 +114,9 @@ private:
 
 class task_reading : public task_poll {
 public:
-  task_reading(const call& x, proto::Request request, ms patience,
+  task_reading(const call& x, proto::Request request, ms max_wait,
                decltype(question::answer) answer)
-    : task_poll(x, std::move(request), patience),
+    : task_poll(x, std::move(request), max_wait),
       answer_(answer) {
     // nop
   }

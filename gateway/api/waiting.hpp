@@ -5,8 +5,8 @@
 
 #include "gateway/api/stream.hpp"
 
-// Answers that wait for the end of a task, as long as the parameter `wait`
-// says. Both functions pass on an error in place of *request*.
+// Responses that wait for a task to end, for at most the time in the parameter
+// `wait`. If *request* is an error, both functions return that error.
 
 namespace coppice::api {
 
@@ -15,7 +15,8 @@ namespace coppice::api {
 result<stream_ptr> submit_and_wait(const call& x,
                                    result<proto::Request> request);
 
-/// Repeats a request for one task, and gives the last reply to *answer*.
+/// Polls one task until it ends or the time is up, and passes the last reply to
+/// *answer*.
 result<stream_ptr> read_and_wait(const call& x, result<proto::Request> request,
                                  decltype(question::answer) answer);
 

@@ -45,7 +45,8 @@ void forwarder::core::admit(const forward_call_ptr& x) {
   x->note_held(now);
   ++counts.held;
   service.calls.emplace(x->number, x);
-  // Those before it may wait for another instance.
+  // With sticky sessions, earlier requests may be waiting for a different
+  // instance.
   if (route.sticky && service.burst > 0)
     pump(service);
   if (route.held_on_disk && holds(*x))
@@ -74,7 +75,7 @@ void forwarder::core::hold_again(const forward_call_ptr& x) {
   service->held.put_back(x->number, x->bytes(), until);
   service->calls.emplace(x->number, x);
   pump(*service);
-  // Only requests that have to wait are worth a write.
+  // Write a request to disk only if it has to wait.
   if (service->route->held_on_disk && holds(*x))
     x->keep();
   hasten();
@@ -85,7 +86,8 @@ void forwarder::core::pump(service_state& x) {
   while (auto number = x.held.oldest())
     if (!try_held(x, *number, now))
       break;
-  // A client that waits for a busy instance keeps nobody from the others.
+  // A request that waits for its busy sticky instance must not block requests
+  // to the other instances.
   if (x.route->sticky && x.burst > 0 && x.places.has_ready())
     for (auto number : x.held.all())
       try_held(x, number, now);
@@ -108,7 +110,7 @@ void forwarder::core::dismiss_held(service_state& x) {
   if (!closed)
     return;
   for (auto number : x.held.all()) {
-    // A call that ends may make room for the next.
+    // Ending one call may have delivered a later one in this list.
     auto found = x.calls.find(number);
     if (found == x.calls.end() || found->second->is_on_disk())
       continue;
@@ -125,12 +127,12 @@ void forwarder::core::expire(service_state& x, time now) {
 }
 
 void forwarder::core::park(service_state& x, time now) {
-  // Without a place, nobody can say whether there will be one before this
-  // process ends. With one, the held requests soon have their turn.
+  // With a ready instance, the held requests are delivered soon. Without one,
+  // they may still be waiting when this process ends.
   if (x.places.has_ready() && now < parks_at)
     return;
   for (auto number : x.held.all()) {
-    // A call that ends may make room for the next.
+    // Ending one call may have delivered a later one in this list.
     auto found = x.calls.find(number);
     if (found == x.calls.end())
       continue;
@@ -142,7 +144,7 @@ void forwarder::core::park(service_state& x, time now) {
 void forwarder::core::give_up(service_state& x,
                               const std::vector<uint64_t>& numbers) {
   for (auto number : numbers) {
-    // A call that ends may make room for the next.
+    // Ending one call may have delivered a later one in this list.
     auto found = x.calls.find(number);
     if (found == x.calls.end())
       continue;

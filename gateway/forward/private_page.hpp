@@ -7,8 +7,8 @@
 
 namespace coppice::forward {
 
-/// Replaces the body of a refusal at a private service with a page, if *x* is a
-/// browser's: a link cannot carry a token.
+/// Replaces the body of a 401 from a private service with an HTML help page if
+/// *x* comes from a browser, which cannot send a token with a link.
 inline void explain_to_browser(const http::request& x,
                                http::response& refusal) {
   if (refusal.status != 401 || x.method != "GET"

@@ -13,7 +13,7 @@ constexpr uint32_t failed_probes = 2;
 
 constexpr size_t most_open_probes = 16;
 
-/// Pause after a node was reached.
+/// Interval between probes of a reachable node.
 constexpr auto probe_pause = std::chrono::seconds{5};
 
 } // namespace

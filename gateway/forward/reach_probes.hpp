@@ -21,17 +21,19 @@ class reach_probes {
 public:
   using time_point = std::chrono::steady_clock::time_point;
 
-  /// Follows the places. A node that cannot be reached stays without any, so
-  /// that services keep away from it.
+  /// Updates the targets from the nodes that host instances. An unreachable
+  /// node stays a target even without instances, so that services keep avoiding
+  /// it.
   void update(const proto::ServicesReply& x);
 
-  /// Forgets the starts of a node before *incarnation*.
+  /// Forgets the incarnations of a node before *incarnation*.
   void forget(const std::string& node, uint64_t incarnation);
 
   /// Returns the nodes to dial, with their addresses. Each needs a `settle`.
   std::vector<std::pair<worker_key, std::string>> due(time_point now);
 
-  /// @returns Whether `report` has something else to say.
+  /// Records the result of a probe.
+  /// @returns Whether the result of `report` has changed.
   bool settle(const worker_key& node, bool is_reached, time_point now);
 
   void report(proto::ServicesRequest& out) const;
@@ -39,7 +41,7 @@ public:
 private:
   struct target {
     std::string address;
-    /// In a row.
+    /// Number of consecutive failed probes.
     uint32_t failures = 0;
     time_point due{};
   };

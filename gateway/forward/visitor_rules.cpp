@@ -11,11 +11,13 @@ namespace coppice::forward {
 
 namespace {
 
-/// Returns whether a path of `http.listen` is the gateway's under any host.
+/// Returns whether the gateway serves this path itself on `http.listen`, even
+/// if the host name belongs to a service.
 bool stays_with_gateway(std::string_view target, bool is_api_client) {
   auto path = path_of(target);
   path = path.substr(0, path.find('?'));
-  // These need no token, so nothing tells their clients from visitors.
+  // Health checks need no token, so their callers cannot be told from a
+  // service's visitors.
   if (path == "/healthz" || path == "/readyz")
     return true;
   return is_api_client
@@ -47,9 +49,9 @@ result<service_target> whole_target(std::string_view target,
                         true};
 }
 
-/// Returns whether applications take a header for the word of their proxy.
+/// Returns whether applications trust this header as coming from their proxy.
 bool speaks_for_proxy(std::string name) {
-  // CGI and its heirs see no difference between the two.
+  // CGI and similar interfaces treat '_' and '-' in header names alike.
   std::ranges::replace(name, '_', '-');
   return name.starts_with("x-forwarded-") || name == "forwarded"
          || name == "x-real-ip";
@@ -105,11 +107,11 @@ std::optional<destination> find_destination(const http::request& x,
 }
 
 http::body_plan plan_for(const service_route& x, uint64_t whole_bytes) {
-  auto most = x.max_body > 0 ? x.max_body : whole_bytes;
+  auto max_bytes = x.max_body > 0 ? x.max_body : whole_bytes;
   // A native service gets each request in one piece.
   if (x.is_native)
-    return {std::min(most, whole_bytes)};
-  return {most, whole_bytes};
+    return {std::min(max_bytes, whole_bytes)};
+  return {max_bytes, whole_bytes};
 }
 
 void add_forwarded(http::request& x, const service_target& to) {
@@ -143,11 +145,12 @@ std::optional<uint32_t> sticky_instance(const http::header_list& xs,
 
 std::string sticky_cookie(const http::header_list& xs, std::string_view service,
                           uint32_t instance) {
-  // A proxy in front may change the path, so the name tells services apart.
+  // Put the service in the cookie's name, because a proxy in front may rewrite
+  // the path.
   auto text = cookie_name(service) + '=' + std::to_string(instance)
               + "; Path=/; HttpOnly";
-  // It grants nothing, and a login that returns from another site needs it.
-  // Browsers allow that with TLS only.
+  // The cookie grants no access, and must be sent when a login redirects back
+  // from another site. Browsers allow SameSite=None only with TLS.
   if (is_listed(http::find_header(xs, "x-forwarded-proto"), "https"))
     text += "; Secure; SameSite=None";
   return text;

@@ -13,7 +13,8 @@
 #include <string>
 #include <string_view>
 
-// Which service a visitor reaches, and what that learns of the visitor. Pure.
+// Routes a visitor's request to a service, and sets the forwarding headers and
+// sticky cookies. No I/O.
 
 namespace coppice::forward {
 
@@ -35,19 +36,20 @@ struct destination {
 /// Finds the service of a request by its host, or else by its path. At the
 /// public port, only public services exist.
 /// @param routes Null if there are none yet.
-/// @param is_api_client Whether the API could serve the sender: on the other
-///                      port, it keeps the gateway's own paths under any host.
+/// @param is_api_client Whether the sender may use the API. On `http.listen`,
+///                      such a sender reaches the gateway's own paths under any
+///                      host name.
 /// @returns `nullopt` if it is for no service.
 std::optional<destination> find_destination(const http::request& x,
                                             const route_table* routes,
                                             bool is_api_client);
 
-/// Returns how to take the body of a request to *x*.
-/// @param whole_bytes The maximum that the gateway reads whole.
+/// Returns the size limits for reading the body of a request to *x*.
+/// @param whole_bytes Largest body that the gateway buffers completely.
 http::body_plan plan_for(const service_route& x, uint64_t whole_bytes);
 
-/// Adds `X-Forwarded-Host`, `-Proto` and `-Prefix`, unless a proxy in front
-/// has. At the public port, whatever the client says about proxies is removed.
+/// Adds `X-Forwarded-Host`, `-Proto` and `-Prefix` unless they are present. At
+/// the public port, first removes the proxy headers that the client sent.
 void add_forwarded(http::request& x, const service_target& to);
 
 /// Returns the instance of *service* that the client's cookie names, if any.

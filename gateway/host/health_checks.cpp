@@ -15,7 +15,8 @@ namespace {
 
 using ms = std::chrono::milliseconds;
 
-/// Longest interval until a process is healthy, so that it can serve soon.
+/// Maximum check interval while a process is not healthy, so that it starts
+/// serving soon.
 constexpr ms start_interval{100};
 
 constexpr ms least_patience{1'000};
@@ -26,7 +27,7 @@ constexpr ms gauge_interval{2'000};
 
 constexpr ms gauge_patience{10'000};
 
-/// Time for which a gauge may have no value before users are told.
+/// How long a gauge may have no value before users get a warning.
 constexpr ms gauge_grace{15'000};
 
 constexpr size_t most_gauge_bytes = size_t{8} << 20;
@@ -77,9 +78,9 @@ std::string record_gauges(local_services& to, const instance_key& key,
 } // namespace
 
 bool health_checks::routine::begin(time now, ms pause) {
-  if (is_asked || now < next)
+  if (is_in_flight || now < next)
     return false;
-  is_asked = true;
+  is_in_flight = true;
   next = now + pause;
   return true;
 }
@@ -136,7 +137,7 @@ void health_checks::check_health(const instance_key& key,
 
 void health_checks::on_health(const instance_key& key, entry& x,
                               const std::string& trouble) {
-  x.health.is_asked = false;
+  x.health.is_in_flight = false;
   x.failures = trouble.empty() ? 0 : x.failures + 1;
   auto is_healthy
     = trouble.empty() || (x.is_healthy && x.failures < most_failed_looks);
@@ -161,7 +162,7 @@ void health_checks::check_silence(const instance_key& key,
     ask(key, what,
         {what.health_path.empty() ? "HEAD /" : "GET " + what.health_path,
          patience},
-        [](entry& y, auto) { y.probe.is_asked = false; });
+        [](entry& y, auto) { y.probe.is_in_flight = false; });
 }
 
 // -- gauges -------------------------------------------------------------------
@@ -172,17 +173,17 @@ void health_checks::read_gauges(const instance_key& key,
   for (auto& gauge : what.gauges) {
     auto path = path_of(gauge);
     auto& known = x.pages.try_emplace(path, page{{}, now, {}}).first->second;
-    if (now >= known.fine + gauge_grace && !known.trouble.empty())
+    if (now >= known.last_success + gauge_grace && !known.trouble.empty())
       trouble = known.trouble;
     if (!known.reading.begin(now, gauge_interval))
       continue;
     ask(key, what, {"GET " + path, gauge_patience, most_gauge_bytes},
         [this, key, path, now, gauges = what.gauges](entry& y, auto answer) {
           auto& read = y.pages[path];
-          read.reading.is_asked = false;
+          read.reading.is_in_flight = false;
           read.trouble = record_gauges(*services_, key, gauges, path, answer);
           if (read.trouble.empty())
-            read.fine = now;
+            read.last_success = now;
         });
   }
   if (!what.gauges.empty())

@@ -35,20 +35,22 @@ public:
   void tick(time now);
 
 private:
-  /// A question that is repeated, one at a time.
+  /// Schedule of a periodic request, of which only one is in flight at a time.
   struct routine {
     time next{};
-    bool is_asked = false;
+    bool is_in_flight = false;
 
-    /// Returns whether it is due, and if so records that it is asked.
+    /// Returns whether the request is due, and if so marks it as in flight.
     bool begin(time now, ms pause);
   };
 
-  /// A page with gauges.
+  /// A metrics page of the process, from which gauges are read.
   struct page {
     routine reading;
-    /// When it last had all its gauges, or was first asked.
-    time fine{};
+    /// When the page last had values for all its gauges, or was first
+    /// requested.
+    time last_success{};
+    /// Why a gauge on the page has no value; empty if all have one.
     std::string trouble;
   };
 
@@ -64,7 +66,8 @@ private:
     std::map<std::string, page> pages;
   };
 
-  /// Asks a process, and calls *done* if it is still here by then.
+  /// Sends a request to a process, and calls *done* if the instance is still on
+  /// this node when the response arrives.
   void ask(const instance_key& key, const local_service& what,
            const process_question& x,
            std::function<void(entry&, process_answer)> done);
@@ -72,7 +75,7 @@ private:
   void check_health(const instance_key& key, const local_service& what,
                     entry& x, time now);
 
-  /// @param trouble Empty if it is healthy.
+  /// @param trouble Why the check failed; empty if it passed.
   void on_health(const instance_key& key, entry& x, const std::string& trouble);
 
   void check_silence(const instance_key& key, const local_service& what,

@@ -12,7 +12,8 @@ namespace coppice::forward {
 
 namespace {
 
-/// @returns `nullopt` if the answer has begun, and must be cut off.
+/// Returns the error response for a failed delivery; `nullopt` if the response
+/// has already begun and must be cut off.
 std::optional<http::response> report_of(const failed_delivery& x) {
   switch (x.end) {
     case delivery_end::not_connected:
@@ -116,7 +117,8 @@ void process_call::on_failure(failed_delivery x) {
     start();
     return;
   }
-  // If the exchange is only dropped, the answer does not look complete.
+  // Dropping the exchange without a response shows the forwarder that the
+  // answer is incomplete.
   auto reply = reply_;
   finish();
   if (auto report = report_of(x))

@@ -28,10 +28,10 @@ class process_call;
 
 using process_call_ptr = std::shared_ptr<process_call>;
 
-/// The calls of a desk that have not ended. Each adds and removes itself.
+/// The unfinished calls of a service desk. Each call adds and removes itself.
 struct process_calls {
   std::unordered_set<process_call_ptr> all;
-  /// Those whose forwarder is not watched yet.
+  /// Calls that do not yet watch for their forwarder disconnecting.
   std::unordered_set<process_call_ptr> unwatched;
   /// WebSockets and event streams.
   std::unordered_set<std::shared_ptr<relay>> streams;
@@ -48,7 +48,7 @@ public:
 
   void start();
 
-  /// Notices if the forwarder hangs up: then nobody wants the answer.
+  /// Aborts the call if the forwarder disconnects.
   void watch();
 
   void abort();
@@ -73,7 +73,7 @@ private:
   http::exchange_ptr reply_;
   std::optional<process_visit> visit_;
   upstream_ptr link_;
-  /// Null until something comes in parts.
+  /// Null until the request or response is streamed.
   std::shared_ptr<relay> relay_;
 };
 

@@ -52,9 +52,10 @@ public:
   std::weak_ptr<upstream> link;
 
 private:
-  /// @param hangs_up Whether more would come.
+  /// @param hangs_up Whether to close the connection, because more of the
+  ///                 response would follow.
   void finish(std::string trouble, bool hangs_up) {
-    // Hanging up may destroy this.
+    // Closing the connection may destroy this object.
     auto done = std::move(done_);
     auto answer = std::move(answer_);
     answer.trouble = std::move(trouble);

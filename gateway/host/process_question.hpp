@@ -11,28 +11,32 @@
 #include <functional>
 #include <string>
 
-// The questions that a node asks its own processes.
+// HTTP requests that a node sends to its own service processes, for health
+// checks and gauges.
 
 namespace coppice::forward {
 
 struct process_question {
-  /// Method and path, such as "GET /health"; empty: only a connection.
+  /// Method and path, such as "GET /health"; empty to test only the TCP
+  /// connection.
   std::string request;
+  /// Timeout for the request.
   std::chrono::milliseconds patience{1'000};
   /// Maximum size of the body; 0: it is not read.
   size_t most_bytes = 0;
 };
 
 struct process_answer {
-  /// 0 if there was no answer, or no question.
+  /// HTTP status; 0 if there was no response, or only a connection was tested.
   unsigned status = 0;
   std::string body{};
   /// Why it failed, as a clause that begins with its verb; empty if it did not.
   std::string trouble{};
 };
 
-/// Asks a process, and records every answer as a sign of life. Statuses from
-/// 400 on are trouble. Calls *done* later, unless *links* is closed before.
+/// Sends a request to a process, and records any response as a sign of life. A
+/// status of 400 or more is a failure. Calls *done* later, unless *links* is
+/// closed first.
 void ask_process(upstreams& links, const local_service& what,
                  const process_question& x,
                  std::function<void(process_answer)> done);
