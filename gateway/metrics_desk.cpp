@@ -15,15 +15,15 @@ void metrics_desk_state::on_scrape(const scrape_ptr& x) {
     return;
   reading.emplace();
   deadline = self->clock().now() + options.patience;
-  go_on();
+  advance();
 }
 
 void metrics_desk_state::on_reply(proto::Reply x) {
   reading->take(std::move(x));
-  go_on();
+  advance();
 }
 
-void metrics_desk_state::go_on() {
+void metrics_desk_state::advance() {
   auto left = std::chrono::ceil<std::chrono::milliseconds>(
     deadline - self->clock().now());
   for (auto& question : reading->questions())
@@ -31,7 +31,7 @@ void metrics_desk_state::go_on() {
       reading->take({});
     else
       self->request(options.cluster, left, std::move(question))
-        .then([this](proto::Reply& said) { on_reply(std::move(said)); },
+        .then([this](proto::Reply& reply) { on_reply(std::move(reply)); },
               [this](const caf::error&) { on_reply({}); });
   if (!reading->is_done())
     return;

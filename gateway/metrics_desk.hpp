@@ -34,12 +34,12 @@ using metrics_desk_actor = caf::typed_actor<caf::reacts_to<scrape_ptr>>;
 /// Start options of METRICS_DESK.
 struct metrics_desk_options {
   api_actor cluster;
-  /// Time limit for all questions of one reading together.
+  /// Timeout for all cluster queries of one scrape together.
   std::chrono::milliseconds patience{2'000};
 };
 
-/// The state of METRICS_DESK. It asks the cluster only for a scrape, and those
-/// that arrive meanwhile share the answers.
+/// The state of METRICS_DESK. It queries the cluster only when scraped, and
+/// concurrent scrapes share the replies.
 struct metrics_desk_state {
   // -- constructors, destructors, and assignment operators --------------------
 
@@ -50,13 +50,14 @@ struct metrics_desk_state {
 
   void on_scrape(const scrape_ptr& x);
 
-  /// Takes an answer of the cluster; an empty one if there was none.
+  /// Handles a reply from the cluster; an empty reply stands for a failed
+  /// query.
   void on_reply(proto::Reply x);
 
   // -- parts of the handlers --------------------------------------------------
 
-  /// Asks what the reading wants to know, or ends it.
-  void go_on();
+  /// Sends the next queries, or answers the scrapes if all replies are in.
+  void advance();
 
   // -- member variables -------------------------------------------------------
 

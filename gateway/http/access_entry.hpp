@@ -16,32 +16,33 @@ namespace coppice::http {
 struct access_entry {
   using clock = std::chrono::steady_clock;
 
-  /// Records that the request waits for an instance of its service.
+  /// Records that the request has started waiting for an instance of its
+  /// service.
   void hold(clock::time_point now) {
     held_since = held_since.value_or(now);
   }
 
-  /// Records that it waits no longer, if it did.
+  /// Records that the request has stopped waiting, if it was.
   void release(clock::time_point now) {
     held += now - std::exchange(held_since, std::nullopt).value_or(now);
   }
 
-  /// When its head had arrived.
+  /// When the request headers arrived.
   std::chrono::system_clock::time_point date = std::chrono::system_clock::now();
   clock::time_point began = clock::now();
   std::string peer;
 
-  // As sent, and empty if the head could not be read.
+  // From the request, as sent; empty if its headers could not be read.
   std::string method;
   std::string target;
   std::string host;
   std::string forwarded_for;
 
-  /// 0 if no answer began.
+  /// HTTP status; 0 if no response was started.
   unsigned status = 0;
-  /// Size of the answer's body, as far as it was there to be sent.
+  /// Bytes of the response body that were available to send.
   uint64_t bytes = 0;
-  /// Whether the whole answer was handed to the system.
+  /// Whether the whole response was written to the socket.
   bool is_complete = false;
   /// From *began* to the end of the answer.
   clock::duration took{};
@@ -51,7 +52,7 @@ struct access_entry {
   /// The Idempotency-Key that the service gets.
   std::string id;
   uint32_t deliveries = 0;
-  /// Where it was delivered last.
+  /// The instance and node of the last delivery.
   uint32_t instance = 0;
   std::string node;
   /// Time that it waited for an instance, without the current wait.

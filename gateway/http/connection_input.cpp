@@ -20,7 +20,8 @@ namespace beast = boost::beast;
 void connection::receive(uint64_t number, exchange::receiver got) {
   if (number != number_ || !is_answering() || inflow_ == inflow::nothing)
     return;
-  // The first part may be large, and counts until it has been passed on.
+  // The first part may be large, so it counts against the memory for bodies
+  // until it has been passed on.
   if (inflow_ == inflow::upload && parser_->body.empty())
     release_body();
   receiver_ = std::move(got);
@@ -66,7 +67,7 @@ void connection::pass_upload() {
   if (parser_->is_done()) {
     x.then = input::state::last;
     inflow_ = inflow::nothing;
-    // The bytes of the upload have ended any earlier watch.
+    // Watch for a disconnect again: the upload's bytes ended any earlier watch.
     watch();
   }
   std::exchange(receiver_, nullptr)(std::move(x));

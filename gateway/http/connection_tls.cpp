@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// The beginning of a connection to a server that has TLS.
+// Detects TLS on a new connection, and performs the handshake.
 
 #include "gateway/http/connection.hpp"
 
@@ -36,7 +36,8 @@ void connection::on_first_byte(bool is_local) {
                           self->on_handshake(std::move(x));
                         });
   } else if (how.takes_plain || (is_local && !how.only_nodes)) {
-    // Not `read_idle`: its request is there, even if the server stops.
+    // Not `read_idle`: a request has already arrived, and is served even if the
+    // server is stopping.
     read();
   } else {
     refuse(400, "https_required", "this port speaks HTTPS: use https://");
@@ -49,7 +50,8 @@ void connection::on_handshake(result<> outcome) {
     outcome = nodes->admit(socket_.session(), tls::service_protocol);
   if (outcome)
     return read_idle();
-  // Browsers and scanners fail all the time; gateways should not.
+  // Warn only on the port for nodes: browsers and scanners fail handshakes all
+  // the time.
   if (nodes && outcome.error().code != ec::unreachable)
     tls::complain("refuses requests to services from " + peer_ + ": "
                   + outcome.error().message);

@@ -11,9 +11,9 @@
 
 namespace coppice::http {
 
-/// Writes a body as gzip, without compressing it. Unlike plain text, gzip has
-/// bytes that mean nothing, which keep a silent answer alive behind a proxy;
-/// and an end, without which a client knows that the answer was cut off.
+/// Writes a body in gzip format without compressing it. Empty gzip blocks keep
+/// an idle response alive behind a proxy without adding text, and the trailer
+/// lets a client detect a truncated response.
 class gzip_writer {
 public:
   /// Returns the next part, which clients can unpack at once. It is not empty,
@@ -27,7 +27,7 @@ private:
   std::string begin();
 
   boost::crc_32_type checksum_;
-  /// Modulo 2^32, as the format has it.
+  /// Size of the text modulo 2^32, for the gzip trailer.
   uint32_t size_ = 0;
   bool has_begun_ = false;
 };

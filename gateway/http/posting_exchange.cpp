@@ -29,7 +29,7 @@ public:
   ~posting_exchange() override {
     if (settled_)
       return;
-    // Never at once: parts from other threads may still be on their way.
+    // Post instead of dispatch: parts from other threads may still be queued.
     asio::post(core_->io, [to = to_, n = number_] {
       if (auto x = to.lock())
         x->dropped(n);

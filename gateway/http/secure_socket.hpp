@@ -60,7 +60,7 @@ public:
   size_t write_some(const Buffers& xs, error_code& code) {
     if (!tls_.is_secure())
       return tcp_socket::write_some(xs, code);
-    // A head and its body share a record.
+    // Copy the buffers together, so that headers and body share one TLS record.
     std::array<char, 16'384> record;
     auto size = boost::asio::buffer_copy(boost::asio::buffer(record), xs);
     size_t n = 0;

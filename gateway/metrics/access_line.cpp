@@ -96,7 +96,8 @@ std::string access_line(const http::access_entry& x) {
   if (x.deliveries > 0)
     out += fmt::format(R"(,"instance":{})", x.instance);
   add_text_field(out, "node", x.node);
-  // A WebSocket has no other end.
+  // A WebSocket always ends by closing its connection, so it is not logged as
+  // cut.
   if (!x.is_complete && x.status != 101)
     out += R"(,"cut":true)";
   return out + "}\n";

@@ -27,7 +27,7 @@ namespace {
 /// Minimum time between two warnings about the same file.
 constexpr auto warning_pause = std::chrono::minutes{1};
 
-/// The file that has a name at the moment.
+/// A file that is reopened by name after log rotation.
 class rotated_file {
 public:
   explicit rotated_file(std::filesystem::path name) : name_(std::move(name)) {}
@@ -37,7 +37,8 @@ public:
   int append(std::string_view& text) {
     if (!is_current() && !reopen())
       return errno;
-    // Whatever a full disk left of a line must not spoil the next one.
+    // Terminate a partial line left by a full disk, so that it does not corrupt
+    // the next line.
     if (std::string_view end = "\n"; is_in_line_ && !write(end))
       return errno;
     return write(text) ? 0 : errno;
@@ -93,7 +94,7 @@ struct access_log::writer {
   }
 
   void run() {
-    // The first round has no lines, and tells whether the file can be opened.
+    // The first write has no lines; it only checks that the file can be opened.
     std::string lines;
     do {
       write(lines);

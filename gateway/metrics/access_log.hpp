@@ -22,10 +22,9 @@ struct access_log_limits {
   std::chrono::milliseconds last_write{1'000};
 };
 
-/// Appends lines to a file, in a thread of its own. If the disk is too slow,
-/// full or fails, lines are dropped and counted, and the node's log says so.
-/// A file that was moved, removed or truncated is followed by a new one without
-/// any signal.
+/// Appends lines to a file on a separate thread. If the disk is slow, full or
+/// failing, lines are dropped and counted, and the node logs a warning. Log
+/// rotation is detected without a signal.
 class access_log {
 public:
   // -- constructors, destructors, and assignment operators --------------------
@@ -53,7 +52,7 @@ public:
 private:
   struct writer;
 
-  /// Shared with the thread, which a disk that hangs may keep for longer.
+  /// Shared with the thread, which may outlive this object if the disk hangs.
   std::shared_ptr<writer> writer_;
 };
 

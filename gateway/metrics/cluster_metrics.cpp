@@ -30,17 +30,18 @@ std::string seconds_of(int64_t ms) {
   return metric_number(static_cast<double>(ms) / 1'000);
 }
 
-/// Removes all but the *most* elements with the lowest *rank*. Among equals the
-/// first ones stay, so that the same series are there from scrape to scrape.
+/// Removes all but the *max_count* elements with the lowest *rank*. Among
+/// equals the first ones stay, so that the same series are there from scrape to
+/// scrape.
 /// @returns The number of elements that were removed.
 template <class T, class Rank>
-size_t keep_first(std::vector<T>& xs, size_t most, Rank rank) {
-  if (xs.size() <= most)
+size_t keep_first(std::vector<T>& xs, size_t max_count, Rank rank) {
+  if (xs.size() <= max_count)
     return 0;
   std::stable_sort(xs.begin(), xs.end(),
                    [&](const T& x, const T& y) { return rank(x) < rank(y); });
-  auto left_out = xs.size() - most;
-  xs.erase(xs.begin() + static_cast<ptrdiff_t>(most), xs.end());
+  auto left_out = xs.size() - max_count;
+  xs.erase(xs.begin() + static_cast<ptrdiff_t>(max_count), xs.end());
   return left_out;
 }
 
@@ -87,12 +88,13 @@ struct node_series {
   }
 };
 
-size_t add_nodes(metrics_page& out, const proto::NodesReply& all, size_t most) {
+size_t add_nodes(metrics_page& out, const proto::NodesReply& all,
+                 size_t max_count) {
   std::vector<node_series> xs;
   for (auto& x : all.nodes())
     if (x.fleet().empty() && (x.state() == "healthy" || x.state() == "down"))
       xs.push_back({metric_label("node", x.name()), &x});
-  auto left_out = keep_first(xs, most, [](auto& x) {
+  auto left_out = keep_first(xs, max_count, [](auto& x) {
     auto has_room
       = x.node->disk().free_bytes() >= x.node->disk().size_bytes() / 5;
     return std::tuple{!x.node->manager(), x.is_up(),
@@ -135,12 +137,12 @@ struct labelled {
 };
 
 size_t add_fleets(metrics_page& out, const proto::NodesReply& all,
-                  size_t most) {
+                  size_t max_count) {
   std::vector<labelled<proto::Fleet>> xs;
   for (auto& x : all.fleets())
     xs.push_back({metric_label("fleet", x.name()), &x});
   auto left_out
-    = keep_first(xs, most, [](auto& x) { return x.of->healthy() == 0; });
+    = keep_first(xs, max_count, [](auto& x) { return x.of->healthy() == 0; });
   add_gauges(out, xs, "coppice_fleet_nodes", "Healthy nodes of a fleet.",
              [](auto& x) { return std::to_string(x.of->healthy()); });
   add_gauges(out, xs, "coppice_fleet_slots", "Slots of these nodes.",
@@ -153,13 +155,14 @@ size_t add_fleets(metrics_page& out, const proto::NodesReply& all,
 }
 
 size_t add_needs(metrics_page& out, const proto::CountsReply& all,
-                 size_t most) {
+                 size_t max_count) {
   std::vector<labelled<proto::Need>> xs;
   for (auto& x : all.needs())
     xs.push_back({metric_label("kind", x.kind()) + ','
                     + metric_label("labels", x.labels()),
                   &x});
-  auto left_out = keep_first(xs, most, [](auto& x) { return ~x.of->slots(); });
+  auto left_out
+    = keep_first(xs, max_count, [](auto& x) { return ~x.of->slots(); });
   add_gauges(out, xs, "coppice_waiting_slots",
              "Slots that waiting tasks ask for.",
              [](auto& x) { return sample_of(x.of->slots()); });
@@ -180,7 +183,7 @@ struct product_series {
   bool more_wait = false;
   uint64_t running = 0;
   uint64_t failed_lately = 0;
-  /// Null if the managers are too old to tell.
+  /// Totals for the product; null if the managers are too old to report them.
   const proto::CountsReply::Product* whole = nullptr;
 };
 
@@ -212,7 +215,8 @@ void add_totals(metrics_page& out, const std::vector<product_series>& xs) {
 }
 
 void add_lost_time(metrics_page& out, proto::LostTime all) {
-  // A series that appears with its first value has no increase.
+  // Export zeros too: Prometheus sees no increase in a series that first
+  // appears with a nonzero value.
   for (auto cause : causes_of_loss)
     add_loss(all, cause, 0);
   out.family(
@@ -225,9 +229,9 @@ void add_lost_time(metrics_page& out, proto::LostTime all) {
 }
 
 size_t add_tasks(metrics_page& out, const proto::CountsReply& counts,
-                 size_t most) {
+                 size_t max_count) {
   auto xs = products_in(counts);
-  auto left_out = keep_first(xs, most, [](auto& x) {
+  auto left_out = keep_first(xs, max_count, [](auto& x) {
     return std::tuple{x.failed_lately == 0, x.waiting == 0, x.running == 0};
   });
   add_gauges(out, xs, "coppice_tasks_waiting",
@@ -265,7 +269,7 @@ struct trigger_series {
 };
 
 size_t add_triggers(metrics_page& out, const proto::TriggersReply& all,
-                    size_t most) {
+                    size_t max_count) {
   std::vector<trigger_series> xs;
   for (auto& x : all.triggers()) {
     auto& row = x.definition();
@@ -274,7 +278,8 @@ size_t add_triggers(metrics_page& out, const proto::TriggersReply& all,
                     + metric_label("trigger", name),
                   &x});
   }
-  auto left_out = keep_first(xs, most, [](auto& x) { return !x.has_failed(); });
+  auto left_out
+    = keep_first(xs, max_count, [](auto& x) { return !x.has_failed(); });
   add_gauges(out, xs, "coppice_trigger_last_run_failed",
              "1 if the last run of a trigger failed, timed out or was missed.",
              [](auto& x) { return sample_of(x.has_failed()); });
@@ -292,7 +297,7 @@ size_t add_triggers(metrics_page& out, const proto::TriggersReply& all,
              [](auto& x) { return sample_of(x.item->skipped().count()); });
   add_gauges(out, xs, "coppice_trigger_paused", "1 if a trigger is paused.",
              [](auto& x) { return sample_of(x.item->definition().paused()); });
-  // Nobody has counted those on the pages that were not read.
+  // Triggers on unread pages are not counted, so report at least one more.
   return left_out + (all.next().empty() ? 0 : 1);
 }
 
@@ -305,7 +310,8 @@ struct service_series {
   uint64_t wanted = 0;
 };
 
-/// Returns whether an instance has a process. The history outlives it.
+/// Returns whether an instance has a running process. Its history is kept after
+/// the process ends.
 bool has_process(const proto::ServiceRow& row, uint32_t instance) {
   return std::ranges::any_of(row.places(), [&](auto& x) {
     return x.instance() == instance
@@ -372,7 +378,7 @@ void add_instances(metrics_page& out, const cluster_numbers& cluster) {
 // -- files --------------------------------------------------------------------
 
 size_t add_file_store(metrics_page& out, const proto::FilesHead& all,
-                      size_t most) {
+                      size_t max_count) {
   out.family("coppice_files_bytes", "gauge", "Size of the stored files.");
   out.add(metric_label("place", "managers"), sample_of(all.own_bytes()));
   out.add(metric_label("place", "buckets"), sample_of(all.bucket_bytes()));
@@ -383,7 +389,8 @@ size_t add_file_store(metrics_page& out, const proto::FilesHead& all,
   std::vector<labelled<proto::FilesHead::Product>> xs;
   for (auto& x : all.products())
     xs.push_back({metric_label("product", x.name()), &x});
-  auto left_out = keep_first(xs, most, [](auto& x) { return ~x.of->bytes(); });
+  auto left_out
+    = keep_first(xs, max_count, [](auto& x) { return ~x.of->bytes(); });
   add_gauges(out, xs, "coppice_files_product_bytes",
              "Size of the files that a product has stored.",
              [](auto& x) { return sample_of(x.of->bytes()); });
@@ -414,7 +421,7 @@ void add_regenerations(metrics_page& out, const proto::RegenerationsReply& x) {
 
 } // namespace
 
-std::string render_cluster(const cluster_numbers& x, size_t most) {
+std::string render_cluster(const cluster_numbers& x, size_t max_count) {
   metrics_page out;
   out.single("coppice_cluster_up", "gauge",
              "1 if the cluster answered all questions of this scrape in time.",
@@ -423,19 +430,19 @@ std::string render_cluster(const cluster_numbers& x, size_t most) {
   if (x.groups)
     add_groups(out, *x.groups);
   if (x.nodes) {
-    left_out["nodes"] = add_nodes(out, *x.nodes, most);
-    left_out["fleets"] = add_fleets(out, *x.nodes, most);
+    left_out["nodes"] = add_nodes(out, *x.nodes, max_count);
+    left_out["fleets"] = add_fleets(out, *x.nodes, max_count);
   }
   if (x.counts) {
-    left_out["products"] = add_tasks(out, *x.counts, most);
-    left_out["labels"] = add_needs(out, *x.counts, most);
+    left_out["products"] = add_tasks(out, *x.counts, max_count);
+    left_out["labels"] = add_needs(out, *x.counts, max_count);
   }
   if (x.triggers)
-    left_out["triggers"] = add_triggers(out, *x.triggers, most);
+    left_out["triggers"] = add_triggers(out, *x.triggers, max_count);
   if (x.services)
     add_instances(out, x);
   if (x.files)
-    left_out["files"] = add_file_store(out, *x.files, most);
+    left_out["files"] = add_file_store(out, *x.files, max_count);
   if (x.regenerations)
     add_regenerations(out, *x.regenerations);
   out.family("coppice_cluster_left_out", "gauge",

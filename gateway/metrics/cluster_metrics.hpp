@@ -10,14 +10,15 @@
 
 namespace coppice::api {
 
-/// Maximum number of products, of triggers and of nodes that have series of
-/// their own. A cluster has no more services than that.
+/// Maximum number of products, of triggers and of nodes that get their own
+/// series. A cluster never has more services than this.
 inline constexpr size_t most_subjects = 1'000;
 
-/// Renders the numbers of a cluster for Prometheus. A part that is absent has
-/// no series: an old value or a zero would look like news.
-/// @param most See `most_subjects`. Those that need attention come first.
+/// Renders the cluster's metrics for Prometheus. Data that could not be read
+/// gets no series, because a stale value or a zero would look current.
+/// @param max_count See `max_metric_subjects`. Subjects that need attention are
+///                  kept first.
 std::string render_cluster(const cluster_numbers& x,
-                           size_t most = most_subjects);
+                           size_t max_count = most_subjects);
 
 } // namespace coppice::api

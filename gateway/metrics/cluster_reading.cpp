@@ -24,31 +24,31 @@ std::vector<proto::Request> cluster_reading::questions() {
   return std::exchange(next_, {});
 }
 
-void cluster_reading::take(proto::Reply said) {
+void cluster_reading::take(proto::Reply reply) {
   --unanswered_;
-  switch (said.kind_case()) {
+  switch (reply.kind_case()) {
     case proto::Reply::kShards:
-      numbers_.groups = said.shards();
-      return ask_leaders(said.shards());
+      numbers_.groups = reply.shards();
+      return ask_leaders(reply.shards());
     case proto::Reply::kNodes:
-      numbers_.nodes = std::move(*said.mutable_nodes());
+      numbers_.nodes = std::move(*reply.mutable_nodes());
       return;
     case proto::Reply::kCounts:
-      numbers_.counts = std::move(*said.mutable_counts());
+      numbers_.counts = std::move(*reply.mutable_counts());
       return;
     case proto::Reply::kTriggers:
-      return take_triggers(*said.mutable_triggers());
+      return take_triggers(*reply.mutable_triggers());
     case proto::Reply::kServices:
-      numbers_.services = std::move(*said.mutable_services());
+      numbers_.services = std::move(*reply.mutable_services());
       return;
     case proto::Reply::kHistory:
-      numbers_.memory = std::move(*said.mutable_history());
+      numbers_.memory = std::move(*reply.mutable_history());
       return;
     case proto::Reply::kRegenerations:
-      numbers_.regenerations = std::move(*said.mutable_regenerations());
+      numbers_.regenerations = std::move(*reply.mutable_regenerations());
       return;
     case proto::Reply::kReadFiles:
-      numbers_.files = said.read_files().head();
+      numbers_.files = reply.read_files().head();
       return;
     default:
       return;
@@ -56,7 +56,7 @@ void cluster_reading::take(proto::Reply said) {
 }
 
 void cluster_reading::ask_leaders(const proto::ShardsReply& x) {
-  // A question to a group without a leader would only time out.
+  // A query to a group without a leader would only time out.
   auto is_led = [](auto& group) { return !group.leader().empty(); };
   auto cluster = std::ranges::find(x.shards(), std::string{cluster_group},
                                    &proto::Shard::group);

@@ -11,9 +11,9 @@
 
 namespace coppice::api {
 
-/// What the cluster said for one scrape. A part is absent if nobody answered.
+/// The cluster's replies for one scrape. A field is absent if its query failed.
 struct cluster_numbers {
-  /// Whether all parts are there.
+  /// Returns whether all replies are present, not counting `files`.
   bool is_complete() const;
 
   std::optional<proto::ShardsReply> groups;
@@ -22,15 +22,15 @@ struct cluster_numbers {
   /// All pages that were read; *next* is set if there are more.
   std::optional<proto::TriggersReply> triggers;
   std::optional<proto::ServicesReply> services;
-  /// The latest memory of each instance.
+  /// The latest memory usage of each instance.
   std::optional<proto::HistoryReply> memory;
   std::optional<proto::RegenerationsReply> regenerations;
 
   std::optional<proto::FilesHead> files;
 };
 
-/// Collects the numbers of a cluster. Pure: it says what to ask, and the caller
-/// does the asking.
+/// Collects the cluster's metrics for one scrape. Does no I/O: the caller sends
+/// the queries and passes the replies back.
 class cluster_reading {
 public:
   /// No more pages of triggers are asked for once there are this many.
@@ -38,13 +38,13 @@ public:
 
   cluster_reading();
 
-  /// Returns what to ask next, in any order.
+  /// Returns the queries to send next, in any order.
   std::vector<proto::Request> questions();
 
-  /// Takes the answer to one of the questions, or its refusal.
-  void take(proto::Reply said);
+  /// Handles the reply to one query, which may be an error.
+  void take(proto::Reply reply);
 
-  /// Returns whether all questions were answered or refused.
+  /// Returns whether every query has a reply.
   bool is_done() const noexcept {
     return next_.empty() && unanswered_ == 0;
   }
@@ -60,7 +60,7 @@ private:
 
   cluster_numbers numbers_;
 
-  /// The pages so far.
+  /// The pages of triggers received so far.
   proto::TriggersReply triggers_;
 
   std::vector<proto::Request> next_;

@@ -78,10 +78,10 @@ class Schemas:
         return {"$ref": f"#/components/schemas/{name}"}
 
     def spellings(self, enum: str) -> list[str]:
-        """Returns all values as answers have them, so that typed clients can pass one on, and in lower case."""
+        """Returns an enum's values as responses spell them, for typed clients to send back, and in lower case."""
         self.reference(enum)
         values = self.used[enum]["enum"]
-        return [*values, *map(str.lower, values[1:])]  # The first means none.
+        return [*values, *map(str.lower, values[1:])]  # The first enum value means "unset".
 
     def require(self, name: str, properties: list[str]) -> None:
         for x in properties:

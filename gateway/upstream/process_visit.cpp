@@ -13,7 +13,8 @@ std::optional<process_visit> process_visit::begin(const local_services& all,
   if (!what || what->port == 0 || !what->may_serve())
     return std::nullopt;
   process_visit x{*what};
-  // Whoever stops the process removes it first, and then checks the count.
+  // Check again after counting this request: stopping a process removes it
+  // first, and then reads the count.
   if (!all.has({who, epoch}))
     return std::nullopt;
   return x;
@@ -33,7 +34,8 @@ process_visit::process_visit(const local_service& what)
 process_visit::~process_visit() {
   if (!state_.in_flight)
     return;
-  // The clock of a gateway on another node began a little earlier.
+  // Count 90% of the timeout as a timeout, because the timer of a gateway on
+  // another node started slightly earlier.
   if (!state_.is_answered && !state_.awaits_client
       && clock::now() - state_.since >= state_.timeout / 10 * 9)
     state_.answers->judge(false);

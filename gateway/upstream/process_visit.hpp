@@ -14,12 +14,12 @@
 
 namespace coppice::forward {
 
-/// A request to a process of this node. As long as this lives, the process is
-/// not stopped, unless whoever stops it runs out of patience.
+/// Tracks one in-flight request to a process on this node. While this object
+/// exists, stopping the process waits for it, up to a timeout.
 class process_visit {
 public:
-  /// @returns `nullopt` unless this is a process that is here in this epoch and
-  ///          may be asked.
+  /// @returns `nullopt` unless the instance is a process on this node, has this
+  ///          epoch, and may serve requests.
   static std::optional<process_visit>
   begin(const local_services& all, const service_instance& who, uint64_t epoch);
 
@@ -32,13 +32,14 @@ public:
 
   ~process_visit();
 
-  /// Records that the answer begins. The time until then counts only if the
-  /// process seems to have had no other request: with several, each is slower.
+  /// Records that the response has begun. The latency is sampled only if the
+  /// process seems to have had no other request, since concurrent requests slow
+  /// each other down.
   void answered(unsigned status);
 
-  /// Records that the process has read a part of an upload, or sent a part of a
-  /// download, and so does not hang. Not for WebSockets and event streams: a
-  /// thread of their own may outlive the others.
+  /// Records that the process has read part of an upload or sent part of a
+  /// download, so it is not hung. Not for WebSockets and event streams, whose
+  /// thread may keep running while the others hang.
   void made_progress();
 
   /// Records whether the next part of an upload is missing. A timeout is then

@@ -48,7 +48,8 @@ void relay::on_answer(delivered x) {
   auto self = shared_from_this();
   auto& head = x.head;
   ends_with_link_ = x.ends_with_link;
-  // The server would cut an endless answer off; this ends it properly.
+  // The server would abort an endless response when it stops; the relay ends it
+  // cleanly instead.
   is_stream_ = std::exchange(head.endless, false);
   if (head.status == 101)
     frames_.emplace();
@@ -101,7 +102,7 @@ void relay::trim_frames(std::string& part) {
 }
 
 void relay::pass_on(std::string part) {
-  // Sending may find that the client is gone, and end this.
+  // `send` may find the client disconnected and end this relay.
   auto client = client_;
   client->send(std::move(part), [self = shared_from_this()](bool sent) {
     if (!sent)
@@ -120,7 +121,7 @@ void relay::wind_down(time now) {
   if (!frames_)
     return end(relay_end::wound_down);
   closes_at_ = now + closing_time;
-  // The client answers the close frame, and so tells the service.
+  // The client replies with its own close frame, which notifies the service.
   stage_ = frames_->is_between() || frames_->has_closed()
              ? stage::closing
              : stage::finishing_frame;

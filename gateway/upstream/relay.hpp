@@ -27,15 +27,16 @@ enum class relay_end : uint8_t {
   wound_down,
 };
 
-/// Moves parts between a client and a delivery, one at a time in each
-/// direction: an upload, an answer in parts, a WebSocket. Its owner listens to
-/// the delivery, passes on what it hears, and calls `detach` if that fails.
-/// Runs on the thread of a server.
+/// Streams data between a client and a delivery, one part at a time in each
+/// direction: an upload, a streamed response or a WebSocket. The owner forwards
+/// the delivery's events to the relay, and calls `detach` if the delivery
+/// fails. Runs on a server's thread.
 class relay : public std::enable_shared_from_this<relay> {
 public:
   using time = std::chrono::steady_clock::time_point;
 
-  /// Time for a WebSocket to finish its frame, and its ends to say goodbye.
+  /// Time for a WebSocket to finish its current frame and exchange close
+  /// frames.
   static constexpr std::chrono::milliseconds closing_time{1'000};
 
   /// Interval for `tick`.
@@ -49,9 +50,10 @@ public:
 
   // -- modifiers: see `delivery_listener` -------------------------------------
 
+  /// Reads the next part from the client, since the delivery can take it.
   void on_room();
 
-  /// Begins an answer that is not whole.
+  /// Starts a streamed response.
   void on_answer(delivered x);
 
   void on_part(std::string part, bool last);
@@ -65,7 +67,7 @@ public:
   /// Call this regularly for a stream.
   void tick(time now);
 
-  /// Lets go of client and delivery.
+  /// Releases the client and the delivery without calling *done*.
   void detach();
 
   // -- properties -------------------------------------------------------------
@@ -80,7 +82,7 @@ private:
     open,
     /// The close frame follows the current frame.
     finishing_frame,
-    /// The client has a close frame, and gets nothing more.
+    /// The client has been sent a close frame, and gets no more data.
     closing,
   };
 
@@ -98,14 +100,15 @@ private:
   process_visit* visit_;
   std::function<void(relay_end)> done_;
   bool is_stream_ = false;
-  /// See `delivered`.
+  /// Whether closing the connection marks the end of the response; see
+  /// `delivered`.
   bool ends_with_link_ = false;
   /// Whether a part has come from the client.
   bool has_input_ = false;
   /// Set for a WebSocket: follows what the service sends.
   std::optional<websocket_frames> frames_;
   stage stage_ = stage::open;
-  /// When a WebSocket that is not open is cut off.
+  /// When a closing WebSocket is disconnected by force.
   time closes_at_{};
 };
 

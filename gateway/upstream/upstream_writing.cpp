@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// The half of a link that connects and sends.
+// The connecting and sending half of `upstream_link`.
 
 #include "gateway/http/wire.hpp"
 #include "gateway/upstream/upstream_link.hpp"

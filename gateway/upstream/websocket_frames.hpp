@@ -17,11 +17,12 @@ inline constexpr std::string_view restart_frame = "\x88\x02\x03\xF4";
 /// neither checks nor keeps them: that is up to the two ends. Pure.
 class websocket_frames {
 public:
-  /// Follows *bytes* up to the end of the current frame, if there is one.
-  /// @returns How many belong to it.
+  /// Consumes *bytes* up to the end of the current frame, if one is in
+  /// progress.
+  /// @returns The number of bytes consumed.
   size_t finish_frame(std::string_view bytes);
 
-  /// Follows all of *bytes*.
+  /// Consumes all of *bytes*.
   void follow(std::string_view bytes);
 
   /// Returns whether another frame could be inserted here.
@@ -35,7 +36,7 @@ public:
   }
 
 private:
-  /// Follows *bytes* up to the end of the current frame, or of the next.
+  /// Consumes *bytes* up to the end of one frame, and returns how many it used.
   size_t step(std::string_view bytes);
 
   bool has_head() const noexcept;
@@ -46,7 +47,7 @@ private:
   /// The head of the current frame, as far as it has arrived.
   std::array<uint8_t, 14> head_{};
   size_t head_size_ = 0;
-  /// How much of its payload has passed.
+  /// Payload bytes of the current frame that have been consumed.
   uint64_t passed_ = 0;
   bool has_closed_ = false;
 };
