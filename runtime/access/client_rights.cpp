@@ -13,11 +13,12 @@
 namespace coppice {
 
 request_role role_for(const proto::Request& x) {
-  // With these, a node reports on itself, or a manager forwards.
+  // These fields are set only by a node that reports on itself, or a manager
+  // that forwards a request.
   if (!x.services().node().empty() || x.services().reports_size() > 0
       || !x.group().empty())
     return request_role::node;
-  // The store cannot check what these say.
+  // The store cannot verify these fields, so only nodes may set them.
   if (x.store_files().damaged_size() > 0
       || x.store_files().uploader().credit_bytes() > 0
       || std::ranges::any_of(x.store_files().objects(),
@@ -33,16 +34,16 @@ result<> admit_request(const proto::Identity& client, proto::Request& x) {
   auto wanted = role_for(x);
   if (wanted == request_role::node)
     return error{ec::invalid_argument, "only nodes may send this request"};
-  auto least = wanted == request_role::admin ? proto::ADMIN
-               : wanted == request_role::op  ? proto::OPERATOR
-                                             : proto::VIEWER;
+  auto min_role = wanted == request_role::admin ? proto::ADMIN
+                  : wanted == request_role::op  ? proto::OPERATOR
+                                                : proto::VIEWER;
   if (client.role() == proto::TOKEN_ROLE_UNKNOWN)
     return error{ec::invalid_argument, "this user needs a credential"};
   // The DIRECTORY checks what a member asks; see runtime/members.
-  if (client.role() < least
-      && (client.role() != proto::MEMBER || least == proto::ADMIN))
+  if (client.role() < min_role
+      && (client.role() != proto::MEMBER || min_role == proto::ADMIN))
     return error{ec::invalid_argument,
-                 "this needs the role " + std::string{role_name(least)}
+                 "this needs the role " + std::string{role_name(min_role)}
                    + ", and " + describe(client) + " has the role "
                    + std::string{role_name(client.role())}};
   x.set_by(describe(client));

@@ -7,7 +7,7 @@
 #include "runtime/error.hpp"
 #include "runtime/request/request_table.hpp"
 
-// What a client may do that has proven who it is.
+// Authorization of requests from authenticated clients.
 
 namespace coppice {
 
@@ -19,7 +19,8 @@ request_role role_for(const proto::Request& x);
 /// @returns `invalid_argument` that names both roles.
 result<> admit_request(const proto::Identity& client, proto::Request& x);
 
-/// Refuses a fleet's node all that needs an admin or creates a token.
+/// Rejects a request from a fleet's node if it needs the admin role or creates
+/// a token.
 result<> check_fleet_rights(const proto::Request& x);
 
 /// Removes from *x* what *client* may not see.

@@ -16,7 +16,8 @@ namespace coppice {
 
 namespace {
 
-/// Returns where the revocation of *name* is, or belongs.
+/// Returns the index at which the revocation of *name* is, or would be
+/// inserted.
 int place_of_revocation(const proto::TrustRow& trust, std::string_view name) {
   auto& all = trust.revoked();
   auto is_before = [name](auto& x) { return x.name() < name; };

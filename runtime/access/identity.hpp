@@ -15,7 +15,8 @@ namespace coppice {
 
 inline constexpr size_t max_holder_name = 64;
 
-/// Leaves room for the rest of the names of its nodes.
+/// Shorter than `max_holder_name`, because the names of a fleet's nodes add a
+/// suffix to it.
 inline constexpr size_t max_fleet_name = 40;
 
 /// Returns "client", "worker", "manager", "fleet" or "stranger".
@@ -42,17 +43,18 @@ std::string to_uri(const proto::Identity& x);
 /// The opposite of `to_uri`; a stranger for any other text.
 proto::Identity identity_in(std::string_view uri);
 
-/// Returns until when the invitations for *name* are revoked; 0 if none is.
+/// Returns the time up to which credentials invited under *name* are revoked; 0
+/// if none are.
 int64_t revoked_until(const proto::TrustRow& trust, std::string_view name);
 
 /// Returns whether *x* or its fleet is revoked.
 bool is_revoked(const proto::TrustRow& trust, const proto::Identity& x);
 
-/// Returns the refusal that *x* gets then.
+/// Returns the error message for a holder whose credential is revoked.
 std::string revocation_of(const proto::Identity& x);
 
-/// Adds a revocation. It never shortens one.
-/// @returns Whether that is a change.
+/// Adds a revocation, or extends an existing one. Never shortens one.
+/// @returns Whether *to* has changed.
 bool add_revocation(proto::TrustRow& to, const proto::Revocation& x);
 
 /// Returns whether *x* is of a later invitation or renewal than *known*.

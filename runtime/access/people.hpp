@@ -1,7 +1,8 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// What follows for a person's work from their `PersonRow`.
+// Applies a person's `PersonRow` to their tasks: allowed products and Unix
+// account.
 
 #pragma once
 
@@ -14,7 +15,7 @@
 
 namespace coppice {
 
-/// Returns whether a person's commands get a uid of their own.
+/// Returns whether a person's commands run under a separate uid.
 inline bool runs_apart(const proto::PersonRow& x) {
   return x.is_member() || !x.account().empty();
 }
@@ -26,7 +27,7 @@ inline bool runs_apart(const proto::RunAs& x) {
 
 bool has_product(const proto::PersonRow& x, std::string_view product);
 
-/// @returns `forbidden` unless *product* is one of *member*.
+/// @returns `forbidden` unless *member* may use *product*.
 result<> check_own_product(const proto::PersonRow& member,
                            std::string_view product);
 
@@ -35,7 +36,8 @@ result<> check_person_change(const proto::PersonCommand& x);
 
 proto::RunAs run_as_for(const proto::PersonRow& x);
 
-/// Checks what a member's task may be, apart from the files that it names.
+/// Checks that a member may submit a task's product and kind. Does not check
+/// its files.
 result<> check_member_task(const proto::PersonRow& member,
                            const proto::TaskSpec& x);
 

@@ -31,7 +31,8 @@ proto::TokenRow make_sign_in(const proto::SignInRequest& x, int64_t now_ms,
 void follow_credentials(std::vector<proto::TokenRow>& tokens,
                         const std::vector<proto::CredentialRow>& credentials,
                         const proto::TrustRow& trust) {
-  // The row of a name may be that of another invitation.
+  // Match the time too: the row with this name may come from another
+  // invitation.
   auto source_of = [&](const proto::TokenRow& x) {
     return std::ranges::find_if(credentials, [&](auto& y) {
       return y.holder().since_ms() == x.holder_since_ms()

@@ -9,21 +9,21 @@
 #include <string>
 #include <vector>
 
-// A sign-in is a token that comes from a client's credential. It has that name
-// and role, and ends with it.
+// A sign-in is a token that is issued for a client's credential. It has the
+// credential's name and role, and is valid only while the credential is.
 
 namespace coppice {
 
 inline constexpr std::chrono::days browser_sign_in_life{30};
 
 /// @param now_ms Unix time in milliseconds.
-/// @param validity That of a credential.
+/// @param validity The configured lifetime of a credential.
 proto::TokenRow make_sign_in(const proto::SignInRequest& x, int64_t now_ms,
                              std::chrono::milliseconds validity);
 
-/// Removes the sign-ins whose credentials are no longer trusted, and lets those
-/// of programs last as long as theirs.
-/// @param credentials With `is_revoked`.
+/// Removes the sign-ins whose credentials are revoked. Sign-ins that are not
+/// for browsers get the expiry time of their credential.
+/// @param credentials Must have `is_revoked` filled in.
 void follow_credentials(std::vector<proto::TokenRow>& tokens,
                         const std::vector<proto::CredentialRow>& credentials,
                         const proto::TrustRow& trust);

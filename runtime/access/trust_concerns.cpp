@@ -37,8 +37,9 @@ std::string expiry_in(int64_t ms) {
          + format_duration(std::chrono::milliseconds{ms / unit * unit});
 }
 
-/// Holders renew after a third of the time, so this one has failed to for long.
-/// A client that has let its credential expire no longer wants it.
+/// Holders renew after a third of the lifetime, so a credential this close to
+/// expiry has long failed to renew. Expired credentials of clients count as
+/// abandoned.
 bool is_running_out(const proto::CredentialRow& x, int64_t now_ms) {
   auto left = x.expires_ms() - now_ms;
   auto life = x.expires_ms() - x.issued_ms();

@@ -9,15 +9,16 @@
 #include <string>
 #include <vector>
 
-// What `status` says of TLS.
+// The warnings about TLS that `coppice status` shows.
 
 namespace coppice {
 
 /// What a manager knows of the CA.
 struct authority_facts {
-  /// 0 if it has no credential.
+  /// Number of the current CA; 0 if the manager has no credential.
   uint32_t generation = 0;
   int64_t expires_ms = 0;
+  /// Whether the previous CA is still trusted, during a replacement.
   bool trusts_former = false;
 };
 
@@ -30,7 +31,8 @@ std::vector<std::string> behind_authority(const credential_rows& xs,
 /// Returns "a, b, c and 7 more".
 std::string some_names(const std::vector<std::string>& xs);
 
-/// Says what expires soon, and whether a CA is being replaced.
+/// Returns warnings about credentials or a CA that expire soon, and about a CA
+/// replacement in progress.
 std::vector<proto::Concern> credential_concerns(const credential_rows& xs,
                                                 const authority_facts& ca,
                                                 int64_t now_ms);

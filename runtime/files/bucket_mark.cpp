@@ -36,7 +36,8 @@ sorted_marks sort_marks(const std::vector<std::string>& names,
                         int64_t now_ms) {
   sorted_marks out;
   for (auto& name : names) {
-    // Whatever its bucket: two of them may be one, at different addresses.
+    // Ignore the bucket number: two entries may be the same bucket at different
+    // addresses.
     if (std::ranges::count(head.marks(), name, &proto::BucketMark::name) > 0)
       out.own.push_back(name);
     else if (owns_folder(head, number) ? !name.ends_with(restored_suffix)

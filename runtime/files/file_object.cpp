@@ -16,7 +16,7 @@ namespace coppice {
 
 namespace {
 
-/// Enough of an id to find its object.
+/// Returns a prefix of an id for messages, long enough to find the object.
 std::string short_object_id(std::string_view id) {
   return std::string{id.substr(0, 13)};
 }

@@ -20,8 +20,7 @@ namespace coppice {
 /// The letter that begins the id of an object.
 enum class object_kind : char { chunk = 'c', page = 'p', tree = 't' };
 
-/// Most data in one message: more would delay the keep-alives of the
-/// connection.
+/// Maximum data in one message. More would delay the connection's keep-alives.
 inline constexpr uint32_t max_message_data = 256 << 10;
 
 /// Size of the chunks that are sent in parts, or written to a bucket directly.
@@ -31,10 +30,10 @@ inline constexpr uint32_t large_chunk_bytes = 4 << 20;
 /// files.
 inline constexpr uint32_t small_chunk_bytes = 64 << 10;
 
-/// Most objects in one message.
+/// Maximum number of objects in one message.
 inline constexpr size_t max_message_objects = 1'000;
 
-/// Most ids that one request may ask the store to keep.
+/// Maximum number of ids that one request may ask the store to keep.
 inline constexpr size_t max_kept_ids = 10'000;
 
 std::string object_id(object_kind kind, std::string_view data);
@@ -45,7 +44,7 @@ bool is_object_id(std::string_view id);
 
 bool is_object_id(std::string_view id, object_kind kind);
 
-/// Returns whether *data* is what *id* names.
+/// Returns whether *data* has the hash in *id*.
 bool is_intact(std::string_view id, std::string_view data);
 
 /// Returns whether each manager keeps the data of *x* as a file.
@@ -70,8 +69,9 @@ std::string chunk_name(const proto::FileObject& x);
 /// Returns the id and ticket in a `chunk_name`; `nullopt` for any other text.
 std::optional<proto::FileObject> parse_chunk_name(std::string_view name);
 
-/// Returns the objects that a page or tree names, sorted and each once.
-/// Replicas count by it, so its result must never change.
+/// Returns the ids that a page or tree refers to, sorted and without
+/// duplicates. Replicas compute reference counts from this, so its result must
+/// never change.
 /// @returns `invalid_argument` if *data* is no such object.
 result<std::vector<std::string>> children_of(std::string_view id,
                                              std::string_view data);

@@ -11,7 +11,7 @@ namespace coppice {
 
 namespace {
 
-/// Linux takes no longer one.
+/// The longest path that Linux accepts.
 constexpr size_t max_path_bytes = 4'095;
 
 bool path_matches(const std::string& pattern, const std::string& path,

@@ -19,7 +19,8 @@ bool is_inner_path(std::string_view path);
 /// itself.
 std::string tidy_path(std::string_view path);
 
-/// Returns whether *path*, as a user writes it, is a folder or stays below it.
+/// Returns whether *path* is relative and has no "..", so that it cannot leave
+/// its base folder. It need not be normalised.
 bool stays_inside(std::string_view path);
 
 /// Joins two paths, of which either may be empty.
@@ -28,8 +29,9 @@ std::string join_paths(std::string_view folder, std::string_view path);
 /// Returns whether *text* has one of the shell's wildcards.
 bool has_wildcards(std::string_view text);
 
-/// Returns whether *pattern* leaves *path* out. One without a slash before its
-/// end is for the last part of any path, others for the whole path.
+/// Returns whether the exclude *pattern* matches *path*. A pattern with no
+/// slash, except at its end, is matched against the last component; others
+/// against the whole path.
 bool is_excluded(std::string_view pattern, const std::string& path);
 
 /// Returns whether *pattern* names *path* or a folder above it, literally or as
@@ -39,8 +41,9 @@ bool is_selected(std::string_view pattern, std::string_view path);
 /// Returns whether *pattern* can select anything in or below *folder*.
 bool may_select_below(std::string_view pattern, std::string_view folder);
 
-/// Returns whether it is no mistake that *pattern* selects nothing: it has
-/// wildcards only in its last part, and that is in an empty folder of *xs*.
+/// Returns whether *pattern* may legitimately match nothing: it has wildcards
+/// only in its last component, and the folder above that is an empty folder in
+/// *xs*.
 bool may_select_nothing(std::string_view pattern, const manifest& xs);
 
 } // namespace coppice

@@ -37,7 +37,8 @@ size_t length_of_atom(std::string_view x) {
   return 0;
 }
 
-/// Returns nothing for a pattern that is incomplete.
+/// Splits a pattern at its slashes. Returns no parts if it has an incomplete
+/// escape or class.
 path_parts cut_pattern(std::string_view x) {
   path_parts out(1);
   for (size_t n = 0; !x.empty(); x.remove_prefix(n)) {
@@ -58,7 +59,7 @@ bool parts_match(const path_parts& pattern, const path_parts& path) {
   };
   if (!fits(pattern.size() - 1, path.size() - 1))
     return false;
-  // Only the last "**" needs another try.
+  // On a mismatch, only the last "**" needs backtracking.
   std::optional<std::pair<size_t, size_t>> again;
   size_t i = 0;
   for (size_t j = 0; j < path.size();)

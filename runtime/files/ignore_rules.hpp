@@ -12,12 +12,13 @@ namespace coppice {
 /// The patterns of files such as .gitignore, by git's rules. Pure.
 class ignore_rules {
 public:
-  /// Adds the lines of a file in UTF-8 or UTF-16. They win over earlier ones.
-  /// @returns The first line whose pattern has another encoding, or else 0.
+  /// Adds the lines of a file in UTF-8 or UTF-16. Later rules override earlier
+  /// ones.
+  /// @returns The number of the first pattern line in another encoding, or 0.
   size_t add(std::string_view bytes);
 
-  /// Returns whether the last pattern that matches leaves *path* out; `nullopt`
-  /// if none matches. It does not look at the folders above it.
+  /// Returns whether *path* is ignored according to the last matching pattern;
+  /// `nullopt` if none matches. Does not check parent folders.
   std::optional<bool> judge(std::string_view path, bool is_folder) const;
 
   size_t size() const {

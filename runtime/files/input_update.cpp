@@ -20,7 +20,8 @@ bool has_same_content(const proto::FileEntry* x, const proto::FileEntry* y) {
   if (x->kind() != y->kind() || x->size() != y->size()
       || x->target() != y->target())
     return false;
-  // Senders cut large files differently, and then only the time tells.
+  // Senders may split a large file into different chunks. Then only the
+  // modification times can be compared.
   return x->chunks_size() == y->chunks_size()
              && (x->chunks_size() < 2 || x->chunk_bytes() == y->chunk_bytes())
            ? std::ranges::equal(x->chunks(), y->chunks())
@@ -59,7 +60,8 @@ update_inputs(const input_versions& inputs, std::string_view folder,
     auto* now = find_entry(inputs.after, path);
     auto place = join_paths(folder, path);
     auto* saved = find_entry(checkpoint, place);
-    // A folder may have files of the command in it.
+    // Keep a folder that is no longer an input: the command may have written
+    // files in it.
     if (!is_covered(path) || (is_folder_entry(saved) && !now)
         || (!has_same_content(saved, old) && has_same_content(saved, now)))
       continue;

@@ -3,7 +3,7 @@
 
 #pragma once
 
-// How a checkpoint follows inputs that have changed since it was saved.
+// Updates the copies of inputs in a checkpoint after the inputs have changed.
 
 #include "runtime/files/manifest.hpp"
 
@@ -23,7 +23,8 @@ struct input_versions {
 struct input_update {
   /// Paths that were replaced, added or removed.
   std::vector<std::string> updated;
-  /// Paths that the command has changed in another way. They stay as they are.
+  /// Paths that both the command and the new inputs have changed. They are not
+  /// updated.
   std::vector<std::string> conflicts;
 };
 

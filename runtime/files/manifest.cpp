@@ -18,15 +18,18 @@ namespace {
 
 constexpr auto too_large_text = " are more than the store takes at once (";
 
-/// Size at which a page is full. A piece reads one to find its item.
+/// Size at which a page is full. Small, because each piece reads a whole page
+/// to find its item.
 constexpr size_t page_bytes = size_t{64} << 10;
 
-/// A tree can name only so many pages, so a longer manifest gets larger ones.
+/// A tree can list only a limited number of pages, so a manifest above this
+/// size uses larger pages.
 constexpr size_t long_manifest_bytes = size_t{192} << 20;
 
 constexpr size_t large_page_bytes = size_t{240} << 10;
 
-/// Most chunks in one entry of a page.
+/// Maximum chunks in one entry of a page. A larger file continues in further
+/// entries.
 constexpr int entry_chunks = 1'000;
 
 /// Cuts a tree into pages.
@@ -34,7 +37,8 @@ class page_writer {
 public:
   explicit page_writer(size_t limit = page_bytes) : limit_(limit) {}
 
-  /// Returns the page for something of this size.
+  /// Returns the page to add *bytes* to, starting a new page if the current one
+  /// is full.
   proto::FilePage& room_for(size_t bytes) {
     if (bytes_ > 0 && bytes_ + bytes > limit_)
       end_page();

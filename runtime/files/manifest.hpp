@@ -19,10 +19,10 @@ namespace coppice {
 /// The files, folders and links of a tree, ordered by path.
 using manifest = std::vector<proto::FileEntry>;
 
-/// Most entries of a manifest.
+/// Maximum number of entries in a manifest.
 inline constexpr size_t max_manifest_entries = 2'000'000;
 
-/// Most entries that are held in memory where there is a choice.
+/// Maximum entries held in memory by code that can work in batches.
 inline constexpr size_t manifest_batch_entries = 200'000;
 
 /// Returns the error for more entries than a manifest may have.
@@ -31,13 +31,13 @@ error too_many_files();
 /// Returns whether the path of *x* stays inside, and its size fits its chunks.
 bool is_sound_entry(const proto::FileEntry& x);
 
-/// Orders *xs*; of several with the same path, the last one stays.
+/// Sorts *xs* by path. Of entries with the same path, keeps the last.
 void sort_manifest(manifest& xs);
 
 /// Returns the entry with this path; null if there is none.
 const proto::FileEntry* find_entry(const manifest& xs, std::string_view path);
 
-/// Compares all but the paths.
+/// Returns whether two entries are equal, ignoring their paths.
 bool is_same_entry(const proto::FileEntry& x, const proto::FileEntry& y);
 
 /// Returns the size of a file's chunk.
@@ -53,7 +53,7 @@ proto::StoredTree measure(const manifest& xs);
 /// @returns `invalid_argument` that names the largest ones.
 result<> check_size(const manifest& xs, uint64_t max_bytes);
 
-/// Returns whether *x* is that error, or `too_many_files`.
+/// Returns whether *x* is the error of `check_size` or `too_many_files`.
 bool is_beyond_limits(const error& x);
 
 /// Returns the pages of a tree and, last, the tree itself.

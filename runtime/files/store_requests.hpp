@@ -10,7 +10,8 @@
 
 namespace coppice {
 
-/// Returns at least one request that asks which of *ids* the store lacks.
+/// Returns at least one request that asks which of *ids* are missing from the
+/// store.
 std::vector<proto::Request> touch_requests(const std::vector<std::string>& ids);
 
 /// Returns the requests that store *xs*.

@@ -12,17 +12,18 @@
 
 namespace coppice {
 
-/// How much more an uploader may store.
+/// Computes how much more an uploader may store.
 struct store_room {
   /// Returns the free bytes, or the largest number if nothing limits them.
   uint64_t free_bytes() const;
 
-  /// Explains why there is no more.
+  /// Returns the error message for the limit that is closest to being reached.
   std::string why_full() const;
 
   const proto::StoreFilesCommand& command;
 
-  /// What the managers have, and what the uploader's product has anywhere.
+  /// Bytes stored on the managers, and bytes that the uploader's product has
+  /// stored anywhere.
   uint64_t own_bytes = 0;
   uint64_t product_bytes = 0;
 };
@@ -35,7 +36,8 @@ int64_t checkpoint_grace_ms(int64_t grace_ms);
 int64_t grace_of(const proto::FileObject& x, const proto::FilesHead& head,
                  const proto::SweepFilesCommand& rules);
 
-/// Returns how long a chunk may take from its ticket to its row.
+/// Returns the time allowed between issuing a chunk's upload ticket and
+/// committing its row.
 int64_t ticket_life_ms(const proto::FilesHead& head, int64_t grace_ms);
 
 } // namespace coppice
