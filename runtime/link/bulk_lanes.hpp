@@ -14,22 +14,23 @@
 
 namespace coppice::net {
 
-/// Holds back the bulk of a connection, and lets it out in slices.
+/// Queues the large (bulk) frames of a connection and sends them in slices, so
+/// that small frames can overtake them.
 ///
 /// Each pair of actors has a lane, which keeps its order. Lanes take turns.
 class bulk_lanes {
 public:
-  /// So many lanes may be in the middle of a frame.
+  /// Maximum number of lanes with a partly sent frame.
   static constexpr size_t most_open = 16;
 
-  /// Smaller frames wait only for those ahead of them in their lane.
+  /// A smaller frame is queued only if its lane already has frames.
   static constexpr size_t least_bulk = 4 << 10;
 
-  /// Copies a frame that others may overtake, unless it can leave at once.
-  /// Returns whether it did.
+  /// Queues a copy of a bulk frame, unless it can be sent at once. Returns
+  /// whether it was queued.
   bool hold(std::string_view frame);
 
-  /// Appends the slices for which the window has room.
+  /// Appends as many slices to *out* as the window allows.
   void release(std::vector<char>& out, bulk_window::time now);
 
   bulk_window window;
@@ -38,7 +39,7 @@ private:
   struct lane {
     actor_pair actors;
     std::deque<std::string> frames{};
-    /// Bytes of the first frame that have left.
+    /// Bytes of the first frame that have been sent.
     size_t sent = 0;
   };
 

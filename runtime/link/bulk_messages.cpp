@@ -7,7 +7,8 @@ namespace coppice::net {
 
 namespace {
 
-/// Keys that a user types must not wait for a transfer of files.
+/// Small batches are not bulk, so that keystrokes do not wait behind a file
+/// transfer.
 bool has_much_data(const proto::FrameBatch& x) {
   return !x.frames().empty() && x.ByteSizeLong() > 4 << 10;
 }

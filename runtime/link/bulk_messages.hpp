@@ -11,7 +11,7 @@
 
 namespace coppice::net {
 
-// Says which messages may be overtaken by later ones that are not bulk.
+// Classifies messages as bulk, which later non-bulk messages may overtake.
 
 bool is_bulk(const proto::Request& x);
 

@@ -15,14 +15,16 @@ constexpr double most_window = 16 << 20;
 constexpr double least_slice = 2 << 10;
 constexpr double most_slice = 64 << 10;
 
-/// Added in each round trip, so that connections even out their shares.
+/// Added to the window in each round trip, so that competing connections
+/// converge to equal shares.
 constexpr double fair_bytes = 1 << 10;
 
-/// After such a pause, others may be using the link.
+/// The window is reset after this much idle time, because other traffic may be
+/// using the link.
 constexpr auto window_life = std::chrono::seconds{1};
 
-/// A queue that outlasts a small window for so long is somebody else's, or the
-/// path has become longer.
+/// If the queueing delay stays high for this long despite a small window, other
+/// traffic or a longer path causes it, so the base delay is reset.
 constexpr auto longest_starving = std::chrono::seconds{2};
 
 } // namespace
@@ -46,7 +48,8 @@ bulk_window::time bulk_window::queued(time one_way, time round_trip, time now) {
   if (round_trip < least_round_trip_
       || now - starved_since_.value_or(now) > longest_starving)
     least_round_trip_ = round_trip;
-  // Clocks drift, but the way out has no more of a queue than both ways have.
+  // The two clocks drift, so bound the outbound queueing delay by the queueing
+  // delay of the round trip.
   auto both_ways = round_trip - least_round_trip_;
   least_one_way_ = std::clamp(least_one_way_, one_way - both_ways, one_way);
   auto out = one_way - least_one_way_;

@@ -10,11 +10,12 @@
 
 namespace coppice::net {
 
-/// Decides how many bytes of bulk may be on their way over one connection:
-/// enough to fill the link, and to queue up for `target` in front of it.
+/// Congestion window for bulk data on one connection: large enough to fill the
+/// link and cause a queueing delay of `target`.
 ///
-/// The queue shows in the one-way delay of slices, as in LEDBAT (RFC 6817).
-/// The window follows from it as in FAST TCP (C. Jin et al., 2004).
+/// The queueing delay is measured from the one-way delay of slices, as in
+/// LEDBAT (RFC 6817). The window is adjusted as in FAST TCP (C. Jin et al.,
+/// 2004).
 class bulk_window {
 public:
   /// On a steady clock; each end has its own.
@@ -27,20 +28,21 @@ public:
 
   void sent(size_t bytes, time now);
 
-  /// Takes the receipt for the oldest slice.
+  /// Handles the acknowledgement of the oldest slice in flight.
   /// @param arrived By the other end's clock; less than 2^62.
-  /// @returns False if no slice is on its way.
+  /// @returns False if no slice is in flight.
   bool received(time arrived, time now);
 
 private:
   struct slice {
     size_t bytes;
-    /// What was on its way with it.
+    /// Bytes in flight when this slice was sent, including the slice.
     size_t flight;
     time sent;
   };
 
-  /// Returns how long a slice has queued on its way out.
+  /// Estimates the outbound queueing delay of a slice, and updates the base
+  /// delays.
   time queued(time one_way, time round_trip, time now);
 
   static constexpr double first_size = 16 << 10;
@@ -49,9 +51,10 @@ private:
   size_t flight_ = 0;
   double size_ = first_size;
   time last_receipt_{};
-  /// The delays of an empty path.
+  /// The base delays, without any queueing.
   time least_round_trip_ = time::max();
   time least_one_way_{};
+  /// Since when the delay has exceeded `target` despite a small window.
   std::optional<time> starved_since_;
 };
 

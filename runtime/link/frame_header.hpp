@@ -20,20 +20,21 @@ enum class frame_kind : uint8_t {
   heartbeat = 6,
   /// The next bytes of a message between the same actors.
   slice = 0x40,
-  /// Answers a slice, with the time of its arrival in microseconds.
+  /// Acknowledges a slice, with its arrival time in microseconds.
   receipt = 0x41,
   /// Makes CAF close the connection.
   invalid = 0x7f,
 };
 
-/// The numbers of a sender and a receiver.
+/// The actor ids of a sender and a receiver.
 using actor_pair = std::pair<uint64_t, uint64_t>;
 
 /// The fields of a BASP header that Coppice uses; see caf/io/basp/header.hpp.
 struct frame_header {
   static constexpr size_t size = 32;
 
-  /// A byte that CAF ignores. In a handshake, 1 says that slices are welcome.
+  /// Offset of a byte that CAF ignores. In a handshake, 1 means that the sender
+  /// accepts slices.
   static constexpr size_t takes_slices_at = 1;
 
   /// @pre `bytes.size() >= size`

@@ -14,14 +14,15 @@
 
 namespace coppice::net {
 
-/// One end of a client's connection. Its frames keep their order, and large
-/// ones follow a `bulk_window`, so they fill no queue that nodes share. Pure.
+/// One end of a client's connection. Frames stay in order, and large ones are
+/// paced by a `bulk_window`, so that they do not fill network queues that nodes
+/// share. No I/O.
 template <class Out, class In>
 class paced_frames {
 public:
   using time = bulk_window::time;
 
-  /// @param offers Whether this end is the first to welcome slices.
+  /// @param offers Whether this end announces support for slices first.
   explicit paced_frames(bool offers) : offers_(offers) {}
 
   /// @returns The errors of `append_frame`.
@@ -58,7 +59,8 @@ public:
     return held_.size() - released_;
   }
 
-  /// The owner appends what it reads, and takes what it must write.
+  /// The owner appends received bytes to `input`, and writes `output` to the
+  /// socket.
   frame_reader input;
   std::string output;
 
@@ -92,6 +94,7 @@ private:
   }
 
   bool offers_;
+  /// Whether the peer has announced that it accepts slices.
   bool is_welcome_ = false;
   bulk_window window_;
   std::string held_;

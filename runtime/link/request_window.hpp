@@ -9,10 +9,11 @@
 
 namespace coppice {
 
-/// Decides how many requests for bulk are open at a time: many fill a long
-/// link, but on a slow one they would time out.
+/// Adapts the number of concurrent bulk requests: many are needed to fill a
+/// high-latency link, but on a slow link they would time out.
 class request_window {
 public:
+  /// Lower and upper bound of `size`.
   static constexpr size_t least = 2;
   static constexpr size_t most = 16;
 

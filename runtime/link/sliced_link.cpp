@@ -10,7 +10,8 @@ namespace coppice::net {
 
 namespace {
 
-/// So many bytes of a payload count as a sign of life.
+/// Payloads are read in parts of at most this size, and each part counts as a
+/// heartbeat.
 constexpr size_t longest_read = 16 << 10;
 
 std::string bare_frame(frame_kind x) {

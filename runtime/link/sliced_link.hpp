@@ -14,9 +14,9 @@
 
 namespace coppice::net {
 
-/// One end of a connection between nodes, below CAF: bulk travels in slices,
-/// and all other frames pass between them. Pure. An end that has not asked for
-/// slices in its handshake gets plain BASP.
+/// One end of a connection between nodes, below CAF. Bulk frames are sent in
+/// slices, and other frames are interleaved with them. A peer that did not
+/// announce slices in its handshake gets plain BASP. No I/O.
 class sliced_link {
 public:
   using time = bulk_window::time;
@@ -24,15 +24,16 @@ public:
   explicit sliced_link(frame_guard::side x) : guard_(x) {}
 
   /// Call it whenever frames have been appended to the output.
-  /// @param bulk_at Where the last one begins, if others may overtake it.
+  /// @param bulk_at Offset of the last frame in *out*, if that frame is bulk.
   void send(std::vector<char>& out, std::optional<size_t> bulk_at, time now);
 
   /// Returns how many bytes `receive` needs next.
   size_t wanted() const;
 
   /// Takes the `wanted` bytes, and may append to the output.
-  /// @returns A whole frame for CAF, or nothing. A heartbeat stands for a part
-  ///          of a frame, and an invalid frame for input that makes no sense.
+  /// @returns A whole frame for CAF, or nothing. Returns a heartbeat frame when
+  ///          only part of a frame has arrived, and an invalid frame for
+  ///          malformed input.
   std::string receive(std::string_view bytes, std::vector<char>& out, time now);
 
 private:
@@ -48,7 +49,7 @@ private:
   /// The frame that is being read, and its header.
   std::string frame_;
   frame_header header_;
-  /// Frames of which some slices are here.
+  /// Partly received frames, by lane.
   std::map<actor_pair, std::string> open_;
   size_t open_bytes_ = 0;
 };

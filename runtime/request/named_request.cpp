@@ -21,7 +21,7 @@ std::vector<std::string> task_fields(const proto::Request& x) {
   return x.has_client_lease() ? std::vector<std::string>{} : ids_of(x);
 }
 
-/// Returns the one of `task_fields` at *place*.
+/// Returns the field at index *place* of `task_fields`.
 std::string& task_field(proto::Request& x, int place) {
   switch (x.kind_case()) {
     case proto::Request::kGet:
@@ -54,7 +54,7 @@ std::string& task_field(proto::Request& x, int place) {
   }
 }
 
-/// Returns whether each task of *x* is refused individually.
+/// Returns whether the reply to *x* reports errors separately for each task.
 bool has_items(const proto::Request& x) {
   return x.has_get() || x.has_cancel() || x.has_retry() || x.has_hold();
 }
@@ -81,7 +81,8 @@ std::optional<proto::Reply> named_request::on_reply(const proto::Reply& x) {
     finder_.on_reply(x);
   if (!finder_.is_done())
     return std::nullopt;
-  // A path without an id stays in the request, so the reply has its item.
+  // An unresolved path stays in the request, so that the reply has an item for
+  // it.
   auto out = is_last ? x : proto::Reply{};
   auto place = 0;
   for (auto& id : finder_.found()) {

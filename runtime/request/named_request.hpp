@@ -13,14 +13,14 @@ namespace coppice {
 /// Returns whether *x* has a path, such as 3.1.13/price, in place of an id.
 bool has_task_paths(const proto::Request& x);
 
-/// A request that has paths in place of ids, which managers do not know. Looks
-/// them up, then makes the request with their ids. Does no I/O.
+/// Resolves the task paths in a request, since managers accept only ids, and
+/// then issues the request with those ids. Does no I/O.
 class named_request {
 public:
   /// @pre `has_task_paths(x)`
   explicit named_request(proto::Request x);
 
-  /// Returns what to ask next.
+  /// Returns the next request to send.
   proto::Request next() const {
     auto out = finder_.is_done() ? request_ : finder_.next();
     out.set_by(request_.by());
@@ -28,7 +28,7 @@ public:
     return out;
   }
 
-  /// Handles the reply to that.
+  /// Handles the reply to the request from `next`.
   /// @returns The reply to the whole request, once there is one. A path that
   ///          names no task is refused in the same way as an unknown id.
   std::optional<proto::Reply> on_reply(const proto::Reply& x);

@@ -11,15 +11,15 @@
 #include <optional>
 #include <string>
 
-// Submits of one task each can travel as one request.
+// Limits for batching single-task submits into one request.
 
 namespace coppice {
 
 inline constexpr batch_limit shared_submit_limit{200, size_t{128} << 10};
 
-/// Returns a text that is equal for submits that can share a request; none if
-/// *x* travels alone. Only tasks of one product and without files share, so
-/// that none waits for a group that it does not need.
+/// Returns a key that is equal for submits that can be batched; `nullopt` if
+/// *x* must be sent alone. Only tasks of one product and without files are
+/// batched, so that none waits for a group that it does not need.
 inline std::optional<std::string> sharing_key(const proto::Request& x) {
   proto::TaskSpec spec;
   if (x.submit().specs_size() != 1 || !x.group().empty()

@@ -16,7 +16,7 @@ namespace coppice {
 
 namespace {
 
-/// Names of jobs begin with a letter.
+/// Digits cannot be a job's name, because job names begin with a letter.
 bool is_piece_number(std::string_view x) {
   return std::ranges::all_of(x, [](char c) { return c >= '0' && c <= '9'; });
 }
@@ -106,7 +106,7 @@ path_finder::finding path_finder::find_part(const std::string& id,
   // The command of a trigger is the only job of its run.
   if (task.jobs().count() == 1 && task.jobs().first() != id)
     return find_part(task.jobs().first(), whole, name);
-  // A job gets its parts when its turn comes.
+  // A job's parts are created only when it starts.
   if (task.attempt() == 0 && !task.parent().empty() && !task.has_piece())
     return no_such_part("job " + whole + " has not started");
   return no_such_part(

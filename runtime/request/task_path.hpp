@@ -48,8 +48,7 @@ public:
   }
 
 private:
-  /// An id, or why there is none; `nullopt`: `question_` must be answered
-  /// first.
+  /// An id or an error; `nullopt` if `question_` must be answered first.
   using finding = std::optional<result<std::string>>;
 
   /// The jobs of a run, as far as they have been listed.
@@ -73,7 +72,8 @@ private:
   finding find_piece(const proto::Pieces& all, const std::string& whole,
                      const std::string& number);
 
-  /// Returns what is known of a task; null if that must be asked first.
+  /// Returns a task that was already fetched. Otherwise prepares a request for
+  /// it and returns null.
   const result<proto::Task>* look_up(const std::string& id);
 
   std::vector<std::string> paths_;
