@@ -18,7 +18,7 @@ namespace coppice::tls {
 
 namespace {
 
-/// A certificate is valid this long before it is made, because clocks differ.
+/// Certificates are backdated by this much to tolerate clock skew.
 constexpr int64_t backdating_ms = 3'600'000;
 
 constexpr int64_t authority_life_ms = int64_t{3'653} * 86'400'000;
@@ -78,7 +78,8 @@ bool seal(const certificate& x, const authority& by, extension_list xs) {
   return X509_sign(x.get(), by.secret.get(), EVP_sha256()) > 0;
 }
 
-/// The length of its path leaves room for a bridge.
+/// A path length of 1 allows one cross-signed CA in the chain; see
+/// `make_bridge`.
 extension_list extensions_of_authority() {
   return {{NID_basic_constraints, "critical,CA:TRUE,pathlen:1"},
           {NID_key_usage, "critical,keyCertSign"}};

@@ -25,6 +25,7 @@ bool is_host(const std::string& x);
 
 /// A certificate that can sign others, with its private key.
 struct authority {
+  /// The CA's certificate.
   certificate own;
   key secret;
 };
@@ -32,11 +33,11 @@ struct authority {
 /// Makes a CA that lasts ten years.
 authority make_authority(uint32_t generation, int64_t now);
 
-/// Returns the name and key of *next*, signed by *former*: with it, those who
-/// trust only *former* accept what *next* signs.
+/// Cross-signs the CA *next* with *former*, so that peers that trust only
+/// *former* accept the certificates that *next* signs.
 certificate make_bridge(const authority& former, const certificate& next);
 
-/// What a certificate is made for.
+/// The holder, key, hosts and validity of a certificate to issue.
 struct terms {
   proto::Identity holder;
   key public_key;
@@ -48,7 +49,7 @@ struct terms {
 /// @returns `invalid_argument` if *x* cannot be written into a certificate.
 result<certificate> issue(const authority& by, const terms& x);
 
-/// Returns the holder of *x*; a stranger if it names none.
+/// Returns the identity in *x*; of kind `STRANGER` if it has none.
 proto::Identity holder_of(X509* x);
 
 int64_t issued_at(const certificate& x);

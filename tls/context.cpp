@@ -20,7 +20,8 @@ context basic_context(int least_version) {
   SSL_CTX_set_mode(x.get(), SSL_MODE_ENABLE_PARTIAL_WRITE
                               | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER
                               | SSL_MODE_RELEASE_BUFFERS);
-  // All that runs over it says by itself where a message ends.
+  // A missing close_notify is harmless: all protocols on top of TLS delimit
+  // their own messages.
   SSL_CTX_set_options(x.get(),
                       SSL_OP_IGNORE_UNEXPECTED_EOF | SSL_OP_NO_RENEGOTIATION);
   SSL_CTX_set_session_cache_mode(x.get(), SSL_SESS_CACHE_OFF);
@@ -101,7 +102,8 @@ result<context> web_context(const key& secret,
 }
 
 std::vector<certificate> chain_of(const credential& x) {
-  // Either has the key of the issuer, which a join looks for.
+  // The bridge and the issuer both contain the issuer's public key, which a
+  // joining node checks.
   return {x.own, x.bridge ? x.bridge : x.issuer};
 }
 

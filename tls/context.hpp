@@ -9,24 +9,26 @@
 #include <string_view>
 #include <vector>
 
-// The settings of TLS for each use.
+// Creates the OpenSSL context for each kind of connection.
 
 namespace coppice::tls {
 
 /// Immutable, and shared by all threads.
 using context = std::shared_ptr<SSL_CTX>;
 
-// What both ends speak after the handshake; they agree on it by ALPN.
+// ALPN names of the protocols that run over TLS.
 inline constexpr std::string_view node_protocol = "coppice-node";
 inline constexpr std::string_view client_protocol = "coppice-client";
 inline constexpr std::string_view service_protocol = "coppice-http";
 inline constexpr std::string_view join_protocol = "coppice-join";
 
-/// For both ends of the cluster's own connections: TLS 1.3, and a certificate
-/// of the other end must be of the cluster. One that dials need not show any.
+/// Returns the context for both ends of connections within the cluster. It
+/// requires TLS 1.3, and a peer's certificate must be signed by the cluster's
+/// CA. A connecting peer may omit its certificate.
 context cluster_context(const credential& x);
 
-/// For a join. It accepts any certificate: the caller must check that.
+/// Returns the context for joining a cluster. It accepts any certificate, so
+/// the caller must verify the peer.
 context stranger_context();
 
 /// For HTTPS, from TLS 1.2 on.
@@ -41,8 +43,8 @@ struct site {
   context settings;
 };
 
-/// Makes the first of *xs* hand a client over to the one that has the host
-/// that it asks for, and lasts longest.
+/// Sets up SNI on the context of the first site: a client gets the certificate
+/// for its host name that expires last.
 void choose_by_host(const std::vector<site>& xs);
 
 /// Returns the certificates that the holder of *x* shows.

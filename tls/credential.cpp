@@ -29,7 +29,8 @@ std::filesystem::path folder_of(const std::filesystem::path& file) {
   return file.has_parent_path() ? file.parent_path() : ".";
 }
 
-/// Gives what root has made to the owner of its folder, who runs the node.
+/// When running as root, gives *x* to the owner of its parent folder, who is
+/// the node's user.
 bool hand_to_owner(const std::filesystem::path& x) {
   struct stat folder {};
   return ::geteuid() != 0 || ::stat(folder_of(x).c_str(), &folder) != 0
@@ -78,12 +79,12 @@ result<credential> parse_credential(std::string_view text) {
 }
 
 result<credential> load_credential(const std::filesystem::path& file) {
-  struct stat facts {};
-  if (::stat(file.c_str(), &facts) != 0 || ::access(file.c_str(), R_OK) != 0)
+  struct stat info {};
+  if (::stat(file.c_str(), &info) != 0 || ::access(file.c_str(), R_OK) != 0)
     return file_error("cannot read the credential", file);
-  if (!S_ISREG(facts.st_mode) || facts.st_size > max_credential_bytes)
+  if (!S_ISREG(info.st_mode) || info.st_size > max_credential_bytes)
     return error{ec::invalid_argument, file.string() + " is not a credential"};
-  if ((facts.st_mode & S_IROTH) != 0)
+  if ((info.st_mode & S_IROTH) != 0)
     return error{ec::invalid_argument,
                  file.string()
                    + " has a private key, and all users can read it: chmod 600 "

@@ -17,7 +17,8 @@ struct credential {
   certificate own;
   /// The CA that has signed *own*.
   certificate issuer;
-  /// The CA before that and its bridge, until a replacement is finished.
+  /// During a CA replacement: the previous CA, and the current CA cross-signed
+  /// by it. Otherwise null.
   certificate former;
   certificate bridge;
   /// Private key of *issuer*; only managers have it.
@@ -37,13 +38,14 @@ struct credential {
 
 std::string to_pem(const credential& x);
 
-/// Returns all of `to_pem` but the holder's private key.
+/// Returns the grant: the credential as PEM, without the holder's private key.
 std::string grant_of(const credential& x);
 
-/// @returns `invalid_argument` that says what is missing, without a subject.
+/// @returns `invalid_argument` with a message such as "has no private key", to
+///          which the caller prepends a name.
 result<credential> parse_credential(std::string_view text);
 
-/// @returns An error that names the file, also if other users can read it.
+/// @returns An error that names the file. A world-readable file is rejected.
 result<credential> load_credential(const std::filesystem::path& file);
 
 /// Creates the folder of *file* if it is missing, and checks that it is

@@ -10,8 +10,8 @@
 #include <chrono>
 #include <string>
 
-// The beginning of a connection, for threads that may block. Errors are those
-// of `session::failure`; a deadline that has passed is `unreachable`.
+// Blocking functions that set up a connection. Errors are those of
+// `session::failure`; a timeout is `unreachable`.
 
 namespace coppice::tls {
 
@@ -27,13 +27,14 @@ result<> send_frame(session& to, const google::protobuf::MessageLite& x,
 result<> receive_frame(session& from, google::protobuf::MessageLite& x,
                        deadline end);
 
-/// Shakes hands if *x* has TLS, and waits until the node lets it in.
+/// Performs the TLS handshake, if any, and waits for the node to accept the
+/// connection.
 result<proto::Greeting> greet(session& x, deadline end);
 
-/// Exchanges an invitation for a grant. The node learns the secret only after
-/// it has proven to be the manager that made the invitation, or for a fleet,
-/// any manager of its cluster.
-/// @param fd A socket that is connected to it.
+/// Exchanges an invitation for a grant. The secret is sent only after the peer
+/// has proven to be the manager that issued the invitation or, for a fleet, any
+/// manager of that cluster.
+/// @param fd A socket that is connected to that manager.
 result<std::string> join(int fd, const proto::Invitation& invitation,
                          proto::JoinRequest request, deadline end);
 

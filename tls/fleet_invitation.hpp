@@ -14,13 +14,13 @@
 namespace coppice::tls {
 
 /// Makes the invitation that *x* asks for.
-/// @pre *by* is a manager's.
+/// @pre *by* is a manager's credential.
 result<proto::Invitation>
 invite_fleet(const credential& by, const proto::InviteRequest& x,
              const proto::TrustRow& trust, int64_t now);
 
-/// Answers a worker that shows such an invitation with a grant.
-/// @pre *by* is a manager's.
+/// Verifies a worker's fleet invitation, and returns a grant.
+/// @pre *by* is a manager's credential.
 result<std::string> admit_to_fleet(const credential& by,
                                    const proto::JoinRequest& x,
                                    const proto::TrustRow& trust, dates when);

@@ -82,7 +82,8 @@ invitation_book::invite(const credential& by, proto::Identity holder,
 result<std::string>
 invitation_book::redeem(const credential& by, const proto::JoinRequest& x,
                         const proto::TrustRow& trust, dates when) const {
-  // A file vouches for all that the invitation says.
+  // The file is named by the hash of the invitation, so its existence
+  // authenticates every field.
   auto file = file_of(x.invitation());
   auto used_by = read_file(file);
   proto::Invitation asked;
@@ -120,7 +121,7 @@ invitation_book::file_of(const std::string& encoded) const {
 void invitation_book::remove_old() const {
   namespace fs = std::filesystem;
   auto oldest = fs::file_time_type::clock::now() - 2 * invitation_life;
-  // What stays is harmless: it has expired.
+  // Errors are ignored: a file that is not removed has expired anyway.
   std::error_code listing;
   std::error_code ignored;
   for (fs::directory_iterator i{dir_, listing}, end; !listing && i != end;

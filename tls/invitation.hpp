@@ -15,14 +15,15 @@ namespace coppice::tls {
 inline constexpr std::chrono::milliseconds invitation_life
   = std::chrono::hours{1};
 
-/// Returns the one word that users copy.
+/// Encodes an invitation as a single word for users to copy.
 std::string to_word(const proto::Invitation& x);
 
-/// Reads such a word, also with blanks, line ends or quotes from copying.
+/// Decodes an invitation, ignoring whitespace and quotes added by copying.
 /// @returns `invalid_argument`, also if it is cut or mistyped.
 result<proto::Invitation> parse_word(std::string_view text);
 
-/// Returns what an invitation says of the CA that has the key in *x*.
+/// Returns the fingerprint of the public key in *x*, by which an invitation
+/// pins its CA.
 std::string pin_of(const certificate& x);
 
 /// The invitations of one manager. Each is a file that is named by its hash, so
@@ -32,13 +33,14 @@ public:
   explicit invitation_book(std::filesystem::path dir) : dir_(std::move(dir)) {}
 
   /// Makes an invitation, and removes old ones. Blocks on the disk.
-  /// @param holder Its time is ignored.
+  /// @param holder Its `since_ms` is ignored.
   result<proto::Invitation> invite(const credential& by, proto::Identity holder,
                                    const proto::TrustRow& trust,
                                    int64_t now) const;
 
-  /// Answers with a grant. The same key may ask again, in case that is lost.
-  /// Blocks on the disk; for one thread at a time.
+  /// Redeems an invitation for a grant. A request with the same public key may
+  /// be repeated, in case the reply was lost. Blocks on the disk; not
+  /// thread-safe.
   result<std::string> redeem(const credential& by, const proto::JoinRequest& x,
                              const proto::TrustRow& trust, dates when) const;
 

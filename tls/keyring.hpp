@@ -16,11 +16,12 @@ namespace coppice::tls {
 /// Name of a node's credential in its folder for TLS.
 inline constexpr std::string_view credential_file_name = "credential.pem";
 
-/// The credential of a node, whom it trusts, and the connections that rest on
-/// that. Shared by all threads; only one of them calls the modifiers.
+/// A node's credential, its revocation list, and the connections that were
+/// authenticated with them. Shared by all threads; only one thread calls the
+/// modifiers.
 class keyring : public std::enable_shared_from_this<keyring> {
 public:
-  /// One moment of it.
+  /// An immutable snapshot of the keyring.
   struct contents {
     credential own;
     /// Only the revocations.
@@ -44,10 +45,11 @@ public:
     return dir_;
   }
 
-  /// Decides on the other end of a finished handshake. The socket of a session
-  /// that is admitted is shut down when its peer or its CA loses the trust.
+  /// Authorizes the peer after a handshake. If the peer or its CA is later
+  /// distrusted, the session's socket is shut down.
   /// @param protocol What the session is for.
-  /// @returns `protocol_violation` with a reason that fits both ends.
+  /// @returns `protocol_violation` with a reason that can be shown at both
+  ///          ends.
   result<> admit(session& x, std::string_view protocol);
 
   // -- modifiers, which block on the disk -------------------------------------
@@ -55,11 +57,12 @@ public:
   /// Saves the next credential, and uses it.
   result<> replace(credential x);
 
-  /// Uses the file of the credential if somebody else has replaced it by one
-  /// for the same name.
+  /// Reloads the credential file if it was replaced externally by one for the
+  /// same holder.
   result<> reload();
 
-  /// Adds the revocations of *x*, and saves them. They hold even if that fails.
+  /// Adds the revocations in *x* and saves them. They take effect even if
+  /// saving fails.
   result<> revoke(const proto::TrustRow& x);
 
 private:
@@ -75,7 +78,7 @@ private:
 
   std::filesystem::path dir_;
   bool takes_plain_;
-  /// Of the credential's file when it was last read.
+  /// Modification time of the credential file when it was last read.
   std::filesystem::file_time_type changed_{};
   mutable std::mutex mutex_;
   std::shared_ptr<const contents> contents_;
@@ -84,8 +87,8 @@ private:
 
 using keyring_ptr = std::shared_ptr<keyring>;
 
-/// Logs a warning, but the same one once a minute, and only so many in all:
-/// strangers can cause them.
+/// Logs a rate-limited warning: each text at most once a minute, and a limited
+/// number in total, because unauthenticated peers can trigger them.
 void complain(const std::string& line);
 
 } // namespace coppice::tls

@@ -61,7 +61,7 @@ read_blocks(std::string_view text, std::string_view label, F read) {
   return out;
 }
 
-/// Without such a function, OpenSSL would ask at the terminal.
+/// Password callback. Without one, OpenSSL would prompt on the terminal.
 int give_password(char* to, int room, int, void* password) {
   auto* text = static_cast<const std::string*>(password);
   if (!text || text->empty())

@@ -53,7 +53,7 @@ std::string private_pem(const key& x, const std::string& password = {});
 /// Reads all certificates in *text*, and skips everything else.
 std::vector<certificate> read_certificates(std::string_view text);
 
-/// Does the same for private keys.
+/// Reads all private keys in *text*, and skips everything else.
 std::vector<key> read_private_keys(std::string_view text,
                                    const std::string& password = {});
 

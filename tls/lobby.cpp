@@ -20,18 +20,21 @@
 
 namespace coppice::tls {
 
+/// A connection that has not authenticated yet.
 struct lobby::guest {
   enum class stage { silent, shaking_hands, joining };
 
   link line;
   std::string address;
+  /// When the connection is closed unless it has authenticated.
   deadline leaves;
   stage at = stage::silent;
   short awaits = POLLIN;
   frame_reader input{};
 
-  /// Records what *x* waits for. Logs a failure.
-  /// @returns Whether the guest stays.
+  /// Records whether the connection waits to read or to write, and logs a
+  /// failure.
+  /// @returns Whether the connection stays in the lobby.
   bool waits(progress x) {
     awaits = x == progress::wants_write ? POLLOUT : POLLIN;
     if (x == progress::failed && line.io.failure().code != ec::unreachable)
@@ -50,10 +53,11 @@ namespace {
 /// First byte that a node or client without TLS sends.
 constexpr char basp_byte = '\x01';
 
-/// A refusal of TLS, padded to the size of the header that BASP waits for.
+/// A TLS alert for peers without TLS, padded to the header size that BASP waits
+/// for.
 constexpr std::array<char, 32> tls_wanted{alert_byte, 3, 3, 0, 2, 2, 70};
 
-/// Number of connections that are accepted before the guests have their turn.
+/// Maximum connections accepted before the pending handshakes are served again.
 constexpr int accepted_at_once = 16;
 
 /// Returns the next connection; none if there is none, or no descriptor for it.
@@ -61,7 +65,8 @@ unique_fd take_connection(int listener, sockaddr_storage* from = nullptr) {
   socklen_t size = sizeof(sockaddr_storage);
   unique_fd fd{::accept4(listener, reinterpret_cast<sockaddr*>(from),
                          from ? &size : nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK)};
-  // The listener stays readable.
+  // Without a free descriptor the listener stays readable, so sleep to avoid a
+  // busy loop.
   if (!fd && (errno == EMFILE || errno == ENFILE))
     std::this_thread::sleep_for(std::chrono::milliseconds{50});
   return fd;
@@ -74,13 +79,14 @@ std::string host_in(const sockaddr_storage& x) {
   return host;
 }
 
-/// A new socket takes a small frame at once.
+/// Sends without waiting: the buffer of a new socket has space for a small
+/// frame.
 bool send_now(session& to, const google::protobuf::MessageLite& x) {
   return send_frame(to, x, deadline{}).has_value();
 }
 
-/// Reads what has arrived: closing the socket would else reset the connection,
-/// and the other end might lose the reason.
+/// Discards pending input. Otherwise closing the socket would reset the
+/// connection, and the peer might not receive the reason.
 void drop_input(int fd) {
   std::array<char, 16'384> bytes;
   static_cast<void>(::recv(fd, bytes.data(), bytes.size(), 0));
@@ -158,7 +164,8 @@ void lobby::accept_local(int listener) {
     return;
   session plain{fd.get()};
   auto user = local_user(fd.get(), options_.task_user);
-  // Commands of members have no role, and show the tokens of their attempts.
+  // Commands of members have no role; they authenticate with their attempt's
+  // token.
   if (!user && options_.task_user && listener == options_.local.front().get())
     user = proto::Identity{};
   if (send_now(plain, greeting_for(user ? result<>{ok()} : user.error()))
@@ -190,7 +197,8 @@ bool lobby::serve(guest& x) {
 bool lobby::listen_to(guest& x) {
   auto fd = x.line.socket.get();
   char first = 0;
-  // Probes hang up without a word.
+  // Port probes disconnect without sending anything, which is not worth a
+  // warning.
   if (auto n = ::recv(fd, &first, 1, MSG_PEEK); n != 1)
     return n < 0 && errno == EAGAIN;
   if (first == handshake_byte) {

@@ -17,28 +17,31 @@
 
 namespace coppice::tls {
 
-/// The functions are called on the thread of the lobby.
+/// Options for `lobby`. The callbacks run on the lobby's thread.
 struct lobby_options {
   keyring_ptr keys;
-  /// Sockets that listen and do not block.
+  /// The listening TCP socket; non-blocking.
   unique_fd port;
-  /// The first is the one whose name tasks get.
+  /// Listening Unix sockets; non-blocking. Tasks are given the name of the
+  /// first.
   std::vector<unique_fd> local;
   /// `worker.user`.
   std::optional<uid_t> task_user;
   /// Gets a connection that speaks BASP; without TLS if the keyring allows it.
   std::function<void(link)> on_node;
   std::function<void(link, const proto::Identity&)> on_client;
-  /// Returns a grant.
+  /// Handles a join request, and returns the grant for the new credential.
   std::function<result<std::string>(const proto::JoinRequest&)> on_join;
-  /// Time for a stranger to prove who it is.
+  /// Time allowed for a new connection to authenticate.
   std::chrono::milliseconds patience{5'000};
-  /// Maximum number of strangers. The address that has most loses its oldest.
+  /// Maximum number of unauthenticated connections. At the limit, the oldest
+  /// one from the address with the most connections is closed.
   size_t most_guests = 256;
 };
 
-/// The node port with TLS: accepts connections, and hands on only those that
-/// are admitted. Has a thread of its own, so strangers delay no actor.
+/// Accepts connections on a node port with TLS, and passes on only the
+/// authenticated ones. Runs on its own thread, so that unauthenticated peers
+/// delay no actor.
 class lobby {
 public:
   /// @returns `system_failure` if it gets no thread.
@@ -64,7 +67,7 @@ private:
 
   void make_room();
 
-  // Each of these returns whether the guest stays.
+  // Each of these returns whether the connection stays in the lobby.
 
   bool serve(guest& x);
 
@@ -79,7 +82,7 @@ private:
   lobby_options options_;
   /// Readable once the thread must end.
   unique_fd stop_;
-  /// The oldest first.
+  /// Connections that have not authenticated yet, oldest first.
   std::list<guest> guests_;
   std::thread thread_;
 };

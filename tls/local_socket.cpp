@@ -98,7 +98,8 @@ result<unique_fd> dial_beside(const std::string& host, uint16_t port) {
   }
   if (found.empty() || !is_own_address(host))
     return unique_fd{};
-  // Only one can have the port, but any user can take a name that is free.
+  // Only one process can have the port, but any user can bind a free socket
+  // name.
   if (found.size() > 1)
     return error{ec::protocol_violation,
                  "a process on this machine pretends to be that node; 'ss -xlp "

@@ -18,10 +18,12 @@
 
 namespace coppice::tls {
 
-/// Returns the name that stays the same when a node gets another port.
+/// Returns a node's socket name that depends only on its data folder, not on
+/// its port.
 std::string socket_of_node(const std::filesystem::path& data_dir);
 
-/// Returns the name that stands for the port that *listener* listens on.
+/// Returns the socket name that corresponds to the address and port of
+/// *listener*.
 std::string socket_beside(int listener);
 
 /// @returns A socket that does not block, or `system_failure`.
@@ -30,7 +32,8 @@ result<unique_fd> listen_locally(const std::string& name);
 /// @returns A socket that does not block; none if nobody listens.
 unique_fd dial_locally(const std::string& name);
 
-/// Does the same for the node that has this port on this machine.
+/// Connects to the Unix socket of the node that has this port on this machine;
+/// returns no socket if there is none.
 /// @param host A numeric address.
 /// @returns `protocol_violation` if several sockets stand for that port.
 result<unique_fd> dial_beside(const std::string& host, uint16_t port);

@@ -12,12 +12,14 @@ namespace coppice::tls {
 
 namespace {
 
-/// Keeps a proof from being the signature of anything else.
+/// The prefix ensures that a signature made for another purpose is not a valid
+/// proof.
 std::string text_to_prove(const proto::RenewRequest& x) {
   return "coppice renewal\n" + x.public_key();
 }
 
-/// Returns the password for the key of the CA that follows that of *x*.
+/// Returns the password that encrypts the next CA's key, derived from the
+/// current CA's key.
 std::string password_from(const credential& x) {
   sha256 hash;
   hash.update("coppice succession\n" + private_pem(x.issuer_secret));
@@ -110,7 +112,8 @@ result<std::string> answer_renewal(const credential& by,
   if (auto valid = check_dates(last.get(), when.now); !valid)
     return valid.error();
   auto holder = holder_of(last.get());
-  // Its answer would have the key of the CA, and may cross a plain link.
+  // The grant for a manager would contain the CA's key, and might travel over a
+  // link without TLS.
   if (holder.kind() == proto::Identity::MANAGER)
     return error{ec::invalid_argument, "a manager renews its own credential"};
   if (is_revoked(trust, holder))

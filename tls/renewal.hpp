@@ -15,11 +15,11 @@ namespace coppice::tls {
 
 using host_list = std::vector<std::string>;
 
-/// The longest that the credential of a fleet's node lasts.
+/// Maximum lifetime of the credential of a fleet's node.
 inline constexpr std::chrono::milliseconds fleet_validity
   = std::chrono::days{1};
 
-/// The time, and how long new certificates last.
+/// The current Unix time in milliseconds, and the lifetime of new certificates.
 struct dates {
   int64_t now = 0;
   std::chrono::milliseconds validity{0};
@@ -31,17 +31,18 @@ result<credential> found_cluster(const std::string& manager,
 
 /// Signs a certificate.
 /// @returns The grant for its holder, with the CA's key for a manager.
-/// @pre *by* is a manager's.
+/// @pre *by* is a manager's credential.
 result<std::string> grant(const credential& by, const terms& x);
 
-/// Returns whether a third of the time of *x* has passed, or it lacks a host.
+/// Returns whether *x* needs renewal: it is not valid at *now*, a third of its
+/// lifetime has passed, or it does not cover one of *hosts*.
 bool is_due(const credential& x, const host_list& hosts, int64_t now);
 
-/// Returns a manager's own next credential, even if the last has expired.
+/// Renews a manager's credential locally, even if it has expired.
 result<credential> renew_here(const credential& x, const host_list& hosts,
                               dates when);
 
-/// One renewal of a credential that cannot sign.
+/// One renewal of a worker's or client's credential, which a manager must sign.
 class renewal {
 public:
   renewal(const credential& x, const host_list& hosts);
@@ -59,12 +60,12 @@ private:
 };
 
 /// Answers a request for a renewal with a grant.
-/// @pre *by* is a manager's.
+/// @pre *by* is a manager's credential.
 result<std::string> answer_renewal(const credential& by,
                                    const proto::RenewRequest& x,
                                    const proto::TrustRow& trust, dates when);
 
-/// Makes the CA that follows that of a manager's credential.
+/// Creates the CA that replaces the CA in the manager's credential *x*.
 proto::Succession make_succession(const credential& x, int64_t now);
 
 /// Returns whether *next* replaces the CA that has signed *x*.
@@ -75,14 +76,15 @@ bool is_successor(const credential& x, const proto::Succession& next);
 result<credential> take_over(const credential& x, const proto::Succession& next,
                              const host_list& hosts, dates when);
 
-/// Returns *x* without its former CA if *last* says so.
+/// Returns *x* without its former CA if the replacement *last* is finished;
+/// otherwise `nullopt`.
 std::optional<credential> without_former(const credential& x,
                                          const proto::Succession& last);
 
 /// What a node must do next about its credential.
 enum class upkeep : uint8_t { none, drop_former, take_over, renew_here, ask };
 
-/// @param last The latest replacement of the CA that the cluster has told of.
+/// @param last The latest CA replacement that the cluster has announced.
 upkeep next_upkeep(const credential& x, const proto::Succession& last,
                    const host_list& hosts, int64_t now);
 

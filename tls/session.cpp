@@ -19,7 +19,7 @@ struct session::state {
   int fd = -1;
   bool has_ended = false;
   std::optional<error> failure;
-  /// Records that were written with the present key.
+  /// Number of TLS records written with the current key.
   uint64_t written = 0;
   std::shared_ptr<void> held;
 };
@@ -63,7 +63,8 @@ long control_socket(BIO* x, int command, long, void*) {
            : 0;
 }
 
-/// OpenSSL's own method uses write(2), whose SIGPIPE would end a client.
+/// Returns a socket BIO that raises no SIGPIPE. OpenSSL's own uses write(2),
+/// whose SIGPIPE would kill a client.
 BIO_METHOD* quiet_socket() {
   static auto* method = [] {
     auto* x
@@ -76,7 +77,8 @@ BIO_METHOD* quiet_socket() {
   return method;
 }
 
-/// Records why a certificate is refused: afterwards it is no longer at hand.
+/// Verification callback. Records why a certificate is rejected, because the
+/// certificate is not available afterwards.
 int note_refusal(int is_valid, X509_STORE_CTX* check) {
   if (is_valid == 1)
     return 1;

@@ -14,7 +14,7 @@
 
 namespace coppice::tls {
 
-/// First byte of a handshake, and of a refusal of one.
+/// First byte of a TLS handshake record, and of a TLS alert.
 inline constexpr char handshake_byte = '\x16';
 inline constexpr char alert_byte = '\x15';
 
@@ -29,10 +29,10 @@ public:
   /// Without TLS.
   explicit session(int fd = -1);
 
-  /// Takes the part of the server.
+  /// Creates the server side of a TLS session.
   session(const context& how, int fd);
 
-  /// Takes the part of the client.
+  /// Creates the client side of a TLS session.
   session(const context& how, int fd, std::string_view protocol);
 
   session(session&&) noexcept;
@@ -54,17 +54,17 @@ public:
   /// the same bytes.
   progress write(const void* from, size_t size, size_t& n);
 
-  /// Says that nothing more is written, if the socket takes that at once.
+  /// Sends a TLS close_notify, if that is possible without blocking.
   void say_goodbye();
 
-  /// Reads all that has arrived with each system call from here on. The socket
-  /// then does not announce all input: see `has_input`.
+  /// Enables OpenSSL's read-ahead. Polling the socket then misses buffered
+  /// input; see `has_input`.
   void read_ahead();
 
   /// Keeps *x* until the session ends.
   void hold(std::shared_ptr<void> x);
 
-  /// Returns whether input has left the socket and was not read.
+  /// Returns whether OpenSSL has buffered input that was not read yet.
   bool has_input() const;
 
   bool is_secure() const noexcept {
@@ -83,10 +83,10 @@ public:
 
   std::string_view protocol() const;
 
-  /// Returns who has proven to be at the other end.
+  /// Returns the peer's verified credential; empty if it has none.
   proto::CredentialRow peer() const;
 
-  /// Returns the number of the trusted CA that vouches for it.
+  /// Returns the generation of the trusted CA at the root of the peer's chain.
   uint32_t peer_authority() const;
 
   /// Returns the certificates that a server has shown, checked or not.

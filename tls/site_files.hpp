@@ -13,9 +13,9 @@
 
 namespace coppice::tls {
 
-/// Reads a file again and again, or the files *.pem, *.crt and *.key of a
-/// folder and of the folders in it. The files of one inner folder belong to one
-/// site, and so do those beside them that have the same stem.
+/// Reads, and re-reads, one PEM file or the *.pem, *.crt and *.key files in a
+/// folder and its direct subfolders. Files belong to the same site if they are
+/// in the same subfolder, or at the top level with the same stem.
 class pem_files {
 public:
   explicit pem_files(std::filesystem::path from) : from_(std::move(from)) {}
@@ -36,9 +36,9 @@ private:
   std::string problem_;
 };
 
-/// Returns a site for each certificate in *texts* that has its key in
-/// *secrets*, with the issuers that follow it. Of those that are the same, the
-/// longest chain counts.
+/// Returns a site for each certificate in *texts* whose key is in *secrets*,
+/// with the issuers that follow it. If a certificate occurs more than once, the
+/// longest chain is used.
 result<std::vector<site>> make_sites(const std::vector<std::string>& texts,
                                      const std::vector<key>& secrets);
 

@@ -68,7 +68,7 @@ result<trust_change> plan_succession(const trust_view& view,
     return refuse("the leading manager has no credential");
   auto& own = *view.own;
   auto& last = view.trust.succession();
-  // It follows the table within a second.
+  // The leader's credential catches up with the table within a second.
   if (is_successor(own, last) || without_former(own, last))
     return error{ec::not_leader, "the leader is still changing its CA"};
   trust_change out;

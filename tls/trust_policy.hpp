@@ -10,13 +10,14 @@
 #include <string>
 #include <vector>
 
-// What the leader of the cluster group makes of requests about trust. No I/O.
+// How the leader of the cluster group decides on revocations and CA
+// replacements. No I/O.
 
 namespace coppice::tls {
 
-/// What the leader knows.
+/// The leader's credential and the trust tables, as input for those decisions.
 struct trust_view {
-  /// Null if it has no credential.
+  /// The leader's credential; null if it has none.
   const credential* own = nullptr;
   proto::TrustRow trust;
   credential_rows rows;
@@ -27,7 +28,7 @@ struct trust_view {
 
 /// Marks the rows that the leader refuses although the table does not say so:
 /// those of a former CA, and revocations that a restore has lost.
-/// @pre It has a credential.
+/// @pre `view.own` is not null.
 void mark_distrusted(trust_view& view, const proto::TrustRow& remembered);
 
 struct trust_change {

@@ -41,7 +41,7 @@ result<std::shared_ptr<web_certificate>> web_certificate::open(files x) {
 
 context web_certificate::get() {
   std::lock_guard guard{mutex_};
-  look();
+  reload_if_due();
   return sites_.front().settings;
 }
 
@@ -53,7 +53,7 @@ void web_certificate::expect_hosts(std::vector<std::string> xs) {
 std::optional<std::string> web_certificate::trouble(int64_t now) {
   constexpr int64_t two_weeks_ms = int64_t{14} * 86'400'000;
   std::lock_guard guard{mutex_};
-  look();
+  reload_if_due();
   if (!outcome_)
     return "HTTPS goes on with the last certificate: "
            + outcome_.error().message;
@@ -65,7 +65,8 @@ std::optional<std::string> web_certificate::trouble(int64_t now) {
   if (!is_whole_)
     return files_.chain.string() + " has a damaged certificate";
   for (auto& [own, settings] : sites_) {
-    // Tools renew when a third of the time is left.
+    // ACME clients renew when a third of the lifetime is left, so less than a
+    // quarter means that renewal is failing.
     auto ends = expires_at(own);
     if (ends - now <= std::min(two_weeks_ms, (ends - issued_at(own)) / 4))
       return (sites_.size() > 1 ? "a certificate in " : "the certificate in ")
@@ -83,7 +84,7 @@ std::optional<std::string> web_certificate::trouble(int64_t now) {
          + some_names(lacking);
 }
 
-void web_certificate::look() {
+void web_certificate::reload_if_due() {
   auto now = std::chrono::steady_clock::now();
   if (now < next_look_)
     return;
@@ -108,7 +109,7 @@ result<> web_certificate::read() {
   };
   if (chain.empty())
     return refuse(files_.chain, "has no certificate in PEM format");
-  // A gateway that has nothing better serves what can be read.
+  // Accept a partly damaged chain only if no intact one is loaded.
   auto is_whole = count_borders(chain_text) == 2 * chain.size();
   if (!is_whole && is_whole_)
     return refuse(files_.chain, "has a damaged certificate");
@@ -118,7 +119,8 @@ result<> web_certificate::read() {
   auto made = make_sites(chain_texts.value(), secrets);
   if (!made)
     return refuse(files_.chain, "cannot be used: " + made.error().message);
-  // One of several may be half renewed.
+  // A key without its certificate may mean that one site is in the middle of a
+  // renewal.
   if (made.value().empty()
       || made.value().size() < std::min(secrets.size(), sites_.size()))
     return refuse(files_.key, "is not the key of the first certificate in "

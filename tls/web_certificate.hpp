@@ -16,7 +16,8 @@
 
 namespace coppice::tls {
 
-/// Certificates for HTTPS in files that others write. For any thread.
+/// HTTPS certificates that are reloaded from files that other programs write.
+/// Thread-safe.
 class web_certificate {
 public:
   struct files {
@@ -36,8 +37,8 @@ public:
   /// Sets the hosts that visitors may ask for.
   void expect_hosts(std::vector<std::string> xs);
 
-  /// Says if the files are unusable, a certificate expires soon, or a host has
-  /// none.
+  /// Returns a warning if the files are unusable, a certificate expires soon,
+  /// or a host has no certificate.
   std::optional<std::string> trouble(int64_t now);
 
 private:
@@ -46,7 +47,7 @@ private:
       chains_(files_.chain),
       keys_(files_.key) {}
 
-  void look();
+  void reload_if_due();
 
   result<> read();
 
@@ -55,7 +56,7 @@ private:
   pem_files keys_;
   std::mutex mutex_;
   std::chrono::steady_clock::time_point next_look_{};
-  /// What was read last.
+  /// The PEM text that was last loaded, to detect changes.
   std::string text_;
   /// Not empty once it is open.
   std::vector<site> sites_;
