@@ -22,7 +22,7 @@ inline bool is_failed_check(const caf::error& x) {
   return x && x.category() == caf::atom("check");
 }
 
-/// Returns what `failed_check` was given.
+/// Returns the message that was passed to `failed_check`.
 inline const std::string& text_of_check(const caf::error& x) {
   return x.context().get_as<std::string>(0);
 }

@@ -9,8 +9,8 @@
 
 namespace coppice {
 
-/// Sends *self* a tick at the next multiple of *interval* on its clock. So the
-/// actors of an idle node wake up together, and not each by itself.
+/// Sends *self* a tick at the next multiple of *interval* on its clock, so that
+/// the actors of an idle node all wake up at the same moment.
 void schedule_tick(auto* self, std::chrono::nanoseconds interval) {
   auto now = self->clock().now();
   self->scheduled_send(self, now + interval - now.time_since_epoch() % interval,

@@ -1,9 +1,9 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// The part of the DIRECTORY that keeps people away from each other's work.
-// Every request of a client passes here. The owner and the product of a task
-// never change, so they can be checked before the request reaches its shard.
+// The part of the DIRECTORY that enforces access control between users. Every
+// request of a client passes here. The owner and the product of a task never
+// change, so they can be checked before the request reaches its shard.
 
 #include "actors/directory/directory.hpp"
 #include "actors/replies.hpp"
@@ -22,9 +22,10 @@ namespace coppice {
 
 namespace {
 
-constexpr size_t trees_at_once = 1'000;
+constexpr size_t max_trees_per_check = 1'000;
 
-/// The others are not worth the question to a worker.
+/// Returns whether it matters who sent a request. Only then is a task token
+/// verified, which costs a query to a worker.
 bool depends_on_author(const proto::Request& x) {
   return x.list().mine()
          || (!changes_nothing(x) && !x.has_store_files()
@@ -49,15 +50,15 @@ void directory_state::admit(proto::Request& x, const reply_handler& f) {
                                               : 0);
     });
   auto caller = person_named_by(x.by());
-  // The gateway asks without a name for what all members may see.
+  // The gateway sends anonymous requests for data that all members may see.
   if (x.role() == proto::MEMBER && !caller.is_member() && !x.by().empty()
       && options.is_manager)
     return refuse_access(
       f, {ec::forbidden, x.by()
                            + " is not in the list of members; an admin "
                              "must invite them again"});
-  // A trigger submits in its owner's name, but without a role. What it names
-  // was checked when it was defined.
+  // A trigger submits in its owner's name, but without a role. The objects that
+  // it refers to were checked when the trigger was defined.
   if (caller.is_member() && x.role() != proto::TOKEN_ROLE_UNKNOWN)
     x.set_role(proto::MEMBER);
   if (x.role() != proto::MEMBER) {
@@ -92,7 +93,8 @@ void directory_state::admit_from_task(proto::Request& x,
   check_token(check, [this, x, f](proto::Reply& reply) mutable {
     if (reply.has_error() && !is_token_refused(reply.error()))
       return f(reply);
-    // The client has rights of its own, with which it goes on otherwise.
+    // If the token is refused, the request continues with the client's own
+    // rights.
     if (auto& owner = reply.check_token().owner(); !owner.empty())
       x.set_by(author_for(owner));
     admit(x, f);
@@ -121,7 +123,7 @@ void directory_state::check_objects(const proto::PersonRow& caller,
     if (reply.has_error())
       return f(reply);
     for (auto& item : reply.get().items()) {
-      // An unknown id must not go on: it may be somebody's a moment later.
+      // Refuse an unknown id: a moment later it may name another user's task.
       auto okay = item.has_error()
                     ? to_error(item.error())
                     : check_task_access(
@@ -143,9 +145,10 @@ void directory_state::check_trees(const proto::PersonRow& member,
   std::ranges::sort(xs);
   xs.erase(std::unique(xs.begin(), xs.end()), xs.end());
   proto::Request read;
-  for (size_t i = 0; i < trees_at_once && !xs.empty(); ++i, xs.pop_back())
+  for (size_t i = 0; i < max_trees_per_check && !xs.empty(); ++i, xs.pop_back())
     read.mutable_read_files()->add_ranges()->set_id(xs.back());
-  // The leader, because this manager's replica may not know a new reader yet.
+  // Query the leader, because this manager's replica may not know yet that the
+  // member has been given read access.
   ask(files_group, std::move(read),
       [this, member, rest = std::move(xs), f, then](proto::Reply& reply) {
         censor_for_member(member, reply);

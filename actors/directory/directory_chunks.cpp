@@ -11,10 +11,11 @@ namespace coppice {
 
 namespace {
 
-/// Each may have 256 KiB, which stay in memory until the disk has taken them.
+/// Each pending write holds up to 256 KiB in memory until it is on disk.
 constexpr size_t max_open_chunk_writes = 384;
 
-/// Shorter than the time in which the DIRECTORY must answer.
+/// Timeout for chunk reads and for requests to other managers. Shorter than the
+/// time in which the DIRECTORY must answer.
 constexpr auto chunks_timeout = std::chrono::seconds{20};
 
 result<proto::ChunksReply> use_chunk_folder(chunk_folder& folder,
@@ -30,7 +31,8 @@ result<proto::ChunksReply> use_chunk_folder(chunk_folder& folder,
   return out;
 }
 
-/// Answers requests in their order. Blocks on the disk.
+/// An actor that reads or writes chunk files in request order. Blocks on the
+/// disk.
 api_actor::behavior_type chunk_disk(const manager_chunks_ptr& chunks) {
   return {[chunks](const proto::Request& x) {
     auto done = use_chunk_folder(chunks->folder, x.chunks());
@@ -42,13 +44,13 @@ api_actor::behavior_type chunk_disk(const manager_chunks_ptr& chunks) {
   }};
 }
 
-/// A request on its way to the other managers.
-struct chunk_spread {
-  /// Answers once it is clear whether a majority has done it.
-  void judge() {
+/// Tracks a chunk write that is being replicated to the other managers.
+struct chunk_replication {
+  /// Replies once a majority has succeeded, or can no longer succeed.
+  void reply_if_decided() {
     if (!answer)
       return;
-    auto possible = open;
+    auto possible = pending;
     possible.insert(reply.chunks().holders().begin(),
                     reply.chunks().holders().end());
     if (cluster.is_majority(reply.chunks().holders()))
@@ -57,15 +59,15 @@ struct chunk_spread {
       std::exchange(answer, nullptr)(failure);
   }
 
-  void take(uint64_t member, const proto::Reply& said) {
-    open.erase(member);
-    // After these, the sender knows what to do.
-    if (auto code = static_cast<ec>(said.error().code());
+  void record_reply(uint64_t member, const proto::Reply& peer_reply) {
+    pending.erase(member);
+    // Pass these errors on, because the sender can act on them.
+    if (auto code = static_cast<ec>(peer_reply.error().code());
         code == ec::not_found || code == ec::storage_failure)
-      failure = said;
-    if (!said.has_error())
+      failure = peer_reply;
+    if (!peer_reply.has_error())
       reply.mutable_chunks()->add_holders(member);
-    judge();
+    reply_if_decided();
   }
 
   chunk_cluster cluster;
@@ -75,7 +77,7 @@ struct chunk_spread {
   directory_state::reply_handler answer;
 
   /// The members that have not answered.
-  std::set<uint64_t> open{};
+  std::set<uint64_t> pending{};
 
   proto::Reply failure
     = refusal(ec::overloaded, "no majority of the managers takes files");
@@ -87,7 +89,8 @@ void directory_state::route_chunks(proto::Request& x, const reply_handler& f) {
   auto member = x.chunks().member();
   auto own
     = options.chunks ? options.chunks->cluster.with(&chunk_cluster::self) : 0;
-  // One that has a group is from another manager, and goes no further.
+  // A request with a group comes from another manager, and is not forwarded
+  // again.
   if (own == 0 || (member != own && !x.group().empty())) {
     auto reply = refusal(ec::unreachable,
                          "node " + options.node + " is not that manager");
@@ -123,7 +126,8 @@ void directory_state::ask_own_chunks(proto::Request x, const reply_handler& f) {
     f(reply);
   };
   auto lost = when_lost(x, settle);
-  // A write has no deadline, so that it counts for as long as it takes memory.
+  // A write has no deadline, so that it counts in `open_chunk_writes` for as
+  // long as it holds memory.
   self
     ->request(disk,
               writes > 0 ? caf::duration{caf::infinite}
@@ -150,19 +154,20 @@ void directory_state::ask_peer_chunks(uint64_t member, proto::Request x,
 
 void directory_state::spread_chunks(proto::Request x, proto::Reply own,
                                     const reply_handler& f) {
-  // With the checksums, the others need not compute SHA-256 again.
+  // Send the checksums along, so that the other managers need not compute
+  // SHA-256 again.
   *x.mutable_chunks()->mutable_commit() = own.chunks().committed();
-  auto all = std::make_shared<chunk_spread>(
-    chunk_spread{options.chunks->snapshot(), std::move(own), f});
+  auto all = std::make_shared<chunk_replication>(
+    chunk_replication{options.chunks->snapshot(), std::move(own), f});
   all->reply.mutable_chunks()->add_holders(all->cluster.self);
   auto receivers = chunk_backlog.send(all->cluster, x.chunks().parts().empty());
-  all->open.insert(receivers.begin(), receivers.end());
+  all->pending.insert(receivers.begin(), receivers.end());
   for (auto member : receivers)
-    ask_peer_chunks(member, x, [this, all, member](proto::Reply& said) {
+    ask_peer_chunks(member, x, [this, all, member](proto::Reply& peer_reply) {
       chunk_backlog.answered(member);
-      all->take(member, said);
+      all->record_reply(member, peer_reply);
     });
-  all->judge();
+  all->reply_if_decided();
 }
 
 } // namespace coppice

@@ -23,11 +23,13 @@ namespace coppice {
 
 namespace {
 
-/// After this, the own disk is slower than asking the leader.
-constexpr auto own_read_patience = std::chrono::seconds{2};
+/// How long to wait for the local replica before reading from the leader
+/// instead.
+constexpr auto local_read_timeout = std::chrono::seconds{2};
 
-/// Answers one request from a replica; with an empty reply if that lacks data.
-/// Hashes prove objects, so the replica may be behind.
+/// Serves one read from the local replica; the reply is empty if the replica
+/// does not have the data. Objects are identified by their hashes, so a replica
+/// that is behind cannot return wrong data.
 caf::behavior replica_reader(caf::event_based_actor* self,
                              const std::weak_ptr<const tables>& from,
                              const manager_chunks_ptr& chunks) {
@@ -65,7 +67,7 @@ void directory_state::read_files(const proto::Request& x,
     return ask(files_group, x, f);
   auto reader = self->spawn(replica_reader, std::weak_ptr{own->second.store},
                             options.chunks);
-  self->request(caf::actor_cast<api_actor>(reader), own_read_patience, x)
+  self->request(caf::actor_cast<api_actor>(reader), local_read_timeout, x)
     .then(
       [this, x, f](proto::Reply& reply) {
         reply.has_read_files() ? f(reply) : ask(files_group, x, f);
@@ -86,7 +88,8 @@ void directory_state::ask_files(proto::Request& x, const reply_handler& f) {
                          "what a node starts by itself cannot have files");
     return f(reply);
   }
-  // Only the size of a store that nobody has used yet.
+  // A query for the size of a file store that does not exist yet gets an empty
+  // reply.
   if (x.has_read_files() && x.read_files().ranges().empty() && shard_count() > 0
       && !has_files_group()) {
     proto::Reply reply;

@@ -21,8 +21,8 @@ namespace coppice {
 namespace {
 
 /// Sends requests one after the other, until one fails.
-void ask_in_turn(directory_state& from, std::vector<proto::Request> xs,
-                 const directory_state::reply_handler& f) {
+void send_in_sequence(directory_state& from, std::vector<proto::Request> xs,
+                      const directory_state::reply_handler& f) {
   proto::Reply done;
   if (xs.empty())
     return f(done);
@@ -30,7 +30,7 @@ void ask_in_turn(directory_state& from, std::vector<proto::Request> xs,
   xs.pop_back();
   from.ask(cluster_group, std::move(next),
            [&from, rest = std::move(xs), f](proto::Reply& reply) {
-             reply.has_error() ? f(reply) : ask_in_turn(from, rest, f);
+             reply.has_error() ? f(reply) : send_in_sequence(from, rest, f);
            });
 }
 
@@ -82,7 +82,8 @@ void directory_state::note_invitation(const lead_info& to,
   if (x.has_account())
     change.set_account(x.account());
   auto has_row = !person_named_by(author_for(change.name())).name().empty();
-  // Before that format, only the invitation has an operator's default product.
+  // Before `members_format`, an operator's default product is recorded only in
+  // the invitation.
   auto stores_products
     = !x.products().empty() && expect_format(*to.store, members_format);
   auto needs_row
@@ -100,7 +101,7 @@ void directory_state::stop_work_of(const std::string& who,
     if (get_person(view, who).is_member())
       all = requests_to_stop(view, who);
   });
-  ask_in_turn(*this, std::move(all), f);
+  send_in_sequence(*this, std::move(all), f);
 }
 
 void directory_state::check_token(proto::Request& x, const reply_handler& f) {

@@ -2,8 +2,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 // The part of the DIRECTORY that retries and changes tasks. The shard of a run
-// has the flow that it was made from, and the cluster group has the current
-// one.
+// stores the flow definition that the run started with, and the cluster group
+// stores the current definition.
 
 #include "actors/directory/directory.hpp"
 #include "runtime/group_name.hpp"
@@ -26,7 +26,8 @@ definition_list definitions_in(const proto::Reply& x) {
   return out;
 }
 
-/// Replaces the origins in a reply with warnings.
+/// Replaces the `origin` of each item with a warning if its flow has changed
+/// since the run started.
 /// @param found Reply of `ask_definitions`.
 void warn_of_changes(const proto::Reply& found, proto::RetryReply& out) {
   auto latest = definitions_in(found);
@@ -80,7 +81,7 @@ void directory_state::retry_latest(const proto::Request& x,
       return f(reply);
     auto& items = reply.get().items();
     if (items.empty() || !items[0].task().spec().has_flow())
-      return forward(reply); // Its shard says what is wrong.
+      return forward(reply); // The task's shard reports the error.
     auto& run = items[0].task().spec().flow();
     auto& flow = run.flow().name();
     ask_definitions({flow}, {run.trigger().empty() ? flow : run.trigger()},

@@ -26,8 +26,9 @@ proto::Reply directory_state::tokens(const proto::Request& x) const {
   std::vector<proto::TokenRow> all;
   auto read = read_cluster([&](const table_view& view) {
     all = get_tokens(view);
-    // A gateway without tokens is open to the tasks on its machine. This one,
-    // which nobody can have, closes gateways of all versions.
+    // A gateway without tokens accepts requests from any task on its machine.
+    // This dummy token, which nobody can present, makes gateways of all
+    // versions require authentication.
     if (x.by().empty() && has_members(view)) {
       all.emplace_back().set_name("members");
       all.back().set_hash(std::string(token_hash_bytes, '\0'));
@@ -39,7 +40,8 @@ proto::Reply directory_state::tokens(const proto::Request& x) const {
     tls::trust_view known{&keys->own, {}, {}, {}, wall_clock_ms()};
     known.rows = get_credentials(view);
     mark_distrusted(known, keys->trust);
-    // The tables may be ahead of this node, or behind it after a restore.
+    // The trust state in the tables may be newer than this node's, or older
+    // after a restore, so apply both.
     for (auto& trust : {keys->trust, get_trust(view)})
       follow_credentials(all, known.rows, trust);
   });

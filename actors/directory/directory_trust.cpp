@@ -24,7 +24,7 @@ namespace coppice {
 
 namespace {
 
-proto::Reply lacks_credential(const std::string& node) {
+proto::Reply missing_credential_reply(const std::string& node) {
   return refusal(ec::conflict,
                  "manager " + node
                    + " runs without TLS; it needs 'coppice tls create' or "
@@ -57,7 +57,7 @@ result<> directory_state::complete_fleet(proto::InviteRequest& x) const {
 
 void directory_state::invite(proto::Request& x, const reply_handler& f) {
   if (!options.trust_keeper) {
-    auto reply = lacks_credential(options.node);
+    auto reply = missing_credential_reply(options.node);
     return f(reply);
   }
   if (x.invite().holder().kind() == proto::Identity::FLEET)
@@ -72,8 +72,8 @@ void directory_state::invite(proto::Request& x, const reply_handler& f) {
     options.trust_keeper, std::move(x), [this, note, f](proto::Reply& made) {
       if (made.has_error())
         return f(made);
-      // Managers are invited before there is a leader; only the log has
-      // those.
+      // Managers are invited before there is a leader, so such invitations
+      // appear only in the node's log.
       auto& who = note.invited();
       auto must_be_stored
         = who.holder().role() == proto::MEMBER || who.has_account();
@@ -144,12 +144,13 @@ void directory_state::answer_trust(const lead_info& to, const proto::Request& x,
 
 proto::Reply directory_state::renew(const proto::RenewRequest& x) const {
   if (!options.keys)
-    return lacks_credential(options.node);
+    return missing_credential_reply(options.node);
   proto::TrustRow trust;
   if (!read_cluster([&](const table_view& view) { trust = get_trust(view); }))
     return not_leader(cluster_group);
   auto keys = options.keys->get();
-  // A restore may have lost some.
+  // Add the revocations that this node remembers: a restore may have removed
+  // some from the tables.
   for (auto& revocation : keys->trust.revoked())
     add_revocation(trust, revocation);
   auto granted = tls::answer_renewal(keys->own, x, trust,
@@ -168,12 +169,12 @@ void directory_state::check_in(const lead_info& to,
   if (auto okay = expect_format(*to.store, trust_format); !okay)
     return answer(refusal(ec::conflict, okay.error().message));
   proto::TrustRow trust;
-  credential_rows news{x.clients().begin(), x.clients().end()};
-  news.push_back(x.credential());
+  credential_rows unrecorded{x.clients().begin(), x.clients().end()};
+  unrecorded.push_back(x.credential());
   auto read = read_cluster([&](const table_view& view) {
     trust = get_trust(view);
-    std::erase_if(news, [&](auto& used) {
-      // The nodes of a fleet leave no trace.
+    std::erase_if(unrecorded, [&](auto& used) {
+      // The credentials of fleet nodes are not recorded.
       if (!check_identity(used.holder()) || !used.holder().fleet().empty())
         return true;
       auto known = get_credential(view, used.holder().name());
@@ -183,8 +184,9 @@ void directory_state::check_in(const lead_info& to,
   if (!read)
     return answer(not_leader(cluster_group));
   if (trust.version() == x.known())
-    return record_uses(to, std::move(news), f);
-  // Revocations must not wait for a write. The credentials come again.
+    return record_uses(to, std::move(unrecorded), f);
+  // Send new revocations without waiting for a write. The node reports its
+  // credentials again at its next check-in.
   proto::Reply reply;
   *reply.mutable_check_in()->mutable_trust() = std::move(trust);
   f(reply);
@@ -200,10 +202,10 @@ void directory_state::record_uses(const lead_info& to, credential_rows xs,
   proto::Command command;
   *command.mutable_trust()->mutable_used() = std::move(xs.back());
   xs.pop_back();
-  auto go_on = [this, to, rest = std::move(xs), f](proto::Reply& reply) {
+  auto record_rest = [this, to, rest = std::move(xs), f](proto::Reply& reply) {
     reply.has_error() ? f(reply) : record_uses(to, rest, f);
   };
-  change_cluster(to, std::move(command), go_on,
+  change_cluster(to, std::move(command), record_rest,
                  [](auto& said, auto&) { return &said.trust().error(); });
 }
 
