@@ -16,20 +16,22 @@ namespace coppice {
 
 namespace {
 
-constexpr auto mend_timeout = std::chrono::seconds{30};
+constexpr auto repair_timeout = std::chrono::seconds{30};
 
-struct mending : std::enable_shared_from_this<mending> {
-  /// Calls *f* with the reply, unless the way to the store is gone.
-  void ask(proto::Request x, const std::function<void(proto::Reply&)>& f) {
-    self->request(front, mend_timeout, std::move(x))
+struct chunk_repair : std::enable_shared_from_this<chunk_repair> {
+  /// Sends a request to the DIRECTORY, and calls *f* with the reply if there is
+  /// one.
+  void send_request(proto::Request x,
+                    const std::function<void(proto::Reply&)>& f) {
+    self->request(front, repair_timeout, std::move(x))
       .then([f, alive = shared_from_this()](proto::Reply& reply) { f(reply); },
-            [](const caf::error&) { /* Its replica tries again. */ });
+            [](const caf::error&) { /* The replicator retries later. */ });
   }
 
   void begin() {
     proto::Request x;
     x.mutable_store_files()->mutable_damaged()->Assign(ids.begin(), ids.end());
-    ask(std::move(x), [this](proto::Reply& reply) {
+    send_request(std::move(x), [this](proto::Reply& reply) {
       if (!reply.has_error())
         read_next();
     });
@@ -40,8 +42,8 @@ struct mending : std::enable_shared_from_this<mending> {
       return;
     proto::Request x;
     x.mutable_read_files()->add_ranges()->set_id(ids.back());
-    ask(std::move(x),
-        [this](proto::Reply& reply) { store(reply.read_files()); });
+    send_request(std::move(x),
+                 [this](proto::Reply& reply) { store(reply.read_files()); });
   }
 
   void store(const proto::ReadFilesReply& found) {
@@ -52,7 +54,7 @@ struct mending : std::enable_shared_from_this<mending> {
     proto::Request x;
     *x.mutable_store_files()->add_objects()
       = make_object(object_kind::chunk, found.objects(0).data());
-    ask(std::move(x), [this](proto::Reply&) { read_next(); });
+    send_request(std::move(x), [this](proto::Reply&) { read_next(); });
   }
 
   caf::event_based_actor* self = nullptr;
@@ -64,7 +66,7 @@ struct mending : std::enable_shared_from_this<mending> {
 
 void chunk_mender(caf::event_based_actor* self, const api_actor& front,
                   std::vector<std::string> ids) {
-  auto work = std::make_shared<mending>();
+  auto work = std::make_shared<chunk_repair>();
   work->self = self;
   work->front = front;
   work->ids = std::move(ids);

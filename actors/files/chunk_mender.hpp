@@ -12,8 +12,9 @@
 
 namespace coppice {
 
-/// Marks the chunks *ids* as damaged, reads each from the leader of "files",
-/// and stores it again, which rewrites it on every manager. Ends after one try.
+/// Repairs damaged chunks: marks *ids* as damaged, reads each from the leader
+/// of the group "files", and stores it again, which rewrites it on every
+/// manager. The actor ends after one pass.
 /// @param self The actor itself.
 /// @param front The DIRECTORY.
 void chunk_mender(caf::event_based_actor* self, const api_actor& front,

@@ -11,8 +11,8 @@
 
 namespace coppice {
 
-/// From the thread of a `chunk_keeper`.
-struct upkeep_done {
+/// Sent by the background thread when a `chunk_keeper` has finished a round.
+struct upkeep_round_done {
   bool has_more = false;
 
   std::string trouble;
@@ -20,7 +20,7 @@ struct upkeep_done {
 
 } // namespace coppice
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::upkeep_done)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::upkeep_round_done)
 
 namespace coppice {
 
@@ -59,18 +59,19 @@ caf::behavior chunk_upkeep(caf::event_based_actor* self,
       = run_in_spare_thread([keeper, how = line->access(),
                              now = self->clock().now(), to = self->address()] {
           auto has_more = keeper->run_round(how, now);
-          send_if_alive(to, upkeep_done{has_more, keeper->trouble()});
+          send_if_alive(to, upkeep_round_done{has_more, keeper->trouble()});
         });
   };
   self->send(self, atom::tick::value);
   return {
     [self, is_busy, begin_round](atom::tick) {
-      // Also during a round: the timer has the only handle of this actor.
+      // Set the timer during a round too: it holds the only reference that
+      // keeps this actor alive.
       self->delayed_send(self, upkeep_interval, atom::tick::value);
       if (!*is_busy)
         begin_round();
     },
-    [is_busy, begin_round, to = options.troubles](upkeep_done& x) {
+    [is_busy, begin_round, to = options.troubles](upkeep_round_done& x) {
       to->set_of(upkeep_part, std::move(x.trouble));
       *is_busy = false;
       if (x.has_more)

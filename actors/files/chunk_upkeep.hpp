@@ -24,10 +24,12 @@ struct chunk_upkeep_options {
   /// The DIRECTORY.
   api_actor front;
 
+  /// Receives the warnings that `coppice status` shows.
   std::shared_ptr<node_troubles> troubles;
 };
 
-/// Runs a `chunk_keeper` in a thread once a second. Ends with the replicator.
+/// Maintains this manager's chunk files by running a `chunk_keeper` in a thread
+/// once a second. The actor ends when the replicator does.
 /// @param self The actor itself.
 caf::behavior chunk_upkeep(caf::event_based_actor* self,
                            chunk_upkeep_options options);

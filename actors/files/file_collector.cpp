@@ -19,31 +19,32 @@ namespace coppice {
 
 namespace {
 
-constexpr auto first_mark_pause = std::chrono::milliseconds{50};
+constexpr auto first_mark_retry_delay = std::chrono::milliseconds{50};
 
-std::chrono::milliseconds round_pause(const file_policy& x) {
+std::chrono::milliseconds collection_interval(const file_policy& x) {
   return std::min<std::chrono::milliseconds>(x.grace / 5,
                                              std::chrono::minutes{2});
 }
 
-/// Marks the bucket that gets new chunks first: uploads wait for that.
+/// Writes this cluster's ownership marker to each bucket. The bucket for new
+/// chunks comes first, because uploads wait for its marker.
 result<> mark_all_buckets(const file_access& how, const file_options& x) {
   auto is_current = [&](const proto::Bucket& y) {
     auto& z = x.policy.bucket;
     return z && y.endpoint() == z->endpoint() && y.name() == z->name()
            && y.prefix() == z->prefix() && y.folder() == z->folder();
   };
-  // That adds the bucket to the store if it is new.
+  // Reading the store's state registers the bucket if it is new.
   if (x.policy.bucket && *x.awaits_mark)
     if (auto state = read_store(how); !state && may_pass(state.error()))
       return state.error();
   auto done = mark_buckets(how, x.policy.grace, is_current);
   if (!how.is_cancelled())
     note_upload(*x.troubles, done);
-  // If it was not this manager's turn yet, the next round is soon enough.
+  // After `not_leader`, keep uploads waiting: the next round retries soon.
   if (done || done.error().code != ec::not_leader)
     *x.awaits_mark = false;
-  // Any other may have been given up.
+  // Ignore failures for former buckets, which may no longer exist.
   std::ignore = mark_buckets(how, x.policy.grace, std::not_fn(is_current));
   return done;
 }
@@ -75,11 +76,12 @@ void file_collector_state::on_tick() {
 
 void file_collector_state::on_done(const round_done& x) {
   if (*options.awaits_mark)
-    return self->delayed_send(self, first_mark_pause, atom::tick::value);
-  self->delayed_send(self, round_pause(options.policy), atom::tick::value);
+    return self->delayed_send(self, first_mark_retry_delay, atom::tick::value);
+  self->delayed_send(self, collection_interval(options.policy),
+                     atom::tick::value);
   if (x.has_cleaned)
     clean_at = self->clock().now() + options.policy.grace / 5;
-  if (x.is_conflict) // The next round shows whether it is over.
+  if (x.is_conflict) // Check again in the next round.
     clean_at = {};
   if (x.is_conflict || x.has_cleaned)
     options.troubles->set_of(name, x.is_conflict ? x.trouble : "");

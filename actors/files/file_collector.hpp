@@ -18,12 +18,13 @@
 
 namespace coppice {
 
-/// From the thread that has collected.
+/// Sent by the background thread at the end of a garbage collection round.
 struct round_done {
-  /// Why it is incomplete; empty if it is not.
+  /// The error that ended the round early; empty on success.
   std::string trouble;
+  /// The round has also deleted the unused objects in the buckets.
   bool has_cleaned = false;
-  /// The trouble is that another cluster uses a bucket.
+  /// The error is that another cluster uses a bucket.
   bool is_conflict = false;
 };
 
@@ -37,7 +38,7 @@ struct file_collector_state {
 
   ~file_collector_state();
 
-  /// Begins a round.
+  /// Starts a garbage collection round in a thread.
   void on_tick();
 
   void on_done(const round_done& x);
@@ -50,7 +51,8 @@ struct file_collector_state {
 
   std::optional<file_line> line;
 
-  /// When to list the buckets again; that costs a request for 1,000 objects.
+  /// When to list the buckets again. Listing is rare, because it costs one
+  /// request per 1,000 objects.
   caf::actor_clock::time_point clean_at;
 
   std::string trouble;
@@ -58,7 +60,8 @@ struct file_collector_state {
   bool has_conflict = false;
 };
 
-/// Removes unused files, at the leader of the group "files".
+/// The garbage collector of the file store. Runs on the leader of the group
+/// "files".
 /// @param self The actor itself.
 /// @param front The DIRECTORY.
 file_collector_impl::behavior_type

@@ -22,7 +22,8 @@ namespace coppice {
 
 namespace {
 
-/// Each has a thread, and a message's worth of data.
+/// Maximum number of concurrent relayed transfers. Each takes a thread, and the
+/// memory for one message.
 constexpr size_t max_relays = 64;
 
 proto::Reply reply_or_refusal(result<proto::Reply> x) {
@@ -33,12 +34,12 @@ bool has_chunk_data(const proto::FileObject& x) {
   return x.bucket() == 0 && is_object_id(x.id(), object_kind::chunk);
 }
 
-bool asks_only_for_terms(const proto::StoreFilesRequest& x) {
+bool is_policy_query(const proto::StoreFilesRequest& x) {
   return x.ids().empty() && x.objects().empty() && x.damaged().empty();
 }
 
-/// Reads from this manager's disk, or else from another one. Returns no data
-/// for a chunk that is lost.
+/// Reads a chunk from this manager's disk, or else from another manager.
+/// Returns no data for a chunk that is lost.
 result<std::string>
 read_anywhere(const file_access& how, manager_chunks& chunks,
               const proto::FileObject& x, uint32_t offset, uint32_t size) {
@@ -53,7 +54,8 @@ read_anywhere(const file_access& how, manager_chunks& chunks,
   return std::string{};
 }
 
-/// Makes the store keep trees until a row names them.
+/// Restarts the grace period of *trees*, so that they are not collected before
+/// a task refers to them.
 result<> touch_trees(const file_access& how,
                      const std::vector<std::string>& trees) {
   proto::Request request;
@@ -139,10 +141,11 @@ caf::result<proto::Reply> file_desk_state::change(proto::Request& x) {
     [](const table_view& view, uint64_t) { return get_format(view); });
   if (!format)
     return refusal(format.error());
-  // The cluster group has the format, or there would be no files.
+  // Files exist only once the cluster group has `files_format`, so this group
+  // will have it soon.
   if (format.value() < files_format)
     return refusal(ec::not_leader, "the store of files is being created");
-  if (*options.awaits_mark && !asks_only_for_terms(x.store_files()))
+  if (*options.awaits_mark && !is_policy_query(x.store_files()))
     return refusal(ec::not_leader, "the store of files is being opened");
   auto policy = options.policy_at(format.value());
   if (x.store_files().has_part())
@@ -218,7 +221,8 @@ void file_desk_state::ask_managers(
   const std::function<void(const proto::ChunksReply&)>& f) {
   proto::Request request;
   request.mutable_chunks()->Swap(&x);
-  // No deadline: the DIRECTORY is in this process, and has its own.
+  // No deadline: the DIRECTORY is in this process, and applies its own
+  // timeouts.
   self->request(front, caf::infinite, std::move(request))
     .then(
       [f, promise](proto::Reply& reply) mutable {

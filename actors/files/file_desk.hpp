@@ -26,7 +26,7 @@
 
 namespace coppice {
 
-/// From the thread that has relayed a request to a bucket.
+/// Sent by a thread that has relayed a request to a bucket or another manager.
 struct relay_done {
   uint64_t number = 0;
   proto::Reply reply;
@@ -40,12 +40,16 @@ struct file_options {
   /// Returns the policy for tables with this format.
   file_policy policy_at(uint32_t format) const;
 
-  /// Its limits count only without *chunks*.
+  /// The size limits in this policy apply only if *chunks* is null.
   file_policy policy;
+  /// File with the access keys for the bucket.
   std::filesystem::path keys;
+  /// Whether to also delete unused objects that the cluster wrote before it was
+  /// restored from a backup.
   bool cleans_restored = false;
   std::shared_ptr<node_troubles> troubles = std::make_shared<node_troubles>();
-  /// Set until FILE_COLLECTOR has tried to mark the bucket.
+  /// True until FILE_COLLECTOR has tried to write the cluster's ownership
+  /// marker to the bucket. Uploads are refused meanwhile.
   std::shared_ptr<std::atomic<bool>> awaits_mark
     = std::make_shared<std::atomic<bool>>(false);
 
@@ -54,7 +58,8 @@ struct file_options {
   manager_chunks_ptr chunks{};
 };
 
-/// Lets `status` say whether the bucket takes uploads.
+/// Sets or clears the warning in `coppice status` that the bucket refuses
+/// uploads.
 void note_upload(node_troubles& to, const result<>& outcome);
 
 /// The state of FILE_DESK.
@@ -81,21 +86,24 @@ struct file_desk_state {
   caf::result<proto::Reply> write_part(proto::StoreFilesRequest& x,
                                        const file_policy& policy);
 
-  /// Proposes a command, after its large chunks have become files.
+  /// Writes the large chunks of a command to chunk files, and then proposes the
+  /// command.
   caf::result<proto::Reply> store_objects(proto::Command x, uint64_t upload,
                                           const file_policy& policy);
 
-  /// Has a majority of the managers do *x*, and then calls *f*.
+  /// Performs *x* on a majority of the managers, and then calls *f*. A failure
+  /// is delivered to *promise* instead.
   void ask_managers(proto::ChunksRequest x, reply_promise promise,
                     const std::function<void(const proto::ChunksReply&)>& f);
 
   void propose(proto::Command x, const file_policy& policy,
                reply_promise promise);
 
-  /// Lets `status` say whether the store is nearly full.
+  /// Sets or clears the warning in `coppice status` that the store is nearly
+  /// full.
   void watch_usage();
 
-  /// Talks to a bucket or to other managers in a thread.
+  /// Runs *work*, which blocks on a bucket or on other managers, in a thread.
   caf::result<proto::Reply> relay(relay_work work);
 
   static constexpr const char* name = "file_desk";
@@ -110,7 +118,7 @@ struct file_desk_state {
 
   api_actor front;
 
-  /// Made for the first relay.
+  /// Lets relay threads send requests to the cluster; created on first use.
   std::optional<file_line> line;
 
   std::map<uint64_t, reply_promise> relays;
@@ -119,12 +127,13 @@ struct file_desk_state {
 
   bool has_warned = false;
 
-  /// Numbers the uploads of senders that do not.
+  /// Generates upload ids for senders that do not supply one.
   std::mt19937_64 own_uploads{std::random_device{}()};
 };
 
-/// Answers the requests about files at the leader of any group: for the objects
-/// in the group "files", and for the rows that name them in the others.
+/// Handles file requests on the leader of any group. In the group "files" they
+/// concern the stored objects; in other groups, the rows that refer to those
+/// objects.
 /// @param self The actor itself.
 /// @param store The tables that *replicator* writes.
 /// @param front The DIRECTORY.

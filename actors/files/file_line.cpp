@@ -19,53 +19,56 @@
 namespace coppice {
 
 /// A request from a thread, which waits for the reply.
-struct thread_question {
+struct blocking_request {
   proto::Request request;
   std::shared_ptr<std::promise<proto::Reply>> answer;
-  bool gathers = false;
+  bool may_batch = false;
 };
 
 } // namespace coppice
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::thread_question)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::blocking_request)
 
 namespace coppice {
 
 namespace {
 
-/// Longer than CLUSTER_LINK and the DIRECTORY take to give up.
-constexpr auto line_timeout = std::chrono::seconds{40};
+/// Longer than the timeouts of CLUSTER_LINK and the DIRECTORY, so that those
+/// report a failure first.
+constexpr auto relay_request_timeout = std::chrono::seconds{40};
 
-constexpr auto output_gathering = std::chrono::milliseconds{20};
+constexpr auto output_batch_delay = std::chrono::milliseconds{20};
 
-struct line_state {
-  void take(caf::event_based_actor* self, thread_question x) {
-    if (x.gathers && x.request.attach_files().objects_size() > 0
-        && (open > 0 || !gathered.empty())) {
-      if (gathered.empty())
-        self->delayed_send(self, output_gathering, caf::tick_atom::value);
-      return gathered.push_back(std::move(x));
+struct request_relay_state {
+  void enqueue(caf::event_based_actor* self, blocking_request x) {
+    if (x.may_batch && x.request.attach_files().objects_size() > 0
+        && (open > 0 || !batch.empty())) {
+      if (batch.empty())
+        self->delayed_send(self, output_batch_delay, caf::tick_atom::value);
+      return batch.push_back(std::move(x));
     }
     waiting.push_back(std::move(x));
-    go_on(self);
+    send_waiting(self);
   }
 
-  void end_gathering(caf::event_based_actor* self) {
-    for (auto& x : std::exchange(gathered, {}))
+  void flush_batch(caf::event_based_actor* self) {
+    for (auto& x : std::exchange(batch, {}))
       waiting.push_back(std::move(x));
-    go_on(self);
+    send_waiting(self);
   }
 
-  void go_on(caf::event_based_actor* self) {
+  void send_waiting(caf::event_based_actor* self) {
     for (; open < window.size() && !waiting.empty(); waiting.pop_front()) {
       ++open;
-      auto settle = [this, self, asked = self->clock().now(),
+      auto settle = [this, self, sent_at = self->clock().now(),
                      to = waiting.front().answer](proto::Reply& x) {
         to->set_value(std::move(x));
-        window.answered(self->clock().now() - asked, open--);
-        go_on(self);
+        window.answered(self->clock().now() - sent_at, open--);
+        send_waiting(self);
       };
-      self->request(cluster, line_timeout, std::move(waiting.front().request))
+      self
+        ->request(cluster, relay_request_timeout,
+                  std::move(waiting.front().request))
         .then([settle](proto::Reply& x) { settle(x); },
               [settle](const caf::error& why) {
                 auto x = refusal(to_error(lost_read(why)));
@@ -78,19 +81,19 @@ struct line_state {
 
   api_actor cluster;
 
-  std::vector<thread_question> gathered;
-  std::deque<thread_question> waiting;
+  std::vector<blocking_request> batch;
+  std::deque<blocking_request> waiting;
 
   size_t open = 0;
   request_window window;
 };
 
-caf::behavior line_relay(caf::stateful_actor<line_state>* self,
-                         api_actor cluster) {
+caf::behavior request_relay(caf::stateful_actor<request_relay_state>* self,
+                            api_actor cluster) {
   self->state.cluster = std::move(cluster);
   return {
-    [self](thread_question& x) { self->state.take(self, std::move(x)); },
-    [self](caf::tick_atom) { self->state.end_gathering(self); },
+    [self](blocking_request& x) { self->state.enqueue(self, std::move(x)); },
+    [self](caf::tick_atom) { self->state.flush_batch(self); },
   };
 }
 
@@ -108,16 +111,16 @@ proto::Reply await_reply(std::future<proto::Reply>& x,
 }
 
 std::vector<proto::Reply>
-ask_by_line(const caf::actor_addr& relay, std::vector<proto::Request> xs,
-            bool gathers, const std::function<bool()>& is_cancelled) {
+request_via_relay(const caf::actor_addr& relay, std::vector<proto::Request> xs,
+                  bool may_batch, const std::function<bool()>& is_cancelled) {
   std::vector<proto::Reply> out;
   std::deque<std::future<proto::Reply>> open;
   for (auto next = xs.begin(); out.size() < xs.size(); open.pop_front()) {
     for (; next != xs.end() && open.size() < request_window::most; ++next) {
       auto answer = std::make_shared<std::promise<proto::Reply>>();
       open.push_back(answer->get_future());
-      send_if_alive(
-        relay, thread_question{std::move(*next), std::move(answer), gathers});
+      send_if_alive(relay, blocking_request{std::move(*next), std::move(answer),
+                                            may_batch});
     }
     out.push_back(await_reply(open.front(), is_cancelled));
     if (out.back().has_error())
@@ -130,7 +133,7 @@ ask_by_line(const caf::actor_addr& relay, std::vector<proto::Request> xs,
 
 file_line::file_line(caf::actor_system& sys, const api_actor& cluster,
                      file_access base)
-  : relay_(sys.spawn(line_relay, cluster)),
+  : relay_(sys.spawn(request_relay, cluster)),
     base_(std::move(base)) {
   base_.is_node = true;
 }
@@ -140,14 +143,14 @@ file_line::~file_line() {
   caf::anon_send_exit(relay_, caf::exit_reason::user_shutdown);
 }
 
-file_access file_line::access(cancel_flag cancel, bool gathers) const {
+file_access file_line::access(cancel_flag cancel, bool may_batch) const {
   auto out = base_;
   out.is_cancelled = [is_closed = is_closed_, cancel = std::move(cancel)] {
     return *is_closed || (cancel && *cancel);
   };
-  out.ask = [relay = relay_.address(), gathers,
+  out.ask = [relay = relay_.address(), may_batch,
              is_cancelled = out.is_cancelled](auto xs) {
-    return ask_by_line(relay, std::move(xs), gathers, is_cancelled);
+    return request_via_relay(relay, std::move(xs), may_batch, is_cancelled);
   };
   return out;
 }

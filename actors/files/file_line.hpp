@@ -18,14 +18,16 @@
 
 namespace coppice {
 
-/// Set to end a transfer.
+/// A shared flag that cancels a transfer when it is set.
 using cancel_flag = std::shared_ptr<std::atomic<bool>>;
 
-/// Lets an actor's threads ask the cluster about files. They share one
-/// `request_window`. All transfers are cancelled when this is destroyed.
+/// Lets an actor's background threads send blocking file requests to the
+/// cluster. The threads share one `request_window`. Destroying this object
+/// cancels all transfers.
 class file_line {
 public:
-  /// @param base Everything except the way to the cluster.
+  /// @param base The settings for transfers; `access` adds the function that
+  ///             sends requests.
   file_line(caf::actor_system& sys, const api_actor& cluster, file_access base);
 
   file_line(const file_line&) = delete;
@@ -34,10 +36,12 @@ public:
 
   ~file_line();
 
-  /// Returns what a thread needs. It may outlive this object.
-  /// @param gathers Whether small outputs may wait a moment for others, with
-  ///                which they then share their commits.
-  file_access access(cancel_flag cancel = nullptr, bool gathers = false) const;
+  /// Returns the handle with which a thread transfers files. The handle may
+  /// outlive this object.
+  /// @param may_batch Whether uploads of small outputs may wait briefly, so
+  ///                  that several share one commit.
+  file_access access(cancel_flag cancel = nullptr,
+                     bool may_batch = false) const;
 
 private:
   caf::actor relay_;
@@ -54,7 +58,7 @@ void send_if_alive(const caf::actor_addr& to, T x) {
     caf::anon_send(handle, std::move(x));
 }
 
-/// Returns the error for work that has found no thread.
+/// Returns the error for a transfer whose thread could not be started.
 inline error no_thread_for_files() {
   return {ec::overloaded, "the node has reached its limit of processes"};
 }

@@ -22,10 +22,11 @@ namespace coppice {
 namespace {
 
 /// Interval between checks whether the former tables are still in use.
-constexpr auto reopen_pause = std::chrono::milliseconds{20};
+constexpr auto reopen_poll_interval = std::chrono::milliseconds{20};
 
-/// How long a replica rests after a failed check. The pause doubles with each
-/// one, and is reset when the replica has run for the longest pause.
+/// Backoff before a replica restarts after a failed consistency check. It
+/// doubles with each failure, and is reset once the replica has run for
+/// `longest_rest`.
 constexpr std::chrono::milliseconds first_rest = std::chrono::seconds{1};
 constexpr std::chrono::milliseconds longest_rest = std::chrono::minutes{1};
 
@@ -98,7 +99,7 @@ void group_state::replace_replica(const caf::error& why) {
   replicator = nullptr;
   lead.replicator = nullptr;
   if (why == superseded()) {
-    tell_directory(); // It must release the tables.
+    tell_directory(); // The DIRECTORY must release the tables.
     return on_reopen();
   }
   if (why == log_damaged())
@@ -120,7 +121,7 @@ void group_state::replace_replica(const caf::error& why) {
 
 void group_state::on_reopen() {
   if (!former_store.expired()) {
-    self->delayed_send(self, reopen_pause, atom::reopen::value);
+    self->delayed_send(self, reopen_poll_interval, atom::reopen::value);
     return;
   }
   auto opened = options.reopen();

@@ -12,26 +12,30 @@
 
 namespace coppice {
 
-/// What a STATE_REPLICATOR remembers about disks: its own, and those of others.
+/// The state with which a STATE_REPLICATOR monitors its own disk and the lag of
+/// the other replicas.
 struct replica_care {
   using time_point = caf::actor_clock::time_point;
 
   /// When the disk is checked next.
   time_point look_at{};
 
-  /// Earliest time to hand the lead over.
+  /// Earliest time for the next leadership transfer.
   time_point yield_at{};
 
-  /// Earliest time to fetch damaged chunks, and the pause before it, which is 0
-  /// while there are none.
+  /// Earliest time to fetch damaged chunks again, and the current backoff,
+  /// which is 0 while no chunk is damaged.
   time_point mend_at{};
   std::chrono::seconds mend_pause{0};
 
+  /// Finds the voters that do not keep up with the leader's log.
   lag_watch lags;
 
+  /// Delays a membership change until the new voters have the chunk files.
   chunk_gate gate;
 
-  /// The actor is ending, and must not vote meanwhile.
+  /// The Raft log is lost or damaged. The actor is ending, and must not vote
+  /// meanwhile.
   bool has_lost_log = false;
 };
 

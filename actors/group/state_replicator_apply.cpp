@@ -53,12 +53,14 @@ result<> state_replicator_state::apply(const std::vector<committed_entry>& xs) {
     },
     member->position_at(xs.back().index));
   if (!done) {
-    // They are committed, but their outcomes may rest on damage.
+    // The entries are committed, but their outcomes may have been computed from
+    // damaged tables.
     for (auto& [answer, outcome] : out)
       answer.deliver(caf::make_error(caf::sec::runtime_error));
     return done.error();
   }
-  // Entries of the first format may come after the one that ended it.
+  // Entries in the first table format may still follow the entry that upgraded
+  // the format.
   store->clock().reached(state_ms, self->clock().now());
   tell_flows(out);
   for (auto& [answer, outcome] : out)

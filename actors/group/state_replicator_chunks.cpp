@@ -38,7 +38,8 @@ bool state_replicator_state::have_chunks(const std::vector<member_record>& xs,
                                          uint64_t newcomer) {
   if (!has_chunk_files())
     return true;
-  // Until the last change is applied, chunks from before it may be unknown.
+  // Until the last membership change is applied, the tables may not list all
+  // chunks that were stored before it.
   auto newest = member->members();
   auto applied = decode_members(store->position().configuration.data);
   auto head = store->read(

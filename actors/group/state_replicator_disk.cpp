@@ -24,14 +24,15 @@ namespace {
 
 constexpr auto disk_check_interval = std::chrono::seconds{1};
 
-constexpr auto longest_mend_pause = std::chrono::seconds{60};
+constexpr auto max_repair_backoff = std::chrono::seconds{60};
 
-/// A handover that fails holds up all changes, so a leader that can still serve
-/// waits this long before the next.
-constexpr auto yield_pause = std::chrono::seconds{5};
+/// A failed leadership transfer blocks all writes, so a leader that can still
+/// serve waits this long before it tries again.
+constexpr auto lead_transfer_backoff = std::chrono::seconds{5};
 
-/// Most entries that its successor may lack.
-constexpr uint64_t heir_lag = 256;
+/// Maximum number of log entries by which the target of a leadership transfer
+/// may be behind.
+constexpr uint64_t max_successor_lag = 256;
 
 } // namespace
 
@@ -46,7 +47,7 @@ void report_damage(const state_replicator_options& x, const error& why) {
   x.disk->set_lagging(x.group, {});
 }
 
-// -- a disk that refuses ------------------------------------------------------
+// -- write failures -----------------------------------------------------------
 
 void state_replicator_state::struggle(const char* what, const error& why) {
   stuck = true;
@@ -101,7 +102,8 @@ void state_replicator_state::watch_files() {
     return;
   if (!member->alone())
     return of_log ? lose_log(*why) : lose_tables(*why);
-  // The open files are the only copy, so it stays ready for a backup.
+  // The deleted files, which are still open, are the only copy. So the replica
+  // keeps running, to allow a backup.
   if (std::exchange(disk_gone, true))
     return;
   auto text = to_valid_utf8(why->message)
@@ -130,7 +132,7 @@ void state_replicator_state::watch_chunks() {
   if (care.mend_pause.count() == 0)
     log::error("this manager: {}", text);
   care.mend_pause
-    = std::clamp(2 * care.mend_pause, disk_check_interval, longest_mend_pause);
+    = std::clamp(2 * care.mend_pause, disk_check_interval, max_repair_backoff);
   care.mend_at = now + care.mend_pause;
   self->system().spawn(chunk_mender, options.front, std::move(ids));
 }
@@ -183,7 +185,8 @@ void state_replicator_state::yield_lead() {
   auto members = member->members();
   if (!members)
     return;
-  // Whether it is fit, how much of the log it has, and its number.
+  // The best successor: whether its disk is healthy, its match index, and its
+  // member id.
   std::optional<std::tuple<bool, uint64_t, uint64_t>> best;
   for (auto& x : members.value())
     if (auto to = peers.find(x.id); x.votes && to != peers.end())
@@ -192,13 +195,15 @@ void state_replicator_state::yield_lead() {
                                        member->match_index(x.id), x.id}});
   if (!best)
     return;
-  auto [is_fit, match, heir] = *best;
-  // If no disk is better, the lead stays where it is.
-  if (serves && (!is_fit || match + heir_lag < member->last_index()))
+  auto [is_fit, match, successor] = *best;
+  // Keep the leadership unless the successor has a healthy disk and is nearly
+  // up to date.
+  if (serves && (!is_fit || match + max_successor_lag < member->last_index()))
     return;
   care.yield_at
-    = now + (serves ? yield_pause : 2 * options.raft.election_timeout);
-  if (!member->transfer(heir, now))
+    = now
+      + (serves ? lead_transfer_backoff : 2 * options.raft.election_timeout);
+  if (!member->transfer(successor, now))
     return;
   stuck = true;
   if (is_fit)

@@ -39,10 +39,10 @@ struct state_replicator_options {
   uint32_t format = tables_format;
   /// In the cluster group: returns the newest format that it may adopt.
   std::function<uint32_t()> newest_format = [] { return tables_format; };
-  /// How long all managers must know a newer format before an existing cluster
-  /// adopts it. Until then, people can go back to an older version.
+  /// How long all managers must support a newer format before an existing
+  /// cluster adopts it. Until then, the cluster can be downgraded.
   std::chrono::milliseconds upgrade_after{0};
-  /// Interval between reviews of the membership.
+  /// Interval at which the membership is reconciled.
   std::chrono::milliseconds review{500};
   /// Folder of the group. Its disk is watched; copies of the tables, and tables
   /// from a leader, are stored there.
@@ -60,7 +60,7 @@ struct state_replicator_options {
   manager_chunks_ptr chunks;
   /// Interval between checks of timers and of the age of unflushed tables.
   std::chrono::milliseconds tick{25};
-  /// The same while it `is_at_rest`.
+  /// Replaces `tick` while this replica is the leader and the only member.
   std::chrono::milliseconds resting_tick = tick;
   /// Maximum total size of waiting proposals; more are refused.
   size_t max_waiting_bytes = size_t{64} << 20;
@@ -72,22 +72,25 @@ struct state_replicator_options {
   size_t max_part_bytes = size_t{256} << 10;
   /// Maximum size of a whole message; larger ones are refused.
   size_t max_message_bytes = size_t{64} << 20;
-  /// How long a copy of the tables is kept when nobody asks for it. The log
-  /// keeps the entries that follow a copy for members just as long.
+  /// How long an unused snapshot of the tables is kept. For a snapshot that
+  /// members fetch, the log keeps the entries after it just as long.
   std::chrono::milliseconds copy_kept{30'000};
-  /// Pause before the first part of the leader's tables is requested again.
+  /// Timeout after which the first part of the leader's snapshot is requested
+  /// again.
   std::chrono::milliseconds part_patience{200};
-  /// The same for later parts, which are large.
+  /// The same timeout for the later parts, which are large.
   std::chrono::milliseconds later_part_patience{5'000};
-  /// Whether each copy is made in a thread of its own. Tests use the shared
-  /// threads.
+  /// Whether each snapshot is written in a dedicated thread. Tests use the
+  /// shared threads.
   bool threads = true;
-  /// Pause after the disk refused a copy of the tables or the leader's tables.
-  /// Others request the one, and offer the other, several times a second.
+  /// Backoff after writing a snapshot has failed, whether this replica's or one
+  /// from the leader. Other replicas request or offer snapshots several times a
+  /// second.
   std::chrono::milliseconds refused_pause{5'000};
 };
 
-/// Tells the log, `status` and the rest of the node that a replica has stopped.
+/// Reports that a replica is damaged and has stopped: in the log, in `coppice
+/// status`, and to the node's `disk_watch`.
 void report_damage(const state_replicator_options& x, const error& why);
 
 } // namespace coppice

@@ -14,10 +14,10 @@ void information_centre_state::forget_gone() {
   auto since = now() - options.forget_after;
   if (list->gone_since(since).empty())
     return;
-  proto::Request question;
-  question.mutable_nodes()->set_part(proto::NodesRequest::WORK);
-  // Whatever fails, the next round repeats it.
-  self->request(options.directory, options.forget_after, std::move(question))
+  proto::Request query;
+  query.mutable_nodes()->set_part(proto::NodesRequest::WORK);
+  // Failures are ignored, because the next round tries again.
+  self->request(options.directory, options.forget_after, std::move(query))
     .then(
       [this, since](const proto::Reply& work) {
         std::set<std::string> busy;
