@@ -25,14 +25,15 @@ namespace coppice::net {
 
 namespace {
 
-/// Lets the client tell a long poll from a frozen node.
+/// Interval between heartbeats, which let the client distinguish a long poll
+/// from a frozen node.
 constexpr std::chrono::milliseconds client_heartbeat{500};
 
 /// Maximum number of unanswered requests of one connection.
-constexpr size_t most_open_requests = 256;
+constexpr size_t max_open_client_requests = 256;
 
 /// A client that leaves so many bytes unread loses its connection.
-constexpr size_t most_unread_bytes = 2 * max_frame_bytes;
+constexpr size_t max_unread_reply_bytes = 2 * max_frame_bytes;
 
 struct client_port_state {
   explicit client_port_state(caf::io::broker* selfptr) : self(selfptr) {}
@@ -50,12 +51,13 @@ struct client_port_state {
   }
 
   void on_request(uint64_t number, proto::Request& x) {
-    if (open == most_open_requests)
+    if (open == max_open_client_requests)
       return answer(number,
                     refusal(ec::overloaded, "too many requests are open"));
     if (client.role() != proto::TOKEN_ROLE_UNKNOWN || x.task_token().empty())
       return admit(number, client, x);
-    // These would outlast the attempt.
+    // A sign-in or a renewed credential would outlast the attempt that the
+    // token belongs to.
     if (x.has_sign_in() || x.has_renew())
       return answer(number, refusal(ec::forbidden, "a task cannot sign in"));
     auto token = std::exchange(*x.mutable_task_token(), {});
@@ -64,7 +66,8 @@ struct client_port_state {
     check_task_token(number, std::move(token), std::move(x));
   }
 
-  /// For a command under its owner's uid, which has no rights by itself.
+  /// Authenticates a request by its task token. A command that runs under its
+  /// owner's uid has no rights without that token.
   void check_task_token(uint64_t number, std::string token, proto::Request x) {
     proto::Request check;
     check.mutable_check_token()->set_token(token);
@@ -94,10 +97,12 @@ struct client_port_state {
   }
 
   void forward(uint64_t number, const api_actor& to, proto::Request& x) {
-    // A node knows its peers while no manager answers.
+    // If no manager answers a request for the node list, fall back to this
+    // node's own view.
     auto again = x.has_nodes() && to != contacts.directory ? std::optional{x}
                                                            : std::nullopt;
-    // Both answer everything in time, and the client has a deadline.
+    // No timeout: both contacts always reply in time, and the client has its
+    // own deadline.
     self->request(to, caf::infinite, std::move(x))
       .then(
         [this, number, again](proto::Reply& reply) mutable {
@@ -126,7 +131,8 @@ struct client_port_state {
 
   void flush() {
     auto bytes = std::exchange(frames.output, {});
-    if (self->wr_buf(connection).size() + frames.held() > most_unread_bytes)
+    if (self->wr_buf(connection).size() + frames.held()
+        > max_unread_reply_bytes)
       return self->quit();
     self->write(connection, bytes.size(), bytes.data());
     self->flush(connection);
@@ -137,7 +143,8 @@ struct client_port_state {
   caf::io::broker* self;
   caf::io::connection_handle connection;
   proto::Identity client;
-  /// The last token that was valid, whom it stands for, and for how long.
+  /// Cache of the last valid task token: the token, its owner, and when to
+  /// verify it again.
   std::string task_token;
   proto::Identity task_owner;
   caf::actor_clock::time_point task_token_ends;

@@ -10,17 +10,18 @@
 
 namespace coppice::net {
 
-/// Who answers the requests of clients.
+/// The actors to which a CLIENT_PORT forwards the requests of clients.
 struct client_port_contacts {
   /// The DIRECTORY of this node.
   api_actor directory;
-  /// Gets those that are not about this node; the DIRECTORY on a manager.
+  /// Receives the requests that are not about this node. On a manager, this is
+  /// also the DIRECTORY.
   api_actor cluster;
 };
 
 /// Starts a CLIENT_PORT, which serves one connection with the protocol of
 /// `proto/client.proto` and ends with it. The client can reach no other actor,
-/// and its role is checked for each request. Any thread.
+/// and its role is checked for each request. Thread-safe.
 void serve_client(caf::actor_system& sys, tls::link line,
                   const proto::Identity& client, client_port_contacts contacts);
 

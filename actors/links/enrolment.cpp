@@ -13,17 +13,17 @@ namespace coppice {
 
 namespace {
 
-constexpr std::chrono::seconds join_patience{5};
+constexpr std::chrono::seconds join_timeout{5};
 
-result<std::string> ask_for_grant(const host_port& manager,
+result<std::string> request_grant(const host_port& manager,
                                   const proto::Invitation& invitation,
                                   const proto::JoinRequest& request) {
-  auto dialled = net::tcp_dial(manager.host, manager.port, join_patience);
+  auto dialled = net::tcp_dial(manager.host, manager.port, join_timeout);
   if (!dialled)
     return dialled.error();
   unique_fd fd{dialled.value()};
   return tls::join(fd.get(), invitation, request,
-                   tls::deadline::clock::now() + join_patience);
+                   tls::deadline::clock::now() + join_timeout);
 }
 
 } // namespace
@@ -32,13 +32,14 @@ result<tls::credential> enrol(const std::vector<host_port>& managers,
                               const proto::Invitation& invitation,
                               proto::JoinRequest request,
                               std::chrono::milliseconds patience) {
-  // A manager gives the same key a second answer.
+  // Use one key for all tries: a manager accepts a repeated join request only
+  // with the same key.
   auto secret = tls::make_key();
   request.set_public_key(tls::public_pem(secret));
   error last{ec::unreachable, "no manager is known"};
   for (auto end = tls::deadline::clock::now() + patience;;) {
     for (auto& manager : managers) {
-      auto granted = ask_for_grant(manager, invitation, request);
+      auto granted = request_grant(manager, invitation, request);
       auto own
         = granted
             ? tls::parse_credential(tls::private_pem(secret) + granted.value())

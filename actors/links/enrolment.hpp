@@ -13,14 +13,16 @@ namespace coppice {
 
 /// Exchanges an invitation for a credential. Asks the managers in turn until
 /// one of them answers, each at least once. Blocks.
-/// @param request Without invitation and key.
+/// @param request The join request; this function adds the invitation and the
+///                key.
 /// @returns `invalid_argument` if a manager refuses.
 result<tls::credential> enrol(const std::vector<host_port>& managers,
                               const proto::Invitation& invitation,
                               proto::JoinRequest request,
                               std::chrono::milliseconds patience);
 
-/// Does that for a node that has a `fleet`.
+/// Calls `enrol` with the managers and the invitation in the config of a fleet
+/// node.
 result<tls::credential> enrol_in_fleet(const node_config& x,
                                        std::chrono::milliseconds patience);
 

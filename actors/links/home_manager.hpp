@@ -7,8 +7,9 @@
 
 namespace coppice {
 
-/// Asks a `manager_finder` for any manager, like an empty group, but first for
-/// the same one each time. That differs between nodes, which spreads them.
+/// A pseudo group name for `manager_finder`. Like an empty name it finds any
+/// manager, but it always tries the same one first. Nodes prefer different
+/// managers, which spreads the load.
 inline constexpr std::string_view home_manager = "@home";
 
 } // namespace coppice

@@ -16,10 +16,10 @@ namespace coppice {
 
 namespace {
 
-/// CLUSTER_LINK answers sooner, whatever the managers do.
+/// Only a safety net: CLUSTER_LINK replies sooner even if no manager does.
 constexpr std::chrono::seconds trust_answer_timeout{60};
 
-result<> use_next(tls::keyring& keys, result<tls::credential> next) {
+result<> install_credential(tls::keyring& keys, result<tls::credential> next) {
   if (!next)
     return next.error();
   auto done = keys.replace(next.value());
@@ -41,7 +41,8 @@ result<> renew_own(const trust_keeper_options& x) {
   auto now = wall_clock_ms();
   if (!own.issuer_secret || !tls::is_due(own, x.hosts, now))
     return ok();
-  return use_next(*x.keys, tls::renew_here(own, x.hosts, {now, x.validity}));
+  return install_credential(*x.keys,
+                            tls::renew_here(own, x.hosts, {now, x.validity}));
 }
 
 proto::Reply trust_keeper_state::on_request(const proto::Request& x) {
@@ -98,15 +99,15 @@ void trust_keeper_state::keep_up() {
   auto own = keys.get()->own;
   auto now = wall_clock_ms();
   if (options.join_again && tls::expires_at(own.own) <= now)
-    return report(use_next(keys, options.join_again()));
+    return report(install_credential(keys, options.join_again()));
   switch (tls::next_upkeep(own, succession, options.hosts, now)) {
     case tls::upkeep::drop_former:
       return report(
         keys.replace(tls::without_former(own, succession).value_or(own)));
     case tls::upkeep::take_over:
       return report(
-        use_next(keys, tls::take_over(own, succession, options.hosts,
-                                      {now, options.validity})));
+        install_credential(keys, tls::take_over(own, succession, options.hosts,
+                                                {now, options.validity})));
     case tls::upkeep::renew_here:
       return report(renew_own(options));
     case tls::upkeep::ask:
@@ -127,13 +128,15 @@ void trust_keeper_state::ask_for_renewal() {
     .then(
       [this, renewal, last](const proto::Reply& x) {
         is_renewing = false;
-        // Somebody may have joined again meanwhile.
+        // Discard the renewal if a new join has replaced the credential
+        // meanwhile.
         if (options.keys->get()->own.holder().since_ms()
             != last.holder().since_ms())
           return;
         report(x.has_error()
                  ? result<>{to_error(x.error())}
-                 : use_next(*options.keys, renewal->finish(x.renew().grant())));
+                 : install_credential(*options.keys,
+                                      renewal->finish(x.renew().grant())));
       },
       [this](const caf::error&) { is_renewing = false; });
 }
@@ -150,7 +153,7 @@ void trust_keeper_state::check_in() {
     *x.add_clients() = credential;
   auto done = [this, clients](const proto::Reply& reply) {
     is_checking_in = false;
-    // Only an empty answer says that they are recorded.
+    // Only an empty reply confirms that the client credentials were recorded.
     if (!reply.has_check_in() || reply.check_in().has_trust())
       unreported.insert(clients.begin(), clients.end());
     if (reply.check_in().has_trust())

@@ -19,14 +19,15 @@
 
 namespace coppice {
 
-/// What is known once the node listens.
+/// Sent to TRUST_KEEPER once the node listens on its port.
 struct trust_place {
   api_actor cluster;
   /// Where others reach this node, as HOST:PORT.
   std::string address;
 };
 
-/// A client has connected with this credential, or somebody has joined for it.
+/// Reports a credential that a client has connected with, or that was just
+/// issued for an invitation.
 struct client_seen {
   proto::CredentialRow credential;
 };
@@ -42,9 +43,9 @@ struct trust_keeper_options {
   tls::keyring_ptr keys;
   tls::host_list hosts;
   std::chrono::milliseconds validity{0};
-  /// Interval between questions to the cluster.
+  /// Interval between check-ins with the cluster.
   std::chrono::milliseconds interval{2'000};
-  /// Gets a fleet's node another credential once its own has expired.
+  /// Obtains a new credential for a fleet node whose credential has expired.
   std::function<result<tls::credential>()> join_again{};
 };
 
@@ -66,11 +67,14 @@ struct trust_keeper_state {
 
   void on_trust(const proto::TrustRow& x);
 
-  /// Does what the dates and `succession` call for.
+  /// Renews the credential if that is due, and performs the next step of a CA
+  /// rotation.
   void keep_up();
 
   void ask_for_renewal();
 
+  /// Reports the credentials in use to the cluster, and fetches changes of its
+  /// trust state.
   void check_in();
 
   /// Logs a failure of something that the next tick tries again.
@@ -81,8 +85,9 @@ struct trust_keeper_state {
   trust_keeper_actor::pointer self;
   trust_keeper_options options;
   trust_place place;
-  /// Version of the cluster's trust that is saved.
+  /// Version of the last `TrustRow` that this node has saved.
   int64_t known = 0;
+  /// The cluster's latest CA rotation.
   proto::Succession succession;
   /// Credentials of clients that the cluster has not recorded yet, by name.
   std::map<std::string, proto::CredentialRow> unreported;

@@ -28,7 +28,8 @@ bool damage_desk::has_news() const {
 }
 
 void damage_desk::fill(proto::VitalsRequest& out, disk_watch::time_point now) {
-  // In this order: a check that ends meanwhile may have found damage.
+  // Read `checked` first: a check that ends between the two reads may have
+  // found damage.
   checked_ = checks_->checked();
   damage_ = disk_->damage();
   node_ = out.node();
@@ -37,7 +38,8 @@ void damage_desk::fill(proto::VitalsRequest& out, disk_watch::time_point now) {
   if (!damage_.empty())
     out.set_obstacle(disk_->obstacle(now));
   out.set_fetches_chunks(chunks_ && chunks_->snapshot().is_fetching);
-  // It may not know all of its groups yet.
+  // A manager that is catching up may not know all of its groups yet, so report
+  // at least one as a learner.
   if (disk_->is_catching_up())
     out.set_learns(std::max(out.learns(), 1u));
 }

@@ -16,8 +16,9 @@
 
 namespace coppice {
 
-/// A manager's side of `damage_permit`, for its REGENERATION_AGENT: reports
-/// damage, checks its groups on request, and uses a permit.
+/// A manager's side of the `damage_permit` protocol, used by its
+/// REGENERATION_AGENT. Reports damaged replicas, verifies the groups on
+/// request, and has the replicas replaced once the cluster permits that.
 class damage_desk {
 public:
   /// @param dir The data folder.
@@ -29,12 +30,15 @@ public:
   /// Returns whether anything has changed since the last `fill`.
   bool has_news() const;
 
+  /// Adds the damage and the progress of the checks to a report.
   void fill(proto::VitalsRequest& out, disk_watch::time_point now);
 
-  /// @param regeneration The one that the report has named.
+  /// Handles the reply to a report.
+  /// @param regeneration The id of the regeneration that the report named.
   void take(const proto::VitalsReply& x, uint64_t regeneration);
 
-  /// Makes the next start replace the groups, if *regeneration* permits that.
+  /// Makes the next start replace this manager's replicas, if *regeneration*
+  /// has a permit for that.
   result<> prepare_restart(uint64_t regeneration) const;
 
 private:
@@ -51,7 +55,7 @@ private:
   /// The regeneration with a permit; 0 if none.
   uint64_t permit_ = 0;
 
-  // As last reported.
+  // The values in the last report.
 
   std::string node_;
 

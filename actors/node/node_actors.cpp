@@ -53,7 +53,8 @@ namespace coppice {
 
 namespace {
 
-/// Returns the row of the whole node in the tree.
+/// Returns the root row of the supervision tree, which describes the whole
+/// node.
 proto::TreePart whole_node(const node_start& x) {
   proto::TreePart row;
   row.set_state(proto::TreePart::RUNNING);
@@ -132,7 +133,8 @@ public:
   void stop() override {
     commands_.successor->has_begun = failure_ == node_exit::regenerate;
     tree_.close();
-    // Its commands need all the time that there is for their checkpoints.
+    // Stop the worker first: its commands need as much time as possible for
+    // their checkpoints.
     if (worker_ && failure_ != node_exit::regenerate)
       self_->send_exit(worker_, caf::exit_reason::user_shutdown);
     if (host_)
@@ -141,7 +143,8 @@ public:
     for (; !parts_.empty(); parts_.pop_back())
       parts_.back()->stop(failure_ == node_exit::regenerate);
     tree_.stop({"trigger_host"});
-    // Tell it now, so that the tasks of both workers have the same time to end.
+    // Stop the node's own worker early too, so that the tasks of both workers
+    // have the same time to end.
     if (own_worker_)
       self_->send_exit(own_worker_, caf::exit_reason::user_shutdown);
     tree_.stop({"regeneration_agent", "service_host", "worker", "own_worker",
@@ -166,7 +169,8 @@ private:
     auto prepared
       = prepare_manager(config_, start_.incarnation, is_fault(start_.last_end));
     auto why = prepared ? prepared.value().damage() : prepared.error();
-    // Other managers can replace it, and a restart must spare the commands.
+    // Start despite a damaged replica if other managers can replace it, or
+    // after a restart, when exiting would kill the running commands.
     if (prepared
         && (config_.cluster.managers.size() > 1 || start_.restarts > 0))
       why.reset();
@@ -241,7 +245,7 @@ private:
           auto all = troubles_of(dir, reserve);
           if (!known.empty())
             all.push_back(known);
-          if (lacks_own_cluster_)
+          if (own_cluster_failed_)
             all.emplace_back(
               "it cannot start triggers by itself; its log says why");
           add_troubles(config_, start_.security, all);
@@ -298,7 +302,7 @@ private:
 
   void start_cluster_link() {
     cluster_link_options ask;
-    // Any manager answers for all of them, so this node's own is as good.
+    // Any manager can serve any request, so a manager uses its own DIRECTORY.
     ask.finder = config_.node.roles.manager
                    ? caf::actor_cast<manager_finder>(directory_)
                    : finder_;
@@ -448,7 +452,7 @@ private:
           own_worker_ = x;
       };
       auto started = start_own_cluster(sys_, std::move(own));
-      lacks_own_cluster_ = !started;
+      own_cluster_failed_ = !started;
       own_.with([&](api_actor& x) { x = started; });
       commands_.settle_own(static_cast<bool>(started));
       return started;
@@ -495,6 +499,9 @@ private:
       self_->send(monitor_, caf::actor_cast<node_listener>(manager_));
   }
 
+  /// Adds the slots, the command support and the rights to the options of a
+  /// worker.
+  /// @param is_own Whether the worker is that of the node's own cluster.
   void equip(executor_options& x, bool is_own) const {
     commands_.equip(x, is_own);
     x.disk = disk_;
@@ -518,13 +525,13 @@ private:
   node_commands commands_{config_.node.roles.worker ? make_slot_pool(config_)
                                                     : nullptr};
   node_tree tree_;
-  /// Tasks and services share its cache.
+  /// Access to the file store. Tasks and services share its cache.
   file_access files_ = file_access_of(config_);
   std::shared_ptr<environment_shelf> environments_ = environments_of(config_);
   std::atomic<int> failure_ = 0;
   /// The cluster has accepted this start of the node.
   std::atomic<bool> is_registered_ = false;
-  std::atomic<bool> lacks_own_cluster_ = false;
+  std::atomic<bool> own_cluster_failed_ = false;
   std::shared_ptr<node_troubles> troubles_ = std::make_shared<node_troubles>();
   std::shared_ptr<disk_watch> disk_ = std::make_shared<disk_watch>();
 
@@ -534,7 +541,7 @@ private:
                                  : nullptr;
 
   std::shared_ptr<stray_watch> strays_ = std::make_shared<stray_watch>();
-  /// Until REGENERATION_AGENT takes it.
+  /// Held here until it is moved into REGENERATION_AGENT.
   std::optional<damage_desk> damage_;
 
   directory_impl directory_;
@@ -545,6 +552,8 @@ private:
   worker_node_actor worker_;
   /// Set when TRIGGER_HOST starts the node's own cluster.
   caf::actor own_worker_;
+  /// The node's own cluster, which runs the triggers that the node starts by
+  /// itself.
   guarded<api_actor> own_;
   cluster_link_impl cluster_;
   /// The ATTACH_HOST, which starts after the STATE_MONITOR.

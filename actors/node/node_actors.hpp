@@ -21,11 +21,13 @@ public:
   /// @returns An exit code if the node cannot run.
   virtual std::optional<int> start() = 0;
 
-  /// Stops everything, the worker first, because its results need the rest. The
-  /// link to the launcher stays: to the keeper, a node without one has crashed.
+  /// Stops all actors, the worker first, because it needs the others to report
+  /// its results. The link to the launcher stays open, because the keeper
+  /// treats a node without that link as crashed.
   virtual void stop() = 0;
 
-  /// Returns the exit code with which the node has sent itself SIGTERM, or 0.
+  /// Returns the exit code to use if the node has stopped itself with SIGTERM;
+  /// otherwise 0.
   virtual int failure() const = 0;
 };
 

@@ -13,11 +13,13 @@
 namespace coppice {
 
 /// The timers of a node. CAF's own clock wakes its thread for each new timer,
-/// and so for each request with a deadline; this one only for a new earliest.
-/// CAF's scheduler insists on the base class, whose queue stays unused.
+/// and so for each request with a deadline. This clock wakes it only if the new
+/// timer is the earliest. CAF's scheduler requires the base class, whose queue
+/// stays unused.
 class node_clock final : public caf::detail::thread_safe_actor_clock {
 public:
-  /// Calls a function that sends the messages of all timers that are due.
+  /// Wraps each batch of due timers. It must call its argument, which sends
+  /// their messages.
   using wrapper = std::function<void(const std::function<void()>&)>;
 
   explicit node_clock(wrapper around);
@@ -54,7 +56,8 @@ public:
   void cancel_all() override;
 
 private:
-  /// Calls *fun* to change the timers.
+  /// Calls *fun* under the lock to change the timers, and wakes the thread if
+  /// the earliest timer has moved up.
   void change(const std::function<void()>& fun);
 
   void run(const wrapper& around);
@@ -67,7 +70,7 @@ private:
 
   std::condition_variable changed_;
 
-  /// When the thread looks at the timers by itself.
+  /// When the thread wakes up next without being notified.
   time_point wakes_at_{};
 
   bool has_stopped_ = false;

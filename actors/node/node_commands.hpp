@@ -25,21 +25,25 @@ public:
     : pool(std::move(main)),
       own_pool_(pool ? pool->with_own_slots() : nullptr) {}
 
-  /// Asks the launcher what it has kept, books that, and starts LAUNCHER_LINK,
-  /// ATTACH_HOST and EXEC_HOST.
+  /// Lists the commands that the launcher has kept running, allocates their
+  /// resources, and starts LAUNCHER_LINK, ATTACH_HOST and EXEC_HOST.
   /// @param socket The socket to the launcher.
   /// @param cluster Name of the real cluster.
-  /// @param options Gets the launcher, and what this object shares.
+  /// @param options Options of EXEC_HOST; this function adds the launcher and
+  ///                the shared counters.
   result<> start(caf::actor_system& sys, int socket, const std::string& cluster,
                  exec_host_options options,
                  std::shared_ptr<local_services> services);
 
-  /// Lets the worker of the real cluster, or of the node's own, run commands
-  /// and adopt its share. Without `start` it only gets its pool.
+  /// Fills in the options with which a worker runs commands and adopts those of
+  /// its cluster. Before `start`, the worker gets no means to run commands.
+  /// @param is_own Whether the worker belongs to the node's own cluster, which
+  ///               runs local triggers, or to the real one.
   void equip(executor_options& x, bool is_own) const;
 
-  /// Ends the claim of the node's own cluster on its kept commands.
-  /// @param are_adopted False kills them.
+  /// Decides what becomes of the kept commands of the node's own cluster.
+  /// @param are_adopted If false, the commands are killed and their slots
+  ///                    freed.
   void settle_own(bool are_adopted);
 
   /// Returns whether the node's own cluster runs anything. Thread-safe.
@@ -47,7 +51,7 @@ public:
     return own_pool_->taken(true) > 0;
   }
 
-  /// Adds why a transfer of files waits, if one does. Thread-safe.
+  /// Adds a warning if a file transfer is blocked. Thread-safe.
   void add_troubles(std::vector<std::string>& out) const;
 
   std::shared_ptr<slot_pool> pool;
@@ -68,10 +72,11 @@ public:
 
   attach_host_actor sessions;
 
+  /// Allocates the worker's disk space to the inputs of attempts.
   std::shared_ptr<work_disk> room;
 
   std::shared_ptr<environment_shelf> environments;
-  /// Until SERVICE_HOST takes them.
+  /// Service instances of earlier incarnations, until SERVICE_HOST adopts them.
   std::vector<kept_instance> instances;
 
   std::shared_ptr<handover> successor = std::make_shared<handover>();

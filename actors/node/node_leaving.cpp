@@ -17,7 +17,8 @@ std::function<void()> make_leave_check(const node_config& config,
                                        const node_start& start,
                                        const node_commands& commands,
                                        const local_services& services) {
-  // The next call may be two seconds away.
+  // Add two seconds to the stop timeout, because the next check may come that
+  // late.
   leave_watch watch{{config.worker.idle_exit, config.worker.lifetime,
                      config.keeper.stop_timeout + std::chrono::seconds{2}}};
   return [&, watch, starts = uint64_t{0}, has_left = false]() mutable {

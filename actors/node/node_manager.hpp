@@ -11,7 +11,7 @@
 
 namespace coppice {
 
-/// All that MANAGER is started with.
+/// The options and the opened groups that MANAGER is started with.
 struct manager_start {
   /// Returns why a group could not be opened, if one could not.
   std::optional<error> damage() const;

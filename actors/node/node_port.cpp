@@ -36,7 +36,8 @@ api_actor node_port::start_keeper() {
   if (!keys_)
     return {};
   trust_keeper_options options{keys_, hosts_of(config_), config_.tls.validity};
-  // Managers are few, and the others reach the cluster through them.
+  // Managers check in more often: there are few of them, and all other nodes
+  // reach the cluster through them.
   if (config_.node.roles.manager)
     options.interval = std::chrono::milliseconds{500};
   if (!config_.fleet().empty())
@@ -126,15 +127,15 @@ result<std::string> node_port::answer_join(const proto::JoinRequest& x) const {
 
 caf::io::middleman_actor
 node_port::make_dialler(std::chrono::milliseconds patience) const {
-  auto complain = [this](const std::string& address, std::string why) {
+  auto on_dial_error = [this](const std::string& address, std::string why) {
     if (!keys_ && has_credential(config_))
       why = "it accepts only TLS; restart this node, to use its credential";
     if (!config_.fleet().empty()
         && why == revocation_of(keys_->get()->own.holder()))
       return give_up(why);
-    tls::complain("cannot connect to " + address + ": " + why);
+    tls::on_dial_error("cannot connect to " + address + ": " + why);
   };
-  return net::spawn_middleman(sys_, patience, {keys_, complain});
+  return net::spawn_middleman(sys_, patience, {keys_, on_dial_error});
 }
 
 std::string node_port::address_for_commands() const {
@@ -147,7 +148,7 @@ std::string node_port::address_for_commands() const {
 }
 
 void node_port::give_up(const std::string& why) const {
-  tls::complain("this node leaves its fleet: " + why);
+  tls::on_dial_error("this node leaves its fleet: " + why);
   stop_();
 }
 

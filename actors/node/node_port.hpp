@@ -18,8 +18,8 @@
 
 namespace coppice {
 
-/// The node port, with TLS if the node has a credential. Then it also has the
-/// local sockets, and starts TRUST_KEEPER.
+/// The port on which a node listens, with TLS if the node has a credential.
+/// With TLS, this class also opens the local sockets and starts TRUST_KEEPER.
 class node_port {
 public:
   /// @param stop Stops the node for good.
@@ -28,19 +28,21 @@ public:
 
   /// Renews a credential that needs it before its first use, and starts
   /// TRUST_KEEPER.
-  /// @returns That actor; invalid without TLS.
+  /// @returns The TRUST_KEEPER; an invalid handle without TLS.
   api_actor start_keeper();
 
   /// Listens. With TLS, connections wait until `serve`.
   /// @returns The number of the port.
   result<uint16_t> listen(const directory_impl& published);
 
-  /// Hands nodes to CAF and clients to a CLIENT_PORT each, and lets the invited
-  /// join. Does nothing without TLS.
+  /// Starts accepting connections: passes those of nodes to CAF, starts a
+  /// CLIENT_PORT for each client, and answers join requests. Does nothing
+  /// without TLS.
   /// @param place Its *cluster* is CLUSTER_LINK.
   result<> serve(const trust_place& place);
 
-  /// Starts a middleman that dials as this node.
+  /// Starts a CAF middleman that connects to other nodes with this node's
+  /// credential.
   caf::io::middleman_actor
   make_dialler(std::chrono::milliseconds patience) const;
 

@@ -17,7 +17,8 @@ namespace coppice {
 
 namespace {
 
-/// Where one thread sleeps. CAF copies a prototype for each thread.
+/// The condition variable on which one idle thread sleeps. CAF copies a
+/// prototype for each thread.
 struct sleeper {
   explicit sleeper(caf::scheduler::abstract_coordinator*) {
     // nop
@@ -40,7 +41,7 @@ public:
   void push(caf::resumable* x) {
     std::unique_lock guard{lock_};
     queue_.push_back(x);
-    if (gathers_for == this)
+    if (batching_for == this)
       ++gathered_;
     else if (std::exchange(returns_to, nullptr) != this)
       wake_one(guard);
@@ -49,9 +50,9 @@ public:
   /// Wakes one thread for all actors that *send* makes ready: most ticks take
   /// less time than waking a thread does.
   void gather(const std::function<void()>& send) {
-    gathers_for = this;
+    batching_for = this;
     send();
-    gathers_for = nullptr;
+    batching_for = nullptr;
     if (std::unique_lock guard{lock_}; !queue_.empty())
       wake_one(guard);
   }
@@ -89,23 +90,26 @@ private:
     next->woken.notify_one();
   }
 
-  /// Where this thread takes its next actor, unless it has left one there.
+  /// The queue that this thread will pop from next. Null once the thread has
+  /// pushed an actor for itself to run.
   static inline thread_local const ready_actors* returns_to = nullptr;
 
-  static inline thread_local const ready_actors* gathers_for = nullptr;
+  /// Set while this thread is in `gather`, where a push wakes no thread.
+  static inline thread_local const ready_actors* batching_for = nullptr;
 
   std::mutex lock_;
   std::deque<caf::resumable*> queue_;
-  /// Number of actors in the queue that need no thread of their own.
+  /// Number of queued actors that `gather` added, for which no further thread
+  /// is woken.
   size_t gathered_ = 0;
   std::vector<sleeper*> sleepers_;
   /// The thread that was woken and does not run yet, if any.
   sleeper* waking_ = nullptr;
 };
 
-/// CAF's default policy polls for work to steal, and its other one wakes a
-/// thread for each message.
-struct sleepy_policy : caf::policy::unprofiled {
+/// A scheduling policy with one shared queue. CAF's work-stealing policy polls
+/// while idle, and its work-sharing policy wakes a thread for each message.
+struct shared_queue_policy : caf::policy::unprofiled {
   using coordinator_data = ready_actors;
 
   using worker_data = sleeper;
@@ -140,7 +144,7 @@ struct sleepy_policy : caf::policy::unprofiled {
   }
 };
 
-class node_scheduler : public caf::scheduler::coordinator<sleepy_policy> {
+class node_scheduler : public caf::scheduler::coordinator<shared_queue_policy> {
 public:
   using coordinator::coordinator;
 
