@@ -26,7 +26,7 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr auto fetched_mark = "fetched";
-/// Has the path of its environment.
+/// Name of the file that contains the path of the instance's environment.
 constexpr auto environment_mark = "environment";
 
 constexpr auto restored_mark = "restored";
@@ -36,11 +36,12 @@ fs::path own_folder_of(const fs::path& homes, const instance_key& x) {
 }
 
 void remove_in_background(const fs::path& folder) {
-  // Otherwise the next start of the node removes it.
+  // If no thread can be started, the next start of the node removes the folder.
   std::ignore = run_in_own_thread([folder] { remove_folder(folder); });
 }
 
-/// See `preparation::settle`.
+/// Pins the image digest of an instance in the cluster; see
+/// `preparation::settle`.
 result<std::string> pin_digest(const file_access& how, const instance_key& key,
                                const std::string& digest) {
   if (digest.empty())
@@ -68,7 +69,8 @@ std::pair<int64_t, int64_t> last_change_of(const fs::path& file) {
   return {x.st_ctim.tv_sec, x.st_ctim.tv_nsec};
 }
 
-/// Another person may later have a service of the same name.
+/// The name of the data folder includes the uid, because another user may later
+/// have a service of the same name.
 std::string data_suffix(const command_rights& x) {
   return x.is_apart ? '.' + std::to_string(x.user->ids.uid()) + ".data"
                     : ".data";
@@ -152,7 +154,8 @@ std::string instance_folders::find_written() const {
 }
 
 void instance_folders::set_restored(bool x) const {
-  // Without the mark it gets its last saved state, as if it had crashed.
+  // If the marker cannot be written, an adopted process gets its last saved
+  // state again, as after a crash.
   if (x)
     std::ignore = write_small_file(own_ / restored_mark, "");
   else

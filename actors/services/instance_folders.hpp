@@ -17,7 +17,7 @@ namespace coppice {
 /// The folders of one instance of a process service. Blocks on the disk.
 class instance_folders {
 public:
-  /// @param homes Has those of all instances.
+  /// @param homes The folder that contains the folders of all instances.
   instance_folders(const std::filesystem::path& homes, const instance_key& key,
                    const command_rights& rights);
 
@@ -26,23 +26,25 @@ public:
   /// Fetches the inputs of *spec* into `inputs`.
   result<> fetch(const file_access& how, const proto::ServiceSpec& spec) const;
 
-  /// Gets its setup or its image ready.
+  /// Builds the instance's environment from its setup file, or fetches its
+  /// image.
   result<> prepare(preparation x, const file_access& how) const;
 
-  /// Makes a command run in that.
+  /// Changes the command *x* to run in the environment that `prepare` has made.
   result<> enter(const proto::ServiceSpec& spec, bool has_amd_gpus,
                  proto::StartCommand& x) const;
 
-  /// Returns a file among the inputs that was written since; empty if none was.
+  /// Returns an input file that was written after `fetch`; empty if there is
+  /// none.
   std::string find_written() const;
 
-  /// Records whether the process has started and has its saved state, for a
-  /// node that adopts it.
+  /// Records whether the process has started and received its saved state. The
+  /// incarnation that adopts the process reads this.
   void set_restored(bool x) const;
 
   bool is_restored() const;
 
-  /// Removes all but `data`.
+  /// Removes the instance's folders in the background, except for `data`.
   void remove() const;
 
   /// Returns COPPICE_DATA, which all instances of the service on this node
@@ -66,7 +68,8 @@ private:
   std::optional<system_user> user_;
 };
 
-/// Removes what other instances than *running* have left, but not their data.
+/// Removes the folders of all instances that are not in *running*, except for
+/// their data folders.
 void remove_instance_folders(const std::filesystem::path& homes,
                              const std::vector<instance_key>& running);
 

@@ -1,7 +1,8 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// The part of PROCESS_RUN that checks what no HTTP request shows.
+// The part of PROCESS_RUN that runs the health command, and checks whether the
+// process writes to its inputs.
 
 #include "actors/services/process_run.hpp"
 #include "actors/services/process_start.hpp"

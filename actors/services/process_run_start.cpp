@@ -105,7 +105,8 @@ void process_run_state::launch() {
   command.set_wants_group(spec.resources().ram_bytes() > 0);
   command.set_stop_signal(stop_signal_number(spec.stop_signal()));
   command.set_stops_main(spec.stops_main() || command.stops_main());
-  // They do not linger: the next instance waits for them.
+  // Leftover processes get no time to linger, because the next instance waits
+  // for them to end.
   command.mutable_leftovers()->set_grace_ms(
     static_cast<uint64_t>(options.term_grace.count()));
   if (options.start.is_adoptable) {
@@ -146,7 +147,8 @@ void process_run_state::adopt(const kept_instance& x) {
 
 void process_run_state::pause() {
   served.pid = 0;
-  // A daemon stays ready, so that its pauses cost the cluster nothing.
+  // A service without a port stays ready between its restarts, which saves the
+  // cluster a state change each time.
   if (port == 0) {
     options.here.services->put(options.start.who, served);
     health.excuse();

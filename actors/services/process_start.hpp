@@ -8,21 +8,23 @@
 
 #include <cstdint>
 
-// What the spec of a process service means for the launcher, and for whoever
-// forwards its requests. A port of 0 means that it has none.
+// Translates the spec of a process service for the launcher, and for the code
+// that forwards requests to the service. Port 0 means that the service has no
+// port.
 
 namespace coppice {
 
 /// Returns a loopback port that nobody uses right now; 0 if there is none.
 uint16_t find_free_port();
 
-/// @param words Its command, or its `health_command`.
+/// Returns the launcher request that runs a command for an instance.
+/// @param words The service's command, or its `health_command`.
 proto::StartCommand
 start_command_of(const instance_start& x,
                  const google::protobuf::RepeatedPtrField<std::string>& words,
                  uint16_t port);
 
-/// Returns what the next incarnation needs to adopt it.
+/// Returns what the next incarnation needs to adopt the instance.
 proto::AttemptNote note_of(const instance_start& x, uint16_t port);
 
 /// Returns "ended with exit code 1", or the like.

@@ -24,7 +24,7 @@ namespace coppice {
 
 namespace {
 
-/// A start rotates a file that is larger than this.
+/// A log file that is larger than this is rotated when the instance starts.
 constexpr uintmax_t rotation_bytes = uintmax_t{16} << 20;
 
 constexpr int rotated_files = 2;
@@ -35,14 +35,15 @@ constexpr uint64_t log_answer_bytes = uint64_t{192} << 10;
 /// Maximum amount of output that is searched for the last lines of a file.
 constexpr uint64_t tail_search_bytes = uint64_t{64} << 20;
 
-/// How much of the end of its output is reported with a failure.
+/// How many bytes from the end of an instance's output are reported with a
+/// failure.
 constexpr uint64_t failure_output_bytes = 300;
 
 std::filesystem::path rotated(std::filesystem::path file, int age) {
   return age == 0 ? file : file += '.' + std::to_string(age);
 }
 
-/// An open file of output.
+/// An open log file of an instance.
 struct open_log {
   unique_fd fd;
   uint64_t inode = 0;
@@ -50,18 +51,19 @@ struct open_log {
   /// Where reading begins.
   uint64_t offset = 0;
 
-  /// @returns False if there is no such file, or `errno` says why not.
+  /// @returns Whether the file was opened. If not, `errno` says why.
   bool open(const std::filesystem::path& file) {
     fd = unique_fd{::open(file.c_str(), O_RDONLY | O_CLOEXEC)};
-    struct stat facts {};
-    if (!fd || ::fstat(fd.get(), &facts) != 0)
+    struct stat info {};
+    if (!fd || ::fstat(fd.get(), &info) != 0)
       return false;
-    inode = facts.st_ino;
-    size = static_cast<uint64_t>(facts.st_size);
+    inode = info.st_ino;
+    size = static_cast<uint64_t>(info.st_size);
     return true;
   }
 
-  /// Returns less than *n* bytes at the end of the file, and after a failure.
+  /// Reads up to *n* bytes at the offset *from*. Returns fewer at the end of
+  /// the file, and after a failure.
   std::string read(uint64_t from, uint64_t n) const {
     std::string out(n, '\0');
     auto got = ::pread(fd.get(), out.data(), n, static_cast<off_t>(from));
@@ -70,7 +72,7 @@ struct open_log {
   }
 
   /// Skips all but the last *lines* lines.
-  /// @returns How many of them the file does not have.
+  /// @returns How many of the requested lines are missing from this file.
   uint64_t skip_to_tail(uint64_t lines) {
     offset = size;
     // The last byte ends a line, whatever it is.
@@ -97,7 +99,8 @@ result<std::vector<open_log>> open_logs(const std::filesystem::path& file,
                                         const proto::ServiceLogRequest& x) {
   std::vector<open_log> out;
   uint64_t lines = x.tail();
-  // In this order a rotation shows a file twice, instead of not at all.
+  // Open the newest file first: then a concurrent rotation shows a file twice,
+  // instead of hiding it.
   for (auto age = 0; age <= rotated_files; ++age) {
     open_log log;
     if (!log.open(rotated(file, age))) {
@@ -120,20 +123,21 @@ result<std::vector<open_log>> open_logs(const std::filesystem::path& file,
   return out;
 }
 
-/// Reads up to *room* bytes, and subtracts them from it. No room is left if the
-/// file has more, so that later files do not overtake it.
-void read_log_part(const open_log& log, uint64_t& room,
+/// Reads up to *budget* bytes, and subtracts them from *budget*. Sets *budget*
+/// to 0 if the file has more data, so that output of later files does not come
+/// first.
+void read_log_part(const open_log& log, uint64_t& budget,
                    proto::ServiceLogReply::Part& out) {
   out.set_file(log.inode);
   out.set_next(log.offset);
-  if (room == 0 || log.offset >= log.size)
+  if (budget == 0 || log.offset >= log.size)
     return;
   auto kept = find_kept(log.fd.get(), log.offset);
-  out.set_data(log.read(kept.from, std::min(room, kept.to - kept.from)));
+  out.set_data(log.read(kept.from, std::min(budget, kept.to - kept.from)));
   out.set_left_out(kept.from - log.offset);
   out.set_next(kept.from + out.data().size());
-  auto goes_on = !out.data().empty() && out.next() < log.size;
-  room = goes_on ? 0 : room - out.data().size();
+  auto has_more = !out.data().empty() && out.next() < log.size;
+  budget = has_more ? 0 : budget - out.data().size();
 }
 
 } // namespace
@@ -152,7 +156,8 @@ result<uint64_t> prepare_service_log(const std::filesystem::path& file) {
     return uint64_t{0};
   if (size <= rotation_bytes)
     return uint64_t{size};
-  // Missing files are no reason to stop; after other failures the file grows.
+  // Missing files are ignored. If the rename fails otherwise, the file keeps
+  // growing.
   for (auto age = rotated_files; age > 0; --age)
     std::filesystem::rename(rotated(file, age - 1), rotated(file, age), code);
   return uint64_t{code ? size : 0};
@@ -163,13 +168,13 @@ std::string end_of_service_log(const std::filesystem::path& file, uint64_t from,
   open_log log;
   if (!log.open(file))
     return {};
-  // A successor may have rotated the file.
+  // A later instance may have rotated the file.
   auto own = from <= log.size ? log.size - from : log.size;
   auto n = std::min(own, failure_output_bytes);
   auto text = log.read(log.size - n, n);
   if (secrets)
     secrets->mask(text, log.fd.get(), log.size - n);
-  // Only whole lines, if there are any.
+  // Drop a partial first line, unless it is the only line.
   if (auto line = text.find('\n');
       own > n && line != text.npos && line + 1 < text.size())
     text.erase(0, line + 1);
@@ -188,7 +193,7 @@ read_service_logs(const std::filesystem::path& folder,
   if (auto checked = check_service_name(x.service()); !checked)
     return checked.error();
   proto::ServiceLogReply out;
-  auto room = log_answer_bytes;
+  auto budget = log_answer_bytes;
   for (uint32_t i = 0; i < max_service_instances; ++i) {
     if (x.has_instance() && x.instance() != i)
       continue;
@@ -201,13 +206,13 @@ read_service_logs(const std::filesystem::path& folder,
     for (auto& log : logs.value()) {
       auto& part = *out.add_parts();
       part.set_instance(i);
-      read_log_part(log, room, part);
+      read_log_part(log, budget, part);
       if (secrets)
         secrets->mask(*part.mutable_data(), log.fd.get(),
                       part.next() - part.data().size());
     }
   }
-  out.set_has_more(room == 0);
+  out.set_has_more(budget == 0);
   return out;
 }
 

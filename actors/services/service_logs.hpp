@@ -16,8 +16,10 @@
 
 namespace coppice {
 
-/// Keeps a member away from the output of an earlier service of the same name.
-/// @param member See `RunAs`.
+/// Returns the log folder for a member's services. Each member has a separate
+/// one, and so cannot read the output of another user's earlier service of the
+/// same name.
+/// @param member The member's number, as in `RunAs`; 0 for other users.
 inline std::filesystem::path
 service_log_folder(const std::filesystem::path& all, uint32_t member) {
   return member == 0 ? all : all / ("member-" + std::to_string(member));

@@ -15,24 +15,27 @@
 
 namespace coppice {
 
-/// What the TASK_TRACKER remembers about changes of tasks.
+/// The TASK_TRACKER's state for requests that change the options of tasks.
 struct change_queue {
   struct request {
     proto::ChangeRequest what;
     std::string by;
     caf::typed_response_promise<proto::Reply> promise;
-    /// How often the tables have moved on before its command was applied.
+    /// How often the task changed between planning this request and applying
+    /// its command.
     int stale_plans = 0;
   };
 
-  /// Each is planned from the outcome of the one before, so only the first has
-  /// a command under way.
+  /// Each request is planned from the outcome of the previous one, so only the
+  /// first has a command in flight.
   std::deque<request> requests;
 
-  /// Until then, a new lease may come with the clocks from before a change.
+  /// Until this time, a new lease may still carry the timeouts from before the
+  /// last change.
   caf::actor_clock::time_point recent_until;
 
-  /// Attempts that must restart, and are told so when they report their start.
+  /// Attempts that must restart. Their workers get the order once they report
+  /// that the attempt has started.
   std::set<attempt_key> restarts;
 };
 

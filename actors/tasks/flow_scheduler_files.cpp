@@ -20,7 +20,7 @@ namespace {
 
 constexpr size_t max_gathering = 4;
 
-constexpr auto gather_warning_pause = std::chrono::minutes{1};
+constexpr auto gather_warning_interval = std::chrono::minutes{1};
 
 inputs_gathered gather_for(const file_access& how, job_turn x) {
   proto::TaskSpec spec;
@@ -30,7 +30,8 @@ inputs_gathered gather_for(const file_access& how, job_turn x) {
   return {std::move(x), done ? std::nullopt : std::optional{done.error()}};
 }
 
-/// Returns whether the progress of a job's last turn was with other files.
+/// Returns whether a job's previous execution used other input files, which
+/// makes its saved progress invalid.
 bool has_other_files(const table_view& view, const job_turn& x) {
   auto run = get_task(view, x.run);
   if (!run)
@@ -67,7 +68,7 @@ void flow_scheduler_state::on_gathered(inputs_gathered& x) {
   if (!differs || (x.failure && may_pass(*x.failure))) {
     auto& why = differs ? *x.failure : differs.error();
     if (auto now = self->clock().now(); now >= next_gather_warning) {
-      next_gather_warning = now + gather_warning_pause;
+      next_gather_warning = now + gather_warning_interval;
       log::warn(
         "{} cannot gather the inputs of a job of {} and tries again: {}", group,
         to_string(turn.run), why.message);

@@ -1,7 +1,8 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// The part of the JOB_SCHEDULER that ends the waits of tasks for other nodes.
+// The part of the JOB_SCHEDULER that lifts the rules which make a task wait for
+// a different node.
 
 #include "actors/tasks/job_scheduler.hpp"
 #include "runtime/os/log.hpp"
@@ -14,7 +15,7 @@ namespace coppice {
 namespace {
 
 /// How long workers take to find a new leader.
-constexpr auto first_pulls_time = std::chrono::seconds{2};
+constexpr auto leader_discovery_time = std::chrono::seconds{2};
 
 } // namespace
 
@@ -25,7 +26,7 @@ void job_scheduler_state::review_node_rules() {
     if (!has_node_rules(view))
       return;
     schedule_review();
-    if (now < leads_since + first_pulls_time)
+    if (now < leads_since + leader_discovery_time)
       return;
     // Tasks of one class have the same rule.
     std::map<uint32_t, node_rule_info> known;
@@ -42,7 +43,8 @@ void job_scheduler_state::review_node_rules() {
                options.group, to_string(read.error()));
   if (command.lift_rules().items().empty())
     return;
-  // No deadline: it is in this process. The next review repeats what is lost.
+  // No deadline: the replicator is in this process. If the command is lost, the
+  // next check proposes it again.
   self->request(replicator, caf::infinite, std::move(command))
     .then([this](const proto::Outcome& x) { on_ready(ready_after(x)); },
           [](const caf::error&) {});

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 // The part of the JOB_SCHEDULER that shares the workers with other shards, and
-// makes room for products below their shares.
+// preempts tasks for products that are below their fair shares.
 
 #include "actors/replies.hpp"
 #include "actors/tasks/job_scheduler.hpp"
@@ -17,7 +17,7 @@ namespace {
 
 constexpr auto demand_interval = std::chrono::milliseconds{250};
 
-bool has_rivals(const std::optional<cluster_facts>& x) {
+bool has_competing_shards(const std::optional<cluster_facts>& x) {
   return x && x->shards > 1 && x->format >= sharing_format;
 }
 
@@ -42,9 +42,10 @@ proto::Reply job_scheduler_state::on_demand(const proto::Demand& x) {
 
 void job_scheduler_state::on_tick() {
   tick_scheduled = false;
-  // First, so that only tasks without room are left. That restarts the timer.
+  // Dispatch first, so that only tasks that fit nowhere are left. Dispatching
+  // also restarts the timer.
   on_dispatch();
-  if (has_rivals(options.facts))
+  if (has_competing_shards(options.facts))
     tell_demand();
   if (!preemptible.classes.empty() && queue.has_waiting() && !is_settling())
     make_room();
@@ -60,14 +61,14 @@ std::chrono::milliseconds job_scheduler_state::read_clock() {
 }
 
 bool job_scheduler_state::is_settling() const {
-  auto rivals = has_rivals(options.facts) ? 1u : 0u;
+  auto rivals = has_competing_shards(options.facts) ? 1u : 0u;
   return (!options.facts || inherited_products + rivals > 1)
          && self->clock().now() < settled_at;
 }
 
 void job_scheduler_state::keep_ticking() {
-  auto competes = has_rivals(options.facts) || !preemptible.classes.empty()
-                  || is_settling();
+  auto competes = has_competing_shards(options.facts)
+                  || !preemptible.classes.empty() || is_settling();
   if (((competes && queue.has_waiting()) || has_demanded)
       && !std::exchange(tick_scheduled, true))
     self->delayed_send(self, demand_interval, atom::tick::value);
@@ -89,7 +90,8 @@ void job_scheduler_state::tell_demand() {
   auto& x = *request.mutable_demand();
   read_queue([&](auto& reader) { x = queue.demand(reader); });
   x.set_group(options.group);
-  // No answer is needed: the next one follows, or the last one expires.
+  // No reply is needed: a lost report is replaced by the next one, or the
+  // previous one expires.
   if (std::exchange(has_demanded, x.items_size() + x.clearings_size() > 0)
       || has_demanded)
     caf::anon_send(options.cluster, std::move(request));

@@ -21,9 +21,9 @@ namespace coppice {
 
 namespace {
 
-/// How long a request that does not want to wait still waits for an available
-/// task: the lease must become durable first.
-constexpr auto commit_patience = std::chrono::milliseconds{1'000};
+/// Minimum wait for a request that could get a task at once, even if it asked
+/// not to wait: the lease must become durable first.
+constexpr auto lease_commit_timeout = std::chrono::milliseconds{1'000};
 
 /// Maximum size of an answer, unless a single task is larger. More would hold
 /// up the heartbeats of the connection.
@@ -87,7 +87,7 @@ void scheduling_client_state::on_wait_over(uint64_t number) {
     return;
   if (state != phase::connected
       && !std::exchange(i->second.registering, true)) {
-    self->delayed_send(self, commit_patience, lease_wait_over{number});
+    self->delayed_send(self, lease_commit_timeout, lease_wait_over{number});
     return;
   }
   if (state != phase::connected)
@@ -95,7 +95,7 @@ void scheduling_client_state::on_wait_over(uint64_t number) {
       = refusal(ec::overloaded, "client '" + options.client
                                   + "' is not registered yet; try again");
   answer(i);
-  send_pull(); // Tasks that cross it are returned.
+  send_pull(); // Tasks that are already on their way are given back.
 }
 
 void scheduling_client_state::lease_tasks(const proto::LeaseTasksRequest& x,
@@ -115,8 +115,8 @@ void scheduling_client_state::lease_tasks(const proto::LeaseTasksRequest& x,
                            "client '" + options.client + "' has 100 leases in "
                              + options.group + "; finish some first"));
   auto wait = lease_wait(x);
-  if (wait < commit_patience && has_to_wait(x))
-    wait = commit_patience;
+  if (wait < lease_commit_timeout && has_to_wait(x))
+    wait = lease_commit_timeout;
   if (wait.count() == 0)
     return deliver(promise, no_leases());
   take_kinds(x);
@@ -139,7 +139,7 @@ void scheduling_client_state::stop_waiting(const std::string& request) {
   if (request.empty() || i == asks.end())
     return;
   answer(i);
-  send_pull(); // Tasks that cross it are returned.
+  send_pull(); // Tasks that are already on their way are given back.
 }
 
 void scheduling_client_state::repeat(const std::vector<attempt_key>& keys,
@@ -160,7 +160,8 @@ void scheduling_client_state::take_kinds(const proto::LeaseTasksRequest& x) {
   auto new_labels = sorted(x.labels());
   if (new_kinds == kinds && new_labels == labels && client_kinds{x} == defaults)
     return;
-  // The client does not want what its earlier requests wait for.
+  // Answer the client's earlier requests, which wait for kinds or labels that
+  // it no longer wants.
   for (auto i = asks.begin(); i != asks.end(); i = asks.begin())
     answer(i);
   kinds = std::move(new_kinds);
@@ -183,14 +184,15 @@ bool scheduling_client_state::has_to_wait(
       if (!found && classes.insert(queue.task_class).second)
         if (auto row = get_class(view, queue.task_class))
           found = takes(row->kind());
-    // Defaults that it has registered once may have been replaced by others.
+    // The defaults that this client registered earlier may have been replaced
+    // since.
     client_kinds wanted{x};
     for (auto& kind : x.kinds())
       if (auto known = get_kind(view, kind);
           !known || (wanted != defaults && !wanted.is_current(kind, known)))
         kinds_known = false;
   });
-  // A failed read shows up where it matters.
+  // After a failed read, wait anyway: a later step reports the error.
   return !read || found || !kinds_known;
 }
 
@@ -202,7 +204,7 @@ void scheduling_client_state::hand_out(
   for (auto& x : xs) {
     auto key = to_attempt_key(x.ref());
     proto::TaskSpec spec;
-    // The assignment may have crossed a change of the client's kinds.
+    // The client may have changed its kinds while the assignment was in flight.
     auto is_wanted
       = spec.ParseFromString(x.spec())
         && std::binary_search(kinds.begin(), kinds.end(), spec.kind());
@@ -219,7 +221,7 @@ void scheduling_client_state::hand_out(
   for (auto number : served)
     answer(asks.find(number));
   send_pull();
-  send_report(); // They have started or were returned.
+  send_report(); // Report the leases as started or returned.
 }
 
 bool scheduling_client_state::add_lease(ask& to, const attempt_key& key) {

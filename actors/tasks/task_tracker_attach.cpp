@@ -1,7 +1,8 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// The part of the TASK_TRACKER that leads clients to running commands.
+// The part of the TASK_TRACKER that forwards client requests to the workers of
+// running commands.
 
 #include "actors/replies.hpp"
 #include "actors/tasks/task_reads.hpp"
@@ -20,18 +21,20 @@ namespace coppice {
 
 namespace {
 
-/// A question for a worker about one of its commands.
-struct command_question {
+/// A query to a worker about one of its commands.
+struct command_query {
   task_id id;
   std::string node;
   proto::LogRequest request;
   std::string owner{};
 };
 
-/// @param attempt 0: the running one, whose spec is then added.
-result<command_question> locate_command(const table_view& view,
-                                        const std::string& name,
-                                        uint32_t attempt) {
+/// Finds the node that runs the command of a task, and prepares a query to it.
+/// @param attempt The attempt number. 0 means the running attempt, and adds the
+///                task's owner and environment to the query.
+result<command_query> locate_command(const table_view& view,
+                                     const std::string& name,
+                                     uint32_t attempt) {
   auto id = parse_task_id(name);
   if (!id)
     return id.error();
@@ -46,7 +49,7 @@ result<command_question> locate_command(const table_view& view,
   auto where = locate_attempt(view, id.value(), attempt);
   if (!where)
     return where.error();
-  command_question out{id.value(), where.value().second, {}};
+  command_query out{id.value(), where.value().second, {}};
   out.request.set_id(name);
   out.request.set_attempt(where.value().first);
   out.request.set_limit(1); // An older node reads the output instead.
@@ -66,7 +69,7 @@ result<command_question> locate_command(const table_view& view,
   return out;
 }
 
-result<command_question>
+result<command_query>
 locate_command(const tables& from, const std::string& name, uint32_t attempt) {
   auto found = from.read([&](const table_view& view, uint64_t) {
     return locate_command(view, name, attempt);
@@ -101,12 +104,12 @@ task_tracker_state::check_token(const std::string& token) {
   auto found = locate_command(*store, task_in_token(token), 0);
   if (!found)
     return refusal(ec::forbidden, "the attempt of this token has ended");
-  auto& question = found.value();
-  question.request.clear_exec();
-  question.request.set_token(token);
-  const attempt_key key{question.id, question.request.attempt()};
-  return ask_node(question.node, question.request, "command",
-                  [this, key, owner = question.owner](proto::Reply x) {
+  auto& query = found.value();
+  query.request.clear_exec();
+  query.request.set_token(token);
+  const attempt_key key{query.id, query.request.attempt()};
+  return ask_node(query.node, query.request, "command",
+                  [this, key, owner = query.owner](proto::Reply x) {
                     if (!x.has_check_token())
                       return x.has_error()
                                ? x
@@ -127,26 +130,25 @@ caf::result<proto::Reply> task_tracker_state::attach(proto::Request& x) {
                     : okay.error();
   if (!found)
     return refusal(found.error());
-  auto& question = found.value();
-  *question.request.mutable_attach() = std::move(*x.mutable_attach());
+  auto& query = found.value();
+  *query.request.mutable_attach() = std::move(*x.mutable_attach());
   if (!is_first)
-    return ask_node(question.node, question.request, "command",
-                    refuse_older_node(question.node));
+    return ask_node(query.node, query.request, "command",
+                    refuse_older_node(query.node));
   proto::Command command;
   command.set_by(owner_named_by(x.by()));
-  *command.mutable_access()->mutable_id() = to_ref(question.id);
-  command.mutable_access()->set_what(
-    describe_access(question.request.attach()));
+  *command.mutable_access()->mutable_id() = to_ref(query.id);
+  command.mutable_access()->set_what(describe_access(query.request.attach()));
   log::info("{} lets {} into task {}: {}", options.group, x.by(),
-            to_string(question.id), command.access().what());
+            to_string(query.id), command.access().what());
   auto promise = self->make_response_promise<proto::Reply>();
   propose(std::move(command),
-          [this, question, promise](proto::Outcome& outcome) mutable {
+          [this, query, promise](proto::Outcome& outcome) mutable {
             if (outcome.has_error())
               promise.deliver(refusal(to_error(outcome.error())));
             else
-              ask_node(question.node, question.request, "command",
-                       refuse_older_node(question.node), promise);
+              ask_node(query.node, query.request, "command",
+                       refuse_older_node(query.node), promise);
           });
   return promise;
 }

@@ -69,25 +69,26 @@ void task_tracker_state::on_changed(const task_id& id,
                                     const proto::Outcome& outcome,
                                     proto::Reply reply) {
   auto& first = changes.requests.front();
-  auto& said = outcome.change();
-  if (said.is_stale() && ++first.stale_plans < max_stale_plans)
+  auto& changed = outcome.change();
+  if (changed.is_stale() && ++first.stale_plans < max_stale_plans)
     return propose_next_change();
-  if (said.is_stale())
+  if (changed.is_stale())
     reply = refusal(ec::overloaded, "the task keeps changing; try again");
-  else if (outcome.has_error() || said.has_error())
-    reply
-      = refusal(to_error(said.has_error() ? said.error() : outcome.error()));
-  // Also if the outcome is not known.
+  else if (outcome.has_error() || changed.has_error())
+    reply = refusal(
+      to_error(changed.has_error() ? changed.error() : outcome.error()));
+  // Update the running attempts even if it is unknown whether the change was
+  // committed.
   auto is_stopping = follow_change(id);
   if (reply.has_change() && is_stopping)
     reply.mutable_change()->add_notes(
       "an attempt is being stopped already; retry the task if that ends it");
   if (reply.has_change() && first.what.now())
     reply.mutable_change()->add_notes(
-      said.restarts() == 0 ? "nothing needs a restart"
-      : said.restarts() == 1
+      changed.restarts() == 0 ? "nothing needs a restart"
+      : changed.restarts() == 1
         ? "its attempt is being restarted"
-        : std::to_string(said.restarts()) + " attempts are being restarted");
+        : std::to_string(changed.restarts()) + " attempts are being restarted");
   first.promise.deliver(std::move(reply));
   changes.requests.pop_front();
   propose_next_change();

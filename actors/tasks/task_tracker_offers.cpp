@@ -1,7 +1,8 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// The part of the TASK_TRACKER that uses work which a node still has.
+// The part of the TASK_TRACKER that reuses the work which a node offers:
+// commands and folders of earlier attempts.
 
 #include "actors/tasks/task_tracker.hpp"
 #include "runtime/health/patience.hpp"
@@ -42,7 +43,7 @@ bool task_tracker_state::has_blocked_offer(const proto::Hello& x,
   auto undelivered = store->read([&](const table_view& view, uint64_t) {
     return undelivered_for_offers(view, x).size();
   });
-  // The leases for the accepted offers have not been delivered either.
+  // The count also includes the leases that were just granted for offers.
   return undelivered && undelivered.value() > granted;
 }
 

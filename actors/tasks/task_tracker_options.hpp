@@ -17,13 +17,14 @@ struct task_tracker_options {
   std::string group = "shard-0";
   /// How long the leases of a node last without a report from it.
   std::chrono::milliseconds lease{10'000};
-  /// The longest that those of its commands last.
+  /// Maximum time for which the leases of commands are extended while their
+  /// node is silent (`lease.patience`).
   std::chrono::milliseconds patience{0};
   /// Silence after which the list of nodes shows a node as down.
   std::chrono::milliseconds down_after{3'000};
   /// How long a worker may take to stop an attempt.
   std::chrono::milliseconds stop_grace{10'000};
-  /// Interval between checks of the clocks.
+  /// Interval between checks for expired leases and timeouts.
   std::chrono::milliseconds tick{100};
   /// Timeout for a worker to send its part of a log.
   std::chrono::milliseconds log_timeout{3'000};
@@ -33,12 +34,13 @@ struct task_tracker_options {
   /// How long tasks are kept after their end, and how many are removed at a
   /// time.
   history_limits history;
-  /// Limit for each command that ends or cancels tasks on its own accord.
+  /// Size limit for each command that the tracker itself proposes to end or
+  /// cancel tasks.
   batch_limit batch{};
   /// The option `task.max_payload`.
   size_t max_payload_bytes = size_t{1} << 20;
-  /// While there are leases, the tables get the date at least this often, so
-  /// that the next leader knows how long they ran. 0: never.
+  /// While there are leases, the current time is committed at least this often,
+  /// so that the next leader knows how long they ran. 0: never.
   std::chrono::milliseconds date_interval{0};
 };
 

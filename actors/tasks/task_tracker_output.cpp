@@ -20,7 +20,7 @@ namespace coppice {
 namespace {
 
 /// How long workers take to find a new leader.
-constexpr auto hello_time = std::chrono::seconds{2};
+constexpr auto worker_reconnect_time = std::chrono::seconds{2};
 
 } // namespace
 
@@ -40,7 +40,7 @@ caf::result<proto::Reply> task_tracker_state::read_log(proto::LogRequest& x) {
     });
   if (found.has_error())
     return found;
-  // These take more rights.
+  // These kinds of request need more rights than reading a log.
   x.clear_folder();
   x.clear_attach();
   x.clear_token();
@@ -56,14 +56,14 @@ task_tracker_state::read_folder(proto::FolderRequest& x) {
   auto id = parse_task_id(x.id());
   if (!id)
     return refusal(id.error());
-  proto::LogRequest question;
+  proto::LogRequest query;
   std::string node;
   auto found = read_tables(
     *store, [&](const table_view& view, proto::Reply&) -> result<> {
       auto where = locate_attempt(view, id.value(), x.attempt());
       if (!where)
         return where.error();
-      question.set_attempt(where.value().first);
+      query.set_attempt(where.value().first);
       node = where.value().second;
       auto spec = spec_reader{}.read(view, id.value());
       x.set_has_files(spec && has_files(spec->exec()));
@@ -71,11 +71,10 @@ task_tracker_state::read_folder(proto::FolderRequest& x) {
     });
   if (found.has_error())
     return found;
-  question.set_id(x.id());
-  question.set_limit(
-    1); // For a node that takes it for a question about output.
-  *question.mutable_folder() = std::move(x);
-  return ask_node(node, question, "folder", [node](auto reply) {
+  query.set_id(x.id());
+  query.set_limit(1); // An older node reads the output instead.
+  *query.mutable_folder() = std::move(x);
+  return ask_node(node, query, "folder", [node](auto reply) {
     return reply.has_log()
              ? refusal(ec::not_found, "node " + node + " keeps no folders")
              : reply;
@@ -96,7 +95,8 @@ void task_tracker_state::ask_node(
   std::function<proto::Reply(proto::Reply)> f,
   caf::typed_response_promise<proto::Reply> promise) {
   auto w = workers.find(node);
-  if (w == workers.end() && self->clock().now() < leads_since + hello_time) {
+  if (w == workers.end()
+      && self->clock().now() < leads_since + worker_reconnect_time) {
     promise.deliver(refusal(
       ec::not_leader, "node " + node + " has not found the new leader yet"));
     return;

@@ -25,6 +25,7 @@ void task_tracker_state::review_silences() {
     = now + std::min<milliseconds>(options.lease / 10, std::chrono::seconds{1});
   auto before = std::exchange(awaited, {});
   std::vector<attempt_key> over;
+  // Attempts that are given up if another worker has the capacity for them.
   std::vector<attempt_key> ripe;
   for (auto& key : book.silent()) {
     auto known = before.find(key);
@@ -82,20 +83,22 @@ void task_tracker_state::ask_for_room(std::vector<attempt_key> ripe) {
   forget_placed();
   if (ripe.empty() || !scheduler)
     return;
-  // Room is scarce: it goes to those that lose least.
+  // Free capacity is scarce, so give it first to the attempts that would lose
+  // the least work.
   std::ranges::sort(ripe, std::ranges::greater{}, [this](auto& key) {
     return awaited.at(key).work.since_ms;
   });
-  room_question question;
+  room_question query;
   for (auto& [key, task_class] : displaced)
-    question.classes.push_back(task_class);
+    query.classes.push_back(task_class);
   for (auto& key : ripe)
-    question.classes.push_back(awaited.at(key).work.task_class);
+    query.classes.push_back(awaited.at(key).work.task_class);
   for (auto& [key, x] : awaited)
-    question.silent.insert(book.find(key)->worker.node);
+    query.silent.insert(book.find(key)->worker.node);
   asks_for_room = true;
-  // No deadline: it is in this process, and its end would be the answer.
-  self->request(scheduler, caf::infinite, std::move(question))
+  // No deadline: the JOB_SCHEDULER is in this process, and the request fails if
+  // it ends.
+  self->request(scheduler, caf::infinite, std::move(query))
     .then(
       [this, ripe](const room_answer& x) {
         asks_for_room = false;

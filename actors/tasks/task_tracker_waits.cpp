@@ -17,8 +17,9 @@ namespace coppice {
 
 namespace {
 
-/// Removes ended tasks from the back of *open*, up to the first other one. So a
-/// look costs one row, however many tasks a client waits for.
+/// Removes ended tasks from the back of *open*, up to the first task that has
+/// not ended. So a check usually reads one row, however many tasks a client
+/// waits for.
 void drop_ended(const table_view& view, std::vector<task_id>& open) {
   for (; !open.empty(); open.pop_back())
     if (auto row = get_task(view, open.back());
@@ -45,7 +46,8 @@ caf::result<proto::Reply> task_tracker_state::get(proto::GetRequest& x) {
   });
   if (!can_wait || open.value().empty())
     return get_reply(*store, x, live_amendment(), options.history.keep);
-  // The barrier has passed: a later reply includes even more.
+  // The request has passed its read barrier, so a later reply is at least as up
+  // to date.
   auto promise = self->make_response_promise<proto::Reply>();
   self->delayed_send(
     self, std::min(std::chrono::milliseconds{x.wait_ms()}, longest_get_wait),
@@ -65,7 +67,8 @@ void task_tracker_state::review_waits() {
   if (waits_for_ends.empty())
     return;
   std::vector<uint64_t> over;
-  // If the tables cannot be read, the replies say so when the waits are over.
+  // If the tables cannot be read, the replies report that when the waits time
+  // out.
   static_cast<void>(store->read([&](const table_view& view, uint64_t) {
     for (auto& [number, x] : waits_for_ends) {
       drop_ended(view, x.open);

@@ -11,8 +11,8 @@ namespace coppice {
 
 namespace {
 
-/// Returns the request that `coppice signal` would cause. The worker ignores a
-/// repetition of its session.
+/// Returns the request that `coppice signal` would send. Its session id is
+/// fixed, so the worker ignores a repetition.
 proto::LogRequest warning_request(const attempt_key& key, const clocks& x) {
   proto::LogRequest out;
   out.set_id(to_string(key.task));
