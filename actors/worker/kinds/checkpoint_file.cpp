@@ -19,13 +19,13 @@ namespace fs = std::filesystem;
 namespace {
 
 bool has_changed_since(const fs::path& file, int64_t at_ms) {
-  struct stat facts {};
-  return ::stat(file.c_str(), &facts) == 0
-         && facts.st_mtim.tv_sec * 1'000 + facts.st_mtim.tv_nsec / 1'000'000
+  struct stat info {};
+  return ::stat(file.c_str(), &info) == 0
+         && info.st_mtim.tv_sec * 1'000 + info.st_mtim.tv_nsec / 1'000'000
               > at_ms;
 }
 
-/// Puts the folder *fresh* in the place of *taken*, if there is such a folder.
+/// Replaces the folder *taken* with the folder *fresh*, if *fresh* exists.
 std::error_code replace_taken(const fs::path& fresh, const fs::path& taken) {
   std::error_code err;
   if (!fs::is_directory(fs::symlink_status(fresh, err)))
@@ -36,8 +36,8 @@ std::error_code replace_taken(const fs::path& fresh, const fs::path& taken) {
   return err;
 }
 
-/// Moves a snapshot to where the command no longer replaces it. If there is
-/// none, it has been moved before.
+/// Moves a snapshot to a path where the command cannot replace it, and returns
+/// the checkpoint in it. A snapshot that is missing has already been moved.
 result<fs::path> take_snapshot(const fs::path& path) {
   auto taken = path.string() + "-taken";
   auto fresh = path.string() + "-fresh";
@@ -56,10 +56,10 @@ result<fs::path> take_snapshot(const fs::path& path) {
 } // namespace
 
 bool is_large_checkpoint(const fs::path& path) {
-  struct stat facts {};
-  return ::stat(path.c_str(), &facts) == 0
-         && (S_ISDIR(facts.st_mode)
-             || static_cast<uint64_t>(facts.st_size) > max_checkpoint_bytes);
+  struct stat info {};
+  return ::stat(path.c_str(), &info) == 0
+         && (S_ISDIR(info.st_mode)
+             || static_cast<uint64_t>(info.st_size) > max_checkpoint_bytes);
 }
 
 checkpoint_content read_checkpoint_files(const checkpoint_files& xs) {
@@ -72,7 +72,8 @@ checkpoint_content read_checkpoint_files(const checkpoint_files& xs) {
         out.problems.push_back(taken.error().message);
       break;
     }
-    // The files of a folder would be from different moments.
+    // A folder is not accepted here, because its files could be from different
+    // moments.
     if (std::error_code err;
         is_large_checkpoint(path) && !fs::is_directory(path, err)) {
       if (xs.named_ms == 0 || !has_changed_since(path, xs.named_ms))

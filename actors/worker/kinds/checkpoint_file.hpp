@@ -17,10 +17,11 @@ namespace coppice {
 /// in the folder of the attempt. The node takes it by renaming it.
 inline constexpr auto snapshot_name = ".coppice-snapshot";
 
-/// Is set for a command whose checkpoint is its files to resume from.
+/// Environment variable that is set for a command with `--resume`, whose
+/// restart files are its checkpoint.
 inline constexpr auto resumes_variable = "COPPICE_RESUMES";
 
-/// Why such a command can name no other.
+/// The error for a command with `--resume` that names another checkpoint.
 inline constexpr auto resumes_instead
   = "the task has --resume, whose files are its checkpoint";
 
@@ -31,10 +32,11 @@ bool is_large_checkpoint(const std::filesystem::path& path);
 struct checkpoint_files {
   /// Newest first.
   std::vector<std::filesystem::path> paths;
-  /// A file that has changed after this time is passed over; Unix time in
-  /// milliseconds, 0: none is.
+  /// Files that changed after this Unix time in milliseconds are skipped. 0
+  /// skips none.
   int64_t named_ms = 0;
-  /// If set, only files of this user count: the node can read more.
+  /// If set, only files that this user owns are read, because the node has more
+  /// rights than the command.
   std::optional<uid_t> owner{};
   /// Folder of the attempt.
   std::filesystem::path folder{};
@@ -42,7 +44,8 @@ struct checkpoint_files {
 
 struct checkpoint_content {
   std::optional<std::string> bytes;
-  /// Instead: a folder or a large file, which belongs in the store of files.
+  /// Set instead of *bytes* for a folder or a large file, which belongs in the
+  /// file store.
   std::filesystem::path large{};
   /// Why newer files could not be read.
   std::vector<std::string> problems;

@@ -31,13 +31,15 @@ namespace coppice {
 
 namespace {
 
-/// Hidden, because the command may work in the same folder.
+/// Name of the file with the task's script. It is hidden, because the command
+/// may work in the same folder.
 constexpr auto script_file = ".script";
 
 /// Time that other processes have after the main one has ended by itself.
 constexpr uint64_t linger_ms = 2'000;
 
-/// Further time for those that may be writing its outputs.
+/// Additional time for leftover processes that may be writing the command's
+/// outputs.
 constexpr uint64_t writing_ms = 30'000;
 
 /// Returns whether a command wants its background jobs to finish.
@@ -52,17 +54,18 @@ result<bool> awaits_background(const proto::ExecPayload& x) {
                                        + "; write wait or stop"};
 }
 
-/// Gives the folder of an attempt to *user*, and opens the way to it.
-result<> give_folder(const std::filesystem::path& dir,
-                     const proto::CommandUser& user) {
+/// Makes *user* the owner of an attempt's folder, and lets that user traverse
+/// its parent folders.
+result<> chown_attempt_folder(const std::filesystem::path& dir,
+                              const proto::CommandUser& user) {
   auto give = [&](const std::filesystem::path& x) {
     return ::lchown(x.c_str(), user.uid(), user.gid()) == 0 || errno == ENOENT;
   };
   auto is_done = ::chmod(dir.c_str(), 0700) == 0 && give(dir / script_file)
                  && give(dir / "checkpoint") && give(dir / work_entry)
                  && give(dir);
-  // "attempts", the shard, and `node_config::work_folder`, whatever the umask
-  // is.
+  // Make the three parents traversable, whatever the umask is: "attempts", the
+  // shard's folder, and `node_config::work_folder`.
   auto way = dir;
   for (auto i = 0; i < 3 && is_done; ++i)
     is_done = ::chmod((way = way.parent_path()).c_str(), 0711) == 0;
@@ -97,7 +100,7 @@ proto::StartCommand command_for(const run_start& start,
     add_variable(x, key, value);
   for (auto& [key, value] : exec.private_env())
     add_variable(x, key, value);
-  // After those of the spec: a later entry wins.
+  // These come after the variables of the spec, because a later entry wins.
   add_variable(x, "COPPICE_TASK_ID", to_string(start.key.task));
   add_variable(x, "COPPICE_ATTEMPT", std::to_string(start.key.attempt));
   add_variable(x, "COPPICE_CHECKPOINT",
@@ -145,8 +148,8 @@ void add_token(const std::string& token, const command_settings& settings,
 
 /// Gives a command the user, the secrets and the environment of an attempt.
 result<>
-enter_surroundings(const run_start& x, const command_settings& settings,
-                   const command_identity& who, proto::StartCommand& out) {
+apply_attempt_context(const run_start& x, const command_settings& settings,
+                      const command_identity& who, proto::StartCommand& out) {
   add_token(who.token, settings, out);
   auto done = add_rights(who.rights, x.spec->exec().secrets(), out);
   if (auto& exec = x.spec->exec(); exec.runs_in().has_setup())
@@ -184,10 +187,10 @@ result<proto::StartCommand> prepare_command(const run_start& x,
   if (done && x.checkpoint)
     done = write_small_file(x.folder / "checkpoint", *x.checkpoint);
   if (auto& user = who.rights.user; done && user)
-    done = give_folder(x.folder, user->ids);
+    done = chown_attempt_folder(x.folder, user->ids);
   auto out = command_for(x, settings);
   if (done)
-    done = enter_surroundings(x, settings, who, out);
+    done = apply_attempt_context(x, settings, who, out);
   if (!done)
     return done.error();
   out.mutable_leftovers()->set_are_awaited(awaits.value());
@@ -213,7 +216,7 @@ prepare_side_command(const run_start& x, const command_settings& settings,
   out.clear_log_file();
   out.clear_leftovers();
   out.set_stop_signal(SIGHUP);
-  if (auto done = enter_surroundings(x, settings, who, out); !done)
+  if (auto done = apply_attempt_context(x, settings, who, out); !done)
     return done.error();
   return out;
 }

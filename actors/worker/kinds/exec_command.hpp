@@ -27,22 +27,23 @@ struct command_settings {
   /// How long a node that stops can wait for a command.
   std::chrono::milliseconds stop_budget = std::chrono::milliseconds::max();
   bool has_amd_gpus = false;
-  /// The folder of the reporter, and the node's program; empty in tests.
+  /// The folder with the small `coppice` for tasks (apps/reporter), and the
+  /// path of the node's program. Both are empty in tests.
   std::filesystem::path reporter{};
   std::string program{};
-  /// Null in tests.
+  /// How commands reach the HTTP API; null in tests.
   std::shared_ptr<guarded<gateway_contact>> gateways{};
 };
 
-/// As whom the command of one attempt runs and acts.
+/// The user rights and the task token of one attempt's command.
 struct command_identity {
   const command_rights& rights;
 
-  /// See `CheckTokenRequest`; empty if it has none.
+  /// The task token (see `CheckTokenRequest`); empty if the command has none.
   const std::string& token;
 };
 
-/// Returns where relative paths of the command begin.
+/// Returns the working directory of the command.
 std::filesystem::path working_folder_of(const run_start& x);
 
 /// Creates the folder of an attempt, with its script and its last checkpoint.

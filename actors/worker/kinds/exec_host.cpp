@@ -23,10 +23,10 @@ namespace {
 using namespace std::chrono_literals;
 
 /// Minimum interval between rounds of checks on the output.
-constexpr auto host_look_interval = 50ms;
+constexpr auto min_output_check_interval = 50ms;
 
 /// Maximum interval between checks on the output of one command.
-constexpr auto longest_look_interval = 500ms;
+constexpr auto max_output_check_interval = 500ms;
 
 /// The EXECUTOR's control of a command.
 class exec_control : public run_control {
@@ -40,7 +40,7 @@ public:
     x.stop.set_id(id_);
     x.stop.set_grace_ms(static_cast<uint64_t>(grace.count()));
     x.stop.set_reason(why);
-    // By way of the host, so that it cannot overtake the start.
+    // Send the order through the host, so that it cannot overtake the start.
     caf::anon_send(host_, std::move(x));
   }
 
@@ -71,8 +71,9 @@ private:
   uint64_t id_;
 };
 
-/// Masks what a command has said. A masked result would be a wrong one.
-void keep_secret(const secret_store& secrets, proto::LaunchEvent& x) {
+/// Masks secrets in an event of a command. A result with a secret is dropped,
+/// because a masked result would be wrong.
+void mask_secrets_in_event(const secret_store& secrets, proto::LaunchEvent& x) {
   auto result = x.exited().result();
   secrets.mask(x);
   if (x.exited().result() == result)
@@ -104,7 +105,7 @@ void exec_host_state::on_start(start_exec& what) {
   auto id = what.start.launch_id;
   attempts.try_emplace(id, std::move(what), options);
   handle(id, [&](exec_attempt& x) {
-    look_by(x.look_at = step.now + host_look_interval);
+    look_by(x.look_at = step.now + min_output_check_interval);
     x.steps.on_start(step);
     if (!x.start.is_adopted || !x.start.note)
       return;
@@ -119,7 +120,7 @@ void exec_host_state::on_start(start_exec& what) {
 
 void exec_host_state::on_event(exec_attempt& x, proto::LaunchEvent& event) {
   if (auto& secrets = options.commands.rights.secrets)
-    keep_secret(*secrets, event);
+    mask_secrets_in_event(*secrets, event);
   if (event.has_started())
     started(x, event.started());
   else if (event.has_not_started())
@@ -161,7 +162,7 @@ void exec_host_state::on_tick() {
   for (auto i = attempts.begin(); i != attempts.end();) {
     auto& x = (i++)->second;
     if (x.look_at <= now) {
-      x.look_at = now + std::min(x.guard.look(), longest_look_interval);
+      x.look_at = now + std::min(x.guard.look(), max_output_check_interval);
       if (auto news = x.output.news(now)) {
         x.usage.wrote_output(x.output.written_ms());
         say(x, run_wrote{std::move(*news)});
@@ -179,7 +180,7 @@ void exec_host_state::on_tick() {
     first = std::min<time_point>(first, now + 1s);
   if (!attempts.empty())
     first = std::min(first, measure_at);
-  look_by(std::max(first, now + host_look_interval));
+  look_by(std::max(first, now + min_output_check_interval));
 }
 
 // -- parts of the handlers ----------------------------------------------------
@@ -199,7 +200,8 @@ void exec_host_state::started(exec_attempt& x,
   if (!is_policed(x))
     return;
   measure_at = std::min(measure_at, measured_at + policing_pause);
-  look_by(std::max(measure_at, self->clock().now() + host_look_interval));
+  look_by(
+    std::max(measure_at, self->clock().now() + min_output_check_interval));
 }
 
 void exec_host_state::add_news(exec_attempt& x, proto::CommandNews& news) {
@@ -221,12 +223,12 @@ void exec_host_state::add_news(exec_attempt& x, proto::CommandNews& news) {
   for (auto& path : news.checkpoints())
     at = paths.insert(at, working_folder_of(x.start) / path) + 1;
   paths.resize(std::min(paths.size(), progress_digest::max_checkpoints));
-  // Only the summary after an adoption has a time.
+  // Only the summary that the launcher sends after an adoption has `named_ms`.
   x.steps.on_checkpoint_named(step, news.named_ms() != 0);
 }
 
 void exec_host_state::exited(exec_attempt& x, const proto::CommandExited& how) {
-  x.guard.look(); // It may have outrun the last check.
+  x.guard.look(); // The log may have grown since the last check.
   x.is_all_gone = how.is_all_gone() && !x.has_sessions;
   if (x.has_sessions)
     self->send(options.sessions, target_ended{x.start.launch_id});

@@ -48,7 +48,7 @@
 
 namespace coppice {
 
-/// Starts or adopts an attempt, which has its `launch_id`.
+/// Tells EXEC_HOST to start or adopt an attempt, whose `launch_id` must be set.
 struct start_exec {
   run_observer observer;
   run_start start;
@@ -69,7 +69,8 @@ struct renumber_command {
   uint32_t attempt = 0;
 };
 
-/// From the thread that has polled the restart files.
+/// Sent by the thread that has polled the restart files; *busy* lists those
+/// that are being written.
 struct files_polled {
   uint64_t id = 0;
   std::vector<std::string> busy;
@@ -81,70 +82,76 @@ struct checkpoint_refused {
   std::string why;
 };
 
-/// From the thread that has read a checkpoint.
+/// Sent by the thread that has read a checkpoint.
 struct checkpoint_read {
   uint64_t id = 0;
   checkpoint_content content;
   proto::CheckpointInfo info{};
 };
 
-/// From the thread that has measured the commands.
+/// Sent by the thread that has measured the memory and CPU usage of the
+/// commands.
 struct memory_read {
   memory_meter::reading reading;
 };
 
-/// From the thread of a transfer, while it goes on.
+/// A status update from the thread of a running transfer.
 struct transfer_news {
   uint64_t id = 0;
-  /// How far it is, or why it waits.
+  /// The progress of the transfer, or the reason why it waits.
   std::string text;
+  /// The text is an error, after which the transfer will be retried.
   bool is_trouble = false;
-  /// The text stands by itself.
+  /// The text is shown as it is, without a prefix such as "fetching its files".
   bool is_stage = false;
 
   /// The store or the disk is full.
   bool lacks_room = false;
 };
 
-/// From the thread of a transfer, at its end.
+/// The result of a transfer, sent by its thread.
 struct transfer_done {
   uint64_t id = 0;
   std::optional<error> failure{};
   /// For the log of the attempt.
   std::vector<std::string> notes{};
-  /// After its inputs.
+  /// After fetching inputs: what was placed in the attempt's folder.
   first_files placed{};
-  /// After a checkpoint; absent if there was nothing new.
+  /// After storing a checkpoint: its tree; absent if there was nothing new.
   std::optional<proto::StoredTree> tree{};
-  /// After a copy of its restart files.
+  /// After copying restart files: the description of that checkpoint.
   std::optional<proto::CheckpointInfo> info{};
+  /// The checkpoint has the restart files, but the outputs could not be added.
   bool omits_outputs = false;
 
   /// If an output is missing: other files that the command has written.
   std::vector<std::string> unnamed_files{};
-  /// Before its inputs, if it has one.
+  /// After fetching inputs: the folder of the command's environment, if it has
+  /// one.
   std::filesystem::path environment{};
-  /// Whether *failure* is that of its environment.
+  /// Whether *failure* comes from preparing the environment.
   bool lacks_environment = false;
 };
 
-/// From the thread that copies the files of a command: see `command_holder`.
+/// Sent by the thread that copies restart files, to pause or resume the
+/// command. See `command_holder`.
 struct hold_command {
   uint64_t id = 0;
   bool is_held = false;
 };
 
-/// From the thread that has checked whether they fit the store.
+/// Sent by the thread that has checked whether the restart files fit into the
+/// file store.
 struct fit_checked {
   uint64_t id = 0;
   std::optional<error> failure{};
 };
 
-/// Why transfers wait or copies are overdue, by the launch ids of their
-/// attempts.
+/// Warnings about blocked transfers and overdue copies of restart files, by
+/// launch id.
 using transfer_troubles = guarded<std::map<uint64_t, std::string>>;
 
-/// The EXEC_HOST of a node: follows all its attempts of the kind "exec".
+/// The EXEC_HOST of a node, which supervises all attempts of the kind "exec".
 using exec_host_actor = launch_observer::extend<
   caf::reacts_to<start_exec>, caf::reacts_to<stop_command>,
   caf::reacts_to<want_checkpoint>, caf::reacts_to<checkpoint_refused>,
@@ -162,23 +169,26 @@ struct exec_host_options {
   /// Whether to read checkpoints and memory in threads of their own; not in
   /// tests.
   bool threads = true;
-  /// Gets the memory that all commands use.
+  /// Kept up to date with the memory that all commands use.
   std::shared_ptr<std::atomic<uint64_t>> used_bytes
     = std::make_shared<std::atomic<uint64_t>>();
-  /// Gets the hundredths of processors that they keep busy.
+  /// Kept up to date with the CPU usage of all commands, in hundredths of a
+  /// processor.
   std::shared_ptr<std::atomic<uint64_t>> used_centicpus
     = std::make_shared<std::atomic<uint64_t>>();
 
-  /// Invalid in tests.
+  /// The ATTACH_HOST; invalid in tests.
   attach_host_actor sessions{};
 
   /// Where nvidia-smi writes its report; empty in tests.
   std::filesystem::path gpu_report_file{};
 
-  /// Way to the store of files, with the keys and the cache of this node.
+  /// The actor through which the file store is reached, and this node's keys
+  /// and cache for that store.
   api_actor cluster{};
   file_access files{};
-  /// Null in tests.
+  /// Allocates the worker's disk space to the inputs of attempts; null in
+  /// tests.
   std::shared_ptr<work_disk> room{};
   std::shared_ptr<environment_shelf> environments{};
   /// See `command_phase::exit_held`.
@@ -191,7 +201,8 @@ struct exec_host_options {
 /// Returns the starter for attempts of the kind "exec".
 run_starter exec_starter(exec_host_actor host);
 
-/// An attempt of the kind "exec" whose end has not been passed on.
+/// An attempt of the kind "exec" whose end has not been reported to the
+/// EXECUTOR yet.
 struct exec_attempt {
   exec_attempt(start_exec x, const exec_host_options& options)
     : observer(std::move(x.observer)),
@@ -213,58 +224,64 @@ struct exec_attempt {
   run_observer observer;
   run_start start;
   command_steps steps;
+  /// Keeps the log file within its size limit.
   output_guard guard;
   output_watch output;
 
-  /// Nothing is prepared or started after an error.
+  /// The user and the secrets of the command. If this is an error, nothing is
+  /// prepared or started.
   result<command_rights> rights;
 
-  /// Empty for what a node starts by itself.
+  /// The task token; empty for tasks that a node starts by itself.
   std::string token;
-  /// When to check the size of its output.
+  /// When to check the size of the command's output next.
   caf::actor_clock::time_point look_at;
-  /// Number of OOM kills on this machine before it started.
+  /// Number of OOM kills on this machine before the command started.
   uint64_t oom_kills = 0;
-  /// Free space on its disk before it started; 0 if it was adopted.
+  /// Free disk space before the command started; 0 if it was adopted.
   uint64_t free_bytes_at_start = 0;
 
-  /// Has no pid until it has started. Its peak is kept up to date.
+  /// The command's process; the pid is 0 until it has started. Its peak memory
+  /// is kept up to date.
   proto::CommandStarted process;
-  /// None of its processes is left that could still use its files.
+  /// The command has no process left that could still use its files.
   bool is_all_gone = false;
-  /// It is paused while its restart files are copied.
+  /// The command is paused while its restart files are copied.
   bool is_paused = false;
-  /// Its memory when that was last measured.
+  /// The command's memory usage at the last measurement.
   uint64_t used_bytes = 0;
   leak_watch leak;
 
   usage_track usage;
 
-  /// When that was last written to its folder, Unix time in milliseconds.
+  /// When `usage` was last saved in the attempt's folder, Unix time in
+  /// milliseconds.
   int64_t usage_saved_ms = 0;
 
-  /// A client has opened a session with it.
+  /// A client has opened a session with the command.
   bool has_sessions = false;
   proto::Progress progress;
-  /// Only with `--resume`, once the inputs are there.
+  /// Saves the restart files. Set only with `--resume`, once the inputs are
+  /// fetched.
   std::shared_ptr<resume_files> resume;
-  /// Made for the first poll.
+  /// Detects writes to the restart files; created on first use.
   std::shared_ptr<restart_poll> poll;
 
-  /// See `attempt_place`.
+  /// The current attempt number, shared with transfer threads. It changes when
+  /// a new attempt takes over the command.
   std::shared_ptr<std::atomic<uint32_t>> number
     = std::make_shared<std::atomic<uint32_t>>(start.key.attempt);
 
-  /// About the checkpoint that a job has last read or copied.
+  /// Describes the checkpoint that was last read or copied.
   proto::CheckpointInfo checkpoint_info;
 
-  /// For the next job `read_checkpoint`.
+  /// The files that the next `read_checkpoint` job will read.
   checkpoint_files named;
-  /// For the next job `store_checkpoint`.
+  /// The file or folder that the next `store_checkpoint` job will upload.
   std::filesystem::path large_checkpoint;
-  /// Ends the current transfer.
+  /// Set to cancel the current transfer.
   cancel_flag cancel;
-  /// Why that waits; empty if it does not.
+  /// Why the current transfer is blocked; empty if it is not.
   std::string held_up;
 };
 
@@ -289,7 +306,7 @@ struct exec_host_state {
 
   void on_checkpoint_read(exec_attempt& x, checkpoint_read& read);
 
-  /// Checks how much output there is.
+  /// Runs the periodic checks that are due: output, timers, memory and disk.
   void on_tick();
 
   // -- steps and their actions (exec_host_actions.cpp) ------------------------
@@ -306,7 +323,7 @@ struct exec_host_state {
     }
   }
 
-  /// Erases *x* if it has ended.
+  /// Performs the actions in `step`, and erases *x* if it has ended.
   void perform_actions(exec_attempt& x);
 
   void perform(exec_attempt& x, command_actions::launch& what);
@@ -343,13 +360,14 @@ struct exec_host_state {
 
   // -- memory (exec_host_memory.cpp) ------------------------------------------
 
-  /// Begins to measure all commands.
+  /// Starts measuring the memory and CPU usage of all commands.
   void measure();
 
   void on_memory_read(const memory_read& x);
 
-  /// Returns whether only measuring keeps *x* within its memory, or may soon
-  /// find that it is to be regenerated.
+  /// Returns whether *x* must be measured often: either only these measurements
+  /// enforce its memory limit, or it uses over half of the limit and may soon
+  /// need a regeneration.
   static bool is_policed(const exec_attempt& x);
 
   // -- usage and sessions (exec_host_usage.cpp) -------------------------------
@@ -359,7 +377,7 @@ struct exec_host_state {
   /// Begins to record what a command uses, or continues after an adoption.
   void begin_usage(exec_attempt& x);
 
-  /// @param cpu_ms By launch id.
+  /// @param cpu_ms The CPU time of each command, by launch id.
   void record_usage(const std::map<uint64_t, uint64_t>& cpu_ms);
 
   /// Starts nvidia-smi, if that is due.
@@ -377,18 +395,18 @@ struct exec_host_state {
 
   std::optional<preparation> preparation_of(const exec_attempt& x);
 
-  /// Runs a job in a thread, and repeats it while that may help.
+  /// Runs a job in a thread, and retries it after transient failures.
   void begin_transfer(exec_attempt& x, const command_actions::begin_job& what);
 
-  /// Returns how a thread reaches the store.
-  file_access access_for(cancel_flag cancel, bool gathers = false);
+  /// Returns the handle with which a thread accesses the file store.
+  file_access access_for(cancel_flag cancel, bool may_batch = false);
 
   attempt_place place_of(const exec_attempt& x) const;
 
-  /// Updates what `status` says about *x*.
+  /// Sets or clears the warning about the transfers of *x* in `coppice status`.
   void show_trouble(const exec_attempt& x);
 
-  void on_transfer_news(exec_attempt& x, const transfer_news& news);
+  void on_transfer_news(exec_attempt& x, const transfer_news& update);
 
   void on_transfer_done(exec_attempt& x, transfer_done& done);
 
@@ -410,8 +428,9 @@ struct exec_host_state {
   /// refuses it instead, and takes no more until the disk works again.
   void fail_start(exec_attempt& x, proto::FinishCommand::Item end);
 
-  /// Marks the end of a command that has failed while others had filled its
-  /// disk. The node then takes no more until the disk has space again.
+  /// If a failed command's disk is full, adds that to its *end*. Unless the
+  /// command filled the disk itself, the node takes no more attempts until
+  /// there is space again.
   void check_disk_space(const exec_attempt& x, proto::FinishCommand::Item& end);
 
   /// Tries to write in `suspect_folder`, which it clears on success.
@@ -429,6 +448,7 @@ struct exec_host_state {
   /// Returns the number of OOM kills on this machine, as read within *age*.
   uint64_t count_oom_kills_within(std::chrono::seconds age);
 
+  /// Sends an event of *x* to its EXECUTOR.
   template <class T>
   void say(const exec_attempt& x, T what) {
     self->send(x.observer, run_event{x.start.key, std::move(what)});
@@ -442,18 +462,19 @@ struct exec_host_state {
 
   exec_host_options options;
 
-  /// Where the disk has refused to write; empty if it works.
+  /// The folder in which a write has failed; empty while the disk works.
   std::filesystem::path suspect_folder;
 
-  /// By their ids with the launcher.
+  /// The attempts, by launch id.
   std::unordered_map<uint64_t, exec_attempt> attempts;
 
   command_step step;
 
-  /// Made for the first transfer.
+  /// Lets transfer threads send requests to the cluster; created on first use.
   std::optional<file_line> line;
 
-  /// Made for the first environment.
+  /// Lets threads run the commands that build environments; created on first
+  /// use.
   std::optional<build_line> builds;
 
   time_point next_tick = time_point::max();
@@ -461,13 +482,14 @@ struct exec_host_state {
   /// Belongs to the thread of `measure` while that runs.
   std::shared_ptr<memory_meter> meter = std::make_shared<memory_meter>();
 
-  /// When to measure next, and when that last ended.
+  /// When to measure next, and when the last measurement ended.
   time_point measure_at;
   time_point measured_at;
 
   bool is_measuring = false;
 
-  /// Pause between measurements while any command `is_policed`.
+  /// Interval between measurements while `needs_frequent_measuring` is true for
+  /// any command.
   time_point::duration policing_pause{0};
 
   uint64_t oom_kills = 0;
@@ -477,7 +499,7 @@ struct exec_host_state {
   /// The last output of nvidia-smi.
   std::string gpu_report;
 
-  /// Its launch id while it runs, and when to start it again.
+  /// The launch id of nvidia-smi while it runs, and when to start it again.
   uint64_t gpu_launch_id = 0;
   time_point gpu_report_at;
 };

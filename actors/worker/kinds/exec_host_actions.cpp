@@ -32,7 +32,7 @@ std::filesystem::path request_file_of(const exec_attempt& x) {
   return x.start.folder / "checkpoint-wanted";
 }
 
-/// Adds what `command_steps` does not know of a checkpoint.
+/// Adds the details of a checkpoint that `command_steps` does not know.
 void describe_checkpoint(const exec_attempt& x, run_checkpoint& out) {
   out.progress = x.progress;
   auto& info = out.info ? *out.info : out.info.emplace();
@@ -89,7 +89,8 @@ void exec_host_state::perform(exec_attempt& x, command_actions::launch&) {
     note->set_oom_kills(x.oom_kills);
     note->set_token(x.token);
     note->set_environment(x.start.environment);
-    // Only now has a piece its item.
+    // Save the files only here: the item of a piece is not filled in before its
+    // inputs are fetched.
     if (auto& exec = x.start.spec->exec(); has_files(exec))
       *note->mutable_spec()->mutable_exec()->mutable_files() = exec.files();
     note->mutable_spec()->mutable_exec()->set_folder(
@@ -170,7 +171,7 @@ void exec_host_state::read_checkpoint(exec_attempt& x) {
   x.named.folder = x.start.folder;
   if (auto* user = x.user())
     x.named.owner = user->ids.uid();
-  // Outputs that it has written once need no further scan.
+  // Outputs that the command has written once need no further scan.
   auto& unwritten = x.checkpoint_info.written_ms() != 0
                       ? x.checkpoint_info.outputs()
                       : x.start.spec->exec().files().outputs();
@@ -181,7 +182,8 @@ void exec_host_state::read_checkpoint(exec_attempt& x) {
        now_ms = step.wall_ms, host = caf::actor_cast<exec_host_actor>(self)] {
         checkpoint_read out{id, read_checkpoint_files(files)};
         out.info.set_written_ms(files.named_ms != 0 ? files.named_ms : now_ms);
-        // The next attempt starts in a new folder, so it misses any others.
+        // Record the outputs that are not written yet. The next attempt starts
+        // in a new folder, so it will miss all other outputs.
         for (auto& pattern : find_unwritten_outputs(at, patterns))
           out.info.add_outputs(pattern);
         caf::anon_send(host, std::move(out));
@@ -197,7 +199,7 @@ void exec_host_state::perform(exec_attempt& x, command_actions::emit& what) {
   if (auto* saved = std::get_if<run_checkpoint>(&what.event))
     describe_checkpoint(x, *saved);
   if (std::holds_alternative<run_unsaved>(what.event))
-    x.leak = {}; // If it keeps growing, that is worth another try.
+    x.leak = {}; // If memory keeps growing, try to regenerate again.
   if (auto* ended = std::get_if<run_ended>(&what.event))
     clean_up(x, ended->end);
   auto has_succeeded = std::holds_alternative<run_succeeded>(what.event);
@@ -228,8 +230,9 @@ void exec_host_state::clean_up(exec_attempt& x,
     options.room->recent()->add(unsaved_work_id(id), unsaved_work_bytes);
   else if (x.start.previous > 0)
     options.room->recent()->remove(unsaved_work_id(id));
-  // Until its end is durable, the next incarnation would store the outputs
-  // again. EXECUTOR_FILES decides whether a folder is kept.
+  // The folder of a success is needed until its end is durable, because the
+  // next incarnation would store the outputs again. EXECUTOR_FILES decides
+  // whether a folder is kept.
   auto& exec = x.start.spec->exec();
   const std::chrono::milliseconds ran{step.wall_ms - x.process.at_ms()};
   auto is_needed

@@ -1,7 +1,8 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// The part of the EXEC_HOST that tells a bad disk from a bad command.
+// The part of the EXEC_HOST that distinguishes a failing or full disk from a
+// failing command.
 
 #include "actors/worker/kinds/exec_host.hpp"
 #include "runtime/lease/attempt_end.hpp"
@@ -22,7 +23,8 @@ namespace coppice {
 
 namespace {
 
-/// Returns an empty disk if *folder* cannot be asked.
+/// Returns the usage of the disk of *folder*; unlimited free space if it cannot
+/// be queried.
 disk_usage usage_of_disk(const std::filesystem::path& folder) {
   struct statvfs x {};
   if (::statvfs(folder.c_str(), &x) != 0 || x.f_blocks == 0)

@@ -77,22 +77,23 @@ void run_transfer(const caf::actor_addr& host, uint64_t id,
   send_if_alive(host, std::move(out));
 }
 
-/// Checks the read-only inputs, and stores the outputs. Marks the folder for as
-/// long as the store lacks any.
-result<> store_marked(const file_access& how, const attempt_place& at,
-                      const proto::TaskFiles& files, proto::FolderRecord record,
-                      transfer_done& out) {
+/// Checks the read-only inputs, and stores the outputs. A marker file is in the
+/// folder while any output is missing from the store.
+result<>
+store_outputs_with_marker(const file_access& how, const attempt_place& at,
+                          const proto::TaskFiles& files,
+                          proto::FolderRecord record, transfer_done& out) {
   if (auto okay = check_readonly_inputs(at); !okay || files.outputs().empty())
     return okay;
   record.set_working_folder(at.working_folder);
   *record.mutable_outputs() = files.outputs();
-  // Another try must not undo a sync.
+  // On a retry, keep the existing record, which may have been marked as synced.
   if (auto known = read_record(at.folder); !known || !known->has_success())
     write_record(at.folder, record);
   auto mark = at.folder / unstored_entry;
   auto note = files;
   note.clear_inputs();
-  // On a full disk the upload matters more.
+  // Ignore a failure: on a full disk, the upload matters more than the marker.
   std::ignore = write_small_file(mark, note.SerializeAsString());
   auto done = store_outputs(how, at, files, out.notes);
   if (std::error_code ignored; !done && !leaves_unstored(done.error()))
@@ -156,7 +157,8 @@ proto::FinishCommand::Item end_without_outputs(const run_start& start,
   auto end = is_missing_output(why)
                ? failed("missing_output", text)
                : failed("bad_output", "cannot store its outputs: " + text);
-  // The name is likely wrong, and another attempt would write the same files.
+  // Do not retry if the output's name is probably wrong: another attempt would
+  // write the same files.
   end.set_is_final(is_beyond_limits(why)
                    || (has_others && start.spec->retry().attempts() == 0));
   end.set_has_unsaved_work(has_others);
@@ -206,7 +208,8 @@ exec_host_state::transfer_work exec_host_state::work_of(exec_attempt& x,
       };
     case command_job::store_outputs:
       return [spec, record = x.steps.record()](auto& how, auto& at, auto& out) {
-        return store_marked(how, at, spec->exec().files(), record, out);
+        return store_outputs_with_marker(how, at, spec->exec().files(), record,
+                                         out);
       };
     default:
       return copy_work(x, job);
@@ -241,9 +244,10 @@ void exec_host_state::begin_transfer(exec_attempt& x,
                               "a file of up to 16 MiB"}});
   on_transfer_news(x, {id, ""});
   const transfer_retries retries{transfer_kind_of(what.job), x.steps.has_end()};
-  // The next attempt may be waiting for a folder with inputs.
-  auto gathers = x.start.spec->exec().files().inputs().empty();
-  auto how = access_for(x.cancel, gathers);
+  // Do not delay the uploads of a task with inputs: the next attempt may be
+  // waiting to reuse its folder.
+  auto may_batch = x.start.spec->exec().files().inputs().empty();
+  auto how = access_for(x.cancel, may_batch);
   how.uploader.set_product(std::string{effective_product(*x.start.spec)});
   auto run = [=, host = self->address(), at = place_of(x),
               work = work_of(x, what.job)] {
@@ -253,10 +257,10 @@ void exec_host_state::begin_transfer(exec_attempt& x,
     self->send(self, transfer_done{id, no_thread_for_files()});
 }
 
-file_access exec_host_state::access_for(cancel_flag cancel, bool gathers) {
+file_access exec_host_state::access_for(cancel_flag cancel, bool may_batch) {
   if (!line)
     line.emplace(self->system(), options.cluster, options.files);
-  return line->access(std::move(cancel), gathers);
+  return line->access(std::move(cancel), may_batch);
 }
 
 attempt_place exec_host_state::place_of(const exec_attempt& x) const {
@@ -265,9 +269,9 @@ attempt_place exec_host_state::place_of(const exec_attempt& x) const {
   out.number = x.number;
   if (auto* user = x.user())
     out.owner = {user->ids.uid(), user->ids.gid()};
-  if (auto& shelf = options.files.readonly_inputs;
-      shelf && has_readonly_inputs(x.start.spec->exec().files()))
-    out.readonly_home = shelf->dir();
+  if (auto& input_cache = options.files.readonly_inputs;
+      input_cache && has_readonly_inputs(x.start.spec->exec().files()))
+    out.readonly_home = input_cache->dir();
   return out;
 }
 
@@ -284,17 +288,17 @@ void exec_host_state::show_trouble(const exec_attempt& x) {
 }
 
 void exec_host_state::on_transfer_news(exec_attempt& x,
-                                       const transfer_news& news) {
+                                       const transfer_news& update) {
   if (x.steps.job() == command_job::none)
     return;
-  auto text = clean_utf8(news.is_stage
-                           ? news.text
-                           : describe_transfer(transfer_kind_of(x.steps.job()))
-                               + (news.text.empty() ? "" : ": " + news.text),
-                         1'024);
-  x.held_up = news.is_trouble ? text : "";
+  auto text = clean_utf8(
+    update.is_stage ? update.text
+                    : describe_transfer(transfer_kind_of(x.steps.job()))
+                        + (update.text.empty() ? "" : ": " + update.text),
+    1'024);
+  x.held_up = update.is_trouble ? text : "";
   show_trouble(x);
-  x.steps.on_job_progress(step, std::move(text), news.lacks_room);
+  x.steps.on_job_progress(step, std::move(text), update.lacks_room);
 }
 
 void exec_host_state::on_transfer_done(exec_attempt& x, transfer_done& done) {

@@ -15,10 +15,12 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// A pause ends by itself after this long, unless the copy has got further.
-constexpr auto hold_lease = 5s;
+/// A paused command resumes by itself after this long, unless the copying
+/// thread renews the pause.
+constexpr auto pause_timeout = 5s;
 
-/// Returns a holder that passes on a pause at most once a second.
+/// Returns a function that pauses or resumes a command. It renews a pause at
+/// most once a second.
 command_holder holder_for(caf::actor_addr host, uint64_t id) {
   using clock = std::chrono::steady_clock;
   return [host = std::move(host), id,
@@ -30,8 +32,8 @@ command_holder holder_for(caf::actor_addr host, uint64_t id) {
   };
 }
 
-result<> pass_tree(resume_files::saved saved, const resume_files& files,
-                   transfer_done& out) {
+result<> record_saved_tree(resume_files::saved saved, const resume_files& files,
+                           transfer_done& out) {
   if (!saved)
     return saved.error();
   out.omits_outputs = !files.outputs_failure().empty();
@@ -52,12 +54,12 @@ exec_host_state::transfer_work exec_host_state::copy_work(const exec_attempt& x,
                                                           command_job job) {
   if (job == command_job::copy_stopped)
     return [files = x.resume](auto& how, auto&, auto& out) {
-      return pass_tree(files->save_ended(how), *files, out);
+      return record_saved_tree(files->save_ended(how), *files, out);
     };
   return
     [files = x.resume, hold = holder_for(self->address(), x.start.launch_id)](
       auto& how, auto&, auto& out) {
-      return pass_tree(files->save_running(how, hold), *files, out);
+      return record_saved_tree(files->save_running(how, hold), *files, out);
     };
 }
 
@@ -91,10 +93,11 @@ void exec_host_state::on_hold(exec_attempt& x, bool is_held) {
   pause_command order;
   order.pause.set_id(x.start.launch_id);
   if (is_held)
-    order.pause.set_ms(std::chrono::milliseconds{hold_lease}.count());
+    order.pause.set_ms(std::chrono::milliseconds{pause_timeout}.count());
   self->send(options.launcher, std::move(order));
   x.steps.on_pause(step, is_held);
-  // A long pause is no stall.
+  // Report the pause as a transfer, so that a long pause does not count as a
+  // stall.
   if (std::exchange(x.is_paused, is_held))
     say(x, run_transfers{is_held ? "paused while its files are copied" : ""});
 }

@@ -1,7 +1,8 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// The part of the EXEC_HOST that lets users look into running commands.
+// The part of the EXEC_HOST that records the resource usage of running
+// commands, and opens sessions with them.
 
 #include "actors/replies.hpp"
 #include "actors/worker/kinds/exec_host.hpp"
@@ -21,7 +22,8 @@ namespace coppice {
 
 namespace {
 
-/// Keeps the series of a command for the incarnation that adopts it.
+/// File that keeps the usage history of a command for the incarnation that
+/// adopts it.
 constexpr auto usage_entry = ".coppice-usage";
 
 constexpr int64_t usage_save_interval_ms = 60'000;
@@ -37,7 +39,8 @@ bool has_gpus(const exec_attempt& x) {
   return x.start.devices && !x.start.devices->empty();
 }
 
-/// Returns the start of an attempt with what the note of an adopted one lacks.
+/// For an adopted attempt, adds the parts of the spec that the launcher's note
+/// does not keep, which the leader has sent.
 run_start complete_start(run_start x, const proto::ExecPayload& of_leader) {
   if (!x.is_adopted || !x.note)
     return x;
@@ -143,7 +146,7 @@ void exec_host_state::record_usage(const std::map<uint64_t, uint64_t>& cpu_ms) {
     if (now_ms - x->usage_saved_ms < usage_save_interval_ms)
       continue;
     x->usage_saved_ms = now_ms;
-    // Without it, only the plot has less detail after a restart.
+    // If the write fails, the usage plot only has less detail after a restart.
     std::ignore = write_small_file(x->start.folder / usage_entry,
                                    x->usage.series().SerializeAsString());
   }
@@ -176,7 +179,7 @@ void exec_host_state::on_gpu_event(const proto::LaunchEvent& x) {
   auto report = read_small_file(options.gpu_report_file, max_usage_file_bytes);
   gpu_report = report ? report.value() : "";
   if (x.has_not_started())
-    gpu_report_at += std::chrono::minutes{5}; // It is not installed.
+    gpu_report_at += std::chrono::minutes{5}; // nvidia-smi is not installed.
 }
 
 } // namespace coppice

@@ -34,7 +34,7 @@ find_usable_record(const file_origins& from) {
   return out;
 }
 
-/// Places the inputs that lie beside what a checkpoint has.
+/// Fetches the inputs that a checkpoint does not cover.
 result<> place_other_inputs(const file_access& how, const attempt_place& at,
                             proto::TaskSpec& spec,
                             const proto::CheckpointInfo& saved) {
@@ -91,8 +91,8 @@ result<bool> place_previous(const file_access& how, const attempt_place& at,
   return true;
 }
 
-/// Places the first checkpoint that is intact. Better to start over than not at
-/// all.
+/// Fetches the inputs and the newest intact checkpoint. If no checkpoint is
+/// intact, the command starts from scratch.
 result<> place_stored(const file_access& how, const attempt_place& at,
                       const file_origins& from, first_files& out) {
   auto& heads = from.checkpoints;

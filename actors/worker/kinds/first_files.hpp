@@ -19,9 +19,9 @@ namespace coppice {
 /// Where the files of a command may come from.
 struct file_origins {
   std::shared_ptr<const proto::TaskSpec> spec;
-  /// See `start_run`.
+  /// The stored checkpoints to resume from, newest first.
   std::vector<proto::CheckpointHead> checkpoints;
-  /// What `command_steps` knows of the record.
+  /// The folder record as `command_steps` has filled it in so far.
   proto::FolderRecord record;
   /// The earlier attempt whose folder may be used; 0: none.
   uint32_t previous = 0;
@@ -30,18 +30,19 @@ struct file_origins {
   std::shared_future<void> strays_killed{};
 };
 
+/// Describes what `place_first_files` has put into the folder of a command.
 struct first_files {
-  /// With the item of a piece filled in.
+  /// The task's spec, with the item filled in if the task is a piece.
   std::shared_ptr<proto::TaskSpec> spec;
   command_origin origin;
-  /// Only with `--resume`.
+  /// Saves the restart files; null without `--resume`.
   std::shared_ptr<resume_files> resume;
-  /// For the log of the attempt.
+  /// Messages for the log of the attempt.
   std::vector<std::string> notes;
 };
 
-/// Places the inputs, and the work of earlier attempts: from this node if it
-/// has that, else from the first checkpoint that is intact, else none.
+/// Fetches the inputs, and restores the work of earlier attempts: from a folder
+/// on this node if there is one, or else from the newest intact checkpoint.
 result<first_files> place_first_files(const file_access& how,
                                       const attempt_place& at,
                                       const file_origins& from);

@@ -23,15 +23,16 @@ namespace coppice {
 
 namespace {
 
-/// Makes the links that name the working folder by its old path relative.
+/// Rewrites the absolute symlinks into the old working folder as relative
+/// links.
 bool relocate_links(const fs::path& folder, const fs::path& old_path,
                     const std::optional<file_owner>& owner) {
   std::error_code err;
   const std::array old_paths{old_path, fs::weakly_canonical(old_path, err)};
   std::vector<std::pair<fs::path, fs::path>> links;
-  for_each_below(folder, [&](auto& path, auto& facts, int) {
+  for_each_below(folder, [&](auto& path, auto& info, int) {
     auto target
-      = S_ISLNK(facts.st_mode) ? fs::read_symlink(path, err) : fs::path{};
+      = S_ISLNK(info.st_mode) ? fs::read_symlink(path, err) : fs::path{};
     for (auto& top : old_paths)
       if ((target / "").native().starts_with((top / "").native())) {
         auto place = folder / target.lexically_relative(top);
@@ -45,8 +46,8 @@ bool relocate_links(const fs::path& folder, const fs::path& old_path,
   });
 }
 
-/// Calls *take* with the old working folder and its record, and removes the
-/// rest.
+/// Claims the previous attempt's folder, calls *take* with its working folder
+/// and its record, and then removes what is left.
 bool consume(const previous_folder& from, const attempt_place& at,
              const std::function<bool(const fs::path&,
                                       const proto::FolderRecord&)>& take) {
@@ -59,7 +60,8 @@ bool consume(const previous_folder& from, const attempt_place& at,
     return false;
   auto record = read_record(claimed);
   remove_record(claimed);
-  // After a power cut, no record may vouch for files that have changed since.
+  // Sync the removal of the record, so that a power cut cannot bring it back
+  // for files that have changed.
   auto is_done = record && (!record->is_synced() || sync_folder(claimed))
                  && relocate_links(claimed / work_entry,
                                    record->working_folder(), at.owner)

@@ -15,15 +15,17 @@
 
 namespace coppice {
 
-/// The places where the folder of that attempt may be, in the order in which it
-/// moves through them.
+/// The paths at which the earlier attempt's folder may be, in the order in
+/// which the folder is moved through them.
 using previous_folder = std::vector<std::filesystem::path>;
 
-/// Returns the record of that folder, if it is usable for this work.
+/// Returns the record of the earlier attempt's folder, if that is intact and
+/// has this *work_id*.
 std::optional<proto::FolderRecord> peek_record(const previous_folder& from,
                                                uint64_t work_id);
 
-/// Moves what a command that has succeeded left into the working folder.
+/// Makes the working folder of an earlier attempt, whose command succeeded,
+/// that of the attempt *at*.
 /// @returns Whether that worked. The old folder is gone either way.
 bool take_working_folder(const previous_folder& from, const attempt_place& at);
 

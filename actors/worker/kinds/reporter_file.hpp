@@ -9,7 +9,8 @@
 namespace coppice {
 
 /// Writes the program of apps/reporter into *dir*, as `coppice`.
-/// @returns *dir* if it can run there, from a PATH; otherwise nothing.
+/// @returns *dir* if the program can be run from there through PATH; otherwise
+///          an empty path.
 std::filesystem::path offer_reporter(const std::filesystem::path& dir,
                                      std::string_view program);
 
