@@ -10,14 +10,16 @@
 
 namespace coppice {
 
-/// A leader's request for the usage of a command, or for a session with it.
+/// A leader's request for the resource usage of a command, or for a session
+/// with it.
 struct inspect_command {
-  /// 0 if the attempt does not run, or is no command.
+  /// The command's id with the launcher; 0 if the attempt is not running, or is
+  /// not a command.
   uint64_t launch_id = 0;
   proto::LogRequest request;
 };
 
-/// The EXEC_HOST, as far as it answers those.
+/// The part of EXEC_HOST's interface that answers `inspect_command`.
 using command_inspector
   = caf::typed_actor<caf::replies_to<inspect_command>::with<proto::Reply>>;
 

@@ -77,7 +77,7 @@ void executor_state::perform(worker_actions::stop_run& x) {
   if (auto* control = control_of(x.key))
     control->stop(x.grace, x.why);
   else if (controls.contains(x.key))
-    on_run_event({x.key, run_ended{}}); // It only sleeps.
+    on_run_event({x.key, run_ended{}}); // A "sleep" task has no control.
 }
 
 void executor_state::perform(worker_actions::request_checkpoint& x) {

@@ -15,8 +15,8 @@
 
 namespace coppice {
 
-/// Writes the record for this boot of the machine. If that fails, the folder
-/// has none, and is only of no use to later attempts.
+/// Writes the record with the machine's current boot id. If that fails, the
+/// folder has no record, which only means that later attempts cannot reuse it.
 void write_record(const std::filesystem::path& folder, proto::FolderRecord x);
 
 void remove_record(const std::filesystem::path& folder);
@@ -26,12 +26,14 @@ std::optional<proto::FolderRecord>
 read_record(const std::filesystem::path& folder);
 
 /// Syncs the folders, and marks their records as valid beyond this boot.
-/// @pre They are on one file system, and nothing writes to them any more.
+/// @pre The folders are on one file system, and nothing writes to them any
+///      more.
 result<>
 sync_recorded_folders(const std::vector<std::filesystem::path>& folders);
 
-/// Returns the folder or log that *path* stands for. An attempt that has taken
-/// over a command has links to those of the attempt that started it.
+/// Resolves *path* if it is a link to another attempt's folder or log. An
+/// attempt that has taken over a command has such links to the attempt that
+/// started the command.
 std::filesystem::path follow_takeover(const std::filesystem::path& path);
 
 } // namespace coppice

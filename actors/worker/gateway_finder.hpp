@@ -18,10 +18,12 @@ namespace coppice {
 
 /// How commands reach the HTTP API.
 struct gateway_contact {
-  /// Separated by commas; empty if no gateway takes the tokens of attempts.
+  /// The URLs of gateways, separated by commas; empty if no gateway accepts
+  /// task tokens.
   std::string urls;
 
-  /// Has the certificates of the cluster's CA; empty without TLS.
+  /// Path of the file with the certificates of the cluster's CA; empty without
+  /// TLS.
   std::string ca_file;
 };
 
@@ -33,7 +35,7 @@ struct gateway_finder_options {
 
   std::filesystem::path ca_file;
 
-  /// Returns the current content of that file; null without TLS.
+  /// Returns the CA certificates to write to `ca_file`; null without TLS.
   std::function<std::string()> authorities;
 };
 
@@ -43,16 +45,17 @@ using gateway_finder_actor
 struct gateway_finder_state {
   void on_nodes(const node_news& x);
 
-  /// Writes the file of the CA, if that has changed.
+  /// Rewrites `ca_file` if the CA certificates have changed.
   void write_authorities();
 
   static constexpr const char* name = "gateway_finder";
 
   gateway_finder_options options;
 
-  /// By node.
+  /// The API URL of each usable gateway, by node.
   std::map<std::string, std::string> urls;
 
+  /// The certificates that were last written to `ca_file`.
   std::string written;
 };
 

@@ -17,11 +17,12 @@ namespace coppice {
 /// Tells the launcher that no node needs some commands any more.
 using command_forgetter = std::function<void(std::vector<uint64_t>)>;
 
-/// What the parts of a node know about the next incarnation; for any thread.
+/// What the actors of a node know about the next incarnation. Thread-safe.
 struct handover {
-  /// The program on disk was asked for this regeneration.
+  /// During this regeneration, the program on disk has been asked whether it
+  /// can adopt commands.
   std::atomic<bool> is_checked = false;
-  /// False if it has said that it cannot adopt commands.
+  /// False if the program on disk has answered that it cannot adopt commands.
   std::atomic<bool> is_possible = true;
   /// This process is ending, and the keeper will start another.
   std::atomic<bool> has_begun = false;

@@ -77,7 +77,7 @@ retire_attempt_folders(const attempt_paths& paths,
   for (auto& x : ends)
     if (x.outcome() == proto::SUCCEEDED)
       succeeded.insert(to_attempt_key(x.id(), x.attempt()));
-  // One level deeper, because an earlier removal may not have finished.
+  // Use a new subfolder, because an earlier removal may not have finished.
   auto to = paths.retired() / std::to_string(wall_clock_ms());
   auto attempts = paths.work() / "attempts";
   auto takeovers = read_takeovers(paths);
@@ -92,7 +92,8 @@ retire_attempt_folders(const attempt_paths& paths,
       continue;
     ended.insert(from.filename());
     auto is_kept = key && !is_symlink(from, err);
-    // It may have files that are not outputs.
+    // The folder of a successful attempt is kept too, because it may have files
+    // that are not outputs.
     if (is_kept && succeeded.contains(*key))
       mark_as_succeeded(from);
     if (is_kept

@@ -16,19 +16,21 @@
 
 namespace coppice {
 
-/// Gives the attempt *to* links to the folder and the log of a command.
+/// Links the folder and the log of the attempt *to* to those of *from*, whose
+/// command it takes over.
 result<> link_takeover(const attempt_paths& paths, const attempt_key& from,
                        const attempt_key& to);
 
-/// Returns the attempts that have such links, by those that started the
-/// commands.
+/// Maps each attempt that started a command to the latest attempt that has
+/// taken the command over.
 std::map<attempt_key, attempt_key> read_takeovers(const attempt_paths& paths);
 
 /// Moves the folders of an earlier incarnation out of the way, so that new ones
 /// can be made at once, and begins to kill the processes that it has left.
 /// @param adopted Attempts whose folders stay.
-/// @param ends What is known to have become of the others.
-/// @returns A future for the end of that killing; invalid if there is none.
+/// @param ends The saved outcomes of the other attempts.
+/// @returns A future that is ready once those processes are killed; invalid if
+///          there is nothing to kill.
 std::shared_future<void>
 retire_attempt_folders(const attempt_paths& paths,
                        const std::vector<attempt_key>& adopted,

@@ -43,7 +43,8 @@ std::optional<attempt_key> parse_folder_name(const std::string& name) {
 bool shelve_folder(const fs::path& folder, const fs::path& place) {
   std::error_code err;
   fs::create_directories(place.parent_path(), err);
-  // It ages from now on, no matter when the attempt last wrote.
+  // The folder's retention time starts here, no matter when the attempt last
+  // wrote to it.
   ::utimensat(AT_FDCWD, folder.c_str(), nullptr, AT_SYMLINK_NOFOLLOW);
   fs::rename(folder, place, err);
   return !err;
@@ -53,7 +54,7 @@ void mark_as_succeeded(const fs::path& folder) {
   remove_record(folder);
   std::error_code ignored;
   fs::remove(folder / unstored_entry, ignored);
-  // Without the mark, it is only kept for longer.
+  // If the marker cannot be written, the folder is only kept for longer.
   std::ignore = write_small_file(folder / succeeded_entry, "");
 }
 
@@ -86,13 +87,14 @@ void kept_folders::prune(const folder_bounds& bounds) {
   };
   if (find_excess().empty())
     return;
-  // Later attempts may have taken some over.
+  // Forget the folders that later attempts have taken over.
   std::erase_if(all_, [&](auto& x) { return !exists(path_of(x.first), err); });
   for (auto& key : find_excess()) {
     if (all_.extract(key).mapped().has_outputs)
       log::warn("executor removes the folder of {}, with the outputs in it",
                 to_string(key));
-    // First, so that no attempt takes over a part of the folder.
+    // Remove the record first, so that no attempt takes over a partly deleted
+    // folder.
     remove_record(path_of(key));
     remove_folder(path_of(key));
   }
@@ -101,19 +103,19 @@ void kept_folders::prune(const folder_bounds& bounds) {
 void kept_folders::enter(const attempt_key& key) {
   kept_folder out{key};
   auto has_work = false;
-  for_each_below(path_of(key), [&](auto& path, auto& facts, int depth) {
+  for_each_below(path_of(key), [&](auto& path, auto& info, int depth) {
     auto name = path.filename().string();
-    out.bytes += static_cast<uint64_t>(facts.st_blocks) * 512;
+    out.bytes += static_cast<uint64_t>(info.st_blocks) * 512;
     out.has_outputs |= depth == 0 && name == unstored_entry;
     out.has_succeeded |= depth == 0 && name == succeeded_entry;
     has_work
-      |= !S_ISDIR(facts.st_mode)
+      |= !S_ISDIR(info.st_mode)
          && (depth > 0 || (!is_nodes_own(name) && name != checkpoint_entry));
   });
-  struct stat facts {};
-  if (!has_work || ::lstat(path_of(key).c_str(), &facts) != 0)
+  struct stat info {};
+  if (!has_work || ::lstat(path_of(key).c_str(), &info) != 0)
     return remove_folder(path_of(key));
-  out.ended_ms = stamp_of(facts).written_ns / 1'000'000;
+  out.ended_ms = stamp_of(info).written_ns / 1'000'000;
   auto record = read_record(path_of(key));
   out.has_unsaved_work = record && !record->is_saved();
   all_[key] = out;

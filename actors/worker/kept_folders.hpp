@@ -17,26 +17,28 @@ std::string attempt_folder_name(const attempt_key& x);
 
 std::optional<attempt_key> parse_folder_name(const std::string& name);
 
-/// Moves the folder of an attempt that has just ended to its *place* in the
-/// shelf.
+/// Moves the folder of an attempt that has just ended to *place*, among the
+/// kept folders.
 /// @returns Whether that was possible.
 bool shelve_folder(const std::filesystem::path& folder,
                    const std::filesystem::path& place);
 
-/// Marks the folder of a success, which no later attempt needs.
+/// Marks a folder as that of a successful attempt, which no later attempt
+/// needs.
 void mark_as_succeeded(const std::filesystem::path& folder);
 
 /// The folders of attempts that did not succeed, or that have left files which
 /// are not outputs. Blocks on the disk.
 class kept_folders {
 public:
-  /// Continues with those that are in *shelf*.
+  /// Registers the folders that an earlier incarnation has left in the folder
+  /// *shelf*.
   explicit kept_folders(std::filesystem::path shelf);
 
-  /// Takes the folder of an attempt that has ended.
+  /// Moves the folder of an ended attempt among the kept folders.
   void add(const attempt_key& key, const std::filesystem::path& folder);
 
-  /// Removes those that are beyond *bounds*.
+  /// Removes folders until the rest are within *bounds*.
   void prune(const folder_bounds& bounds);
 
   std::filesystem::path path_of(const attempt_key& key) const {
@@ -44,7 +46,8 @@ public:
   }
 
 private:
-  /// Measures a folder in the shelf, or removes it if it has nothing of worth.
+  /// Measures and registers a kept folder, or removes it if the command left no
+  /// files there.
   void enter(const attempt_key& key);
 
   std::filesystem::path shelf_;

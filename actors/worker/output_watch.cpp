@@ -16,17 +16,16 @@ namespace coppice {
 
 namespace {
 
-constexpr std::chrono::seconds news_pause{1};
+constexpr std::chrono::seconds output_report_interval{1};
 
-/// The pause after a streak of this length.
-constexpr std::chrono::seconds long_news_pause{5};
-constexpr uint32_t long_streak = 60;
+/// The report interval after `slow_report_threshold` consecutive reports.
+constexpr std::chrono::seconds slow_output_report_interval{5};
+constexpr uint32_t slow_report_threshold = 60;
 
 uint64_t size_of_output(const std::filesystem::path& file) {
-  struct stat facts {};
-  return ::stat(file.c_str(), &facts) == 0
-           ? static_cast<uint64_t>(facts.st_size)
-           : 0;
+  struct stat info {};
+  return ::stat(file.c_str(), &info) == 0 ? static_cast<uint64_t>(info.st_size)
+                                          : 0;
 }
 
 } // namespace
@@ -38,16 +37,18 @@ std::optional<proto::OutputEnd> output_watch::news(time_point now) {
     streak_ = 0;
     return std::nullopt;
   }
-  due_ = now + (++streak_ < long_streak ? news_pause : long_news_pause);
+  due_ = now
+         + (++streak_ < slow_report_threshold ? output_report_interval
+                                              : slow_output_report_interval);
   auto out = read();
   size_ = out.size();
   return out;
 }
 
 int64_t output_watch::written_ms() const {
-  struct stat facts {};
-  ::stat(file_.c_str(), &facts);
-  return facts.st_mtim.tv_sec * 1'000 + facts.st_mtim.tv_nsec / 1'000'000;
+  struct stat info {};
+  ::stat(file_.c_str(), &info);
+  return info.st_mtim.tv_sec * 1'000 + info.st_mtim.tv_nsec / 1'000'000;
 }
 
 proto::OutputEnd output_watch::read() const {

@@ -13,8 +13,8 @@
 
 namespace coppice {
 
-/// Reads the end of an attempt's output while it runs, so that the managers
-/// have it if its node dies. Blocks on the disk.
+/// Reads the tail of a running attempt's output, so that the managers have it
+/// if the node dies. Blocks on the disk.
 class output_watch {
 public:
   using time_point = std::chrono::steady_clock::time_point;
@@ -24,11 +24,11 @@ public:
     : file_(std::move(file)),
       secrets_(std::move(secrets)) {}
 
-  /// Returns the end if the output has grown and a report is due: at most once
+  /// Returns the tail if the output has grown and a report is due: at most once
   /// a second, and less often for an attempt that never stops writing.
   std::optional<proto::OutputEnd> news(time_point now);
 
-  /// Returns the end as it is; empty if there is no output.
+  /// Returns the current tail; empty if there is no output.
   proto::OutputEnd read() const;
 
   /// Returns when the output last grew, Unix time in milliseconds.
@@ -38,7 +38,7 @@ private:
   std::filesystem::path file_;
   secret_store_ptr secrets_;
   uint64_t size_ = 0;
-  /// Number of reports in a row that had news.
+  /// Number of consecutive checks that found new output.
   uint32_t streak_ = 0;
   time_point due_{};
 };

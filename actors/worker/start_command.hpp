@@ -19,7 +19,8 @@ inline void add_variable(proto::StartCommand& to, std::string name,
   x.set_value(std::move(value));
 }
 
-/// Tells a command its processors and its memory, and limits that.
+/// Sets the variables that tell a command its CPUs and memory, and sets its
+/// memory limit.
 inline void add_resources(const proto::TaskResources& x,
                           proto::StartCommand& to) {
   if (x.cpus() > 0)

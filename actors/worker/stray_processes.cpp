@@ -17,7 +17,8 @@ namespace fs = std::filesystem;
 
 void kill_strays(const fs::path& attempts, const std::set<std::string>& names) {
   std::set<pid_t> killed{::getpid()};
-  // Until a round finds no more, because they may fork meanwhile.
+  // Repeat until a pass finds no new process, because the processes may fork
+  // meanwhile.
   for (size_t before = 0; before < killed.size();) {
     before = killed.size();
     std::error_code err;

@@ -9,14 +9,16 @@
 
 namespace coppice {
 
-/// Tells the processes of a command the folder of their attempt.
+/// Environment variable with the folder of a command's attempt. It also
+/// identifies the processes of that attempt.
 inline constexpr auto attempt_folder_variable = "COPPICE_ATTEMPT_FOLDER";
 
-/// Kills what is left of attempts that nobody has adopted. If keeper and
-/// launcher die together, only the main process of a command dies with them;
-/// the others would run beside the next attempt, or stay paused. May block.
-/// @param attempts The folder in which theirs were.
-/// @param names The names of their folders.
+/// Kills the remaining processes of attempts that were not adopted. If the
+/// keeper and the launcher die together, only the main process of a command
+/// dies with them; the others would run next to the next attempt, or stay
+/// paused. May block.
+/// @param attempts The folder that contained the folders of those attempts.
+/// @param names The names of those folders.
 void kill_strays(const std::filesystem::path& attempts,
                  const std::set<std::string>& names);
 

@@ -3,16 +3,19 @@
 
 #pragma once
 
-// What would be lost with the disk of a worker. Blocks on that disk.
+// Checks for work that exists only on a worker's disk. Both functions block on
+// that disk.
 
 #include "config/node/node_config.hpp"
 
 namespace coppice {
 
-/// Returns whether a command has succeeded, and the store lacks its outputs.
+/// Returns whether a successful command has outputs that are not in the file
+/// store yet.
 bool has_unstored_outputs(const node_config& x);
 
-/// Returns whether an attempt has ended while no manager could be told.
+/// Returns whether the end of an attempt is saved on disk, but not yet reported
+/// to a manager.
 bool has_unreported_ends(const node_config& x);
 
 } // namespace coppice

@@ -23,7 +23,7 @@ constexpr auto session_tick = std::chrono::milliseconds{500};
 
 constexpr ptrdiff_t max_open_sessions = 64;
 
-/// Time that a command beside a task has after SIGHUP.
+/// Time from SIGHUP to SIGKILL for a command that `coppice exec` has started.
 constexpr uint64_t side_grace_ms = 1'000;
 
 /// The exit status if a command cannot be started, as in shells.

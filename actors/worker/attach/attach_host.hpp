@@ -24,11 +24,12 @@ struct session_target {
   uint64_t launch_id = 0;
   pid_t pid = 0;
 
-  /// Starts the command beside it, if the session is for one.
+  /// For `coppice exec`: the side command, which runs next to the target.
   proto::StartCommand side{};
 };
 
-/// A request of a session. The first one needs a target.
+/// A client's request within a session. The request that opens the session
+/// needs a target.
 struct session_request {
   proto::AttachRequest what;
   session_target target{};
@@ -39,13 +40,13 @@ struct target_ended {
   uint64_t launch_id = 0;
 };
 
-/// From the thread of a session: it has frames to send.
+/// Sent by the thread of a session when it has frames for the client.
 struct frames_waiting {
   std::string session;
 };
 
-/// The ATTACH_HOST of a worker: has the sessions of `coppice exec`, `signal`
-/// and `forward`.
+/// The ATTACH_HOST of a worker, which serves the sessions of `coppice exec`,
+/// `signal` and `forward`.
 using attach_host_actor = api_actor::extend<
   caf::replies_to<session_request>::with<proto::Reply>,
   caf::reacts_to<target_ended>, caf::reacts_to<frames_waiting>,
@@ -57,7 +58,8 @@ struct attach_host_options {
 };
 
 struct attach_session {
-  /// See `session_target`.
+  /// Launch id of the command that the session is attached to; 0 once that has
+  /// ended.
   uint64_t target = 0;
   uint32_t attempt = 0;
   bool is_for_port = false;
@@ -67,19 +69,22 @@ struct attach_session {
 
   std::shared_ptr<frame_mailbox> frames{};
 
-  /// Launch id of its own command; 0 if it has none, or that has ended.
+  /// Launch id of the side command that `coppice exec` runs; 0 if there is
+  /// none, or it has ended.
   uint64_t side = 0;
 
-  /// Until that has started.
+  /// The streams of the side command, until a thread takes them at its start.
   std::optional<side_streams> streams{};
 
-  /// The target and the commands beside it, which may all have ports.
+  /// The target and its side commands. A forwarded port may belong to any of
+  /// them.
   std::shared_ptr<guarded<group_meter::commands>> commands{};
 
-  /// The request that waits for frames, and until when.
+  /// The client's long poll for frames, and its deadline.
   std::optional<caf::typed_response_promise<proto::Reply>> reader{};
   caf::actor_clock::time_point answer_at{};
 
+  /// When the client last sent a request.
   caf::actor_clock::time_point heard_at{};
 };
 
@@ -119,8 +124,8 @@ struct attach_host_state {
 
   void stop_side(const attach_session& x);
 
-  /// Frees all that a session has. It stays known, so that a repeated first
-  /// request has no effect.
+  /// Stops a session's side command and closes its streams. The session stays
+  /// in `sessions`, so that a repeated opening request has no effect.
   void close(attach_session& x);
 
   // -- member variables -------------------------------------------------------

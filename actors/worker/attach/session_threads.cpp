@@ -71,7 +71,8 @@ result<side_streams> open_pipes() {
   for (auto [own, path] : {std::pair{&out.input, out.paths.mutable_input()},
                            {&out.output, out.paths.mutable_output()},
                            {&out.errors, out.paths.mutable_errors()}}) {
-    // The launcher opens its ends again, so those do block.
+    // The launcher reopens its ends by path, so they are blocking despite
+    // O_NONBLOCK.
     int ends[2];
     if (::pipe2(ends, O_CLOEXEC | O_NONBLOCK) != 0)
       return cannot_open("a pipe");
@@ -120,13 +121,13 @@ void serve_port(frame_mailbox& frames, uint16_t port,
       out.insert(out.end(), x.pids.begin(), x.pids.end());
     return out;
   };
-  std::string said;
-  auto say = [&](const std::string& text) {
-    if (std::exchange(said, text) != text && !text.empty())
+  std::string last_notice;
+  auto notify = [&](const std::string& text) {
+    if (std::exchange(last_notice, text) != text && !text.empty())
       frames.send(notice_frame(text));
   };
   if (auto okay = check_own_port(processes(), port); !okay)
-    say(okay.error().message);
+    notify(okay.error().message);
   channel_pump pump{frames};
   while (!frames.is_closed())
     pump.turn(-1, [&](const proto::AttachFrame& x) {
@@ -136,7 +137,7 @@ void serve_port(frame_mailbox& frames, uint16_t port,
         = pump.size() < max_connections
             ? connect_to_own_port(processes(), port)
             : error{ec::overloaded, "there are 100 connections already"};
-      say(socket ? "" : socket.error().message);
+      notify(socket ? "" : socket.error().message);
       if (socket)
         pump.add_socket(x.channel(), std::move(socket.value()));
       else

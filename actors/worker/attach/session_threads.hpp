@@ -15,24 +15,25 @@
 
 namespace coppice {
 
-/// The pipes or the terminal of a command beside a task.
+/// The pipes or the terminal of a command that `coppice exec` runs next to a
+/// task.
 struct side_streams {
-  /// The ends of this process.
+  /// The ends that the node reads and writes.
   unique_fd input;
   unique_fd output;
   unique_fd errors;
 
-  /// The ends of the command, which must stay open until it has started.
+  /// The command's ends, which must stay open until the command has started.
   std::vector<unique_fd> far_ends;
 
-  /// Names those for the launcher.
+  /// The paths by which the launcher opens `far_ends`.
   proto::CommandStreams paths;
 };
 
 result<side_streams> open_side_streams(const proto::ExecOrder& x);
 
-/// Connects a command to its client until *frames* is closed. A frame with the
-/// exit status, posted there, is passed on after all output.
+/// Copies data between a command and its client until *frames* is closed. An
+/// exit status that is posted to *frames* is sent after all output.
 /// @param interrupt Sends the command SIGINT.
 void serve_command(frame_mailbox& frames, side_streams streams,
                    const std::function<void()>& interrupt);

@@ -6,12 +6,12 @@
 #
 #   sh -e build_environment.sh CONDA FUNCTION ARGUMENT...
 #
-# among the files of the setup. CONDA is the path of that tool, or empty.
-# FUNCTION is one of those below whose names begin with from_.
+# in the folder that has the files of the setup. CONDA is the path of conda, or empty. FUNCTION is one of the from_*
+# functions below.
 conda=$1
 shift
 prefix=$COPPICE_ENVIRONMENT
-# The worker's own files for this build. It is removed afterwards.
+# The worker's folder for this build, which is removed afterwards.
 build=${TMPDIR%/*}
 
 fail() {
@@ -37,8 +37,8 @@ isolate() {
   [ -w "$HOME" ] || export HOME="$TMPDIR"
 }
 
-# Runs conda with links to all of the home folder but the list of environments,
-# to which micromamba adds each one whatever its settings are.
+# Runs conda with a temporary home that links to everything in the real one except the list of environments. micromamba
+# adds each environment to that list, whatever its settings are.
 without_registering() {
   mkdir -p "$TMPDIR/home/.conda"
   for part in "" /.conda; do
@@ -74,7 +74,8 @@ keep_python_beside() {
   uv python find "$@" >/dev/null 2>&1 || export UV_PYTHON_INSTALL_DIR="${prefix%/*}/python"
 }
 
-# Prints the Python of the caller of an Executor, if this worker has it.
+# Prints the Python command to use: the version that the caller of an Executor runs, if this worker has it, or else
+# python3.
 choose_python() {
   wanted=python$(sed -n '1s/^\(3\.[0-9]*\).*/\1/p' .coppice-python 2>/dev/null || true)
   if [ "$wanted" != python ] && "$wanted" -c '' 2>/dev/null; then echo "$wanted"; else echo python3; fi
@@ -109,6 +110,7 @@ record_activation() {
   env "$@" "$conda" run --prefix "$prefix" /bin/sh -c '/usr/bin/env -0 >"$0"' "$build/after"
 }
 
+# Checks that nothing links into the build folder, and makes the environment read-only.
 seal() {
   if find "$prefix" -lname "$build/*" 2>/dev/null | grep .; then
     fail "this links to a folder that is removed after the build; copy the file"
@@ -119,7 +121,7 @@ seal() {
 
 # from_script INTERPRETER... FILE
 from_script() {
-  # It may use the user's caches, but `seal` must not reach them through hard links.
+  # The script may use the user's caches, but `seal` must not make them read-only through hard links.
   export CONDA_ALWAYS_COPY=true MAMBA_ALWAYS_COPY=true UV_LINK_MODE=copy
   "$@"
   record_activation
@@ -154,7 +156,7 @@ from_conda_file() {
   shift
   [ -n "$conda" ] || fail "this is a conda file, but the worker has no conda; give the file a name that ends in .yml"
   isolate
-  # Outside a virtual environment, pip would uninstall other versions from there.
+  # Outside a virtual environment, pip would uninstall other versions of a package from PYTHONPATH.
   unset PYTHONPATH
   rmdir "$prefix"
   if [ -e "$build/explicit.txt" ]; then
@@ -165,7 +167,7 @@ from_conda_file() {
     export PIP_UPGRADE=1
   fi
   if [ -e "$build/requirements.txt" ]; then
-    # As with conda itself, its paths begin at the conda file.
+    # As with conda itself, paths in the requirements are relative to the conda file.
     cd "$folder" || exit
     requirements=.coppice-requirements.txt
     cp "$build/requirements.txt" "$requirements"

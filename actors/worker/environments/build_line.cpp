@@ -11,7 +11,8 @@
 
 namespace coppice {
 
-/// From a thread, which waits for the last event of the command.
+/// A thread's request to run a command. The thread blocks until *end* has the
+/// command's last event.
 struct thread_command {
   proto::StartCommand start;
   std::shared_ptr<std::promise<proto::LaunchEvent>> end;

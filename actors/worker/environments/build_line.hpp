@@ -14,7 +14,8 @@ namespace coppice {
 using command_runner = std::function<result<proto::CommandExited>(
   proto::StartCommand, const std::function<bool()>&)>;
 
-/// Lets an actor's threads run commands that end with the node's process.
+/// Lets an actor's background threads run build commands through the launcher.
+/// These commands end when the node's process does.
 class build_line {
 public:
   build_line(caf::actor_system& sys, const launcher_actor& launcher);
@@ -25,7 +26,8 @@ public:
 
   ~build_line();
 
-  /// Returns what a thread needs. It may outlive this object.
+  /// Returns the function with which a thread runs commands. The function may
+  /// outlive this object.
   command_runner runner() const;
 
 private:

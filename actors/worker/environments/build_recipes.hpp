@@ -24,14 +24,15 @@ struct build_recipe {
   std::map<std::string, std::string> variables{};
 };
 
-/// @param file The setup or the archive, relative to "build/files".
+/// Chooses how to build the environment *x*.
+/// @param file The setup file or the image archive, relative to "build/files".
 /// @param text The contents of a setup.
 result<build_recipe> recipe_for(const proto::Environment& x,
                                 const std::string& file,
                                 const std::string& text);
 
-/// Returns the command that follows a recipe.
-/// @param dir See `environment_shelf::order`.
+/// Returns the command that builds an environment from a recipe.
+/// @param dir The new folder that will contain "env" and "build".
 proto::StartCommand build_command(const build_recipe& x,
                                   const std::filesystem::path& dir);
 

@@ -21,8 +21,9 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// Apptainer passes on only variables with this before their names.
-constexpr auto passed_on = "APPTAINERENV_";
+/// Apptainer passes a variable into the container only if its name has this
+/// prefix.
+constexpr auto apptainer_variable_prefix = "APPTAINERENV_";
 
 /// What the node's program needs to run in an image with other libraries.
 struct own_libraries {
@@ -46,8 +47,8 @@ own_libraries find_own_libraries() {
   return out;
 }
 
-/// The words of `apptainer exec`.
-struct container_line {
+/// Builds the command line of `apptainer exec`.
+struct apptainer_arguments {
   void bind(const std::string& from, const std::string& to,
             const char* more = "") {
     words.insert(words.end(),
@@ -60,7 +61,7 @@ struct container_line {
                                  "--no-mount", "tmp,cwd"};
 };
 
-void add_own_program(const container_view& view, container_line& line,
+void add_own_program(const container_view& view, apptainer_arguments& line,
                      proto::StartCommand& x) {
   static const auto libraries = find_own_libraries();
   if (view.reporter.empty())
@@ -80,8 +81,8 @@ void add_own_program(const container_view& view, container_line& line,
   add_variable(x, "COPPICE_LIBRARIES", path);
 }
 
-/// Creates its home and its /tmp, with the places of the shared folders in
-/// that.
+/// Creates the container's home, /tmp and /var/tmp in *own*, with mount points
+/// for the *shared* folders that lie in the latter two.
 result<> make_own_folders(const fs::path& own,
                           const std::vector<fs::path>& shared,
                           const proto::StartCommand& x) {
@@ -103,7 +104,8 @@ result<> make_own_folders(const fs::path& own,
   return ok();
 }
 
-/// Applies an activation, except to the variables that *x* already decides.
+/// Applies the variables of a conda activation, except those that *x* already
+/// sets or unsets.
 void activate(const proto::Activation& activation, proto::StartCommand& x) {
   std::set<std::string> own{x.unset().begin(), x.unset().end()};
   for (auto& y : x.environment())
@@ -160,7 +162,7 @@ result<> enter_image(const fs::path& image, const container_view& view,
   for (auto* paths : {&shared, &readonly})
     if (auto made = make_own_folders(view.own, *paths, x); !made)
       return made;
-  container_line line;
+  apptainer_arguments line;
   auto own = view.own.string() + "/.coppice-container";
   for (auto* path : {"/tmp", "/var/tmp"})
     if (folder != path)
@@ -173,7 +175,7 @@ result<> enter_image(const fs::path& image, const container_view& view,
   std::string home = "/home/coppice";
   for (auto& y : *x.mutable_environment())
     if (y.name() != "HOME")
-      y.set_name(passed_on + y.name());
+      y.set_name(apptainer_variable_prefix + y.name());
     else
       home = y.value();
   if (!view.gpu_flag.empty())
@@ -182,8 +184,9 @@ result<> enter_image(const fs::path& image, const container_view& view,
                     {"--home", own + "/home:" + home, "--pwd", folder, image});
   line.words.insert(line.words.end(), x.argv().begin(), x.argv().end());
   x.mutable_argv()->Assign(line.words.begin(), line.words.end());
-  x.set_variable_prefix(passed_on);
-  // Apptainer hands the signal on, so the command would get it twice.
+  x.set_variable_prefix(apptainer_variable_prefix);
+  // Signal only the main process: Apptainer forwards the signal, so the command
+  // would otherwise get it twice.
   x.set_stops_main(true);
   return ok();
 }

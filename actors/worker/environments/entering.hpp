@@ -10,20 +10,23 @@
 
 namespace coppice {
 
-/// Makes a command find the programs of a setup first, and activates a conda
-/// environment. The variables that *x* already has win.
+/// Puts the programs of a built environment first in the PATH of the command
+/// *x*, and activates the environment if it is conda's. Variables that *x*
+/// already sets take precedence.
 void enter_setup(const std::filesystem::path& environment,
                  proto::StartCommand& x);
 
 /// What a container shares with its node.
 struct container_view {
-  /// Gets its home and its /tmp.
+  /// The host folder in which the container's home and /tmp are created.
   std::filesystem::path own;
-  /// Folders that it sees under the same paths, beside its working folder.
+  /// Host folders that are mounted under the same paths, in addition to the
+  /// working folder.
   std::vector<std::filesystem::path> shared;
   /// "--nv", "--rocm", or empty.
   std::string gpu_flag;
-  /// The folder of the reporter, and the node's program; may be empty.
+  /// The folder with the small `coppice` for tasks (apps/reporter), and the
+  /// path of the node's program. Both may be empty.
   std::filesystem::path reporter{};
   std::filesystem::path program{};
 };

@@ -29,11 +29,11 @@ std::string interpreter_stamp(const std::filesystem::path& folder) {
     return {};
   std::error_code err;
   auto python = std::filesystem::canonical(folder / "bin/python", err);
-  struct stat facts {};
-  if (err || ::stat(python.c_str(), &facts) != 0)
+  struct stat info {};
+  if (err || ::stat(python.c_str(), &info) != 0)
     return "missing";
-  return python.string() + ' ' + std::to_string(facts.st_size) + ' '
-         + std::to_string(facts.st_mtime);
+  return python.string() + ' ' + std::to_string(info.st_size) + ' '
+         + std::to_string(info.st_mtime);
 }
 
 std::vector<std::string> split_at(char separator, std::string_view text) {

@@ -14,12 +14,13 @@
 
 namespace coppice {
 
-/// Returns the record of the environment in *folder*. It is empty if an earlier
-/// version has built that.
+/// Returns the record of the environment in *folder*. The record is empty if an
+/// earlier version of Coppice built the environment.
 proto::EnvironmentRecord
 read_environment_record(const std::filesystem::path& folder);
 
-/// Adds the interpreter to *x*, and stores it durably.
+/// Adds the identity of the environment's Python to *x*, and stores the record
+/// durably.
 result<> write_environment_record(const std::filesystem::path& folder,
                                   proto::EnvironmentRecord x);
 
@@ -27,7 +28,8 @@ result<> write_environment_record(const std::filesystem::path& folder,
 /// has changed, or it has Python or conda, but no record.
 bool is_setup_current(const std::filesystem::path& folder);
 
-/// Compares two outputs of `env -0`.
+/// Returns what activating an environment changes, from the outputs of `env -0`
+/// before and after.
 /// @param temporary Values that contain this path are left out.
 proto::Activation activation_between(std::string_view before,
                                      std::string_view after,

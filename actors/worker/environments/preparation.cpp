@@ -28,13 +28,14 @@ namespace coppice {
 
 namespace {
 
-/// More than a process can have.
+/// Size limit for a dump of environment variables; more than a process can
+/// have.
 constexpr size_t max_variables_bytes = size_t{4} << 20;
 
-/// Returns whether a task, or what it is a part of, was submitted or retried
-/// since.
-bool is_task_asked_since(const file_access& how, std::string id,
-                         int64_t time_ms) {
+/// Returns whether a task, or the run or distributed job that contains it, was
+/// submitted or retried at or after *time_ms*.
+bool was_task_requested_since(const file_access& how, std::string id,
+                              int64_t time_ms) {
   while (true) {
     proto::Request request;
     request.mutable_get()->add_ids(id);
@@ -73,7 +74,7 @@ struct image_source {
   std::string login;
 };
 
-/// One call of `preparation::run`.
+/// The state and the steps of one call of `preparation::run`.
 class environment_maker {
 public:
   environment_maker(preparation& x, const file_access& how)
@@ -82,7 +83,7 @@ public:
 
   result<> read_sources() {
     if (!x_.what.image().empty())
-      return settle_digest();
+      return resolve_image_digest();
     for (auto* input : files_of(x_.what)) {
       auto some = cached_manifest(how_, input->tree());
       if (!some)
@@ -100,13 +101,15 @@ public:
     return ok();
   }
 
-  /// Times and most permissions do not count: they differ in each checkout.
+  /// Returns the cache key of the environment. File times and most permissions
+  /// are left out, because they differ in each checkout.
   std::string hash() const {
     sha256 sum;
     sum.update((is_public() ? "" : x_.owner) + '\0'
                + (x_.rights.user ? x_.rights.user->name : "") + '\0'
                + x_.what.digest() + '\0' + main_file_ + '\0');
-    // A member's name may be that of somebody's account.
+    // Add the uid, because a member's name may equal that of another user's
+    // Unix account.
     if (x_.rights.is_apart)
       sum.update(std::to_string(x_.rights.user->ids.uid()) + '\0');
     if (x_.what.has_setup())
@@ -126,7 +129,7 @@ public:
     auto recipe = x_.what.image().empty() ? place_sources(dir) : prepare_pull();
     if (!recipe)
       return recipe.error();
-    auto done = give_folders(dir, recipe.value());
+    auto done = chown_build_folders(dir, recipe.value());
     if (done)
       done = run_recipe(dir, recipe.value());
     if (done)
@@ -171,7 +174,8 @@ private:
     info.set_user(x_.rights.user ? x_.rights.user->name : "");
     info.set_built_ms(wall_clock_ms());
     if (std::error_code ignored; exists(dir / "build/before", ignored)) {
-      // The build's user has written them, and may have made them links.
+      // The user who ran the build wrote these files, and may have replaced
+      // them with links.
       auto uid = owner() ? std::optional{owner()->user} : std::nullopt;
       auto before
         = read_small_file(dir / "build/before", max_variables_bytes, uid);
@@ -213,13 +217,15 @@ private:
     return image_source{name.value(), secret.value()};
   }
 
-  result<std::string> ask_registry() const {
+  result<std::string> query_registry_digest() const {
     auto from = source();
     return from ? find_digest(from.value().name, from.value().login)
                 : from.error();
   }
 
-  /// Apptainer does not tell a registry that is away from a wrong name.
+  /// Checks the image name with the registry before the pull, because
+  /// Apptainer's errors do not distinguish an unreachable registry from a wrong
+  /// name.
   result<build_recipe> prepare_pull() const {
     auto from = source();
     auto okay = from ? check_before_pull(from.value().name, from.value().login)
@@ -227,13 +233,13 @@ private:
     return okay ? recipe_for(x_.what, "", "") : okay.error();
   }
 
-  result<> settle_digest() {
+  result<> resolve_image_digest() {
     auto& image = x_.what.image();
     if (auto at = image.find('@'); at != image.npos)
       x_.what.set_digest(image.substr(at + 1));
     auto digest = x_.what.digest().empty() ? x_.settle("") : x_.what.digest();
     if (digest && digest.value().empty())
-      if (digest = ask_registry(); digest)
+      if (digest = query_registry_digest(); digest)
         digest = x_.settle(digest.value());
     if (!digest)
       return digest.error();
@@ -247,10 +253,11 @@ private:
                 : std::nullopt;
   }
 
-  /// Also converts a setup to UTF-8 with line feeds.
+  /// Fetches the setup files or the image archive into "build/files", and
+  /// converts a setup to UTF-8 with line feeds.
   result<build_recipe> place_sources(const std::filesystem::path& dir) const {
     auto to = target_folder::open(dir / "build/files", owner());
-    // Nobody else may get at them while the node writes there.
+    // No other user may access the files while the node writes them.
     ::chmod((dir / "build").c_str(), 0700);
     auto done = to ? place_files(how_, files_, to.value()) : to.error();
     auto bytes = !done ? done.error()
@@ -280,8 +287,8 @@ private:
     return project ? check_uv_project(lock, project.value()) : project.error();
   }
 
-  result<> give_folders(const std::filesystem::path& dir,
-                        const build_recipe& recipe) const {
+  result<> chown_build_folders(const std::filesystem::path& dir,
+                               const build_recipe& recipe) const {
     auto top = target_folder::open(dir, owner());
     for (auto& [name, text] : recipe.files)
       if (auto put = top ? put_build_file(top.value(), "build/" + name, text)
@@ -317,13 +324,14 @@ private:
   /// @param begin The size of the log before the build.
   error describe_failure(const proto::CommandExited& end,
                          uint64_t begin) const {
-    constexpr size_t most = 500;
+    constexpr size_t max_output_bytes = 500;
     auto log = output_watch{x_.log_file, x_.rights.secrets}.read();
     auto words = log.data();
     words.erase(0, words.size()
                      - std::min<uint64_t>(words.size(), log.size() - begin));
     words.erase(words.find_last_not_of(" \r\n") + 1);
-    if (auto cut = words.size() - std::min(words.size(), most); cut > 0)
+    if (auto cut = words.size() - std::min(words.size(), max_output_bytes);
+        cut > 0)
       words.erase(0, std::max(cut, words.find('\n', cut) + 1));
     return {ec::invalid_argument,
             (end.has_signal() ? "signal " + std::to_string(end.signal())
@@ -341,8 +349,8 @@ private:
 
 void preparation::serve(const attempt_key& key, const file_access& how) {
   order.attempt = key.attempt;
-  order.is_asked_since
-    = std::bind_front(is_task_asked_since, std::cref(how), to_string(key.task));
+  order.is_asked_since = std::bind_front(was_task_requested_since,
+                                         std::cref(how), to_string(key.task));
   settle = [&how, key, image = what.image()](
              const std::string& digest) -> result<std::string> {
     proto::Request request;

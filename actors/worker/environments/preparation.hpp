@@ -11,29 +11,32 @@
 
 namespace coppice {
 
-/// Gets the environment of one attempt or instance ready. For a thread of its
-/// own.
+/// Builds or fetches the environment of one attempt or instance. Blocks, so it
+/// must run in a background thread.
 struct preparation {
   proto::Environment what;
-  /// Those with the same owner share it: a product, or a service.
+  /// The product or service that the environment belongs to. Only attempts or
+  /// instances with the same owner share a private environment.
   std::string owner;
   secret_list secrets;
   command_rights rights;
   /// Gets the output of the build.
   std::filesystem::path log_file;
+  /// The node's cache of built environments.
   std::shared_ptr<environment_shelf> shelf;
   command_runner runner;
-  /// Without hash, build and wait.
+  /// The request to the cache; `run` fills in its `hash`, `build` and `wait`.
   environment_shelf::order order{};
-  /// Offers the cluster a digest, or none, and returns the one that holds, or
-  /// none.
+  /// Pins the digest of the image in the cluster. The argument is the proposed
+  /// digest, or empty to only query. Returns the pinned digest; empty if there
+  /// is none yet.
   std::function<result<std::string>(const std::string&)> settle{};
 
   /// Sets `settle` and the rest of `order` for an attempt. *how* must outlive
   /// them.
   void serve(const attempt_key& key, const file_access& how);
 
-  /// Returns the folder of the environment.
+  /// Builds the environment unless it is cached, and returns its folder.
   result<std::filesystem::path> run(const file_access& how);
 };
 
