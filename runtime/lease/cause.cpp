@@ -23,13 +23,15 @@ std::string as_sentence(const std::string& x) {
   return out;
 }
 
-/// A long item must leave room for the message. Paths differ in their ends.
+/// Formats the item of a piece. A long item is shortened to leave space for the
+/// message, and keeps its end, where paths differ.
 std::string item_text(std::string_view x) {
-  constexpr size_t most = 60;
-  if (x.size() <= most)
+  constexpr size_t max_length = 60;
+  if (x.size() <= max_length)
     return x.empty() ? "" : " (" + std::string{x} + ')';
-  return " (" + std::string{utf8_prefix(x, most / 2)} + "..."
-         + std::string{x.substr(utf8_prefix(x, x.size() - most / 2).size())}
+  return " (" + std::string{utf8_prefix(x, max_length / 2)} + "..."
+         + std::string{x.substr(
+           utf8_prefix(x, x.size() - max_length / 2).size())}
          + ')';
 }
 
@@ -58,7 +60,8 @@ proto::Cause cause_in_attempt(const std::string& id, const proto::Attempt& x,
                               const std::string& what) {
   proto::Cause out;
   auto text = x.node().empty() ? what : "on " + x.node() + ", " + what;
-  // Only a command that ended by itself has said why.
+  // The last line of output explains the failure only if the command ended by
+  // itself.
   if (auto& line = x.output().line(); !line.empty())
     text += (x.exit_status() != 0 && x.reason() == proto::ATTEMPT_FAILED
                  && x.error().code() != out_of_memory_code

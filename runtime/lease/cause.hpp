@@ -12,7 +12,7 @@
 
 namespace coppice {
 
-/// Ends the error message of a command whose files have filled its disk.
+/// Suffix of the error message of a command whose files have filled its disk.
 inline constexpr std::string_view filled_disk_hint
   = "; it has filled the disk of its node";
 
@@ -20,7 +20,7 @@ inline constexpr std::string_view filled_disk_hint
 std::string describe_failure(const proto::Attempt& x);
 
 /// Returns the cause of the task *id*, whose last attempt is *x*.
-/// @param what What ended it.
+/// @param what A description of what ended the attempt.
 proto::Cause cause_in_attempt(const std::string& id, const proto::Attempt& x,
                               const std::string& what);
 
@@ -28,14 +28,16 @@ proto::Cause cause_in_attempt(const std::string& id, const proto::Attempt& x,
 struct named_part {
   /// Id of the run or the distributed job.
   std::string whole;
-  /// Its step in a path: "price", "5". Empty for the only job of a trigger.
+  /// The part's component in a task path, such as "price" or "5". Empty for the
+  /// only job of a trigger.
   std::string step;
   bool is_piece = false;
-  /// Of a piece, if the managers know it.
+  /// The item that a piece processes, if the managers know it.
   std::string item{};
 };
 
-/// Turns the cause of a part into that of the whole.
+/// Turns the cause of a job or piece into the cause of its run or distributed
+/// job.
 proto::Cause cause_in_part(const named_part& part, proto::Cause x);
 
 } // namespace coppice

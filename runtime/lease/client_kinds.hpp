@@ -25,8 +25,8 @@ public:
     return defaults_.contains(kind);
   }
 
-  /// Returns what the client registers. Without defaults of its own, it keeps
-  /// those of the nodes that also run the kind.
+  /// Returns the `KindInfo` that the client registers. If the client gives no
+  /// defaults, it keeps those of the nodes that also run the kind.
   proto::KindInfo info(const std::string& kind, const registered& known) const;
 
   /// Returns whether registering the kind would change nothing.
@@ -35,7 +35,7 @@ public:
   bool operator==(const client_kinds&) const = default;
 
 private:
-  /// Encoded, so that they can be compared.
+  /// The `KindInfo` of each kind, serialized so that it can be compared.
   std::map<std::string, std::string> defaults_;
 };
 

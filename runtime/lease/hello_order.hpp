@@ -12,18 +12,20 @@
 
 namespace coppice {
 
-/// Recognises a hello that a later one has overtaken. What it lists as held is
-/// outdated, and all that was started since would count as lost.
+/// Detects a hello that arrives after a later hello from the same worker. Its
+/// list of attempts is outdated, so all attempts started since would count as
+/// lost.
 class hello_order {
 public:
-  /// Returns false if that start of the node has said a later hello, or this
-  /// one.
-  /// @param speaker Rises with each restart of the actor that says it.
-  /// @param connection Counted by each speaker.
-  bool admit(const worker_key& who, uint64_t speaker, uint64_t connection) {
-    mark next{who.incarnation, speaker, connection};
+  /// Returns false if this hello, or a later one, was already admitted for that
+  /// incarnation of the node.
+  /// @param sender Increases with each restart of the actor that sends hellos.
+  /// @param connection Increases with each connection of that actor.
+  bool admit(const worker_key& who, uint64_t sender, uint64_t connection) {
+    mark next{who.incarnation, sender, connection};
     auto [i, is_first] = last_.try_emplace(who.node, next);
-    // Earlier starts of a node are refused by the tables, which say why.
+    // Let earlier incarnations pass: the tables refuse them with an
+    // explanation.
     if (is_first || who.incarnation < std::get<0>(i->second))
       return true;
     if (next <= i->second)
@@ -33,11 +35,11 @@ public:
   }
 
   /// Returns whether no hello was admitted after this one.
-  bool is_latest(const worker_key& who, uint64_t speaker,
+  bool is_latest(const worker_key& who, uint64_t sender,
                  uint64_t connection) const {
     auto i = last_.find(who.node);
     return i != last_.end()
-           && i->second == mark{who.incarnation, speaker, connection};
+           && i->second == mark{who.incarnation, sender, connection};
   }
 
   void forget(const std::string& node) {
@@ -45,6 +47,7 @@ public:
   }
 
 private:
+  /// Incarnation, sender and connection of a hello.
   using mark = std::tuple<uint64_t, uint64_t, uint64_t>;
 
   std::map<std::string, mark> last_;

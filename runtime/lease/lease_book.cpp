@@ -14,14 +14,14 @@ namespace {
 
 using std::chrono::nanoseconds;
 
-/// Upper bound for all clocks of the book, so that sums do not overflow.
-constexpr auto longest = std::chrono::hours{24 * 365 * 50};
+/// Upper bound for all timeouts, so that sums do not overflow.
+constexpr auto max_lease_book_timeout = std::chrono::hours{24 * 365 * 50};
 
 constexpr auto never = nanoseconds::max();
 
 nanoseconds bounded(std::chrono::milliseconds x) {
   return std::clamp<std::chrono::milliseconds>(x, std::chrono::milliseconds{0},
-                                               longest);
+                                               max_lease_book_timeout);
 }
 
 bool same_stages(const google::protobuf::RepeatedPtrField<proto::Stage>& xs,
@@ -75,7 +75,8 @@ void lease_book::change_limits(const attempt_key& key, clocks limits,
     return;
   auto& x = i->second;
   auto at = to_book(now);
-  // The worker goes by the spec that the attempt began with.
+  // The stop timeout cannot change, because the worker uses the spec that the
+  // attempt started with.
   limits.stop = x.facts.limits.stop;
   if (limits.stall != x.facts.limits.stall)
     x.changed = at;
@@ -137,7 +138,8 @@ void lease_book::heard(const worker_key& worker, time_point now) {
   auto before = std::exchange(i->second.heard, at);
   if (at - before < bounded(limits_.lease))
     return;
-  // The stall clock of a patient attempt has stood still.
+  // For attempts that may outlast their node's silence, that silence does not
+  // count towards the stall timeout.
   for (auto& key : i->second.attempts)
     if (auto& x = entries_.at(key); x.facts.limits.is_patient)
       x.changed += at - std::max(before, x.changed);
@@ -208,7 +210,8 @@ void lease_book::details(const attempt_key& key,
   facts.peak_bytes = x.peak_memory_bytes();
   if (x.has_usage())
     facts.usage = x.usage();
-  // A command that resumes jumps from 0 to where it was, so 0 does not count.
+  // Record the baseline for the estimated end. A resumed command jumps from 0
+  // to where it was, so 0 is not used.
   if (auto& y = x.progress(); y.percent() > 0
                               && (facts.first_progress_ms == 0
                                   || y.percent() < facts.progress.percent())) {
@@ -225,7 +228,7 @@ bool lease_book::stopping(const attempt_key& key, proto::Reason reason,
   auto& x = i->second;
   x.facts.stopping = reason;
   x.grace = to_book(now) + grace_of(x);
-  // The grace may end before the clock that the wake was set for.
+  // The grace period may end before the deadline that is currently scheduled.
   schedule(key, x);
   return true;
 }
@@ -265,7 +268,7 @@ std::vector<lease_book::expiry> lease_book::tick(time_point now) {
     if (next.at <= now_)
       result.push_back(expire(key, x, next));
     else
-      schedule(key, x); // It was renewed after the wake was set.
+      schedule(key, x); // The deadline has moved since it was scheduled.
   }
   return result;
 }
@@ -384,7 +387,8 @@ void lease_book::leave(const attempt_key& key, entry& x) {
 lease_book::book_time lease_book::to_book(time_point now) const {
   if (!ticked_ || now <= *ticked_)
     return now_;
-  // Bounded: the rest of a long gap is the observer's own delay.
+  // Count at most two ticks: the rest of a long gap means that this process was
+  // delayed, not the workers.
   auto passed = std::min<nanoseconds>(now - *ticked_, 2 * limits_.tick);
   return now_ + passed;
 }
@@ -425,7 +429,8 @@ lease_book::deadline lease_book::next_deadline(const entry& x) const {
                   proto::LEASE_EXPIRED};
   auto stalls
     = (x.facts.transfer.empty() ? x.changed : now_) + bounded(limits.stall);
-  // A patient attempt has stalled only when its worker has said so.
+  // An attempt that may outlast its node's silence stalls only if its worker
+  // still reports after the stall deadline.
   if (limits.is_patient && x.node->second.heard < stalls)
     stalls = std::max<book_time>(stalls, now_ + limits_.tick);
   if (limits.stall.count() > 0 && stalls < result.at)
@@ -436,14 +441,14 @@ lease_book::deadline lease_book::next_deadline(const entry& x) const {
     if (at < result.at)
       result = {at, proto::ATTEMPT_TIMEOUT, warns};
   }
-  // If both end together, prefer the one that no retry can follow.
+  // On a tie, prefer the total timeout, which allows no retry.
   if (x.total <= result.at)
     result = {x.total, proto::TOTAL_TIMEOUT};
   return result;
 }
 
 void lease_book::schedule(const attempt_key& key, entry& x) {
-  // Each attempt that has not ended has a wake, or it would never expire.
+  // Each attempt that has not ended is in `wakes_`, or it would never expire.
   COPPICE_ASSERT(x.facts.ended || wakes_.contains({x.wake, key}));
   wakes_.erase({x.wake, key});
   x.wake = next_deadline(x).at;

@@ -7,18 +7,19 @@ namespace coppice {
 
 namespace {
 
-/// `status` names a command that has been idle for this long.
+/// `coppice status` shows a notice about a command that has been idle for this
+/// long.
 constexpr int64_t long_idle_ms = 3'600'000;
 
 int64_t estimate_end(const lease_book::held& x) {
-  constexpr double longest_ms = 1e12;
+  constexpr double max_estimate_ms = 1e12;
   auto done = x.progress.percent() - x.first_percent;
   auto took
     = static_cast<double>(x.progress.changed_ms() - x.first_progress_ms);
   if (x.first_progress_ms == 0 || !(done > 0) || took < 1'000)
     return 0;
   auto left = (100 - x.progress.percent()) / done * took;
-  return left > 0 && left < longest_ms
+  return left > 0 && left < max_estimate_ms
            ? x.progress.changed_ms() + static_cast<int64_t>(left)
            : 0;
 }
@@ -94,7 +95,7 @@ void warn_of_unsaved(const lease_book& book, proto::CountsReply& out) {
 }
 
 void count_parent_slots(const lease_book& book, proto::CountsReply& out) {
-  // A loop that polls uses a little.
+  // A task that polls for other tasks still uses a little CPU.
   auto is_waiting = [](auto& x) {
     return x.has_used_token && x.usage && x.usage->cpus() < 0.2;
   };

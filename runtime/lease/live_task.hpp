@@ -9,8 +9,9 @@
 
 namespace coppice {
 
-/// Adds what only the leader's memory knows about the current attempt to a task
-/// from the tables: that it is running, and its progress.
+/// Completes a task from the tables with the state that only the leader's
+/// memory has: whether the current attempt is running, its progress and its
+/// usage.
 /// @param held What the lease book knows about that attempt, or null.
 void merge_live(const lease_book::held* held, proto::Task& x);
 
@@ -22,7 +23,8 @@ void note_idle_tasks(const lease_book& book, int64_t now_ms,
 /// Adds a warning if running tasks could not save their last checkpoints.
 void warn_of_unsaved(const lease_book& book, proto::CountsReply& out);
 
-/// Sets `CountsReply.parent_slots`.
+/// Sets `CountsReply.parent_slots`: the slots of idle attempts that probably
+/// wait for other tasks.
 void count_parent_slots(const lease_book& book, proto::CountsReply& out);
 
 } // namespace coppice
