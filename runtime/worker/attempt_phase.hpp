@@ -10,21 +10,24 @@ namespace coppice {
 /// The phases of an attempt on a worker. An attempt only moves down this list,
 /// and can end in any phase. `docs/internals/tasks.md` has a diagram.
 enum class attempt_phase : uint8_t {
-  /// It waits for a slot.
+  /// The attempt waits for a slot.
   queued,
-  /// It has a slot, and its checkpoint is being downloaded.
+  /// The attempt has a slot, and its checkpoint is being downloaded.
   loading,
-  /// Another attempt of its task must end on this node first.
+  /// Another attempt of the same task must end on this node first.
   blocked,
-  /// It was started. A command is getting its environment and its inputs.
+  /// The attempt was started. For a command, the environment and the inputs are
+  /// being prepared.
   preparing,
-  /// Its function or command runs.
+  /// The function or command is running.
   running,
-  /// Its command has ended, and the last checkpoint is going to the file store.
+  /// The command has ended, and its last checkpoint is being uploaded to the
+  /// file store.
   checkpointing,
-  /// Its command has succeeded, and the outputs are being stored.
+  /// The command has succeeded, and its outputs are being stored.
   storing,
-  /// It has ended. The end is reported once the last checkpoint is durable.
+  /// The attempt has ended. Its end is reported once the last checkpoint is
+  /// durable.
   flushing,
 };
 

@@ -14,8 +14,8 @@ namespace coppice {
 
 namespace {
 
-/// Unacknowledged ends per slot, on top of a hundred, above which no more tasks
-/// are requested.
+/// The worker requests no more tasks while more than this many ends per slot,
+/// plus 100, are unacknowledged.
 constexpr size_t max_unacknowledged_ends = 8;
 
 proto::FinishCommand::Item end_of_noop(int64_t wall_ms) {
@@ -52,7 +52,8 @@ void attempt_runner::assign(worker_step& step, const proto::Assignment& what,
   if (!admit(step, key))
     return;
   if (spec->kind() == "noop") {
-    // The hot path: no entry, no action.
+    // Fast path: a noop ends at once, without an entry in `attempts_` or any
+    // action.
     recent_ends_.try_emplace(key.task.product, true);
     table_.finish(key, end_of_noop(step.wall_ms));
     return;
@@ -131,7 +132,8 @@ void attempt_runner::fill_slots(worker_step& step) {
       continue;
     }
     auto booked = options_.pool->take(x->booked.size, x->key.task.product);
-    // It was asked for ahead, or another shard's leader used the same offer.
+    // No slot is free: the task was prefetched, or another shard's leader used
+    // the same offer.
     if (!booked)
       return;
     queue_.pop_front();
@@ -160,7 +162,7 @@ void attempt_runner::return_queued(worker_step& step) {
 slot_offer attempt_runner::offer(const worker_step& step,
                                  holdings* held) const {
   auto out = options_.pool->share(held);
-  // Nothing is asked for ahead once the burst is over.
+  // Prefetch tasks only while this runner has attempts.
   if (!attempts_.empty())
     out.free += short_commands_.ahead(options_.slots, step.now);
   for (auto& key : queue_)

@@ -27,18 +27,20 @@
 
 namespace coppice {
 
-/// See `executor_options`.
+/// Options of an `attempt_runner`. Most fields are described in
+/// `executor_options`.
 struct runner_options {
   std::string node;
   std::string cluster;
   uint32_t shard = 0;
   uint32_t slots = 1;
   std::shared_ptr<slot_pool> pool;
-  /// The kinds that it can run, by name.
+  /// The kinds that this node can run, by name.
   std::map<std::string, proto::KindInfo> kinds;
   /// The kinds whose attempts have a folder.
   std::set<std::string> kinds_with_folder;
-  /// What earlier incarnations have left.
+  /// The attempt folders that earlier incarnations have left, and that later
+  /// attempts may reuse.
   reusable_folders folders;
   std::function<uint64_t()> next_launch_id;
   std::chrono::milliseconds term_grace{10'000};
@@ -47,8 +49,9 @@ struct runner_options {
 };
 
 /// Takes the attempts that one shard assigns to this node through their phases,
-/// and decides when each starts and stops. Pure, except that it books slots in
-/// the pool that it shares with the runners of other shards.
+/// and decides when each starts and stops. Does no I/O. Its only side effect is
+/// to allocate slots in the pool that it shares with the runners of other
+/// shards.
 ///
 /// It guarantees that
 /// - each admitted attempt is reported once, dropped, or left to the next
@@ -79,13 +82,13 @@ public:
   void reject(worker_step& step, const attempt_key& key,
               const std::string& why);
 
-  /// Continues with the commands of earlier incarnations, whose slots are taken
-  /// already.
+  /// Adopts the commands of earlier incarnations, whose slots are already
+  /// allocated.
   /// @param saved_ends The ends that those incarnations have saved.
   void adopt(worker_step& step, std::vector<kept_attempt> commands,
              const std::vector<proto::FinishCommand::Item>& saved_ends);
 
-  /// Another runner has changed the slot pool.
+  /// Handles a change that another runner has made to the slot pool.
   void on_slots(worker_step& step);
 
   /// Replaces the reservations of this shard.
@@ -94,17 +97,19 @@ public:
   void on_tick(worker_step& step);
 
   /// Returns the slots that the manager may use, given the assignments so far.
-  /// @param held Gets what products hold, given the same.
+  /// @param held If not null, receives each product's allocation, including
+  ///             queued attempts.
   slot_offer offer(const worker_step& step, holdings* held = nullptr) const;
 
   // -- their events and ends (attempt_runner_events.cpp) ----------------------
 
   void on_run_event(worker_step& step, run_event event);
 
-  /// The manager has acknowledged the report *number*.
+  /// Handles the manager's acknowledgement of the report *number*.
   void on_acknowledged(worker_step& step, uint64_t number);
 
-  /// See `Pull.awaits_store`. Empty while only a few attempts wait.
+  /// Returns the products whose outputs wait because the file store is full.
+  /// Empty while only a few attempts wait.
   std::set<uint32_t> products_awaiting_store() const;
 
   // -- stops (attempt_runner_stops.cpp) ---------------------------------------
@@ -120,7 +125,8 @@ public:
   /// before sending any message that would renew the lease.
   void check_lease(worker_step& step);
 
-  /// Ends the runner: kills what it does not hand over, and returns all slots.
+  /// Ends the runner: kills the attempts that the next incarnation will not
+  /// adopt, and frees all slots.
   /// @returns Whether exclusive attempts were running.
   bool abort(worker_step& step);
 
@@ -129,10 +135,12 @@ public:
   /// Follows the drain orders that come with each acknowledgement.
   void on_drain_orders(worker_step& step, const proto::ReportAck& ack);
 
-  /// Takes no more attempts, and evicts those that it does not hand over.
+  /// Stops accepting attempts, and evicts those that the next incarnation will
+  /// not adopt.
   void shut_down(worker_step& step);
 
-  /// Returns whether the next incarnation will adopt all its attempts, if any.
+  /// Returns whether no attempts are left, except those that the next
+  /// incarnation will adopt.
   bool is_idle(const worker_step& step) const;
 
   // -- the connection (attempt_runner_checkpoints.cpp) ------------------------
@@ -147,13 +155,14 @@ public:
   void on_chunk_saved(worker_step& step, const attempt_key& key,
                       const proto::CheckpointOutcome& outcome);
 
-  // -- offers (attempt_runner_offers.cpp)
-  // --------------------------------------
+  // -- offers (attempt_runner_offers.cpp) -------------------------------------
 
-  /// Adds the commands and folders whose work the store does not have.
+  /// Lists in a hello the commands and folders with unsaved work, so that the
+  /// leader can assign their tasks to this node again.
   void add_offers(proto::Hello& x) const;
 
-  /// Returns whether a lease was lost whose command a new hello would offer.
+  /// Returns whether the worker must reconnect to offer a command that has lost
+  /// its lease.
   bool needs_hello() const {
     return needs_hello_;
   }
@@ -167,12 +176,14 @@ public:
 
   // -- reports ----------------------------------------------------------------
 
-  /// See `attempt_table::fill`.
+  /// Adds the pending updates of attempts to a report; see
+  /// `attempt_table::fill`.
   void fill(proto::Report& x) {
     table_.fill(x);
   }
 
-  /// See `Pull.ended`.
+  /// Returns the products whose tasks have ended since the last call, each with
+  /// whether all those tasks were short.
   std::map<uint32_t, bool> take_recent_ends() {
     return std::exchange(recent_ends_, {});
   }
@@ -197,13 +208,14 @@ private:
 
   using attempt_end = proto::FinishCommand::Item;
 
-  /// What is left of an attempt until its end is acknowledged.
+  /// What must be cleaned up for an attempt once its end is acknowledged.
   struct remains {
-    /// 0 unless the launcher keeps its command.
+    /// The command's id with the launcher; 0 unless the launcher keeps the
+    /// command for adoption.
     uint64_t launch_id = 0;
     bool has_succeeded = false;
 
-    /// Set if its folder may be kept although it has succeeded.
+    /// Set if the attempt's folder may be kept even after a success.
     std::shared_ptr<const proto::TaskSpec> spec{};
   };
 
@@ -212,13 +224,14 @@ private:
   /// Returns an attempt; null if it has ended.
   worker_attempt* find(const attempt_key& key);
 
-  /// Returns whether an attempt should run. If not, it has been dealt with.
+  /// Returns whether an assigned attempt should run. If not, it was a
+  /// duplicate, or its end has been recorded.
   bool admit(worker_step& step, const attempt_key& key);
 
   /// Gives slots to queued attempts, in the order of their arrival.
   void fill_slots(worker_step& step);
 
-  /// Returns the attempts that have waited too long for a slot.
+  /// Gives attempts that have waited too long for a slot back to the manager.
   void return_queued(worker_step& step);
 
   /// Starts *x*, or blocks it behind another attempt of its task.
@@ -232,9 +245,9 @@ private:
 
   // -- offers -----------------------------------------------------------------
 
-  /// Gives a new attempt the command or the success of an earlier one, if this
-  /// node has that.
-  /// @returns Whether it did.
+  /// Lets a new attempt take over the running command or the successful result
+  /// of an earlier attempt on this node.
+  /// @returns Whether the assignment needs no further handling.
   bool take_over(worker_step& step, const attempt_key& key,
                  uint32_t reusable_from);
 
@@ -251,10 +264,11 @@ private:
   void move_remains(worker_step& step, const attempt_key& from,
                     const attempt_key& to);
 
-  /// Drops an attempt, unless its command is worth an offer first.
+  /// Drops an attempt whose lease is lost, unless its command can first be
+  /// offered to the leader for a new attempt.
   void on_lease_lost(worker_step& step, const attempt_key& key);
 
-  /// Records what the folder of an attempt that has ended is good for.
+  /// Records the folder of an ended attempt if a later attempt can reuse it.
   void remember_folder(const worker_attempt& x);
 
   // -- events and ends --------------------------------------------------------
@@ -290,12 +304,12 @@ private:
 
   void handle(worker_step& step, worker_attempt& x, run_ended& event);
 
-  /// Lets the next attempt start while *x* stores its outputs, unless too many
-  /// do.
+  /// Frees the slot of *x* while it stores its outputs, unless too many
+  /// attempts are already doing so.
   void free_slot_early(worker_step& step, worker_attempt& x);
 
-  /// Reports and erases an attempt of which nothing runs, or defers that until
-  /// its checkpoint is durable.
+  /// Reports and erases an attempt that has stopped running, or defers that
+  /// until its checkpoint is durable.
   void finish(worker_step& step, worker_attempt& x, attempt_end end);
 
   void report_end(worker_step& step, const worker_attempt& x, attempt_end end);
@@ -309,7 +323,8 @@ private:
 
   // -- stops ------------------------------------------------------------------
 
-  /// Also remembers the order for an attempt that has not arrived.
+  /// Stops an attempt by its key. If the attempt has not arrived yet, remembers
+  /// the order for later.
   void stop(worker_step& step, const attempt_key& key, proto::Reason why);
 
   /// Tells an attempt to stop. May erase it.
@@ -333,7 +348,8 @@ private:
   void evict(worker_step& step, worker_attempt& x, proto::Reason why,
              time_point deadline, time_point may_wait_until = {});
 
-  /// Withdraws an eviction, and with the last one the request for a checkpoint.
+  /// Withdraws an eviction. If it was the last one, also withdraws the request
+  /// for a checkpoint.
   static void withdraw(worker_step& step, worker_attempt& x, proto::Reason why);
 
   void preempt(worker_step& step, worker_attempt& x);
@@ -349,7 +365,7 @@ private:
   void stop_overdue(worker_step& step);
 
   /// Stops an attempt for the eviction *due*, if there is one.
-  /// @returns Whether it has.
+  /// @returns Whether the attempt was told to stop.
   bool stop_evicted(worker_step& step, worker_attempt& x,
                     std::optional<proto::Reason> due);
 
@@ -371,7 +387,7 @@ private:
 
   // -- member variables -------------------------------------------------------
 
-  /// Its `folders` are kept up to date.
+  /// `options_.folders` is updated as attempts start and end.
   runner_options options_;
 
   attempt_table table_;
@@ -385,14 +401,17 @@ private:
   /// The queued attempts, oldest first; some may have ended since.
   std::deque<attempt_key> queue_;
 
+  /// Decides how many tasks to request in advance while commands are short.
   prefetch short_commands_;
 
+  /// See `take_recent_ends`.
   std::map<uint32_t, bool> recent_ends_;
 
-  /// The attempts to `release`.
+  /// The attempts whose folders and launcher records `release` has yet to clean
+  /// up.
   std::unordered_map<attempt_key, remains> remains_;
 
-  /// The manager's last orders: in general, and for adoptable commands.
+  /// The manager's last drain orders: in general, and for adoptable commands.
   proto::DrainOrder drain_ = proto::NO_DRAIN;
   proto::DrainOrder drain_commands_ = proto::NO_DRAIN;
 
@@ -402,7 +421,7 @@ private:
   /// The current keys of attempts by their `run_key`, where these differ.
   std::map<attempt_key, attempt_key> renumbered_;
 
-  /// See `Welcome`.
+  /// Whether the leader reads the offers in a hello.
   bool leader_takes_offers_ = false;
 
   bool needs_hello_ = false;
@@ -411,7 +430,8 @@ private:
 
   bool is_connected_ = false;
 
-  /// Set while the node stops: when checkpoints and outputs are given up.
+  /// Set while the node stops: the time at which uploads of checkpoints and
+  /// outputs are abandoned.
   std::optional<time_point> uploads_end_;
 };
 

@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// How checkpoints travel, and what a new connection changes.
+// Downloads and uploads checkpoints, and handles a new or lost connection.
 
 #include "runtime/lease/attempt_end.hpp"
 #include "runtime/spec/task_files.hpp"
@@ -24,7 +24,8 @@ void attempt_runner::on_connected(worker_step& step,
     drop(step, to_attempt_key(ref));
   for (auto& ref : welcome.cancelled())
     stop(step, to_attempt_key(ref), proto::CANCEL_REQUESTED);
-  // With a gap for chunks of an earlier incarnation that are still in transit.
+  // Skip some version numbers, because chunks of an earlier incarnation may
+  // still be in transit.
   constexpr uint32_t gap = 1'000;
   for (auto& saved : welcome.saved())
     if (auto* x = find(to_attempt_key(saved.ref())))
@@ -101,7 +102,8 @@ void attempt_runner::on_load_failed(worker_step& step, worker_attempt& x,
       return start_or_block(step, x);
     default: {
       auto end = failed("no_checkpoint", why.message);
-      // Makes it count, or it would be retried without a delay.
+      // Mark the attempt as started so that it counts as a try; otherwise it
+      // would be retried without a delay.
       end.set_started(true);
       finish(step, x, std::move(end));
     }
@@ -145,7 +147,8 @@ void attempt_runner::end_upload(worker_step& step, worker_attempt& x,
   auto is_saved = outcome && !x.checkpoints.is_replay() && !x.delays_drain;
   x.checkpoints.end_upload();
   transfer_chunk(step, x);
-  // Do not wait for the next checkpoint: there may always be another one.
+  // Stop an evicted attempt even if a newer checkpoint is queued: there may
+  // always be another one.
   if (is_saved && stop_evicted(step, x, x.evictions.due_when_durable()))
     return;
   if (x.checkpoints.is_uploading())

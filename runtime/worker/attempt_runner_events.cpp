@@ -114,7 +114,8 @@ void attempt_runner::handle(worker_step& step, worker_attempt& x,
   if (event.is_last_checkpoint && x.phase() != attempt_phase::storing)
     x.enter(attempt_phase::checkpointing);
   table_.transfers(x.key, std::move(event.what), event.is_background);
-  // Tasks without files need the slot, and the leader sends no more with them.
+  // Free the slot for tasks without files. The leader assigns no more tasks
+  // with outputs while the store is full.
   if (event.awaits_store && !std::exchange(x.awaits_store, true)
       && x.booked.size.slots > 0)
     free_slot_early(step, x);
@@ -123,7 +124,7 @@ void attempt_runner::handle(worker_step& step, worker_attempt& x,
 void attempt_runner::handle(worker_step& step, worker_attempt& x,
                             run_succeeded&) {
   x.enter(attempt_phase::storing);
-  // Moving it would only waste the success.
+  // Cancel a pending move: running the task again would waste its success.
   if (is_move(x.stop_reason()))
     x.stop.reset();
   withdraw(step, x, proto::PREEMPTED);
@@ -165,7 +166,8 @@ void attempt_runner::handle(worker_step& step, worker_attempt& x,
 
 void attempt_runner::handle(worker_step& step, worker_attempt& x,
                             run_ended& event) {
-  // Only managers that let commands be adopted understand such an offer.
+  // Prefetch only for adoptable commands: managers that do not support adoption
+  // do not understand prefetching either.
   if (x.adoptable && x.booked.size.slots > 0)
     short_commands_.ended(x.got_slot_at, step.now);
   // The outputs were stored before the deadline of an eviction reached them.
@@ -263,7 +265,7 @@ void attempt_runner::erase(worker_step& step, worker_attempt& x) {
   step.add(worker_actions::schedule_flush{});
   auto i = attempts_.lower_bound({key.task, 0});
   for (; i != attempts_.end() && i->first.task == key.task; ++i)
-    // One that is evicted is about to be stopped.
+    // Skip an evicted attempt, which is about to be stopped.
     if (auto& next = i->second;
         next.phase() == attempt_phase::blocked && next.evictions.empty())
       return start_or_block(step, next);

@@ -15,7 +15,7 @@ namespace coppice {
 namespace {
 
 /// How long an evicted attempt that has never saved gets for a checkpoint.
-constexpr std::chrono::milliseconds first_save_patience{2'000};
+constexpr std::chrono::milliseconds first_checkpoint_timeout{2'000};
 
 /// Delays of acknowledgements move the deadline of a drain by less than this.
 constexpr std::chrono::seconds deadline_tolerance{5};
@@ -36,7 +36,8 @@ const char* describe_drain_order(proto::DrainOrder x) {
 // -- the four reasons ---------------------------------------------------------
 
 void attempt_runner::shut_down(worker_step& step) {
-  // The rest of the budget is for reporting what was given up.
+  // Keep part of the stop budget for reporting the attempts whose uploads were
+  // abandoned.
   auto reserve
     = std::min(options_.stop_budget / 4, std::chrono::milliseconds{1'000});
   uploads_end_ = step.now + options_.stop_budget - reserve;
@@ -61,7 +62,7 @@ attempt_runner::shutdown_deadline(const worker_step& step,
   auto latest = uploads_end - std::min(grace_of(step, x), options_.term_grace);
   return x.checkpoints.has_saved()
            ? latest
-           : std::min(latest, now + first_save_patience);
+           : std::min(latest, now + first_checkpoint_timeout);
 }
 
 void attempt_runner::on_drain_orders(worker_step& step,
@@ -104,7 +105,8 @@ void attempt_runner::preempt(worker_step& step, worker_attempt& x) {
     return;
   auto can_save = x.checkpoints.has_saved() || resumes(x.spec->exec());
   evict(step, x, proto::PREEMPTED,
-        can_save ? eviction_list::no_deadline : step.now + first_save_patience);
+        can_save ? eviction_list::no_deadline
+                 : step.now + first_checkpoint_timeout);
 }
 
 void attempt_runner::regenerate(worker_step& step, worker_attempt& x,
@@ -122,7 +124,7 @@ void attempt_runner::regenerate(worker_step& step, worker_attempt& x,
 void attempt_runner::evict(worker_step& step, worker_attempt& x,
                            proto::Reason why, time_point deadline,
                            time_point may_wait_until) {
-  // The other evictions do not wait.
+  // A preemption or regeneration does not wait for the next restart files.
   if (x.evictions.contains(proto::PREEMPTED)
       || x.evictions.contains(proto::TASK_REGENERATED))
     may_wait_until = {};

@@ -42,7 +42,7 @@ void attempt_runner::on_lease_lost(worker_step& step, const attempt_key& key) {
   auto* x = find(key);
   if (!x || !x->has_command_to_offer() || !leader_takes_offers_)
     return drop(step, key);
-  // The next welcome decides.
+  // The reply to the next hello decides whether the command continues.
   if (!is_connected_ || needs_hello_)
     return;
   if (std::exchange(x->was_offered, true))
@@ -109,7 +109,7 @@ void attempt_runner::take_over_success(worker_step& step,
   if (!end.has_taken_over())
     end.mutable_taken_over()->set_attempt(from.attempt);
   end.mutable_taken_over()->set_until_ms(step.wall_ms);
-  end.set_held_ms(0); // The earlier attempt has been counted.
+  end.set_held_ms(0); // The slot time was counted for the earlier attempt.
   table_.refuse(from);
   table_.finish(key, std::move(end));
 }

@@ -16,7 +16,7 @@ namespace coppice {
 
 namespace {
 
-/// How long after its grace an attempt that has not ended is abandoned.
+/// An attempt that has not ended this long after its grace period is abandoned.
 constexpr std::chrono::seconds abandon_delay{1};
 
 /// Returns whether the stop of *x* leaves it the time to store its checkpoint.
@@ -89,8 +89,8 @@ attempt_runner::grace_of(const worker_step& step,
   using std::chrono::milliseconds;
   if (x.phase() == attempt_phase::storing)
     return milliseconds{0};
-  if (!x.spec->timeouts()
-         .has_stop()) // Without any, its restart files would not be saved.
+  // With a grace period of 0, the restart files would not be saved.
+  if (!x.spec->timeouts().has_stop())
     return std::max(options_.term_grace,
                     milliseconds{resumes(x.spec->exec()) ? 1 : 0});
   auto asked = to_milliseconds(x.spec->timeouts().stop());
@@ -177,8 +177,8 @@ bool attempt_runner::abort(worker_step& step) {
   reserve(step, {});
   auto ran_exclusive = false;
   for (auto& [key, x] : attempts_) {
-    // Its end is not reported: the manager will find that this node does not
-    // hold it, and what it still sends is fenced.
+    // The attempt's end is not reported. The manager will find that this node
+    // no longer holds it, and fences any late messages.
     if (x.was_started() && !is_handed_over(step, x))
       step.add(worker_actions::stop_run{key, {}, proto::NODE_STOPPED});
     return_slot(step, x);

@@ -36,18 +36,19 @@ public:
   /// Returns the request for the next chunk, if one is due.
   std::optional<proto::LoadCheckpoint> take_load_request();
 
-  /// Adds the answer to that request. The last chunk or an error ends the
+  /// Adds the reply to `take_load_request`. The last chunk or an error ends the
   /// download.
   result<> add_chunk(const proto::CheckpointChunk& chunk);
 
-  /// Returns the downloaded checkpoint, once.
+  /// Moves the downloaded checkpoint out; later calls return nothing.
   std::optional<std::string> take_bytes();
 
-  /// Returns the checkpoint to resume from, and then the other one if it is
-  /// kept.
+  /// Returns the checkpoint to resume from, followed by the previous checkpoint
+  /// if that is kept as a fallback.
   std::vector<proto::CheckpointHead> heads() const;
 
-  /// Returns the size of the checkpoint; -1 if it starts from scratch.
+  /// Returns the size of the checkpoint to resume from; -1 if the attempt
+  /// starts from scratch.
   int64_t resumed_bytes() const {
     return resumed_bytes_;
   }
@@ -63,13 +64,14 @@ public:
   /// @pre `!is_downloading()`
   void save(run_checkpoint x);
 
-  /// Records that a checkpoint was not saved which is newer than any upload.
+  /// Records why a checkpoint that is newer than all uploads could not be
+  /// saved.
   void record_loss(const std::string& why) {
     last_loss_ = why;
   }
 
-  /// Returns why the newest checkpoint was not saved; empty if it has reached
-  /// `save`.
+  /// Returns why the newest checkpoint could not be saved; empty if it was
+  /// passed to `save`.
   const std::string& last_loss() const {
     return last_loss_;
   }
@@ -81,18 +83,20 @@ public:
   /// @returns Whether the checkpoint is durable.
   bool confirm_chunk();
 
-  /// Returns whether the upload is a `run_checkpoint::is_replay`.
+  /// Returns whether the current upload repeats a checkpoint from before an
+  /// adoption; see `run_checkpoint::is_replay`.
   bool is_replay() const {
     return is_replay_;
   }
 
-  /// Ends the upload, and begins that of the checkpoint that waits.
+  /// Ends the current upload, and starts uploading the queued checkpoint, if
+  /// any.
   void end_upload();
 
-  /// Ends the upload, and discards the checkpoint that waits.
+  /// Ends the current upload, and discards the queued checkpoint.
   void cancel_uploads();
 
-  /// Numbers further checkpoints above *version*.
+  /// Makes later checkpoints use version numbers above *version*.
   void continue_after(uint32_t version);
 
   /// Returns whether the attempt is known to save checkpoints.
@@ -102,12 +106,13 @@ public:
 
   // -- both directions --------------------------------------------------------
 
-  /// Makes the chunk in flight due again.
+  /// Marks the chunk in flight to be sent or requested again.
   void retry_chunk() {
     is_in_flight_ = false;
   }
 
-  /// Continues as another attempt. An upload starts over.
+  /// Switches to the attempt that has taken over the command. An upload starts
+  /// over.
   void renumber(const attempt_key& key);
 
   /// Prepares for a new connection. An upload starts over, because nobody knows
@@ -135,7 +140,7 @@ private:
 
   bool is_replay_ = false;
 
-  /// Of the current upload.
+  /// Describes the checkpoint of the current upload.
   std::optional<proto::CheckpointInfo> info_;
 
   std::optional<proto::CheckpointHead> head_;

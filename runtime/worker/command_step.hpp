@@ -18,7 +18,8 @@
 
 namespace coppice {
 
-/// What a thread does for a command. There is at most one such thread.
+/// The background work that a thread does for a command. A command has at most
+/// one such job at a time.
 enum class command_job : uint8_t {
   none,
   /// Prepares the environment, and fetches the inputs and the checkpoint.
@@ -36,10 +37,12 @@ enum class command_job : uint8_t {
 
 /// What a command starts from.
 struct command_origin {
-  /// The checkpoint could not be fetched, so it starts from scratch.
+  /// The checkpoint could not be fetched, so the command starts from scratch.
   bool lacks_checkpoint = false;
-  /// For its folder. With a success, there is no command to run.
+  /// The record for the attempt's folder. If it has a `success`, an earlier
+  /// attempt has already run the command.
   proto::FolderRecord record{};
+  /// Set if the files come from an earlier attempt on this node.
   std::optional<proto::TakenOver> taken_over{};
 };
 
@@ -55,7 +58,7 @@ struct stop_process {
 
 struct begin_job {
   command_job job;
-  /// As if `cancel_job` followed at once.
+  /// The job starts out cancelled, as if `cancel_job` followed at once.
   bool is_cancelled = false;
 };
 
@@ -76,7 +79,7 @@ struct remove_record {};
 /// Writes the file `checkpoint-wanted`.
 struct write_request {};
 
-/// Removes that file, if it exists.
+/// Removes the file `checkpoint-wanted`, if it exists.
 struct remove_request {};
 
 /// Adds a line to the output of the command.

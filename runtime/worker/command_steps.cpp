@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// A command's orders, and its process.
+// Handles the EXECUTOR's orders for a command, and the events of its process.
 
 #include "runtime/worker/command_steps.hpp"
 
@@ -59,7 +59,7 @@ void command_steps::on_start(command_step& step) {
   if (!exec.files().inputs().empty() || exec.has_runs_in() || resumes(exec)
       || spec_->has_split() || has_stored_checkpoint_ || has_previous_folder_)
     return begin_job(step, command_job::fetch_inputs);
-  // An item may have led an output out of the folder.
+  // The item of a piece may have made an output path point outside the folder.
   if (auto okay = check_files(exec); !okay)
     return on_not_started(step, failed("bad_input", okay.error().message));
   launch(step);
@@ -67,7 +67,8 @@ void command_steps::on_start(command_step& step) {
 
 void command_steps::launch(command_step& step) {
   enter(command_phase::launching);
-  // Its files are valid again only after an orderly stop.
+  // Without periodic copies, the restart files can be reused only after an
+  // orderly stop.
   if (copies_ && resume_period(spec_->exec()).count() == 0)
     step.add(command_actions::remove_record{});
   step.add(command_actions::launch{});
@@ -75,7 +76,8 @@ void command_steps::launch(command_step& step) {
 
 void command_steps::on_stop(command_step& step, std::chrono::milliseconds grace,
                             proto::Reason why) {
-  // The order has crossed `run_succeeded`, which revokes it.
+  // The order was sent before the EXECUTOR received `run_succeeded`, which
+  // revokes it.
   if (is_success() && is_move(why) && grace.count() > 0)
     return;
   stop_ = why;

@@ -20,23 +20,26 @@
 
 namespace coppice {
 
-/// The phases of a command. It only moves down this list, and may skip phases.
+/// The phases of a command. A command only moves down this list, and may skip
+/// phases.
 enum class command_phase : uint8_t {
   fetching,
   /// The launcher has been asked to start or to hand over the process.
   launching,
   running,
-  /// The process has ended, and that counts as a stop if an order follows soon:
-  /// whoever takes a machine away may signal the command before the node.
+  /// The process has exited, and handling that is deferred briefly. If a stop
+  /// order arrives meanwhile, the exit counts as a stop: a machine's shutdown
+  /// may signal the command before the node.
   exit_held,
-  /// The process has ended, and what it has saved is being read and stored.
+  /// The process has exited, and its last checkpoint is being read and stored.
   last_checkpoint,
   outputs,
   ended,
 };
 
 /// Decides the order of everything that EXEC_HOST does for one command: from
-/// its inputs, through its process and checkpoints, to its outputs. Pure.
+/// its inputs, through its process and checkpoints, to its outputs. Does no
+/// I/O.
 class command_steps {
 public:
   // -- member types -----------------------------------------------------------
@@ -59,7 +62,8 @@ public:
 
   // -- orders of the EXECUTOR -------------------------------------------------
 
-  /// The first event. The caller asks the launcher for an adopted command.
+  /// Handles the first event. For an adopted command, the caller must send the
+  /// adoption request to the launcher.
   void on_start(command_step& step);
 
   void on_stop(command_step& step, std::chrono::milliseconds grace,
@@ -92,12 +96,12 @@ public:
   void on_exit(command_step& step, const proto::CommandExited& how,
                bool saw_oom_kill);
 
-  /// Answers `poll_files`.
-  /// @param busy See `restart_writes`.
+  /// Handles the result of the action `poll_files`.
+  /// @param busy The restart files that have changed or are open for writing.
   void on_files_polled(command_step& step,
                        const std::vector<std::string>& busy);
 
-  /// Call it at least twice a second.
+  /// Checks the timers. Must be called at least twice a second.
   void on_tick(command_step& step);
 
   // -- jobs -------------------------------------------------------------------
@@ -107,10 +111,12 @@ public:
   void on_job_progress(command_step& step, std::string text,
                        bool lacks_room = false);
 
-  /// The process is paused for a copy of its restart files, or continues.
+  /// Records that the process was paused for a copy of its restart files, or
+  /// resumed.
   void on_pause(command_step& step, bool is_paused);
 
-  /// @param spec With the item of a piece filled in.
+  /// @param spec The task's spec, with the item filled in if the task is a
+  ///             piece.
   void on_inputs_fetched(command_step& step, spec_ptr spec,
                          command_origin origin);
 
@@ -120,7 +126,7 @@ public:
                           const std::vector<std::string>& problems,
                           bool is_large);
 
-  /// Ends any of the three jobs that store a checkpoint.
+  /// Handles the end of `store_checkpoint`, `copy_running` or `copy_stopped`.
   /// @param tree Absent if there was nothing new.
   /// @param omits_outputs The outputs could not be stored with the restart
   /// files.
@@ -129,12 +135,14 @@ public:
                             const std::optional<error>& failure,
                             bool omits_outputs = false);
 
-  /// @param failure Replaces the success.
+  /// @param failure Set if storing failed; it then replaces the command's
+  ///                success.
   void on_outputs_stored(command_step& step,
                          std::optional<attempt_end> failure);
 
-  /// Answers `check_fit`.
-  /// @param may_pass Whether another check may have another outcome.
+  /// Handles the result of the action `check_fit`.
+  /// @param may_pass Whether *failure* is transient, so that the check is
+  ///                 repeated.
   void on_fit_checked(command_step& step, const std::optional<error>& failure,
                       bool may_pass);
 
@@ -148,13 +156,14 @@ public:
     return job_;
   }
 
-  /// Returns whether it is known how the process has ended, or that there will
-  /// be none.
+  /// Returns whether the outcome of the process is known, or the process will
+  /// never start.
   bool has_end() const {
     return phase_ >= command_phase::last_checkpoint;
   }
 
-  /// Returns whether it was told to stop: then exit status 0 is no success.
+  /// Returns whether the command was told to stop, in which case exit status 0
+  /// is not a success.
   bool is_stopped() const {
     return stop_ != proto::REASON_UNSPECIFIED;
   }
@@ -171,7 +180,8 @@ public:
     return folder_ == folder_use::unsaved_work;
   }
 
-  /// See `copy_schedule`.
+  /// Returns a warning if the periodic copy of the restart files is overdue;
+  /// otherwise empty.
   std::string describe_overdue(time_point now) const;
 
 private:
@@ -205,13 +215,16 @@ private:
   /// Decides whether to save the restart files that the process has left.
   void plan_last_copy(command_step& step, const proto::CommandExited& how);
 
-  /// Records what the folder is good for, on the disk and with the EXECUTOR.
+  /// Records whether a later attempt can reuse the folder, both on disk and
+  /// with the EXECUTOR.
   void leave_folder(command_step& step, folder_use use);
 
   /// Polls, copies or stops waiting, whichever is due.
   void check_restart_timers(command_step& step);
 
-  /// @returns Whether a drain waits for the next write.
+  /// Makes a drain wait until the command next writes its restart files, at
+  /// most until *limit*.
+  /// @returns Whether the drain waits.
   bool begin_write_wait(command_step& step, time_point limit);
 
   void end_write_wait(command_step& step);
@@ -230,7 +243,8 @@ private:
 
   void end_transfer(command_step& step);
 
-  /// Also tells the EXECUTOR, which may then withdraw an eviction.
+  /// Notes in the output that a checkpoint was not saved, and notifies the
+  /// EXECUTOR, which may then withdraw an eviction.
   void report_unsaved(command_step& step, const std::string& why);
 
   /// Returns whether the process has succeeded, and no stop has undone that.
@@ -248,7 +262,7 @@ private:
 
   bool has_previous_folder_;
 
-  /// It resumes from a checkpoint in the file store.
+  /// The command resumes from a checkpoint in the file store.
   bool has_stored_checkpoint_;
 
   command_origin origin_;
@@ -267,8 +281,8 @@ private:
   /// `copy_stopped` or `store_outputs`, if that is left to do before the end.
   command_job last_job_ = command_job::none;
 
-  /// Who has named the checkpoint that is not read yet, and the one that the
-  /// current job reads or stores.
+  /// The source of the checkpoint that has not been read yet, and of the one
+  /// that the current job reads or stores.
   checkpoint_source unread_ = checkpoint_source::none;
   checkpoint_source in_job_ = checkpoint_source::none;
 
@@ -281,30 +295,35 @@ private:
 
   proto::Reason stop_;
 
-  /// It was told to stop at once, so not even its checkpoint counts.
+  /// The command was told to stop without a grace period, so not even its
+  /// checkpoint is saved.
   bool is_killed_ = false;
 
-  /// Only in the phase `exit_held`.
+  /// The deferred exit; set only in the phase `exit_held`.
   std::unique_ptr<process_exit> held_exit_;
 
-  /// Only if `has_end`.
+  /// The outcome of the attempt; valid only if `has_end`.
   attempt_end end_;
 
-  /// Only with `--resume`, once the inputs are there.
+  /// Schedules the copies of the restart files. Set only with `--resume`, once
+  /// the inputs are fetched.
   std::optional<copy_schedule> copies_;
 
-  /// Only with `--resume`, once the process runs.
+  /// Tracks when the restart files are written. Set only with `--resume`, once
+  /// the process runs.
   std::optional<restart_writes> writes_;
 
-  /// When the last poll began, and when the next does; never during one.
+  /// When the last poll of the restart files began, and when the next is due;
+  /// `poll_at_` is the maximum while a poll runs.
   time_point polled_at_;
 
   time_point poll_at_ = time_point::max();
 
-  /// When the EXECUTOR was last told of a write.
+  /// When a write of the restart files was last reported to the EXECUTOR.
   time_point write_reported_at_;
 
-  /// Set while a drain waits for the next write.
+  /// Set while a drain waits for the next write of the restart files: the
+  /// deadline of that wait.
   std::optional<time_point> write_wait_end_;
 
   /// When to repeat `check_fit`.

@@ -56,7 +56,7 @@ void command_steps::begin_job(command_step& step, command_job job) {
 }
 
 bool command_steps::must_cancel_job() const {
-  // A checkpoint has as much time as the process.
+  // A checkpoint upload continues until the command is killed.
   if (stores_checkpoint(job_))
     return is_killed_;
   return is_stopped() && job_ != command_job::read_checkpoint;
@@ -73,7 +73,7 @@ void command_steps::on_job_progress(command_step& step, std::string text,
   step.emit(run_transfers{
     .what = std::move(text),
     .is_last_checkpoint = is_checkpoint && has_end(),
-    // A command that continues beside its checkpoint can still stall.
+    // A command that keeps running during the upload can still stall.
     .is_background = is_checkpoint && !has_end(),
     .awaits_store = lacks_room && job_ == command_job::store_outputs});
 }
@@ -118,8 +118,8 @@ void command_steps::on_inputs_fetched(command_step& step, spec_ptr spec,
 void command_steps::on_outputs_stored(command_step& step,
                                       std::optional<attempt_end> failure) {
   end_transfer(step);
-  // The files stay useful if only a stop, a limit of the store or the name of
-  // an output was in the way.
+  // The folder stays reusable if storing failed only because of a stop, a limit
+  // of the store or a wrong output name.
   if (!failure && !is_stopped() && has_unsaved_work())
     step.emit(run_left_folder{folder_ = folder_use::none});
   else if (failure && !is_stopped() && !failure->is_final()

@@ -18,7 +18,7 @@ using namespace std::chrono_literals;
 
 constexpr auto poll_interval = 400ms;
 
-/// The same while a drain waits.
+/// The poll interval while a drain waits for the next write.
 constexpr auto drain_poll_interval = 100ms;
 
 constexpr auto write_report_interval = 5s;
@@ -68,7 +68,7 @@ void command_steps::on_files_polled(command_step& step,
 }
 
 void command_steps::on_renumbered(command_step& step) {
-  // Copies have failed for as long as it had no lease.
+  // Copy at once, because all copies failed while the command had no lease.
   if (copies_ && phase_ == command_phase::running)
     copies_->start(step.now, true);
 }

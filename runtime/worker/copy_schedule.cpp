@@ -38,15 +38,15 @@ void copy_schedule::record(time_point now, bool is_new,
 }
 
 std::string copy_schedule::describe_overdue(time_point now) const {
-  auto longest = 3 * period_;
-  if (due_at_ == time_point::max() || now < current_at_ + longest)
+  auto max_age = 3 * period_;
+  if (due_at_ == time_point::max() || now < current_at_ + max_age)
     return {};
   auto is_slow = now > due_at_ + period_ + std::chrono::seconds{1};
   auto why = failure_               ? failure_->message
              : has_copy_ || is_slow ? "a copy is taking that long"
                                     : "the command has written none of them";
   return "has had no copy of its --resume files for over "
-         + format_duration(longest) + ": " + clean_utf8(why, 1'024);
+         + format_duration(max_age) + ": " + clean_utf8(why, 1'024);
 }
 
 } // namespace coppice

@@ -11,8 +11,8 @@
 
 namespace coppice {
 
-/// When the restart files (`--resume`) of a running command are copied, and how
-/// the last copy went.
+/// Schedules the copies of a running command's restart files (`--resume`), and
+/// remembers the outcome of the last copy.
 class copy_schedule {
 public:
   using time_point = std::chrono::steady_clock::time_point;
@@ -28,8 +28,8 @@ public:
       has_copy_(has_copy),
       may_lengthen_(may_lengthen) {}
 
-  /// Records the start of the command. One that is adopted is copied at once,
-  /// since it may have had no copy for long.
+  /// Records the start of the command. An adopted command is copied at once,
+  /// because its last copy may be old.
   void start(time_point now, bool is_adopted);
 
   /// Records that the command is paused for a copy, or continues.
@@ -52,7 +52,8 @@ public:
     return failure_;
   }
 
-  /// Says why there has been no copy for three periods; empty if there has.
+  /// Returns a warning with the reason if no copy has succeeded for three
+  /// periods; otherwise empty.
   std::string describe_overdue(time_point now) const;
 
 private:

@@ -48,7 +48,8 @@ std::optional<proto::Reason> eviction_list::take_overdue(time_point now) {
       deadline = no_deadline;
       return eviction_reasons[i];
     }
-    // No other task could use the capacity of a drained node.
+    // While the node is drained, ignore the deadlines of the remaining reasons:
+    // no other task could use the freed capacity.
     if (eviction_reasons[i] == proto::NODE_DRAINED)
       break;
   }

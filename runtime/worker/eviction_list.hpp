@@ -44,7 +44,8 @@ public:
   /// @returns Whether the list had that eviction.
   bool withdraw(proto::Reason why);
 
-  /// Returns an eviction whose deadline has passed. Each deadline passes once.
+  /// Returns an eviction whose deadline has passed, and clears that deadline,
+  /// so that it is returned only once.
   std::optional<proto::Reason> take_overdue(time_point now);
 
   // -- properties -------------------------------------------------------------
@@ -52,7 +53,7 @@ public:
   /// Returns the eviction that stops the attempt when it names a checkpoint.
   std::optional<proto::Reason> due_when_named() const;
 
-  /// Returns the eviction that stops it when a checkpoint is durable.
+  /// Returns the eviction that stops the attempt when a checkpoint is durable.
   std::optional<proto::Reason> due_when_durable() const;
 
   bool contains(proto::Reason why) const;
@@ -60,7 +61,8 @@ public:
   bool empty() const;
 
 private:
-  /// In the order of the table; absent if the reason does not hold.
+  /// The deadline for each reason, in the order of the table above; absent if
+  /// the reason does not apply.
   std::array<std::optional<time_point>, 4> deadlines_;
 };
 

@@ -25,7 +25,7 @@ uint64_t hash_command(const proto::TaskSpec& spec) {
 
 uint64_t work_id_of(proto::TaskSpec spec) {
   keep_only_work(spec);
-  // The inputs were chosen with them already.
+  // The exclude patterns are already reflected in the inputs.
   spec.mutable_exec()->mutable_files()->clear_excludes();
   return hash_command(spec);
 }
@@ -112,7 +112,8 @@ command_origin origin_of_adopted(const proto::AttemptNote& x) {
   command_origin out{.record = x.record()};
   if (x.has_taken_over())
     out.taken_over = x.taken_over();
-  // An earlier version has started it, and its checkpoints had no outputs.
+  // An earlier version of Coppice started the command, and its checkpoints did
+  // not include outputs.
   if (!x.has_record() && x.resumed_bytes() >= 0)
     *out.record.mutable_missing_outputs() = x.spec().exec().files().outputs();
   return out;

@@ -14,15 +14,17 @@
 
 namespace coppice {
 
-/// Returns `FolderRecord::work_id` for a task; never 0.
+/// Returns the hash that identifies a task's work (`FolderRecord::work_id`);
+/// never 0.
 uint64_t work_id_of(proto::TaskSpec spec);
 
-/// Returns the id in the folders that version 0.7 has left.
+/// Returns the work id as version 0.7 computed it, to recognise the folders of
+/// that version.
 uint64_t older_work_id_of(proto::TaskSpec spec);
 
 /// Returns whether the files of a folder are as its command left them. After a
 /// power cut, files that were not synced may be empty.
-/// @param boot_id That of this machine; empty if it is not known.
+/// @param boot_id The machine's current boot id; empty if it is not known.
 bool is_intact(const proto::FolderRecord& x, std::string_view boot_id);
 
 /// Returns the patterns of the outputs that a checkpoint does not cover.
@@ -38,12 +40,14 @@ void warn_of_missing_outputs(const proto::FolderRecord& x,
 /// files that are not outputs.
 bool may_keep_folder(const proto::TaskSpec& spec, std::chrono::nanoseconds ran);
 
-/// Returns whether a folder can serve an attempt with these files. With the
-/// same outputs, a command that has missed one must run again.
+/// Returns whether an attempt with these *files* can reuse a folder. It cannot
+/// if the command failed to write an output and the outputs are unchanged: then
+/// the command must run again.
 bool is_of_use(const proto::FolderRecord& x, const proto::TaskFiles& files);
 
-/// Updates the record of a folder that an attempt with these files takes over.
-/// An output that is new lacks what was written before a resume.
+/// Updates the record of a folder for the outputs of the attempt that takes it
+/// over. If the command resumed from a checkpoint, a newly added output is
+/// marked as missing what was written before that.
 void follow_outputs(const proto::TaskFiles& files, proto::FolderRecord& x);
 
 struct disk_usage {

@@ -24,14 +24,14 @@ struct kept_attempt {
 
   uint64_t launch_id = 0;
   proto::AttemptNote note;
-  /// Why it was told to stop, if it was.
+  /// Why the command was told to stop, if it was.
   proto::Reason stop = proto::REASON_UNSPECIFIED;
 };
 
 /// The latest folder of a task on this node that a later attempt can use.
 struct reusable_folder {
   uint32_t attempt = 0;
-  /// It has work that the store does not have.
+  /// The folder has work that is not in the file store.
   bool is_unsaved = false;
 };
 

@@ -15,7 +15,7 @@ namespace coppice {
 namespace {
 
 /// How long a shutdown waits for acknowledgements when nothing runs any more.
-constexpr std::chrono::seconds final_ack_patience{2};
+constexpr std::chrono::seconds final_ack_timeout{2};
 
 } // namespace
 
@@ -97,7 +97,8 @@ void manager_session::reconnect(worker_step& step,
 
 void manager_session::renew(worker_step& step, std::chrono::nanoseconds sent) {
   renewed_at_ = std::max(renewed_at_, sent);
-  // Early enough that nothing exclusive runs when the manager may assume so.
+  // End the lease early, so that exclusive attempts have stopped before the
+  // manager assumes that they have.
   auto end = renewed_at_ + lease_ - lease_ / 5 - tick_interval();
   runner_.set_lease_end(end);
   step.add(worker_actions::set_lease_end{end});
@@ -114,8 +115,8 @@ void manager_session::record_shards(worker_step& step, uint32_t count) {
 
 void manager_session::on_assignments(worker_step& step,
                                      const proto::Assignments& x) {
-  // Anything else was sent before this connection began. The hello told the
-  // manager that those attempts never arrived.
+  // Assignments out of sequence were sent before this connection began. The
+  // hello told the manager that those attempts never arrived.
   if (!is_connected() || x.number() != link_.last_assignments + 1) {
     step.write_log(
       log::level::warn,
@@ -168,7 +169,7 @@ void manager_session::quit_if_done(worker_step& step) {
   if (is_idle && !idle_since)
     idle_since = step.now;
   auto is_reported = is_idle && runner_.table().finished() == 0;
-  auto has_waited = idle_since && step.now - *idle_since >= final_ack_patience;
+  auto has_waited = idle_since && step.now - *idle_since >= final_ack_timeout;
   if (!is_reported && !has_waited && step.now < shutdown_->deadline)
     return;
   if (auto n = runner_.attempts().size(); !is_idle)
@@ -189,7 +190,8 @@ void manager_session::quit_if_done(worker_step& step) {
 }
 
 void manager_session::save_ends(worker_step& step) {
-  // Without a manager their number only grows, so it shows any change.
+  // Without a manager the number of ends only grows, so an unchanged count
+  // means that there is nothing new to save.
   auto count = runner_.table().finished();
   if (count == 0 || count == std::exchange(saved_count_, count))
     return;

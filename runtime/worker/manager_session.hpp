@@ -19,7 +19,8 @@
 
 namespace coppice {
 
-/// See `executor_options`.
+/// Options of a `manager_session`. Most fields are described in
+/// `executor_options`.
 struct session_options {
   /// The fields that are the same in each hello, and in each pull.
   proto::Hello hello;
@@ -39,7 +40,7 @@ struct session_options {
 
 /// A worker's side of the protocol with the leader of one shard: hellos, pulls,
 /// reports and keep-alives. It passes the leader's orders to an
-/// `attempt_runner`, and reports what that has recorded. Pure.
+/// `attempt_runner`, and reports what the runner has recorded. Does no I/O.
 ///
 /// The caller must discard answers and errors that belong to an earlier
 /// `connection()`.
@@ -56,7 +57,7 @@ public:
 
   // -- the connection (manager_session.cpp) -----------------------------------
 
-  /// The first event.
+  /// Adopts commands and starts looking for a manager. Must be called first.
   /// @param commands What earlier incarnations have left with the launcher.
   void start(worker_step& step, std::vector<kept_attempt> commands);
 
@@ -79,13 +80,14 @@ public:
 
   // -- reports and pulls (manager_session_reports.cpp) ------------------------
 
-  /// Call it after each `tick_interval()`.
+  /// Runs the timers. Must be called once per `tick_interval()`.
   void on_tick(worker_step& step);
 
   /// Sends what should not wait for the next tick.
   void on_flush(worker_step& step);
 
-  /// @param number That of the report.
+  /// Handles the acknowledgement of a report.
+  /// @param number The number of the report; 0 for a keep-alive.
   /// @param sent The `boot_time` of the step that has sent the report.
   void on_ack(worker_step& step, uint64_t number, const proto::ReportAck& x,
               std::chrono::nanoseconds sent);
@@ -115,12 +117,13 @@ public:
 private:
   // -- member types -----------------------------------------------------------
 
-  /// What is worth a pull when it changes: the offer, the reservations, whether
-  /// other shards have the offer, too, and the number of the last assignments.
+  /// The values whose change triggers a new pull: the offered slots, the
+  /// reservations, whether other shards are offered the same slots, and the
+  /// number of the last assignments.
   using pull_state
     = std::tuple<slot_offer, std::vector<saving>, bool, uint64_t>;
 
-  /// What starts anew with each connection.
+  /// The state that is reset for each connection.
   struct link {
     uint64_t number = 1;
     /// The manager has answered the hello.
@@ -152,7 +155,8 @@ private:
 
   void record_shards(worker_step& step, uint32_t count);
 
-  /// Saves the ends that no manager knows, in case this incarnation dies.
+  /// Saves the unacknowledged ends of attempts to disk, in case this
+  /// incarnation dies.
   void save_ends(worker_step& step);
 
   void quit_if_done(worker_step& step);
@@ -170,14 +174,14 @@ private:
 
   // -- member variables -------------------------------------------------------
 
-  /// Its `saved_ends` are cleared when a manager knows them.
+  /// `options_.saved_ends` is cleared once a manager has received those ends.
   session_options options_;
 
   attempt_runner& runner_;
 
   link link_;
 
-  /// Reset when a report is acknowledged.
+  /// The reconnect backoff, which is reset when a report is acknowledged.
   search_pauses backoff_;
 
   std::minstd_rand rng_;
@@ -188,7 +192,7 @@ private:
 
   uint32_t shards_ = 1;
 
-  /// Number of ends that it has saved since the last welcome.
+  /// Number of attempt ends that were saved to disk since the last welcome.
   size_t saved_count_ = 0;
 
   time_point flushed_at_;

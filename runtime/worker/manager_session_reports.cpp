@@ -32,8 +32,8 @@ void manager_session::on_tick(worker_step& step) {
     if (step.now - pulled_at_ >= keepalive_interval())
       send_pull(step);
   } else if (shutdown_ && !step.is_restarting) {
-    // Uploads are unlikely to succeed, and the power may not last until the
-    // end.
+    // Sync the folders early: without a manager, uploads are unlikely to
+    // succeed, and the machine may lose power before the shutdown ends.
     runner_.sync_folders(step);
   }
   quit_if_done(step);
@@ -101,7 +101,8 @@ void manager_session::on_ack(worker_step& step, uint64_t number,
   if (number == 0)
     return;
   --link_.reports_in_flight;
-  // Not earlier: a manager may welcome a worker but refuse its reports.
+  // Reset the backoff only here: a manager may welcome a worker but refuse its
+  // reports.
   backoff_.found();
   runner_.on_acknowledged(step, number);
   if (runner_.table().urgent() || is_pull_outdated(step))
@@ -113,7 +114,8 @@ void manager_session::on_ack(worker_step& step, uint64_t number,
 
 void manager_session::send_pull(worker_step& step) {
   auto x = options_.pull;
-  // In this order: a reservation ends only after its task has taken the slots.
+  // Read the reservations before the offer: a reservation ends only after its
+  // task has taken the slots.
   auto reserved = runner_.reservations();
   holdings held;
   auto slots = runner_.offer(step, &held);

@@ -14,7 +14,7 @@
 namespace coppice {
 
 /// Learns from polls when a command writes its restart files, and decides how
-/// long a drain waits for the next write. Pure.
+/// long a drain waits for the next write. Does no I/O.
 ///
 /// A file is *busy* in a poll if it has changed or is open for writing. A write
 /// ends with the first poll in which no file is busy. Files that have been busy
@@ -32,9 +32,9 @@ public:
     : started_(started),
       last_write_(started) {}
 
+  /// Records which files were busy in a poll.
   /// @returns Whether this is a good moment to stop the command: a write has
-  /// ended,
-  ///          or it writes all the time.
+  ///          just ended, or the command writes all the time.
   bool record_poll(time_point now, const std::vector<std::string>& busy);
 
   /// Returns when a drain that begins *now* gives up waiting; at most *limit*.
@@ -49,6 +49,8 @@ private:
     time_point last;
   };
 
+  /// Returns whether the time from *since* to *now* is at least a second, and
+  /// at least half of the command's run time.
   bool is_most_of_run(time_point since, time_point now) const;
 
   duration interval() const;

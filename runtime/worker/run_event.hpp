@@ -20,9 +20,9 @@ namespace coppice {
 struct run_started {
   /// Unix time in milliseconds.
   int64_t at_ms = 0;
-  /// Its checkpoint is lost, so it starts from scratch.
+  /// The checkpoint is lost, so the attempt starts from scratch.
   bool lacks_checkpoint = false;
-  /// Absent unless it has the files of an earlier attempt.
+  /// Set if the attempt has taken over the files of an earlier attempt.
   std::optional<proto::TakenOver> taken_over{};
 };
 
@@ -35,34 +35,37 @@ struct run_progressed {
 struct run_checkpoint {
   std::string bytes;
   proto::Progress progress;
-  /// Instead of *bytes*: it is in the store of files, and attached.
+  /// Set instead of *bytes* if the checkpoint is already in the file store, and
+  /// attached to the task.
   std::optional<proto::StoredTree> tree{};
-  /// The command has named it before it was adopted, maybe long ago. It is
-  /// saved again, but is no answer to an eviction.
+  /// The command named this checkpoint before it was adopted, maybe long ago.
+  /// The checkpoint is saved again, but does not satisfy an eviction.
   bool is_replay = false;
   /// Only for a command.
   std::optional<proto::CheckpointInfo> info{};
 };
 
-/// The attempt waits for files, or no longer does.
+/// A file transfer of the attempt has started, progressed or ended.
 struct run_transfers {
   /// For users; empty at the end.
   std::string what;
-  /// Its command has ended, and this is the checkpoint that it has left.
+  /// The command has ended, and the transfer stores its last checkpoint.
   bool is_last_checkpoint = false;
 
-  /// It does not wait: its command runs while this checkpoint is stored.
+  /// The command keeps running while this checkpoint is stored.
   bool is_background = false;
 
-  /// Its outputs wait until the store has room.
+  /// The outputs cannot be stored until the file store has free space.
   bool awaits_store = false;
 };
 
-/// The command has succeeded before any stop reached it, so moving the attempt
-/// would only waste that. From here on, only a stop without grace moves it.
+/// The command succeeded before any stop reached it, so moving the attempt
+/// would waste its result. After this event, only a stop without a grace period
+/// moves the attempt.
 struct run_succeeded {};
 
-/// Answers `ask_for_checkpoint`: the attempt is saved when it is stopped.
+/// Answers `ask_for_checkpoint`: the attempt may be stopped at once, because
+/// its restart files are saved when it stops.
 struct run_may_stop {};
 
 /// A drain waits for the next restart files of the command, or no longer does.
@@ -77,12 +80,14 @@ struct run_wrote_restart_files {};
 /// What a later attempt can use of a folder.
 enum class folder_use : uint8_t {
   none,
-  /// Only what the store has, too.
+  /// The folder has only work that is also in the file store.
   saved_work,
+  /// The folder has work that exists nowhere else.
   unsaved_work,
 };
 
-/// Nothing of the command runs, and this is what its folder is good for.
+/// The command has stopped running; *use* says what a later attempt can reuse
+/// of its folder.
 struct run_left_folder {
   folder_use use = folder_use::none;
 };
@@ -97,22 +102,22 @@ struct run_wrote {
   proto::OutputEnd output;
 };
 
-/// The attempt has used more memory than ever.
+/// The attempt's memory usage has reached a new peak.
 struct run_used {
   uint64_t peak_bytes = 0;
 };
 
-/// What its command uses has changed.
+/// The resource usage of the command has changed.
 struct run_measured {
   proto::LiveUsage usage;
 };
 
-/// A checkpoint of the attempt could not be read.
+/// A checkpoint of the attempt could not be read or stored.
 struct run_unsaved {
   std::string why;
 };
 
-/// The attempt has ended, and nothing of it runs.
+/// The attempt has ended, and none of its code is still running.
 struct run_ended {
   proto::FinishCommand::Item end;
 };

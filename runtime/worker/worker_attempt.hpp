@@ -18,7 +18,7 @@
 
 namespace coppice {
 
-/// The order that an attempt has got to stop.
+/// A stop order that an attempt has received.
 struct attempt_stop {
   using time_point = std::chrono::steady_clock::time_point;
 
@@ -78,14 +78,16 @@ public:
     return spec->kind() == "exec";
   }
 
-  /// Returns whether it has done no work that stopping it would lose. A
-  /// function has nothing to prepare, so it works from its start.
+  /// Returns whether the attempt has not started any work that a stop would
+  /// lose. A function needs no preparation, so it counts as working once it is
+  /// started.
   bool is_waiting_to_run() const {
     return !was_started()
            || (phase_ == attempt_phase::preparing && is_command());
   }
 
-  /// Returns whether nothing of it runs, and only its checkpoint is left.
+  /// Returns whether the attempt has stopped running, and only its last
+  /// checkpoint remains to be saved.
   bool awaits_checkpoint() const {
     return phase_ == attempt_phase::checkpointing
            || phase_ == attempt_phase::flushing;
@@ -112,54 +114,61 @@ public:
 
   // -- from its assignment ----------------------------------------------------
 
-  /// Changes if a new attempt takes over its command.
+  /// The task and the attempt number. Changes if a new attempt takes over the
+  /// command.
   attempt_key key;
 
-  /// The key in the events of its function or command.
+  /// The key that the attempt started with, which the events of its function or
+  /// command keep using.
   const attempt_key run_key;
 
-  /// See `Assignment`.
+  /// The lowest attempt number whose command or folder may be taken over; 0 for
+  /// none.
   uint32_t reusable_from = 0;
   std::shared_ptr<const proto::TaskSpec> spec;
   bool exclusive = false;
   /// The launcher keeps its command for the next incarnation.
   bool adoptable = false;
-  /// See `Assignment`.
+  /// The worker may restart the attempt when it is about to run out of memory.
   bool may_regenerate = false;
 
   // -- its slot ---------------------------------------------------------------
 
-  /// What it takes; the devices are known once it has a slot.
+  /// The resources that the attempt needs; the devices are known once it has a
+  /// slot.
   booking booked;
-  /// When it is given back if it is still queued.
+  /// If the attempt is still queued at this time, it is given back to the
+  /// manager.
   time_point slot_deadline;
   time_point got_slot_at;
 
-  /// Its outputs have found the store full.
+  /// The attempt's outputs wait because the file store is full.
   bool awaits_store = false;
 
   // -- stopping ---------------------------------------------------------------
 
   eviction_list evictions;
-  /// For its end, if it is stopped for the eviction TASK_REGENERATED.
+  /// The reason for a requested regeneration, which is reported with the
+  /// attempt's end.
   std::unique_ptr<proto::RegenerationRow> regeneration;
   std::optional<attempt_stop> stop;
-  /// Its lease is gone: it is killed, and its end is not reported.
+  /// The lease is lost: the attempt is killed, and its end is not reported.
   bool dropped = false;
-  /// Its end was reported although it has not ended. It keeps its slot.
+  /// The attempt was reported as ended although it is still running. It keeps
+  /// its slot.
   bool abandoned = false;
 
-  /// A drain waits for its next restart files.
+  /// A drain waits for the command to write its restart files again.
   bool delays_drain = false;
 
-  // -- its work on this node
-  // ----------------------------------------------------
+  // -- its work on this node --------------------------------------------------
 
   std::optional<proto::TakenOver> taken_over;
 
   folder_use folder = folder_use::none;
 
-  /// The node has reconnected to offer its command.
+  /// The node has reconnected to offer this command to the leader, after its
+  /// lease was lost.
   bool was_offered = false;
 
   // -- checkpoints ------------------------------------------------------------

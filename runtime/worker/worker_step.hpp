@@ -21,7 +21,8 @@
 #include <variant>
 #include <vector>
 
-// The input and the output of the pure machines of an EXECUTOR.
+// The input and the output of the state machines of an EXECUTOR, which do no
+// I/O themselves.
 
 namespace coppice::worker_actions {
 
@@ -33,27 +34,28 @@ struct start_run {
   std::shared_ptr<const proto::TaskSpec> spec;
   /// Last checkpoint of the earlier attempts.
   std::optional<std::string> checkpoint;
-  /// For a command: that checkpoint, and the other one if that is kept.
+  /// For a command: the last checkpoint, followed by the previous one if that
+  /// is kept as a fallback.
   std::vector<proto::CheckpointHead> checkpoints;
   /// The earlier attempt whose folder it may take over; 0: none.
   uint32_t previous = 0;
-  /// Its GPUs; absent on a node that offers none.
+  /// The GPUs of the attempt; absent on a node that offers none.
   std::optional<std::vector<std::string>> devices;
-  /// It must stop by itself when the lease ends.
+  /// The attempt must stop by itself when the lease ends.
   bool is_exclusive = false;
   /// Only for a command that can be adopted: its id with the launcher, and what
   /// the next incarnation needs to know.
   uint64_t launch_id = 0;
   std::optional<proto::AttemptNote> note;
-  /// An earlier incarnation has started it.
+  /// An earlier incarnation started the command.
   bool is_adopted = false;
-  /// Why that one has told it to stop.
+  /// Why the earlier incarnation told the command to stop, if it did.
   proto::Reason stop = proto::REASON_UNSPECIFIED;
 };
 
 struct stop_run {
   attempt_key key;
-  /// Time after which it may be killed; 0 for at once.
+  /// Time after which the attempt may be killed; 0 kills it at once.
   std::chrono::milliseconds grace;
   proto::Reason why;
 };
@@ -62,18 +64,20 @@ struct request_checkpoint {
   attempt_key key;
   /// False withdraws the request.
   bool is_wanted = true;
-  /// Until then, a command may be left to write its restart files once more.
+  /// Until this time, a command may keep running in order to write its restart
+  /// files once more.
   std::chrono::steady_clock::time_point may_wait_until{};
 };
 
-/// The command of an attempt, or its success, belongs to a new attempt from now
-/// on.
+/// Transfers the running command or the successful result of an attempt to a
+/// new attempt.
 struct renumber_run {
   attempt_key from;
   attempt_key to;
 };
 
-/// Makes the folders of attempts valid beyond a restart of the machine.
+/// Syncs the folders of attempts to disk, so that they stay valid after a
+/// reboot.
 struct sync_folders {
   std::vector<attempt_key> keys;
 };
@@ -90,7 +94,7 @@ struct release_attempts {
   std::vector<attempt_key> others;
   std::vector<uint64_t> launch_ids;
 
-  /// Of those that have succeeded, and whose folders may be kept.
+  /// The specs of the successful attempts whose folders may be kept.
   std::map<attempt_key, std::shared_ptr<const proto::TaskSpec>> specs{};
 };
 
@@ -134,7 +138,8 @@ struct save_chunk {
 /// Tells the node's other executors that the slot pool has changed.
 struct announce_slots {};
 
-/// Asks for `on_flush` behind the messages that wait, unless it is scheduled.
+/// Schedules a call of `on_flush` after the messages that are already queued,
+/// unless one is scheduled.
 struct schedule_flush {
   std::chrono::nanoseconds delay{0};
 };
@@ -150,7 +155,8 @@ struct set_lease_end {
   std::chrono::nanoseconds at;
 };
 
-/// Saves ends for the next incarnation, in place of those saved before.
+/// Saves the ends of attempts for the next incarnation, replacing those saved
+/// before.
 struct save_ends {
   std::vector<proto::FinishCommand::Item> ends;
 };
@@ -161,7 +167,8 @@ struct forget_ends {};
 /// Ends the EXECUTOR.
 struct quit {};
 
-/// The text continues a sentence that begins with the executor's name.
+/// Writes a log line. The text continues a sentence that begins with the
+/// executor's name.
 struct write_log {
   log::level severity;
   std::string text;
