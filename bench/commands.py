@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 # SPDX-FileCopyrightText: 2026 The Coppice contributors
 # SPDX-License-Identifier: BSD-3-Clause
-"""Measures what commands cost a node that is manager and worker. BINARY is the program coppice.
+"""Measures the overhead of commands on a node that is both manager and worker. BINARY is the program coppice.
 
-Runs /bin/true on 4 slots, each end durable, in turns with `xargs -P4`. Then it measures the memory and the
+Runs /bin/true on 4 slots with durable outcomes, alternating with `xargs -P4`. Then it measures the memory and the
 processor time that sleeping commands add to keeper, launcher and node.
 """
 
@@ -33,8 +33,8 @@ def children_of(pid: int) -> list[int]:
     return [int(x) for x in pathlib.Path(f"/proc/{pid}/task/{pid}/children").read_text().split()]
 
 
-def figure_of(pids: list[int], file: str, key: str) -> int:
-    """Adds up a line of a file in /proc."""
+def sum_proc_field(pids: list[int], file: str, key: str) -> int:
+    """Returns the sum over *pids* of the value of *key* in /proc/PID/*file*."""
     lines = (line for pid in pids for line in pathlib.Path(f"/proc/{pid}/{file}").read_text().splitlines())
     return sum(int(line.split()[1]) for line in lines if line.startswith(key))
 
@@ -63,6 +63,7 @@ def node(binary: str, slots: int) -> Iterator[int]:
 
 
 def seconds_of(command: list[str], lines: int = 0) -> float:
+    """Runs *command* with *lines* lines of input, and returns the seconds that it took."""
     begin = time.monotonic()
     subprocess.run(command, input=b"x\n" * lines, check=True, timeout=600)
     return time.monotonic() - begin
@@ -83,11 +84,11 @@ def measure_starts(binary: str, commands: int, rounds: int) -> None:
 def measure_sleepers(binary: str, sleepers: int, rest: float) -> None:
     with node(binary, sleepers) as keeper:
         pids = [keeper, *children_of(keeper)]
-        before = figure_of(pids, "smaps_rollup", "Pss:"), figure_of(pids, "status", "Threads:")
+        before = sum_proc_field(pids, "smaps_rollup", "Pss:"), sum_proc_field(pids, "status", "Threads:")
         seconds_of([binary, "run", "--quiet", f"--split={sleepers}", "--", "sleep", "1000"])
         wait_until(lambda: sum(len(children_of(x)) for x in pids[1:]) == sleepers, "all commands run")
         time.sleep(3)
-        after = figure_of(pids, "smaps_rollup", "Pss:"), figure_of(pids, "status", "Threads:")
+        after = sum_proc_field(pids, "smaps_rollup", "Pss:"), sum_proc_field(pids, "status", "Threads:")
         time.sleep(rest / 3)
         used = processor_seconds_of(pids)
         time.sleep(rest)

@@ -59,7 +59,7 @@ class Cluster:
         self.binary = binary
         self.port = next(ports)
         self.address = f"127.0.0.1:{self.port}"
-        # A third of the default, so that a late keep-alive shows.
+        # A third of the default timeouts, so that a transfer that delays a keep-alive is noticed.
         settings = settings | {"keepalive.interval": "300ms", "keepalive.limit": "1s"}
         self.nodes = [nodes.Node(binary, folder, "m", self.port, settings | {"node.roles": "manager"}),
                       nodes.Node(binary, folder, "w", next(ports),
@@ -67,27 +67,27 @@ class Cluster:
         for node in self.nodes:
             node.fakes_time = False
             node.start()
-        self.ask("run", "--wait", "--patience=30s", "--output=.", "--", "true")
+        self.run_cli("run", "--wait", "--patience=30s", "--output=.", "--", "true")
 
-    def ask(self, *words: str, address: str = "") -> str:
+    def run_cli(self, *words: str, address: str = "") -> str:
         return subprocess.run([self.binary, *words], env={**os.environ, "COPPICE_ADDRESS": address or self.address},
                               capture_output=True, text=True, check=True, timeout=600).stdout.strip()
 
     def task(self, name: str) -> Any:
-        return json.loads(self.ask("task", name, "--json"))
+        return json.loads(self.run_cli("task", name, "--json"))
 
-    def worker_peak(self) -> int:
-        pid = json.loads(self.ask("nodes", "--json").splitlines()[1])["pid"]
+    def worker_peak_memory(self) -> int:
+        pid = json.loads(self.run_cli("nodes", "--json").splitlines()[1])["pid"]
         lines = pathlib.Path(f"/proc/{pid}/status").read_text().splitlines()
         return next(int(line.split()[1]) for line in lines if line.startswith("VmHWM")) * 1024
 
     def stop(self) -> None:
-        doubts = [line for node in self.nodes for line in node.log().splitlines()
-                  if "suspect" in line or "is down" in line]
+        suspicions = [line for node in self.nodes for line in node.log().splitlines()
+                      if "suspect" in line or "is down" in line]
         for node in self.nodes:
             node.kill()
-        print(f"  nodes that were suspected        {len(doubts)}")
-        assert not doubts, doubts
+        print(f"  nodes that were suspected        {len(suspicions)}")
+        assert not suspicions, suspicions
 
 
 def send_twice(cluster: Cluster, folder: pathlib.Path, port: int, count: int) -> None:
@@ -96,17 +96,17 @@ def send_twice(cluster: Cluster, folder: pathlib.Path, port: int, count: int) ->
         (folder / str(n // 100) / str(n)).write_bytes(os.urandom(10_000))
     proxy = CountingProxy(port, cluster.port)
     for title in "first submit", "second submit":
-        proxy.sent, before, began = 0, cluster.ask("files", "--json"), time.monotonic()
-        task = cluster.ask("run", f"--input={folder}", "--", "true", address=proxy.address)
+        proxy.sent, before, began = 0, cluster.run_cli("files", "--json"), time.monotonic()
+        task = cluster.run_cli("run", f"--input={folder}", "--", "true", address=proxy.address)
         submitted = time.monotonic()
-        cluster.ask("watch", task)
+        cluster.run_cli("watch", task)
         print(f"  {title:32} {submitted - began:.2f} s, {proxy.sent / MB:.1f} MB sent; "
               f"the task ended {time.monotonic() - submitted:.2f} s later")
-    # An id for each chunk, and nothing else.
-    assert proxy.sent < 70 * count + 10_000 and cluster.ask("files", "--json") == before
+    # The second submit sends only an id for each chunk, and stores nothing new.
+    assert proxy.sent < 70 * count + 10_000 and cluster.run_cli("files", "--json") == before
 
 
-def save_beside_rclone(cluster: Cluster, s3: Any, file: pathlib.Path, size: int, rounds: int) -> None:
+def compare_checkpoint_with_rclone(cluster: Cluster, s3: Any, file: pathlib.Path, size: int, rounds: int) -> None:
     own, others = [], []
     for n in range(rounds):
         with open(file, "wb") as out:
@@ -114,10 +114,10 @@ def save_beside_rclone(cluster: Cluster, s3: Any, file: pathlib.Path, size: int,
                 out.write(os.urandom(MB))
         os.sync()
         began = time.monotonic()
-        task = cluster.ask("run", "--", "sh", "-c", f"{cluster.binary} checkpoint {file} && sleep 600")
+        task = cluster.run_cli("run", "--", "sh", "-c", f"{cluster.binary} checkpoint {file} && sleep 600")
         nodes.eventually(lambda: "checkpoint" in cluster.task(task), "the checkpoint", 600, 0.2)
         own.append(size / (time.monotonic() - began))
-        cluster.ask("cancel", task)
+        cluster.run_cli("cancel", task)
         os.sync()
         began = time.monotonic()
         assert s3.rclone("copyto", str(file), f"s3:{s3_servers.BUCKET}/rclone-{n}").returncode == 0
@@ -125,7 +125,7 @@ def save_beside_rclone(cluster: Cluster, s3: Any, file: pathlib.Path, size: int,
     print(f"  coppice checkpoint               {statistics.median(own):.0f} MB/s, with its copy, until it is durable\n"
           f"  rclone copyto                    {statistics.median(others):.0f} MB/s\n"
           f"  ratio in each round              {', '.join(f'{x / y:.2f}' for x, y in zip(own, others))}\n"
-          f"  peak memory of the worker        {cluster.worker_peak() / MB:.0f} MB")
+          f"  peak memory of the worker        {cluster.worker_peak_memory() / MB:.0f} MB")
 
 
 def main() -> None:
@@ -148,7 +148,7 @@ def main() -> None:
             s3 = s3_servers.Seaweed(ports, top / "s3", given.tools)
             stack.callback(s3.stop)
             cluster = Cluster(given.binary, top / "bucket", ports, s3_servers.settings_for(s3.url, top))
-            save_beside_rclone(cluster, s3, top / "state", given.megabytes, given.rounds)
+            compare_checkpoint_with_rclone(cluster, s3, top / "state", given.megabytes, given.rounds)
             cluster.stop()
 
 

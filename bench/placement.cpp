@@ -1,7 +1,8 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// How full the scarcest resource of a simulated cluster is while tasks wait.
+// Measures the utilization of the scarcest resource of a simulated cluster
+// while tasks are waiting.
 //
 //   placement [TASKS [SEEDS]]
 
@@ -24,14 +25,16 @@ struct mix {
   double gib_per_cpu;
   /// Share of the tasks that need GPUs.
   double with_gpus;
-  /// Memory of the largest tasks. Above 60 they fit only some nodes.
-  double most_gib = 56;
+  /// Memory of the largest tasks, in GiB. Tasks above 60 fit only on some
+  /// nodes.
+  double max_gib = 56;
 };
 
 struct outcome {
   resource scarcest = resource::slots;
-  /// From the first submit until the last task starts.
-  double fullness = 0;
+  /// Mean utilization of that resource, from the first submit until the last
+  /// task starts.
+  double utilization = 0;
   size_t refusals = 0;
 };
 
@@ -49,7 +52,7 @@ test::simulated_placement::task make_task(const mix& x, std::mt19937& rng) {
   auto gpus = has_gpus ? 1u << std::min(doublings(rng) / 2, 2u) : 0;
   auto cpus = has_gpus ? 4 * gpus : 1u << doublings(rng);
   auto per_cpu = std::lognormal_distribution{std::log(x.gib_per_cpu), 0.7}(rng);
-  auto mib = std::min(per_cpu * cpus, x.most_gib) * gib;
+  auto mib = std::min(per_cpu * cpus, x.max_gib) * gib;
   auto ms = std::lognormal_distribution{std::log(300'000.0), 0.8}(rng);
   return {{cpus, ram_to_book(static_cast<uint64_t>(mib) << 20), gpus},
           static_cast<int64_t>(ms)};
@@ -64,7 +67,7 @@ struct setup {
 outcome simulate(const mix& x, const setup& how) {
   auto nodes = make_nodes();
   test::simulated_placement cluster{nodes, how.shards, how.seed};
-  cluster.demand_interval_ms = 4'000; // Its tasks take minutes.
+  cluster.demand_interval_ms = 4'000; // These tasks take minutes.
   std::mt19937 rng{how.seed};
   for (size_t i = 0; i < how.tasks; ++i) {
     auto next = make_task(x, rng);
@@ -85,9 +88,9 @@ outcome simulate(const mix& x, const setup& how) {
                     * static_cast<double>(cluster.now_ms - before)
                     / static_cast<double>(all[what]);
   }
-  auto most
+  auto fullest
     = std::ranges::max(all_resources, {}, [&](auto y) { return used[y]; });
-  return {most, used[most] / static_cast<double>(cluster.now_ms),
+  return {fullest, used[fullest] / static_cast<double>(cluster.now_ms),
           cluster.refusals};
 }
 
@@ -108,13 +111,13 @@ int main(int argc, char** argv) {
       auto worst = 1.0;
       for (uint32_t seed = 1; seed <= seeds; ++seed) {
         auto one = simulate(x, {tasks, shards, seed});
-        sum = {one.scarcest, sum.fullness + one.fullness,
+        sum = {one.scarcest, sum.utilization + one.utilization,
                sum.refusals + one.refusals};
-        worst = std::min(worst, one.fullness);
+        worst = std::min(worst, one.utilization);
       }
       std::printf("%-16s %6u  %-8s %5.1f%% %5.1f%% %9zu\n", x.name, shards,
                   names.at(static_cast<size_t>(sum.scarcest)),
-                  100 * sum.fullness / static_cast<double>(seeds), 100 * worst,
-                  sum.refusals / seeds);
+                  100 * sum.utilization / static_cast<double>(seeds),
+                  100 * worst, sum.refusals / seeds);
     }
 }

@@ -18,21 +18,21 @@ from commands import node, wait_until
 BATCH = 100_000
 
 
-def ask(binary: str, *words: str, text: str = "") -> str:
+def run_cli(binary: str, *words: str, text: str = "") -> str:
     return subprocess.run([binary, *words], input=text, capture_output=True, text=True, check=True, timeout=600).stdout
 
 
 def add_history(binary: str, tasks: int) -> None:
     for first in range(0, tasks, BATCH):
         lines = (f'{{"kind":"noop","name":"old {i}"}}\n' for i in range(first, min(tasks, first + BATCH)))
-        ask(binary, "submit", "--quiet", "--wait", "-", text="".join(lines))
+        run_cli(binary, "submit", "--quiet", "--wait", "-", text="".join(lines))
 
 
 def measure(binary: str, words: list[str], wanted: str) -> None:
     times = []
     for _ in range(5):
         begin = time.monotonic()
-        found = ask(binary, *words)
+        found = run_cli(binary, *words)
         times.append(time.monotonic() - begin)
         if wanted not in found:
             raise SystemExit(f"{words} does not find {wanted}")
@@ -42,12 +42,12 @@ def measure(binary: str, words: list[str], wanted: str) -> None:
 def main(binary: str, tasks: int) -> None:
     with node(binary, 64):
         add_history(binary, tasks // 2)
-        running = ask(binary, "run", "--name=train", "--", "sleep", "3600").strip()
-        waiting = ask(binary, "run", "--in=1h", "--", "true").strip()
-        other = ask(binary, "run", "--in=1h", "--product=other", "--", "true").strip()
+        running = run_cli(binary, "run", "--name=train", "--", "sleep", "3600").strip()
+        waiting = run_cli(binary, "run", "--in=1h", "--", "true").strip()
+        other = run_cli(binary, "run", "--in=1h", "--product=other", "--", "true").strip()
         add_history(binary, tasks // 2)
-        wait_until(lambda: "RUNNING" in ask(binary, "task", "--json", running), "the task runs")
-        owner = json.loads(ask(binary, "task", "--json", running))["owner"]
+        wait_until(lambda: "RUNNING" in run_cli(binary, "task", "--json", running), "the task runs")
+        owner = json.loads(run_cli(binary, "task", "--json", running))["owner"]
         print(f"among {tasks} tasks that have ended, median of 5\n    ms")
         measure(binary, ["task", "--json", running], running)
         measure(binary, ["task", "--json", "train"], running)

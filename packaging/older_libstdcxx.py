@@ -3,8 +3,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Lets ELF files from GCC 12 load with the libstdc++ of GCC 11, which systems with glibc 2.34 have.
 
-They need the newer one only for condition_variable::wait. Its older version differs only under pthread_cancel, which
-nothing here calls. A file that needs more is left alone.
+They need GCC 12's only for condition_variable::wait. The older symbol differs only under pthread_cancel, which
+Coppice never calls. A file that needs any other new symbol is left unchanged.
 """
 
 import pathlib
@@ -13,7 +13,7 @@ import sys
 
 NEWER, OLDER = b"GLIBCXX_3.4.30", b"GLIBCXX_3.4.11"
 WAIT = b"_ZNSt18condition_variable4waitERSt11unique_lockISt5mutexE"
-# A needed version has its name in one section, and the ELF hash of the name in the other.
+# The old and new bytes in each ELF section: .dynstr holds the version's name, and .gnu.version_r its hash.
 CHANGES = {b".dynstr": (NEWER + b"\0", OLDER + b"\0"),
            b".gnu.version_r": ((0x0297F840).to_bytes(4, "little"), (0x0297F861).to_bytes(4, "little"))}
 

@@ -15,7 +15,7 @@ using namespace coppice::test;
 namespace {
 
 /// Returns whether all three managers vote, are connected, and are up to date.
-bool is_whole(client& c) {
+bool are_managers_in_sync(client& c) {
   proto::Request request;
   request.mutable_managers();
   auto reply = ask(c, request);
@@ -30,7 +30,7 @@ bool is_whole(client& c) {
 }
 
 double kill_leader(real_cluster& cluster, client& c) {
-  if (!eventually([&] { return is_whole(c); }))
+  if (!eventually([&] { return are_managers_in_sync(c); }))
     throw std::runtime_error{"the managers do not find each other"};
   auto& dead = cluster.leader();
   auto begin = clock_type::now();

@@ -10,7 +10,7 @@
 namespace coppice::bench {
 
 /// Starts three managers, and kills their leader again and again.
-/// @returns The milliseconds from each signal to the answer to the next submit.
+/// @returns For each kill, the milliseconds until the next submit succeeded.
 std::vector<double> time_failovers(test::real_cluster& cluster, int kills);
 
 } // namespace coppice::bench

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: 2026 The Coppice contributors
 # SPDX-License-Identifier: BSD-3-Clause
-"""Finds what the working tree has and a commit does not. Only content counts: no date, and no path."""
+"""Compares the working tree with a commit. Only content counts: timestamps and renames are ignored."""
 
 import dataclasses
 import os
@@ -11,12 +11,12 @@ import tempfile
 
 @dataclasses.dataclass
 class Change:
-    """How one file differs. A file that was moved is compared with its former self."""
+    """How one file differs from the commit. A renamed file is compared with its content at the old path."""
 
     is_new: bool = False
     before: list[str] = dataclasses.field(default_factory=list)
     after: list[str] = dataclasses.field(default_factory=list)
-    added: set[int] = dataclasses.field(default_factory=set)  # Numbers of lines.
+    added: set[int] = dataclasses.field(default_factory=set)  # Line numbers in *after*.
 
 
 def git(*words: str, index: str | None = None) -> str:
@@ -37,7 +37,7 @@ def since(commit: str) -> dict[str, Change]:
     if subprocess.run(["git", "cat-file", "-e", commit + "^{commit}"], capture_output=True).returncode != 0:
         sys.exit(f"lint: this clone lacks the commit {commit}; if it is shallow, run 'git fetch --unshallow'")
     with tempfile.TemporaryDirectory() as folder:
-        # With an index of its own, git also compares untracked files, and finds out where they came from.
+        # A temporary index lets git compare untracked files, too, and detect their renames.
         index = folder + "/index"
         git("read-tree", "HEAD", index=index)
         git("add", "--all", "--intent-to-add", index=index)

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Lints C++ with clang-tidy. On request it also compiles each file alone, which finds missing includes.
 
-clang-tidy spends nearly all its time in the headers of libraries, so it gets many files as one.
+clang-tidy spends nearly all its time in the headers of libraries, so many files are concatenated and checked as one.
 """
 
 import concurrent.futures
@@ -19,7 +19,7 @@ from clang_units import Unit, inputs_of, text_of
 FILES_AT_ONCE = 200
 FINDING = re.compile(r"^(.+?):(\d+):(\d+: (?:fatal )?error: .*)$", re.MULTILINE)
 COMPILER_ERROR = "[clang-diagnostic-"
-# Of two equal aliases in joined files, one seems unused.
+# If two concatenated files declare the same alias, clang-tidy reports one as unused.
 UNUSED_ALIAS = "[misc-unused-alias-decls"
 # clang does not know all of GCC's flags.
 LENIENT = ["-Wno-unknown-warning-option", "-Wno-unused-command-line-argument", "-fno-caret-diagnostics"]
@@ -32,8 +32,8 @@ def is_cpp(path: str) -> bool:
     return path.endswith((".cpp", ".hpp", ".c", ".h"))
 
 
-def has_other_code(change: Change) -> bool:
-    """Returns whether more has changed than comments, and the folders and the order of included files."""
+def has_code_changes(change: Change) -> bool:
+    """Returns whether code has changed. Ignores comments, and the folders and order of included files."""
     def code(lines: list[str]) -> tuple[list[str], list[str]]:
         includes = sorted(x.rpartition("/")[2] for x in lines if x.startswith('#include "'))
         rest = [x for x in lines if not re.match(r'#include "|\s*(//|$)', x) or "NOLINT" in x]
@@ -42,7 +42,7 @@ def has_other_code(change: Change) -> bool:
 
 
 def join(units: list[Unit]) -> list[Line]:
-    """Returns the lines of one file with all units."""
+    """Concatenates the units, and returns the resulting lines with their origins."""
     includes: list[Line] = []
     lines: list[Line] = []
     for unit in units:
@@ -96,7 +96,7 @@ def compatible_groups(units: list[Unit]) -> list[list[Unit]]:
 def tidy(units: list[Unit], checked: set[str]) -> list[Finding]:
     found = run(["clang-tidy", "--quiet", "--config-file=.clang-tidy", "{}", "--", "-w"], units)
     if len(units) > 1:
-        # Joining may have caused these, so their files are checked again alone.
+        # Concatenation may have caused the unused aliases, so their files are checked again separately.
         again = [x for x in units if any(path == x.path and UNUSED_ALIAS in text for path, text in found)]
         found = [x for x in found if UNUSED_ALIAS not in x[1] or all(x[0] != unit.path for unit in again)]
         found += [x for unit in again for x in tidy([unit], checked)]

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: 2026 The Coppice contributors
 # SPDX-License-Identifier: BSD-3-Clause
-"""What is known of a C++ file without compiling it: its flags, its headers, and whether it has passed before."""
+"""Information about a C++ file that needs no compilation: its flags, its headers, and its cached lint result."""
 
 import dataclasses
 import functools
@@ -83,7 +83,7 @@ def digest_of(path: str) -> str:
 
 @functools.cache
 def tools() -> list[str]:
-    """Returns what else decides the result: these scripts, the rules, and the versions of clang and all libraries."""
+    """Returns the other parts of the cache key: these scripts, the rules, and the versions of clang and libraries."""
     packages = subprocess.run(["dpkg-query", "--show", "clang*", "libstdc++*", "lib*-dev"], capture_output=True)
     version = subprocess.run(["clang++", "-dumpversion"], capture_output=True)
     own = sorted(pathlib.Path(__file__).parent.glob("clang*.py"))
@@ -91,7 +91,7 @@ def tools() -> list[str]:
 
 
 def receipt(unit: Unit, checked: set[str], alone: bool) -> pathlib.Path:
-    """Returns the file that exists once a unit has passed with its present inputs. Clones share these files."""
+    """Returns the marker file that exists once a unit has passed with its current inputs. Clones share these."""
     flags = [x.replace(os.getcwd(), "") for x in unit.flags]
     inputs = [(x, digest_of(x), x in checked) for x in sorted(inputs_of(unit.path))]
     return CACHE / hashlib.sha256(json.dumps([tools(), unit.path, flags, inputs, alone]).encode()).hexdigest()

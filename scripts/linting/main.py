@@ -9,7 +9,7 @@ import changes
 import clang
 import other_languages
 
-# The last commit before the checks. Code that it has already is left alone.
+# The last commit before linting was introduced. Code that already existed in it is not checked.
 BASE = "94719fecfdc3932ce7ab10fc2200221b9a7eab6c"
 
 
@@ -25,7 +25,7 @@ def main() -> int:
     for finding in other_languages.findings(changed, files):
         print(finding, flush=True)
         count += 1
-    cpp = files if given.all else [path for path, x in changed.items() if clang.has_other_code(x)]
+    cpp = files if given.all else [path for path, x in changed.items() if clang.has_code_changes(x)]
     for finding in clang.findings({path for path in cpp if clang.is_cpp(path)}, given.alone):
         print(finding, flush=True)
         count += 1

@@ -35,7 +35,7 @@ def language_of(path: str) -> str | None:
 
 
 def run(tool: list[str], paths: list[str], changed: dict[str, Change]) -> list[str]:
-    """Returns what a tool says about new lines. If it fails without naming any line, returns all that it says."""
+    """Returns a tool's findings on new lines. If the tool fails without naming a line, returns its whole output."""
     if not paths:
         return []
     if not shutil.which(tool[0]):

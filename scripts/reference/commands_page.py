@@ -16,7 +16,7 @@ OPTION = re.compile(r"^  (?:(-\w) \[ )?(--[\w-]+)(?: \])?( \S+)?(?=\s)(.*(?:\n {
 # The introduction of the page explains these once.
 COMMON_OPTIONS = ["--connect", "--patience", "--help", "--help-all"]
 
-# Handwritten notes reach from this line to the next command or group.
+# Handwritten notes extend from this marker to the next heading.
 NOTES_MARKER = "<!-- Notes on {}: edit them here. -->"
 NOTES = re.compile(NOTES_MARKER.format(r"(\S+)") + r".*?(?=^#{2,3} |\Z)", re.MULTILINE | re.DOTALL)
 

@@ -19,7 +19,7 @@ SCRIPT = "scripts/reference/generate.py"
 # What is above this line is written by hand.
 MARKER = re.compile(rf"^<!-- {SCRIPT} writes the rest of this page .*-->$", re.MULTILINE)
 
-# Each takes the arguments and the page as it is, and yields blocks of Markdown.
+# Each generator takes the parsed arguments and the current page, and yields blocks of Markdown.
 GENERATORS: dict[str, Callable[[argparse.Namespace, str], Iterable[str]]] = {
     "options": lambda args, _: options_page.blocks(args.program),
     "commands": lambda args, old: commands_page.blocks(args.program, old),

@@ -13,7 +13,7 @@ from page_parts import help_of, table
 
 # An option with its placeholder, and the indented lines below it. A switch has `[=YES|NO(=yes)]`.
 ENTRY = re.compile(r"^  --(\w+)\.(\w+) (?:\[=)?([^\s(]+)\S*(.*(?:\n {4,}.*)*)", re.MULTILINE)
-# As `option::text` puts it together.
+# The help text of an option, as `option::text` formats it.
 TEXT = re.compile(r"(.+?)(?: Range: (.+?)\.)?(?: Default: (\S+)\.)?")
 
 
@@ -33,7 +33,7 @@ def read_option(entry: re.Match[str]) -> Option:
     if not parts:
         sys.exit(f"the help has no text for {section}.{key}")
     meaning, allowed, default = parts.groups("")
-    # A default that the text explains depends on the machine, such as the number of cores.
+    # If the text explains the default, the value depends on the machine, such as the number of cores. Omit it.
     return Option(section, key, placeholder, meaning, allowed, "" if "By default," in meaning else default)
 
 

@@ -44,7 +44,7 @@ def parameter_row(parameter: Json) -> list[str]:
     return [f"header {label}" if parameter["in"] == "header" else label, " ".join(sentences)]
 
 
-def facts(operation: Json) -> Iterator[str]:
+def summary_lines(operation: Json) -> Iterator[str]:
     yield f"Role: `{operation['x-role']}`" if "x-role" in operation else "Needs no token"
     if body := operation.get("requestBody"):
         yield f"{'Body' if body.get('required') else 'Optional body'}: {types_of(body)}"
@@ -57,7 +57,7 @@ def facts(operation: Json) -> Iterator[str]:
 def section(route: str, operation: Json) -> Iterator[str]:
     yield f"### `{route}`"
     yield operation["summary"]
-    yield "\n".join(f"- {x}" for x in facts(operation))
+    yield "\n".join(f"- {x}" for x in summary_lines(operation))
     parameters = [x for x in operation.get("parameters", []) if x["in"] != "path"]
     yield table(["parameter", "meaning"], map(parameter_row, parameters))
 

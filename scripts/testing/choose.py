@@ -23,7 +23,7 @@ def names_of(test: Test) -> set[str]:
 
 
 def below(path: str, tests: list[Test]) -> list[Test]:
-    """Returns the tests at or below a path, or at its place in tests/."""
+    """Returns the tests whose files are at or below *path*, or below tests/*path*."""
     return [x for x in tests
             if any(pathlib.Path(file).is_relative_to(place) for file in x.files for place in (path, f"tests/{path}"))]
 

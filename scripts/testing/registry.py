@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 class Test(NamedTuple):
     name: str  # LABEL.NAME
-    files: list[str]  # What it runs.
+    files: list[str]  # The source files or scripts of the test.
     targets: list[str]  # What has to be built for it.
 
 

@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: 2026 The Coppice contributors
 # SPDX-License-Identifier: BSD-3-Clause
 
-"""Writes the numbers from 0 on into as many files as its argument says."""
+"""Writes consecutive numbers, starting at 0, into files in parts/. The argument is the number of files."""
 
 import pathlib
 import sys
