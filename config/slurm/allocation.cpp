@@ -26,8 +26,8 @@ bool has_label(const proto::Node& x, const std::string& label) {
   return std::ranges::count(x.labels(), label) > 0;
 }
 
-/// Returns the label that gives a node a feature: NAME=yes, or any with NAME as
-/// its value. Empty if there is none.
+/// Returns the node label that stands for the Slurm feature *name*: NAME=yes,
+/// or any label with NAME as its value. Empty if there is none.
 std::string label_for_feature(const node_list& nodes, const std::string& name) {
   auto wanted = lower_case(name);
   for (auto* node : nodes)
@@ -39,7 +39,8 @@ std::string label_for_feature(const node_list& nodes, const std::string& name) {
   return {};
 }
 
-/// Narrows down the nodes of a job, one option after the other.
+/// Applies the options of a job one after the other, narrowing down the nodes
+/// that can run it.
 class allocation_planner {
 public:
   allocation_planner(const parsed_options& options,
@@ -157,9 +158,9 @@ private:
                    && x.resources().gpus() >= out_.gpus.count));
   }
 
-  /// Requires the first set of labels that a large enough node has, or else the
-  /// first that any node has.
-  /// @returns Its index; the number of sets if there is none.
+  /// Chooses the first set of labels that a large enough node has, or else the
+  /// first set that any node has, and makes the job require those labels.
+  /// @returns The index of the chosen set; the number of sets if none matches.
   size_t require_any(const std::vector<words>& alternatives) {
     for (auto must_fit : {true, false})
       for (size_t i = 0; i < alternatives.size(); ++i) {
@@ -255,7 +256,8 @@ private:
   node_list workers_;
   /// The workers that meet the options so far.
   node_list nodes_;
-  /// Other workers may join, so a job that fits on none can wait.
+  /// Whether more workers may join, so that a job that fits on no current
+  /// worker is allowed to wait.
   bool may_grow_ = false;
   bool wants_all_ram_ = false;
   allocation out_;

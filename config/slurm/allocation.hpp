@@ -6,22 +6,25 @@
 #include "config/slurm/job_values.hpp"
 #include "proto/api.pb.h"
 
-// What a job asks for, and which nodes can give it that.
+// Translates the resource requests of a Slurm job, and finds the nodes that can
+// satisfy them.
 
 namespace coppice::slurm {
 
-/// The partition of all nodes, unless some have it as their label.
+/// The default partition. It contains all nodes, unless some nodes have the
+/// label `partition=main`.
 inline constexpr auto default_partition = "main";
 
+/// The resources and placement constraints of a Slurm job.
 struct allocation {
   uint32_t tasks = 1;
   uint32_t slots = 1;
   gpu_request gpus;
-  /// 0: no limit.
+  /// Memory in MiB; 0 means no limit.
   uint64_t ram_mib = 0;
   std::string partition = default_partition;
   words labels;
-  /// Empty: any.
+  /// The node that must run the job; empty if any node may.
   std::string node;
   words excluded_nodes;
   words warnings;
@@ -30,8 +33,8 @@ struct allocation {
 /// Returns the value of a node's label; empty if it has none.
 std::string label_of(const proto::Node& x, std::string_view key);
 
-/// Parses an option that counts something.
-/// @returns *fallback* if it was not given.
+/// Parses the option *name*, whose value is a positive number.
+/// @returns *fallback* if the option was not given.
 result<uint32_t> count_option(const parsed_options& options,
                               const std::string& name, uint32_t fallback);
 

@@ -47,7 +47,8 @@ constexpr std::pair<std::string_view, std::string_view> renamed_variables[]
      {"mem-per-node", "mem"},
      {"debug", "verbose"}};
 
-/// Splits the rest of a directive. It has quotes, escapes and comments.
+/// Splits the text after `#SBATCH` into words, handling quotes, escapes and
+/// comments. Returns `nullopt` if a quote is not closed.
 std::optional<words> directive_words(std::string_view line) {
   words out;
   auto is_in_word = false;
@@ -84,14 +85,15 @@ parsed_options options_in_variables(const variables& environment) {
     auto parsed = parse_options({"--" + name + '=' + value}, sbatch_options());
     if (!parsed && value != "0" && lower_case(value) != "no")
       parsed = parse_options({"--" + name}, sbatch_options());
-    // Scripts have variables of their own with this prefix.
+    // Users' scripts also define unrelated variables with this prefix.
     if (parsed && parsed.value().has(name) && name != "wrap")
       out.override_with(parsed.value());
   }
   return out;
 }
 
-/// Adds options that take precedence, also over their alternatives.
+/// Adds the options *x* to *to*. They override the same options, and also
+/// alternatives: `--mem` replaces `--mem-per-cpu`.
 void add_layer(parsed_options& to, const parsed_options& x) {
   for (auto& group : {words{"mem", "mem-per-cpu", "mem-per-gpu"},
                       words{"gres", "gpus", "gpus-per-node", "gpus-per-task"}})

@@ -17,7 +17,7 @@ struct directives {
   /// The words of all `#SBATCH` lines, and of all `#COPPICE` lines.
   words sbatch;
   words coppice;
-  /// About lines that look like directives, but do not count.
+  /// Warnings about lines that look like directives, but are ignored.
   words warnings;
 };
 

@@ -18,7 +18,8 @@ namespace coppice::slurm {
 
 namespace {
 
-/// With those that never occur here, because scripts ask for them.
+/// Returns Slurm's job states with their abbreviations. Includes states that
+/// never occur in Coppice, because scripts filter by them.
 const variables& short_states() {
   static const variables out{
     {"PENDING", "PD"},      {"RUNNING", "R"},      {"COMPLETING", "CG"},
@@ -100,7 +101,7 @@ std::string describe_dependencies(const proto::Task& x) {
   return out.empty() ? "(null)" : join_list(out);
 }
 
-/// Undoes the escapes in a text of a distributed job.
+/// Replaces `{{brace}}` with `{` if *text* belongs to a distributed job.
 std::string plain_text(const proto::TaskSpec& spec, const std::string& text) {
   auto value = [](std::string_view name) {
     return std::optional<std::string_view>{name == "brace" ? "{" : ""};
@@ -127,7 +128,8 @@ void add_times(const proto::Task& x, int64_t now, job_record& out) {
     return time == 0 ? none : format_date(time);
   };
   auto limit = [&](int64_t seconds, bool has_hours) {
-    return out.time_limit == 0 ? "UNLIMITED" : format_span(seconds, has_hours);
+    return out.time_limit == 0 ? "UNLIMITED"
+                               : format_slurm_duration(seconds, has_hours);
   };
   auto expected_end = out.ended == 0 && has_started && out.time_limit > 0
                         ? out.started + out.time_limit
@@ -139,18 +141,18 @@ void add_times(const proto::Task& x, int64_t now, job_record& out) {
     {"end", date(out.ended, "Unknown")},
     {"starttime", date(out.started, "N/A")},
     {"endtime", date(expected_end, "N/A")},
-    {"timeused", format_span(elapsed, false)},
-    {"elapsed", format_span(elapsed, true)},
+    {"timeused", format_slurm_duration(elapsed, false)},
+    {"elapsed", format_slurm_duration(elapsed, true)},
     {"elapsedraw", std::to_string(elapsed)},
     {"shortlimit", limit(out.time_limit, false)},
     {"timelimit", limit(out.time_limit, true)},
     {"timeleft", limit(out.time_limit - elapsed, false)},
     {"timelimitraw",
      out.time_limit == 0 ? "UNLIMITED" : std::to_string(out.time_limit / 60)},
-    {"cputime", format_span(cpu_seconds, true)},
+    {"cputime", format_slurm_duration(cpu_seconds, true)},
     {"cputimeraw", std::to_string(cpu_seconds)},
     {"totalcpu",
-     format_span(static_cast<int64_t>(last.cpu_ms() / 1'000), true)},
+     format_slurm_duration(static_cast<int64_t>(last.cpu_ms() / 1'000), true)},
     {"peakmemory", std::to_string(last.peak_memory_bytes() >> 10) + 'K'},
     {"node", has_started ? last.node() : ""},
     {"nodelist", has_started ? last.node() : "None assigned"}});
@@ -201,7 +203,8 @@ void add_files(const proto::TaskSpec& x, variables env, job_record& out) {
      x.exec().argv_size() > 1 ? plain_text(x, x.exec().argv(1)) : ""}});
 }
 
-/// @param index Of an element, a list of them in brackets, or empty.
+/// @param index The index of an array element, a list of indexes in brackets,
+///              or empty for a plain job.
 job_record describe(const proto::Task& x, const task_id& array,
                     const std::string& index, int64_t now) {
   auto id = parse_task_id(x.id());

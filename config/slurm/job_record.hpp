@@ -6,7 +6,7 @@
 #include "config/slurm/job_values.hpp"
 #include "proto/task.pb.h"
 
-// Describes tasks as Slurm describes jobs.
+// Converts tasks to the job records that Slurm's commands print.
 
 namespace coppice::slurm {
 
@@ -20,10 +20,10 @@ struct job_record {
   int64_t submitted = 0;
   int64_t started = 0;
   int64_t ended = 0;
-  /// In seconds; 0: none.
+  /// Time limit in seconds; 0 if there is none.
   int64_t time_limit = 0;
   uint32_t attempt = 0;
-  /// The texts that formats can name.
+  /// The values that a format string can print, by field name.
   variables fields;
 };
 
@@ -39,23 +39,25 @@ uint32_t count_past_runs(const proto::Task& x);
 /// Returns the indexes of an array, in the order of its pieces.
 std::vector<uint32_t> array_indexes(const proto::Task& x);
 
-/// Returns whether a piece differs from the others that have not started.
+/// Returns whether an array element needs a separate line, because its state
+/// differs from that of the elements that have not started.
 bool has_own_record(const proto::Task& job, const proto::Task& piece);
 
-/// Describes a task as a whole.
-/// @param x With its spec and attempts.
+/// Returns the record of a whole task, without listing array elements.
+/// @param x The task, including its spec and attempts.
 /// @param now Unix time in seconds.
 job_record describe_job(const proto::Task& x, int64_t now);
 
+/// Selects which elements of a job array are listed, and how.
 struct array_view {
-  /// Empty: all.
+  /// The array indexes to list; empty for all.
   std::vector<uint32_t> indexes;
   /// Each element gets a record, even if it has not started.
   bool expands = false;
 };
 
 /// Describes the elements of an array.
-/// @param pieces Those that have been queued, by their numbers.
+/// @param pieces The pieces that have been queued, by piece number.
 std::vector<job_record>
 describe_array(const proto::Task& job,
                const std::map<uint32_t, proto::Task>& pieces,

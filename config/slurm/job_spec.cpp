@@ -21,12 +21,13 @@ namespace coppice::slurm {
 
 namespace {
 
-/// The script of the task. The job's own script is its standard input. A shell
-/// would drop the variables that hold Bash's functions, such as `module`.
+/// The task's script, which starts the wrapper; the user's job script is its
+/// standard input. It avoids a shell, which would drop the variables that hold
+/// exported Bash functions such as `module`.
 constexpr auto start_wrapper
   = "#!/usr/bin/env -S ${COPPICE_PROGRAM} slurm wrap\n";
 
-/// Slurm requeues a job this often after the failure of its node.
+/// Number of times that Slurm requeues a job after its node fails.
 constexpr uint32_t max_requeues = 5;
 
 class job_translator {
@@ -169,7 +170,8 @@ private:
     auto seconds = parse_time_limit(options_.text("time", "0"));
     if (!seconds)
       return invalid_option("time");
-    // Even without a limit, this selects the workers that have the wrapper.
+    // Set even without a limit, so that only workers that have the wrapper get
+    // the task.
     spec().mutable_timeouts()->mutable_attempt()->set_seconds(*seconds);
     return ok();
   }
@@ -250,7 +252,8 @@ private:
       return earlier.error();
     spec().mutable_after_any()->Add(earlier.value().begin(),
                                     earlier.value().end());
-    // The pool separates jobs that are submitted at the same moment.
+    // A pool of size 1 keeps jobs that are submitted at the same moment from
+    // running together.
     sha256 hash;
     hash.update(who_.user + ' ' + spec().name());
     spec().add_pools("singleton-" + hash.finish().substr(0, 16) + ":1");

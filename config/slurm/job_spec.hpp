@@ -22,7 +22,7 @@ struct submitter {
   variables environment;
   /// Unix time in seconds.
   int64_t now = 0;
-  /// Differs for each job.
+  /// A unique string that becomes the job's idempotency key.
   std::string unique_key;
   /// Returns the ids of the tasks behind a job name such as `12_3`.
   std::function<result<words>(const std::string&)> find_tasks;
@@ -41,7 +41,8 @@ struct translated_job {
   words warnings;
 };
 
-/// The first word of the command of each job, by which lists recognise one.
+/// The first word of the command of every Slurm job. Task lists use it to
+/// recognise such jobs.
 inline constexpr std::string_view job_mark = "sbatch";
 
 /// @returns `invalid_argument` for a wrong value, and `conflict` if the cluster

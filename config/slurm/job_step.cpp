@@ -128,7 +128,8 @@ variables task_environment(const parsed_options& options, const variables& job,
   out["SLURM_GTIDS"] = join_list(numbers);
   out["SLURM_STEP_NODELIST"] = value_in(job, "SLURM_JOB_NODELIST");
   out["SLURM_LAUNCH_NODE_IPADDR"] = "127.0.0.1";
-  // MPICH then aborts. Otherwise it would run separate programs of one rank.
+  // An unusable descriptor makes MPICH abort. Otherwise each task would
+  // silently run as a separate program with one rank.
   if (plan.tasks > 1)
     out["PMI_FD"] = "1023";
   words devices;

@@ -7,25 +7,26 @@
 
 #include <cstdint>
 
-// What `srun` starts inside a job.
+// Plans a job step: the processes that `srun` starts inside a job.
 
 namespace coppice::slurm {
 
 struct step_plan {
   uint32_t tasks = 1;
-  /// What it must wait for until other steps have freed it.
+  /// The CPUs and GPUs that the step needs. It waits until other steps have
+  /// freed them.
   uint32_t cpus = 0;
   uint32_t gpus = 0;
   /// 0: each task sees all GPUs of the step.
   uint32_t gpus_per_task = 0;
-  /// What the job has.
+  /// The CPUs and GPUs of the whole job.
   uint32_t job_cpus = 0;
   words job_gpus;
-  /// It shares processors and GPUs with other steps.
+  /// Whether the step may share CPUs and GPUs with other steps.
   bool overlaps = false;
-  /// In seconds; 0: none.
+  /// Time limit in seconds; 0 if there is none.
   int64_t time_limit = 0;
-  /// Empty if there is none.
+  /// Warning about ignored options; empty if there is none.
   std::string warning;
 };
 
@@ -39,8 +40,9 @@ variables task_environment(const parsed_options& options, const variables& job,
                            const step_plan& plan, uint32_t step, uint32_t task,
                            const std::vector<uint32_t>& gpus);
 
-/// Divides the options of an `srun` outside of any job.
-/// @returns The options of a new job, and the words of the `srun` inside it.
+/// Splits the options of an `srun` that is called outside of any job.
+/// @returns The options for a new job, and the arguments for the `srun` that
+///          runs inside that job.
 std::pair<parsed_options, words> divide_srun(const parsed_options& options);
 
 } // namespace coppice::slurm

@@ -61,9 +61,9 @@ constexpr listing_field queue_fields[] = {
 
 struct accounting_field {
   std::string_view name;
-  /// Empty: Coppice does not record it.
+  /// Key in `job_record::fields`; empty if Coppice does not record the value.
   std::string_view key;
-  /// Negative: aligned to the left.
+  /// Default column width; negative for a left-aligned column.
   int width = 0;
 };
 

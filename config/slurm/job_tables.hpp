@@ -5,8 +5,8 @@
 
 #include "config/slurm/job_record.hpp"
 
-// What `squeue`, `sacct` and `scontrol show job` print. The errors are about
-// the options for formats.
+// Renders the output of `squeue`, `sacct` and `scontrol show job`. An error
+// means that a format or sort option is invalid.
 
 namespace coppice::slurm {
 

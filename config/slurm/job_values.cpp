@@ -18,12 +18,13 @@ namespace {
 
 constexpr std::string_view decimal_digits = "0123456789";
 
-/// Task ids within these bounds get short numbers.
+/// Task ids whose sequence and product are below these get short job ids.
 constexpr uint64_t short_sequences = 10'000'000;
 constexpr uint32_t short_products = 200;
 
-/// Long numbers begin with 1 or 2, which selects these widths for product and
-/// binding. The sequence takes the rest, at least ten digits.
+/// A long job id begins with 1 or 2, which selects one of these pairs of digit
+/// counts for product and binding. The remaining digits, at least ten, are the
+/// sequence.
 constexpr std::array<std::pair<size_t, size_t>, 2> long_widths{
   {{5, 2}, {10, 10}}};
 
@@ -73,7 +74,8 @@ std::optional<int64_t> parse_with(const std::string& text, const char* format,
   return std::mktime(&date);
 }
 
-/// Adds the hosts of a name with any number of brackets.
+/// Expands the bracketed ranges in a host name, and adds the hosts to *out*.
+/// Returns false if the name is invalid or expands to too many hosts.
 bool add_hosts(const std::string& name, words& out, int brackets_left = 4) {
   auto open = name.find('[');
   auto close = name.find(']');
@@ -211,7 +213,7 @@ std::optional<int64_t> parse_time_limit(std::string_view text) {
   return std::chrono::seconds{out} > max_stated_duration ? 0 : out;
 }
 
-std::string format_span(int64_t seconds, bool has_hours) {
+std::string format_slurm_duration(int64_t seconds, bool has_hours) {
   auto x = static_cast<uint64_t>(std::max<int64_t>(seconds, 0));
   auto out = x >= 86'400 ? std::to_string(x / 86'400) + '-' : "";
   if (has_hours || x >= 3'600)
@@ -328,7 +330,7 @@ std::string compress_hosts(words names) {
 std::string fill_file_pattern(std::string_view pattern,
                               const std::map<char, std::string>& values) {
   std::string out;
-  if (pattern.find('\\') != pattern.npos) // It turns all patterns off.
+  if (pattern.find('\\') != pattern.npos) // A backslash disables patterns.
     return join_list(split_list(pattern, "\\"), "");
   for (size_t at = 0; (at = pattern.find('%')) != pattern.npos;) {
     out += pattern.substr(0, at);

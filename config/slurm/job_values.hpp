@@ -9,8 +9,8 @@
 #include <cstdint>
 #include <optional>
 
-// How Slurm writes ids, times, sizes and names of files. A parser returns
-// `nullopt` for anything that Slurm would refuse.
+// Parses and formats ids, times, sizes and file names in Slurm's notation. A
+// parser returns `nullopt` for anything that Slurm would refuse.
 
 namespace coppice::slurm {
 
@@ -20,8 +20,8 @@ inline constexpr size_t max_array_size = 100'001;
 std::optional<uint64_t> parse_number(std::string_view text,
                                      uint64_t max = UINT32_MAX);
 
-/// Returns the number that stands for a task. It has at most 31 bits for the
-/// first ten million tasks of the first 199 products.
+/// Returns the Slurm job id of a task. It fits into 31 bits for the first ten
+/// million tasks of the first 199 products.
 std::string job_number(const task_id& x);
 
 std::optional<task_id> parse_job_number(std::string_view text);
@@ -29,7 +29,7 @@ std::optional<task_id> parse_job_number(std::string_view text);
 /// A job, or some elements of an array: `12`, `12_3` or `12_[1-3]`.
 struct job_name {
   task_id task;
-  /// Empty: all elements.
+  /// The selected array indexes; empty for all.
   std::vector<uint32_t> indexes{};
 };
 
@@ -44,10 +44,10 @@ std::optional<int64_t> parse_time_limit(std::string_view text);
 
 /// Renders seconds as `squeue` does, such as `5:00`, or with *has_hours* as
 /// `sacct` does, such as `00:05:00`.
-std::string format_span(int64_t seconds, bool has_hours);
+std::string format_slurm_duration(int64_t seconds, bool has_hours);
 
 /// Parses a local date such as `2026-12-24T18:00`, `18:00` or `now+2hours`.
-/// @param is_ahead A time of day that has passed means tomorrow.
+/// @param is_ahead If true, a time of day that has passed means tomorrow.
 /// @returns Unix time in seconds.
 std::optional<int64_t> parse_date(std::string_view text, int64_t now,
                                   bool is_ahead);
@@ -75,11 +75,12 @@ std::optional<gpu_request> parse_gres(std::string_view text);
 /// Expands a list of hosts such as `n[1-2],gpu[08-10]`.
 std::optional<words> expand_hosts(std::string_view text);
 
-/// Does the opposite of `expand_hosts`.
+/// Joins host names into a list with ranges, such as `n[1-2]`.
 std::string compress_hosts(words names);
 
 /// Fills in a pattern such as `%x-%5j.out`.
-/// @param values By the letters that stand for them. Others stay as they are.
+/// @param values The value for each pattern letter. Unknown patterns stay as
+///               they are.
 std::string fill_file_pattern(std::string_view pattern,
                               const std::map<char, std::string>& values);
 

@@ -8,8 +8,8 @@
 
 #include <cstdint>
 
-// The environment of a job. Its spec keeps everything about the job in public
-// variables, where the wrapper of the job and `squeue` find it.
+// The environment variables of a Slurm job. The task's spec stores all settings
+// of the job in `exec.env`, where the wrapper and `squeue` read them.
 
 namespace coppice::slurm {
 
@@ -22,11 +22,12 @@ inline constexpr auto array_variable = "COPPICE_SLURM_ARRAY";
 inline constexpr auto comment_variable = "COPPICE_SLURM_COMMENT";
 inline constexpr auto uid_variable = "COPPICE_SLURM_UID";
 
-/// `scontrol requeue` changes it, because only a changed task restarts.
+/// `scontrol requeue` changes this variable, because a task restarts only if
+/// its spec has changed.
 inline constexpr auto requeue_variable = "COPPICE_SLURM_REQUEUED";
 
-/// The wrapper passes signal N on to the script, and this number plus N, a
-/// real-time signal, as N to the steps.
+/// The wrapper forwards signal N to the job script. It forwards the real-time
+/// signal `step_signal_offset + N` to the job's steps, as signal N.
 inline constexpr int step_signal_offset = 34;
 inline constexpr int max_step_signal = 30;
 
@@ -37,7 +38,7 @@ bool is_set_for_each_job(std::string_view name);
 variables exported_variables(std::string_view value,
                              const variables& environment);
 
-/// What the wrapper of a job knows only on the node.
+/// Information about a job that is known only once it starts on a node.
 struct job_instance {
   task_id task;
   std::string host;

@@ -7,29 +7,29 @@
 
 #include <span>
 
-// The tables that `squeue`, `sinfo` and `sacct` print. A row is a set of named
-// texts.
+// Renders the tables that `squeue`, `sinfo` and `sacct` print. A row maps keys
+// to cell texts.
 
 namespace coppice::slurm {
 
-/// A field that a format can name.
+/// A column that users can select in a format string.
 struct listing_field {
-  /// For `%` formats; 0 if it has none.
+  /// The field's letter in `%` formats; 0 if it has none.
   char letter = 0;
-  /// For lists of names. The case does not matter.
+  /// The field's name in `--Format` lists; case-insensitive.
   std::string_view name;
   std::string_view heading;
-  /// Key of its text in a row.
+  /// Key of the field's value in a row.
   std::string_view key;
 };
 
 struct listing_column {
   std::string_view heading;
   std::string_view key;
-  /// Longer texts are cut; 0: any.
+  /// Longer values are truncated to this width; 0 means unlimited.
   size_t width = 0;
   bool is_right_aligned = false;
-  /// Text that follows it.
+  /// Text that is printed after the column.
   std::string suffix{};
 };
 
@@ -46,7 +46,7 @@ parse_named_format(std::string_view text,
                    std::span<const listing_field> fields);
 
 /// Renders the line of a row, without a line end.
-/// @param cut_mark Ends a text that was cut.
+/// @param cut_mark Replaces the end of a truncated value.
 std::string render_row(const listing_layout& layout, const variables& row,
                        std::string_view cut_mark = {});
 

@@ -91,7 +91,7 @@ variables node_row(const proto::Node& x, const std::string& partition,
           {"reason", x.notes().empty() ? "none" : x.notes(0)}};
 }
 
-/// Nodes that share a line.
+/// Nodes that `sinfo` prints on one line.
 struct node_group {
   void add(const proto::Node& x) {
     auto is_usable
@@ -120,7 +120,7 @@ struct node_group {
 
   variables row;
   words names{};
-  /// Allocated, idle and others.
+  /// Counts of nodes and of CPUs that are allocated, idle, and unavailable.
   std::array<uint64_t, 3> nodes{};
   std::array<uint64_t, 3> cpus{};
 };

@@ -72,7 +72,8 @@ private:
     return out;
   }
 
-  /// Returns the rule with this name, or else all that begin with it.
+  /// Returns the rule called *name*, or else all rules whose names begin with
+  /// *name*.
   std::vector<const option_rule*> find(std::string_view name,
                                        bool is_long) const {
     std::vector<const option_rule*> out;

@@ -35,9 +35,9 @@ std::string value_in(const variables& xs, std::string_view name,
 /// the option needs a value, and with `?` if it may have one.
 struct option_table {
   std::string supported;
-  /// These get a warning.
+  /// Options that are accepted and ignored, with a warning.
   std::string without_effect{};
-  /// Ignoring these would give wrong results.
+  /// Options that are refused, because ignoring them would give wrong results.
   std::string unsupported{};
 };
 
@@ -57,7 +57,7 @@ struct parsed_options {
 
   /// Main names and values, in the order in which they were given.
   std::vector<std::pair<std::string, std::string>> given;
-  /// The names among them that have no effect.
+  /// The names of the given options that Coppice ignores.
   words without_effect;
   words arguments;
 };
