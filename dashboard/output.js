@@ -14,8 +14,8 @@ import { count } from './words.js';
 
 // Lines are drawn in blocks, and only blocks that have changed are drawn again.
 const blockLines = 200;
-// With more matching lines, only those near the current one are marked.
-const mostMarked = 1000;
+// If more lines than this match, only the matches near the current one are highlighted.
+const maxHighlightedLines = 1000;
 
 /** @param {Line} line @param {RegExp | null} pattern @param {boolean} isCurrent */
 function drawLine(line, pattern, isCurrent) {
@@ -44,7 +44,7 @@ function inBlocks(lines) {
   return [...blocks];
 }
 
-/** Finds lines, and steps through them from the first. @param {Line[]} lines */
+/** Searches the lines for a text, and steps through the matches. @param {Line[]} lines */
 function useSearch(lines) {
   const [{ text, from }, set] = useState({ text: '', from: 0 });
   const pattern = useMemo(() => (text ? patternOf(text) : null), [text]);
@@ -72,7 +72,7 @@ const SearchField = ({ search: { text, found, index, type, step } }) => html`
 function Lines({ lines, search: { pattern, found, current } }) {
   const box = useRef();
   const isAtEnd = useRef(true);
-  // The last event may come when the box is gone.
+  // Uses the event's target, because the last scroll event may arrive after the box was unmounted.
   const onScroll = (/** @type {Json} */ { currentTarget: x }) => {
     isAtEnd.current = x.scrollHeight - x.scrollTop - x.clientHeight < 30;
   };
@@ -87,7 +87,7 @@ function Lines({ lines, search: { pattern, found, current } }) {
   return html`<div class="output" ref=${box} onScroll=${onScroll} tabindex="0" role="region" aria-label="Output">
     ${lines[0]?.number > 0 && html`<div class="gap">Earlier lines are left out here: the download has them</div>`}
     ${inBlocks(lines).map(([n, xs]) => html`<${Block} key=${n} lines=${xs} current=${n === near ? current : undefined}
-      pattern=${found && (found <= mostMarked || n === near) ? pattern : null} />`)}</div>`;
+      pattern=${found && (found <= maxHighlightedLines || n === near) ? pattern : null} />`)}</div>`;
 }
 
 /** @type {Line[]} */

@@ -8,11 +8,11 @@ import { Terminal } from './terminal.js';
 import { bytes } from './words.js';
 
 /** @typedef {import('./terminal.js').Line} Line */
-/** @typedef {{lines: Line[] | null, why: Error | null}} Shown Without lines, the first answer has not come yet. */
+/** @typedef {{lines: Line[] | null, why: Error | null}} Shown `lines` is null until the first response. */
 /** @typedef {{terminal: Terminal, offset: number}} Reader The offset is 0 until a range has been read. */
 
-// At most this much of the end is read at a time, so a page keeps up with any task.
-const mostBytes = 1 << 20;
+// Each poll reads at most this many bytes from the end of the output, so the page keeps up with any task.
+const maxReadBytes = 1 << 20;
 const serviceLines = 1000;
 
 /** @type {Shown} */
@@ -28,16 +28,16 @@ function rangeOf(reply) {
  * A reply without a range replaces what is shown. It may contain notes of the gateway, so it gives no offset.
  * @param {Reader} reader @param {Uint8Array} chunk @param {number} at
  */
-function takeWhole(reader, chunk, at) {
+function writeFullResponse(reader, chunk, at) {
   if (at === 0) Object.assign(reader, { terminal: new Terminal(), offset: 0 });
   reader.terminal.write(chunk);
 }
 
 /**
  * @param {Reader} reader @param {Uint8Array} chunk @param {number} at
- * @param {boolean} isLost Whether a gap before *at* is the cluster's, and not the page's own choice.
+ * @param {boolean} isLost Whether the cluster has lost the bytes before *at*; otherwise the page skipped them.
  */
-function takePart(reader, chunk, at, isLost) {
+function writeRangeResponse(reader, chunk, at, isLost) {
   let from = 0;
   if (reader.offset === 0) reader.terminal = new Terminal();
   if (at > reader.offset) {
@@ -51,22 +51,22 @@ function takePart(reader, chunk, at, isLost) {
 }
 
 /**
- * Reads what a task has written since the last call. Ranges need no lasting connection, and skip what is too much.
+ * Reads a task's output since the last call. Range requests need no open connection, and can skip excess output.
  * @param {string} path @param {Reader} reader @param {AbortSignal} over
  * @returns {Promise<boolean>} Whether it has reached the end.
  */
 async function readNew(path, reader, over) {
   const signal = AbortSignal.any([over, AbortSignal.timeout(60_000)]);
-  // The last byte tells the size.
+  // Requests only the last byte, to learn the size from Content-Range.
   const end = rangeOf(await askBytes(path, { signal, range: '-1' }, (chunk, at, reply) => {
-    if (!rangeOf(reply)) takeWhole(reader, chunk, at);
+    if (!rangeOf(reply)) writeFullResponse(reader, chunk, at);
   }));
   if (!end || end.last < reader.offset) return true;
-  const wanted = Math.max(reader.offset, end.last + 1 - mostBytes);
+  const wanted = Math.max(reader.offset, end.last + 1 - maxReadBytes);
   await askBytes(path, { signal, range: `${wanted}-${end.last}` }, (chunk, at, reply) => {
     const range = rangeOf(reply);
-    if (!range) takeWhole(reader, chunk, at);
-    else takePart(reader, chunk, range.first + at, range.first > wanted);
+    if (!range) writeFullResponse(reader, chunk, at);
+    else writeRangeResponse(reader, chunk, range.first + at, range.first > wanted);
   });
   return reader.offset > end.last;
 }
@@ -75,7 +75,7 @@ async function readNew(path, reader, over) {
  * Repeats *read* while the page is visible, until it returns true.
  * @param {(signal: AbortSignal) => Promise<boolean>} read
  * @param {(why: Error) => boolean} onError Returns whether to give up.
- * @param {unknown[]} inputs It begins anew when these change.
+ * @param {unknown[]} inputs Reading restarts when these values change.
  */
 function useReading(read, onError, inputs) {
   const isVisible = useVisible();
@@ -109,7 +109,7 @@ export function useTaskOutput(path, isLive) {
   return shown;
 }
 
-/** Follows an instance. What was read stays until a new connection replaces it. @param {string} path */
+/** Streams a service instance's output. The old lines stay visible while it reconnects. @param {string} path */
 export function useServiceOutput(path) {
   const [shown, set] = useState(nothing);
   useReading(async (signal) => {

@@ -6,18 +6,18 @@
 import { visible } from './words.js';
 
 /** @typedef {{text: string, style: string}} Span */
-/** @typedef {{number: number, stamp: number, text: string, spans: Span[]}} Line A new stamp marks each change. */
+/** @typedef {{number: number, stamp: number, text: string, spans: Span[]}} Line `stamp` changes with the content. */
 /** @typedef {{characters: string[], styles: string[], line: Line | null}} Row A line that may still change. */
 /** @typedef {{ink?: string, paper?: string, bold?: boolean, faint?: boolean, italic?: boolean, under?: boolean,
  *   inverse?: boolean}} Pen */
 
-// The cursor can move this far up, and this far right without writing.
+// Limits for cursor movement: how many rows it can go up, and how many columns it can go right without writing.
 const screen = { rows: 50, columns: 300 };
 // A longer line continues on the next one, and further colours of a line are ignored.
-const longestLine = 10_000;
-const mostSpans = 500;
-// The oldest lines are dropped above this cost.
-const budget = 2_000_000;
+const maxLineLength = 10_000;
+const maxSpansPerLine = 500;
+// The oldest lines are dropped once the total `costOf` the history exceeds this.
+const maxHistoryCost = 2_000_000;
 
 /** Estimates the work of showing a line. @param {Line} x */
 const costOf = (x) => 100 + x.text.length + 50 * x.spans.length;
@@ -26,18 +26,18 @@ const costOf = (x) => 100 + x.text.length + 50 * x.spans.length;
 // A control sequence with its parameters and command; a title, link or other string; any other escape sequence.
 const sequence = new RegExp('\x1b(?:\\[([0-?]{0,64})[ -/]{0,4}([@-~])'
   + '|[\\]PX^_][^\x07\x1b\n]{0,2048}(?:\x07|\x1b\\\\)|[ -/]{1,4}[0-~]|[0-OQ-WYZ\\\\`-~])', 'y');
-// The beginning of one, at the end of the text.
+// An incomplete escape sequence at the end of the text.
 const unfinished = /\x1b(?:\[[0-?]{0,64}[ -/]{0,4}|[\]PX^_][^\x07\x1b\n]{0,2048}\x1b?|[ -/]{0,4})$/y;
 /* eslint-enable no-control-regex */
 
 // Black and white become colours that can be read in both themes.
 const hues = ['grey', 'red', 'green', 'yellow', 'blue', 'magenta', 'cyan', 'plain'];
 
-/** Returns the nearest of the hues. @param {number[]} rgb */
+/** Returns the entry of `hues` that is closest to a colour. @param {number[]} rgb */
 function hueOfRgb(rgb) {
-  const [least, most] = [Math.min(...rgb), Math.max(...rgb)];
-  if (!(most - least > 40)) return most > 190 ? 'plain' : 'grey';
-  return hues[rgb.reduce((n, x, i) => (x > (least + most) / 2 ? n + (1 << i) : n), 0)];
+  const [lowest, highest] = [Math.min(...rgb), Math.max(...rgb)];
+  if (!(highest - lowest > 40)) return highest > 190 ? 'plain' : 'grey';
+  return hues[rgb.reduce((n, x, i) => (x > (lowest + highest) / 2 ? n + (1 << i) : n), 0)];
 }
 
 /** @param {number} n One of the 256 colours of xterm. */
@@ -54,14 +54,14 @@ function takeHue(codes) {
   return form === 2 ? hueOfRgb(codes.splice(0, 3)) : undefined;
 }
 
-/** Blinking and concealed text are left out on purpose. @type {Record<number, Pen>} */
+/** Style changes by SGR code. Blinking and concealed text are ignored on purpose. @type {Record<number, Pen>} */
 const penChanges = {
   1: { bold: true }, 2: { faint: true }, 3: { italic: true }, 4: { under: true }, 7: { inverse: true },
   22: { bold: false, faint: false }, 23: { italic: false }, 24: { under: false }, 27: { inverse: false },
   39: { ink: undefined }, 49: { paper: undefined },
 };
 
-/** @param {Pen} before @param {string} parameters Those of the command "m". @returns {Pen} */
+/** @param {Pen} before @param {string} parameters Parameters of an SGR ("m") sequence. @returns {Pen} */
 function changePen(before, parameters) {
   let pen = { ...before };
   // "38:2::R:G:B" has an empty field that "38;2;R;G;B" lacks.
@@ -79,7 +79,7 @@ function changePen(before, parameters) {
   return pen;
 }
 
-/** Text on a background keeps the page's ink, so no pair of colours can hide it. @param {Pen} x */
+/** Returns CSS classes. Text with a background keeps the default colour, so it stays readable. @param {Pen} x */
 function styleOf(x) {
   const paper = x.inverse ? x.ink ?? 'plain' : x.paper;
   const ink = x.ink ?? (x.faint ? 'grey' : 'plain');
@@ -92,7 +92,7 @@ function spansOf({ characters, styles }) {
   const spans = [];
   for (let from = 0, to = 0; from < characters.length; from = to) {
     while (to < characters.length && styles[to] === styles[from]) ++to;
-    if (spans.length === mostSpans) to = characters.length;
+    if (spans.length === maxSpansPerLine) to = characters.length;
     spans.push({ text: visible(characters.slice(from, to).join('')), style: styles[from] });
   }
   return spans;
@@ -116,7 +116,7 @@ export class Terminal {
   #unfinished = '';
   #stamps = 0;
 
-  /** Takes output, which may be cut anywhere. @param {Uint8Array} bytes */
+  /** Processes output, which may end inside a character or escape sequence. @param {Uint8Array} bytes */
   write(bytes) {
     const text = this.#unfinished + this.#decoder.decode(bytes, { stream: true });
     this.#unfinished = '';
@@ -124,11 +124,11 @@ export class Terminal {
       at = text[at] === '\x1b' ? this.#escape(text, at) : this.#character(text, at);
     }
     let dropped = 0;
-    while (this.#historyCost > budget) this.#historyCost -= costOf(this.#history[dropped++]);
+    while (this.#historyCost > maxHistoryCost) this.#historyCost -= costOf(this.#history[dropped++]);
     this.#history.splice(0, dropped);
   }
 
-  /** Marks a gap in the output with a line of text. Nothing carries over it. @param {string} text */
+  /** Inserts a line that marks missing output, and resets the decoder and style. @param {string} text */
   gap(text) {
     this.#decoder = new TextDecoder();
     this.#unfinished = '';
@@ -173,15 +173,15 @@ export class Terminal {
     sequence.lastIndex = at;
     unfinished.lastIndex = at;
     const [whole, parameters, command] = sequence.exec(text) ?? [];
-    if (command && !/[<-?]/.test(parameters)) this.#obey(command, parameters);
+    if (command && !/[<-?]/.test(parameters)) this.#runControlSequence(command, parameters);
     if (whole) return at + whole.length;
     if (!unfinished.test(text)) return this.#character(text, at);
     this.#unfinished = text.slice(at);
     return text.length;
   }
 
-  /** Knows colours, and what progress bars use. @param {string} command @param {string} parameters */
-  #obey(command, parameters) {
+  /** Handles colours, cursor movement and erasing. @param {string} command @param {string} parameters */
+  #runControlSequence(command, parameters) {
     const n = parseInt(parameters, 10) || 0;
     const steps = n || 1;
     const { row, column } = this.#cursor;
@@ -235,7 +235,7 @@ export class Terminal {
 
   /** @param {string} character */
   #put(character) {
-    if (this.#cursor.column === longestLine) this.#lineFeed();
+    if (this.#cursor.column === maxLineLength) this.#lineFeed();
     const row = this.#rows[this.#cursor.row];
     const column = this.#cursor.column++;
     while (row.characters.length < column) {

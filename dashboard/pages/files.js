@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// The output files of a task, or its parts that have some.
+// Lists the output files of a task, or its jobs and pieces that have output files.
 import { html, useState } from '../base.js';
 import { download, usePolled } from '../api.js';
 import { Section, Trouble } from '../parts.js';
@@ -11,13 +11,13 @@ import { bytes, count, hasEnded } from '../words.js';
 
 const shownAtFirst = 20;
 
-/** @param {{id: string, x: Json, onTrouble: (why: Error | null) => void}} props */
-function FileRow({ id, x, onTrouble }) {
+/** @param {{id: string, x: Json, onDownloadError: (why: Error | null) => void}} props */
+function FileRow({ id, x, onDownloadError }) {
   const [isBusy, setBusy] = useState(false);
   const save = () => {
     setBusy(true);
     download(`v1/files/${id}/content?path=${encodeURIComponent(x.path)}`, x.path.replace(/.*\//s, ''))
-      .then(() => null, (why) => why).then((why) => { onTrouble(why); setBusy(false); });
+      .then(() => null, (why) => why).then((why) => { onDownloadError(why); setBusy(false); });
   };
   return html`<tr><td class="long-text">${x.kind === 'LINK' ? `${x.path} → ${x.target}`
     : html`<button class="link" disabled=${isBusy} onClick=${save} title="Download">${x.path}</button>`}</td>
@@ -34,16 +34,17 @@ const PartRow = ({ x, of }) => html`<tr>
 function FilePages({ task }) {
   const [after, setAfter] = useState(0);
   const [showsAll, setShowsAll] = useState(false);
-  const [trouble, setTrouble] = useState(null);
+  const [downloadError, setDownloadError] = useState(null);
   const [page, why] = usePolled(`v1/files/${task.id}?after=${after}`, hasEnded(task.state) ? 30_000 : 5000);
   const rows = [
     ...(page?.files ?? []).filter((/** @type {Json} */ x) => x.kind !== 'FOLDER')
-      .map((/** @type {Json} */ x) => html`<${FileRow} key=${x.path} id=${task.id} x=${x} onTrouble=${setTrouble} />`),
+      .map((/** @type {Json} */ x) => html`<${FileRow} key=${x.path} id=${task.id} x=${x}
+        onDownloadError=${setDownloadError} />`),
     ...(page?.parts ?? []).map((/** @type {Json} */ x) => html`<${PartRow} key=${x.id} x=${x} of=${task} />`)];
   if (!why && !after && !rows.length) return null;
   const isCut = !showsAll && rows.length > shownAtFirst;
   return html`<${Section} title="Files" class="files" more=${html`<span>all of them: coppice get ${task.id}</span>`}>
-    <${Trouble} why=${trouble ?? why} />
+    <${Trouble} why=${downloadError ?? why} />
     <table><tbody>${isCut ? rows.slice(0, shownAtFirst) : rows}</tbody></table>
     ${(isCut || after > 0 || page?.next) && html`<footer class="tabs">
       ${after > 0 && html`<button class="link" onClick=${() => setAfter(0)}>First page</button>`}

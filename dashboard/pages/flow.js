@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// Which job of a flow fails, and since when?
+// The page of a flow: its runs, and a grid that shows which jobs failed in which run.
 import { html, useRef, useState } from '../base.js';
 import { ask, askTasks, usePolled } from '../api.js';
 import { Action, Cause, Empty, Mark, Rerun, Section, State, Title, Trouble, When, look } from '../parts.js';
@@ -15,7 +15,7 @@ import { Schedule } from './triggers.js';
 /** @typedef {{run: string, job: string}} Cell */
 
 const pageSize = 20;
-const mostJobs = 200;
+const maxJobsShown = 200;
 
 /** Polls a page of runs with their jobs. Only runs that may have changed are read again. @param {string} path */
 function useRuns(path) {
@@ -26,7 +26,7 @@ function useRuns(path) {
       const before = known.current.get(x.id);
       const isSame = before?.changedMs === x.changedMs && shownState(before) === shownState(x);
       if (isSame && (hasEnded(x.state) || x.queued)) return before;
-      const { tasks = [] } = await ask(`v1/tasks/${x.id}/jobs?limit=${mostJobs}`, options);
+      const { tasks = [] } = await ask(`v1/tasks/${x.id}/jobs?limit=${maxJobsShown}`, options);
       return { ...x, byName: new Map(tasks.map((/** @type {Json} */ y) => [y.name, y])) };
     }));
     known.current = new Map(runs.map((x) => [x.id, x]));
@@ -34,7 +34,7 @@ function useRuns(path) {
   });
 }
 
-/** Sends only what was changed, since a default may be a template. @param {{flow: Json}} props */
+/** Starts a run. Sends only edited parameters, since a default may be a template. @param {{flow: Json}} props */
 function Start({ flow }) {
   const [parameters, set] = useState(/** @type {Record<string, string>} */ ({}));
   const defaults = Object.entries(flow.parameters ?? {}).sort(([a], [b]) => a.localeCompare(b));
@@ -47,7 +47,7 @@ function Start({ flow }) {
         onInput=${(/** @type {Json} */ e) => set((old) => ({ ...old, [name]: e.target.value }))} /></label>`)}<//>`;
 }
 
-/** A backfilled run has its own day, whatever the browser's zone. @param {Run} run */
+/** Returns a run's time to show. A backfilled run keeps its scheduled day in any time zone. @param {Run} run */
 const shownMs = (run) => Date.parse(ownTime(run).replace(' ', 'T')) || run.submittedMs;
 
 /** @param {{run: Run, longest: number}} props */
@@ -83,7 +83,7 @@ function Chosen({ job, again }) {
       <${Rerun} key=${job.id} job=${job} done=${again} /></div></footer>`;
 }
 
-/** Until the user chooses, that is the failure of the newest run. @param {Run} run @returns {Cell | undefined} */
+/** Returns a run's first failed job, which is the default selection. @param {Run} run @returns {Cell | undefined} */
 function firstFailure(run) {
   const job = [...run.byName.values()].find((x) => hasFailed(x.state));
   return job && { run: run.id, job: job.name };
@@ -94,8 +94,9 @@ function JobsByRuns({ runs, again }) {
   const [picked, choose] = useState(/** @type {Cell | undefined} */ (undefined));
   const chosen = picked ?? firstFailure(runs[0]);
   const names = [...new Set(runs.flatMap((x) => [...x.byName.keys()]))];
-  const most = Math.max(...runs.map((x) => x.jobs?.count ?? 0));
-  const note = most > mostJobs ? `the first ${mostJobs} of ${count(most)} jobs` : 'newest first; height: duration';
+  const jobCount = Math.max(...runs.map((x) => x.jobs?.count ?? 0));
+  const note = jobCount > maxJobsShown ? `the first ${maxJobsShown} of ${count(jobCount)} jobs`
+    : 'newest first; height: duration';
   return html`<${Section} title="Jobs by runs" more=${html`<span>${note}</span>`}>
     <${Grid} runs=${runs} names=${names} chosen=${chosen} choose=${choose} />
     <${Chosen} job=${chosen && runs.find((x) => x.id === chosen.run)?.byName.get(chosen.job)} again=${again} /><//>`;
@@ -114,7 +115,7 @@ const Latest = ({ run }) => html`<section class="why">
   <p class="text">Last run: <${State} state=${shownState(run)} />, <a href="#/flows/${run.id}">${run.id}</a></p>
   ${hasFailed(run.state) && html`<p><${Cause} of=${run} /></p>`}</section>`;
 
-/** @param {{name: string, behind: string}} props *behind* has the parameters of a later page. */
+/** @param {{name: string, behind: string}} props *behind* is the paging query; empty on the first page. */
 function Runs({ name, behind }) {
   const path = `v1/tasks?flow=${encodeURIComponent(name)}&newest=true&limit=${pageSize}${behind}`;
   const [page, why, again] = useRuns(path);
@@ -136,7 +137,7 @@ function Runs({ name, behind }) {
 /** @param {{name: string, query: URLSearchParams}} props */
 export function Flow({ name, query }) {
   const [definition, why] = usePolled(`v1/flows/${name.split('/').map(encodeURIComponent).join('/')}`, 10_000);
-  // Runs outlive the definition, and those of a trigger's task never had one.
+  // A flow can have runs but no definition: it was removed, or the runs belong to a trigger with a single task.
   const isUnknown = why?.status === 404;
   const flow = isUnknown ? undefined : definition?.flow;
   const behind = query.has('after') ? `&${query}` : '';

@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// Does a running task compute, or does it hang?
+// Plots the CPU, memory and GPU usage of a running task, which shows whether it is working or hanging.
 import { html } from '../base.js';
 import { usePolled } from '../api.js';
 import { Ago, Section } from '../parts.js';
@@ -60,7 +60,7 @@ function MeasurePlot({ series: { beginMs, endMs, stepMs, steps }, measure }) {
     limit=${measure.limit} say=${measure.format} height=${150} label="${measure.name} over time" />`;
 }
 
-/** When a running attempt will probably end, and when it must. @param {{task: Json}} props */
+/** Shows the estimated end of a running attempt, and its deadline. @param {{task: Json}} props */
 export const Outlook = ({ task: { estimatedEndMs, deadlineMs } }) => html`
   ${estimatedEndMs && html`<p class="soft" title=${date(estimatedEndMs)}>
     At this pace it ends ${until(estimatedEndMs)}.</p>`}

@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// Which pieces of a distributed job failed, and which still run?
+// Lists the pieces of a distributed job, with a tab for each state.
 import { html } from '../base.js';
 import { askTasks, usePolled } from '../api.js';
 import { Empty, Section, State, Trouble } from '../parts.js';
@@ -11,10 +11,10 @@ import { causeOf, compareTexts, count, hasEnded, took } from '../words.js';
 
 const pageSize = 50;
 
-/** The states of each tab, by its name in the counts of a job. @type {Record<string, string[]>} */
+/** The task states that each tab lists. The keys match a job's piece counts. @type {Record<string, string[]>} */
 const tabs = { failed: ['failed', 'timed_out'], running: ['running', 'leased'], succeeded: ['succeeded'], all: [] };
 
-/** The browser sorts, so it loads the pieces first. */
+/** Maximum number of pieces in a sorted list. Sorting happens in the browser, which must load them all first. */
 const maxSorted = 10_000;
 
 /** @param {{x: Json}} props */
@@ -28,7 +28,7 @@ const Piece = ({ x }) => html`<tr>
 </tr>`;
 
 /**
- * Pieces without the value come last.
+ * Sorts pieces by item or result. Pieces that have no such value come last.
  * @param {Json[]} pieces @param {string} order "item" or "result", with a minus before it for the reverse.
  */
 function sortPieces(pieces, order) {
@@ -66,7 +66,7 @@ function PiecePage({ job, tab, after, order }) {
       ${next && html`<a href="${first}&after=${next}">Next page</a>`}</footer>`}`;
 }
 
-/** Tab and page are in the address, so that Back returns to them. @param {{job: Json, query: URLSearchParams}} x */
+/** The URL holds the tab and the page, so Back restores them. @param {{job: Json, query: URLSearchParams}} x */
 export function Pieces({ job, query }) {
   const names = Object.keys(tabs);
   const tab = names.find((x) => x === query.get('pieces')) ?? (job.pieces.failed ? 'failed' : 'all');

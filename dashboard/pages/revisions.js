@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// Which revision of a service runs, what did it change, and did a deploy fail?
+// Lists the revisions of a service: which one runs, what it changed, and whether a deploy failed.
 import { html } from '../base.js';
 import { Section, State, When } from '../parts.js';
 import { bytes, took } from '../words.js';

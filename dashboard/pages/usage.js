@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// Who has used how much?
+// The usage page: resource hours by product or owner, and by day.
 import { html } from '../base.js';
 import { usePolled } from '../api.js';
 import { Bars, Empty, Section, Trouble } from '../parts.js';
@@ -28,15 +28,15 @@ function Days({ view, days }) {
     const name = new Date(Date.now() - i * 86_400_000).toISOString().slice(0, 10);
     return days.find((x) => x.name === name) ?? { name };
   }).reverse();
-  const most = Math.max(...all.map((x) => x[view.plot] ?? 0));
+  const maxHours = Math.max(...all.map((x) => x[view.plot] ?? 0));
   const showsLoss = view.plot === 'slotHours';
   const bars = all.map((x) => ({
-    all: (x[view.plot] ?? 0) / (most || 1),
-    bad: showsLoss ? (x.lostSlotHours ?? 0) / (most || 1) : 0,
+    all: (x[view.plot] ?? 0) / (maxHours || 1),
+    bad: showsLoss ? (x.lostSlotHours ?? 0) / (maxHours || 1) : 0,
     title: `${x.name}: ${hours(x[view.plot])} h`,
   }));
   return html`<${Section} title="${columns[view.plot]}, by day"
-      more=${html`<span>up to ${hours(most)} h${showsLoss && '; red: lost'}</span>`}>
+      more=${html`<span>up to ${hours(maxHours)} h${showsLoss && '; red: lost'}</span>`}>
     <div class="inside"><${Bars} bars=${bars} label="Hours by day" />
       <p class="ends soft"><span>${all[0].name}</span><span>today (UTC)</span></p></div><//>`;
 }
