@@ -8,8 +8,8 @@
 
 namespace coppice {
 
-/// How much one part may send to another at a time. The defaults fit into a
-/// request, and into an entry of the log under any configuration.
+/// Maximum size of a batch that one component sends to another. The defaults
+/// fit into a request, and into a log entry under any configuration.
 struct batch_limit {
   size_t items = 1'000;
   size_t bytes = size_t{512} << 10;
@@ -46,23 +46,23 @@ struct batch_size {
   }
 };
 
-/// Counts what goes into a batch, so that it never exceeds its limit. An item
-/// that is larger than the limit goes alone.
+/// Tracks the remaining capacity of a batch, so that it never exceeds its
+/// limit. An item that is larger than the limit gets a batch to itself.
 class batch_room {
 public:
   explicit batch_room(batch_limit limit) : limit_(limit) {
     // nop
   }
 
-  /// Takes room for an item. If there is none, the batch is full: no later item
-  /// overtakes this one.
+  /// Adds an item if it fits, and returns whether it did. Once an item does not
+  /// fit, the batch is full, so that no later item overtakes it.
   bool take(size_t bytes) {
     auto fits = !is_full_ && size_.try_add(bytes, limit_);
     is_full_ = !fits || size_.has_reached(limit_);
     return fits;
   }
 
-  /// Takes room for an item, in the next batch if need be.
+  /// Adds an item, starting a new batch if it does not fit.
   /// @returns Whether the item is the first of its batch.
   bool begins_batch(size_t bytes) {
     if (!take(bytes)) {
@@ -82,12 +82,13 @@ private:
   bool is_full_ = false;
 };
 
-/// Cuts a list of small items into lists of at most *most*.
+/// Cuts a list of small items into lists of at most *items_per_batch*.
 template <class T>
-std::vector<std::vector<T>> in_batches(const std::vector<T>& xs, size_t most) {
+std::vector<std::vector<T>>
+in_batches(const std::vector<T>& xs, size_t items_per_batch) {
   std::vector<std::vector<T>> out;
   for (auto& x : xs) {
-    if (out.empty() || out.back().size() >= most)
+    if (out.empty() || out.back().size() >= items_per_batch)
       out.emplace_back();
     out.back().push_back(x);
   }

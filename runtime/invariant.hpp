@@ -7,12 +7,12 @@
 
 namespace coppice {
 
-/// Whether `COPPICE_AUDIT` checks: in test programs, and where the variable
-/// `COPPICE_AUDIT` of the environment is 1. Set it before any thread starts.
+/// Whether `COPPICE_AUDIT` is enabled: true in test programs, and if the
+/// environment variable `COPPICE_AUDIT` is 1. Set it before any thread starts.
 extern bool audits_invariants;
 
-/// Number of failed checks in this process. Supervisors recover from them, so a
-/// test has to look here.
+/// Number of failed invariant checks in this process. Supervisors recover from
+/// such failures, so tests must read this counter to notice them.
 extern std::atomic<int> invariant_violations;
 
 /// Throws `std::logic_error`. Appends its message to the file that the variable
@@ -23,14 +23,14 @@ extern std::atomic<int> invariant_violations;
 } // namespace coppice
 
 /// Throws if *condition* is false, in every build. That restarts the actor, or
-/// stops the replica until it has read its disk again. It is for bugs of this
-/// program: what comes from a user, a peer or the disk gets an error.
+/// stops the replica until it has reloaded its state from disk. Use it for bugs
+/// in Coppice; bad input from a user, a peer or the disk must return an error.
 #define COPPICE_ASSERT(condition)                                              \
   ((condition) ? void()                                                        \
                : ::coppice::invariant_failed(#condition, __FILE__, __LINE__))
 
-/// Like `COPPICE_ASSERT`, but evaluated only under test. It is for what costs
-/// too much, and for the state machine, where all replicas would fail alike.
+/// Like `COPPICE_ASSERT`, but evaluated only under test. Use it for expensive
+/// checks, and in the state machine, where a failure would stop all replicas.
 #define COPPICE_AUDIT(condition)                                               \
   (!::coppice::audits_invariants || (condition)                                \
      ? void()                                                                  \

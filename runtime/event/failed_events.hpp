@@ -16,7 +16,7 @@ namespace coppice {
 
 inline constexpr std::string_view failed_prefix = "failed:";
 
-/// Begin the events for tasks with `notify`; their product follows.
+/// Prefixes of the events that tasks with `notify` emit; the product follows.
 inline constexpr std::string_view task_ended_prefix = "task-ended:";
 inline constexpr std::string_view task_failed_prefix = "task-failed:";
 
@@ -25,25 +25,25 @@ bool is_task_event(std::string_view name);
 /// @pre `is_task_event(name)`
 result<> check_task_event(const std::string& name);
 
-/// Returns whether a trigger waits for such an event.
+/// Returns whether a trigger waits for a `task-ended:` or `task-failed:` event.
 bool awaits_tasks(const proto::Schedule& rules);
 
 /// Checks an event name that begins with `failed_prefix`.
 result<> check_failed_event(const std::string& name);
 
-/// Returns the events that follow a failed run of the flow or trigger *of*, the
-/// widest first.
+/// Returns the events that a failed run of the flow or trigger *of* emits, the
+/// most general first.
 std::vector<std::string> failed_events(const std::string& of);
 
-/// Returns whether *rules* also wait for a wider event that comes with *event*,
-/// so that one failure would start two runs.
+/// Returns whether *rules* also wait for a more general event that is emitted
+/// together with *event*, so that one failure would start two runs.
 bool has_wider_event(const proto::Schedule& rules, const std::string& event);
 
 /// Returns whether a trigger waits for failures.
 bool is_alert(const proto::Schedule& rules);
 
-/// Returns whether the data of an event tell of a failure, or of the end of a
-/// run that started for one.
+/// Returns whether an event reports a failure, or the end of a run that a
+/// failure had triggered.
 bool is_about_failure(const std::string& event_data);
 
 } // namespace coppice

@@ -55,7 +55,7 @@ bool read_date_shift(std::string_view shift, date_form& out) {
   auto digits = count_leading_digits(rest);
   auto unit
     = std::ranges::find(date_units, rest.substr(digits), &date_unit::name);
-  // Whoever writes "date - 1m" means a month, and would get the same day.
+  // "date - 1m" is refused: the user means a month, but "m" is minutes.
   if (digits == 0 || digits > max_shift_digits || unit == date_units.end()
       || (out.base == "date" && unit->name == "m"))
     return false;
@@ -69,7 +69,8 @@ bool read_date_shift(std::string_view shift, date_form& out) {
   return true;
 }
 
-/// Accepts only fields that are the same on every machine.
+/// Returns whether *x* is a `strftime` format whose fields give the same text
+/// on every machine.
 bool is_date_format(std::string_view x) {
   auto is_control = [](unsigned char c) { return c < ' '; };
   if (x.size() > max_date_format || x.find('%') == x.npos

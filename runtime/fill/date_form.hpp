@@ -13,19 +13,19 @@ namespace coppice {
 struct date_form {
   /// "date" or "time".
   std::string_view base;
-  /// Steps in the calendar, which keep the time of day.
+  /// Calendar offset in months and days, which keeps the time of day.
   int32_t months = 0;
   int32_t days = 0;
-  /// Time that elapses, whatever the clocks show.
+  /// Offset in elapsed seconds, regardless of daylight saving changes.
   int64_t seconds = 0;
   /// As for `strftime`; never empty.
   std::string_view format{};
 };
 
-/// Parses what stands between the braces, without blanks around it.
+/// Parses the text between `{{` and `}}`, which must already be trimmed.
 std::optional<date_form> parse_date_form(std::string_view text);
 
-/// Returns whether *text* is no date form, but was surely meant as one, like
+/// Returns whether *text* looks like a date placeholder but is invalid, such as
 /// `date - 1 day` or `date:YYYYMMDD`.
 bool is_mistaken_date_form(std::string_view text);
 

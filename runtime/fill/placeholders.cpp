@@ -15,7 +15,8 @@ namespace {
 constexpr std::string_view opening = "{{";
 constexpr std::string_view closing = "}}";
 
-/// Excludes placeholders of other programs, such as `{{.Id}}`.
+/// Returns whether *x* can be the name in a placeholder. Templates of other
+/// programs, such as `{{.Id}}`, do not match.
 bool is_value_name(std::string_view x) {
   return (is_name(x, x.size()) && is_plain_letter(x.front()))
          || parse_date_form(x);
@@ -27,7 +28,7 @@ text_part first_part(std::string_view text, bool is_path) {
   auto rest = text.substr(opening.size());
   if (rest.starts_with(opening))
     return {text.substr(0, 2 * opening.size()), opening};
-  // Stopping at any brace keeps a text with many open ones linear.
+  // Stopping at any brace keeps the time linear for a text with many `{{`.
   auto end = std::min(rest.find_first_of("{}"), rest.size());
   auto name = without_blanks(rest.substr(0, end));
   auto keeps_slashes = is_path && name.ends_with(":path");

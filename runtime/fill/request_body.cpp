@@ -20,7 +20,7 @@ bool begins_like_json(const std::vector<text_part>& parts) {
   return false;
 }
 
-/// Returns the destination that follows the character *c*.
+/// Returns the JSON context after the character *c*, given the one before it.
 destination destination_after(destination now, char c) {
   using enum destination;
   if (now == json_string)
@@ -28,7 +28,8 @@ destination destination_after(destination now, char c) {
   return now == json_escape || c == '"' ? json_string : json_value;
 }
 
-/// Judges a placeholder outside of strings by its neighbours.
+/// Returns the context of a placeholder outside of JSON strings, based on the
+/// text on both sides of it.
 /// @pre `at > 0`
 destination destination_between(const std::vector<text_part>& parts,
                                 size_t at) {
@@ -41,7 +42,8 @@ destination destination_between(const std::vector<text_part>& parts,
   return is_alone ? destination::json_value : destination::json_fragment;
 }
 
-/// Tells `[{{level}}] disk full` from a list with a mistake in it.
+/// Returns whether a body is plain text such as `[{{level}}] disk full`, rather
+/// than a malformed JSON list.
 bool is_prose(std::string_view sample) {
   auto x = trim_json(sample);
   return x.starts_with('[')
@@ -56,7 +58,7 @@ destinations_in_body(const std::vector<text_part>& parts) {
   std::vector<destination> out(parts.size(), plain_text);
   if (!begins_like_json(parts))
     return out;
-  // The body with a fitting value for each placeholder.
+  // The body with a dummy value in place of each placeholder.
   std::string sample;
   auto now = json_value;
   for (size_t i = 0; i < parts.size(); ++i) {

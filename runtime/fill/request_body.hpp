@@ -11,7 +11,8 @@
 
 namespace coppice {
 
-/// Returns the destination of each part of a body. Values have no influence.
+/// Returns the syntactic context of each part of a request body, which decides
+/// how a value is escaped there. It does not depend on the values.
 std::vector<destination>
 destinations_in_body(const std::vector<text_part>& parts);
 

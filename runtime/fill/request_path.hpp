@@ -11,8 +11,8 @@
 
 namespace coppice {
 
-/// Checks that no value has a share in a segment `.` or `..` of a path, even if
-/// the service decodes the path before it splits it.
+/// Prevents path traversal: checks that no filled-in value is part of a `.` or
+/// `..` segment, even if the service decodes the path before it splits it.
 /// @param values Offsets in *target* at which values begin, sorted.
 /// @returns `invalid_argument`
 result<> check_dot_segments(std::string_view target,

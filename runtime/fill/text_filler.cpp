@@ -20,8 +20,9 @@ bool is_piece_value(std::string_view name) {
   return name == "piece" || name == "pieces" || name == "item";
 }
 
-/// Turns each placeholder that is not of a piece into text. The first pass has
-/// encoded `{{brace}}` already, and a stored job may have a date form as text.
+/// For the second pass: turns *x* into literal text unless it is a placeholder
+/// of a piece. The first pass has already encoded `{{brace}}`, and a stored job
+/// may contain a date placeholder as literal text.
 void keep_for_piece(text_part& x) {
   if (x.is_name && !is_piece_value(x.text))
     x = {x.source, x.text == "brace" ? "{" : x.source};

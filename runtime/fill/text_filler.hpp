@@ -17,18 +17,20 @@
 
 namespace coppice {
 
-/// A budget that suffices under any `task.max_payload`: texts of the largest
-/// size, and as many bytes of values.
+/// A byte limit for `text_filler` that is enough for any `task.max_payload`:
+/// texts of the maximum size, plus as many bytes of values.
 inline constexpr size_t max_filled_bytes = size_t{32} << 20;
 
-/// Fills values into texts, each encoded for its destination. All texts share
-/// one budget of bytes, so repeated placeholders cannot exhaust the memory.
+/// Replaces `{{name}}` placeholders with values, each escaped for its context.
+/// All texts share one byte limit, so repeated placeholders cannot exhaust the
+/// memory.
 class text_filler {
 public:
-  /// Returns the value of a name, or why it has none. Asked once for each name.
+  /// Looks up the value of a placeholder. Called once for each name.
   using source = std::function<result<std::string>(std::string_view)>;
 
-  /// A distributed job of a flow is filled in twice.
+  /// Which substitution pass this is. A distributed job in a flow needs two:
+  /// one for the job, and one for each piece.
   enum class pass : uint8_t {
     only,
     /// Leaves `{{piece}}`, `{{pieces}}` and `{{item}}` for the second pass.
@@ -45,7 +47,8 @@ public:
   /// Fills in a text that is JSON, so that no value can end its string.
   result<std::string> fill_json(std::string_view text);
 
-  /// Fills in all texts of a payload. After an error, *x* is of no use.
+  /// Fills in all texts of a payload. After an error, *x* is partly filled in
+  /// and must be discarded.
   result<> fill_payload(proto::TaskSpec& x, pass which);
 
   /// Returns the number of bytes that the texts have needed so far.

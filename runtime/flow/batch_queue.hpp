@@ -12,8 +12,8 @@
 
 namespace coppice {
 
-/// Hands out items in batches that stay within a limit, and holds them back
-/// while too many are unanswered.
+/// A queue that returns its items in batches of limited size, and holds them
+/// back while too many earlier batches are unanswered.
 template <class T>
 class batch_queue {
 public:
@@ -31,7 +31,7 @@ public:
   }
 
   /// Removes the next batch, which may be empty.
-  /// @param size Receives its size, for `answered`.
+  /// @param size Receives the size of the batch, to be passed to `answered`.
   std::vector<T> take(batch_size& size) {
     size = {};
     std::vector<T> out;

@@ -33,10 +33,10 @@ std::optional<int64_t> parse_exponent(std::string_view text) {
     return std::nullopt;
   text.remove_prefix(1);
   auto sign = take_sign(text);
-  // With longer ones, hashes such as 12e45678 would be numbers.
-  constexpr size_t longest = 3;
+  // With longer exponents, hashes such as 12e45678 would parse as numbers.
+  constexpr size_t max_exponent_digits = 3;
   auto digits = take_digits(text);
-  if (digits.empty() || digits.size() > longest || !text.empty())
+  if (digits.empty() || digits.size() > max_exponent_digits || !text.empty())
     return std::nullopt;
   auto value = 0;
   std::from_chars(digits.data(), digits.data() + digits.size(), value);

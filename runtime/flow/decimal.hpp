@@ -11,7 +11,7 @@
 
 namespace coppice {
 
-/// A number with all the digits that it was written with, for comparing.
+/// A decimal number of arbitrary precision, for exact comparisons.
 class decimal {
 public:
   /// Parses a number such as `42`, `-0.50`, `+7` or `1e3`.
@@ -28,7 +28,7 @@ private:
   /// The number is 0.DIGITS times ten to this power.
   int64_t exponent_ = 0;
 
-  /// Without zeros at either end.
+  /// The significant digits, without leading or trailing zeros.
   std::string digits_;
 };
 

@@ -10,8 +10,9 @@
 
 namespace coppice {
 
-/// Receives a text that values are filled into, its key, such as
-/// "jobs.a.split", and whether it may use the values of a piece.
+/// A callback for each text of a flow that may contain placeholders. *key* is
+/// like "jobs.a.split". *has_pieces* is whether the text may use the
+/// placeholders of a piece, such as `{{item}}`.
 using flow_text_visitor = std::function<void(
   const std::string& key, const std::string& text, bool has_pieces)>;
 

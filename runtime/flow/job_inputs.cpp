@@ -30,8 +30,9 @@ bool names_piece(const std::string& path) {
 }
 
 /// Returns what is wrong with an input; empty if nothing is.
-std::string fault_of_input(const proto::FlowJob& of, const proto::FileInput& x,
-                           const jobs_by_name& jobs) {
+std::string input_error_text(const proto::FlowJob& of,
+                             const proto::FileInput& x,
+                             const jobs_by_name& jobs) {
   if (x.job().empty())
     return x.is_split() ? "must be JOB:PATTERN, such as produce:parts/*" : "";
   auto source = jobs.find(x.job());
@@ -83,7 +84,7 @@ result<> check_job_inputs(const proto::Flow& x) {
     jobs.emplace(job.name(), &job);
   for (auto& job : x.jobs())
     for (auto& input : job.task().exec().files().inputs())
-      if (auto fault = fault_of_input(job, input, jobs); !fault.empty())
+      if (auto fault = input_error_text(job, input, jobs); !fault.empty())
         return error{ec::invalid_argument,
                      "jobs." + job.name()
                        + (input.is_split() ? ".split_files: " : ".input: ")

@@ -10,8 +10,8 @@
 
 namespace coppice {
 
-/// Recognizes the inputs that are written as JOB:PATH, and makes the job wait
-/// for those jobs. One that names the job itself, as a default may, is dropped.
+/// Parses the inputs of *x* that are written as JOB:PATH, and makes *x* wait
+/// for those jobs. An input from the defaults that names *x* itself is dropped.
 /// @param defaults Number of inputs that come from the defaults.
 void read_job_inputs(proto::FlowJob& x, int defaults);
 

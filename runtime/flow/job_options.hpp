@@ -7,17 +7,17 @@
 
 #include <string>
 
-// What a job's task or nested run gets beyond its own definition.
+// Settings that a job's task or nested run inherits from its flow.
 
 namespace coppice {
 
-/// Returns the variable in which a script gets a parameter; empty if the name
-/// is not one for a variable, or the shell or Coppice needs it.
+/// Returns the environment variable that passes *parameter* to scripts; empty
+/// if the name is not valid for a variable, or is already taken.
 std::string variable_for(const proto::Flow& flow, const std::string& parameter);
 
-/// Adds the parameters of a flow, and the date, time and id of its run, to the
-/// environment of a script, as placeholders. Variables of the job itself stay.
-/// Does nothing if *task* has no script.
+/// Adds variables with placeholders to the environment of a script: the flow's
+/// parameters, and the date, time and id of the run. Variables that the job
+/// sets itself are kept. Does nothing if *task* has no script.
 void add_script_variables(const proto::Flow& flow, proto::TaskSpec& task);
 
 /// Applies `FlowJob::options` to the nested run of that job.

@@ -18,7 +18,8 @@ namespace {
 /// Maximum depth of flows that run flows.
 constexpr size_t max_flow_depth = 8;
 
-/// What a leader may have to keep in memory for a run and all runs inside it.
+/// Counts the objects that a leader may have to keep in memory for a run and
+/// all its nested runs.
 struct run_size {
   size_t runs = 0;
   size_t jobs = 0;
@@ -51,7 +52,7 @@ public:
 
   result<run_size> measure(const proto::Flow& x) {
     run_size sum;
-    way_.emplace_back(x.name());
+    flow_path_.emplace_back(x.name());
     for (auto& job : x.jobs()) {
       ++sum.jobs;
       sum.dependencies += static_cast<size_t>(job.after_size());
@@ -64,7 +65,7 @@ public:
       sum.jobs += inner.value().jobs;
       sum.dependencies += inner.value().dependencies;
     }
-    way_.pop_back();
+    flow_path_.pop_back();
     if (auto okay = check_run_size(x.name(), sum); !okay)
       return okay.error();
     return sum;
@@ -77,9 +78,10 @@ private:
                                            + ".flow: " + in_quotes(job.flow())
                                            + " " + what};
     };
-    if (std::find(way_.begin(), way_.end(), job.flow()) != way_.end())
+    if (std::find(flow_path_.begin(), flow_path_.end(), job.flow())
+        != flow_path_.end())
       return refuse("would run itself again and again");
-    if (way_.size() == max_flow_depth)
+    if (flow_path_.size() == max_flow_depth)
       return refuse("is nested more than 8 flows deep");
     if (auto known = sizes_.find(job.flow()); known != sizes_.end())
       return known->second;
@@ -102,7 +104,7 @@ private:
   std::map<std::string_view, run_size> sizes_;
 
   /// Names of the flows that lead to the current one.
-  std::vector<std::string_view> way_;
+  std::vector<std::string_view> flow_path_;
 };
 
 } // namespace

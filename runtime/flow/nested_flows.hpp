@@ -12,12 +12,12 @@
 namespace coppice {
 
 /// Returns the flows that the jobs of *x* run, directly or not, each once.
-/// @returns `invalid_argument` if one is missing or runs itself, or if a run of
-///          *x* could grow beyond the limits. That is found out in linear time.
+/// @returns `invalid_argument` if a flow is missing or runs itself, or if a run
+///          of *x* could exceed the size limits. Takes linear time.
 result<std::vector<const proto::Flow*>> nested_flows(const proto::Flow& x,
                                                      const flow_finder& find);
 
-/// Finds the nested flows that a run carries with it.
+/// Returns a function that looks up the nested flows stored in the run *x*.
 /// @pre *x* outlives the result.
 flow_finder finder_of(const proto::FlowRun& x);
 

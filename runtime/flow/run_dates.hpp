@@ -11,12 +11,12 @@
 
 namespace coppice {
 
-/// Returns the value of a date form for the scheduled time of a run.
+/// Evaluates a date placeholder for the scheduled time of a run.
 /// @returns The error of `zone_of`.
 result<std::string> date_value(const proto::FlowRun& run, const date_form& x);
 
-/// Does the same for a job, where a parameter called `date` or `time` takes the
-/// place of the scheduled time.
+/// Like `date_value`, but a parameter called `date` or `time` replaces the
+/// scheduled time.
 /// @returns `invalid_argument` as well if that parameter is no date or time.
 result<std::string> date_value_in_job(const proto::FlowRun& run,
                                       const date_form& x);

@@ -13,14 +13,17 @@
 
 namespace coppice {
 
-/// Limits how many runs of a flow or trigger are active at a time. A free place
-/// goes to the oldest run that waits for it.
+/// Limits how many runs of a flow or trigger are active at a time, like a
+/// semaphore. Each active run holds one *place*. A free place goes to the
+/// oldest run that waits for it.
 class run_places {
 public:
-  /// A run's own limit: the definition may change between two runs.
+  /// The concurrency limit of one run. Each run has its own, because the
+  /// definition may change between two runs.
   struct limit {
     /// Names the flow or trigger.
     std::string of;
+    /// Maximum number of active runs.
     size_t most = 0;
   };
 
@@ -32,7 +35,8 @@ public:
   /// Gives a run a place, even if none is free.
   void take(const limit& x, const task_id& run);
 
-  /// Frees the place of a run, or lets others pass it until it lines up again.
+  /// Frees the place of a run, or takes it out of the queue until it is
+  /// enqueued again. The run still counts in `runs`.
   void step_aside(const limit& x, const task_id& run);
 
   /// Forgets a run.
@@ -58,7 +62,7 @@ private:
   struct line {
     std::set<task_id> all;
     std::set<task_id> active;
-    /// Runs that have lined up, by their limits; without empty sets.
+    /// The queued runs, by their concurrency limit. No set is empty.
     std::map<size_t, std::set<task_id>> waiting;
   };
 

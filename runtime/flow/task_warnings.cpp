@@ -46,7 +46,8 @@ std::string_view bare_name(std::string_view name) {
   return word == "date" || word == "time" ? word : name;
 }
 
-/// The values that Coppice makes itself, and their variables in a script.
+/// The placeholders whose values Coppice generates, which are safe in a shell,
+/// and the variables that pass them to a script.
 constexpr std::array<std::pair<std::string_view, std::string_view>, 5>
   harmless_values{{{"date", "COPPICE_DATE"},
                    {"time", "COPPICE_TIME"},
@@ -102,8 +103,8 @@ std::string_view find_near_miss(std::string_view text,
   return {};
 }
 
-void warn_of_words(const proto::ExecPayload& x, const name_test& is_known,
-                   std::vector<std::string>& out) {
+void add_word_warnings(const proto::ExecPayload& x, const name_test& is_known,
+                       std::vector<std::string>& out) {
   auto check = [&](const std::string& key, std::string_view text) {
     auto name = find_near_miss(text, is_known);
     if (!name.empty())
@@ -178,7 +179,7 @@ std::vector<std::string> placeholder_warnings(const proto::ExecPayload& x,
                   + " as code, so quotes, blanks or $ in it change the "
                     "command; use a script, and "
                   + advice_for(*found));
-  warn_of_words(x, is_known, out);
+  add_word_warnings(x, is_known, out);
   if (auto doubt = doubt_containers(x.argv(), x.script()); !doubt.empty())
     out.push_back((x.script().empty() ? "command: " : "script: ") + doubt);
   if (auto doubt = doubt_indentation(x.script()); !doubt.empty())

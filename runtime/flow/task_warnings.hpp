@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-// What is probably a mistake in a command or a script.
+// Warnings about likely mistakes in a command or a script.
 
 namespace coppice {
 
@@ -18,7 +18,7 @@ namespace coppice {
 using name_test = std::function<bool(std::string_view)>;
 
 /// Returns the warning for an operator of the shell in a command.
-/// @param remedy What runs a shell.
+/// @param remedy The option to suggest for running a shell.
 std::string operator_warning(std::string_view shell_operator,
                              std::string_view remedy = "'script'");
 
@@ -26,8 +26,9 @@ std::string operator_warning(std::string_view shell_operator,
 /// empty if there is none, or if a shell may expand it.
 std::string variable_warning(const std::vector<std::string>& words);
 
-/// Returns that warning if a word of *x* is an operator; otherwise nothing. It
-/// is for stored commands, whose quotes are gone.
+/// Returns `operator_warning` if an argument of *x* is a shell operator;
+/// otherwise an empty string. It is for stored commands, whose original quoting
+/// is unknown.
 std::string find_operator_word(const proto::ExecPayload& x);
 
 /// Returns the warnings for misplaced placeholders and indentation. Each begins
@@ -35,7 +36,7 @@ std::string find_operator_word(const proto::ExecPayload& x);
 std::vector<std::string> placeholder_warnings(const proto::ExecPayload& x,
                                               const name_test& is_known);
 
-/// Does the same for the path of a request.
+/// Returns the warnings for malformed placeholders in the path of a request.
 std::vector<std::string> placeholder_warnings(const proto::RequestPayload& x,
                                               const name_test& is_known);
 

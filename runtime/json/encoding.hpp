@@ -10,12 +10,13 @@
 
 namespace coppice {
 
-/// Where a value is filled in.
+/// The syntactic context of a placeholder, which decides how its value is
+/// escaped.
 enum class destination : uint8_t {
   plain_text,
   /// In a path segment or the query of a URL.
   url,
-  /// The same, for any number of segments.
+  /// In the path of a URL, where slashes in the value are kept.
   url_path,
   /// Between the quotes of a JSON string.
   json_string,

@@ -16,7 +16,8 @@ bool is_json_closer(std::string_view token) {
   return token == "]" || token == "}";
 }
 
-/// Translates single quotes, bare keys and trailing commas.
+/// Converts a token to standard JSON: rewrites single quotes and bare keys, and
+/// drops trailing commas.
 std::string standard_json_token(std::string_view token, std::string_view next) {
   if (token == "," && is_json_closer(next))
     return {};

@@ -8,13 +8,13 @@
 #include <string_view>
 #include <vector>
 
-// Takes JSON apart without converting its numbers, which keep every digit.
+// Splits JSON into its members without parsing numbers, so no digit is lost.
 
 namespace coppice {
 
 /// An item of a list, or a field of an object.
 struct json_member {
-  /// Empty in a list.
+  /// The field's key; empty for an item of a list.
   std::string name;
   /// The value as written, in standard JSON without white space.
   std::string json;

@@ -24,7 +24,7 @@ using google::protobuf::Duration;
 using google::protobuf::FieldDescriptor;
 using google::protobuf::Timestamp;
 
-/// Follows the tokens of a text through the fields of a message.
+/// Walks JSON tokens while tracking which protobuf field each belongs to.
 class json_walker {
 public:
   explicit json_walker(const Descriptor& root) : root_(root) {}
@@ -71,7 +71,7 @@ private:
     /// The current key as it is written, and its field if that is known.
     std::string_view key;
     const FieldDescriptor* field = nullptr;
-    /// The lists that the object has had.
+    /// The repeated fields seen in this object, to detect duplicates.
     std::vector<const FieldDescriptor*> lists;
 
     template <class Message>

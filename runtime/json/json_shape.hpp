@@ -36,9 +36,10 @@ struct json_time {
 /// quadratic time for nested lists, and Boost's overflows the stack.
 result<> check_json_depth(std::string_view json);
 
-/// Does the same, and refuses what protobuf would silently change in a message
-/// of *type*: null in a list or map, a list in a list, and a list that is given
-/// twice. `Struct`, `ListValue` and `Value` may hold any JSON.
+/// Like `check_json_depth`, but also refuses what protobuf would silently
+/// change in a message of *type*: null in a list or map, a list in a list, and
+/// a list that is given twice. `Struct`, `ListValue` and `Value` may hold any
+/// JSON.
 /// @returns The durations and dates in *json*, in order.
 result<std::vector<json_time>>
 check_json_shape(std::string_view json,

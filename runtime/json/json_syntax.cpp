@@ -12,7 +12,8 @@ namespace {
 
 constexpr std::string_view json_blanks = " \t\r\n";
 
-/// Each `take` consumes something, and returns whether it was there.
+/// Checks JSON syntax. Each `take` function consumes one element, and returns
+/// whether that element was present.
 class json_recognizer {
 public:
   explicit json_recognizer(std::string_view text) : rest_(text) {

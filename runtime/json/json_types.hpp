@@ -15,9 +15,9 @@
 
 namespace coppice {
 
-/// Describes messages to protobuf's JSON parser, without the fields that one
-/// text cannot contain. The parser copies and indexes each description for each
-/// text, which takes longer than parsing a short one.
+/// Gives protobuf's JSON parser message types that are reduced to the fields
+/// whose names occur in one JSON text. The parser copies and indexes each type
+/// for each text, which takes longer than parsing a short text.
 class json_types : public google::protobuf::util::TypeResolver {
 public:
   using status = google::protobuf::util::Status;
@@ -33,7 +33,7 @@ public:
     if (whole.name().empty())
       if (auto found = all().ResolveMessageType(url, &whole); !found.ok())
         return found;
-    if (!names_its_fields(whole)) {
+    if (!can_filter_fields(whole)) {
       *out = whole;
       return {};
     }
@@ -66,9 +66,11 @@ private:
     return json_.find(x) != std::string_view::npos;
   }
 
-  /// An escape can hide a name. Entries of maps, which have an option, and
-  /// protobuf's own types are written without names.
-  bool names_its_fields(const google::protobuf::Type& x) const {
+  /// Returns whether the fields of *x* can be filtered by searching the text
+  /// for their names. They cannot if an escape may hide a name, or if *x* is
+  /// written without field names: map entries, which have an option, and
+  /// protobuf's own types.
+  bool can_filter_fields(const google::protobuf::Type& x) const {
     return json_.size() <= max_searched_bytes && !contains("\\")
            && x.options().empty() && x.name().starts_with("coppice.");
   }

@@ -19,8 +19,9 @@ namespace {
 
 namespace pb = google::protobuf::util;
 
-/// Returns the first line; the others only draw an arrow below the text. Drops
-/// the colon that an empty field path leaves at the front.
+/// Returns the first line of a protobuf error; the others only draw an arrow
+/// below the text. Drops the colon that an empty field path leaves at the
+/// front.
 std::string first_line(const std::string& text) {
   auto begin = text.find_first_not_of(": ");
   if (begin == std::string::npos)
@@ -34,8 +35,9 @@ std::string to_seconds(std::chrono::milliseconds x) {
   return std::to_string(x.count() / 1'000) + "." + ms.substr(1) + "s";
 }
 
-/// Returns *x* as protobuf reads it; empty if it should stay as it is. Protobuf
-/// accepts "5400s", but not "1h30m", and only some dates of RFC 3339.
+/// Returns *x* in a form that protobuf accepts; empty if it should stay as it
+/// is. Protobuf accepts "5400s", but not "1h30m", and only some dates of RFC
+/// 3339.
 std::string protobuf_spelling(const json_time& x) {
   if (!x.is_date) {
     auto time = parse_duration(x.text);

@@ -43,7 +43,7 @@ result<> check_sample_task(proto::TaskSpec x, bool has_pieces) {
     text = fill_in(with_plain_names(field, text), [&](auto) {
              return std::string_view{sample};
            }).value();
-    // Only `{{{{` can have left these.
+    // Any remaining braces come from the escape `{{{{`.
     std::ranges::replace(text, '{', '(');
   });
   if (has_pieces)
@@ -55,7 +55,7 @@ result<> check_sample_task(proto::TaskSpec x, bool has_pieces) {
     auto okay = check_spec(x, 0, max_filled_bytes, built_in);
     return okay ? okay : with_option_keys(okay.error());
   }
-  // A worker may bring the kind later, with any defaults.
+  // A worker may declare the kind later, with any defaults.
   proto::KindInfo any;
   any.set_name(x.kind());
   any.mutable_retry()->mutable_backoff();
@@ -66,8 +66,8 @@ result<> check_sample_task(proto::TaskSpec x, bool has_pieces) {
   return okay ? okay : with_option_keys(okay.error());
 }
 
-/// Checks the task of a job. Its `split_files` is one of the inputs in a spec,
-/// so that key is wrong if the error goes away without it.
+/// Checks the task of a job. A spec stores `split_files` among the inputs, so
+/// an input error is attributed to `split_files` if it disappears without it.
 result<> check_job_task(const proto::FlowJob& x) {
   constexpr std::string_view input_key = "input";
   auto okay = check_sample_task(x.task(), is_split(x));
@@ -129,7 +129,7 @@ result<> check_new_job(const proto::Flow& flow, const proto::FlowJob& x,
   return check_sample_task(std::move(options), false);
 }
 
-constexpr auto node_is_chosen
+constexpr auto node_conflicts_with_where
   = "cannot be used with 'where', which chooses the nodes itself; use 'label'";
 
 bool is_started_by_nodes(const proto::Schedule& x) {
@@ -166,7 +166,7 @@ void warn_of_conditions(
       out.push_back(key + ": " + warning);
 }
 
-/// Warns of parameters that cannot be used as they seem.
+/// Warns of parameters that scripts cannot read, or whose default is unusable.
 void warn_of_parameters(const proto::Flow& x, warning_list& out) {
   auto has_script
     = std::any_of(x.jobs().begin(), x.jobs().end(), [](auto& job) {
@@ -188,7 +188,7 @@ void warn_of_parameters(const proto::Flow& x, warning_list& out) {
 
 /// Returns the warning for excludes in a command without files; empty if it has
 /// no excludes.
-std::string idle_exclude(const proto::TaskFiles& x) {
+std::string unused_exclude_warning(const proto::TaskFiles& x) {
   if (x.excludes().empty() && x.exclude_from().empty())
     return x.gitignore() ? "gitignore: has no effect without 'input'" : "";
   return x.excludes().empty()
@@ -202,13 +202,15 @@ void warn_of_excludes(const proto::Flow& x, warning_list& out) {
                           [](auto& y) { return has_files(y.task().exec()); }))
     return;
   for (auto& job : x.jobs())
-    if (auto text = idle_exclude(job.task().exec().files()); !text.empty())
+    if (auto text = unused_exclude_warning(job.task().exec().files());
+        !text.empty())
       return out.push_back("jobs." + job.name() + "." + text);
 }
 
-constexpr auto idle_period = "resume_every: has no effect without 'resume'";
+constexpr auto unused_period_warning
+  = "resume_every: has no effect without 'resume'";
 
-bool has_idle_period(const proto::ExecPayload& x) {
+bool has_unused_period(const proto::ExecPayload& x) {
   return x.files().has_resume_every() && !resumes(x);
 }
 
@@ -218,8 +220,8 @@ void warn_of_periods(const proto::Flow& x, warning_list& out) {
                           [](auto& y) { return resumes(y.task().exec()); }))
     return;
   for (auto& job : x.jobs())
-    if (has_idle_period(job.task().exec()))
-      return out.push_back("jobs." + job.name() + "." + idle_period);
+    if (has_unused_period(job.task().exec()))
+      return out.push_back("jobs." + job.name() + "." + unused_period_warning);
 }
 
 warning_list job_warnings(const proto::Flow& flow, const proto::FlowJob& x) {
@@ -238,8 +240,8 @@ warning_list job_warnings(const proto::Flow& flow, const proto::FlowJob& x) {
         && text.find("{{") == text.npos)
       out.push_back("env: " + in_quotes(name)
                     + " hides the parameter of that name from the script");
-  if (has_idle_period(x.task().exec()))
-    out.emplace_back(idle_period);
+  if (has_unused_period(x.task().exec()))
+    out.emplace_back(unused_period_warning);
   if (x.has_task() && !x.with().empty())
     out.emplace_back("with: has no effect: only a job that runs a flow has it");
   auto& task = x.has_task() ? x.task() : x.options();
@@ -267,7 +269,7 @@ result<> check_new_definition(const proto::Flow& x, const flow_finder& find) {
     auto okay = check_new_job(x, job, find);
     if (okay && has_own_nodes
         && !(job.task().node() + job.options().node()).empty())
-      okay = mistake("node", node_is_chosen);
+      okay = mistake("node", node_conflicts_with_where);
     if (!okay)
       return error{okay.error().code,
                    "jobs." + job.name() + "." + okay.error().message};
@@ -283,7 +285,7 @@ result<> check_new_definition(const proto::Trigger& x) {
   if (auto okay = check_conditions(x.schedule().when()); !okay || !x.has_task())
     return okay;
   if (is_for_nodes(x) && !x.task().node().empty())
-    return mistake("node", node_is_chosen);
+    return mistake("node", node_conflicts_with_where);
   return check_sample_task(x.task(), false);
 }
 
@@ -306,7 +308,7 @@ std::vector<std::string> warnings_of(const proto::Trigger& x) {
   warn_of_conditions("when", x.schedule().when(), out);
   if (auto okay = check_trigger_dates(x); !okay)
     out.push_back(okay.error().message);
-  if (auto text = idle_exclude(x.task().exec().files());
+  if (auto text = unused_exclude_warning(x.task().exec().files());
       !text.empty() && !has_files(x.task().exec()))
     out.push_back(text);
   if (x.has_task() && !x.with().empty())

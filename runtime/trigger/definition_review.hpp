@@ -10,26 +10,27 @@
 #include <string>
 #include <vector>
 
-// What `apply` says about a definition beyond its structure. Stored definitions
-// are never held to these rules. Each text begins with its key, as in
-// `jobs.post.pool: …`.
+// The errors and warnings of `coppice apply` for a well-formed definition.
+// These rules never invalidate a stored definition. Each message begins with
+// its key, as in `jobs.post.pool: …`.
 
 namespace coppice {
 
 /// Refuses a flow with a job that can never start, or a condition that does not
 /// mean what it says.
-/// @param find Flows that it does not find are not looked at.
+/// @param find Looks up nested flows. Those that it does not find are skipped.
 /// @pre `plan_flow` accepts *x*.
 result<> check_new_definition(const proto::Flow& x, const flow_finder& find);
 
 result<> check_new_definition(const proto::Trigger& x);
 
-/// Returns what is probably a mistake.
+/// Returns warnings about likely mistakes in a definition.
 std::vector<std::string> warnings_of(const proto::Flow& x);
 
 std::vector<std::string> warnings_of(const proto::Trigger& x);
 
-/// Returns those warnings, and what `apply` would say about the file.
+/// Returns `warnings_of` for a stored definition, plus the errors and warnings
+/// that applying it again would give.
 std::vector<std::string> warnings_of_stored(const proto::Flow& x,
                                             const flow_finder& find);
 

@@ -13,7 +13,7 @@ namespace coppice {
 /// Returns whether the last run of a trigger failed, timed out or was missed.
 bool needs_attention(const proto::LastRun& x);
 
-/// Says so, with times as its trigger's schedule has them.
+/// Returns the warning for such a run, with times in the trigger's time zone.
 /// @param now Unix time in seconds.
 /// @pre `needs_attention(x)`
 proto::Concern concern_of(const proto::LastRun& x, const time_zone& zone,
@@ -23,7 +23,7 @@ proto::Concern concern_of(const proto::LastRun& x, const time_zone& zone,
 /// three.
 bool skips_for_long(const proto::SkippedFirings& x);
 
-/// Says so.
+/// Returns the notice for a trigger that `skips_for_long`.
 proto::Concern concern_of_skips(const proto::LastRun& x);
 
 } // namespace coppice

@@ -89,7 +89,7 @@ result<proto::Flow> align_jobs(const proto::Flow& old,
   return out;
 }
 
-/// Moves one run to the latest definitions.
+/// Updates one run to the latest definitions.
 class run_renewal {
 public:
   run_renewal(const proto::FlowRun& run, const definition_list& latest)

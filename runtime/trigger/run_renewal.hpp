@@ -9,19 +9,20 @@
 #include <cstdint>
 #include <string>
 
-// Compares a run with the current definition of its flow, and moves it there.
+// Compares a run with the current definition of its flow, and updates the run
+// to that definition for `coppice retry --latest`.
 
 namespace coppice {
 
-/// Flows with their jobs, and triggers.
+/// Stored definitions of flows and triggers.
 using definition_list
   = google::protobuf::RepeatedPtrField<proto::DefinitionRow>;
 
 /// Returns a hash of the flows in a run. The order of jobs does not count.
 uint64_t digest_of(const proto::FlowRun& x);
 
-/// Tells a user who retries a run that its flow has changed; empty if it has
-/// not.
+/// Returns a warning for a user who retries a run whose flow has changed; empty
+/// if the flow has not changed.
 std::string warn_of_change(const proto::RunOrigin& x,
                            const definition_list& latest);
 

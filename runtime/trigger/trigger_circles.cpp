@@ -18,7 +18,7 @@ namespace coppice {
 
 namespace {
 
-constexpr size_t most_named_triggers = 10;
+constexpr size_t max_named_triggers = 10;
 
 /// Returns whether a condition holds for the end of every run that succeeds.
 bool holds_for_any_success(const std::string& condition) {
@@ -34,13 +34,13 @@ std::string circle_warning(const std::set<std::string>& triggers) {
   std::string names;
   size_t count = 0;
   for (auto& x : triggers)
-    if (++count <= most_named_triggers)
+    if (++count <= max_named_triggers)
       names += (count == 1                 ? ""
                 : count == triggers.size() ? " and "
                                            : ", ")
                + x;
-  if (count > most_named_triggers)
-    names += " and " + std::to_string(count - most_named_triggers) + " more";
+  if (count > max_named_triggers)
+    names += " and " + std::to_string(count - max_named_triggers) + " more";
   return (count == 1 ? "the trigger " + names + " starts itself"
                      : "the triggers " + names + " start each other")
          + " for ever; end the circle with 'when'";

@@ -12,8 +12,9 @@
 
 namespace coppice {
 
-/// Finds triggers that start each other for ever: each waits for the end of
-/// another one, of its flow, or of a flow that this runs. Takes linear time.
+/// Finds cycles of triggers that would start each other forever. In a cycle,
+/// each trigger waits for the end of another trigger, of that trigger's flow,
+/// or of a flow nested in it. Takes linear time.
 class trigger_circles {
 public:
   /// Adds the flows and triggers that a change defines, and leaves out those
@@ -31,7 +32,7 @@ public:
   /// Returns the triggers of each circle that the change is part of.
   std::vector<std::set<std::string>> find() const;
 
-  /// Returns a sentence for each such circle.
+  /// Returns a warning for each cycle that `find` returns.
   std::vector<std::string> warnings() const;
 
 private:

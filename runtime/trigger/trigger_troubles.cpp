@@ -13,19 +13,20 @@ namespace {
 /// How long a node's report of a wait counts.
 constexpr int64_t report_life_s = 3;
 
-/// How long a failure is a trouble, unless a user acts on it.
+/// How long a failure is reported, unless a user changes the definition.
 constexpr int64_t failure_life_s = 86'400;
 
-constexpr int most_reported_waits = 1'000;
+constexpr int max_reported_waits = 1'000;
 
-constexpr size_t most_causes = 20;
+constexpr size_t max_listed_causes = 20;
 
 /// Groups triggers by what is wrong with them.
 class cause_list {
 public:
   void add(const trigger_troubles::complaint& x, int64_t since) {
     auto& [trigger, text] = x;
-    auto is_listed = causes_.size() < most_causes || causes_.contains(text);
+    auto is_listed
+      = causes_.size() < max_listed_causes || causes_.contains(text);
     auto& all = causes_[is_listed ? text : "has other trouble"];
     if (all.count == 0)
       all = {trigger, {}, 0, since};
@@ -42,9 +43,9 @@ public:
       x.set_weight(proto::Concern::WARNING);
       x.set_since_ms(all.since * 1'000);
       x.set_text("trigger " + all.first + more + " " + text);
-      auto* look = text.starts_with("waits") ? "show " : "history ";
+      auto* subcommand = text.starts_with("waits") ? "show " : "history ";
       x.set_hint("coppice trigger "
-                 + (more.empty() ? look + all.first : "list"));
+                 + (more.empty() ? subcommand + all.first : "list"));
       x.set_about("/v1/triggers");
     }
   }
@@ -73,7 +74,7 @@ void trigger_troubles::waits(const std::string& trigger, const std::string& why,
   auto& x = waits_.try_emplace({trigger, ""}, wait{why, now}).first->second;
   x.why = why;
   if (now - x.since >= grace && !std::exchange(x.is_shown, true))
-    news_.emplace_back(trigger, "waits: " + why);
+    new_waits_.emplace_back(trigger, "waits: " + why);
 }
 
 void trigger_troubles::goes_on(const std::string& trigger) {
@@ -89,9 +90,9 @@ void trigger_troubles::reported(const proto::FollowRequest& x, int64_t now) {
   if (x.node().empty())
     return;
   for (auto& y : x.waits()) {
-    wait told{y.why(), y.since_ms() / 1'000, now, true};
-    if (waits_.insert_or_assign({y.trigger(), x.node()}, told).second)
-      news_.emplace_back(y.trigger(), "waits: " + y.why());
+    wait reported_wait{y.why(), y.since_ms() / 1'000, now, true};
+    if (waits_.insert_or_assign({y.trigger(), x.node()}, reported_wait).second)
+      new_waits_.emplace_back(y.trigger(), "waits: " + y.why());
   }
 }
 
@@ -141,7 +142,7 @@ std::string trigger_troubles::describe(const std::string& trigger,
 
 void trigger_troubles::add_waits(proto::MirrorReply& out) const {
   for (auto& [where, x] : waits_)
-    if (x.is_shown && out.waits_size() < most_reported_waits) {
+    if (x.is_shown && out.waits_size() < max_reported_waits) {
       auto& y = *out.add_waits();
       y.set_trigger(where.first);
       y.set_why(x.why);

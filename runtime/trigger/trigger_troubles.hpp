@@ -13,14 +13,15 @@
 
 namespace coppice {
 
-/// Stands for the node in a `NodeFiring` that the cluster itself gave up.
+/// The node name in a `NodeFiring` that failed in the cluster, not on a node.
 inline constexpr auto no_node = "*";
 
 /// Returns whether a firing has failed without a run.
 bool has_failed_to_start(const proto::NodeFiring& x);
 
-/// What is wrong with triggers: which of them wait, here or on other nodes, and
-/// which could not start within the last day. Times are Unix time in seconds.
+/// Tracks problems with triggers: which are blocked, here or on other nodes,
+/// and which failed to start within the last day. Times are Unix time in
+/// seconds.
 class trigger_troubles {
 public:
   /// A trigger, and what is wrong: "waits: ..." or "cannot start: ...".
@@ -28,22 +29,24 @@ public:
 
   // -- modifiers --------------------------------------------------------------
 
-  /// Records that a trigger cannot start what is due. Each try repeats this.
-  /// @param grace How long the wait is normal, and not shown.
+  /// Records that a trigger cannot start a run that is due. Call it after each
+  /// try.
+  /// @param grace Seconds for which the wait is normal, and is not reported.
   void waits(const std::string& trigger, const std::string& why, int64_t now,
              int64_t grace = 0);
 
-  /// Ends the wait of a trigger.
+  /// Records that a trigger is no longer blocked.
   void goes_on(const std::string& trigger);
 
-  /// Records the triggers that wait on a node, which must repeat them.
+  /// Records the blocked triggers that a node reports. They expire unless the
+  /// node keeps reporting them.
   void reported(const proto::FollowRequest& x, int64_t now);
 
   /// Records a firing that has failed to start.
   /// @param flow The flow that its trigger starts, if any.
   void failed(const proto::NodeFiring& x, const std::string& flow);
 
-  /// Forgets the troubles of a trigger that a user has changed.
+  /// Forgets the problems of a trigger that a user has changed.
   void changed(const std::string& trigger);
 
   /// Forgets the failures of the triggers that start a changed flow.
@@ -51,7 +54,7 @@ public:
 
   /// Returns the waits that have begun since the last call.
   std::vector<complaint> take_news() {
-    return std::exchange(news_, {});
+    return std::exchange(new_waits_, {});
   }
 
   // -- properties -------------------------------------------------------------
@@ -65,7 +68,7 @@ public:
   /// Adds the triggers that wait here, up to a limit.
   void add_waits(proto::MirrorReply& out) const;
 
-  /// Adds a concern for each cause of trouble, up to a limit.
+  /// Adds a warning for each distinct problem, up to a limit.
   void add_concerns(int64_t now, proto::TriggersReply& out) const;
 
 private:
@@ -93,7 +96,7 @@ private:
   /// The latest failure of each trigger.
   std::map<std::string, failure> failures_;
 
-  std::vector<complaint> news_;
+  std::vector<complaint> new_waits_;
 
   /// When old reports were last removed.
   int64_t swept_ = 0;
