@@ -26,9 +26,9 @@ void disk_watch::end_write(const std::string& who, bool has_written,
     return;
   if (took >= hung_write)
     fit_from_ = now + probation;
-  if (took > slow_write)
+  if (took > slow_write_time)
     ++x.slow_in_a_row;
-  else // They share the disk, and an idle part would keep its count.
+  else // Reset all: they share the disk, and an idle one would stay slow.
     for (auto& [name, other] : parts_)
       other.slow_in_a_row = 0;
 }
@@ -100,7 +100,7 @@ std::vector<std::string> disk_watch::troubles(time_point now) const {
     out.push_back("its disk fails: " + why);
   else if (is_slow())
     out.push_back("its disk is slow: each of its last writes took more than "
-                  + format_duration(slow_write));
+                  + format_duration(slow_write_time));
   for (auto& [group, x] : parts_)
     for (auto& name : x.lagging)
       out.push_back("manager " + name + " lags behind it in " + group);

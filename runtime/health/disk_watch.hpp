@@ -15,48 +15,54 @@
 
 namespace coppice {
 
-/// The part that writes the folders of commands.
+/// Name of the component that writes the folders of commands.
 inline constexpr const char* commands_writer = "commands";
 
-/// What the parts of a node know about its disk. Others can read it while those
-/// parts hang on the disk. Thread-safe; time is an argument.
+/// Collects what a node's components report about the health of its disk. It
+/// stays readable while those components hang on the disk. Thread-safe; the
+/// caller passes in the time.
 class disk_watch {
 public:
   using time_point = std::chrono::steady_clock::time_point;
 
-  /// The disk is slow if this many writes in a row each take longer.
-  static constexpr auto slow_write = std::chrono::milliseconds{100};
+  /// The disk counts as slow if `slow_write_count` writes in a row each take
+  /// longer than `slow_write_time`.
+  static constexpr auto slow_write_time = std::chrono::milliseconds{100};
   static constexpr uint32_t slow_writes = 5;
 
-  /// It hangs if a write takes longer.
+  /// The disk counts as hung if one write takes this long.
   static constexpr auto hung_write = std::chrono::seconds{3};
 
-  /// How long it must work again before its manager is fit.
+  /// How long the disk must work after a failure before its manager `is_fit` to
+  /// lead again.
   static constexpr auto probation = std::chrono::seconds{30};
 
   // -- modifiers --------------------------------------------------------------
 
-  /// Records that the part *who* may wait for the disk until `end_write`.
+  /// Records that the component *who* may block on the disk until `end_write`.
   void begin_write(const std::string& who, time_point now);
 
-  /// @param has_written Whether it has synced anything meanwhile.
+  /// @param has_written Whether *who* has synced anything since `begin_write`.
   void end_write(const std::string& who, bool has_written, time_point now);
 
   /// Records why the writes of *who* fail; empty: they succeed.
   void set_failure(const std::string& who, std::string why, time_point now);
 
-  /// Records why a replica has stopped; empty: it is whole.
+  /// Records the damage that has stopped the replica of *group*; empty if the
+  /// replica is intact.
   void set_damage(const std::string& group, std::string why);
 
   void set_damaged_chunks(bool x);
 
-  /// Records the managers that lag in a group that this one leads.
+  /// Records which managers lag behind in a group that this manager leads.
   void set_lagging(const std::string& group, std::vector<std::string> names);
 
-  /// Records why this manager could not replace its groups; empty: it could.
+  /// Records what would keep this manager from rebuilding its replicas from the
+  /// other managers; empty if nothing would.
   void set_obstacle(std::string why);
 
-  /// Records whether it has replaced them, and lacks a vote in some of them.
+  /// Records whether this manager has discarded its replicas, and is not yet a
+  /// voter again in all groups.
   void set_catching_up(bool x);
 
   // -- properties -------------------------------------------------------------
@@ -71,7 +77,8 @@ public:
 
   proto::DiskSpace::Health health(time_point now) const;
 
-  /// Returns a sentence on a failing or slow disk, and one on each lag.
+  /// Returns a warning if the disk fails or is slow, and one for each lagging
+  /// manager.
   std::vector<std::string> troubles(time_point now) const;
 
   /// Returns the damage of *group*, or by default of any; empty if none.
@@ -79,11 +86,13 @@ public:
 
   std::vector<std::string> lagging() const;
 
+  /// Returns why this manager cannot rebuild its replicas; empty if it can.
   std::string obstacle(time_point now) const;
 
   bool is_catching_up() const;
 
 private:
+  /// What one component or group has reported.
   struct part {
     std::optional<time_point> writes_since;
     uint32_t slow_in_a_row = 0;
@@ -92,7 +101,7 @@ private:
     std::vector<std::string> lagging;
   };
 
-  // The caller of these holds the lock.
+  // These functions require that the caller holds the lock.
 
   std::string failure(time_point now) const;
 

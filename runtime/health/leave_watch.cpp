@@ -9,7 +9,7 @@ namespace coppice {
 
 leave_watch::verdict leave_watch::look(std::chrono::milliseconds age,
                                        bool is_busy) {
-  constexpr std::chrono::milliseconds longest_closing
+  constexpr std::chrono::milliseconds max_closing_time
     = std::chrono::minutes{10};
   auto [idle, lifetime, stop] = limits_;
   if (is_busy || !busy_at_)
@@ -18,7 +18,7 @@ leave_watch::verdict leave_watch::look(std::chrono::milliseconds age,
   if (lifetime.count() > 0 && age >= stop_at)
     return verdict::old;
   if (lifetime.count() > 0
-      && age >= stop_at - std::min(lifetime / 10, longest_closing))
+      && age >= stop_at - std::min(lifetime / 10, max_closing_time))
     return verdict::close;
   return idle.count() > 0 && age - *busy_at_ >= idle ? verdict::idle
                                                      : verdict::stay;

@@ -14,10 +14,10 @@ namespace {
 
 using std::chrono::milliseconds;
 
-/// Shortest wait while giving up gains nothing.
+/// Minimum wait while the command could not restart anywhere else.
 constexpr milliseconds idle_patience = std::chrono::minutes{5};
 
-/// Longest wait for a process that is gone: a keeper restarts it sooner.
+/// Maximum wait for a crashed node; its keeper would restart it sooner.
 constexpr milliseconds crash_patience = std::chrono::minutes{2};
 
 node_prospect prospect_of(const seen_silence& x, const node_entry& row,

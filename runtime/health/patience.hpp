@@ -10,34 +10,36 @@
 #include <cstdint>
 #include <string>
 
-// How long a leader waits for the command of a silent node. Ten seconds of
-// silence are a reason to repeat a second of work, but not three days.
+// Decides how long a leader waits for a silent node before it gives up a
+// command that runs there. The wait grows with the work at risk: ten seconds of
+// silence justify repeating a second of work, but not three days.
 
 namespace coppice {
 
 struct patience_limits {
   /// The option `lease.duration`: the shortest wait.
   std::chrono::milliseconds least{10'000};
-  /// The option `lease.patience`: the longest, unless it is below *least*.
+  /// The option `lease.patience`: the longest wait, unless it is below *least*.
   std::chrono::milliseconds most{1'800'000};
-  /// The option `keepalive.limit`. A silent node that is not down after it is
-  /// held up by the brake.
+  /// The option `keepalive.limit`. If a node is silent for longer and is not
+  /// marked down, `expiry_brake` is delaying that.
   std::chrono::milliseconds down_after{3'000};
-  /// The longest time for which the brake holds.
+  /// The longest time by which `expiry_brake` delays marking a node down.
   std::chrono::milliseconds brake = brake_limits{}.hold;
 };
 
 /// What the list of nodes says about a silent node.
 enum class node_prospect : uint8_t {
-  /// It may be cut off or frozen.
+  /// The node may be partitioned or frozen.
   away,
-  /// Its process is gone. Its commands may live, and a new one may adopt them.
+  /// The node's process has ended. Its commands may still run, and its next
+  /// incarnation may adopt them.
   crashed,
-  /// It has stopped, or a user has forgotten it or wants it empty.
+  /// The node has shut down, or a user has forgotten or drained it.
   written_off,
 };
 
-/// A silence, as it counts.
+/// How long a node counts as silent, and its status meanwhile.
 struct silence {
   std::chrono::milliseconds length{0};
   node_prospect node = node_prospect::away;
@@ -45,15 +47,15 @@ struct silence {
   bool operator==(const silence&) const = default;
 };
 
-/// What a leader has seen of a silence.
+/// What a leader has observed about a silent node that holds an attempt.
 struct seen_silence {
-  /// Start of the node that holds the attempt.
+  /// Incarnation of the node that holds the attempt.
   uint64_t incarnation = 0;
-  /// Time since its last report, or since this leader took over.
+  /// Time since the node's last report, or since this leader took over.
   std::chrono::milliseconds unheard{0};
-  /// Whether this leader has never heard of it.
+  /// Whether the node has not reported since this leader took over.
   bool is_inherited = false;
-  /// The present, as Unix time and as state time of the cluster group.
+  /// The current time, as Unix time and as state time of the cluster group.
   int64_t wall_ms = 0;
   int64_t cluster_ms = 0;
   /// The command does not outlive the process of its node.
@@ -62,22 +64,23 @@ struct seen_silence {
   bool has_list = true;
 };
 
-/// Combines what a leader has seen with the node's row in the list.
-/// @param listed Null if there is none.
+/// Computes the silence that counts against a node, from the leader's
+/// observations and the node's row in the node list.
+/// @param listed The node's row; null if it is not in the list.
 silence weigh_silence(const seen_silence& x, const node_entry* listed,
                       const patience_limits& limits);
 
 /// Returns the length of silence after which a command is given up.
 /// @param at_stake The work that would be lost.
-/// @param gains Whether it would start again at once: a try is left, and
-///              another worker has room.
+/// @param gains Whether the command could restart at once: a try is left, and
+///              another worker has capacity.
 std::chrono::milliseconds patience_for(std::chrono::milliseconds at_stake,
                                        node_prospect node, bool gains,
                                        const patience_limits& limits);
 
 /// Explains to users how long a command will be waited for.
-/// @param with_room Rest of the wait if another worker has room.
-/// @param at_most Rest of the wait otherwise.
+/// @param with_room Remaining wait if another worker has capacity.
+/// @param at_most Remaining wait otherwise.
 std::string explain_patience(const std::string& node,
                              std::chrono::milliseconds silent,
                              std::chrono::milliseconds with_room,

@@ -9,10 +9,11 @@ namespace coppice {
 
 namespace {
 
-constexpr auto longest_straying = std::chrono::seconds{10};
+constexpr auto stray_warning_delay = std::chrono::seconds{10};
 
-/// A node that stays away for so long has found the leader, or is gone.
-constexpr auto longest_absence = std::chrono::seconds{4};
+/// A node that has not contacted this manager for this long has found the
+/// leader, or has stopped.
+constexpr auto stray_visit_expiry = std::chrono::seconds{4};
 
 } // namespace
 
@@ -23,11 +24,11 @@ void stray_watch::note(const visit& x, time_point now) {
 
 std::vector<std::string> stray_watch::troubles(time_point now) {
   std::lock_guard guard{lock_};
-  std::erase_if(visits_,
-                [&](auto& x) { return now - x.second.last > longest_absence; });
+  std::erase_if(
+    visits_, [&](auto& x) { return now - x.second.last > stray_visit_expiry; });
   std::map<std::string, std::set<std::string>> missing;
   for (auto& [x, when] : visits_)
-    if (when.last - when.first >= longest_straying)
+    if (when.last - when.first >= stray_warning_delay)
       missing[x.leader].insert(x.node);
   std::vector<std::string> out;
   for (auto& [leader, nodes] : missing) {

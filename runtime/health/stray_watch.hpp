@@ -12,14 +12,16 @@
 
 namespace coppice {
 
-/// Finds the nodes that cannot reach a leader: they keep coming to a manager
-/// that does not lead. Thread-safe.
+/// Detects nodes that cannot reach a leader, because they keep contacting this
+/// manager although it is not the leader. Thread-safe.
 class stray_watch {
 public:
   using time_point = std::chrono::steady_clock::time_point;
 
+  /// A node has contacted this manager about a group that another manager
+  /// leads.
   struct visit {
-    /// Name and address.
+    /// Name and address of the group's leader.
     std::string leader;
     std::string node;
     std::string group;
@@ -29,7 +31,8 @@ public:
 
   void note(const visit& x, time_point now);
 
-  /// Returns a sentence for each leader that nodes have long been missing.
+  /// Returns a warning for each leader that some nodes have been unable to
+  /// reach for at least ten seconds.
   std::vector<std::string> troubles(time_point now);
 
 private:

@@ -12,7 +12,8 @@
 
 namespace coppice {
 
-/// What the runs of a `health_command` say about an instance. Pure.
+/// Tracks the health of a service instance from the results of its
+/// `health_command`. Pure.
 class command_health {
 public:
   using time_point = std::chrono::steady_clock::time_point;
@@ -31,22 +32,23 @@ public:
   void end(const std::string& failure, ms interval, time_point now) {
     if (failure.empty())
       failing_since_.reset();
-    if (failure.empty() || failing_since_ || !trouble_.empty())
-      trouble_ = failure;
+    if (failure.empty() || failing_since_ || !failure_text_.empty())
+      failure_text_ = failure;
     if (!failure.empty() && !failing_since_)
       failing_since_ = now;
     due_ = now + (failure.empty() ? interval : std::min(interval, ms{1'000}));
   }
 
-  /// Records that the instance has done its work before any run has failed.
+  /// Marks the instance as healthy because its process has finished its work,
+  /// unless the health command is failing.
   void excuse() {
     if (!failing_since_)
-      trouble_.clear();
+      failure_text_.clear();
   }
 
   /// Returns why the instance is not healthy; empty if it is.
   const std::string& trouble() const {
-    return trouble_;
+    return failure_text_;
   }
 
   ms failing_for(time_point now) const {
@@ -56,7 +58,7 @@ public:
 private:
   time_point due_{};
   std::optional<time_point> failing_since_;
-  std::string trouble_ = "its health_command has not ended yet";
+  std::string failure_text_ = "its health_command has not ended yet";
 };
 
 } // namespace coppice

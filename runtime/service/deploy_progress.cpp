@@ -69,7 +69,8 @@ deploy_progress progress_of_start(const proto::ServiceRow& x) {
   std::string waits;
   for (auto& place : x.places()) {
     auto is_current = place.revision() == x.revision();
-    // With a good revision, the cluster says so once it has returned to that.
+    // If there is a good revision, the cluster reports the failure after it has
+    // rolled back.
     if (is_current && place.status() == proto::SERVICE_FAILED
         && !x.deploy().has_good())
       return {progress_state::failed, name + " failed: " + place.why()};
@@ -113,7 +114,7 @@ deploy_progress progress_of(const proto::ServiceRow& changed,
   if (now->revision() != changed.revision())
     return {progress_state::failed,
             name + " was replaced by " + revision_text(now->revision())};
-  // A successor that fails has no place for long.
+  // Checks the counter, because a failed successor soon leaves `places`.
   if (now->failures() > changed.failures() && !changed.deploy().has_good())
     return {progress_state::failed, name + " failed: " + now->last_failure()};
   return progress_of_start(*now);

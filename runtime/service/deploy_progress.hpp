@@ -10,21 +10,21 @@
 
 namespace coppice {
 
-/// How far a change of a service is.
+/// The progress of a deploy, stop or removal of a service.
 struct deploy_progress {
   enum class state_type : uint8_t { under_way, done, failed };
 
   state_type state = state_type::under_way;
-  /// A clause for users.
+  /// Describes the state to users, as part of a sentence.
   std::string text;
-  /// Whether an instance is unhealthy, and no deploy will end because of that.
+  /// Whether an instance is unhealthy, with no good revision to roll back to.
   /// The change has failed if this lasts.
   bool is_unwell = false;
 };
 
-/// Compares a service with how a change has left it.
-/// @param changed The row that the change was answered with.
-/// @param now Its current row; null if it is gone.
+/// Returns the progress of a change to a service.
+/// @param changed The service's row in the reply to the change.
+/// @param now The service's current row; null if it no longer exists.
 deploy_progress progress_of(const proto::ServiceRow& changed,
                             const proto::ServiceRow* now);
 

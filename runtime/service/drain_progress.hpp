@@ -11,8 +11,9 @@ namespace coppice {
 
 /// The instances of services on a drained node, as "NAME/N, ...".
 struct services_left {
+  /// The instances that another node can take over.
   std::string moving;
-  /// No other node can run them.
+  /// The instances that no other node can run.
   std::string staying;
 };
 

@@ -8,36 +8,37 @@
 
 namespace coppice {
 
-/// Tells whether a process fails most of its requests. Judges at most every 5
-/// s, by at least five answers, and forgets what is five minutes old. Pure.
+/// Detects whether a process fails most of its requests. Evaluates at most
+/// every 5 s, needs at least five responses, and discards counts that are five
+/// minutes old. Pure.
 class error_watch {
 public:
   using time_point = std::chrono::steady_clock::time_point;
 
-  /// Numbers of answers so far.
+  /// Total numbers of responses so far.
   struct counts {
     uint64_t all = 0;
-    /// With a status of 5xx.
+    /// Responses with a status of 5xx.
     uint64_t failed = 0;
   };
 
   bool is_failing(counts now_counted, time_point now) {
     using namespace std::chrono_literals;
-    auto all = now_counted.all - judged_.all;
-    if (now - judged_at_ < (all >= least_answers ? 5s : 300s))
+    auto all = now_counted.all - evaluated_counts_.all;
+    if (now - evaluated_at_ < (all >= min_responses ? 5s : 300s))
       return is_failing_;
-    is_failing_
-      = all >= least_answers && 2 * (now_counted.failed - judged_.failed) > all;
-    judged_ = now_counted;
-    judged_at_ = now;
+    is_failing_ = all >= min_responses
+                  && 2 * (now_counted.failed - evaluated_counts_.failed) > all;
+    evaluated_counts_ = now_counted;
+    evaluated_at_ = now;
     return is_failing_;
   }
 
 private:
-  static constexpr uint64_t least_answers = 5;
+  static constexpr uint64_t min_responses = 5;
 
-  counts judged_;
-  time_point judged_at_{};
+  counts evaluated_counts_;
+  time_point evaluated_at_{};
   bool is_failing_ = false;
 };
 

@@ -9,11 +9,12 @@ namespace coppice {
 
 namespace {
 
-/// A gateway that was cut off as a whole takes its complaints back sooner.
-constexpr auto complaint_delay = std::chrono::seconds{5};
+/// A report counts only after this time. A gateway that was itself disconnected
+/// withdraws its reports sooner.
+constexpr auto unreachable_report_delay = std::chrono::seconds{5};
 
-/// More than two of its polls take.
-constexpr auto gateway_kept = std::chrono::seconds{25};
+/// A gateway is forgotten after this time, which is longer than two polls.
+constexpr auto gateway_expiry = std::chrono::seconds{25};
 
 } // namespace
 
@@ -26,7 +27,7 @@ void reach_book::heard(const proto::ServicesRequest& x, time_point now) {
 
 void reach_book::sweep(time_point now) {
   std::erase_if(gateways_,
-                [&](auto& x) { return x.second.asked + gateway_kept < now; });
+                [&](auto& x) { return x.second.asked + gateway_expiry < now; });
 }
 
 reach_book::verdict reach_book::judge(const worker_key& node,
@@ -35,11 +36,11 @@ reach_book::verdict reach_book::judge(const worker_key& node,
   size_t complaints = 0;
   for (auto& [name, x] : gateways_) {
     auto i = x.unreached.find(node);
-    if (i == x.unreached.end() || now < i->second + complaint_delay)
+    if (i == x.unreached.end() || now < i->second + unreachable_report_delay)
       continue;
     out.gateway = name;
     out.is_unanimous = ++complaints == gateways_.size();
-    out.is_shunned
+    out.should_evacuate
       = complaints + gateways_.count(node.node) >= gateways_.size();
   }
   return out;

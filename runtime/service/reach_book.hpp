@@ -12,36 +12,39 @@
 
 namespace coppice {
 
-/// What gateways say about the nodes with services. Pure.
+/// Tracks which nodes with services each gateway reports as unreachable. Pure.
 class reach_book {
 public:
   using time_point = std::chrono::steady_clock::time_point;
 
+  /// Whether the gateways can reach one node.
   struct verdict {
-    /// One that cannot reach the node; empty if there is none.
+    /// A gateway that cannot reach the node; empty if there is none.
     std::string gateway;
-    /// Whether no gateway can.
+    /// Whether no gateway can reach the node.
     bool is_unanimous = false;
-    /// Whether none can but its own, so services should leave it.
-    bool is_shunned = false;
+    /// Whether no gateway on another node can reach the node, so that services
+    /// should move away from it.
+    bool should_evacuate = false;
   };
 
-  /// Replaces what a gateway has said.
+  /// Replaces a gateway's list of unreachable nodes.
   void heard(const proto::ServicesRequest& x, time_point now);
 
-  /// Forgets the gateways that have stopped asking.
+  /// Forgets the gateways that have stopped polling.
   void sweep(time_point now);
 
+  /// Returns whether the gateways can reach *node*.
   verdict judge(const worker_key& node, time_point now) const;
 
 private:
-  struct gateway_news {
+  struct gateway_report {
     time_point asked{};
-    /// Since when it says so.
+    /// For each unreachable node, when the gateway first reported it.
     std::map<worker_key, time_point> unreached{};
   };
 
-  std::map<std::string, gateway_news> gateways_;
+  std::map<std::string, gateway_report> gateways_;
 };
 
 } // namespace coppice

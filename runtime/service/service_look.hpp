@@ -15,13 +15,14 @@ namespace coppice {
 
 /// Where an instance ran last.
 struct service_origin {
-  /// What that node means for its next place.
+  /// How the last node affects the instance's next placement.
   enum class bond : uint8_t {
-    /// It goes back there, to its files.
+    /// The instance prefers that node, which has its files.
     returns,
-    /// It goes elsewhere, unless that has more instances of its service.
+    /// The instance prefers another node, unless that one has more instances of
+    /// the service.
     avoids,
-    /// It was told to move.
+    /// The instance was ordered to move away from that node.
     leaves,
   };
 
@@ -29,7 +30,8 @@ struct service_origin {
   bond next = bond::avoids;
 };
 
-/// A service while `service_planner` works out its next places.
+/// The working copy of a service while `service_planner` computes its next
+/// placements.
 struct service_look {
   // -- constructors, destructors, and assignment operators --------------------
 
@@ -54,13 +56,14 @@ struct service_look {
   /// Returns whether the row has *place* with this status.
   bool was(const proto::ServicePlace& place, proto::ServiceStatus status) const;
 
-  /// Returns the other place of the same instance, or null.
+  /// Returns the predecessor or successor of *place*, or null.
   const proto::ServicePlace* twin_of(const proto::ServicePlace& place) const;
 
   /// Returns the number of wanted instances that take no requests.
   size_t unavailable() const;
 
-  /// Returns whether *place* has yet to prove a revision that can be given up.
+  /// Returns whether *place* runs a new revision that can still be rolled back,
+  /// and has not yet proven to be healthy.
   bool is_on_trial(const proto::ServicePlace& place) const;
 
   /// Returns the revision for an instance that starts now. Only one at a time
@@ -70,13 +73,13 @@ struct service_look {
   /// Returns whether a deploy can fall back to a spec that has this instance.
   bool has_good_revision(uint32_t instance) const;
 
-  /// Returns whether an instance that only the new revision has must wait while
-  /// another is on trial.
+  /// Returns whether an instance that exists only in the new revision must
+  /// wait, because another instance is on trial.
   bool awaits_trial(uint32_t instance) const {
     return revision_to_give() != row.revision() && !has_good_revision(instance);
   }
 
-  /// Cuts a text for users to the size that a place may have.
+  /// Truncates a message to the size that may be stored in a place.
   static std::string shortened(const std::string& x);
 
   // -- member variables -------------------------------------------------------
@@ -85,7 +88,7 @@ struct service_look {
   std::chrono::steady_clock::time_point now;
   /// The places as they should be. A successor comes after its predecessor.
   std::vector<proto::ServicePlace> places;
-  /// By instance, for those that have no node.
+  /// The last node of each instance that currently has no node.
   std::map<uint32_t, service_origin> from;
   std::vector<std::string> notes;
 };

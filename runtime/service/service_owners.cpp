@@ -60,11 +60,11 @@ result<> check_member_service(const proto::ServiceSpec& x,
   std::erase_if(all, [&](auto& y) { return y.spec().name() == x.name(); });
   *all.emplace_back().mutable_spec() = x;
   auto& product = x.run_as().product();
-  auto room = room_of_services(all, product);
-  if ((caps.has_max_slots() && room.slots() > caps.max_slots())
+  auto booked = room_of_services(all, product);
+  if ((caps.has_max_slots() && booked.slots() > caps.max_slots())
       || (caps.has_max_ram_bytes()
-          && room.ram_mib() << 20 > caps.max_ram_bytes())
-      || (caps.has_max_gpus() && room.gpus() > caps.max_gpus()))
+          && booked.ram_mib() << 20 > caps.max_ram_bytes())
+      || (caps.has_max_gpus() && booked.gpus() > caps.max_gpus()))
     return error{ec::forbidden, "with " + x.name()
                                   + ", the services of product " + product
                                   + " would exceed its caps; 'coppice "

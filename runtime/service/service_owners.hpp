@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// Who may change a service, and what a member's services may take.
+// Ownership of services, and the resource caps for members' services.
 
 #pragma once
 
@@ -15,15 +15,16 @@
 
 namespace coppice {
 
-/// Returns what all instances of the members' services in a product book.
+/// Returns the resources that all instances of members' services in *product*
+/// book together.
 proto::Room room_of_services(const std::vector<proto::ServiceRow>& all,
                              const std::string& product);
 
-/// Returns the caps that are left for tasks.
+/// Returns a product's caps minus the resources *taken* by its services.
 proto::ProductLimits minus_services(proto::ProductLimits x,
                                     const proto::Room& taken);
 
-/// Gives a service the `run_as` of whoever applies it.
+/// Sets `run_as` of a service to the user who applies it.
 void adapt_to_owner(const proto::PersonRow& owner, proto::ServiceSpec& x);
 
 /// Checks that a member's service fits into the caps of its product.

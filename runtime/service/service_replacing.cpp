@@ -28,7 +28,7 @@ bool has_started(const proto::ServicePlace& x) {
          || x.status() == proto::SERVICE_UNHEALTHY;
 }
 
-/// Returns whether some instance serves beside a successor.
+/// Returns whether any instance runs at the same time as its successor.
 bool is_overlapping(const service_look& x) {
   return std::ranges::any_of(x.places, [&](auto& place) {
     auto* twin = x.twin_of(place);
@@ -37,7 +37,7 @@ bool is_overlapping(const service_look& x) {
 }
 
 /// Returns whether a deploy must wait before it replaces another instance.
-bool is_trial_taken(const service_look& x) {
+bool is_trial_in_progress(const service_look& x) {
   return x.row.deploy().has_good()
          && std::ranges::any_of(x.places, [&](auto& place) {
               return x.is_on_trial(place)
@@ -65,7 +65,7 @@ void service_planner::settle_overlaps(look& x) {
       = next->revision() == x.row.revision()
         || (x.row.deploy().has_good()
             && next->revision() == x.row.deploy().good().revision());
-    // With sticky clients, the proof begins when the old one leaves.
+    // With sticky clients, the trial begins only when the old process stops.
     auto has_passed
       = !x.is_on_trial(*next)
         || (x.row.spec().sticky()
@@ -94,14 +94,14 @@ bool service_planner::is_due(look& x, proto::ServicePlace& place) const {
   auto is_drained = outlives_restart(x.row, place)
                       ? hosts.is_held(place.node())
                       : hosts.is_drained(place.node());
-  // If no other node can have it, it stays until its node stops.
-  auto must_go
-    = place.revision() == 0 || place.renewal() != proto::NO_RENEWAL
-      || (is_drained && has_other_node())
-      || (reach.judge({place.node(), place.incarnation()}, x.now).is_shunned
-          && has_reached_node());
+  // If no other node can run the instance, it stays until its node stops.
+  auto must_go = place.revision() == 0 || place.renewal() != proto::NO_RENEWAL
+                 || (is_drained && has_other_node())
+                 || (reach.judge({place.node(), place.incarnation()}, x.now)
+                       .should_evacuate
+                     && has_reached_node());
   if (!must_go) {
-    if (place.revision() == x.row.revision() || is_trial_taken(x))
+    if (place.revision() == x.row.revision() || is_trial_in_progress(x))
       return false;
     if (!choose(x, place.instance(), origin_of(place), x.row.revision())) {
       if (hosts.settled(x.now))
@@ -118,7 +118,7 @@ bool service_planner::is_due(look& x, proto::ServicePlace& place) const {
 
 void service_planner::replace(look& x) {
   auto overlaps = x.row.spec().overlap();
-  // Successors are appended on the way.
+  // Uses an index, because the loop appends successors.
   for (size_t i = 0, n = x.places.size(); i < n; ++i) {
     auto& place = x.places[i];
     auto must_run = x.must_run(place.instance());
@@ -133,7 +133,8 @@ void service_planner::replace(look& x) {
       = is_staying(place) && !awaits_adoption(x, place) && is_due(x, place);
     if (must_go && (!overlaps || !has_started(place)))
       ask_to_leave(place);
-    // One that has lost its successor may take long to finish its requests.
+    // A stopping instance whose successor has failed needs another one, since
+    // it may take long to finish its requests.
     if (overlaps && (must_go || place.status() == proto::SERVICE_LEAVING))
       add_successor(x, place);
   }
@@ -194,7 +195,7 @@ service_planner::choose(const look& x, uint32_t instance,
                         const service_origin& from, uint64_t revision) const {
   auto& spec = spec_at(x.row, revision);
   auto found = candidates(x, instance, spec);
-  // Nodes that could have it may not have found this leader yet.
+  // Waits until `settled`: suitable nodes may not have found this leader yet.
   if (found.empty() && hosts.settled(x.now))
     if (auto former = hosts.former(from.node, spec, x.now);
         former && has_room(x, *former, spec, instance))
@@ -280,8 +281,9 @@ void service_planner::give(look& x, proto::ServicePlace& place) {
       place.set_why(look::shortened(hosts.why_none(x.row.spec(), x.now)));
     return;
   }
-  // It would fail again at once. One that gets the last good revision for lack
-  // of a node for the new one has not waited yet.
+  // Respects the backoff, since the instance would fail again at once. If it
+  // falls back to the last good revision because no node can run the new one,
+  // it has not waited for that backoff yet.
   if (auto* pause = pause_of(x, place.instance(), next->revision());
       pause
       && (pause->where == next->node()

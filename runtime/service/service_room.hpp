@@ -11,7 +11,8 @@
 
 namespace coppice {
 
-/// The slots, memory and GPUs of one instance, for as long as this lives.
+/// Reserves the slots, memory and GPUs of one service instance for the lifetime
+/// of this object.
 class service_room {
 public:
   service_room(std::shared_ptr<slot_pool> pool, const resources& size)
@@ -19,7 +20,7 @@ public:
       size_(size),
       booked_(pool_->set_aside(size)) {}
 
-  /// For an instance that already runs.
+  /// Takes over the booking of an instance that is already running.
   service_room(std::shared_ptr<slot_pool> pool, const booking& x)
     : pool_(std::move(pool)),
       booked_(x) {
@@ -35,7 +36,8 @@ public:
       pool_->put_back(*booked_);
   }
 
-  /// Returns whether the instance may start. Until then, call it again.
+  /// Returns whether the resources are reserved and no task still uses them.
+  /// Call it repeatedly until it returns true; then the instance may start.
   bool claim() {
     if (!booked_)
       booked_ = pool_->set_aside(size_);

@@ -21,7 +21,7 @@ milliseconds span_or(int64_t x, int64_t fallback) {
 }
 
 /// Clears the keys that only managers and gateways read.
-void clear_outer_keys(proto::ServiceSpec& x) {
+void clear_non_worker_keys(proto::ServiceSpec& x) {
   x.clear_instances();
   x.clear_held();
   x.clear_hold_requests();
@@ -48,7 +48,7 @@ milliseconds start_timeout_of(const proto::ServiceSpec& x) {
 milliseconds hang_timeout_of(const proto::ServiceSpec& x) {
   if (x.has_hang_timeout_ms())
     return milliseconds{x.hang_timeout_ms()};
-  // A restart would lose what it did since its state was last saved.
+  // No default: a restart would lose the work since the last saved state.
   if (!x.state_path().empty() || x.without_port())
     return milliseconds{0};
   return std::max(milliseconds{30'000}, 2 * request_timeout_of(x));
@@ -129,8 +129,8 @@ std::string describe_size(const resources& x) {
 }
 
 bool runs_alike(proto::ServiceSpec x, proto::ServiceSpec y) {
-  clear_outer_keys(x);
-  clear_outer_keys(y);
+  clear_non_worker_keys(x);
+  clear_non_worker_keys(y);
   return google::protobuf::util::MessageDifferencer::Equals(x, y);
 }
 

@@ -21,12 +21,13 @@ std::chrono::milliseconds hang_timeout_of(const proto::ServiceSpec& x);
 
 std::chrono::milliseconds min_healthy_of(const proto::ServiceSpec& x);
 
-/// Returns how long in all an instance of a new revision may be unhealthy.
+/// Returns the total time for which an instance of a new revision may be
+/// unhealthy before the deploy fails.
 std::chrono::milliseconds unwell_patience_of(const proto::ServiceSpec& x);
 
 std::chrono::milliseconds drain_of(const proto::ServiceSpec& x);
 
-/// @param term_grace The option of its node.
+/// @param term_grace The node's default, used if the service sets no timeout.
 std::chrono::milliseconds stop_timeout_of(const proto::ServiceSpec& x,
                                           std::chrono::milliseconds term_grace);
 
@@ -34,26 +35,27 @@ std::chrono::milliseconds stop_timeout_of(const proto::ServiceSpec& x,
 /// `deploys_format` know.
 bool has_deploy_keys(const proto::ServiceSpec& x);
 
-/// The same for `fleets_format`.
+/// Like `has_deploy_keys`, but for the keys of `fleets_format`.
 bool has_daemon_keys(const proto::ServiceSpec& x);
 
-/// Returns a command with those options of *x* that tasks have, too.
+/// Returns a task spec with the options of *x* that services share with tasks.
 proto::TaskSpec task_options_of(const proto::ServiceSpec& x);
 
-/// The opposite of `task_options_of`.
+/// Copies the options that services share with tasks from *from* to *to*.
 void set_task_options(const proto::TaskSpec& from, proto::ServiceSpec& to);
 
-/// Returns what is booked for each instance: by default, not even a slot.
+/// Returns the resources booked for each instance; by default none at all.
 resources size_of(const proto::ServiceSpec& x);
 
-/// Renders such a size for users.
+/// Renders a result of `size_of` for users.
 std::string describe_size(const resources& x);
 
-/// Returns whether instances that run with *x* can continue with *y*.
+/// Returns whether instances that were started with the spec *x* can keep
+/// running under *y*, without a restart.
 bool runs_alike(proto::ServiceSpec x, proto::ServiceSpec y);
 
-/// Returns *x* with the digest of the image that runs, if its instances can
-/// continue.
+/// Returns *x* with the image digest that is currently running, if that lets
+/// the instances keep running. Otherwise returns *x* unchanged.
 proto::ServiceSpec with_known_digest(const proto::ServiceSpec& x,
                                      const proto::ServiceRow& row);
 

@@ -1,7 +1,8 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// The part of `service_planner` that judges the revision of a deploy.
+// The part of `service_planner` that decides whether the new revision of a
+// deploy is healthy.
 
 #include "runtime/service/service_planner.hpp"
 #include "runtime/service/service_rules.hpp"
@@ -16,17 +17,18 @@ void service_planner::prove(look& x) {
   auto is_new = [&](auto& y) {
     return x.row.has_deploy() && y.revision() == x.row.revision();
   };
-  auto is_unwell = [&](auto& y) {
+  auto is_new_and_unhealthy = [&](auto& y) {
     return is_new(y) && y.status() == proto::SERVICE_UNHEALTHY;
   };
-  auto is_in_doubt = std::ranges::any_of(x.places, is_unwell);
+  auto any_is_unhealthy = std::ranges::any_of(x.places, is_new_and_unhealthy);
   for (auto& place : x.places) {
     auto& seen = lives_[place.epoch()];
     if (!is_new(place))
       seen.unwell = {};
-    if (is_unwell(place) && seen.unwell_at)
+    if (is_new_and_unhealthy(place) && seen.unwell_at)
       seen.unwell += x.now - *seen.unwell_at;
-    seen.unwell_at = is_unwell(place) ? std::optional{x.now} : std::nullopt;
+    seen.unwell_at
+      = is_new_and_unhealthy(place) ? std::optional{x.now} : std::nullopt;
     // Sticky clients stay with the old process until that leaves.
     auto* twin = x.twin_of(place);
     auto is_shielded = x.row.spec().sticky() && twin && is_staying(*twin);
@@ -34,9 +36,9 @@ void service_planner::prove(look& x) {
       seen.tried_since.reset();
     else if (!seen.tried_since)
       seen.tried_since = x.now;
-    if (is_unwell(place))
+    if (is_new_and_unhealthy(place))
       place.clear_is_proven();
-    else if (is_new(place) && !is_in_doubt && seen.tried_since
+    else if (is_new(place) && !any_is_unhealthy && seen.tried_since
              && x.now >= *seen.tried_since + min_healthy_of(x.row.spec()))
       place.set_is_proven(true);
   }
@@ -45,7 +47,7 @@ void service_planner::prove(look& x) {
 std::string service_planner::deploy_failure(const look& x) const {
   if (!x.row.deploy().has_good() || x.row.removed())
     return {};
-  auto patience = unwell_patience_of(x.row.spec());
+  auto unhealthy_limit = unwell_patience_of(x.row.spec());
   for (auto& place : x.places) {
     if (place.revision() != x.row.revision())
       continue;
@@ -58,8 +60,9 @@ std::string service_planner::deploy_failure(const look& x) const {
     if (place.renewal() == proto::RENEW_AT_ONCE)
       return who + " hung or reached a limit; see 'coppice regenerations'";
     if (place.status() == proto::SERVICE_UNHEALTHY
-        && lives_.at(place.epoch()).unwell >= patience)
-      return who + ", for " + format_duration(patience) + ": " + place.why();
+        && lives_.at(place.epoch()).unwell >= unhealthy_limit)
+      return who + ", for " + format_duration(unhealthy_limit) + ": "
+             + place.why();
   }
   return {};
 }

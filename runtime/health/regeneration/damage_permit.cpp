@@ -21,9 +21,10 @@ const proto::VitalsRequest* report_of(const std::string& node,
   return i == scene.said.end() ? nullptr : *i;
 }
 
-/// Returns why the manager *other* could not stand in for a damaged one.
-std::string why_not_whole(const std::string& other,
-                          const regeneration_scene& scene) {
+/// Returns why the manager *other* cannot be relied on while a damaged manager
+/// is rebuilt; empty if it can.
+std::string why_manager_not_ready(const std::string& other,
+                                  const regeneration_scene& scene) {
   auto* said = report_of(other, scene);
   auto* node = find_node(scene.nodes, other);
   if (!said || !node)
@@ -53,8 +54,9 @@ std::string why_no_permit(const proto::VitalsRequest& x,
     return "that has happened " + std::to_string(max_permits_per_day)
            + " times within a day; replace its disk";
   for (auto& other : scene.managers)
-    if (auto why
-        = other.name == x.node() ? "" : why_not_whole(other.name, scene);
+    if (auto why = other.name == x.node()
+                     ? ""
+                     : why_manager_not_ready(other.name, scene);
         !why.empty())
       return why;
   return {};
@@ -84,7 +86,7 @@ damage_permit::review(const regeneration_scene& scene,
     check_ = 0; // A later permit needs a later check.
     return std::nullopt;
   }
-  // State time only grows, so no leader repeats the number of another.
+  // State time only grows, so no two leaders use the same id for a check.
   if (check_ == 0)
     check_ = static_cast<uint64_t>(now_ms) + 1;
   auto has_checked = [&](const known_manager& x) {

@@ -12,24 +12,28 @@
 
 namespace coppice {
 
-/// Most regenerations for damage that one manager gets in a day.
+/// Maximum number of regenerations per day that one manager gets because of
+/// damaged data.
 inline constexpr int max_permits_per_day = 3;
 
-/// Decides when a manager with damage may give up its data and its votes. That
-/// is one at a time, and only after all others have checked all of their own.
+/// Decides when a manager with damaged data may discard its data and its votes.
+/// Only one manager at a time may, and only after all others have verified
+/// their own data.
 class damage_permit {
 public:
   /// Returns the regeneration that should begin, if any.
-  /// @param scene With the reports of healthy nodes only.
+  /// @param scene The state of the cluster, with reports from healthy nodes
+  ///              only.
   /// @param now_ms State time.
   std::optional<proto::RegenerationRow>
   review(const regeneration_scene& scene, const regeneration_policy& policy,
          int64_t now_ms);
 
-  /// Refuses all permits, because some managers may not know them yet.
+  /// Refuses all permits, because some managers may be too old to support them.
   void refuse_all(const regeneration_scene& scene);
 
-  /// Returns the number of the check that the managers owe; 0 if none.
+  /// Returns the id of the data check that the other managers must complete; 0
+  /// if none is pending.
   uint64_t check() const noexcept {
     return check_;
   }

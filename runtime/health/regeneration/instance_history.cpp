@@ -13,21 +13,23 @@ namespace coppice {
 
 namespace {
 
-constexpr int64_t first_urgent_pause_ms = 5'000;
+constexpr int64_t first_urgent_backoff_ms = 5'000;
 
-/// Longest pause of an instance that starts below its limit and passes it.
-constexpr int64_t longest_limit_pause_ms = 60'000;
+/// Maximum backoff for an instance that starts below its limit and exceeds it.
+constexpr int64_t max_limit_backoff_ms = 60'000;
 
-/// A trouble that returns this soon after it could be noticed was not cured.
+/// A problem counts as a relapse if it returns within this time of the earliest
+/// moment at which it could be detected.
 constexpr int64_t relapse_ms = 60'000;
 
-/// Share of the reachable memory from which growth is no longer in doubt.
+/// Growth is confirmed as a leak once memory use reaches this fraction of the
+/// memory that the instance can get.
 constexpr double near_share = 0.9;
 
-/// Regenerations in a row for doubtful growth, before and after an instance has
-/// shown that it grows up to its limit.
-constexpr int most_unproven = 2;
-constexpr int most_proven = 8;
+/// Maximum number of regenerations in a row for unconfirmed growth: before, and
+/// after, an instance has shown that it grows up to its limit.
+constexpr int max_unconfirmed_restarts = 2;
+constexpr int max_restarts_after_leak = 8;
 
 const proto::Vital* find_vital(const instance_history::vital_list& xs,
                                std::string_view name) {
@@ -35,21 +37,21 @@ const proto::Vital* find_vital(const instance_history::vital_list& xs,
   return found == xs.end() ? nullptr : &*found;
 }
 
-bool is_doubtful(const proto::Vital& x) {
+bool is_unconfirmed_growth(const proto::Vital& x) {
   auto reachable
     = x.value() + x.growth_per_hour() * x.left_s() / seconds_per_hour;
   return x.name() == "memory" && x.growth_per_hour() > 0
          && x.value() < near_share * std::min(reachable, x.limit());
 }
 
-/// Returns how long it takes to notice that an instance hangs again; 0 if *x*
-/// was not for that.
+/// Returns how long it takes to detect that an instance hangs again; 0 if the
+/// regeneration *x* was not caused by a hang.
 int64_t hang_ms(const proto::RegenerationRow& x) {
-  constexpr double longest_s = 24 * seconds_per_hour;
+  constexpr double max_hang_s = 24 * seconds_per_hour;
   auto* silence = find_vital(x.evidence(), silence_vital);
-  return silence && silence->limit() > 0
-           ? static_cast<int64_t>(1'000 * std::min(silence->limit(), longest_s))
-           : 0;
+  return silence && silence->limit() > 0 ? static_cast<int64_t>(
+           1'000 * std::min(silence->limit(), max_hang_s))
+                                         : 0;
 }
 
 } // namespace
@@ -72,31 +74,33 @@ bool instance_history::has_dealt_with(uint64_t epoch) const {
 int64_t
 instance_history::urgent_from_ms(std::chrono::milliseconds cooldown) const {
   int64_t from = 0;
-  int64_t pause = 0;
+  int64_t backoff = 0;
   for (auto* x : rows_) {
     if (!is_urgent(x->evidence()) || x->steps().empty())
       continue;
     auto is_relapse
-      = pause > 0 && x->steps(0).at_ms() <= from + relapse_ms + hang_ms(*x);
+      = backoff > 0 && x->steps(0).at_ms() <= from + relapse_ms + hang_ms(*x);
     auto must_hold = x->outcome() == proto::REGENERATED && hang_ms(*x) == 0;
-    auto longest = std::min(cooldown.count(), must_hold ? longest_limit_pause_ms
-                                                        : cooldown.count());
-    pause = std::min(is_relapse ? 2 * pause : first_urgent_pause_ms, longest);
-    from = x->ended_ms() + pause + (is_relapse ? hang_ms(*x) : 0);
+    auto max_backoff = std::min(
+      cooldown.count(), must_hold ? max_limit_backoff_ms : cooldown.count());
+    backoff = std::min(is_relapse ? 2 * backoff : first_urgent_backoff_ms,
+                       max_backoff);
+    from = x->ended_ms() + backoff + (is_relapse ? hang_ms(*x) : 0);
   }
   return from;
 }
 
 instance_history::vital_list
 instance_history::without_doubtful_growth(vital_list xs) const {
-  auto left = most_unproven;
+  auto left = max_unconfirmed_restarts;
   for (auto* x : rows_)
     if (auto* memory = find_vital(x->evidence(), "memory"))
-      left = is_doubtful(*memory) ? left - 1 : most_proven;
+      left
+        = is_unconfirmed_growth(*memory) ? left - 1 : max_restarts_after_leak;
   auto has_gauge = std::ranges::any_of(
     xs, [](auto& x) { return x.is_gauge() && x.unit() == "B"; });
   for (auto& x : xs)
-    if (is_doubtful(x) && (has_gauge || left <= 0))
+    if (is_unconfirmed_growth(x) && (has_gauge || left <= 0))
       x.set_worn(false);
   return xs;
 }

@@ -11,7 +11,8 @@
 
 namespace coppice {
 
-/// What the past regenerations of one instance of a service say about the next.
+/// Uses the past regenerations of one service instance to decide about the next
+/// one.
 class instance_history {
 public:
   using vital_list = google::protobuf::RepeatedPtrField<proto::Vital>;
@@ -21,18 +22,20 @@ public:
   instance_history(const proto::RegenerationRow& target,
                    const std::vector<proto::RegenerationRow>& all);
 
-  /// Returns whether this epoch has been replaced, or one is being replaced.
+  /// Returns whether *epoch* has already been replaced, or a regeneration of
+  /// the instance is in progress.
   bool has_dealt_with(uint64_t epoch) const;
 
   /// Returns the state time from which an urgent regeneration may begin. The
-  /// pause doubles while the trouble returns at once: up to a minute for a
-  /// limit, which must hold, and otherwise up to *cooldown*.
+  /// backoff doubles each time that the problem returns at once: up to a minute
+  /// if a limit was exceeded, since limits must be enforced, and otherwise up
+  /// to *cooldown*.
   int64_t urgent_from_ms(std::chrono::milliseconds cooldown) const;
 
-  /// Returns *xs* without the verdict on memory that may be a heap of a fixed
-  /// size that fills. It looks like a leak until it stops, so now and then an
-  /// instance may grow until it is near its limit. One that reports its heap in
-  /// a gauge always may.
+  /// Returns *xs* with `worn` cleared for memory growth that may only be a
+  /// fixed-size heap filling up. That looks like a leak until it stops, so an
+  /// instance is occasionally allowed to grow until it is near its limit. An
+  /// instance that reports its heap in a gauge is always allowed to.
   vital_list without_doubtful_growth(vital_list xs) const;
 
 private:

@@ -14,11 +14,11 @@ namespace coppice {
 
 namespace {
 
-/// Time for the streams of a leaving process to end once they must.
+/// Time that a stopping process gets to close its streams after their deadline.
 constexpr std::chrono::milliseconds stream_grace{1'000};
 
-/// Number of requests in a row that must time out before users are told.
-constexpr uint64_t most_timeouts = 2;
+/// Number of requests in a row that must time out before users get a warning.
+constexpr uint64_t timeouts_before_warning = 2;
 
 } // namespace
 
@@ -32,7 +32,7 @@ std::string warning_of(const local_service& x, const process_findings& found,
       && static_cast<double>(found.initial_memory)
            >= full_share * static_cast<double>(x.memory_limit))
     return oversized_warning;
-  if (x.answers->timeouts() >= most_timeouts)
+  if (x.answers->timeouts() >= timeouts_before_warning)
     return "all its requests time out after "
            + format_duration(std::chrono::milliseconds{x.request_timeout_ms});
   return save_trouble.empty() ? found.gauge_trouble : save_trouble;
@@ -40,7 +40,7 @@ std::string warning_of(const local_service& x, const process_findings& found,
 
 leave_times leave_times_of(const proto::ServiceSpec& x) {
   leave_times out{drain_of(x), request_timeout_of(x)};
-  // Only a drain that was asked for may outlast the requests.
+  // Only an explicitly configured drain time may exceed the request timeout.
   if (x.has_drain_ms())
     out.requests = std::max(out.requests, out.streams + stream_grace);
   out.streams = std::min(out.streams, out.requests - stream_grace);

@@ -8,7 +8,7 @@
 #include <chrono>
 #include <string>
 
-// What a node concludes about the process of a service.
+// Rules by which a node assesses the health of a service's process.
 
 namespace coppice {
 
@@ -19,11 +19,12 @@ bool is_hung(const local_service& x, const process_findings& found);
 std::string warning_of(const local_service& x, const process_findings& found,
                        const std::string& save_trouble);
 
-/// How long a leaving process has, from the moment that it was told to leave.
+/// How long a stopping process may keep serving, from the moment that it was
+/// asked to stop.
 struct leave_times {
-  /// For its WebSockets and event streams.
+  /// Time limit for WebSockets and event streams.
   std::chrono::milliseconds streams{0};
-  /// For its other requests.
+  /// Time limit for all other requests.
   std::chrono::milliseconds requests{0};
 };
 
