@@ -18,7 +18,7 @@ namespace {
 
 constexpr size_t max_frame_data = size_t{64} << 10;
 
-/// Most bytes of a channel that are under way in one direction.
+/// Maximum number of unacknowledged bytes per channel and direction.
 constexpr size_t channel_window = size_t{512} << 10;
 
 bool would_block() {

@@ -12,9 +12,10 @@
 
 namespace coppice {
 
-/// Copies bytes between descriptors and the channels of a session. Each channel
-/// has a window, so one that nobody reads holds up no other. Used by one
-/// thread. The process must ignore SIGPIPE.
+/// Copies bytes between file descriptors and the channels of a `coppice exec`
+/// or `forward` session. Each channel has a flow-control window, so an unread
+/// channel does not block the others. Used by one thread. The process must
+/// ignore SIGPIPE.
 class channel_pump {
 public:
   explicit channel_pump(frame_mailbox& frames) : frames_(frames) {}
@@ -24,15 +25,15 @@ public:
   /// @param to Gets the bytes from the other end; may be invalid.
   void add(uint32_t number, unique_fd from, unique_fd to);
 
-  /// Adds a connection, which it makes non-blocking.
+  /// Adds a channel for a socket, and makes the socket non-blocking.
   void add_socket(uint32_t number, unique_fd socket);
 
   /// Tells the other end that a channel will carry nothing.
   void refuse(uint32_t number);
 
-  /// Waits until something happens, and copies what it can.
-  /// @param other Also ends the wait when it is readable; -1: none.
-  /// @param on_frame Gets the frames that are not about bytes.
+  /// Runs one round of the event loop: waits for I/O, and copies what it can.
+  /// @param other A descriptor that also ends the wait when readable; -1: none.
+  /// @param on_frame Receives the frames that are not data or flow control.
   void turn(int other,
             const std::function<void(const proto::AttachFrame&)>& on_frame);
 
@@ -56,19 +57,19 @@ private:
   struct channel {
     unique_fd from;
     unique_fd to;
-    /// Received, and not written yet.
+    /// Bytes from the other end that have not been written to *to* yet.
     std::string pending{};
-    /// Number of bytes that the other end has not reported as delivered, ...
+    /// Number of bytes sent that the other end has not acknowledged.
     size_t in_flight = 0;
-    /// ... and of those that this end has not.
+    /// Number of bytes written to *to* that this end has not acknowledged.
     size_t unreported = 0;
     /// The other end has no more bytes.
     bool has_end = false;
-    /// Both descriptors are of one connection.
+    /// Both descriptors refer to the same socket.
     bool is_socket = false;
   };
 
-  /// @returns False if the frame is not about bytes.
+  /// @returns False if the frame is not data or flow control.
   bool handle(const proto::AttachFrame& x);
 
   void read(uint32_t number, channel& x);

@@ -19,7 +19,7 @@ namespace coppice {
 
 namespace {
 
-/// Accounts below this are those of the system, and so is nobody.
+/// Uids below this belong to system accounts, and so does that of `nobody`.
 constexpr uid_t first_person_uid = 1'000;
 constexpr uid_t nobody_uid = 65'534;
 
@@ -55,8 +55,8 @@ result<system_user> make_member_user(const command_rights& node,
   auto uid = first + who.member() - 1;
   passwd entry{};
   passwd* found = nullptr;
-  std::vector<char> room(size_t{64} << 10);
-  ::getpwuid_r(uid, &entry, room.data(), room.size(), &found);
+  std::vector<char> buffer(size_t{64} << 10);
+  ::getpwuid_r(uid, &entry, buffer.data(), buffer.size(), &found);
   if (found)
     return error{ec::invalid_argument,
                  "the account " + std::string{entry.pw_name}
@@ -67,7 +67,8 @@ result<system_user> make_member_user(const command_rights& node,
   return out;
 }
 
-/// Uses the system call for the groups, because libc changes all threads.
+/// Sets the file system ids of the calling thread. Uses the raw system call for
+/// the groups, because libc would change all threads.
 void set_file_ids(const proto::CommandUser& x) {
   const std::vector<gid_t> groups{x.groups().begin(), x.groups().end()};
   ::syscall(SYS_setgroups, groups.size(), groups.data());
@@ -128,8 +129,8 @@ acting_as::~acting_as() {
 result<system_user> find_user(const std::string& name) {
   passwd entry{};
   passwd* found = nullptr;
-  std::vector<char> room(size_t{64} << 10);
-  ::getpwnam_r(name.c_str(), &entry, room.data(), room.size(), &found);
+  std::vector<char> buffer(size_t{64} << 10);
+  ::getpwnam_r(name.c_str(), &entry, buffer.data(), buffer.size(), &found);
   if (!found)
     return error{ec::not_found, "there is no user " + in_quotes(name)};
   system_user out{name, entry.pw_dir, {}};
@@ -146,13 +147,13 @@ bool can_enter(const system_user& user, const std::filesystem::path& dir) {
   std::error_code err;
   std::filesystem::path at;
   for (auto& step : std::filesystem::canonical(dir, err)) {
-    struct stat facts {};
-    if (::stat((at /= step).c_str(), &facts) != 0)
+    struct stat info {};
+    if (::stat((at /= step).c_str(), &info) != 0)
       return false;
-    auto is_member = std::ranges::count(user.ids.groups(), facts.st_gid) > 0;
+    auto is_member = std::ranges::count(user.ids.groups(), info.st_gid) > 0;
     // An owner can change the mode.
-    if (facts.st_uid != user.ids.uid()
-        && (facts.st_mode & (is_member ? S_IXGRP : S_IXOTH)) == 0)
+    if (info.st_uid != user.ids.uid()
+        && (info.st_mode & (is_member ? S_IXGRP : S_IXOTH)) == 0)
       return false;
   }
   return !err;
@@ -162,7 +163,7 @@ result<> add_rights(const command_rights& rights, const secret_list& wanted,
                     proto::StartCommand& to) {
   if (!rights.user && wanted.empty())
     return ok();
-  // Later entries win, so the spec may change those of the user.
+  // Later entries win, so the spec can override HOME, USER and LOGNAME.
   auto own = std::move(*to.mutable_environment());
   to.clear_environment();
   auto add = [&](const std::string& name, const std::string& value) {

@@ -15,7 +15,7 @@
 #include <string>
 #include <vector>
 
-// As whom the commands of a node run, and which secrets they can get.
+// Which user a node's commands run as, and which secrets they can read.
 
 namespace coppice {
 
@@ -33,8 +33,9 @@ result<system_user> find_user(const std::string& name);
 /// if it does not exist.
 bool can_enter(const system_user& user, const std::filesystem::path& dir);
 
+/// The user that a command runs as, and its access to secrets.
 struct command_rights {
-  /// Absent: the user of the node.
+  /// The account to run as; absent for the node's own user.
   std::optional<system_user> user{};
 
   secret_store_ptr secrets{};
@@ -50,13 +51,13 @@ struct command_rights {
 
   // -- from `rights_for` ------------------------------------------------------
 
-  /// Its secrets come before those of all products.
+  /// The command's product. Its secrets take precedence over shared ones.
   std::string product{};
 
-  /// Gets only the secrets of *product*.
+  /// Whether the owner is a member, who gets only the secrets of *product*.
   bool is_member = false;
 
-  /// Only the commands of one person have *user*.
+  /// Whether *user* is used only for the commands of one person.
   bool is_apart = false;
 
   /// Returns the text of a secret.
@@ -64,13 +65,14 @@ struct command_rights {
 };
 
 /// Returns the rights of one task or service. May block on a directory service.
-/// @param node Those of the node.
+/// @param node The node's default rights.
 /// @returns An error if the owner's uid is missing, or is not safe to use.
 result<command_rights> rights_for(command_rights node, const proto::RunAs& who,
                                   std::string product);
 
-/// While it exists, this thread uses files as *user*. Does nothing unless the
-/// process runs as root. May be nested.
+/// While this object exists, the calling thread accesses files with the
+/// permissions of *user*. Does nothing unless the process runs as root. May be
+/// nested.
 class acting_as {
 public:
   /// @param user Absent: root.

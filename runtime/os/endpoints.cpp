@@ -31,8 +31,8 @@ endpoint to_endpoint(const sockaddr* x) {
   return out;
 }
 
-result<endpoints> ask_resolver(const std::string& host, uint16_t port,
-                               int flags) {
+result<endpoints> query_resolver(const std::string& host, uint16_t port,
+                                 int flags) {
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
   hints.ai_flags = flags | AI_NUMERICSERV;
@@ -54,14 +54,14 @@ tcp_connection begin_connecting(const endpoint& x) {
   return {std::move(fd), x, failure};
 }
 
-/// Waits until one of *xs* that is in progress has an outcome.
+/// Waits until a pending connection in *xs* succeeds or fails.
 void await_outcome(std::vector<tcp_connection>& xs,
-                   std::chrono::nanoseconds most) {
+                   std::chrono::nanoseconds timeout) {
   std::vector<pollfd> fds(xs.size());
   std::ranges::transform(xs, fds.begin(), [](auto& x) {
     return pollfd{x.failure == EINPROGRESS ? x.socket.get() : -1, POLLOUT, 0};
   });
-  auto ms = std::chrono::ceil<std::chrono::milliseconds>(most).count();
+  auto ms = std::chrono::ceil<std::chrono::milliseconds>(timeout).count();
   ::poll(fds.data(), fds.size(), static_cast<int>(std::max<int64_t>(ms, 1)));
   for (size_t i = 0; i < xs.size(); ++i)
     if (socklen_t size = sizeof(int); fds[i].revents != 0)
@@ -85,13 +85,13 @@ bool endpoint::is_shareable() const {
 result<endpoints>
 resolve_host(const std::string& host, uint16_t port,
              std::optional<std::chrono::milliseconds> patience) {
-  if (auto xs = ask_resolver(host, port, AI_NUMERICHOST))
+  if (auto xs = query_resolver(host, port, AI_NUMERICHOST))
     return xs;
   auto answer = std::make_shared<std::promise<result<endpoints>>>();
   auto later = answer->get_future();
-  auto ask = [=] { answer->set_value(ask_resolver(host, port, 0)); };
-  if (!patience || !run_in_own_thread(ask))
-    ask();
+  auto look_up = [=] { answer->set_value(query_resolver(host, port, 0)); };
+  if (!patience || !run_in_own_thread(look_up))
+    look_up();
   else if (later.wait_for(*patience) != std::future_status::ready)
     return error{ec::unreachable, "the name server does not answer"};
   return later.get();
@@ -116,7 +116,7 @@ tcp_connection connect_to_any(const endpoints& xs,
     if (auto found = with(0); found != tries.end())
       return std::move(*found);
   }
-  // A machine without IPv6 has no listener there either.
+  // Ignores errors for ::1: a machine without IPv6 has no listener there.
   for (auto& x : tries)
     if (x.failure != ECONNREFUSED
         && (x.peer.host() != "::1" || tries.size() == 1))

@@ -22,7 +22,7 @@ struct endpoint {
     return reinterpret_cast<const sockaddr*>(&address);
   }
 
-  /// Returns the address in digits.
+  /// Returns the numeric IP address.
   std::string host() const;
 
   /// Returns whether other machines can use it: it is neither loopback nor
@@ -35,9 +35,8 @@ struct endpoint {
 
 using endpoints = std::vector<endpoint>;
 
-/// Looks a host up.
-/// @param patience Without it, a silent name server takes as long as the
-///                 system allows.
+/// Resolves a host name to its addresses.
+/// @param patience Timeout for the lookup. Without one, the system's applies.
 /// @returns `ec::unreachable` with the resolver's reason.
 result<endpoints> resolve_host(const std::string& host, uint16_t port,
                                std::optional<std::chrono::milliseconds> patience
@@ -45,15 +44,15 @@ result<endpoints> resolve_host(const std::string& host, uint16_t port,
 
 /// The outcome of `connect_to_any`.
 struct tcp_connection {
-  /// Does not block; invalid after a failure.
+  /// A non-blocking socket; invalid after a failure.
   unique_fd socket;
   endpoint peer;
-  /// An error number; `ECONNREFUSED` only if all have refused.
+  /// An `errno` value; `ECONNREFUSED` only if all addresses have refused.
   int failure = 0;
 };
 
-/// Connects to the first of *xs* that answers. One that is silent delays the
-/// next only briefly, as in RFC 8305.
+/// Connects to the first address in *xs* that answers. An unresponsive address
+/// delays the next one only briefly, as in RFC 8305.
 tcp_connection connect_to_any(const endpoints& xs,
                               std::chrono::steady_clock::time_point deadline);
 

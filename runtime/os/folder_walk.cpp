@@ -24,8 +24,8 @@ void remove_folder(const std::filesystem::path& folder) {
   std::filesystem::remove_all(folder, err);
   if (err == std::errc::permission_denied && ::geteuid() != 0) {
     ::chmod(folder.c_str(), 0700);
-    for_each_below(folder, [](auto& path, auto& facts, int) {
-      if (S_ISDIR(facts.st_mode))
+    for_each_below(folder, [](auto& path, auto& info, int) {
+      if (S_ISDIR(info.st_mode))
         ::chmod(path.c_str(), 0700);
     });
     std::filesystem::remove_all(folder, err);

@@ -17,7 +17,7 @@ namespace coppice {
 /// talk to the other end. Thread-safe.
 class frame_mailbox {
 public:
-  /// @param on_send Called when there is something to send again.
+  /// @param on_send Called when the outgoing queue stops being empty.
   explicit frame_mailbox(std::function<void()> on_send);
 
   // -- for the pump -----------------------------------------------------------
@@ -28,8 +28,8 @@ public:
   /// Returns the frames that have arrived.
   std::vector<proto::AttachFrame> take();
 
-  /// Returns a descriptor that is readable when `take` is due, or after
-  /// `close`; -1 if the process had none left.
+  /// Returns an eventfd that is readable when frames have arrived, or after
+  /// `close`; -1 if it could not be created.
   int bell() const {
     return bell_.get();
   }
@@ -42,10 +42,10 @@ public:
 
   void receive(const proto::FrameBatch& x);
 
-  /// Hands the pump a frame from this end.
+  /// Passes a locally created frame to the pump, as if it had been received.
   void post(proto::AttachFrame x);
 
-  /// @param with_frames False: only confirms what has arrived.
+  /// @param with_frames If false, the batch only acknowledges received frames.
   proto::FrameBatch next_batch(bool with_frames);
 
   bool has_unconfirmed();

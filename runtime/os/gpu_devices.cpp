@@ -18,7 +18,7 @@ namespace {
 
 constexpr auto cuda_variable = "CUDA_VISIBLE_DEVICES";
 constexpr auto rocr_variable = "ROCR_VISIBLE_DEVICES";
-/// Has places in the list of ROCR.
+/// Holds indexes into the list in `ROCR_VISIBLE_DEVICES`.
 constexpr auto hip_variable = "HIP_VISIBLE_DEVICES";
 
 constexpr auto amd_nodes_folder = "sys/class/kfd/kfd/topology/nodes";
@@ -33,7 +33,7 @@ size_t count_entries(const std::filesystem::path& dir, Predicate counts) {
   return n;
 }
 
-/// Slurm and containers leave the devices of others in /dev, but deny access.
+/// Slurm and containers leave other jobs' devices in /dev, but deny access.
 bool can_open_device(const std::filesystem::path& device) {
   return static_cast<bool>(
     unique_fd{::open(device.c_str(), O_RDWR | O_CLOEXEC | O_NONBLOCK)});
@@ -46,7 +46,7 @@ bool is_nvidia_gpu(const std::filesystem::path& device) {
          && name.find_first_not_of("0123456789", prefix.size()) == name.npos;
 }
 
-/// The driver lists processors, too.
+/// AMD's driver also lists CPUs, which have no SIMD units.
 bool is_amd_gpu(const std::filesystem::path& node) {
   return number_in(node / "properties", "simd_count").value_or(0) > 0;
 }
@@ -67,7 +67,8 @@ size_t count_usable_amd_gpus(const std::filesystem::path& root) {
   });
 }
 
-/// Both libraries stop at a negative number, so "-1" means none.
+/// Parses a list of devices. CUDA and ROCm both stop at a negative number, so
+/// "-1" means none.
 std::vector<std::string> read_device_list(const char* text) {
   std::vector<std::string> out;
   std::istringstream in{text};
@@ -86,7 +87,7 @@ gpu_devices find_gpus(const std::filesystem::path& root) {
   auto nvidia = count_entries(root / "dev", is_nvidia_gpu);
   auto amd = count_entries(root / amd_nodes_folder, is_amd_gpu);
   gpu_devices out;
-  // The devices come first, because Slurm sets the variables of all vendors.
+  // Devices take precedence, because Slurm sets the variables of all vendors.
   out.is_amd = (amd > 0) != (nvidia > 0)
                  ? amd > 0
                  : std::getenv(rocr_variable) || std::getenv(hip_variable);
@@ -94,7 +95,7 @@ gpu_devices find_gpus(const std::filesystem::path& root) {
     if (auto* list = std::getenv(variable);
         list && (out.is_amd || std::string_view{variable} == cuda_variable))
       return {read_device_list(list), variable, out.is_amd};
-  // The libraries number only those that they can open.
+  // CUDA and ROCm number only the devices that they can open.
   auto usable
     = out.is_amd ? count_usable_amd_gpus(root) : count_usable_nvidia_gpus(root);
   while (out.names.size() < usable)

@@ -13,15 +13,17 @@ namespace coppice {
 
 /// The GPUs that this process may use.
 struct gpu_devices {
-  /// As CUDA or ROCm name them.
+  /// The device names that CUDA or ROCm use.
   std::vector<std::string> names;
-  /// The variable that lists them; empty if they are all that the machine has.
+  /// The environment variable that lists the GPUs; empty if they are all that
+  /// the machine has.
   std::string variable;
   bool is_amd = false;
 };
 
-/// Finds them. They are AMD's if the machine has no others. If it has both
-/// kinds or none, they are AMD's if this process has one of AMD's variables.
+/// Finds the GPUs that this process may use. Chooses AMD's if the machine has
+/// no others. If it has both kinds or none, chooses AMD's if one of AMD's
+/// environment variables is set.
 /// @param root The folder that has `dev` and `sys`.
 gpu_devices find_gpus(const std::filesystem::path& root = "/");
 

@@ -41,7 +41,7 @@ void print(level severity, std::string_view text) {
       out += prefix;
   }
   out += '\n';
-  // In one piece, since three processes share the stream.
+  // One write, because three processes share the stream.
   std::fwrite(out.data(), 1, out.size(), stderr);
 }
 

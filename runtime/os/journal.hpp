@@ -7,16 +7,16 @@
 
 #include <string_view>
 
-// Tells systemd's journal how severe each line of the log is, so that
-// `journalctl -p` can choose by it.
+// Marks each log line with its severity for systemd's journal, so that
+// `journalctl -p` can filter by it.
 
 namespace coppice::log {
 
 /// Names the stream that leads to the journal, as DEVICE:INODE.
 inline constexpr auto journal_variable = "JOURNAL_STREAM";
 
-/// Returns whether standard error is that stream. The variable alone proves
-/// nothing: it is inherited by processes whose output goes elsewhere.
+/// Returns whether standard error goes to the journal. `JOURNAL_STREAM` alone
+/// does not prove that: processes whose output goes elsewhere inherit it.
 bool goes_to_journal();
 
 /// Returns what a line must begin with to have this severity in the journal.

@@ -9,7 +9,8 @@
 
 namespace coppice {
 
-/// The defaults give up after two minutes.
+/// TCP keep-alive settings. The defaults close a dead connection after two
+/// minutes.
 struct keep_alive_probes {
   int first_after_s = 60;
   int interval_s = 10;

@@ -27,7 +27,7 @@ std::optional<uint64_t> launch_id_of(pid_t pid) {
 }
 
 bool have_different_users(pid_t x, pid_t y) {
-  // The owner of the folder would be root for a process that forbids dumps.
+  // Reads `status`, because root owns /proc/PID of a non-dumpable process.
   auto user_of = [](pid_t pid) {
     auto file = read_file("/proc/" + std::to_string(pid) + "/status");
     auto at = file ? file.value().find("\nUid:") : std::string::npos;

@@ -19,11 +19,11 @@ inline constexpr const char* launch_id_variable = "COPPICE_LAUNCH_ID";
 /// it has none or cannot be read.
 std::string variable_of(pid_t pid, const std::string& name);
 
-/// Returns the id in that environment, if there is one.
+/// Returns the launch id in the environment of *pid*, if there is one.
 std::optional<uint64_t> launch_id_of(pid_t pid);
 
 /// Returns whether two processes belong to different users, neither of them
-/// root. Anybody can set that variable, so it then proves nothing.
+/// root. A matching launch id then proves nothing, since any user can set it.
 bool have_different_users(pid_t x, pid_t y);
 
 } // namespace coppice

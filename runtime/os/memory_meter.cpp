@@ -20,7 +20,7 @@ uint64_t sum_over(const std::vector<pid_t>& xs, uint64_t (*measure)(pid_t)) {
 
 memory_meter::reading memory_meter::measure(const std::vector<command>& xs) {
   auto begin = clock::now();
-  std::erase_if(rests_until_, [&](auto& x) { return x.second <= begin; });
+  std::erase_if(next_shared_scan_, [&](auto& x) { return x.second <= begin; });
   group_meter::commands mains;
   for (auto& x : xs)
     mains.emplace(x.pid, x.launch_id);
@@ -32,16 +32,16 @@ memory_meter::reading memory_meter::measure(const std::vector<command>& xs) {
     out.cpu_ms.emplace(x.launch_id, processes[x.pid].cpu_ms);
     auto bytes = sum_over(own, memory_of);
     if (own.size() > 1 && bytes > x.peak_bytes) {
-      if (rests_until_.contains(x.launch_id))
+      if (next_shared_scan_.contains(x.launch_id))
         continue;
       auto from = clock::now();
       bytes = sum_over(own, own_part_of_memory);
-      // The parts change if a process ends meanwhile.
+      // Measures twice: the shares of shared memory change if a process exits.
       if (bytes > x.peak_bytes)
         bytes = std::min(bytes, sum_over(own, own_part_of_memory));
       auto took = clock::now() - from;
       for_shared += took;
-      rests_until_[x.launch_id] = from + took * (x.is_policed ? 10 : 100);
+      next_shared_scan_[x.launch_id] = from + took * (x.is_policed ? 10 : 100);
     }
     out.bytes.emplace(x.launch_id, bytes);
   }

@@ -14,28 +14,30 @@
 
 namespace coppice {
 
-/// Sums up the memory of the processes of commands. A command may be killed for
-/// the result, so it is never an estimate if it is a new peak. Not thread-safe.
+/// Measures the total memory of each command's processes. A command may be
+/// killed because of the result, so a new peak is always measured exactly. Not
+/// thread-safe.
 class memory_meter {
 public:
   using clock = std::chrono::steady_clock;
 
   struct command {
     uint64_t launch_id = 0;
-    /// Its main process.
+    /// The command's main process.
     pid_t pid = 0;
     uint64_t peak_bytes = 0;
-    /// Whether it has a limit that depends on this meter.
+    /// Whether the command has a memory limit that is enforced with this meter.
     bool is_policed = false;
   };
 
   struct reading {
-    /// By launch id. Lacks commands whose turn has not come.
+    /// Memory by launch id. Omits a command whose exact measurement is not due
+    /// yet.
     std::map<uint64_t, uint64_t> bytes;
-    /// By launch id, for all commands; see `command_processes`.
+    /// CPU time by launch id, for all commands; see `command_processes`.
     std::map<uint64_t, uint64_t> cpu_ms;
 
-    /// Time for the part of the work that each call has.
+    /// Duration of the call, without the exact measurements of shared memory.
     clock::duration took{0};
   };
 
@@ -44,8 +46,8 @@ public:
 private:
   group_meter finder_;
 
-  /// By launch id: when its shared memory may be counted again.
-  std::map<uint64_t, clock::time_point> rests_until_;
+  /// By launch id: when the command's shared memory may be measured again.
+  std::map<uint64_t, clock::time_point> next_shared_scan_;
 };
 
 } // namespace coppice

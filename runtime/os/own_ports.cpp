@@ -25,11 +25,11 @@ namespace {
 
 /// A line of /proc/net/tcp or tcp6 in the state LISTEN.
 struct tcp_listener {
-  /// In the order of the network; IPv4 has only the first word.
+  /// In network byte order; IPv4 uses only the first word.
   std::array<uint32_t, 4> address{};
   bool is_ipv6 = false;
   uint16_t port = 0;
-  /// As a link in /proc/PID/fd names it.
+  /// The socket's name in /proc/PID/fd: `socket:[INODE]`.
   std::string socket;
 };
 
@@ -38,7 +38,8 @@ void read_hex(std::string_view text, T& out) {
   std::from_chars(text.data(), text.data() + text.size(), out, 16);
 }
 
-/// @returns False once the listeners are over: the kernel lists them first.
+/// @returns False at the first line that is not a listener. The kernel lists
+///          listeners first.
 bool add_listener(const std::string& line, std::vector<tcp_listener>& out) {
   std::istringstream in{line};
   const std::vector<std::string> words{std::istream_iterator<std::string>{in},
@@ -133,9 +134,9 @@ result<unique_fd> connect_to_own_port(const std::vector<pid_t>& processes,
     return found.error();
   unique_fd out{::socket(found.value().is_ipv6 ? AF_INET6 : AF_INET,
                          SOCK_STREAM | SOCK_CLOEXEC, 0)};
-  const timeval patience{2, 0};
+  const timeval timeout{2, 0};
   const int on = 1;
-  ::setsockopt(out.get(), SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof(patience));
+  ::setsockopt(out.get(), SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof(timeout));
   ::setsockopt(out.get(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
   if (!connect_to(out, found.value()))
     return error{ec::unreachable, "cannot connect to port "

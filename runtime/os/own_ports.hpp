@@ -17,7 +17,8 @@ namespace coppice {
 /// @returns `not_found` with the ports on which they do listen.
 result<> check_own_port(const std::vector<pid_t>& processes, uint16_t port);
 
-/// Connects to such a port. Blocks for at most two seconds.
+/// Connects to *port* if it passes `check_own_port`. Blocks for at most two
+/// seconds.
 result<unique_fd> connect_to_own_port(const std::vector<pid_t>& processes,
                                       uint16_t port);
 

@@ -9,8 +9,8 @@
 
 namespace coppice {
 
-/// Runs *f* in a new thread, which nobody joins.
-/// @returns False at the limit of processes; *f* has not run then.
+/// Runs *f* in a new, detached thread.
+/// @returns False if no thread could be created; *f* has not run then.
 inline bool run_in_own_thread(const std::function<void()>& f) {
   try {
     std::thread{f}.detach();

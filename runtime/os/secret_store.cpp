@@ -18,16 +18,17 @@ namespace {
 
 constexpr size_t max_secrets = 200;
 
-/// Number of texts that are masked after a restart, former ones included.
+/// Maximum number of current and former values that are masked after a restart.
 constexpr size_t max_remembered = 1'000;
 
 constexpr uintmax_t max_secret_bytes = 64 << 10;
 
-/// Shorter texts occur everywhere by chance, and their masks would betray them.
-constexpr size_t shortest_masked = 6;
+/// Shorter secrets are not masked: they occur in output by chance, and the
+/// masks would reveal them.
+constexpr size_t min_masked_bytes = 6;
 
-/// The same for a single line of a longer secret.
-constexpr size_t shortest_masked_line = 16;
+/// Minimum length at which a single line of a secret is masked by itself.
+constexpr size_t min_masked_line_bytes = 16;
 
 std::string bytes_at(int fd, uint64_t offset, size_t size) {
   std::string out(size, '\0');
@@ -58,8 +59,9 @@ result<secret_store_ptr> secret_store::open(std::filesystem::path dir,
     if (x->names_.size() < max_secrets && x->read(name))
       x->names_.insert(name);
   auto saved = read_file(x->memory_);
-  // Without it, the output of earlier commands would show former secrets. Who
-  // may not enter its folder cannot start the node, only check its options.
+  // Without this file, the output of earlier commands would show former
+  // secrets. A user who may not enter its folder can only be checking the
+  // options, not starting the node.
   if (std::error_code err; !saved
                            && (std::filesystem::exists(x->memory_, err)
                                || (err && err != std::errc::permission_denied)))
@@ -172,7 +174,7 @@ void secret_store::mask(google::protobuf::Message& x) const {
 
 void secret_store::mask(std::string& part, int fd, uint64_t offset) const {
   std::unique_lock guard{mutex_};
-  auto around = longest_;
+  auto around = max_masked_bytes_;
   guard.unlock();
   if (part.empty() || around == 0)
     return;
@@ -205,17 +207,17 @@ result<std::set<std::string>> secret_store::list() const {
 }
 
 void secret_store::remember(const std::string& whole) {
-  // Programs strip it, and blanks betray nothing.
+  // Programs often trim a secret, and the white space reveals nothing.
   constexpr auto blanks = " \t\r\n";
   auto text = whole.substr(0, whole.find_last_not_of(blanks) + 1);
   text.erase(0, text.find_first_not_of(blanks));
   std::lock_guard guard{mutex_};
-  if (text.size() < shortest_masked || !masked_.insert(text).second)
+  if (text.size() < min_masked_bytes || !masked_.insert(text).second)
     return;
-  longest_ = std::max(longest_, text.size());
+  max_masked_bytes_ = std::max(max_masked_bytes_, text.size());
   for (size_t at = 0, end = 0; at < text.size(); at = end + 1) {
     end = std::min(text.find_first_of("\r\n", at), text.size());
-    if (end - at >= shortest_masked_line)
+    if (end - at >= min_masked_line_bytes)
       masked_.insert(text.substr(at, end - at));
   }
 }

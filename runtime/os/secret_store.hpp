@@ -19,15 +19,15 @@
 
 namespace coppice {
 
-/// The folder `worker.secrets`. It remembers each text that it has read, to
-/// mask it. For any thread; blocks on the disk.
+/// Reads secrets from the folder `worker.secrets`, and remembers each value in
+/// order to mask it in output. Thread-safe; blocks on the disk.
 class secret_store {
 public:
   /// Reads all secrets, and writes nothing.
-  /// @param dir Empty: it masks only the tokens of attempts.
-  /// @param memory File for the texts that commands have got: they and their
-  ///               output outlast both the node's process and a change of a
-  ///               secret.
+  /// @param dir If empty, the store masks only task tokens.
+  /// @param memory File that records the values given to commands. Commands and
+  ///               their output can outlive both the node's process and a
+  ///               change of a secret.
   static result<std::shared_ptr<secret_store>>
   open(std::filesystem::path dir, std::filesystem::path memory);
 
@@ -41,21 +41,21 @@ public:
     return names_;
   }
 
-  /// Says why a file of the folder is not among those, if there is any.
+  /// Returns a warning if a file in the folder is missing from `names`.
   std::optional<std::string> trouble(const std::string& node);
 
-  /// Returns the present text of a secret for a command, without a final line
-  /// end.
+  /// Returns the current value of a secret for a command, without a final line
+  /// end, and records the value for masking.
   result<std::string> hand_out(const std::string& name);
 
   /// Overwrites each secret in *text* with as many asterisks.
   void mask(std::string& text) const;
 
-  /// Does that for all texts in *x*.
+  /// Masks secrets in all string fields of *x*.
   void mask(google::protobuf::Message& x) const;
 
-  /// Does that for bytes from *offset* in a file, even if they have only a part
-  /// of a secret.
+  /// Masks secrets in *part*, which was read at *offset* in the file *fd*, even
+  /// if *part* contains only a fragment of a secret.
   void mask(std::string& part, int fd, uint64_t offset) const;
 
 private:
@@ -74,10 +74,10 @@ private:
   std::filesystem::path memory_;
   std::set<std::string> names_;
   mutable std::mutex mutex_;
-  /// What *memory_* has, the oldest first.
+  /// The values in the file *memory_*, the oldest first.
   std::vector<std::string> handed_out_;
   std::set<std::string> masked_;
-  size_t longest_ = max_task_token_bytes;
+  size_t max_masked_bytes_ = max_task_token_bytes;
 };
 
 /// Null on a node that is not a worker.

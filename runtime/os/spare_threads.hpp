@@ -7,7 +7,8 @@
 
 namespace coppice {
 
-/// Like `run_in_own_thread`, but the thread then waits a moment for more work.
+/// Like `run_in_own_thread`, but reuses a thread that finished its work in the
+/// last 100 ms.
 bool run_in_spare_thread(std::function<void()> f);
 
 } // namespace coppice
