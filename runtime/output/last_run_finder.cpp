@@ -16,7 +16,7 @@ namespace coppice {
 
 namespace {
 
-/// Only the time is known of a run that has left the history.
+/// A run that has left the history has no state; only its time is known.
 bool may_have_output(const proto::Task& run) {
   return run.state() != proto::TASK_STATE_UNSPECIFIED
          && run.state() != proto::SKIPPED && !run.queued();
@@ -40,14 +40,14 @@ size_t length_of_flow_name(std::string_view name) {
 last_run_finder::last_run_finder(std::string name, std::string node)
   : name_(std::move(name)),
     node_(std::move(node)) {
-  question_.mutable_triggers()->add_names(name_);
+  request_.mutable_triggers()->add_names(name_);
 }
 
 std::optional<std::string> last_run_finder::on_reply(const proto::Reply& x,
                                                      output_step& out) {
-  if (question_.has_list())
+  if (request_.has_list())
     return on_runs(x.list(), out);
-  if (question_.has_triggers())
+  if (request_.has_triggers())
     on_triggers(x.triggers(), out);
   else
     on_firings(x.firings(), out);
@@ -59,17 +59,17 @@ void last_run_finder::on_triggers(const proto::TriggersReply& x,
   is_trigger_ = !x.triggers().empty();
   auto row = is_trigger_ ? x.triggers(0).definition() : proto::DefinitionRow{};
   if (is_for_nodes(trigger_in(row)) && node_.empty())
-    return question_.mutable_firings()->set_name(name_);
+    return request_.mutable_firings()->set_name(name_);
   // A node still has the runs of a trigger that was removed.
   if (is_for_nodes(trigger_in(row)) || (!is_trigger_ && !node_.empty()))
-    return ask_for_runs(true);
+    return request_runs(true);
   if (!node_.empty())
     return end_search(ec::invalid_argument,
                       "the cluster starts " + name_
                         + ", not its nodes; leave the node out",
                       out);
   // The runs of a flow include those that users started.
-  ask_for_runs(row.has_trigger());
+  request_runs(row.has_trigger());
 }
 
 void last_run_finder::on_firings(const proto::FiringsReply& x,
@@ -83,7 +83,7 @@ void last_run_finder::on_firings(const proto::FiringsReply& x,
     });
     node_ = (failed == all.end() ? all.begin() : failed)->node();
     has_other_nodes_ = all.size() > 1;
-    return ask_for_runs(true);
+    return request_runs(true);
   }
   end_search(ec::not_found,
              "no node has reported a run of " + name_
@@ -91,8 +91,8 @@ void last_run_finder::on_firings(const proto::FiringsReply& x,
              out);
 }
 
-void last_run_finder::ask_for_runs(bool of_trigger) {
-  auto& list = *question_.mutable_list();
+void last_run_finder::request_runs(bool of_trigger) {
+  auto& list = *request_.mutable_list();
   list.set_product(product_of_flow(name_));
   list.set_newest_first(true);
   *(of_trigger ? list.mutable_trigger() : list.mutable_flow()) = name_;
@@ -110,9 +110,9 @@ std::optional<std::string> last_run_finder::on_runs(const proto::ListReply& x,
          + (has_other_nodes_ ? "; --node shows that of another node" : "")});
     return run->id();
   }
-  if (!x.next().empty() && question_.list().trigger().empty()) {
-    question_.mutable_list()->set_after(x.next());
-    question_.mutable_list()->set_after_ms(x.next_ms());
+  if (!x.next().empty() && request_.list().trigger().empty()) {
+    request_.mutable_list()->set_after(x.next());
+    request_.mutable_list()->set_after_ms(x.next_ms());
   } else if (is_trigger_) {
     end_search(ec::not_found, name_ + " has no run in the history" + where,
                out);

@@ -22,24 +22,25 @@ size_t length_of_flow_name(std::string_view name);
 class last_run_finder {
 public:
   /// @param name PRODUCT/NAME.
-  /// @param node For a trigger that nodes start by themselves. If empty, one of
-  ///             those that reported the last firing: the first that failed, or
-  ///             else the first.
+  /// @param node The node whose run to find, for a trigger that nodes start by
+  ///             themselves. If empty, a node that reported the last firing is
+  ///             chosen: the first that failed, or else the first.
   last_run_finder(std::string name, std::string node);
 
-  /// Returns what to ask next: the cluster, or `asked_node` if there is one.
+  /// Returns the next request. It goes to `queried_node`, or to the cluster if
+  /// that is empty.
   const proto::Request& next() const noexcept {
-    return question_;
+    return request_;
   }
 
   /// Returns the node whose own runs `next` asks for; empty for the cluster.
   std::string asked_node() const {
-    return question_.has_list() ? node_ : std::string{};
+    return request_.has_list() ? node_ : std::string{};
   }
 
-  /// Handles the reply to that, and ends *out* if there is no run.
+  /// Handles the reply to `next`, and ends *out* if there is no run.
   /// @returns The id of the run, once it is known.
-  /// @pre *x* is no refusal.
+  /// @pre *x* is not an error.
   std::optional<std::string> on_reply(const proto::Reply& x, output_step& out);
 
 private:
@@ -50,7 +51,7 @@ private:
   std::optional<std::string> on_runs(const proto::ListReply& x,
                                      output_step& out);
 
-  void ask_for_runs(bool of_trigger);
+  void request_runs(bool of_trigger);
 
   std::string name_;
   std::string node_;
@@ -58,7 +59,7 @@ private:
   bool is_trigger_ = false;
   /// Whether other nodes have started the last firing as well.
   bool has_other_nodes_ = false;
-  proto::Request question_;
+  proto::Request request_;
 };
 
 } // namespace coppice

@@ -33,7 +33,7 @@ bool failed_without_node(const proto::Task& x) {
 result<> check_output_name(std::string_view text) {
   if (begins_with_id(text))
     return check_task_path(text);
-  // The same rules hold for what follows the name of a trigger.
+  // What follows the name of a trigger obeys the rules for task paths.
   if (text.find('/') != text.npos
       && check_task_path("1.1.1/" + std::string{text}))
     return ok();
@@ -53,10 +53,10 @@ output_reader::output_reader(output_order order) : order_(std::move(order)) {
 
 proto::Request output_reader::next() const {
   auto node = run_ ? run_->asked_node() : order_.node;
-  return node.empty() ? question() : at_node(question(), node);
+  return node.empty() ? unrouted_request() : at_node(unrouted_request(), node);
 }
 
-proto::Request output_reader::question() const {
+proto::Request output_reader::unrouted_request() const {
   if (run_)
     return run_->next();
   if (path_)
@@ -144,14 +144,14 @@ void output_reader::on_task_reply(const proto::Reply& x, output_step& out) {
   auto whole = task_->whole();
   task_.reset();
   if (levels_.empty())
-    return open_whole(*whole, out);
+    return open_parent(*whole, out);
   // A rerun may have given parts to a job that had none.
   if (whole)
     enter(*whole, label_);
   walk(out);
 }
 
-void output_reader::open_whole(const proto::Task& x, output_step& out) {
+void output_reader::open_parent(const proto::Task& x, output_step& out) {
   // The command of a trigger is the only job of its run.
   if (x.jobs().count() == 1)
     return begin(x.jobs().first());
@@ -227,7 +227,7 @@ void output_reader::begin_part(const proto::Task& x) {
     return enter(x, label_);
   auto order = order_;
   order.name = x.id();
-  // Saves a question for each part that is over.
+  // Not following a part that has ended saves one request.
   auto is_over
     = has_ended(x.state()) && (x.attempt() == 1 || !order.from_first);
   if (order.follow != follow_mode::no)

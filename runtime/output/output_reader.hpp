@@ -22,9 +22,10 @@ namespace coppice {
 /// @returns `ec::invalid_argument`
 result<> check_output_name(std::string_view text);
 
-/// Reads the output of a task, or that of all its jobs and pieces in their
-/// order. Gives each byte once, and says where output is missing. Does no I/O:
-/// the caller sends `next` and passes the reply on, until a step `ends`.
+/// Reads the output of a task, or that of all its jobs and pieces in order.
+/// Returns each byte once, and reports where output is missing. Does no I/O:
+/// the caller sends `next` and passes the reply to `on_reply`, until a step
+/// `ends`.
 class output_reader {
 public:
   /// @pre `check_output_name(order.name)`
@@ -34,13 +35,13 @@ public:
 
   output_reader& operator=(const output_reader&) = delete;
 
-  /// Returns what to ask next.
+  /// Returns the next request to send.
   proto::Request next() const;
 
-  /// Handles the reply to that, which may be a refusal.
+  /// Handles the reply to `next`, which may be an error.
   output_step on_reply(const proto::Reply& x);
 
-  /// Returns whether it has caught up with a task that had not ended.
+  /// Returns whether the reader has caught up with a task that had not ended.
   bool has_waited() const noexcept {
     return pace_.has_waited();
   }
@@ -54,27 +55,27 @@ private:
   /// A distributed job or a run whose parts are being read.
   struct level {
     std::string id;
-    /// Heading of its parts, without their own names.
+    /// The common prefix of the headings of its jobs or pieces.
     std::string label;
-    /// Number of parts that have not had their turn.
+    /// Number of jobs or pieces that have not been read yet.
     uint32_t left = 0;
-    /// Its state before *parts* were listed.
+    /// Whether the task had ended before *parts* were listed.
     bool has_ended = false;
-    /// The last part that has had its turn.
+    /// Id of the last job or piece that was read.
     std::string after{};
     std::deque<proto::Task> parts{};
-    /// Whether a list would show parts behind *parts*.
+    /// Whether another list request may return more parts after *parts*.
     bool has_more = true;
   };
 
-  proto::Request question() const;
+  proto::Request unrouted_request() const;
 
   void on_run_reply(const proto::Reply& x, output_step& out);
 
   /// Begins to look for the task that *path* names.
   void find(std::string path, output_step& out);
 
-  /// Begins to read that task, if it is known.
+  /// Begins to read the task once `path_` has resolved its id.
   void begin_if_found(output_step& out);
 
   void begin(std::string id);
@@ -82,13 +83,14 @@ private:
   void on_task_reply(const proto::Reply& x, output_step& out);
 
   /// Continues with the parts of the task that was named.
-  void open_whole(const proto::Task& x, output_step& out);
+  void open_parent(const proto::Task& x, output_step& out);
 
   void enter(const proto::Task& x, std::string label);
 
   void on_level_reply(const proto::Reply& x, output_step& out);
 
-  /// Goes to the next part that may have output, as far as the lists reach.
+  /// Advances to the next job or piece that may have output, among those listed
+  /// so far.
   void walk(output_step& out);
 
   void begin_part(const proto::Task& x);
@@ -98,7 +100,7 @@ private:
   output_order order_;
   output_pace pace_;
 
-  // The first of these that is set has the open question.
+  // The pending request belongs to the first of these members that is set.
   std::optional<last_run_finder> run_;
   std::optional<path_finder> path_;
   std::optional<task_output> task_;

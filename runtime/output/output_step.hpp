@@ -13,9 +13,9 @@
 
 namespace coppice {
 
-/// How long a reader goes on.
+/// How long a reader keeps following the output.
 enum class follow_mode {
-  /// To the present end of the output.
+  /// Stops at the current end of the output.
   no,
   /// Until the attempt has ended.
   attempt,
@@ -25,8 +25,8 @@ enum class follow_mode {
 
 /// Which output to read.
 struct output_order {
-  /// A path of a task, or PRODUCT/NAME for the last run of a trigger or flow.
-  /// The rest of a path may follow that, too.
+  /// The path of a task, or PRODUCT/NAME for the last run of a trigger or flow,
+  /// optionally followed by /JOB/PIECE.
   std::string name{};
   /// The node that has started the run by itself; empty: the cluster did.
   std::string node{};
@@ -35,11 +35,11 @@ struct output_order {
   follow_mode follow = follow_mode::no;
   /// With `follow_mode::task`: begins with the first attempt.
   bool from_first = false;
-  /// Skips all but this many lines of what each task has written so far.
+  /// Begins with this many of the last lines that each task has written so far.
   std::optional<uint64_t> tail{};
 };
 
-/// Output, or something to say about it.
+/// A chunk of output, or a note about the output.
 struct output_item {
   enum class kind {
     /// Bytes that a task wrote.
@@ -58,14 +58,14 @@ struct output_item {
   uint64_t missing_bytes = 0;
 };
 
-/// What a reader has made of a reply.
+/// The result of passing one reply to a reader.
 struct output_step {
   std::vector<output_item> items;
-  /// Pause before the next question.
+  /// Delay before the next request.
   std::chrono::milliseconds pause{0};
   bool ends = false;
-  /// With *ends*: why the output is incomplete. Without: why the cluster gave
-  /// no answer; the same question may get one later.
+  /// If *ends* is set: why the output is incomplete. Otherwise: why the request
+  /// failed; it may succeed if it is repeated.
   std::optional<error> failure;
   /// With *failure*: the node has removed the output.
   bool is_removed = false;

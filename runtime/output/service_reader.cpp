@@ -16,10 +16,10 @@ namespace coppice {
 
 namespace {
 
-constexpr std::chrono::milliseconds service_round_pause{250};
+constexpr std::chrono::milliseconds service_poll_interval{250};
 
 /// A line with a label is cut into pieces of about this size.
-constexpr size_t longest_service_line = size_t{1} << 20;
+constexpr size_t max_service_line_bytes = size_t{1} << 20;
 
 /// Checks that a service has the output that *what* names.
 result<> expect_output(const proto::ServiceSpec& x,
@@ -53,7 +53,7 @@ void add_labelled(std::string_view text, const std::string& label,
     if (line.empty())
       line = label;
     line += piece;
-    if (is_whole || line.size() >= longest_service_line)
+    if (is_whole || line.size() >= max_service_line_bytes)
       flush_line(line, out);
   }
 }
@@ -93,7 +93,7 @@ output_step service_reader::on_reply(const proto::Reply& x) {
   if (round_.empty())
     on_services(x.services(), out);
   else if (x.has_error())
-    on_silence(x.error(), out);
+    on_node_error(x.error(), out);
   else
     on_output(x.service_log(), out);
   if (round_.empty() && !out.ends)
@@ -145,7 +145,7 @@ void service_reader::on_output(const proto::ServiceLogReply& x,
                                output_step& out) {
   auto& node = nodes_.at(round_.front().node);
   node.has_answered = true;
-  node.trouble.clear();
+  node.last_error.clear();
   std::map<uint64_t, file_state> files;
   for (auto& part : x.parts()) {
     files.insert(node.files.extract(part.file()));
@@ -158,16 +158,17 @@ void service_reader::on_output(const proto::ServiceLogReply& x,
     round_.pop_front();
 }
 
-void service_reader::on_silence(const proto::Error& why, output_step& out) {
+void service_reader::on_node_error(const proto::Error& why, output_step& out) {
   auto [name, is_former] = std::move(round_.front());
   round_.pop_front();
-  error said{static_cast<ec>(why.code()),
-             "no output from node " + name + ": " + why.message()};
-  if (std::exchange(nodes_.at(name).trouble, said.message) == said.message)
+  error node_error{static_cast<ec>(why.code()),
+                   "no output from node " + name + ": " + why.message()};
+  if (std::exchange(nodes_.at(name).last_error, node_error.message)
+      == node_error.message)
     return;
-  // The last such failure ends the output.
-  auto gap = is_former || order_.follows ? std::optional{said}
-                                         : std::exchange(failure_, said);
+  // Earlier failures become gaps; the last one becomes the final error.
+  auto gap = is_former || order_.follows ? std::optional{node_error}
+                                         : std::exchange(failure_, node_error);
   if (gap)
     out.items.push_back({output_item::kind::gap, gap->message});
 }
@@ -196,7 +197,7 @@ void service_reader::end_round(output_step& out) {
   if (!order_.follows)
     return end(failure_, out);
   has_waited_ = true;
-  out.pause = service_round_pause;
+  out.pause = service_poll_interval;
 }
 
 void service_reader::end(std::optional<error> why, output_step& out) {

@@ -16,25 +16,27 @@ namespace coppice {
 
 /// Which output of a service to read.
 struct service_log_order {
-  /// Without marks; without a node, all that have or last had the service.
+  /// The request, without file offsets (`marks`). If it names no node, all
+  /// nodes that run or last ran the service are read.
   proto::ServiceLogRequest what;
   bool follows = false;
 };
 
 /// Reads the output of a service, and is used like `output_reader`. Each round
-/// finds the nodes, and reads what is new: first on those that the service has
-/// left. With several instances, each line begins with its instance and node.
+/// looks up the service's nodes and reads their new output, beginning with the
+/// nodes that the service has left. With several instances, each line is
+/// prefixed with its instance and node.
 class service_reader {
 public:
   explicit service_reader(service_log_order order);
 
-  /// Returns what to ask next.
+  /// Returns the next request to send.
   proto::Request next() const;
 
-  /// Handles the reply to that, which may be a refusal.
+  /// Handles the reply to `next`, which may be an error.
   output_step on_reply(const proto::Reply& x);
 
-  /// Returns whether it has caught up with the output that it follows.
+  /// Returns whether the reader has caught up with the output that it follows.
   bool has_waited() const noexcept {
     return has_waited_;
   }
@@ -49,8 +51,8 @@ private:
   struct node_state {
     std::map<uint64_t, file_state> files;
     bool has_answered = false;
-    /// Why it did not answer last.
-    std::string trouble;
+    /// The error of the last request to this node; empty if it succeeded.
+    std::string last_error;
   };
 
   /// A node that this round has yet to read.
@@ -65,7 +67,7 @@ private:
 
   void on_output(const proto::ServiceLogReply& x, output_step& out);
 
-  void on_silence(const proto::Error& why, output_step& out);
+  void on_node_error(const proto::Error& why, output_step& out);
 
   void add_part(const proto::ServiceLogReply::Part& x, file_state& file,
                 output_step& out);
@@ -76,13 +78,14 @@ private:
 
   service_log_order order_;
   std::map<std::string, node_state> nodes_;
-  /// Empty while the question is where the service runs.
+  /// The nodes left to read in this round; empty while the reader looks up
+  /// where the service runs.
   std::deque<visit> round_;
   bool has_labels_ = false;
   bool has_waited_ = false;
-  /// Source of the last output without labels.
+  /// The node that the last unlabelled output came from.
   std::string last_node_;
-  /// Why output of a node that has the service is missing.
+  /// Why the output of a node that runs the service is missing.
   std::optional<error> failure_;
 };
 

@@ -20,16 +20,16 @@ public:
     bool is_after_gap = false;
   };
 
-  /// @param window_bytes How much one question fetches.
+  /// @param window_bytes Number of bytes that one request fetches.
   explicit tail_search(uint64_t lines, uint32_t window_bytes = 128 * 1024)
     : lines_(lines),
       window_bytes_(window_bytes) {}
 
-  /// Sets the range of the next question.
+  /// Sets the byte range of the next request.
   void ask(proto::LogRequest& out) const;
 
-  /// Handles the reply to that.
-  /// @returns `nullopt` if the search goes on.
+  /// Handles the reply to the request that `ask` has prepared.
+  /// @returns `nullopt` if another request is needed.
   std::optional<start> on_reply(const proto::LogReply& x);
 
 private:
@@ -40,8 +40,8 @@ private:
 
   uint32_t window_bytes_;
 
-  /// Where the part ends that has not been searched; `nullopt` until the size
-  /// of the output is known.
+  /// End offset of the output that has not been searched yet; `nullopt` until
+  /// the size of the output is known.
   std::optional<uint64_t> end_;
 };
 

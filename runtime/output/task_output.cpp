@@ -15,10 +15,10 @@ namespace coppice {
 namespace {
 
 /// Longest time between two checks for new output.
-constexpr std::chrono::milliseconds longest_output_wait{250};
+constexpr std::chrono::milliseconds max_output_poll_wait{250};
 
-/// How many of those an absent node may take: enough for it to reconnect.
-constexpr int most_node_tries = 40;
+/// Number of retries for an unreachable node: enough for it to reconnect.
+constexpr int max_node_retries = 40;
 
 /// Maximum clock difference between manager and worker.
 constexpr int64_t clock_difference_ms = 60'000;
@@ -63,19 +63,19 @@ proto::Request output_pace::wait_for(const std::string& id) const {
 
 void output_pace::slow_down() noexcept {
   if (std::exchange(has_waited_, true))
-    wait_ = std::min(wait_ * 2, longest_output_wait);
+    wait_ = std::min(wait_ * 2, max_output_poll_wait);
 }
 
 void output_pace::speed_up() noexcept {
-  wait_ = shortest_wait;
+  wait_ = min_poll_wait;
 }
 
 std::optional<std::chrono::milliseconds>
 output_pace::wait_for_node(const std::string& node) {
   if (!has_waited_ || absent_nodes_.contains(node))
     return std::nullopt;
-  if (++tries_ <= most_node_tries)
-    return longest_output_wait;
+  if (++tries_ <= max_node_retries)
+    return max_output_poll_wait;
   absent_nodes_.insert(node);
   tries_ = 0;
   return std::nullopt;
@@ -105,7 +105,7 @@ proto::Request task_output::next() const {
     log.set_offset(offset_);
     if (tail_)
       tail_->ask(log);
-  } else if (phase_ == phase::look) {
+  } else if (phase_ == phase::inspect_task) {
     x.mutable_get()->add_ids(order_.name);
     x.mutable_get()->set_full(true);
   } else {
@@ -123,8 +123,8 @@ void task_output::on_reply(const proto::Reply& x, output_step& out) {
   if (attempt_ == 0)
     attempt_ = x.log().attempt();
   if (x.has_error() || x.log().missing() || (x.log().is_kept_end() && !tail_)) {
-    excuse_ = x;
-    phase_ = phase::look;
+    failed_read_ = x;
+    phase_ = phase::inspect_task;
   } else if (tail_) {
     seek(x.log(), out);
   } else {
@@ -135,7 +135,7 @@ void task_output::on_reply(const proto::Reply& x, output_step& out) {
 // -- output -------------------------------------------------------------------
 
 void task_output::on_output(const proto::LogReply& x, output_step& out) {
-  pace_->forgive();
+  pace_->reset_node_retries();
   print(x, out);
   if (x.complete()) {
     if (offset_ == 0)
@@ -204,12 +204,13 @@ void task_output::on_task(const proto::Task& x, output_step& out) {
       pace_->slow_down();
   } else if (x.attempt() == 0 && attempt_ <= 1 && x.attempts().empty()) {
     on_unstarted(x, out);
-  } else if (phase_ == phase::look) {
-    on_look(x, out);
+  } else if (phase_ == phase::inspect_task) {
+    on_inspected_task(x, out);
   } else {
-    // Nothing delays this reply while a node still stops an ended attempt.
-    if (has_ended(x.state()) && std::exchange(asked_after_end_, true))
-      out.pause = longest_output_wait;
+    // The reply comes at once while a node is still stopping the attempt of an
+    // ended task, so the reader has to pause.
+    if (has_ended(x.state()) && std::exchange(reread_after_end_, true))
+      out.pause = max_output_poll_wait;
     phase_ = phase::read;
   }
 }
@@ -217,40 +218,40 @@ void task_output::on_task(const proto::Task& x, output_step& out) {
 void task_output::on_unstarted(const proto::Task& x, output_step& out) {
   if (has_ended(x.state()) || order_.follow == follow_mode::no)
     return end_without_run(x, out);
-  // All that it will write is new.
+  // The task has no output yet, so there is no tail to search for.
   tail_.reset();
   attempt_ = 1;
   catch_up(out);
 }
 
-void task_output::on_look(const proto::Task& x, output_step& out) {
+void task_output::on_inspected_task(const proto::Task& x, output_step& out) {
   if (attempt_ == 0)
     attempt_ = x.attempt();
-  if (refusal_in(excuse_).code == ec::forbidden)
-    return end_with(refusal_in(excuse_), out);
+  if (refusal_in(failed_read_).code == ec::forbidden)
+    return end_with(refusal_in(failed_read_), out);
   auto attempt
     = std::ranges::find(x.attempts(), attempt_, &proto::Attempt::number);
   phase_ = phase::read;
   if (attempt == x.attempts().end())
-    return lose_attempt(
+    return abandon_attempt_output(
       x,
       {ec::not_found,
        "task " + order_.name + " has no attempt " + std::to_string(attempt_)},
       out);
-  if (excuse_.log().missing())
+  if (failed_read_.log().missing())
     return on_missing(x, *attempt, out);
   if (attempt->node().empty()) {
     auto has_more = order_.follow == follow_mode::task
                     && (x.attempt() > attempt_ || !has_ended(x.state()));
     return has_more ? end_attempt(out) : end_without_run(x, out);
   }
-  auto code = refusal_in(excuse_).code;
-  if (!excuse_.has_error() || code == ec::unreachable
+  auto code = refusal_in(failed_read_).code;
+  if (!failed_read_.has_error() || code == ec::unreachable
       || code == ec::deadline_exceeded)
     return on_absent(x, *attempt, out);
-  // It may have started between the two replies.
-  if (code != ec::not_found || std::exchange(asked_after_start_, true))
-    lose_attempt(x, refusal_in(excuse_), out);
+  // The attempt may have started between the two replies.
+  if (code != ec::not_found || std::exchange(reread_after_start_, true))
+    abandon_attempt_output(x, refusal_in(failed_read_), out);
 }
 
 void task_output::on_missing(const proto::Task& x,
@@ -261,49 +262,52 @@ void task_output::on_missing(const proto::Task& x,
     tail_.reset();
     return catch_up(out);
   }
-  // It may have written and ended between the two replies.
-  if (!std::exchange(asked_after_end_, true))
+  // The attempt may have written output and ended between the two replies.
+  if (!std::exchange(reread_after_end_, true))
     return;
-  auto removed_until_ms = excuse_.log().removed_until_ms();
+  auto removed_until_ms = failed_read_.log().removed_until_ms();
   if (offset_ == 0
       && attempt.ended_ms() > removed_until_ms + clock_difference_ms) {
     remark("has written no output", out);
     return end_attempt(out);
   }
   out.is_removed = true;
-  lose_attempt(x,
-               {ec::not_found,
-                attempt_name()
-                  + " no longer has output: its node removes output older than "
-                    "worker.logs_keep or beyond worker.logs_max"},
-               out);
+  abandon_attempt_output(
+    x,
+    {ec::not_found,
+     attempt_name()
+       + " no longer has output: its node removes output older than "
+         "worker.logs_keep or beyond worker.logs_max"},
+    out);
 }
 
 void task_output::on_absent(const proto::Task& x, const proto::Attempt& attempt,
                             output_step& out) {
-  // The node comes back, or the attempt ends with its lease.
+  // Either the node returns, or the attempt ends when its lease expires.
   if (is_open(attempt) && order_.follow != follow_mode::no)
     return catch_up(out);
-  // It may have ended between the two replies.
-  auto may_be_old
-    = excuse_.has_log() ? !excuse_.log().complete() : pace_->has_waited();
-  if (may_be_old && !is_open(attempt) && !std::exchange(asked_after_end_, true))
+  // The attempt may have ended between the two replies.
+  auto may_be_old = failed_read_.has_log() ? !failed_read_.log().complete()
+                                           : pace_->has_waited();
+  if (may_be_old && !is_open(attempt)
+      && !std::exchange(reread_after_end_, true))
     return;
-  if (attempt.reason() == proto::NEVER_STARTED && !excuse_.has_log())
+  if (attempt.reason() == proto::NEVER_STARTED && !failed_read_.has_log())
     return end_attempt(out);
-  auto has_rest = excuse_.has_log() && begin_of_data(excuse_.log()) <= offset_;
+  auto has_rest
+    = failed_read_.has_log() && begin_of_data(failed_read_.log()) <= offset_;
   if (!has_rest && !was_lost(attempt))
     if (auto pause = pace_->wait_for_node(attempt.node())) {
       out.pause = *pause;
       return;
     }
-  if (excuse_.has_error()) {
-    auto why = refusal_in(excuse_);
+  if (failed_read_.has_error()) {
+    auto why = refusal_in(failed_read_);
     if (offset_ > 0)
       why.message = "the rest, if any, is missing: " + why.message;
-    return lose_attempt(x, std::move(why), out);
+    return abandon_attempt_output(x, std::move(why), out);
   }
-  print(excuse_.log(), out);
+  print(failed_read_.log(), out);
   if (was_lost(attempt) || is_open(attempt))
     add_gap(
       "the last lines may be missing: the managers lost contact with node "
@@ -329,8 +333,8 @@ void task_output::end_attempt(output_step& out) {
   out.ends = order_.follow != follow_mode::task;
 }
 
-void task_output::lose_attempt(const proto::Task& x, error why,
-                               output_step& out) {
+void task_output::abandon_attempt_output(const proto::Task& x, error why,
+                                         output_step& out) {
   if (order_.follow != follow_mode::task
       || (has_ended(x.state()) && x.attempt() <= attempt_))
     return end_with(std::move(why), out);
@@ -343,8 +347,8 @@ void task_output::begin_next_attempt(output_step& out) {
   phase_ = phase::read;
   offset_ = 0;
   tail_.reset();
-  asked_after_start_ = false;
-  asked_after_end_ = false;
+  reread_after_start_ = false;
+  reread_after_end_ = false;
   auto name = "attempt " + std::to_string(attempt_);
   if (label_.empty())
     out.items.push_back({output_item::kind::heading, std::move(name)});

@@ -15,16 +15,16 @@
 
 namespace coppice {
 
-/// How a reader waits; shared by all tasks that it reads.
+/// The polling interval of a reader, shared by all tasks that it reads.
 class output_pace {
 public:
-  /// Returns a question that waits a moment for the end of a task.
+  /// Returns a request that waits briefly for the task *id* to end.
   proto::Request wait_for(const std::string& id) const;
 
-  /// Records that a task goes on without new output. The waits grow.
+  /// Records that a running task had no new output, which lengthens the wait.
   void slow_down() noexcept;
 
-  /// Records new output.
+  /// Records new output, which resets the wait to its minimum.
   void speed_up() noexcept;
 
   /// Returns whether the reader has caught up with a task that had not ended.
@@ -39,14 +39,14 @@ public:
   wait_for_node(const std::string& node);
 
   /// Records that a node has answered.
-  void forgive() noexcept {
+  void reset_node_retries() noexcept {
     tries_ = 0;
   }
 
 private:
-  static constexpr std::chrono::milliseconds shortest_wait{20};
+  static constexpr std::chrono::milliseconds min_poll_wait{20};
 
-  std::chrono::milliseconds wait_ = shortest_wait;
+  std::chrono::milliseconds wait_ = min_poll_wait;
   bool has_waited_ = false;
   int tries_ = 0;
   std::set<std::string> absent_nodes_;
@@ -55,14 +55,14 @@ private:
 /// Reads the output of one task. Part of `output_reader`.
 class task_output {
 public:
-  /// @param order Its *name* is an id.
+  /// @param order Its *name* must be a task id.
   /// @param label Heading of the output; empty for none.
   task_output(output_order order, std::string label, output_pace& pace);
 
   proto::Request next() const;
 
-  /// Handles the reply to that, and sets `ends` in *out* after the last one.
-  /// @pre *x* is no refusal, unless it `is_reading`.
+  /// Handles the reply to `next`, and sets `ends` in *out* after the last one.
+  /// @pre *x* is not an error, unless `is_reading` is true.
   void on_reply(const proto::Reply& x, output_step& out);
 
   /// Adds a note on missing output, below the heading.
@@ -78,12 +78,13 @@ public:
     return attempt_;
   }
 
-  /// After the end: the task, if it has jobs or pieces instead of output.
+  /// Once reading has ended: returns the task if it has jobs or pieces instead
+  /// of output.
   const std::optional<proto::Task>& whole() const noexcept {
     return whole_;
   }
 
-  /// After the end: whether there is no output because no node ran the task.
+  /// Once reading has ended: returns whether no node ever ran the task.
   bool never_ran() const noexcept {
     return never_ran_;
   }
@@ -92,8 +93,8 @@ private:
   enum class phase {
     /// Asks for output.
     read,
-    /// Asks for the task, because the node has not shown the output.
-    look,
+    /// Fetches the task, to find out why the node returned no output.
+    inspect_task,
     /// Waits until there may be more output of this attempt.
     wait,
     /// Waits for another attempt, or the end of the task.
@@ -119,26 +120,27 @@ private:
 
   void on_unstarted(const proto::Task& x, output_step& out);
 
-  /// Decides what it means that the node has not shown the output.
-  void on_look(const proto::Task& x, output_step& out);
+  /// Uses the task's state to decide why the node returned no output.
+  void on_inspected_task(const proto::Task& x, output_step& out);
 
   /// The node has no file: nobody wrote any output, or it was removed.
   void on_missing(const proto::Task& x, const proto::Attempt& attempt,
                   output_step& out);
 
-  /// The node cannot be asked; the managers may have the end of the output.
+  /// The node is unreachable; the managers may have the end of the output.
   void on_absent(const proto::Task& x, const proto::Attempt& attempt,
                  output_step& out);
 
   // -- transitions ------------------------------------------------------------
 
-  /// Continues at the present end of an attempt that goes on.
+  /// Waits for more output of a running attempt, or ends if not following.
   void catch_up(output_step& out);
 
   void end_attempt(output_step& out);
 
-  /// Gives up the rest of the attempt.
-  void lose_attempt(const proto::Task& x, error why, output_step& out);
+  /// Gives up on the rest of the attempt's output.
+  void abandon_attempt_output(const proto::Task& x, error why,
+                              output_step& out);
 
   void begin_next_attempt(output_step& out);
 
@@ -155,11 +157,12 @@ private:
   std::optional<tail_search> tail_;
   /// Heading that is due before the next output.
   std::string heading_;
-  /// What came instead of output.
-  proto::Reply excuse_;
-  /// The attempt had begun, or ended, before its output was last asked for.
-  bool asked_after_start_ = false;
-  bool asked_after_end_ = false;
+  /// The last reply in which the node returned no output.
+  proto::Reply failed_read_;
+  /// Whether the output was requested again after the attempt was seen to have
+  /// started, or to have ended.
+  bool reread_after_start_ = false;
+  bool reread_after_end_ = false;
   std::optional<proto::Task> whole_;
   bool never_ran_ = false;
 };

@@ -15,7 +15,7 @@ progress_digest::progress_digest(const proto::ProgressState& x)
     result_{x.result(), x.result_lost()},
     has_complained_(x.has_complained()) {
   if (!x.complaint().empty())
-    complaint_ = x.complaint();
+    line_error_ = x.complaint();
 }
 
 bool progress_digest::add(const line_cutter::line& line, int64_t now_ms) {
@@ -23,7 +23,7 @@ bool progress_digest::add(const line_cutter::line& line, int64_t now_ms) {
     return add_truncated(line.text);
   auto event = apply_progress_line(tree_, line.text);
   if (!event)
-    return complain(event.error().message);
+    return record_line_error(event.error().message);
   if (std::holds_alternative<progress_changed>(event.value())) {
     changed_ms_ = now_ms;
     return !std::exchange(changed_, true);
@@ -35,7 +35,7 @@ bool progress_digest::add(const line_cutter::line& line, int64_t now_ms) {
     return false;
   result_ = std::move(*given);
   return !result_.lost.empty()
-         && complain("the result is lost: " + result_.lost);
+         && record_line_error("the result is lost: " + result_.lost);
 }
 
 std::optional<proto::Progress> progress_digest::take_progress() {
@@ -49,7 +49,7 @@ std::vector<std::string> progress_digest::take_checkpoints() {
 }
 
 std::optional<std::string> progress_digest::take_complaint() {
-  return std::exchange(complaint_, std::nullopt);
+  return std::exchange(line_error_, std::nullopt);
 }
 
 proto::CommandNews progress_digest::take_news() {
@@ -64,7 +64,7 @@ proto::CommandNews progress_digest::take_news() {
 
 proto::CommandNews progress_digest::take_summary() {
   changed_ = changed_ms_ != 0;
-  // An older file must not stand in: a newer checkpoint may have been saved.
+  // No fallback to older files: a newer checkpoint may have been saved.
   checkpoints_.assign(named_.empty() ? 0 : 1, named_);
   auto out = take_news();
   out.set_named_ms(named_ms_);
@@ -79,7 +79,7 @@ proto::ProgressState progress_digest::state() const {
   out.set_result(result_.text);
   out.set_result_lost(result_.lost);
   out.set_has_complained(has_complained_);
-  out.set_complaint(complaint_.value_or(""));
+  out.set_complaint(line_error_.value_or(""));
   return out;
 }
 
@@ -99,13 +99,13 @@ bool progress_digest::add_truncated(const std::string& text) {
   auto event = apply_progress_line(scratch, text);
   if (event && std::holds_alternative<result_given>(event.value()))
     result_ = {"", std::string{result_too_large}};
-  return complain("it is too long");
+  return record_line_error("it is too long");
 }
 
-bool progress_digest::complain(const std::string& why) {
+bool progress_digest::record_line_error(const std::string& why) {
   if (std::exchange(has_complained_, true))
     return false;
-  complaint_ = why;
+  line_error_ = why;
   return true;
 }
 

@@ -15,14 +15,14 @@
 
 namespace coppice {
 
-/// Folds the progress lines of a command into a state of bounded size, which
-/// its owner collects at its own pace.
+/// Accumulates the progress lines of a command in bounded memory. The owner
+/// collects the updates whenever it is ready.
 class progress_digest {
 public:
   // -- constants --------------------------------------------------------------
 
-  /// Maximum number of checkpoint files that wait. The older ones stand in if
-  /// the newest cannot be read.
+  /// Maximum number of pending checkpoint files. The older ones are fallbacks
+  /// in case the newest cannot be read.
   static constexpr size_t max_checkpoints = 16;
 
   // -- constructors, destructors, and assignment operators --------------------
@@ -36,7 +36,8 @@ public:
 
   /// Applies a line.
   /// @param now_ms Unix time in milliseconds.
-  /// @returns Whether a `take_` function has something that had nothing before.
+  /// @returns Whether a `take_` function has an update now, and had none
+  ///          before.
   bool add(const line_cutter::line& line, int64_t now_ms);
 
   /// Returns the progress if it has changed since the last call.
@@ -45,14 +46,15 @@ public:
   /// Returns the checkpoint files named since the last call, newest first.
   std::vector<std::string> take_checkpoints();
 
-  /// Returns what is wrong with the first invalid line. Only once: a command
-  /// that confuses its outputs would fill the disk.
+  /// Returns the error for the first invalid line. Later errors are dropped,
+  /// since a command that sends other output here would fill the disk with
+  /// them.
   std::optional<std::string> take_complaint();
 
-  /// Returns all that the `take_` functions have.
+  /// Returns the updates of the three functions above, in one message.
   proto::CommandNews take_news();
 
-  /// Returns the news for somebody who has missed any of the earlier ones.
+  /// Returns the whole current state, for a receiver that has missed updates.
   proto::CommandNews take_summary();
 
   // -- properties -------------------------------------------------------------
@@ -74,7 +76,7 @@ private:
 
   bool add_truncated(const std::string& text);
 
-  bool complain(const std::string& why);
+  bool record_line_error(const std::string& why);
 
   progress_tree tree_;
   int64_t changed_ms_ = 0;
@@ -85,7 +87,7 @@ private:
   int64_t named_ms_ = 0;
 
   result_given result_;
-  std::optional<std::string> complaint_;
+  std::optional<std::string> line_error_;
   bool has_complained_ = false;
 };
 

@@ -34,7 +34,7 @@ std::vector<std::string> result_protocol_lines(std::string_view text) {
   }
   if (text.size() > max_result || text.find_first_of("\r\n") == text.npos)
     return {flat};
-  // An older node knows only the first line.
+  // An older node understands only `result`, so both forms are sent.
   return {flat, exact};
 }
 
