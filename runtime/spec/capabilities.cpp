@@ -16,12 +16,12 @@ namespace coppice {
 std::vector<std::string> capabilities_needed_by(const proto::TaskSpec& x) {
   std::vector<std::string> out;
   auto all = worker_capabilities();
-  // The newest one implies the others.
+  // The newest capability implies all older ones.
   auto newest
     = std::ranges::find_if(all, [&](auto& y) { return y.is_needed_by(x); });
   if (newest != all.end())
     out.emplace_back(newest->label);
-  // The scheduler knows preemptible classes by this one.
+  // The scheduler recognises preemptible classes by this label.
   if (x.exec().preemptible() && newest->label != preempts_label)
     out.emplace_back(preempts_label);
   if (x.exec().has_runs_in())
@@ -53,7 +53,7 @@ std::optional<std::string> describe_missing_capability(std::string_view label) {
   if (label.find(',') != std::string_view::npos)
     return std::nullopt;
   if (label.starts_with(tool_label_prefix))
-    return describe_lacking_tool(label);
+    return describe_missing_tool(label);
   if (label.starts_with(secret_label_prefix))
     return "no connected worker has the secret "
            + std::string{label.substr(secret_label_prefix.size())}

@@ -19,8 +19,8 @@ namespace coppice {
 /// Returns the labels that a worker must have to run *x*.
 std::vector<std::string> capabilities_needed_by(const proto::TaskSpec& x);
 
-/// Returns those for a task's or service's owner and secrets. A member gets
-/// only the secrets of *product*.
+/// Returns the labels that a worker needs for the owner and the secrets of a
+/// task or service. A member gets only the secrets of *product*.
 std::vector<std::string> labels_for(const proto::RunAs& who,
                                     const std::string& product,
                                     const secret_list& secrets);

@@ -21,7 +21,7 @@ error bad_environment(const char* key, const std::string& why) {
 
 constexpr auto docker_hub = "registry-1.docker.io";
 
-/// The label of a worker that knows the defaults in the name of an image.
+/// The tool label of workers that support image names without a registry.
 constexpr auto short_names_tool = "docker-hub";
 
 bool drop_prefix(std::string_view& text, std::string_view prefix) {
@@ -113,7 +113,7 @@ std::vector<std::string> labels_for(const proto::Environment& x) {
   return out;
 }
 
-std::string describe_lacking_tool(std::string_view label) {
+std::string describe_missing_tool(std::string_view label) {
   drop_prefix(label, tool_label_prefix);
   if (label == "sh")
     return "no connected worker knows --setup; upgrade one";

@@ -13,7 +13,7 @@
 
 namespace coppice {
 
-/// Begins the label of a worker that can prepare environments of one kind.
+/// Prefix of the label of a worker that has a tool for preparing environments.
 inline constexpr std::string_view tool_label_prefix = "@tool=";
 
 /// Returns the last part of the path of the setup file.
@@ -28,10 +28,10 @@ std::string_view tool_for(const proto::Environment& x);
 /// Returns the labels that a worker needs for *x*.
 std::vector<std::string> labels_for(const proto::Environment& x);
 
-/// Says what to install where a worker lacks the label of a tool.
-std::string describe_lacking_tool(std::string_view label);
+/// Returns advice on what to install if no worker has the tool *label*.
+std::string describe_missing_tool(std::string_view label);
 
-/// Returns its setup or archive, and then its other files.
+/// Returns the setup file or image archive of *x*, and then its other inputs.
 std::vector<const proto::FileInput*> files_of(const proto::Environment& x);
 
 /// Sets *image* or *archive* from what a user writes.
@@ -57,8 +57,8 @@ result<image_name> parse_image_name(std::string_view text);
 /// Returns whether *x* is "sha256:" with 64 digits.
 bool is_image_digest(std::string_view x);
 
-/// Returns a warning if a command starts containers by itself; otherwise
-/// nothing.
+/// Returns a warning if a command runs `docker run` or `podman run`; otherwise
+/// an empty string.
 std::string
 doubt_containers(const google::protobuf::RepeatedPtrField<std::string>& words,
                  std::string_view script = {});

@@ -16,8 +16,8 @@ namespace coppice {
 /// Returns whether the field has a value other than its default.
 bool has_field_at(const google::protobuf::Message& x, std::string_view path);
 
-/// Creates the messages along *path*, so that a missing one and an emptied one
-/// compare equal. Never changes the type of the payload.
+/// Clears the field at *path*. Creates the messages along *path*, so that a
+/// missing message and an emptied one compare equal. Never switches a `oneof`.
 void clear_field_at(google::protobuf::Message& x, std::string_view path);
 
 /// Replaces the field of *to* with that of *from*, which has the same type.

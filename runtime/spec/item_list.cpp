@@ -31,8 +31,8 @@ error bad_list(std::string what) {
   return {ec::invalid_argument, std::move(what)};
 }
 
-/// Without a byte order mark, only a line end tells "a\0b\0" in UTF-16 from two
-/// items.
+/// Returns whether a list is UTF-16. Without a byte order mark, "a\0b\0" could
+/// also be two NUL-terminated items, so a UTF-16 line end is required.
 bool is_utf16_list(std::string_view x) {
   if (x.starts_with("\xFF\xFE") || x.starts_with("\xFE\xFF"))
     return true;
@@ -56,7 +56,7 @@ result<> cut_items(std::string_view text, std::string_view separators,
     text.remove_prefix(std::min(item.size() + 1, text.size()));
     if (!is_valid_utf8(item))
       return bad_list("the item " + in_quotes(item) + " is not valid UTF-8");
-    // Nobody can tell a line of blanks from an empty one.
+    // A line of blanks looks empty to the user, so it is skipped, too.
     auto blanks = separators == item_line_ends ? " \t" : "";
     if (item.find_first_not_of(blanks) != item.npos)
       out.add_items(std::string{item});

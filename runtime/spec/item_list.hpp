@@ -17,8 +17,8 @@ namespace coppice {
 /// @returns `invalid_argument`
 result<> read_items(std::string_view bytes, proto::Split& out);
 
-/// Parses what a job of a flow is split by: a number of pieces, a JSON list, or
-/// a list for `read_items`.
+/// Parses the `split` value of a flow's job: a number of pieces, a JSON list,
+/// or a list for `read_items`.
 /// @returns `invalid_argument`; the text begins with "split: ".
 result<proto::Split> parse_split(std::string_view text);
 

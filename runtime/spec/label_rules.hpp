@@ -40,37 +40,38 @@ result<label_rule> parse_class_rule(std::string_view text);
 /// Label of the workers that can run scripts.
 inline constexpr std::string_view runs_scripts_label = "@runs=scripts";
 
-/// Label of the workers that know `TaskResources`. They run scripts, too.
+/// Label of the workers that support `TaskResources`. Implies the label above.
 inline constexpr std::string_view books_resources_label = "@books=resources";
 
-/// Label of the workers that fetch and store files. They know resources, too.
+/// Label of the workers that fetch and store files. Implies the labels above.
 inline constexpr std::string_view moves_files_label = "@moves=files";
 
-/// Label of the workers that know `has_resume_options`, and all of the above.
+/// Label of the workers that support the options in `has_resume_options`.
+/// Implies the labels above.
 inline constexpr std::string_view resumes_label = "@resumes=files";
 
-/// Label of the workers that can preempt commands, and do all of the above.
+/// Label of the workers that can preempt commands. Implies the labels above.
 inline constexpr std::string_view preempts_label = "@preempts=commands";
 
-/// The same for read-only inputs.
+/// Label of the workers that support read-only inputs, and all of the above.
 inline constexpr std::string_view shares_inputs_label = "@shares=inputs";
 
-/// The same for `--continue-on`.
+/// Label of the workers that support `--continue-on`, and all of the above.
 inline constexpr std::string_view continues_label = "@continues=commands";
 
-/// The same for `--private-env`.
+/// Label of the workers that support `--private-env`, and all of the above.
 inline constexpr std::string_view private_env_label = "@hides=variables";
 
-/// The same for `--attempt-timeout`.
+/// Label of the workers that support `--attempt-timeout`, and all of the above.
 inline constexpr std::string_view attempt_timeout_label = "@times=attempts";
 
 /// Label of the workers that can give each member a separate uid.
 inline constexpr std::string_view runs_members_label = "@separates=members";
 
-/// Begins the label by which the dispatcher finds a node; its name follows.
+/// Prefix of the label that pins a task to a node; the node's name follows.
 inline constexpr std::string_view node_label_prefix = "@node=";
 
-/// Begins the rule of a class that avoids the node whose name follows.
+/// Prefix of the rule that excludes a node; the node's name follows.
 inline constexpr std::string_view other_node_prefix = "@node!=";
 
 /// Checks the label of a node: `key=value`, with the same characters.

@@ -10,7 +10,7 @@ namespace coppice {
 
 namespace {
 
-/// Returns how many attempts it takes to reach the most memory.
+/// Returns how many attempts it takes for the memory to grow to `ram_max`.
 uint32_t count_ram_sizes(const proto::TaskResources& x) {
   uint32_t n = 1;
   for (auto at = x.ram_bytes(); next_ram(x, at) > at; at = next_ram(x, at))
@@ -26,7 +26,7 @@ void complete_options(proto::TaskSpec& x) {
   if (auto& limits = x.exec().limits();
       limits.memory_max_bytes() > 0 && limits.memory_growth() == 0)
     x.mutable_exec()->mutable_limits()->set_memory_growth(2);
-  // Other kinds have a maximum of their own.
+  // Kinds that are not built in declare their own maximum.
   static const auto built_in = built_in_kinds();
   auto* kind = built_in.find(x.kind());
   if (!kind)

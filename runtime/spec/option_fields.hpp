@@ -17,7 +17,7 @@ namespace coppice {
 std::string_view key_for_field(std::string_view path);
 
 /// Returns the key of the option that names *file*.
-/// @pre It is one of `files_of(x)`.
+/// @pre *file* is one of `files_of(x)`.
 const char* key_of_file(const proto::Environment& x,
                         const proto::FileInput& file);
 
@@ -34,7 +34,8 @@ void keep_only_work(proto::TaskSpec& x);
 
 /// Rewrites an error of `check_spec` for a definition file, as `KEY: reason`,
 /// with keys in place of paths.
-/// @param x Begins with a path or a key. Any other error is about `kind`.
+/// @param x An error whose message begins with a field path or an option key.
+///          Any other error is attributed to `kind`.
 error with_option_keys(const error& x);
 
 } // namespace coppice

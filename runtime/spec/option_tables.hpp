@@ -17,16 +17,16 @@ namespace coppice {
 
 /// A field of a spec, and the option that sets it.
 struct option_field {
-  /// As in definition files; empty if no key sets this field. An option that
-  /// sets several fields has a row for each.
+  /// The option's key in definition files; empty if no key sets this field. An
+  /// option that sets several fields has a row for each.
   std::string_view key;
   /// Path in the spec: `exec.files.outputs`. Errors about the field begin with
   /// it.
   std::string_view path;
-  /// Whether another value makes it different work. If not, a job keeps its
-  /// checkpoint when its run is retried with another value.
+  /// Whether a different value can change the task's result. If not, a job
+  /// keeps its checkpoint when its run is retried with a different value.
   bool changes_result = true;
-  /// Keys of the options that it works with. One of them must be set.
+  /// Keys of the options that this option depends on. At least one must be set.
   std::array<std::string_view, 3> requires_any{};
   /// Called by `check_spec`, whether or not the field is set. Null if any value
   /// is valid, or if it is checked with the message that contains it.
@@ -41,7 +41,8 @@ struct worker_capability {
   /// stored and sent, so it never changes.
   std::string_view label;
   bool (*is_needed_by)(const proto::TaskSpec&);
-  /// Why a task waits if no worker has it.
+  /// The message that explains why a task waits if no worker has the
+  /// capability.
   std::string_view if_missing;
 };
 

@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// Variables of a task whose values the cluster shows to nobody.
+// Environment variables of a task whose values the cluster never displays.
 
 #pragma once
 
@@ -13,7 +13,8 @@ namespace coppice {
 /// Returns *x* with a marker in place of each private value.
 proto::TaskSpec hide_private_env(proto::TaskSpec x);
 
-/// Refuses a spec that was copied from the cluster with those markers.
+/// Validates the private variables. Also refuses a spec that was copied from
+/// `hide_private_env`, with markers in place of the values.
 result<> check_private_env(const proto::TaskSpec& x);
 
 } // namespace coppice

@@ -18,7 +18,7 @@ std::string label_of_queue(const private_queue& x) {
        {x.product.empty() ? std::string_view{default_product} : x.product,
         x.name, x.owner}) {
     hash.update(part);
-    hash.update("/"); // Only the last part can contain one.
+    hash.update("/"); // Unambiguous: only the last part can contain a slash.
   }
   return std::string{queue_label_prefix} + hash.finish().substr(0, 32);
 }

@@ -10,22 +10,23 @@
 #include <string>
 #include <string_view>
 
-// Private queues: tasks that only their owner can lease, over HTTP. The owner's
-// own commands run them, so their leases book nothing.
+// Private queues hold tasks that only their owner can lease, over HTTP. The
+// owner's own commands run these tasks, so the leases book no resources.
 
 namespace coppice {
 
-/// The same name is a different queue for each owner and product.
+/// Identifies a private queue. Each owner and product has its own namespace.
 struct private_queue {
   std::string_view owner;
   std::string_view product;
   std::string_view name;
 };
 
-/// Begins the label that ties the class of a queue to its clients.
+/// Prefix of the label that matches the tasks of a queue with its clients.
 inline constexpr std::string_view queue_label_prefix = "@queue=";
 
-/// Returns that label. Classes are stored, so the result must never change.
+/// Returns the label of the queue *x*. It is stored in task classes, so the
+/// result must never change.
 std::string label_of_queue(const private_queue& x);
 
 /// Returns whether the labels of a class or a client are those of a queue.

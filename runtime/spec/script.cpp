@@ -15,8 +15,8 @@ namespace coppice {
 
 namespace {
 
-/// Returns the word of a here-document that never ends, because that is
-/// indented.
+/// Returns the delimiter of a here-document that never ends because its closing
+/// delimiter is indented; empty if there is none.
 std::string find_indented_end(std::istream& lines) {
   std::string word;
   auto drops_tabs = false;

@@ -9,8 +9,9 @@
 
 namespace coppice {
 
-/// Returns the words in front of a script's path that run it: those of its `#!`
-/// line as Linux reads them, or `sh -e`. So the file need not be executable.
+/// Returns the interpreter and its argument for a script: its `#!` line as
+/// Linux parses it, or else `sh -e`. The script file then need not be
+/// executable.
 std::vector<std::string> interpreter_of(std::string_view script);
 
 /// Returns the first line that is neither empty nor a comment, for lists. "..."
@@ -20,7 +21,7 @@ std::string first_line_of_script(std::string_view script);
 /// Returns a script with LF for each CRLF, if its first line ends with CRLF.
 std::string with_line_feeds(std::string script);
 
-/// Returns how indentation breaks a script; empty if it does not seem to.
+/// Returns a warning if indentation seems to break a script; otherwise empty.
 std::string doubt_indentation(std::string_view script);
 
 } // namespace coppice

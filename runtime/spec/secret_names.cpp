@@ -19,7 +19,7 @@ result<> check_secrets(
   const secret_list& xs,
   const google::protobuf::Map<std::string, std::string>& environment) {
   for (auto& x : xs) {
-    // It is not quoted: somebody may have written the secret itself.
+    // The error omits the value: the user may have written the secret itself.
     if (!is_secret_name(x))
       return error{
         ec::invalid_argument,

@@ -13,7 +13,7 @@
 
 namespace coppice {
 
-/// Begins the label of a node that has a secret; its name follows.
+/// Prefix of the label of a node that has a secret; the secret's name follows.
 inline constexpr std::string_view secret_label_prefix = "@secret=";
 
 using secret_list = google::protobuf::RepeatedPtrField<std::string>;
@@ -22,7 +22,8 @@ using secret_list = google::protobuf::RepeatedPtrField<std::string>;
 bool is_secret_name(std::string_view x);
 
 /// @param environment The other variables of the command.
-/// @returns `invalid_argument` with a clause without a subject.
+/// @returns `invalid_argument`; the caller puts the field's name before the
+///          message.
 result<> check_secrets(
   const secret_list& xs,
   const google::protobuf::Map<std::string, std::string>& environment);

@@ -109,7 +109,7 @@ void drop_superseded(const proto::SpecChange& x, proto::TaskSpec& spec) {
       replace_option(key, {}, spec);
   };
   auto& exec = x.values().exec();
-  // The words of a command are no arguments for a script.
+  // The old command line must not become the arguments of the new script.
   if (!exec.script().empty() && spec.exec().script().empty())
     drop({"command"});
   if (exec.runs_in().has_setup())

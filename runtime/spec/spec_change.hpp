@@ -17,10 +17,10 @@ namespace coppice {
 /// Returns whether a change names the option *key*.
 bool changes_option(const proto::SpecChange& x, std::string_view key);
 
-/// Returns whether a running attempt follows a change of this option.
+/// Returns whether a change of the option *key* affects a running attempt.
 bool applies_at_once(std::string_view key);
 
-/// Returns the name that changes have for an option of `coppice run`.
+/// Returns the key that a `SpecChange` uses for an option of `coppice run`.
 std::string_view change_key_of(std::string_view key);
 
 /// Checks that the options can be changed in tasks like *spec*, and that no
@@ -30,7 +30,7 @@ result<> check_change(const proto::SpecChange& x, const proto::TaskSpec& spec);
 
 /// Replaces the options. Variables and inputs replace only those with the same
 /// name or path.
-/// @pre `check_change` accepts it.
+/// @pre `check_change` accepts *x*.
 void apply_change(const proto::SpecChange& x, proto::TaskSpec& spec);
 
 /// Returns the change with the placeholders filled in for a piece of *job*.
@@ -47,7 +47,7 @@ std::string describe_change(const proto::SpecChange& x,
                             const proto::TaskSpec& before,
                             const proto::TaskSpec& after);
 
-/// Returns whether such a description has the option *key*.
+/// Returns whether *text*, a result of `describe_change`, mentions *key*.
 bool describes_option(const std::string& text, const std::string& key);
 
 /// Reads a change from a spec in JSON that has only the fields to change.

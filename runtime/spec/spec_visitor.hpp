@@ -6,8 +6,8 @@
 #include "proto/command.pb.h"
 #include "proto/task.pb.h"
 
-// `visit_specs` calls *visit* with each task in something, and with whether
-// that task is a job that is yet to be made.
+// `visit_specs` calls `visit(spec, is_job)` for each task spec in a flow, task
+// or definition. `is_job` is true for the template of a flow's job.
 
 namespace coppice {
 

@@ -14,10 +14,11 @@
 namespace coppice {
 
 /// Returns the name of a signal as a spec has it: "INT" for "SIGINT" or "int".
-/// @returns `invalid_argument` unless a program can handle it as a request.
+/// @returns `invalid_argument` unless it is one of the allowed stop signals.
 result<std::string> parse_stop_signal(std::string_view text);
 
-/// Returns this machine's number for such a name; SIGTERM for any other text.
+/// Returns the local number of the stop signal *name*; SIGTERM if it is
+/// unknown.
 int stop_signal_number(std::string_view name);
 
 /// @returns `invalid_argument`, as `check_spec` does.

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-// The files that a command gets and leaves.
+// The input, output and resume files of a command.
 
 namespace coppice {
 
@@ -21,12 +21,14 @@ bool has_files(const proto::ExecPayload& x);
 
 bool has_readonly_inputs(const proto::TaskFiles& x);
 
-/// Returns whether files in its folder are the checkpoint of a command.
+/// Returns whether a command uses `--resume`: files in its folder are its
+/// checkpoint.
 inline bool resumes(const proto::ExecPayload& x) {
   return x.files().resume_size() > 0;
 }
 
-/// Returns the least time between copies of those files; 0 if there are none.
+/// Returns the minimum time between periodic saves of the resume files; 0 if
+/// there are no periodic saves.
 std::chrono::milliseconds resume_period(const proto::ExecPayload& x);
 
 /// Returns whether a command is expected to save when it is told to stop.
@@ -35,16 +37,17 @@ bool saves_when_stopped(const proto::TaskSpec& x);
 /// Returns whether a task `resumes`, or says how to stop it.
 bool has_resume_options(const proto::TaskSpec& x);
 
-/// Returns whether it, or any job in it, needs the store of files. Older
-/// managers and workers would ignore that.
+/// Returns whether a task, or any job in it, needs the file store. Older
+/// managers and workers would ignore its files.
 bool uses_files(const proto::TaskSpec& x);
 
-/// Returns the stored trees that it names, sorted and each once.
+/// Returns the ids of the stored trees that *x* refers to, sorted and unique.
 std::vector<std::string> trees_of(const proto::TaskSpec& x);
 std::vector<std::string> trees_of(const proto::DefinitionCommand& x);
 std::vector<std::string> trees_of(const proto::DefinitionRow& x);
 
-/// Returns whether a job has inputs that earlier jobs have yet to give it.
+/// Returns whether a job has inputs that are still to be filled from the
+/// outputs of earlier jobs.
 bool awaits_outputs(const proto::TaskSpec& x);
 
 /// Returns whether a job of a flow has pieces.
@@ -54,12 +57,12 @@ bool is_split(const proto::FlowJob& x);
 /// @returns `invalid_argument`, as `check_spec` does.
 result<> check_files(const proto::ExecPayload& x);
 
-/// Checks that no input is left on the user's machine.
+/// Checks that all inputs have been uploaded to the file store.
 /// @returns `invalid_argument`
 result<> check_stored(const proto::TaskSpec& x);
 result<> check_stored(const proto::DefinitionCommand& x);
 
-/// Returns its inputs, and the files of its environment.
+/// Returns the inputs of a command, and the files of its environment.
 std::vector<const proto::FileInput*> all_inputs_of(const proto::ExecPayload& x);
 
 } // namespace coppice

@@ -27,13 +27,14 @@ uint64_t next_ram(const proto::TaskResources& x, uint64_t bytes) {
 }
 
 result<> check_resources(const proto::ExecPayload& exec) {
-  constexpr uint32_t most_count = 1'000;
+  constexpr uint32_t max_cpus_or_gpus = 1'000;
   auto& x = exec.resources();
   auto wrong = [](const std::string& field, const std::string& why) {
     return bad_field("exec.resources." + field, why);
   };
-  if (x.cpus() > most_count || x.gpus() > most_count)
-    return wrong(x.cpus() > most_count ? "cpus" : "gpus", "is more than 1000");
+  if (x.cpus() > max_cpus_or_gpus || x.gpus() > max_cpus_or_gpus)
+    return wrong(x.cpus() > max_cpus_or_gpus ? "cpus" : "gpus",
+                 "is more than 1000");
   if (x.ram_bytes() == 0 && x.ram_max_bytes() > 0)
     return wrong("ram_bytes", "is missing: ram_max needs a first value");
   if (x.ram_bytes() > 0

@@ -15,10 +15,10 @@
 
 namespace coppice {
 
-/// Less is not enough to start a program.
+/// Minimum memory request; a program cannot start with less.
 inline constexpr uint64_t least_ram_bytes = uint64_t{8} << 20;
 
-/// More than any machine has.
+/// Maximum memory request; more than any machine has.
 inline constexpr uint64_t most_ram_bytes = uint64_t{1} << 50;
 
 /// Error code of an attempt that used more than its `ram_bytes`.
@@ -28,14 +28,15 @@ inline constexpr std::string_view out_of_memory_code = "out_of_memory";
 inline constexpr std::array device_variables{"CUDA_VISIBLE_DEVICES",
                                              "ROCR_VISIBLE_DEVICES"};
 
-/// Returns whether its command asks for processors, memory or GPUs.
+/// Returns whether a task requests processors, memory or GPUs.
 bool asks_for_resources(const proto::TaskSpec& x);
 
 /// Returns what is booked for an attempt.
 resources size_of(const proto::TaskSpec& x);
 
-/// Returns the memory that follows *bytes* after an attempt ran out of it; the
-/// same if there is no more. Replicas store the result, so it must not change.
+/// Returns the memory for the next attempt after one ran out of *bytes*;
+/// *bytes* itself at the maximum. Replicas store the result, so it must not
+/// change.
 uint64_t next_ram(const proto::TaskResources& x, uint64_t bytes);
 
 /// @returns `ec::invalid_argument`, as `check_spec` does.

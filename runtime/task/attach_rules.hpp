@@ -17,7 +17,7 @@ namespace coppice {
 /// A worker ends a session whose client is silent for this long.
 inline constexpr std::chrono::seconds session_timeout{30};
 
-/// Longest time for which a worker holds a request.
+/// Maximum time for which a worker holds a long poll for frames.
 inline constexpr std::chrono::milliseconds longest_frame_wait{1'500};
 
 inline bool opens_session(const proto::AttachRequest& x) {

@@ -15,16 +15,16 @@ namespace {
 constexpr std::chrono::milliseconds keep_successes = std::chrono::hours{24};
 
 /// Returns the free space that running commands should have.
-uint64_t working_room(const folder_bounds& bounds, const disk_room& disk) {
+uint64_t target_free_bytes(const folder_bounds& bounds, const disk_room& disk) {
   return std::max(bounds.reserve_bytes,
                   std::min(disk.size_bytes / 10, uint64_t{10} << 30));
 }
 
-/// The order in which folders go.
+/// The order in which folders are removed, the first value first.
 enum class worth { succeeded, superseded, latest, with_outputs };
 
 std::vector<std::pair<worth, kept_folder>>
-by_worth(std::vector<kept_folder> xs) {
+in_removal_order(std::vector<kept_folder> xs) {
   std::ranges::sort(xs, std::ranges::greater{}, &kept_folder::key);
   std::set<task_id> seen;
   std::set<task_id> seen_with_outputs;
@@ -65,7 +65,7 @@ std::vector<attempt_key> folders_to_remove(std::vector<kept_folder> xs,
   for (auto& x : xs)
     x.has_outputs
       |= x.has_unsaved_work && now_ms - x.ended_ms < unsaved_work_ms;
-  auto all = by_worth(std::move(xs));
+  auto all = in_removal_order(std::move(xs));
   auto count = all.size();
   size_t plain = 0;
   uint64_t bytes = 0;
@@ -74,17 +74,17 @@ std::vector<attempt_key> folders_to_remove(std::vector<kept_folder> xs,
       ++plain;
       bytes += x.bytes;
     }
-  auto room = working_room(bounds, disk);
-  if (auto asked = bounds.reserve_bytes + bounds.wanted_bytes;
-      disk.free_bytes + bytes >= asked)
-    room = std::max(room, asked);
+  auto wanted_free = target_free_bytes(bounds, disk);
+  if (auto needed = bounds.reserve_bytes + bounds.wanted_bytes;
+      disk.free_bytes + bytes >= needed)
+    wanted_free = std::max(wanted_free, needed);
   for (auto& [rank, x] : all) {
-    auto lacks_room
+    auto needs_space
       = rank == worth::with_outputs
           ? disk.free_bytes < bounds.reserve_bytes
-          : disk.free_bytes < room || bounds.max_bytes == 0
+          : disk.free_bytes < wanted_free || bounds.max_bytes == 0
               || (bytes > bounds.max_bytes && (plain > 1 || x.has_succeeded));
-    if (!remove_if(x, lacks_room || count > bounds.max_count))
+    if (!remove_if(x, needs_space || count > bounds.max_count))
       break;
     --count;
     if (rank != worth::with_outputs) {

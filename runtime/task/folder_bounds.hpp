@@ -14,16 +14,16 @@ namespace coppice {
 
 /// Limits for the folders that a worker keeps of attempts that have ended.
 struct folder_bounds {
-  /// Time to keep one, from the end of its attempt.
+  /// How long a folder is kept after its attempt has ended.
   std::chrono::milliseconds keep{std::chrono::hours{7 * 24}};
-  /// Maximum size of those without outputs. Unless this is 0, the latest of a
-  /// failure stays whatever its size.
+  /// Maximum total size of the folders without outputs. Unless this is 0, the
+  /// latest folder of a failed attempt is kept whatever its size.
   uint64_t max_bytes = uint64_t{10} << 30;
-  /// Free disk space below which even those with outputs are removed.
+  /// Free disk space below which even folders with outputs are removed.
   uint64_t reserve_bytes = 0;
   size_t max_count = 1'000;
-  /// Room above the reserve that a task waits for. Those without outputs give
-  /// way, if that is enough.
+  /// Disk space above the reserve that a waiting task needs. Folders without
+  /// outputs are removed if that frees enough.
   uint64_t wanted_bytes = 0;
 };
 
@@ -33,14 +33,14 @@ struct kept_folder {
   uint64_t bytes = 0;
   /// End of the attempt, Unix time in milliseconds.
   int64_t ended_ms = 0;
-  /// Its command has succeeded, and the store may lack its outputs.
+  /// The command has succeeded, and its outputs may not be in the store yet.
   bool has_outputs = false;
-  /// A later attempt can use work in it that the store does not have. For an
-  /// hour, it then counts like a folder with outputs.
+  /// The folder has progress that is not in the store, and that a later attempt
+  /// can use. For an hour, it then counts like a folder with outputs.
   bool has_unsaved_work = false;
 
-  /// Its attempt has succeeded, and left files that are not outputs. It is kept
-  /// for at most a day.
+  /// The attempt has succeeded, and left files that are not outputs. Such a
+  /// folder is kept for at most a day.
   bool has_succeeded = false;
 };
 
@@ -49,9 +49,9 @@ struct disk_room {
   uint64_t free_bytes = 0;
 };
 
-/// Returns the folders that must go. For room, those of successes go first,
-/// then those whose task has a later one, and last the latest with outputs of
-/// each task; else the oldest.
+/// Returns the folders to remove. To free space, folders of successful attempts
+/// go first, then those whose task has a later folder, and last each task's
+/// latest folder with outputs. Within each group, the oldest goes first.
 std::vector<attempt_key> folders_to_remove(std::vector<kept_folder> xs,
                                            const folder_bounds& bounds,
                                            disk_room disk, int64_t now_ms);

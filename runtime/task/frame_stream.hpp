@@ -26,7 +26,7 @@ public:
   /// Returns the first frames that the other end has not confirmed.
   proto::FrameBatch next_batch() const;
 
-  /// Returns a batch without frames.
+  /// Returns a batch without frames, which only acknowledges received ones.
   proto::FrameBatch receipt() const;
 
   bool has_unconfirmed() const {

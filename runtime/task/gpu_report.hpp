@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// What nvidia-smi says about the load of GPUs.
+// Parses the GPU utilization that nvidia-smi reports.
 
 #pragma once
 

@@ -11,19 +11,20 @@
 
 namespace coppice {
 
-/// Tells when a command is about to run out of its memory: it uses nine tenths,
-/// and has grown by a hundredth since it was first seen above eight. Pure.
+/// Detects that a command is about to run out of memory: it uses 90 % of its
+/// limit, and has grown by 1 % of the limit since it was first seen above 80 %.
+/// Pure.
 class leak_watch {
 public:
   using time_point = std::chrono::steady_clock::time_point;
 
   /// Records a measurement.
-  /// @returns The evidence, once.
+  /// @returns The evidence of a leak, only the first time that it is detected.
   std::optional<proto::Vital> measured(uint64_t bytes, uint64_t ram,
                                        time_point now);
 
 private:
-  /// The first measurement above eight tenths, and its time; 0: it is below.
+  /// The first measurement above 80 %, and its time; 0 while the use is lower.
   uint64_t mark_ = 0;
   time_point marked_at_;
 

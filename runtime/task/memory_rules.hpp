@@ -13,10 +13,10 @@
 
 namespace coppice {
 
-/// Returns the pause after a measurement, which then costs at most a tenth of a
-/// processor if limits depend on it, and else a hundredth.
+/// Returns the delay until the next measurement, so that measuring uses at most
+/// 10 % of a CPU if it enforces memory limits, and otherwise 1 %.
 std::chrono::nanoseconds pause_after_measuring(std::chrono::nanoseconds took,
-                                               bool keeps_limits);
+                                               bool enforces_limits);
 
 /// Returns the most memory that the processes of a command have used at once.
 uint64_t peak_of(const proto::CommandExited& x, const proto::ExecPayload& exec);

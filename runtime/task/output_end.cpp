@@ -13,14 +13,14 @@ namespace coppice {
 
 namespace {
 
-constexpr size_t max_telling_line = 300;
+constexpr size_t max_summary_line_bytes = 300;
 
-/// Begin lines that runtimes print after the error itself.
-constexpr std::array<std::string_view, 4> afterwords{
+/// Prefixes of the lines that runtimes print after the error itself.
+constexpr std::array<std::string_view, 4> trailer_prefixes{
   "coppice: ", "Node.js v", "note: run with `RUST_BACKTRACE",
   "Execution halted"};
 
-/// Begin the indented frames of a stack trace.
+/// Prefixes of the indented frames of a stack trace.
 constexpr std::array<std::string_view, 3> frames{"at ", "... ", "from "};
 
 /// Returns the size of the escape sequence that *x* begins with.
@@ -36,8 +36,8 @@ size_t escape_size(std::string_view x) {
   return n < x.size() && x[n] > ' ' && x[n] <= '~' ? n + 1 : n;
 }
 
-/// Returns the lines that are more than blanks or a rule. A carriage return
-/// ends a line, too.
+/// Splits *x* into lines without escape sequences, and drops blank lines and
+/// separator lines. A carriage return ends a line, too.
 std::vector<std::string> plain_lines(std::string_view x) {
   std::vector<std::string> out(1);
   while (!x.empty()) {
@@ -74,9 +74,10 @@ bool names_exception(std::string_view line) {
 /// Returns the first line of an exception whose stack trace is among the last
 /// lines; null if there is none. Its message may have more lines.
 const std::string* find_exception(const std::vector<std::string>& lines) {
-  constexpr size_t longest_report = 30;
+  constexpr size_t max_exception_lines = 30;
   auto has_frames_below = false;
-  for (auto i = lines.size(); i > 0 && lines.size() - i < longest_report; --i) {
+  for (auto i = lines.size(); i > 0 && lines.size() - i < max_exception_lines;
+       --i) {
     auto& line = lines[i - 1];
     auto has_frames_above = i > 1 && lines[i - 2].starts_with("  ");
     if (names_exception(line) && (has_frames_above || has_frames_below))
@@ -96,17 +97,17 @@ std::string telling_line(std::string_view output) {
     // Its message may begin on the next line.
     if (text.ends_with(':') && exception != &lines.back())
       text.append(" ").append(without_spaces(exception[1]));
-    return clean_utf8(text, max_telling_line);
+    return clean_utf8(text, max_summary_line_bytes);
   }
   for (auto i = lines.rbegin(); i != lines.rend(); ++i) {
     auto text = without_spaces(*i);
     auto is_frame = i->starts_with(' ') && begins_with_any(text, frames);
-    if (!is_frame && !begins_with_any(*i, afterwords))
-      return clean_utf8(text, max_telling_line);
+    if (!is_frame && !begins_with_any(*i, trailer_prefixes))
+      return clean_utf8(text, max_summary_line_bytes);
   }
   return lines.empty()
            ? ""
-           : clean_utf8(without_spaces(lines.back()), max_telling_line);
+           : clean_utf8(without_spaces(lines.back()), max_summary_line_bytes);
 }
 
 std::optional<proto::LogReply> read_kept(const proto::OutputEnd& x,

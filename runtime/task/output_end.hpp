@@ -16,13 +16,14 @@ namespace coppice {
 
 inline constexpr size_t max_output_end = size_t{4} << 10;
 
-/// Returns the last line of *output* that says something, as a terminal would
-/// show it: not the frames of a stack trace, nor a note of Coppice's own.
+/// Returns the last informative line of *output*, without escape sequences.
+/// Skips the frames of a stack trace, and Coppice's own notes.
 std::string telling_line(std::string_view output);
 
-/// Answers a request for output that its node cannot show.
-/// @param has_ended Whether nothing follows *x*.
-/// @returns `nullopt` if *x* cannot answer it.
+/// Answers a log request from the end of the output that the managers keep, for
+/// when the node cannot.
+/// @param has_ended Whether the attempt has ended, so no output follows *x*.
+/// @returns `nullopt` if *x* does not have the requested output.
 std::optional<proto::LogReply> read_kept(const proto::OutputEnd& x,
                                          const proto::LogRequest& what,
                                          bool has_ended);

@@ -10,8 +10,8 @@
 
 namespace coppice {
 
-/// The limit for the finishes in one report, and separately for its running
-/// attempts. The leader writes the finishes as one entry of the log.
+/// The limit for the finished attempts in one worker report, and separately for
+/// its running attempts. The leader writes the finished ones as one log entry.
 inline constexpr batch_limit report_limit{.items = 512, .bytes = 192 << 10};
 
 /// Fills a report up to a limit. Once a finish does not fit, no later finish

@@ -11,13 +11,13 @@
 
 namespace coppice {
 
-/// From the most plentiful to the scarcest.
+/// The types of resource, from the most plentiful to the scarcest.
 enum class resource : uint8_t { slots, ram, gpus };
 
 inline constexpr std::array all_resources{resource::slots, resource::ram,
                                           resource::gpus};
 
-/// What a task takes, or a worker has.
+/// An amount of slots, memory and GPUs that a task needs or a worker has.
 struct resources {
   resources() = default;
 
@@ -34,7 +34,7 @@ struct resources {
     return x += y;
   }
 
-  /// Returns what is left after *x* is taken; never less than nothing.
+  /// Returns these resources minus *x*, with each amount clamped at zero.
   resources less(const resources& x) const {
     return {slots - std::min(slots, x.slots),
             ram_mib - std::min(ram_mib, x.ram_mib),
@@ -50,7 +50,7 @@ struct resources {
     return slots == 1 && ram_mib == 0 && gpus == 0;
   }
 
-  /// Returns the scarcest resource of which it has any.
+  /// Returns the scarcest resource whose amount is above zero.
   resource scarcest() const {
     return gpus > 0      ? resource::gpus
            : ram_mib > 0 ? resource::ram
@@ -73,13 +73,14 @@ struct resources {
 /// memory in the same way. Classes are stored, so the result must never change.
 uint64_t ram_to_book(uint64_t bytes);
 
-/// The same with eight sizes per doubling, for older tables.
+/// Like `ram_to_book`, but with eight sizes per doubling, as in older formats.
 uint64_t ram_to_book_before_format_26(uint64_t bytes);
 
 /// Renders an amount for users: "3 slots", "8 GiB", "1 GPU".
 std::string describe_amount(resource what, uint64_t amount);
 
-/// Renders what is more than a single slot: "4 slots, 8 GiB and 1 GPU".
+/// Renders *x* for users: "4 slots, 8 GiB and 1 GPU". Omits a single slot if
+/// there is also memory or a GPU.
 /// @relates resources
 std::string to_string(const resources& x);
 

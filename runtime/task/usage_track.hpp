@@ -14,14 +14,14 @@ namespace coppice {
 struct usage_sample {
   /// Unix time in milliseconds.
   int64_t at_ms = 0;
-  /// Of the processes that are alive, and the children that they have reaped.
+  /// CPU time of the living processes, and of the children they have reaped.
   uint64_t cpu_ms = 0;
   uint64_t memory_bytes = 0;
   std::optional<proto::GpuUsage> gpu{};
 };
 
-/// What a command has used over its whole life, in bounded memory. Times are
-/// Unix time in milliseconds.
+/// Records a command's resource usage over its whole life, in bounded memory.
+/// Times are Unix time in milliseconds.
 class usage_track {
 public:
   static constexpr int max_steps = 240;
@@ -37,7 +37,8 @@ public:
 
   void made_progress(int64_t at_ms);
 
-  /// Returns the current use if it is worth a report: an idle command has none.
+  /// Returns the current usage if it has changed enough to be reported. An idle
+  /// command causes no reports.
   std::optional<proto::LiveUsage> take_news();
 
   const proto::UsageSeries& series() const {

@@ -14,7 +14,7 @@ namespace coppice {
 std::string transfer_meter::advance(uint64_t done, uint64_t all,
                                     time_point now) {
   using namespace std::chrono_literals;
-  // It has started over.
+  // The transfer has restarted.
   if (!samples_.empty() && done < samples_.back().second)
     samples_.clear();
   samples_.emplace_back(now, done);

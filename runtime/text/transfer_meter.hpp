@@ -22,7 +22,7 @@ public:
   std::string advance(uint64_t done, uint64_t all, time_point now);
 
 private:
-  /// The oldest first.
+  /// Recent times with the bytes done by then, the oldest first.
   std::deque<std::pair<time_point, uint64_t>> samples_;
 };
 
