@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: 2026 The Coppice contributors
 # SPDX-License-Identifier: BSD-3-Clause
-"""How an attempt reports: a command writes the lines of docs/reference/task-protocol.md."""
+"""The channel through which an attempt reports. A command writes the lines of docs/reference/task-protocol.md."""
 
 from __future__ import annotations
 
@@ -26,14 +26,14 @@ class Channel(Protocol):
 
 
 def open_pipe() -> int:
-    """Finds the pipe also in a subprocess that has closed or reused its descriptor."""
+    """Opens the task's progress pipe, even in a subprocess that has closed or reused the inherited descriptor."""
     number = int(os.environ["COPPICE_PROGRESS_FD"])
     path, _, inode = os.environ.get("COPPICE_PROGRESS_PIPE", "").rpartition(":")
     places: list[int | str] = [number, path, f"/proc/{os.getsid(0)}/fd/{number}"]
     for place in places:
         with contextlib.suppress(OSError):
-            facts = os.stat(place)
-            if stat.S_ISFIFO(facts.st_mode) and inode in ("", str(facts.st_ino)):
+            info = os.stat(place)
+            if stat.S_ISFIFO(info.st_mode) and inode in ("", str(info.st_ino)):
                 pipe = os.dup(place) if isinstance(place, int) else os.open(place, os.O_WRONLY | os.O_NONBLOCK)
                 os.set_blocking(pipe, True)
                 return pipe

@@ -23,17 +23,17 @@ if TYPE_CHECKING:
 
 
 class Client:
-    """The way to a cluster. Threads and processes may share it.
+    """A client for a cluster's HTTP API. Threads and processes may share it.
 
-    *url* is one gateway or several. It, *token* and *ca* default to $COPPICE_URL, $COPPICE_TOKEN and $COPPICE_CA, then
-    to what `coppice tls join` has saved, then inside a task to its owner, then to this machine. A request is repeated
-    for *patience*: by default a minute, or 4 s until a gateway has answered.
+    *url* is one gateway or several. *url*, *token* and *ca* default to $COPPICE_URL, $COPPICE_TOKEN and $COPPICE_CA,
+    then to what `coppice tls join` has saved, then inside a task to its owner's access, then to this machine. A failed
+    request is retried for *patience*: by default a minute, or 4 s until a gateway has answered.
     """
 
     def __init__(self, url: str | Sequence[str] | None = None, *, token: str | None = None, ca: AnyPath | None = None,
                  patience: Time | None = None) -> None:
         if url is None:
-            # A token of the user's is for the gateway that they expect.
+            # If the user gives a token, do not send it to the task's gateways, which they did not choose.
             own = () if token or os.environ.get("COPPICE_TOKEN") else task_profile().urls
             url = os.environ.get("COPPICE_URL") or read_profile().urls or own or "http://127.0.0.1:7480"
         saved = profile_for(read_urls(url))
@@ -44,7 +44,7 @@ class Client:
                                   None if patience is None else seconds(patience), saved.credential)
 
     def run(self, argv: Iterable[Word], **options: Unpack[CommandOptions]) -> Task:
-        """Sends the inputs of a command, and returns once the task is durable."""
+        """Submits a command and uploads its input files. Returns once the cluster has stored the task."""
         return self.submit(command_spec(argv, options))
 
     def call(self, kind: str, argument: object = None, **options: Unpack[TaskOptions]) -> Task:
@@ -67,7 +67,7 @@ class Client:
         return Job(self._gateways, self.submit(spec).id)
 
     def submit(self, spec: Json) -> Task:
-        """Starts a task as the HTTP API describes it. Inputs without a tree are sent."""
+        """Submits a task spec in the format of the HTTP API. Uploads the inputs that have no tree id yet."""
         spec = copy.deepcopy(spec)
         if self._product and not spec.get("product"):
             spec["product"] = self._product

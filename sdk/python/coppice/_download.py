@@ -18,7 +18,7 @@ from ._values import Json
 
 class Output(NamedTuple):
     path: PurePosixPath
-    #: The piece or job that has it, and its entry there.
+    #: The id of the piece or job that produced the file, and the file's entry in its listing.
     task: str
     entry: Json
 
@@ -53,7 +53,7 @@ def make_folders(root: Path, below: PurePosixPath) -> None:
 
 
 def place_output(gateways: Gateways, x: Output, root: Path) -> Path:
-    """Replaces a file at once or not at all, and writes nothing outside *root*."""
+    """Downloads one output, and replaces any existing file atomically. Writes nothing outside *root*."""
     if not x.path.parts or not stays_inside(str(x.path)):
         raise Error(f"the output '{x.path}' would be outside '{root}'")
     place, kind, mode = root / x.path, x.entry.get("kind"), x.entry.get("mode", 0) & 0o777

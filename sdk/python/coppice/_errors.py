@@ -49,4 +49,4 @@ class TaskFailed(Error):
 
 
 class Stopped(BaseException):
-    """Raised in a Worker's function that must end. Like KeyboardInterrupt, it passes `except Exception`."""
+    """Raised in a Worker's function to stop it. Like KeyboardInterrupt, `except Exception` does not catch it."""

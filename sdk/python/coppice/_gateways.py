@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: 2026 The Coppice contributors
 # SPDX-License-Identifier: BSD-3-Clause
-"""Sends requests to the HTTP API, and repeats them at one gateway after the other."""
+"""Sends requests to the HTTP API, with retries and failover between gateways."""
 
 from __future__ import annotations
 
@@ -32,18 +32,18 @@ CONNECT_SECONDS = 3.0
 ANSWER_SECONDS = 20.0
 FIRST_PATIENCE = 4.0
 USUAL_PATIENCE = 60.0
-PASSING_STATUSES = {408, 429, 502, 503, 504}
+TRANSIENT_STATUSES = {408, 429, 502, 503, 504}
 #: A proxy that finds a request too large will do so again.
 TOO_LARGE_STATUSES = {413, 414, 431}
 
-# The tokens that this process and its parents have pickled, by keys that tell others nothing.
+# The tokens of the Gateways pickled by this process and its parents, by a hash that does not reveal the token.
 TOKENS: dict[str, str] = {}
 
 Idle = dict[tuple[int, str], list[http.client.HTTPConnection]]
 
 
 class Untrusted(Unavailable):
-    """Waiting does not help, but another gateway may."""
+    """A gateway's certificate is not trusted. Retrying does not help, but another gateway may work."""
 
 
 def target(*parts: str, **query: object) -> str:
@@ -71,8 +71,8 @@ def read_trust(ca: AnyPath | None, credential: str | None) -> ssl.SSLContext:
         raise Error(f"cannot read certificates from '{ca or credential}': {why.strerror}") from None
 
 
-def stated_login() -> str:
-    """Returns who owns tasks if there is no token to prove it."""
+def unverified_login() -> str:
+    """Returns the local user name, which owns the submitted tasks if there is no token."""
     try:
         return urllib.parse.quote(getpass.getuser(), safe="@$")
     except (OSError, KeyError, ImportError, ValueError):  # A container may have no name for its user.
@@ -80,7 +80,10 @@ def stated_login() -> str:
 
 
 def problem_of(answer: http.client.HTTPResponse, has_reached_gateway: bool) -> Error:
-    """Once a gateway has been reached, any answer that is not from one means an outage."""
+    """Converts an error response to an exception.
+
+    Once a gateway has been reached, a response that is not from a gateway means an outage.
+    """
     try:
         problem = json.loads(answer.read())
         detail, code = problem["detail"], problem["code"]
@@ -90,7 +93,7 @@ def problem_of(answer: http.client.HTTPResponse, has_reached_gateway: bool) -> E
             return Unavailable(detail)
     if answer.status == 401:
         detail += "; Client takes it from token= or COPPICE_TOKEN, or from 'coppice login'"
-    return Unavailable(detail) if answer.status in PASSING_STATUSES else Refused(detail, code)
+    return Unavailable(detail) if answer.status in TRANSIENT_STATUSES else Refused(detail, code)
 
 
 def close_all(idle: Idle) -> None:
@@ -99,14 +102,14 @@ def close_all(idle: Idle) -> None:
 
 
 class Gateways:
-    """Threads and forked processes may share it. Each request must be safe to repeat."""
+    """Connections to a cluster's gateways. Threads and forks may share it. Each request must be safe to repeat."""
 
     def __init__(self, url: str | Sequence[str], token: str, ca: AnyPath | None, patience: float | None,
                  credential: str | None = None) -> None:
         if not re.fullmatch(r"[!-~]*", token):
             raise ValueError("the token has a blank or a character that no token has")
         self.urls, self.token, self.ca, self.patience = read_urls(url), token, ca, patience
-        self.credential, self.login = credential, stated_login()
+        self.credential, self.login = credential, unverified_login()
         self.tls = read_trust(ca, credential) if any(x.startswith("https") for x in self.urls) else None
         self.current = 0
         self.was_answered = self.has_reached_gateway = False
@@ -114,14 +117,17 @@ class Gateways:
         weakref.finalize(self, close_all, self.idle)
 
     def __reduce__(self) -> tuple[Any, ...]:
-        """Leaves the token out: whoever can read a task can read the pickles that it has."""
+        """Pickles without the token: whoever can read a task can read the pickles in it."""
         key = hashlib.sha256(f"pickled {self.token}".encode()).hexdigest()
         TOKENS[key] = self.token
         return restore, (self.urls, key, self.ca, self.patience, self.credential)
 
     def ask(self, path: str, body: object = None, *, key: str = "", within: float | None = None,
             needs: str = "") -> Json:
-        """Sends a GET, or with a *body* a POST. *within* limits the whole time. Each answer has the field *needs*."""
+        """Sends a GET, or a POST if there is a *body*, and returns the JSON response.
+
+        *within* limits the total time in seconds. A response without the field *needs* is not from a gateway.
+        """
         def read() -> None:
             with contextlib.suppress(ValueError):
                 if isinstance(answer := json.loads(sink.getvalue()), dict) and (not needs or needs in answer):
@@ -139,12 +145,12 @@ class Gateways:
 
     def fetch(self, path: str, sink: IO[bytes], body: bytes | None = None, key: str = "", within: float | None = None,
               check: Callable[[], None] = lambda: None) -> None:
-        """Leaves the whole body of one answer in *sink*. It asks again if *check* raises Unavailable."""
+        """Writes the whole body of one response to *sink*. Retries if *check* raises Unavailable."""
         headers = {"Content-Type": body and "application/json", "Idempotency-Key": key.encode(),
                    "Authorization": self.token and f"Bearer {self.token}", "Coppice-User": self.login}
         send = functools.partial(self.exchange, path, body, {name: x for name, x in headers.items() if x}, sink)
         began, pause = time.monotonic(), 0.01
-        troubles: dict[str, Unavailable] = {}
+        errors: dict[str, Unavailable] = {}
         while True:
             turn = self.current
             left = ANSWER_SECONDS if within is None else began + within - time.monotonic()
@@ -152,14 +158,14 @@ class Gateways:
                 send(self.urls[turn], min(max(left, 0.1), ANSWER_SECONDS))
                 return check()
             except Unavailable as why:
-                if not troubles and within is None:
+                if not errors and within is None:
                     began = time.monotonic()  # A download may have taken long.
-                troubles[self.urls[turn]] = why
+                errors[self.urls[turn]] = why
             self.current = (turn + 1) % len(self.urls)
-            if all(isinstance(troubles.get(x), Untrusted) for x in self.urls):
-                raise Error(troubles[self.urls[turn]].args[0])
-            if self.gives_up(time.monotonic() - began, within, len(troubles)):
-                raise Unavailable("; ".join(f"{url}: {why}" for url, why in troubles.items()))
+            if all(isinstance(errors.get(x), Untrusted) for x in self.urls):
+                raise Error(errors[self.urls[turn]].args[0])
+            if self.gives_up(time.monotonic() - began, within, len(errors)):
+                raise Unavailable("; ".join(f"{url}: {why}" for url, why in errors.items()))
             time.sleep(random.uniform(pause / 2, pause))
             pause = min(2 * pause, 1)
 
@@ -216,7 +222,7 @@ class Gateways:
 
 
 def is_from_signal(why: BaseException) -> bool:
-    """Returns whether the program's handler has raised it. A handler gets the frame that it has interrupted."""
+    """Returns whether a signal handler raised *why*. A handler is recognised by its frame argument."""
     def values(frame: types.FrameType) -> list[object]:
         return [y for x in frame.f_locals.values() for y in (x if type(x) is tuple else [x])]
     frames = [frame for frame, _ in traceback.walk_tb(why.__traceback__)]
@@ -225,7 +231,7 @@ def is_from_signal(why: BaseException) -> bool:
 
 @contextlib.contextmanager
 def network() -> Iterator[None]:
-    """Marks the errors inside as passing, unlike those of the local disk."""
+    """Converts I/O errors in the block to Unavailable, so they are retried, unlike errors of the local disk."""
     try:
         yield
     except (OSError, http.client.HTTPException) as why:
@@ -247,7 +253,7 @@ def copy_body(answer: http.client.HTTPResponse, sink: IO[bytes]) -> None:
 
 
 def restore(urls: list[str], key: str, ca: AnyPath | None, patience: float | None, credential: str | None) -> Gateways:
-    """Unpickles. In another process the token is the one that a new Client would have there."""
+    """Unpickles a Gateways. In another process, it uses the token that a new Client would have there."""
     if key in TOKENS:
         return Gateways(urls, TOKENS[key], ca, patience, credential)
     if set(urls) & set(task_profile().urls):
@@ -258,5 +264,5 @@ def restore(urls: list[str], key: str, ca: AnyPath | None, patience: float | Non
     return Gateways(urls, token, None if saved.credential else ca, patience, saved.credential or credential)
 
 
-# That pickler writes only to pipes between the processes of one program.
+# ForkingPickler may include the token: it writes only to pipes between the processes of one program.
 ForkingPickler.register(Gateways, lambda x: (Gateways, (x.urls, x.token, x.ca, x.patience, x.credential)))

@@ -12,11 +12,11 @@ CLASSES = {"alnum": "0-9A-Za-z", "alpha": "A-Za-z", "blank": " \t", "cntrl": "\0
            "graph": "!-~", "lower": "a-z", "print": " -~", "punct": r"!-/:-@\[-`{-~", "space": " \t-\r", "upper": "A-Z",
            "xdigit": "0-9A-Fa-f"}
 ATOM = re.compile(r"\[([!^]?)(?!(?<=\[)[!^])(\]?(?:\[:[a-z]+:\]|\\.|[^\]\\])*)\]|\*+|\\.|.", re.S)
-MOST_BYTES = 1 << 20
+MAX_IGNORE_FILE_BYTES = 1 << 20
 
 
 class Rule(NamedTuple):
-    #: For a path whose characters are its bytes, with a slash before each part.
+    #: Matches a path that is decoded as Latin-1 and begins with a slash.
     pattern: re.Pattern[str]
     is_exception: bool
     needs_folder: bool
@@ -50,8 +50,8 @@ def parse_rule(line: str) -> Rule:
 def read_rules(file: str | Path, is_strict: bool = True) -> list[Rule]:
     """Reads a file with git's rules, in UTF-8 or UTF-16. If *is_strict*, refuses a pattern that is neither."""
     with open(file, "rb") as source:
-        data = source.read(MOST_BYTES + 1)
-    if len(data) > MOST_BYTES:
+        data = source.read(MAX_IGNORE_FILE_BYTES + 1)
+    if len(data) > MAX_IGNORE_FILE_BYTES:
         raise ValueError(f"'{file}' is larger than 1 MiB")
     if data[:2] in (b"\xff\xfe", b"\xfe\xff") or 0 in data[:2]:
         data = data.decode("utf-16-be" if data[0] in (0, 0xFE) else "utf-16-le", "replace").encode()
@@ -63,14 +63,14 @@ def read_rules(file: str | Path, is_strict: bool = True) -> list[Rule]:
     return [parse_rule(x) for x in lines if x and not x.startswith("#")]
 
 
-def judge(rules: list[Rule], path: PurePosixPath, is_folder: bool) -> bool | None:
+def match_rules(rules: list[Rule], path: PurePosixPath, is_folder: bool) -> bool | None:
     text = "/" + os.fsencode(path).decode("latin-1")
     return next((not x.is_exception for x in reversed(rules)
                  if (is_folder or not x.needs_folder) and x.pattern.fullmatch(text)), None)
 
 
 class IgnoreFiles:
-    """The files of one name in the folders of an input. *others* count where none of them has a match."""
+    """The ignore files called *name* in the folders of an input. The rules *others* apply if none matches."""
 
     def __init__(self, name: str, others: list[list[Rule]], is_strict: bool = True) -> None:
         self.name, self.others = name, [x for some in others for x in some]
@@ -86,6 +86,6 @@ class IgnoreFiles:
                 self.by_folder[source] = read_rules(source / self.name, self.is_strict) if is_there else []
                 self.has_found |= is_there
             rules = self.by_folder[source]
-            if rules and (said := judge(rules, name.relative_to(folder), is_folder)) is not None:
-                return said
-        return judge(self.others, name, is_folder)
+            if rules and (is_ignored := match_rules(rules, name.relative_to(folder), is_folder)) is not None:
+                return is_ignored
+        return match_rules(self.others, name, is_folder)

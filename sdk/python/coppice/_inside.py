@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: 2026 The Coppice contributors
 # SPDX-License-Identifier: BSD-3-Clause
-"""What a command, or the function of a Worker, can say while it runs. Outside a task, nothing is sent or saved."""
+"""Progress, results and checkpoints for a command or a Worker's function. Outside a task, nothing is sent or saved."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ T = TypeVar("T")
 
 
 class Attempt:
-    """The attempt that this process works for, if it has a channel."""
+    """The attempt that this process belongs to. Outside a task, it has no channel."""
 
     def __init__(self, channel: Channel | None) -> None:
         self.channel = channel
@@ -54,7 +54,7 @@ def result(value: object) -> None:
 
 
 def checkpoint(state: object) -> None:
-    """Saves bytes, or anything that JSON can hold. Inside `track` it counts once the current item is done."""
+    """Saves a checkpoint: bytes, or any JSON value. Inside `track`, it is saved once the current item is done."""
     if memory := current().memory:
         memory.checkpoint(state)
 

@@ -40,6 +40,8 @@ def fingerprint(item: object, before: int) -> int:
 
 
 class Memory:
+    """The checkpoint of the current attempt: the user's state, and the position of each tracked loop."""
+
     def __init__(self, channel: Channel) -> None:
         self.channel = channel
         saved = channel.load() or MAGIC + b"{}\n"
@@ -48,14 +50,14 @@ class Memory:
         _, loops, self.state = saved.split(b"\n", 2)
         #: By name: the number of items that are done, and their checksum.
         self.loops: dict[str, tuple[int, int]] = json.loads(loops)
-        #: The same for this attempt, including what the state does not cover yet.
+        #: Like *loops*, but for this attempt, including items that the saved state does not cover yet.
         self.reached: dict[str, tuple[int, int]] = {}
         self.has_state = bool(self.state)
         #: In a loop: the last state that was given for the current item, or b"".
         self.staged: bytes | None = None
         self.first_staged_at = 0.0
-        #: A loop was left in the middle of an item, so later states may have a part of it.
-        self.is_torn = False
+        #: Whether a loop was left in the middle of an item, so later states may include part of that item's work.
+        self.was_loop_abandoned = False
         self.is_saved = True
         self.saved_at = -math.inf
 
@@ -69,7 +71,7 @@ class Memory:
         state = (b"b" + value if isinstance(value, (bytes, bytearray, memoryview))
                  else b"j" + to_exact_json(value, is_state=True).encode())
         self.has_state = True
-        if self.is_torn:
+        if self.was_loop_abandoned:
             warnings.warn("this checkpoint is not saved: a tracked loop was left early, and would repeat that item",
                           stacklevel=3)
         elif self.staged is None:
@@ -86,7 +88,7 @@ class Memory:
         self.staged = state
 
     def commit(self, state: bytes) -> None:
-        # In one statement without a call, so that no signal handler comes between.
+        # One statement without a call, so that no signal handler can run between the assignments.
         self.loops, self.state, self.is_saved = self.loops | self.reached, state, False
 
     def save(self) -> None:
@@ -126,7 +128,7 @@ class Memory:
                 if time.monotonic() >= self.saved_at + SAVE_SECONDS:
                     self.save()
         except GeneratorExit:
-            self.is_torn = True
+            self.was_loop_abandoned = True
             raise
         finally:
             self.staged = None

@@ -198,7 +198,7 @@ def given_fields(options: Mapping[str, object], allowed: Collection[str]) -> Jso
 
 
 def complete(spec: Json) -> Json:
-    """Raises the defaults that would undo an option, as the command line does."""
+    """Increases the defaults that would otherwise defeat a given option, as the command line does."""
     if seconds(spec.get("retry", {}).get("backoff", 0)) > 60:
         spec["retry"].setdefault("maxBackoff", spec["retry"]["backoff"])
     asked = spec.get("exec", {}).get("resources", {})
@@ -209,7 +209,7 @@ def complete(spec: Json) -> Json:
 
 
 def name_archive(spec: Json) -> None:
-    """Moves an image that is a file to its own field."""
+    """Moves the value of `image` to the field `archive` if it names a file."""
     runs_in = spec.get("exec", {}).get("runsIn", {})
     prefixes, image = ("oci-archive:", "docker-archive:"), runs_in.get("image", "")
     if image.startswith(prefixes) or image.endswith((".sif", ".tar", ".tar.gz", ".tgz")):
@@ -218,7 +218,7 @@ def name_archive(spec: Json) -> None:
 
 
 def changed_fields(argv: Iterable[Word] | None, options: Mapping[str, object]) -> Json:
-    """Returns a spec with only the fields to change. The cluster raises the defaults that depend on them."""
+    """Returns a spec with only the fields to change. The cluster adjusts the defaults that depend on them."""
     if isinstance(argv, (str, bytes)):
         raise TypeError("a command is a list of words; for a shell, write ['sh', '-c', TEXT]")
     spec = given_fields(options, CommandOptions.__optional_keys__ - {"product", "key"})

@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: 2026 The Coppice contributors
 # SPDX-License-Identifier: BSD-3-Clause
 
-"""What `coppice tls join` has saved about the cluster, and what a task is told about it."""
+"""Connection settings: those that `coppice tls join` has saved, and those in the environment of a task."""
 
 from __future__ import annotations
 

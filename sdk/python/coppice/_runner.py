@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: 2026 The Coppice contributors
 # SPDX-License-Identifier: BSD-3-Clause
-"""The process that runs the functions of a Worker. It can crash, hold the GIL or be killed, and its slot goes on."""
+"""The process that runs a Worker's functions. Its slot keeps working if it crashes, holds the GIL or is killed."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from typing import Any
 
 from ._errors import Stopped
 from ._inside import enter
-from ._values import JSON_MARK, Json, checked_result, one_line, shorten, speaks_json, to_exact_json, to_text
+from ._values import JSON_MARK, Json, checked_result, one_line, shorten, uses_json_values, to_exact_json, to_text
 
 Functions = Mapping[str, Callable[[Any], object]]
 
@@ -33,7 +33,7 @@ def failure(code: str, message: str) -> Json:
 
 
 class LeaseChannel:
-    """Sends the slot what it shall post: the last word of a route, and the body."""
+    """Sends reports to the slot process, which posts them: each has the last segment of a route, and the body."""
 
     def __init__(self, line: Connection, lease: Json) -> None:
         self.line, self.lease = line, lease
@@ -45,7 +45,7 @@ class LeaseChannel:
         self.send("progress", {"percent": percent, "message": message})
 
     def result(self, value: object) -> None:
-        self.text = checked_result(to_exact_json(value) if speaks_json(self.lease["spec"]) else to_text(value))
+        self.text = checked_result(to_exact_json(value) if uses_json_values(self.lease["spec"]) else to_text(value))
 
     def save(self, checkpoint: bytes) -> None:
         if len(checkpoint) > MAX_CHECKPOINT:
@@ -77,7 +77,7 @@ def argument_of(lease: Json) -> Any:
     spec = lease["spec"]
     if "data" in spec:
         return base64.b64decode(spec["data"])
-    if speaks_json(spec):
+    if uses_json_values(spec):
         return json.loads(spec["text"].removeprefix(JSON_MARK) or lease.get("item", "null"))
     return spec.get("text") or lease.get("item", "")
 
@@ -109,11 +109,11 @@ def end_with(parent: int) -> None:
 
 def serve_slot(work: Work, line: Connection, slot: int) -> None:
     def leave() -> None:
-        """Messages of forked processes would mix."""
+        """Detaches a forked child from the slot, because the messages of several processes would interleave."""
         line.close()
         enter(None)
         signal.signal(signal.SIGTERM, signal.SIG_DFL)
-    os.setsid()  # In the background of a terminal, programs that set it up would be stopped.
+    os.setsid()  # A program that configures the terminal would be stopped in a background process group.
     with open(os.devnull) as nothing:
         os.dup2(nothing.fileno(), 0)
     for number in signal.SIGINT, signal.SIGTERM:
@@ -127,7 +127,7 @@ def serve_slot(work: Work, line: Connection, slot: int) -> None:
 
 
 class Runner:
-    """The slot's side of the process. Signals also reach what the function has started."""
+    """The slot's handle for the process that runs functions. Signals go to its whole process group."""
 
     def __init__(self, work: Work) -> None:
         self.line, theirs = multiprocessing.Pipe()

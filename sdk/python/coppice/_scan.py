@@ -22,15 +22,15 @@ from ._values import Json
 class Found:
     source: str
     name: PurePosixPath
-    facts: os.stat_result
+    info: os.stat_result
 
     def entry(self) -> Json:
-        out: Json = {"path": str(self.name), "mode": self.facts.st_mode & 0o777}
-        if stat.S_ISDIR(self.facts.st_mode):
+        out: Json = {"path": str(self.name), "mode": self.info.st_mode & 0o777}
+        if stat.S_ISDIR(self.info.st_mode):
             return out | {"kind": "FOLDER"}
-        if stat.S_ISLNK(self.facts.st_mode):
+        if stat.S_ISLNK(self.info.st_mode):
             return out | {"kind": "LINK", "target": os.readlink(self.source)}
-        return out | {"size": self.facts.st_size, "writtenNs": str(self.facts.st_mtime_ns)}
+        return out | {"size": self.info.st_size, "writtenNs": str(self.info.st_mtime_ns)}
 
 
 def stays_inside(path: str) -> bool:
@@ -38,7 +38,7 @@ def stays_inside(path: str) -> bool:
 
 
 def agrees(path: PurePosixPath, pattern: PurePosixPath) -> bool:
-    """Compares as many parts as both have."""
+    """Returns whether *path* matches the glob *pattern*, comparing only the leading parts that both have."""
     return all(x == y or fnmatch.fnmatchcase(x, y) for x, y in zip(path.parts, pattern.parts))
 
 
@@ -50,8 +50,8 @@ def is_excluded(name: PurePosixPath, excludes: list[str]) -> bool:
     return False
 
 
-class Sieve:
-    """All that leaves files out of the inputs of one task."""
+class InputFilter:
+    """The exclude patterns and ignore files that filter the inputs of one task."""
 
     def __init__(self, excludes: list[str], listed: list[list[Rule]], obeys_git: bool = False) -> None:
         self.excludes, self.obeys_git = excludes, obeys_git
@@ -63,7 +63,7 @@ class Sieve:
             return is_ignored
         if self.obeys_git:
             return bool(self.git.decide(source, name, is_folder))
-        with contextlib.suppress(OSError, ValueError):  # It only gives a warning.
+        with contextlib.suppress(OSError, ValueError):  # Here .gitignore is read only for a warning.
             if not self.own.has_found and self.git.decide(source, name, is_folder):
                 self.of_git.add(str(name))
         return False
@@ -72,10 +72,10 @@ class Sieve:
         return not is_excluded(name, self.excludes) and not self.ignores(Path(source), name, is_folder)
 
     def keeps_match(self, x: Found, pattern: str) -> bool:
-        """Also looks at the folders that a wildcard has matched."""
+        """Like `keeps`, but also checks the parent folders that a wildcard has matched."""
         folders = [y for y in x.name.parents if y.parts and y not in PurePosixPath(pattern).parents]
         return (not any(self.ignores(Path(y), y, True) for y in folders)
-                and self.keeps(x.source, x.name, stat.S_ISDIR(x.facts.st_mode)))
+                and self.keeps(x.source, x.name, stat.S_ISDIR(x.info.st_mode)))
 
     def warn(self) -> None:
         if self.of_git and not self.own.has_found:
@@ -96,7 +96,7 @@ def sources_of(pattern: str, excludes: list[str]) -> list[Found]:
     if not found:
         raise FileNotFoundError(f"input {pattern!r}: there is no such file or folder")
     for x in found:
-        if not stat.S_ISDIR(x.facts.st_mode) and not stat.S_ISREG(x.facts.st_mode):
+        if not stat.S_ISDIR(x.info.st_mode) and not stat.S_ISREG(x.info.st_mode):
             raise ValueError(f"input {x.source!r} is neither a regular file nor a folder")
     return found
 
@@ -104,24 +104,24 @@ def sources_of(pattern: str, excludes: list[str]) -> list[Found]:
 def check_names(sources: list[Found]) -> None:
     first: dict[PurePosixPath, Found] = {}
     for x in sources:
-        if not stays_inside(x.source) and not os.path.samestat(first.setdefault(x.name, x).facts, x.facts):
+        if not stays_inside(x.source) and not os.path.samestat(first.setdefault(x.name, x).info, x.info):
             raise ValueError(f"the inputs {first[x.name].source!r} and {x.source!r} would both be '{x.name}'; name a "
                              "folder above them")
 
 
-def walk(pattern: str, sources: list[Found], sieve: Sieve) -> Iterator[Found]:
+def walk(pattern: str, sources: list[Found], sieve: InputFilter) -> Iterator[Found]:
     sources = [x for x in sources if x.source == pattern or sieve.keeps_match(x, pattern)]
     pending, roots = list(sources), {x.name for x in sources}
     while pending:
         x = pending.pop()
-        if stat.S_ISDIR(x.facts.st_mode):
+        if stat.S_ISDIR(x.info.st_mode):
             pending += [Found(y.path, x.name / y.name, y.stat(follow_symlinks=False)) for y in os.scandir(x.source)
                         if sieve.keeps(y.path, x.name / y.name, y.is_dir(follow_symlinks=False))]
-        elif stat.S_ISLNK(x.facts.st_mode):
+        elif stat.S_ISLNK(x.info.st_mode):
             goal = PurePosixPath(os.path.normpath(x.name.parent / os.readlink(x.source)))
             if not stays_inside(str(goal)) or roots.isdisjoint([goal, *goal.parents]):
                 warnings.warn(f"input {x.source!r} stays a link to something that is not among these files")
-        elif not stat.S_ISREG(x.facts.st_mode):
+        elif not stat.S_ISREG(x.info.st_mode):
             warnings.warn(f"input {x.source!r} is left out: it is not a regular file")
             continue
         if any("\ud800" <= c <= "\udfff" for c in str(x.name)):

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: 2026 The Coppice contributors
 # SPDX-License-Identifier: BSD-3-Clause
-"""Adds what follows from a setup file, as the command line does."""
+"""Derives the tool and the extra inputs of a setup file, as the command line does."""
 
 from __future__ import annotations
 
@@ -11,8 +11,8 @@ from ._values import Json
 CONDA_BEGINNINGS = ("@EXPLICIT", "channels:", "dependencies:", "name:", "version:")
 
 
-def tool_despite_name(file: pathlib.Path) -> str | None:
-    """Returns the tool for a file, if its content asks for another one than its name."""
+def tool_from_content(file: pathlib.Path) -> str | None:
+    """Returns the tool that a file's content calls for, if its name suggests a different one; otherwise None."""
     data = file.read_bytes()
     text = data.decode("utf-16" if data.startswith((b"\xff\xfe", b"\xfe\xff")) else "utf-8-sig", "replace")
     lines = (x.strip() for x in text.splitlines())
@@ -35,5 +35,5 @@ def complete_setup(runs_in: Json) -> None:
         inputs = runs_in.setdefault("inputs", [])
         beside = map(file.with_name, ("pyproject.toml", ".python-version"))
         inputs += [{"path": str(x)} for x in beside if x.is_file() and all(y["path"] != str(x) for y in inputs)]
-    elif tool := tool_despite_name(file):
+    elif tool := tool_from_content(file):
         setup["tool"] = tool

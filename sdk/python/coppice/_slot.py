@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: 2026 The Coppice contributors
 # SPDX-License-Identifier: BSD-3-Clause
-"""The process that holds one lease after the other for a Worker, and keeps it alive while the runner works."""
+"""A slot of a Worker: a process that takes one lease at a time, and renews it while the runner works."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from ._values import Json, seconds
 
 log = logging.getLogger("coppice")
 
-# A slot that must end sits out its poll: if it hung up, a lease could be on its way.
+# A stopping slot waits for its long poll to end: if it disconnected, a lease could be lost in transit.
 POLL_SECONDS = 2
 GRACE_SECONDS = 5
 
@@ -27,37 +27,37 @@ GRACE_SECONDS = 5
 class Lease:
     def __init__(self, gateways: Gateways, lease: Json, runner: Runner) -> None:
         self.gateways, self.id, self.runner = gateways, lease["id"], runner
-        self.third = seconds(lease["duration"]) / 3
+        self.third_of_lease = seconds(lease["duration"]) / 3
         #: The latest body for each route; a checkpoint only until it is durable.
-        self.news: dict[str, Json] = {"progress": {}}
+        self.latest: dict[str, Json] = {"progress": {}}
         self.kill_at = math.inf
         self.is_held = True
 
     def listen(self) -> None:
-        """Takes the runner's messages for a while."""
-        until = time.monotonic() + min(self.third / 2, 1)
-        while "finish" not in self.news and (left := until - time.monotonic()) > 0:
-            self.news |= self.runner.receive(self.id, left)
+        """Collects the runner's messages for up to a second, or until the attempt finishes."""
+        until = time.monotonic() + min(self.third_of_lease / 2, 1)
+        while "finish" not in self.latest and (left := until - time.monotonic()) > 0:
+            self.latest |= self.runner.receive(self.id, left)
 
     def act(self) -> bool:
-        """Reports, and stops the runner if it must. Returns whether there is more to do."""
+        """Reports to the cluster, and stops the runner if required. Returns whether the attempt continues."""
         if self.is_held:
             self.report()
-        if self.kill_at < math.inf and "finish" in self.news:
+        if self.kill_at < math.inf and "finish" in self.latest:
             self.runner.close()  # The signal may have left it in any state.
         elif time.monotonic() > self.kill_at:
             self.runner.send_signal(signal.SIGKILL)
-        return self.is_held or "finish" not in self.news
+        return self.is_held or "finish" not in self.latest
 
     def report(self) -> None:
-        end = self.news.get("finish")
+        end = self.latest.get("finish")
         try:
-            if "checkpoint" in self.news and not (end and end["outcome"] == "SUCCEEDED"):
+            if "checkpoint" in self.latest and not (end and end["outcome"] == "SUCCEEDED"):
                 self.post("progress")  # The lease lives on even if a full disk refuses the checkpoint.
                 self.post("checkpoint")
-                del self.news["checkpoint"]
+                del self.latest["checkpoint"]
             elif end:
-                if self.news["progress"] and end["outcome"] != "SUCCEEDED":
+                if self.latest["progress"] and end["outcome"] != "SUCCEEDED":
                     self.post("progress")  # It shows how far the attempt came.
                 self.post("finish")
                 self.is_held = False
@@ -72,11 +72,12 @@ class Lease:
 
     def post(self, what: str) -> None:
         # A gateway that hangs must leave time for another.
-        if "stop" in self.gateways.ask(target("leases", self.id, what), self.news[what], within=max(self.third, 1)):
+        if "stop" in self.gateways.ask(target("leases", self.id, what), self.latest[what],
+                                       within=max(self.third_of_lease, 1)):
             self.stop()
 
     def stop(self) -> None:
-        if self.kill_at == math.inf and "finish" not in self.news:
+        if self.kill_at == math.inf and "finish" not in self.latest:
             self.kill_at = time.monotonic() + GRACE_SECONDS
             self.runner.send_signal(signal.SIGTERM)
 
@@ -87,6 +88,7 @@ class Slot:
         self.request = request | {"wait": f"{POLL_SECONDS}s"}
         self.worker = os.getpid()
         self.is_ending = False
+        #: The kinds whose declared options the cluster ignores, and that have been warned about.
         self.overruled: set[str] = set()
 
     def serve(self) -> None:
@@ -131,5 +133,5 @@ class Slot:
         held.listen()
         while held.act() and os.getppid() == self.worker:
             held.listen()
-        if error := held.news.get("finish", {}).get("error"):
+        if error := held.latest.get("finish", {}).get("error"):
             log.warning("attempt %s of %r has ended with %s", held.id, kind, error["message"])

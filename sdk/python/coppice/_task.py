@@ -18,7 +18,7 @@ from ._errors import Error, Refused, TaskFailed, Unavailable
 from ._gateways import Gateways, target
 from ._options import CommandOptions, changed_fields
 from ._upload import store_inputs
-from ._values import AnyPath, Json, Time, Word, seconds, speaks_json
+from ._values import AnyPath, Json, Time, Word, seconds, uses_json_values
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -38,11 +38,11 @@ def result_of(info: Json, spec: Json) -> Any:
     if "resultLost" in info:
         raise Error(f"the result of {info['id']} is lost: {info['resultLost']}")
     text = info.get("result", "")
-    return json.loads(text or "null") if speaks_json(spec) else text
+    return json.loads(text or "null") if uses_json_values(spec) else text
 
 
 class Task:
-    """A task, distributed job or run. It goes on when this object, or the program, is gone."""
+    """A handle for a task, distributed job or run. The task continues after this object or the program has ended."""
 
     def __init__(self, gateways: Gateways, id: str) -> None:
         self._gateways = gateways
@@ -80,7 +80,7 @@ class Task:
         return self._gateways.ask(target("tasks", self.id, "change", now=now), self._changed(argv, options))
 
     def retry(self, argv: Iterable[Word] | None = None, **options: Unpack[CommandOptions]) -> None:
-        """Runs it again, or its parts, as far as they have not succeeded. Arguments are those of `change`."""
+        """Runs the task again, or its jobs and pieces that have not succeeded. The arguments are those of `change`."""
         changed = self._changed(argv, options)
         if changed and (state := self.info()["state"]) not in ENDED - {"SUCCEEDED"}:
             raise Refused(f"task {self.id} is {state.lower()}, so it cannot be retried; see change()", "conflict")
@@ -91,7 +91,7 @@ class Task:
                 raise
 
     def wait(self, timeout: Time | None = None) -> Json:
-        """Returns `info` once the task has ended in any way. After a TimeoutError it goes on."""
+        """Waits until the task has ended in any way, and returns its `info`. A TimeoutError does not stop the task."""
         deadline = math.inf if timeout is None else time.monotonic() + seconds(timeout)
         while True:
             left = max(deadline - time.monotonic(), 0)
@@ -130,7 +130,7 @@ class Task:
     def get(self, path: AnyPath = ".", *, to: AnyPath = ".", partial: bool = False) -> list[Path]:
         """Waits as `result` does, fetches the outputs that *path* matches, and returns where the files are.
 
-        With *partial*, a job or run that has failed gives those of its parts that have succeeded.
+        With *partial*, a failed job or run gives the outputs of its parts that have succeeded.
         """
         placed = [(x, place_output(self._gateways, x, Path(to))) for x in self._outputs(path, partial)]
         return [place for x, place in placed if x.entry.get("kind") != "FOLDER"]

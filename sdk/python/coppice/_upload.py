@@ -15,26 +15,26 @@ from collections.abc import Iterator
 from ._errors import Error, Refused, Unavailable
 from ._gateways import Gateways, target
 from ._ignore import read_rules
-from ._scan import Found, Sieve, check_names, sources_of, walk
+from ._scan import Found, InputFilter, check_names, sources_of, walk
 from ._setup import complete_setup
 from ._values import Json
 
 CHUNK_BYTES = 256 << 10
 BATCH_BYTES = 3 * CHUNK_BYTES
 BATCH_CHUNKS = 256
-MOST_FILES = 30_000  # Their list must fit into one request.
-TOUCH_SECONDS = 30  # Asking for chunks again keeps them in the store.
+MAX_INPUT_FILES = 30_000  # Their list must fit into one request.
+TOUCH_SECONDS = 30  # Offering the file list again this often keeps the uploaded chunks in the store.
 
 Place = tuple[Found, int]
 
 
 def read_chunk(x: Found, offset: int) -> bytes:
     with open(x.source, "rb", opener=lambda path, flags: os.open(path, flags | os.O_NONBLOCK)) as file:
-        data = os.pread(file.fileno(), min(CHUNK_BYTES, x.facts.st_size - offset), offset)
-        facts = os.fstat(file.fileno())
-    if facts.st_ino == x.facts.st_ino and facts.st_size > x.facts.st_size:
-        warnings.warn(f"input {x.source!r} has grown meanwhile; the task gets its first {x.facts.st_size} bytes")
-    elif (facts.st_ino, facts.st_size, facts.st_mtime_ns) != (x.facts.st_ino, x.facts.st_size, x.facts.st_mtime_ns):
+        data = os.pread(file.fileno(), min(CHUNK_BYTES, x.info.st_size - offset), offset)
+        info = os.fstat(file.fileno())
+    if info.st_ino == x.info.st_ino and info.st_size > x.info.st_size:
+        warnings.warn(f"input {x.source!r} has grown meanwhile; the task gets its first {x.info.st_size} bytes")
+    elif (info.st_ino, info.st_size, info.st_mtime_ns) != (x.info.st_ino, x.info.st_size, x.info.st_mtime_ns):
         raise Error(f"input {x.source!r} changed while it was read")
     return data
 
@@ -43,7 +43,7 @@ def batches(places: list[Place]) -> Iterator[list[Place]]:
     batch, size = [], 0
     for x, offset in places:
         batch.append((x, offset))
-        size += min(CHUNK_BYTES, x.facts.st_size - offset)
+        size += min(CHUNK_BYTES, x.info.st_size - offset)
         if len(batch) == BATCH_CHUNKS or size >= BATCH_BYTES:
             yield batch
             batch, size = [], 0
@@ -52,7 +52,7 @@ def batches(places: list[Place]) -> Iterator[list[Place]]:
 
 
 def send_batches(gateways: Gateways, product: str, places: list[Place]) -> None:
-    """Sends for up to TOUCH_SECONDS. While the link is quick, a second thread helps."""
+    """Uploads chunks for up to TOUCH_SECONDS. On a fast connection, a second thread uploads in parallel."""
     def work() -> None:
         try:
             while not failures and time.monotonic() < until and (batch := next(pending, None)):
@@ -77,9 +77,10 @@ def send_batches(gateways: Gateways, product: str, places: list[Place]) -> None:
 class Input:
     def __init__(self, gateways: Gateways, path: str, found: Iterator[Found]) -> None:
         self.gateways, self.path = gateways, path
-        self.found = list(itertools.islice(found, MOST_FILES + 1))
-        if len(self.found) > MOST_FILES:
-            raise ValueError(f"input {path!r} has more than {MOST_FILES} files; exclude some, or use 'coppice run'")
+        self.found = list(itertools.islice(found, MAX_INPUT_FILES + 1))
+        if len(self.found) > MAX_INPUT_FILES:
+            raise ValueError(
+                f"input {path!r} has more than {MAX_INPUT_FILES} files; exclude some, or use 'coppice run'")
         self.files = [x.entry() for x in self.found]
         self.places: dict[str, Place] = {}
 
@@ -108,8 +109,8 @@ def store_inputs(gateways: Gateways, task: Json) -> list[Input]:
     complete_setup(runs_in)
     named = [*files.get("inputs", []), *runs_in.get("inputs", []), runs_in.get("setup"), runs_in.get("archive")]
     wanted = [x for x in named if x and "tree" not in x]
-    sieve = Sieve(files.get("excludes", []), [read_rules(x) for x in files.pop("excludeFrom", [])],
-                  bool(files.get("gitignore")))
+    sieve = InputFilter(files.get("excludes", []), [read_rules(x) for x in files.pop("excludeFrom", [])],
+                        bool(files.get("gitignore")))
     sources = [sources_of(x["path"], sieve.excludes) for x in wanted]
     check_names([x for some in sources for x in some])
     inputs = [Input(gateways, x["path"], walk(x["path"], some, sieve)) for x, some in zip(wanted, sources)]
@@ -124,11 +125,11 @@ def store_inputs(gateways: Gateways, task: Json) -> list[Input]:
 
 
 def send_chunks(gateways: Gateways, product: str, inputs: list[Input]) -> list[str]:
-    """Returns the trees, once nothing is missing."""
+    """Uploads chunks until the store has all of them, and returns the tree id of each input."""
     counts: list[int] = []
     while len(counts) < 4 or min(counts[-3:]) < min(counts[:-3]):
         answers = [x.offer(product) for x in inputs]
-        missing = {digest: x.places[digest] for x, said in zip(inputs, answers) for digest in said.get("missing", [])}
+        missing = {digest: x.places[digest] for x, reply in zip(inputs, answers) for digest in reply.get("missing", [])}
         if not missing and not all("tree" in x for x in answers):
             raise Unavailable("the answer is not from a gateway of Coppice")
         if not missing:

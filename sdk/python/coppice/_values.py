@@ -17,7 +17,7 @@ Size = Union[str, int]
 AnyPath = Union[str, "os.PathLike[str]"]
 Word = Union[AnyPath, float]
 
-# Begins the text of a task whose argument and result are JSON. Any other text stays a string.
+# Prefix of the text of a task whose argument and result are JSON. Any other text is passed as a string.
 JSON_MARK = "json:"
 MAX_RESULT = 16 << 10
 UNIT_SECONDS = {"d": 86400, "h": 3600, "m": 60, "s": 1, "ms": 0.001}
@@ -91,7 +91,7 @@ def to_text(x: object) -> str:
     return word(x) if isinstance(x, (str, os.PathLike)) else to_exact_json(x)
 
 
-def speaks_json(spec: Json) -> bool:
+def uses_json_values(spec: Json) -> bool:
     return str(spec.get("text", "")).startswith(JSON_MARK)
 
 
@@ -102,8 +102,8 @@ def checked_result(text: str) -> str:
     return text
 
 
-def shorten(text: str, most_bytes: int) -> str:
-    return text.encode(errors="replace")[:most_bytes].decode(errors="ignore")
+def shorten(text: str, max_bytes: int) -> str:
+    return text.encode(errors="replace")[:max_bytes].decode(errors="ignore")
 
 
 def one_line(text: str) -> str:

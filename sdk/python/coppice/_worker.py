@@ -31,9 +31,9 @@ if TYPE_CHECKING:
 F = TypeVar("F", bound=Callable[[Any], object])
 
 SIGNALS = signal.SIGINT, signal.SIGTERM
-#: Begins the label that tells functions of one kind apart.
+#: Prefix of the label with a hash of a kind's function, which reveals workers that run different code for it.
 CODE_LABEL = "python-code."
-MOST_LABELS = 64
+MAX_WORKER_LABELS = 64
 
 
 def mark_of(function: Callable[[Any], object]) -> str:
@@ -115,16 +115,19 @@ class Worker:
 
     def _request(self) -> Json:
         request: Json = {"kinds": list(self._functions), "labels": self._labels, "defaults": self._defaults}
-        # The cluster keeps names for ever, and only workers that ask for the same may share one.
+        # The cluster keeps client names forever, and only workers that send the same request may share one.
         host = re.sub(r"[^A-Za-z0-9._-]", "", socket.gethostname())[:50]
         name = self._name or f"{host}-{zlib.crc32(to_json(request).encode()):08x}"
         return request | {"client": name, "labels": self._labels + self._code_labels(name)}
 
     def _code_labels(self, name: str) -> list[str]:
-        """Warns of workers with other code. If one has this *name*, its labels count."""
+        """Returns the labels with the hashes of this worker's functions, and warns of workers with other code.
+
+        If a connected worker has the same *name*, returns its labels instead.
+        """
         own = {f"{CODE_LABEL}{kind}"[:64]: mark_of(x) for kind, x in self._functions.items()}
-        chosen = dict(list(own.items())[:max(MOST_LABELS - len(self._labels), 0)])
-        with contextlib.suppress(Error):  # The slots say why there is no answer.
+        chosen = dict(list(own.items())[:max(MAX_WORKER_LABELS - len(self._labels), 0)])
+        with contextlib.suppress(Error):  # The slots log the error if the cluster is unreachable.
             for node in (x for x in self._gateways.ask(target("nodes"), within=2).get("nodes", []) if "connected" in x):
                 marks = dict(x.split("=") for x in node.get("labels", []) if x.startswith(CODE_LABEL))
                 chosen = marks if node["name"] == f"client:{name}" else chosen

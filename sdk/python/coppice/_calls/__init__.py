@@ -1,4 +1,4 @@
 # SPDX-FileCopyrightText: 2026 The Coppice contributors
 # SPDX-License-Identifier: BSD-3-Clause
 
-"""The parts of Executor."""
+"""The implementation of Executor."""

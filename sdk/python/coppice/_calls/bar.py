@@ -6,7 +6,7 @@ import time
 
 
 class Bar:
-    """Shows how many calls have ended, in a terminal or a notebook, once they have taken a second."""
+    """A progress bar for the calls of a `map`, in a terminal or a notebook. It appears after one second."""
 
     def __init__(self, name: str, total: int, is_wanted: bool) -> None:
         in_notebook = type(sys.stdout).__module__.startswith("ipykernel")

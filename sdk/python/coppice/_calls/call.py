@@ -17,21 +17,22 @@ from .packing import Blob, Packer, Part
 
 
 class RemoteTraceback(Exception):
-    """The cause of an exception that a call has raised."""
+    """Carries the worker's traceback, as the __cause__ of an exception that a call has raised."""
 
 
 class Future(concurrent.futures.Future[Any]):
     def __init__(self, is_kept: bool) -> None:
         super().__init__()
-        #: The task of its call, once that is submitted.
+        #: The task that runs the call; None until it is submitted.
         self.task: Task | None = None
+        #: Whether the executor has a key, so that the call must survive an interruption of this program.
         self._is_kept = is_kept
-        #: With a key: stands for it in the fingerprints of later calls.
+        #: If the executor has a key: represents this future in the fingerprints of calls that depend on it.
         self._fingerprint = b""
         self._notified = threading.Lock()
 
     def cancel(self) -> bool:
-        """Returns False if the call runs or has ended. `task.cancel()` stops one that runs."""
+        """Cancels the call. Returns False if it is running or has ended; `task.cancel()` stops a running call."""
         if self.task and not self.done() and not self.running():
             if self.task.info().get("attempt"):
                 self._begin()
@@ -47,11 +48,12 @@ class Future(concurrent.futures.Future[Any]):
             raise
 
     def _abort(self) -> None:
-        """Stops the call even if it runs, unless it has a key."""
+        """Stops the call even if it is running, unless the executor has a key."""
         if not self._is_kept:
             self.task.cancel() if self.task else self._drop()
 
     def _drop(self) -> bool:
+        """Cancels the future locally, without cancelling its task."""
         if is_dropped := super().cancel():
             self._begin()
         return is_dropped
@@ -66,6 +68,7 @@ class Future(concurrent.futures.Future[Any]):
             self.set_exception(why)
 
     def _end(self, data: bytes, trace: str) -> None:
+        """Completes the future with a pickled result, or with a pickled exception if there is a *trace*."""
         self._begin()
         try:
             value = pickle.loads(data)
@@ -90,23 +93,23 @@ def summary_of(x: object) -> object:
 
 @dataclasses.dataclass
 class Call:
-    #: Among all calls of its executor.
+    #: The index of this call among all calls of its executor.
     position: int
     function: list[Part]
-    #: Each with its keyword, if it has one.
+    #: The pickled arguments, each with its keyword if it has one.
     arguments: list[tuple[str | None, list[Part]]]
-    #: Of the function, and then of the arguments; empty without a key.
+    #: The hash of the function, followed by that of the arguments; empty if the executor has no key.
     fingerprint: bytes
     future: Future
     #: The arguments for an error message: plain ones as they are, and others by their type.
     summary: list[object]
     #: The futures among its function and arguments.
     awaited: list[concurrent.futures.Future[Any]]
-    #: Their results by their ids, once all are there.
+    #: The pickled results of *awaited* by id(future), once all of them are done.
     results: dict[int, list[Part]] = dataclasses.field(default_factory=dict)
-    #: Tells the key of its task from those of tasks in which it has failed.
+    #: Appended to the idempotency key, so that a resubmitted call does not get the task in which it failed.
     key_suffix: str = ""
-    #: Its task had succeeded before this program asked for it.
+    #: Whether the call's task had already succeeded for an earlier program with the same key.
     is_old: bool = False
 
     def parts(self) -> Iterator[Part]:

@@ -11,7 +11,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterable
     from typing import Any
 
-#: Characters that are kept of the beginning of a call's output, and of its end.
+#: Number of characters that are kept from the beginning of a call's output, and again from its end.
 HALF = 32 << 10
 
 
@@ -59,7 +59,7 @@ class Tee:
 
 
 def start_capture(log_levels: dict[str, int]) -> None:
-    """*log_levels* are those of the caller's loggers, by name."""
+    """Starts copying stdout and stderr, and applies *log_levels*: the levels of the caller's loggers, by name."""
     if not isinstance(sys.stderr, Tee):
         sys.stdout, sys.stderr = Tee(sys.stdout), Tee(sys.stderr)  # type: ignore[assignment]
     if not log_levels:

@@ -21,7 +21,7 @@ os.register_at_fork(after_in_child=trackers.clear)
 
 
 def watch(tracker: Tracker) -> None:
-    """Handles SIGTERM too, unless the program does that itself."""
+    """Registers a tracker for cleanup at exit, and on SIGTERM unless the program has its own handler."""
     trackers.add(tracker)
     is_main = threading.current_thread() is threading.main_thread()
     if is_main and not tracker.sender.key and signal.getsignal(signal.SIGTERM) == signal.SIG_DFL:
@@ -31,7 +31,7 @@ def watch(tracker: Tracker) -> None:
 def terminate(number: int, _: object) -> None:
     signal.signal(number, signal.SIG_DFL)
     signal.signal(signal.SIGALRM, lambda *_: os.kill(os.getpid(), number))
-    signal.alarm(10)  # The cluster may be away.
+    signal.alarm(10)  # The cluster may be unreachable.
     for x in list(trackers):
         with contextlib.suppress(Error):
             conclude(x, True)
@@ -40,7 +40,7 @@ def terminate(number: int, _: object) -> None:
 
 
 def conclude(tracker: Tracker, is_interrupted: bool) -> None:
-    """Waits for all calls. Ctrl-C cancels them, unless they have a key."""
+    """Waits for all calls of a tracker. Ctrl-C cancels them, unless the executor has a key."""
     try:
         if not is_interrupted:
             tracker.is_idle.wait()

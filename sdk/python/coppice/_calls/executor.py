@@ -33,13 +33,13 @@ if TYPE_CHECKING:
 NOT_WITH_POOL = {"output", "resume", "resume_every", "continue_on", "attempt_timeout", "warn_signal", "warn_before"}
 
 
-def shut_later(tracker: Tracker) -> None:
-    """The garbage collector may run inside any lock or request."""
+def shut_down_in_thread(tracker: Tracker) -> None:
+    """Shuts a tracker down in a new thread, because the garbage collector may run inside any lock or request."""
     threading.Thread(target=tracker.shut, daemon=True).start()
 
 
 class Executor(concurrent.futures.Executor):
-    """Runs functions as tasks on the workers of a cluster. It reads its inputs once, when it is made.
+    """Runs functions as tasks on the workers of a cluster. It reads its input files once, when it is created.
 
     With *max_workers* or an *initializer*, processes stay alive between calls, until they are idle for *idle_timeout*.
     With a *key*, a later program that makes the same calls in the same order gets their results.
@@ -74,7 +74,7 @@ class Executor(concurrent.futures.Executor):
         self._tracker = Tracker(sender)
         watch(self._tracker)
         if is_pooled:
-            weakref.finalize(self, shut_later, self._tracker).atexit = False
+            weakref.finalize(self, shut_down_in_thread, self._tracker).atexit = False
 
     @property
     def _max_workers(self) -> int:
@@ -82,12 +82,16 @@ class Executor(concurrent.futures.Executor):
         return self._tracker.slots
 
     def submit(self, fn: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Future:
-        """Returns once the call is a durable task, unless it must wait for a future or for the cluster."""
+        """Submits a call, and returns its future.
+
+        Returns once the cluster has stored the task, or earlier if the call must wait for another future or the cluster
+        is unreachable.
+        """
         return self._start(fn, [[*((None, x) for x in args), *kwargs.items()]], 1)[1][0]
 
     def map(self, fn: Callable[..., Any], *iterables: Iterable[Any], timeout: float | None = None,
             chunksize: int | None = None, buffersize: int | None = None) -> Iterator[Any]:
-        """Yields the results in order. Without a *chunksize*, short calls share tasks, by their measured time.
+        """Yields the results in order. Without a *chunksize*, short calls are batched by their measured duration.
 
         With a *buffersize*, at most that many calls are submitted whose results have not been yielded.
         """

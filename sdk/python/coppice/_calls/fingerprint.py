@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: 2026 The Coppice contributors
 # SPDX-License-Identifier: BSD-3-Clause
 
-"""A hash of code and values that is the same in each process, which a pickle is not.
+"""Hashes code and values so that the result is the same in every process, which is not true of a pickle.
 
-Stored tasks have these hashes, so `Fingerprints.of` must not change. What it misses goes into `details`.
+Stored tasks contain these hashes, so `Fingerprints.of` must not change. Anything else to hash goes into `details`.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ from .packing import CachedFunction, is_sent_by_value
 ATOMS = type(None), bool, float, complex, str, type(...)
 CODE_PARTS = ("co_code", "co_consts", "co_names", "co_varnames", "co_freevars", "co_cellvars", "co_argcount",
               "co_posonlyargcount", "co_kwonlyargcount", "co_flags", "co_exceptiontable")
-#: Of a class: what Python derives, or what only says where it was written.
+#: Class attributes that are not hashed: Python derives them, or they only describe the source.
 INCIDENTAL = {"__dict__", "__weakref__", "_abc_impl", "__slotnames__", "__firstlineno__", "__static_attributes__",
               "__doc__"}
 #: Attributes that differ in each run and do not change a result, by the name of their class.
@@ -41,7 +41,10 @@ def details_of(x: Any) -> tuple[object, ...]:
 
 
 class ClassNames:
-    """cloudpickle knows a script's classes by random ids. With these, a later program gets objects of its own ones."""
+    """Replaces cloudpickle's random ids for a script's classes with stable ones.
+
+    A later program then unpickles stored results as instances of its own classes.
+    """
 
     def __init__(self, key: str) -> None:
         self.key = key
@@ -55,7 +58,7 @@ class ClassNames:
 
 
 class Fingerprints:
-    """Hashes each object once. None of them may change while it lives."""
+    """Hashes objects, and caches the hashes by identity. The objects must not change while this instance lives."""
 
     def __init__(self, classes: ClassNames) -> None:
         self.classes = classes
@@ -65,7 +68,7 @@ class Fingerprints:
         self.cycles = 0
         #: Names of the modules that the objects so far refer to.
         self.modules: set[str] = set()
-        #: The definitions among them that are sent by value.
+        #: The functions and classes seen so far that are pickled by value.
         self.definitions: dict[int, Any] = {}
 
     def details(self) -> bytes:

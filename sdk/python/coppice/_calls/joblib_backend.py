@@ -42,10 +42,11 @@ class Backend(AutoBatchingMixin, ParallelBackendBase):  # type: ignore[misc]
         return int(super().configure(n_jobs, parallel))
 
     def effective_n_jobs(self, n_jobs: int | None) -> int:
-        return n_jobs if n_jobs and n_jobs > 0 else max(self.pool._tracker.slots, 2)  # With 1, joblib stays here.
+        # With 1, joblib would run the calls locally.
+        return n_jobs if n_jobs and n_jobs > 0 else max(self.pool._tracker.slots, 2)
 
     def compute_batch_size(self) -> int:
-        # Positions must not depend on times.
+        # With a key, the calls must be the same in each program, so batching must not depend on timing.
         return 1 if self.pool._is_kept else int(super().compute_batch_size())
 
     def submit(self, func: Callable[[], object], callback: Callable[[Any], object] | None = None) -> Any:
@@ -53,7 +54,7 @@ class Backend(AutoBatchingMixin, ParallelBackendBase):  # type: ignore[misc]
             func = functools.partial(call_initialized, *self.initializer, func)
         try:
             future = self.pool.submit(func)
-        except Exception as why:  # joblib submits from callbacks, where it would be lost.
+        except Exception as why:  # joblib submits from callbacks, where an exception would be lost.
             (future := Future(False))._fail(why)
             # Before version 1.3, the callback only submits the next batch.
             callback = callback if hasattr(ParallelBackendBase, "supports_retrieve_callback") else None

@@ -22,7 +22,7 @@ Row = list[tuple[Any, Any]]
 
 
 def take_result(future: Future) -> Any:
-    """The thread of the tracker may still hold the future, which must not keep a large result alive."""
+    """Returns a future's result and clears it there, so that the tracker's thread keeps no large result alive."""
     value = future.result(0)
     future._result = None  # type: ignore[attr-defined]
     return value
@@ -39,7 +39,7 @@ class MapResults:
         self.parts, self.futures = weakref.WeakSet([first]), collections.deque(futures)
 
     def refill(self) -> None:
-        # Half of the buffer at a time, so that short calls can share tasks.
+        # Refills half of the buffer at a time, so that short calls can be batched.
         if self.limit and len(self.futures) <= self.limit // 2:
             if rows := list(itertools.islice(self.rows, self.limit - len(self.futures))):
                 series, futures = self.start(rows, timing=self.timing)

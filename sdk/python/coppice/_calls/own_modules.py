@@ -39,7 +39,7 @@ def files_of(package: str) -> dict[str, Path]:
 
 
 def read_package(package: str) -> tuple[str, set[str]]:
-    """Returns a hash that ignores comments and layout, empty for other people's packages; and what it imports."""
+    """Returns a package's hash and its imports. The hash ignores comments and layout; it is empty if installed."""
     files, digest = files_of(package), hashlib.sha256()
     imports: set[str] = set()
     for name, file in sorted(files.items()):
@@ -57,7 +57,7 @@ def read_package(package: str) -> tuple[str, set[str]]:
 
 
 class OwnModules:
-    """Reads each package once."""
+    """Hashes the user's own packages, and caches the results."""
 
     def __init__(self) -> None:
         self.known: dict[str, tuple[str, set[str]]] = {}

@@ -32,7 +32,7 @@ def remove_file(path: str, owner: int) -> None:
 
 
 class Blob:
-    """Bytes that travel as an input. They are in a temporary file for as long as a call has to send them."""
+    """A large value that is sent as an input file. It stays in a temporary file while a call refers to it."""
 
     living: weakref.WeakValueDictionary[str, Blob] = weakref.WeakValueDictionary()
 
@@ -100,7 +100,7 @@ class ValuePickler(cloudpickle.CloudPickler):  # type: ignore[misc]
 
 
 class HashPickler(ValuePickler):
-    """Leaves out the globals of functions, which have hashes of their own."""
+    """A pickler for hashing. It omits the globals of functions, which are hashed separately."""
 
     def reduce_definition(self, x: Any, reduced: Any) -> Any:
         if isinstance(x, type):
@@ -134,7 +134,7 @@ class CallPickler(ValuePickler):
 
 
 class Packer:
-    """Pickles values, each object once. None of them may change while it lives."""
+    """Pickles values, and caches the pickles by identity. The values must not change while this instance lives."""
 
     def __init__(self) -> None:
         self.values: dict[int, tuple[object, list[Part], list[concurrent.futures.Future[Any]]]] = {}
@@ -151,7 +151,7 @@ class Packer:
         return self.values[id(value)][1]
 
     def futures_in(self, value: object) -> list[concurrent.futures.Future[Any]]:
-        """Returns those in a value that has been packed."""
+        """Returns the futures inside a value that has been packed."""
         return self.values[id(value)][2]
 
     def hashes(self, values: dict[str, object]) -> dict[str, bytes]:
@@ -165,7 +165,7 @@ class Packer:
         return {name: self.known_hashes[id(x)][1] for name, x in values.items()}
 
     def is_small(self, large: list[Part], buffer: pickle.PickleBuffer) -> bool:
-        """Adds a buffer to *large* if it is not."""
+        """Returns whether *buffer* is small enough to stay in the pickle. Otherwise adds it to *large*."""
         owner, memory = memoryview(buffer).obj, buffer.raw()
         if len(memory) < LARGE_BYTES:
             return True

@@ -21,12 +21,12 @@ log = logging.getLogger("coppice")
 
 IDS_AT_ONCE = 100
 CHECK_SECONDS = 0.5
-#: After this time without any running process, the log says why.
+#: If no process of the pool has started after this time, a warning explains why.
 EXPLAIN_SECONDS = 10
 
 
-def look_at(gateways: Gateways, names: list[str]) -> list[Json]:
-    """Returns these tasks in short form. One that has left the history counts as failed."""
+def get_task_summaries(gateways: Gateways, names: list[str]) -> list[Json]:
+    """Returns a summary of each named task. A task that has left the history counts as failed."""
     found = {x["id"]: x for at in range(0, len(names), IDS_AT_ONCE)
              for x in gateways.ask(target("tasks", id=names[at:at + IDS_AT_ONCE])).get("tasks", [])}
     return [found.get(x) or read_task(gateways, x) for x in names]
@@ -47,13 +47,16 @@ def cancel_tasks(gateways: Gateways, names: list[str], within: float | None = No
 
 
 class Pool:
-    """Keeps up to *size* commands alive while there are calls in their queue. *start* submits one with a key."""
+    """Keeps up to *size* worker commands running while their queue has calls.
+
+    *start* submits one such command, given an idempotency key.
+    """
 
     def __init__(self, gateways: Gateways, size: int, queue: str, start: Callable[[str], Json],
                  is_shared: bool) -> None:
         self.gateways, self.size, self.queue, self.start = gateways, size, queue, start
         self.name = f"python pool {queue[:16]}"
-        #: With a key, an earlier program may have left some.
+        #: If the executor has a key, commands of an earlier program may still be running.
         self.may_adopt = is_shared
         #: For each command, how many tasks of calls had ended when it was started.
         self.processes: dict[str, int] = {}
@@ -64,13 +67,16 @@ class Pool:
         self.key, self.check_at = uuid.uuid4().hex, 0.0
 
     def maintain(self, calls: int) -> None:
-        """Raises BrokenProcessPool if a command has failed for good, while no call has ended."""
+        """Starts commands as needed for *calls* pending calls.
+
+        Raises BrokenProcessPool if a command has failed permanently, and no call has ended since it was started.
+        """
         if calls and self.may_adopt:
             living = list_tasks(self.gateways, name=self.name, state=["waiting", "leased", "running"])
             self.processes |= {x["id"]: -1 for x in living}
             self.may_adopt = False
         if calls and time.monotonic() >= self.check_at:
-            for info in look_at(self.gateways, list(self.processes)):
+            for info in get_task_summaries(self.gateways, list(self.processes)):
                 self.follow(info)
             self.check_at = time.monotonic() + CHECK_SECONDS
             self.explain_wait()
@@ -86,14 +92,14 @@ class Pool:
             log.warning("no process of the pool has started yet; task %s: %s", name, "; ".join(lines[:2]))
 
     def withdraw_unstarted(self) -> None:
-        """Without calls, these would only take slots, and idle."""
-        waiting = [x["id"] for x in look_at(self.gateways, list(self.unstarted)) if x["state"] == "WAITING"]
+        """Cancels the commands that are still waiting. With no calls left, they would only occupy slots."""
+        waiting = [x["id"] for x in get_task_summaries(self.gateways, list(self.unstarted)) if x["state"] == "WAITING"]
         cancel_tasks(self.gateways, waiting)
         self.processes = {name: x for name, x in self.processes.items() if name not in waiting}
         self.unstarted.clear()
 
     def clarify(self, cause: str) -> str:
-        """Names the process in the cause of a failed call, and why it has ended if it fell silent."""
+        """Rewrites the cause of a failed call to name its pool process, and why that ended if it fell silent."""
         if not (client := re.search(r"client:queue:\w+:([\d.]+\d)", cause)):
             return cause
         if " was silent " in cause:

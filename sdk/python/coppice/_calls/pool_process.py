@@ -41,11 +41,11 @@ log = logging.getLogger("coppice")
 
 KIND = "private-queue"
 POLL_SECONDS = 1
-#: Without an answer the attempt fails, so that the caller hears of a gateway that workers cannot reach.
+#: The attempt fails if no gateway answers within this time, so the caller learns that workers cannot reach one.
 FIRST_ANSWER_SECONDS = 10
-#: Of the large values that the current call does not need.
+#: Maximum total size of the cached large values that the current call does not need.
 CACHE_BYTES = 1 << 30
-#: The id of the first order for a new child, which is not a lease.
+#: A fake lease id, which tells a new child process to run the initializer.
 INITIALIZE = "initialize"
 
 
@@ -60,7 +60,7 @@ def connect(setup: dict[str, Any], home: str) -> Gateways:
 
 
 class CallRunner:
-    """The child's part."""
+    """Runs the initializer and the calls, in the child process."""
 
     def __init__(self, setup: dict[str, Any], home: str, product: str) -> None:
         self.setup, self.home, self.product, self.gateways = setup, home, product, connect(setup, home)
@@ -151,7 +151,8 @@ class PoolProcess:
         self.stop_request = pathlib.Path(os.environ["COPPICE_ATTEMPT_FOLDER"], "checkpoint-wanted")
 
     def serve(self) -> int:
-        # A command that has a checkpoint is moved only after its next one, which comes between two calls.
+        # Coppice moves a command that has a checkpoint only after its next one. So dummy checkpoints between calls keep
+        # a call from being interrupted.
         self.allow_stop()
         runner = self.start_runner()
         try:
@@ -206,7 +207,7 @@ class PoolProcess:
             signal.signal(signal.SIGTERM, signal.SIG_DFL)
 
     def give_up(self, held: Lease, runner: Runner, number: int, _: object) -> None:
-        """Ends the call with this command, so that nobody waits for its lease to expire."""
+        """Fails the current call when this command is stopped, so that nobody waits for its lease to expire."""
         runner.send_signal(signal.SIGKILL)
         with contextlib.suppress(Error):
             end = failure("process_stopped", "its process was stopped")
@@ -217,7 +218,7 @@ class PoolProcess:
     def follow(self, held: Lease) -> None:
         while True:
             held.listen()
-            error = held.news.get("finish", {}).get("error", {})
+            error = held.latest.get("finish", {}).get("error", {})
             if error.get("code", "").startswith("signal_") and "\n" not in error["message"]:
                 error["message"] += "\n\n" + self.work.crash_file.read_text()[:3000]
             if not held.act():

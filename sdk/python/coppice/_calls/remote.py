@@ -23,17 +23,18 @@ if TYPE_CHECKING:
     from collections.abc import Callable
     from typing import Any
 
-#: Has the program, the packages and the large values.
+#: The folder with the program, the packages and the large values.
 HOME = ".coppice"
 OUTPUT = ".coppice-outcomes"
 #: The exit status if the only call has raised.
 RAISED = 70
 #: The exit status if this worker cannot run the calls.
 UNFIT = 78
-#: Calls that have not begun this long after the first has ended, or after this size of results, are handed back.
+#: A task hands its remaining calls back once the calls after the first have taken this long, or once the results have
+#: this size.
 SHARED_SECONDS, SHARED_BYTES = 10, 8 << 20
 INLINE_BYTES = 11_000
-#: Begins a result that is the hash of the file OUTPUT.
+#: Prefix of a task result that is only the hash of the file OUTPUT, which has the real outcomes.
 IN_FILE = "#"
 
 
@@ -63,7 +64,7 @@ class ImportClock:
 
 
 def read(part: bytes | str, folder: str) -> Any:
-    """Each call gets its own copy of a large value, as far as it writes to it."""
+    """Returns the bytes of a part. A large value is mapped copy-on-write, so no call sees another's changes."""
     if isinstance(part, bytes):
         return bytearray(part)
     with open(os.path.join(folder, part), "rb") as file:
@@ -119,12 +120,12 @@ class Batch:
         self.is_shared = len(order["calls"]) > 1
         self.outcomes: list[tuple[bytes, str]] = []
         self.outputs: list[str] = []
-        #: Of each call, without its imports.
+        #: The duration of each call, without the time for imports.
         self.seconds: list[float] = []
         self.began = time.monotonic()
 
     def run(self, report: Callable[[float], object]) -> None:
-        """*report* gets the progress, from which the caller learns which call has crashed."""
+        """Runs the calls. *report* gets the percentage done, from which the caller learns which call has crashed."""
         if self.order["log_levels"] is not None:
             start_capture(self.order["log_levels"])
         unpacking.future_results = {token: functools.partial(load, x, self.folder)
@@ -143,7 +144,7 @@ class Batch:
             seconds, output = max(time.monotonic() - imports.seconds - began, 0), transcript.take()
             is_retried = outcome[1] and self.order["retries"]
             if is_retried and self.outcomes:
-                return  # It gets its attempts as the first call of the next task.
+                return  # The failed call is retried as the first call of the next task.
             later_seconds += seconds if self.outcomes else 0  # The first call may have loaded a model.
             size += len(outcome[0]) + len(output)
             self.outcomes.append(outcome)
@@ -161,7 +162,8 @@ class Batch:
         data = pickle.dumps((self.outcomes, sum(timed) / len(timed), time.monotonic() - self.began - sum(self.seconds),
                              more))
         is_inline = len(data) <= INLINE_BYTES
-        # Only a success has outputs, so a large exception waits for the last attempt.
+        # Only a successful task has output files. So an exception that is too large to be inline is delivered as a
+        # success, in the last attempt.
         has_raised = len(self.outcomes) == 1 and bool(self.outcomes[0][1])
         fails = has_raised and (is_inline or attempt <= self.order["retries"])
         if is_inline:

@@ -25,7 +25,7 @@ from .pool import Pool
 from .series import Series
 from .template import Template, encode_order, short_hash
 
-# The marks of each task, which a command has as variables.
+# Keys of the marks: metadata that identifies the calls of a task. A command stores them as environment variables.
 #: The number of its calls, and their fingerprint.
 CALLS = "COPPICE_CALLS"
 #: A hash of the options.
@@ -33,7 +33,7 @@ OPTIONS = "COPPICE_CALL_OPTIONS"
 #: With a key: a hash of each thing that the results depend on, as JSON. Tasks of version 0.10 do not have it.
 PARTS = "COPPICE_CALL_PARTS"
 
-#: If several calls share a task, another attempt would only repeat such a crash.
+#: The error codes of crashes. They are final for a batch of calls, where another attempt would only crash again.
 CRASHES = [f"signal_{x}" for x in (4, 6, 7, 8, 11)]
 #: With max_workers, these fields are about each call, and the others about the processes.
 CALL_FIELDS = "retry", "keep", "notify", "pools", "delay", "notBefore", "after", "afterAny", "afterFailure", "paused"
@@ -47,7 +47,7 @@ def log_levels() -> dict[str, int]:
 
 
 def certificates_in(file: AnyPath | None) -> str:
-    """Leaves out anything else, such as a private key."""
+    """Returns only the PEM certificates in a file, and nothing else such as a private key."""
     text = Path(file).read_text(errors="replace") if file and Path(file).is_file() else ""
     return "".join(f"{x}\n" for x in re.findall("-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----", text))
 
@@ -57,7 +57,7 @@ def marks_in(spec: Json) -> Json:
 
 
 class Sender:
-    """Makes tasks of calls, or finds the tasks that an earlier program has made of them."""
+    """Submits calls as tasks, or finds the tasks that an earlier program has submitted for the same calls."""
 
     def __init__(self, client: Client, template: Template, shows_output: bool) -> None:
         self.client, self.gateways, self.template = client, client._gateways, template
@@ -65,7 +65,7 @@ class Sender:
         self.pool: Pool | None = None
 
     def use_pool(self, size: int, idle_seconds: float, initializer: list[Part], marks: Json) -> None:
-        """*marks* are those of the initializer. With a key, the same options lead to the same queue."""
+        """Creates the pool. *marks* identify the initializer. With a key, the same options give the same queue."""
         def process(key: str) -> Json:
             order = {"queue": queue, "idle_seconds": idle_seconds, "initializer": initializer,
                      "log_levels": log_levels() if self.shows_output else None,
@@ -122,11 +122,11 @@ class Sender:
         except Refused as why:
             if why.code != "not_found":
                 raise
-        self.template.store_basis()  # Unused files leave the store.
+        self.template.store_basis()  # The store has deleted the unused inputs, so upload them again.
         return self.gateways.ask(target("tasks"), spec(), needs="id")
 
     def send(self, series: Series, calls: list[Call]) -> tuple[Task, list[Call]]:
-        """Returns a task with its calls. The task of an earlier program may have more or fewer."""
+        """Submits *calls*, and returns the task and its calls. An earlier program's task may have more or fewer."""
         try:
             answer = self.submit(lambda: self.spec_of(series, calls))
         except Refused as why:

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: 2026 The Coppice contributors
 # SPDX-License-Identifier: BSD-3-Clause
-"""The command of each task of an Executor, under the name call.py. Any version of Python 3 can read it."""
+"""The entry point of each task of an Executor, sent as call.py. It must parse in any version of Python 3."""
 
 import os
 import sys

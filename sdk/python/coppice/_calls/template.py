@@ -56,7 +56,7 @@ def encode_order(order: Json, blobs: set[Blob]) -> str:
 
 
 class Template:
-    """What all commands of an Executor have in common, with its inputs in the store."""
+    """The part of the spec that all commands of an Executor share, with its input files uploaded."""
 
     def __init__(self, client: Client, python: str, options: Mapping[str, object]) -> None:
         self.gateways, self.python = client._gateways, python
@@ -76,6 +76,7 @@ class Template:
         self.store_basis()
 
     def store_basis(self) -> None:
+        """Uploads the input files and this package, and hashes everything that all calls depend on."""
         spec, command = copy.deepcopy(self.given), self.given["exec"]
         files = [sorted((y["path"], y.get("chunks"), y.get("target")) for y in x.files)
                  for x in store_inputs(self.gateways, spec)]
@@ -92,7 +93,7 @@ class Template:
         self.stored: dict[tuple[str, ...], Json] = {}
 
     def store_version(self) -> Json:
-        """Tells the build of a requirements file which Python the caller has."""
+        """Uploads a file with the caller's Python version, for building the environment of a requirements file."""
         with tempfile.TemporaryDirectory() as folder:
             (file := Path(folder, ".coppice-python")).write_text(VERSION + "\n")
             file.chmod(0o644)
@@ -104,7 +105,10 @@ class Template:
         return {"path": remote.HOME, "tree": store_files(self.gateways, product_of(self.given), named)}
 
     def store_blobs(self, blobs: set[Blob]) -> dict[tuple[str, ...], Json]:
-        """Returns inputs by the names in them. The largest are inputs by themselves, so that each is read once."""
+        """Uploads *blobs*, and returns the inputs, keyed by the names of the blobs in each.
+
+        Each of the eight largest is a separate input, so that it is read only once.
+        """
         ordered, out = sorted(blobs, key=lambda x: (-x.size, x.name)), {}
         for some in filter(None, [*([x] for x in ordered[:8]), ordered[8:]]):
             if (names := tuple(x.name for x in some)) not in self.stored:

@@ -21,7 +21,7 @@ from .._task import ENDED, Task
 from .._values import Json
 from . import remote
 from .call import Call, RemoteTraceback
-from .pool import cancel_tasks, look_at, read_task
+from .pool import cancel_tasks, get_task_summaries, read_task
 from .sender import Sender
 from .series import Series
 from .transfer import fetch_checked
@@ -35,7 +35,7 @@ def count_slots(gateways: Gateways) -> int:
 
 
 class Tracker:
-    """A thread that submits the chunks of an Executor, and completes their futures. It runs while there are any."""
+    """Submits an Executor's calls in batches, and completes their futures. Its thread runs while calls remain."""
 
     def __init__(self, sender: Sender) -> None:
         self.sender, self.gateways, self.pool = sender, sender.gateways, sender.pool
@@ -43,29 +43,29 @@ class Tracker:
         self.lock = threading.RLock()
         self.waiting: dict[Series, None] = {}
         self.open: dict[str, tuple[Series, list[Call]]] = {}
-        self.is_idle, self.has_news = threading.Event(), threading.Event()
+        self.is_idle, self.wakeup = threading.Event(), threading.Event()
         self.is_idle.set()
-        self.is_cut_off = self.is_shut = False
+        self.is_offline = self.is_shut = False
         self.broken: BrokenExecutor | None = None
 
     def add(self, series: Series) -> None:
-        """Submits the probes at once, so that the caller gets any refusal."""
+        """Adds calls. Submits those that probe the timing at once, so that the caller gets any refusal."""
         with self.lock:
             for call in series.unsent.values():
                 for awaited in call.awaited:
-                    awaited.add_done_callback(lambda _: self.has_news.set())
+                    awaited.add_done_callback(lambda _: self.wakeup.set())
             try:
                 for position in sorted(series.probes):
-                    if not self.is_cut_off and not series.unsent[position].awaited:
+                    if not self.is_offline and not series.unsent[position].awaited:
                         self.send(series, series.unsent[position], 1)
             except Unavailable:
-                self.is_cut_off = True  # The thread waits for the cluster.
+                self.is_offline = True  # The thread waits for the cluster.
             except BaseException:
                 series.unsent.clear()
                 raise
             finally:
                 self.waiting[series] = None
-                self.has_news.set()
+                self.wakeup.set()
                 if self.is_idle.is_set():
                     self.is_idle.clear()
                     self.start_thread()
@@ -82,7 +82,7 @@ class Tracker:
             tasks = {name: xs for name, (series, xs) in self.open.items() if only in (None, series)}
             for x in calls:
                 x.future._drop()
-        names = list(tasks) if even_running else [x["id"] for x in look_at(self.gateways, list(tasks))
+        names = list(tasks) if even_running else [x["id"] for x in get_task_summaries(self.gateways, list(tasks))
                                                   if not x.get("attempt")]
         for name in names:
             for x in tasks[name]:
@@ -104,7 +104,7 @@ class Tracker:
         pause = 0.0
         while True:
             began = time.monotonic()
-            self.has_news.clear()
+            self.wakeup.clear()
             self.step(0.02 if pause < 0.02 else 0)
             with self.lock:
                 self.waiting = {x: None for x in self.waiting if x.unsent}
@@ -112,13 +112,13 @@ class Tracker:
                     if self.is_shut:
                         self.stop_pool()
                     return self.is_idle.set()
-            pause = 0 if self.has_news.is_set() else min(pause * 1.1 + 0.001, 1)
-            if len(self.open) != 1 or pause >= 0.02 or self.is_cut_off:
+            pause = 0 if self.wakeup.is_set() else min(pause * 1.1 + 0.001, 1)
+            if len(self.open) != 1 or pause >= 0.02 or self.is_offline:
                 time.sleep(0.005)
-                self.has_news.wait(max(pause, min(time.monotonic() - began, 1) if pause else 0))
+                self.wakeup.wait(max(pause, min(time.monotonic() - began, 1) if pause else 0))
 
     def step(self, wait: float) -> None:
-        """If only one task is open, it waits up to *wait* seconds for its end."""
+        """Polls the open tasks, and submits ready calls. For a single task, waits up to *wait* seconds for its end."""
         try:
             with self.lock:
                 names, waiting = list(self.open), list(self.waiting)
@@ -126,15 +126,15 @@ class Tracker:
                 self.pool.maintain(len(names) + sum(len(x.unsent) for x in waiting))
             is_single = len(names) == 1 and wait
             for info in ([read_task(self.gateways, names[0], f"{round(1000 * wait)}ms")] if is_single
-                         else look_at(self.gateways, names)):
+                         else get_task_summaries(self.gateways, names)):
                 self.follow(info)
             for series in list(self.waiting):
                 self.send_all(series)
             if self.pool and not self.open and not any(x.unsent for x in list(self.waiting)):
                 self.pool.withdraw_unstarted()
-            self.is_cut_off = False
+            self.is_offline = False
         except Unavailable as why:
-            self.is_cut_off = True
+            self.is_offline = True
             log.warning("waiting for the cluster: %s", why)
         except Exception as why:  # Such as a token that was revoked.
             self.fail_all(why)
@@ -215,10 +215,10 @@ class Tracker:
             del self.open[info["id"]]
         if self.pool:
             self.pool.ended_tasks += 1
-        self.has_news.set()
+        self.wakeup.set()
 
     def deliver(self, series: Series, calls: list[Call], data: bytes) -> None:
-        outcomes, seconds, start_seconds, more = (*pickle.loads(data), {})[:4]  # Version 0.10 stored three.
+        outcomes, seconds, start_seconds, more = (*pickle.loads(data), {})[:4]  # Version 0.10 stored three values.
         series.timing.measure(calls[0], seconds, start_seconds, len(data) / len(outcomes), more.get("is_cold", False))
         if (text := "".join(more.get("outputs", ()))) and self.sender.shows_output:
             with contextlib.suppress(OSError, ValueError):
@@ -240,7 +240,7 @@ class Tracker:
             return
         series.timing.measure(calls[0], math.inf, 0, 0, False)
         if len(calls) == 1 and why.cause:
-            cause = why.cause.partition(': File "')[0]  # The last line of a stack says nothing.
+            cause = why.cause.partition(': File "')[0]  # Drops a trailing stack frame, which is not informative.
             cause = self.pool.clarify(cause) if self.pool else cause
             why = TaskFailed(info | {"cause": f"{calls[0].describe(series.name)}, {cause}"}, info)
         why.__cause__ = RemoteTraceback(f"in {why.id}\n{why.output}") if why.output else None

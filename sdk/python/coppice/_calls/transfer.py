@@ -24,7 +24,7 @@ def store_files(gateways: Gateways, product: str, files: Mapping[str, str | Path
 
 
 def fetch_checked(gateways: Gateways, path: str, sink: IO[bytes], sha256: str) -> None:
-    """Asks again until the answer has this hash: a proxy may send a page of its own."""
+    """Downloads *path* into *sink*, and retries until it has this hash: a proxy may send an error page instead."""
     def check() -> None:
         digest = hashlib.sha256()
         sink.seek(0)

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: 2026 The Coppice contributors
 # SPDX-License-Identifier: BSD-3-Clause
-"""What pickles of calls refer to, and so what workers call while they read them."""
+"""Functions that pickled calls refer to. Workers run them while unpickling."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ if TYPE_CHECKING:
 
 #: The globals of functions that are sent by value, by the name of their module.
 namespaces: dict[str, dict[str, Any]] = {}
-#: A hash of each such variable or class, as the caller has last sent it.
+#: The hash of each global variable or class attribute, as the caller last sent it.
 received: dict[tuple[int, str], bytes] = {}
 #: The variables that existed once the initializer had run.
 kept: set[tuple[int, str]] = set()
@@ -48,7 +48,7 @@ def restore_function(function: Any, packed: tuple[Any, Any, dict[str, bytes]]) -
 
 
 def restore_class(kind: type, packed: tuple[Any, Any, dict[str, bytes]]) -> None:
-    """Does the same for the attributes of a class."""
+    """Like `restore_function`, but keeps the attributes of a class until the caller changes them."""
     restore, state, hashes = packed
     for name, digest in hashes.items():
         if received.get((id(kind), name)) == digest and name in vars(kind):
