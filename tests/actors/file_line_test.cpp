@@ -14,11 +14,12 @@ using namespace coppice;
 
 namespace {
 
-/// Answers all requests except those of the task "a".
+/// A fake cluster that appends each request's task id to *received_ids*, and
+/// replies to all requests except those for the task "a".
 api_actor::behavior_type slow_cluster(api_actor::pointer self,
-                                      std::string* heard) {
-  return {[self, heard](proto::Request& x) {
-    *heard += x.attach_files().id();
+                                      std::string* received_ids) {
+  return {[self, received_ids](proto::Request& x) {
+    *received_ids += x.attach_files().id();
     auto answer = self->make_response_promise<proto::Reply>();
     if (x.attach_files().id() != "a")
       answer.deliver(proto::Reply{});
@@ -27,12 +28,13 @@ api_actor::behavior_type slow_cluster(api_actor::pointer self,
 }
 
 struct line_fixture : test_coordinator_fixture<> {
-  /// Sends the outputs of a task. Cancelled, so that it waits for no answer.
-  void store(const std::string& id, bool gathers = true) {
+  /// Sends a request that attaches outputs to the task *id*. The cancel flag is
+  /// already set, so the call does not block for the reply.
+  void store(const std::string& id, bool may_batch = true) {
     proto::Request x;
     x.mutable_attach_files()->set_id(id);
     x.mutable_attach_files()->add_objects();
-    line.access(std::make_shared<std::atomic<bool>>(true), gathers).ask({x});
+    line.access(std::make_shared<std::atomic<bool>>(true), may_batch).ask({x});
     sched.run();
   }
 
@@ -41,8 +43,8 @@ struct line_fixture : test_coordinator_fixture<> {
     sched.run();
   }
 
-  std::string heard;
-  file_line line{sys, sys.spawn(slow_cluster, &heard), {}};
+  std::string received_ids;
+  file_line line{sys, sys.spawn(slow_cluster, &received_ids), {}};
 };
 
 } // namespace
@@ -52,7 +54,7 @@ CAF_TEST_FIXTURE_SCOPE(file_line_tests, line_fixture)
 CAF_TEST(outputs do not wait on an idle line) {
   store("b");
   store("c");
-  CAF_CHECK_EQUAL(heard, "bc");
+  CAF_CHECK_EQUAL(received_ids, "bc");
 }
 
 CAF_TEST(outputs gather for 20 ms on a busy line while others pass) {
@@ -61,9 +63,9 @@ CAF_TEST(outputs gather for 20 ms on a busy line while others pass) {
   pass(15);
   store("c");
   store("x", false);
-  CAF_CHECK_EQUAL(heard, "ax");
+  CAF_CHECK_EQUAL(received_ids, "ax");
   pass(5);
-  CAF_CHECK_EQUAL(heard, "axbc");
+  CAF_CHECK_EQUAL(received_ids, "axbc");
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

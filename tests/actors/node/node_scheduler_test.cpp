@@ -23,7 +23,7 @@ struct config : caf::actor_system_config {
   }
 };
 
-/// With real threads: a wake-up that is lost makes a test hang.
+/// Runs actors on real threads, so a lost wake-up makes the test hang.
 struct fixture {
   int next() {
     auto got = 0;
@@ -31,7 +31,7 @@ struct fixture {
     return got;
   }
 
-  std::latch meeting{4};
+  std::latch all_threads_running{4};
   config cfg;
   caf::actor_system sys{cfg};
   caf::scoped_actor self{sys};
@@ -67,7 +67,7 @@ CAF_TEST(messages pass through a line of actors in order) {
 
 CAF_TEST(all threads work when there is enough to do) {
   auto meet = [this](caf::event_based_actor* x, const caf::actor& to) {
-    meeting.arrive_and_wait();
+    all_threads_running.arrive_and_wait();
     x->send(to, 1);
   };
   for (auto i = 0; i < 4; ++i)

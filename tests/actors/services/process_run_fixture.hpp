@@ -21,6 +21,7 @@ namespace coppice::test::process_runs {
 
 using namespace std::chrono_literals;
 
+/// The instance under test: the second instance of the service "web".
 inline const service_instance second{"web", 1};
 
 /// What the fake actors received, and how STATE_KEEPER behaves.
@@ -29,7 +30,9 @@ struct seen {
   std::vector<proto::StopCommand> stopped;
   std::vector<proto::RenewCommand> renewed;
   std::vector<instance_news> news;
+  /// Number of requests to restore the state.
   size_t restored = 0;
+  /// Number of requests to save the state.
   size_t captured = 0;
   /// Error that STATE_KEEPER reports; empty if there is none.
   std::string problem;
@@ -53,7 +56,7 @@ inline launcher_actor::behavior_type fake_launcher(launcher_actor::pointer,
   };
 }
 
-/// A STATE_KEEPER that can answer later.
+/// A fake STATE_KEEPER that can delay its reply until it gets a `tick_atom`.
 using fake_keeper_actor
   = state_keeper_actor::extend<caf::reacts_to<caf::tick_atom>>;
 
@@ -125,6 +128,7 @@ struct fixture : test_coordinator_fixture<> {
     CAF_REQUIRE_EQUAL(log->launched.size(), 1u);
   }
 
+  /// Makes the service stateful by giving it a fake STATE_KEEPER.
   void keep_state() {
     options.keeper = sys.spawn(fake_keeper, log);
   }
@@ -134,7 +138,7 @@ struct fixture : test_coordinator_fixture<> {
     launch();
     launch_event x;
     x.event.mutable_started()->set_id(command().id());
-    x.event.mutable_started()->set_pid(1 << 30); // No process has that.
+    x.event.mutable_started()->set_pid(1 << 30); // No process has this pid.
     tell(x);
   }
 
@@ -151,11 +155,13 @@ struct fixture : test_coordinator_fixture<> {
     tell(x);
   }
 
+  /// Sends a launcher event to the actor under test.
   void tell(const launch_event& x) {
     self->send(log->launched[0].observer, x);
     consume_messages();
   }
 
+  /// Requests a graceful stop of the instance.
   void leave() {
     self->send(run, leave_service{});
     consume_messages();
@@ -176,6 +182,7 @@ struct fixture : test_coordinator_fixture<> {
     return log->news.empty() ? proto::SERVICE_PLACED : log->news.back().status;
   }
 
+  /// Returns the reason in the instance's latest status update.
   std::string why() const {
     return log->news.back().why;
   }

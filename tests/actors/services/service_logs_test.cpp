@@ -24,8 +24,8 @@ struct fixture {
     std::ofstream{folder.path() / file, std::ios::app} << text;
   }
 
-  /// Returns all that is new, as a client reads it.
-  std::string news() {
+  /// Returns the log output since the previous call, paging as a client does.
+  std::string read_new_output() {
     std::string out;
     for (auto more = true; more;) {
       auto reply = read_service_logs(folder.path(), request).value();
@@ -45,7 +45,7 @@ struct fixture {
   std::string tail(uint32_t lines) {
     request.clear_marks();
     request.set_tail(lines);
-    return news();
+    return read_new_output();
   }
 
   temp_folder folder;
@@ -63,7 +63,7 @@ CAF_TEST(a reader misses nothing through rotations) {
     append("web-0.log", text);
     CAF_REQUIRE(prepare_service_log(file));
     append("web-0.log", "started\n");
-    CAF_CHECK(news() == text + "started\n");
+    CAF_CHECK(read_new_output() == text + "started\n");
   }
   CAF_CHECK(!exists(folder.path() / "web-0.log.3"));
   auto begins = prepare_service_log(file).value();

@@ -16,7 +16,8 @@ using namespace std::chrono_literals;
 namespace {
 
 struct fixture : manager_fixture {
-  /// Starts the manager, and a command on the first incarnation of n1.
+  /// Starts the manager, runs a command on the first incarnation of n1, and
+  /// then disconnects n1.
   void begin(int64_t timeout_s = 0) {
     start();
     auto first = make_worker();
@@ -33,13 +34,14 @@ struct fixture : manager_fixture {
     disconnect(first);
   }
 
+  /// Connects an incarnation of n1 whose hello claims the running attempt.
   worker_ptr adopt(uint64_t incarnation) {
     auto x = make_worker("n1", incarnation);
     hello(x, {running.at(0).ref()});
     return x;
   }
 
-  void tell(node_entry row, bool adopts = true) {
+  void send_node_update(node_entry row, bool adopts = true) {
     proto::NodeCard card;
     card.set_adopts(adopts);
     row.card = card.SerializeAsString();
@@ -49,12 +51,12 @@ struct fixture : manager_fixture {
     consume_messages();
   }
 
-  bool runs() {
+  bool is_first_attempt_running() {
     return task(id).state() == proto::RUNNING && task(id).attempt() == 1;
   }
 
-  node_entry killed{{"n1", 1}, node_state::down, down_cause::refused, {}, {},
-                    0};
+  node_entry crashed_node{
+    {"n1", 1}, node_state::down, down_cause::refused, {}, {}, 0};
   std::string id;
   std::vector<proto::Assignment> running;
 };
@@ -71,9 +73,10 @@ CAF_TEST(a lease follows each incarnation that claims it) {
   CAF_CHECK(third->welcome.obsolete().empty());
   CAF_CHECK(adopt(2)->welcome.has_error());
   pass_alive(third, {}, 30s);
-  CAF_CHECK(runs());
+  CAF_CHECK(is_first_attempt_running());
   report(third, ending(running.at(0), proto::SUCCEEDED));
-  // The launcher may not have learned that the end is durable.
+  // The next incarnation may claim the attempt again, because the launcher may
+  // not have learned that the result was committed.
   CAF_CHECK(adopt(4)->welcome.obsolete_size() == 1);
   CAF_CHECK(task(id).state() == proto::SUCCEEDED && fenced("n1") == 0);
 }
@@ -87,35 +90,35 @@ CAF_TEST(an older format adopts nothing) {
 
 CAF_TEST(a refused connection ends a command only if its node cannot adopt) {
   begin();
-  tell(killed);
-  CAF_CHECK(runs());
-  tell(killed, false);
-  CAF_CHECK(!runs());
+  send_node_update(crashed_node);
+  CAF_CHECK(is_first_attempt_running());
+  send_node_update(crashed_node, false);
+  CAF_CHECK(!is_first_attempt_running());
 }
 
 CAF_TEST(a node that returns after its lease has lost its command) {
   begin();
-  tell(killed);
+  send_node_update(crashed_node);
   pass(11s);
-  CAF_CHECK(!runs());
+  CAF_CHECK(!is_first_attempt_running());
   CAF_CHECK(adopt(2)->welcome.obsolete_size() == 1);
 }
 
 CAF_TEST(a planned restart may take longer than a lease and moves no command) {
   begin();
-  killed.regeneration = node_regeneration{1, proto::RESTART, 0, 0, 1};
-  tell(killed);
+  crashed_node.regeneration = node_regeneration{1, proto::RESTART, 0, 0, 1};
+  send_node_update(crashed_node);
   pass(30s);
   auto ack = need(alive(adopt(2), running));
-  CAF_CHECK(runs());
+  CAF_CHECK(is_first_attempt_running());
   CAF_CHECK(ack.drain() == proto::MOVE_ATTEMPTS
             && ack.drain_commands() == proto::NO_DRAIN);
 }
 
 CAF_TEST(an order to stop reaches the next incarnation) {
   begin(2);
-  killed.regeneration = node_regeneration{1, proto::RESTART, 0, 0, 1};
-  tell(killed);
+  crashed_node.regeneration = node_regeneration{1, proto::RESTART, 0, 0, 1};
+  send_node_update(crashed_node);
   pass(2'300ms);
   auto next = adopt(2);
   CAF_REQUIRE(next->stops.size() == 1);

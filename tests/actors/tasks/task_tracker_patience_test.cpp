@@ -14,7 +14,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-/// Commands on n1, with a lease of 1 s and a patience of 20 s.
+/// Runs commands on n1, with a lease of 1 s and a `lease.patience` of 20 s.
 struct fixture : manager_fixture {
   fixture() {
     tracker_options.patience = 20s;
@@ -31,7 +31,8 @@ struct fixture : manager_fixture {
     return x;
   }
 
-  /// Starts commands on n1, which works for a *time* and then falls silent.
+  /// Starts commands on n1. The node renews their leases for *time*, and then
+  /// stops reporting.
   void work_for(std::chrono::milliseconds time, uint32_t commands = 1) {
     start();
     first = join("n1", commands);
@@ -41,14 +42,14 @@ struct fixture : manager_fixture {
     pass_alive(first, first->got, time);
   }
 
-  void come_back() {
+  void reconnect_first() {
     std::vector<proto::AttemptRef> holds;
     for (auto& x : first->got)
       holds.push_back(x.ref());
     hello(first, holds);
   }
 
-  void tell(node_state state, down_cause cause) {
+  void send_node_update(node_state state, down_cause cause) {
     proto::NodeCard card;
     card.set_adopts(true);
     std::vector<node_entry> rows{
@@ -61,14 +62,14 @@ struct fixture : manager_fixture {
   }
 
   /// Returns how many commands are still in their first attempt.
-  int kept() {
+  int first_attempts_running() {
     auto n = 0;
     for (auto& id : ids)
       n += task(id).state() == proto::RUNNING && task(id).attempt() == 1;
     return n;
   }
 
-  std::string explained() {
+  std::string last_explain_line() {
     proto::Request x;
     x.mutable_explain()->set_id(ids.at(0));
     return *ask(x).explain().lines().rbegin();
@@ -86,11 +87,11 @@ CAF_TEST_FIXTURE_SCOPE(task_tracker_patience_tests, fixture)
 CAF_TEST(a command that nobody else can run is waited for and its end counts) {
   work_for(1s);
   pass(15'500ms);
-  auto line = explained();
+  auto line = last_explain_line();
   CAF_CHECK_EQUAL(
     line, "node n1 has been silent for 16s; unless it returns, the attempt is "
           "given up in 5s, or as soon as another worker has room for it");
-  come_back();
+  reconnect_first();
   CAF_CHECK(first->welcome.obsolete().empty());
   report(first, ending(first->got.at(0), proto::SUCCEEDED));
   CAF_CHECK(task(ids[0]).state() == proto::SUCCEEDED
@@ -100,18 +101,18 @@ CAF_TEST(a command that nobody else can run is waited for and its end counts) {
 CAF_TEST(the wait has an end) {
   work_for(1s);
   pass(19s);
-  CAF_CHECK(kept() == 1);
+  CAF_CHECK(first_attempts_running() == 1);
   pass(1500ms);
-  CAF_CHECK(kept() == 0);
+  CAF_CHECK(first_attempts_running() == 0);
 }
 
 CAF_TEST(with room elsewhere it lasts a tenth of the work) {
   work_for(50s);
   join("n2", 1);
   pass(4700ms);
-  CAF_CHECK(kept() == 1);
+  CAF_CHECK(first_attempts_running() == 1);
   pass(600ms);
-  CAF_CHECK(kept() == 0);
+  CAF_CHECK(first_attempts_running() == 0);
   auto why = task(ids[0]).attempts(0).error().message();
   CAF_CHECK_EQUAL(why,
                   "node 'n1' was silent for 5s (lease.patience, --no-answer)");
@@ -130,22 +131,22 @@ CAF_TEST(work before a checkpoint is not at stake) {
   CAF_REQUIRE(!need(request<proto::CheckpointOutcome>(tracker, x)).has_error());
   join("n2", 1);
   pass(1500ms);
-  CAF_CHECK(kept() == 0);
+  CAF_CHECK(first_attempts_running() == 0);
 }
 
 CAF_TEST(only as many are given up as there is room for) {
   work_for(1s, 3);
-  // Its own offer is worth nothing.
+  // Free slots on n1 itself do not count as capacity elsewhere.
   pull(first, 4);
   pass(3s);
-  CAF_CHECK(kept() == 3);
+  CAF_CHECK(first_attempts_running() == 3);
   pull(first, 0);
   auto second = join("n2", 1);
   pass_alive(second, {}, 1s);
-  CAF_CHECK(kept() == 2);
+  CAF_CHECK(first_attempts_running() == 2);
   for (auto i = 0; i < 8; ++i)
     pass_alive(second, second->got, 1s);
-  CAF_CHECK(kept() == 2);
+  CAF_CHECK(first_attempts_running() == 2);
   CAF_CHECK(second->got.size() == 1);
 }
 
@@ -154,23 +155,23 @@ CAF_TEST(room is no reason to give up the last try) {
   work_for(1s);
   join("n2", 1);
   pass(19s);
-  CAF_CHECK(kept() == 1);
+  CAF_CHECK(first_attempts_running() == 1);
 }
 
 CAF_TEST(an explicit no_answer decides alone) {
   spec.mutable_timeouts()->mutable_no_answer()->set_seconds(3);
   work_for(1s);
   pass(2500ms);
-  CAF_CHECK(kept() == 1);
+  CAF_CHECK(first_attempts_running() == 1);
   pass(1s);
-  CAF_CHECK(kept() == 0);
+  CAF_CHECK(first_attempts_running() == 0);
 }
 
 CAF_TEST(a run that belongs to a resource is not waited for) {
   spec.mutable_exec()->set_ends_with_node(true);
   work_for(1s);
   pass(1500ms);
-  CAF_CHECK(kept() == 0);
+  CAF_CHECK(first_attempts_running() == 0);
 }
 
 CAF_TEST(a cancel ends the wait) {
@@ -183,28 +184,28 @@ CAF_TEST(a cancel ends the wait) {
 
 CAF_TEST(to forget the node ends the wait) {
   work_for(1s);
-  tell(node_state::down, down_cause::silent);
+  send_node_update(node_state::down, down_cause::silent);
   pass(5s);
-  CAF_CHECK(kept() == 1);
-  tell(node_state::forgotten, down_cause::none);
+  CAF_CHECK(first_attempts_running() == 1);
+  send_node_update(node_state::forgotten, down_cause::none);
   pass(300ms);
-  CAF_CHECK(kept() == 0);
+  CAF_CHECK(first_attempts_running() == 0);
 }
 
 CAF_TEST(a crashed node is waited for by its work alone) {
   work_for(30s);
-  tell(node_state::down, down_cause::refused);
+  send_node_update(node_state::down, down_cause::refused);
   pass(2700ms);
-  CAF_CHECK(kept() == 1);
+  CAF_CHECK(first_attempts_running() == 1);
   pass(600ms);
-  CAF_CHECK(kept() == 0);
+  CAF_CHECK(first_attempts_running() == 0);
 }
 
 CAF_TEST(the stall clock stands still) {
   spec.mutable_timeouts()->mutable_stall()->set_seconds(3);
   work_for(1s);
   pass(10s);
-  come_back();
+  reconnect_first();
   pass_alive(first, first->got, 1600ms);
   CAF_CHECK(first->stops.empty());
   pass_alive(first, first->got, 1s);
@@ -221,19 +222,20 @@ CAF_TEST(the total clock runs on) {
 
 CAF_TEST(a hello that was overtaken ends nothing) {
   work_for(1s);
-  come_back();
-  // The connection before: the command had not started when it was sent.
+  reconnect_first();
+  // A delayed hello from an earlier connection, sent before the command
+  // started.
   first->connection -= 2;
   hello(first);
   CAF_CHECK(first->welcome.has_error());
-  CAF_CHECK(kept() == 1);
+  CAF_CHECK(first_attempts_running() == 1);
 }
 
 CAF_TEST(a restarted executor counts its connections anew) {
   work_for(1s);
-  come_back();
+  reconnect_first();
   CAF_CHECK(!join("n1", 1)->welcome.has_error());
-  come_back();
+  reconnect_first();
   CAF_CHECK(first->welcome.has_error());
 }
 
@@ -254,7 +256,7 @@ CAF_TEST(an offer is accepted although its task is being leased to that node) {
     x.send_hello(x.first, {lost});
     for (auto n = head_start; n > 0; --n)
       x.sched.try_run_once();
-    --x.first->connection; // The pull is from the connection before.
+    --x.first->connection; // The pull is from the previous connection.
     x.first->seen = 1;
     x.pull(x.first, 1);
     CAF_CHECK_EQUAL(x.first->welcome.accepted_size(), 1);

@@ -27,12 +27,13 @@ struct fixture : manager_fixture {
     return request<proto::Reply>(front, x);
   }
 
-  static bool says(const answer_ptr<proto::Reply>& x, proto::TaskState state) {
+  static bool has_state(const answer_ptr<proto::Reply>& x,
+                        proto::TaskState state) {
     return x->value && x->value->has_get()
            && x->value->get().items(0).task().state() == state;
   }
 
-  static bool is_sent_on(const answer_ptr<proto::Reply>& x) {
+  static bool is_redirected(const answer_ptr<proto::Reply>& x) {
     return x->value
            && static_cast<ec>(x->value->error().code()) == ec::not_leader;
   }
@@ -52,35 +53,35 @@ CAF_TEST(a wait ends with the last of its tasks) {
   cancel(second);
   CAF_CHECK(!both->value);
   report(worker, ending(worker->got[0], proto::SUCCEEDED));
-  CAF_CHECK(says(both, proto::SUCCEEDED));
-  CAF_CHECK(says(wait_for({second}), proto::CANCELLED));
+  CAF_CHECK(has_state(both, proto::SUCCEEDED));
+  CAF_CHECK(has_state(wait_for({second}), proto::CANCELLED));
 }
 
 CAF_TEST(waits are limited in time and number) {
   auto id = submit();
   auto brief = wait_for({id}, 300);
   auto endless = wait_for({id}, UINT32_MAX);
-  CAF_CHECK(says(wait_for({id}), proto::WAITING));
+  CAF_CHECK(has_state(wait_for({id}), proto::WAITING));
   pass(250ms);
   CAF_CHECK(!brief->value);
   pass(50ms);
-  CAF_CHECK(says(brief, proto::WAITING) && !endless->value);
+  CAF_CHECK(has_state(brief, proto::WAITING) && !endless->value);
   pass(longest_get_wait - 300ms);
-  CAF_CHECK(says(endless, proto::WAITING));
+  CAF_CHECK(has_state(endless, proto::WAITING));
 }
 
 CAF_TEST(whoever waits is sent to the next leader) {
   auto x = wait_for({submit()});
   self->send(tracker, lead_change{});
   consume_messages();
-  CAF_CHECK(is_sent_on(x));
+  CAF_CHECK(is_redirected(x));
 }
 
 CAF_TEST(whoever waits is answered if the tracker dies) {
   auto x = wait_for({submit()});
   end(tracker);
   consume_messages();
-  CAF_CHECK(is_sent_on(x));
+  CAF_CHECK(is_redirected(x));
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

@@ -16,19 +16,21 @@ using namespace coppice::test;
 namespace {
 
 struct snapshots {
-  /// Leaves a snapshot whose only file is called *name*.
-  void leave(const std::string& name, const std::string& suffix = "") const {
-    std::filesystem::path inside{place + suffix + "/checkpoint"};
+  /// Writes a snapshot folder whose only file is called *name*.
+  void write_snapshot(const std::string& name,
+                      const std::string& suffix = "") const {
+    std::filesystem::path inside{snapshot_path + suffix + "/checkpoint"};
     std::filesystem::create_directories(inside);
     std::ofstream{inside / name} << name;
   }
 
-  checkpoint_content take() const {
-    return read_checkpoint_files({.paths = {place}, .folder = folder.path()});
+  checkpoint_content collect_snapshot() const {
+    return read_checkpoint_files(
+      {.paths = {snapshot_path}, .folder = folder.path()});
   }
 
   temp_folder folder;
-  std::string place = folder.path() / snapshot_name;
+  std::string snapshot_path = folder.path() / snapshot_name;
 };
 
 } // namespace
@@ -36,22 +38,22 @@ struct snapshots {
 CAF_TEST_FIXTURE_SCOPE(checkpoint_file_tests, snapshots)
 
 CAF_TEST(a snapshot can be taken twice and also after a death halfway) {
-  leave("first");
-  CAF_CHECK(exists(take().large / "first"));
-  CAF_CHECK(exists(take().large / "first"));
-  leave("second", "-fresh");
-  CAF_CHECK(exists(take().large / "second"));
-  leave("third", "-fresh");
-  leave("fourth");
-  CAF_CHECK(exists(take().large / "fourth"));
+  write_snapshot("first");
+  CAF_CHECK(exists(collect_snapshot().large / "first"));
+  CAF_CHECK(exists(collect_snapshot().large / "first"));
+  write_snapshot("second", "-fresh");
+  CAF_CHECK(exists(collect_snapshot().large / "second"));
+  write_snapshot("third", "-fresh");
+  write_snapshot("fourth");
+  CAF_CHECK(exists(collect_snapshot().large / "fourth"));
 }
 
 CAF_TEST(an old snapshot does not pass for one that cannot be moved) {
-  leave("old");
-  take();
-  leave("new");
-  std::ofstream{place + "-fresh"} << "in the way";
-  auto found = take();
+  write_snapshot("old");
+  collect_snapshot();
+  write_snapshot("new");
+  std::ofstream{snapshot_path + "-fresh"} << "in the way";
+  auto found = collect_snapshot();
   CAF_CHECK(found.large.empty() && found.problems.size() == 1);
 }
 

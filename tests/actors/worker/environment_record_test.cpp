@@ -18,8 +18,8 @@ using namespace coppice;
 
 namespace {
 
-/// Returns what `env -0` prints for variables with spaces between them.
-std::string printed(std::string text) {
+/// Converts space-separated variables to the output format of `env -0`.
+std::string as_env_output(std::string text) {
   std::ranges::replace(text, ' ', '\0');
   return text;
 }
@@ -30,11 +30,11 @@ CAF_TEST(a command gets the activation but keeps its own variables) {
   const test::temp_folder top;
   auto folder = top.path() / "1/env";
   proto::EnvironmentRecord record;
-  *record.mutable_activation()
-    = activation_between(printed("PATH=/bin JAVA=old GONE=1 SAME=1 SHLVL=1"),
-                         printed("PATH=/e/bin:/build/x:/bin JAVA=new SAME=1 "
-                                 "SHLVL=2 OWN=e GPU=e LC_ALL=C TEMP=/build/t"),
-                         "/build");
+  *record.mutable_activation() = activation_between(
+    as_env_output("PATH=/bin JAVA=old GONE=1 SAME=1 SHLVL=1"),
+    as_env_output("PATH=/e/bin:/build/x:/bin JAVA=new SAME=1 "
+                  "SHLVL=2 OWN=e GPU=e LC_ALL=C TEMP=/build/t"),
+    "/build");
   CAF_REQUIRE(write_environment_record(folder, record));
   proto::StartCommand x;
   add_variable(x, "PATH", "/mine");

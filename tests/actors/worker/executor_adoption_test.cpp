@@ -27,8 +27,9 @@ struct fixture : test::executor_fixture {
     consume_messages();
   }
 
-  /// Makes task 1 a command that an earlier incarnation has left.
-  void keep(proto::Reason stop = proto::REASON_UNSPECIFIED) {
+  /// Makes task 1 a running command that the executor inherits from the
+  /// previous incarnation of its node.
+  void add_inherited_command(proto::Reason stop = proto::REASON_UNSPECIFIED) {
     kept_attempt x{42, {}, stop};
     assign_ref(*x.note.mutable_ref(), key(1));
     x.note.mutable_spec()->set_kind("exec");
@@ -106,7 +107,7 @@ CAF_TEST(an executor that is restarted alone leaves no command) {
 
 CAF_TEST(
   an adopted command keeps its folder and slots until its end is durable) {
-  keep();
+  add_inherited_command();
   attempt_paths paths{folder.path()};
   for (auto task : {1u, 2u})
     std::filesystem::create_directories(paths.folder(key(task)));
@@ -124,7 +125,7 @@ CAF_TEST(
 }
 
 CAF_TEST(a command that was told to stop has not succeeded) {
-  keep(proto::NODE_DRAINED);
+  add_inherited_command(proto::NODE_DRAINED);
   start();
   runs.at(key(1))->say(run_ended{succeeded("")});
   pass(100ms);
@@ -132,7 +133,7 @@ CAF_TEST(a command that was told to stop has not succeeded) {
 }
 
 CAF_TEST(checkpoints of an adopted command follow those before) {
-  keep();
+  add_inherited_command();
   assign_ref(*script->welcome.add_saved()->mutable_ref(), key(1));
   script->welcome.mutable_saved(0)->set_version(17);
   start();

@@ -1,7 +1,8 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// Commands that are saved when they stop, and regenerations of tasks.
+// Tests commands whose restart files are saved when they stop, and the
+// regeneration of tasks.
 
 #include "runtime/text/duration.hpp"
 #include "tests/actors/executor_fixture.hpp"
@@ -32,12 +33,13 @@ struct fixture : test::executor_fixture {
     say(run_started{1});
   }
 
+  /// Sends an event from the fake command to the executor.
   void say(auto what) {
     run->say(std::move(what));
     consume_messages();
   }
 
-  void order(proto::Reason why) {
+  void request_stop(proto::Reason why) {
     proto::StopAttempts x;
     assign_ref(*x.add_refs(), key(1));
     x.set_reason(why);
@@ -46,7 +48,8 @@ struct fixture : test::executor_fixture {
     consume_messages();
   }
 
-  /// Plays a command that ends, and whose files take a minute to store.
+  /// Simulates a command that exits and whose restart files take a minute to
+  /// store. Returns the attempt result that the executor reports.
   proto::FinishCommand::Item save_slowly() {
     say(run_transfers{"storing its checkpoint", true});
     pass(1min);
@@ -73,9 +76,9 @@ CAF_TEST_FIXTURE_SCOPE(executor_resume_tests, fixture)
 
 CAF_TEST(even a cancel waits for the stop timeout and the upload) {
   begin();
-  order(proto::CANCEL_REQUESTED);
+  request_stop(proto::CANCEL_REQUESTED);
   pass(100s);
-  order(proto::CANCEL_REQUESTED);
+  request_stop(proto::CANCEL_REQUESTED);
   CAF_CHECK(run->stops == std::vector<std::chrono::milliseconds>{2min});
   CAF_CHECK(save_slowly().outcome() == proto::CANCELLED);
 }
@@ -91,7 +94,7 @@ CAF_TEST(a drain stops it as soon as its files are known to fit) {
 
 CAF_TEST(a node that stops shortens the stop timeout to what it has) {
   begin();
-  order(proto::STALLED);
+  request_stop(proto::STALLED);
   self->send_exit(aut, caf::exit_reason::user_shutdown);
   consume_messages();
   CAF_CHECK(run->stops.size() == 2 && run->stops[1] == 23s);
@@ -112,8 +115,8 @@ CAF_TEST(one that is left alone is regenerated only by hand) {
   begin(false);
   say(run_worn{});
   CAF_CHECK(run->wanted_checkpoints == 0);
-  order(proto::TASK_REGENERATED);
-  order(proto::TASK_REGENERATED);
+  request_stop(proto::TASK_REGENERATED);
+  request_stop(proto::TASK_REGENERATED);
   CAF_CHECK(run->wanted_checkpoints == 1 && run->stops.empty());
   say(run_may_stop{});
   CAF_CHECK(save_slowly().regeneration().reason() == "by hand");
@@ -121,12 +124,12 @@ CAF_TEST(one that is left alone is regenerated only by hand) {
 
 CAF_TEST(it moves aside only if its files fit) {
   begin();
-  order(proto::PREEMPTED);
+  request_stop(proto::PREEMPTED);
   pass(5s);
   say(run_unsaved{"too large"});
   say(run_may_stop{});
   CAF_CHECK(run->stops.empty());
-  order(proto::PREEMPTED);
+  request_stop(proto::PREEMPTED);
   say(run_may_stop{});
   CAF_CHECK(save_slowly().reason() == proto::PREEMPTED);
 }
@@ -136,7 +139,7 @@ CAF_TEST(a script that has saved moves aside only at its next checkpoint) {
   run = runs.at(key(1));
   say(run_started{1});
   say(run_checkpoint{"first", {}});
-  order(proto::PREEMPTED);
+  request_stop(proto::PREEMPTED);
   pass(1min);
   CAF_CHECK(run->stops.empty());
   say(run_checkpoint{"second", {}});

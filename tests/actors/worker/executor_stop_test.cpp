@@ -1,7 +1,8 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// A checkpoint that was named arrives, or its loss is reported.
+// Tests that a checkpoint that a command announces is either stored or reported
+// as lost.
 
 #include "tests/actors/executor_fixture.hpp"
 
@@ -10,7 +11,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-/// A command runs, on a node that may take 24 s to stop.
+/// Runs one command on a node that has 24 s to shut down.
 struct fixture : test::executor_fixture {
   fixture() {
     options.starters["exec"] = options.starters["fake"];
@@ -22,6 +23,7 @@ struct fixture : test::executor_fixture {
     say(run_started{1});
   }
 
+  /// Sends an event from the fake command to the executor.
   void say(auto what) {
     run->say(std::move(what));
     consume_messages();
@@ -40,8 +42,9 @@ struct fixture : test::executor_fixture {
     return script->saved.empty() ? "" : script->saved.back().chunk().data();
   }
 
-  /// Returns the one end that was reported.
-  proto::FinishCommand::Item reported() {
+  /// Returns the attempt result that the executor reported. Requires exactly
+  /// one.
+  proto::FinishCommand::Item reported_result() {
     pass(500ms);
     auto all = script->finishes();
     CAF_REQUIRE(all.size() == 1);
@@ -102,7 +105,7 @@ CAF_TEST(one that succeeds meanwhile has time for its outputs) {
   pass(20s);
   CAF_CHECK(run->stops.empty());
   say(run_ended{succeeded("")});
-  CAF_CHECK(reported().outcome() == proto::SUCCEEDED);
+  CAF_CHECK(reported_result().outcome() == proto::SUCCEEDED);
 }
 
 CAF_TEST(a success that overtakes the stop is kept) {
@@ -112,7 +115,7 @@ CAF_TEST(a success that overtakes the stop is kept) {
   say(run_succeeded{});
   pass(20s);
   say(run_ended{succeeded("")});
-  CAF_CHECK(reported().outcome() == proto::SUCCEEDED);
+  CAF_CHECK(reported_result().outcome() == proto::SUCCEEDED);
 }
 
 CAF_TEST(so are outputs that overtake the deadline of a drain) {
@@ -121,7 +124,7 @@ CAF_TEST(so are outputs that overtake the deadline of a drain) {
   pass(1100ms);
   CAF_REQUIRE(run->stops.size() == 1);
   say(run_ended{succeeded("")});
-  CAF_CHECK(reported().outcome() == proto::SUCCEEDED);
+  CAF_CHECK(reported_result().outcome() == proto::SUCCEEDED);
 }
 
 CAF_TEST(the end of a stopped command waits for its last checkpoint) {
@@ -133,7 +136,7 @@ CAF_TEST(the end of a stopped command waits for its last checkpoint) {
   pass(20s);
   CAF_CHECK(script->finishes().empty());
   script->save_error.Clear();
-  auto end = reported();
+  auto end = reported_result();
   CAF_CHECK(end.reason() == proto::NODE_STOPPED
             && end.checkpoint_refused().empty());
   CAF_CHECK(last_saved() == "on SIGTERM");
@@ -150,7 +153,7 @@ CAF_TEST(so does that of a drained one) {
   pass(1min);
   CAF_CHECK(script->finishes().empty());
   script->save_error.Clear();
-  CAF_CHECK(reported().reason() == proto::NODE_DRAINED);
+  CAF_CHECK(reported_result().reason() == proto::NODE_DRAINED);
 }
 
 CAF_TEST(a checkpoint for which the time is too short is reported as lost) {
@@ -160,7 +163,7 @@ CAF_TEST(a checkpoint for which the time is too short is reported as lost) {
   pass(19s);
   CAF_CHECK(script->finishes().empty());
   pass(1s);
-  auto end = reported();
+  auto end = reported_result();
   CAF_CHECK(end.reason() == proto::NODE_STOPPED);
   CAF_CHECK(end.checkpoint_refused().starts_with("its node stopped before"));
   pass(1s);

@@ -21,15 +21,15 @@ namespace {
 
 struct fixture {
   fixture() {
-    fs::create_directories(old / "work/frames");
+    fs::create_directories(old_folder / "work/frames");
     for (auto* name : {"state", "frames/1", "lock"})
-      std::ofstream{old / "work" / name} << name;
-    fs::create_symlink(old / "work/state", old / "work/latest");
+      std::ofstream{old_folder / "work" / name} << name;
+    fs::create_symlink(old_folder / "work/state", old_folder / "work/latest");
     files.add_resume("latest");
     files.add_outputs("frames");
     record.set_work_id(7);
-    record.set_working_folder(old / "work");
-    write_record(old, record);
+    record.set_working_folder(old_folder / "work");
+    write_record(old_folder, record);
   }
 
   std::string text_of(const char* name) const {
@@ -41,7 +41,8 @@ struct fixture {
   attempt_paths paths{top.path()};
   attempt_key first{{1, 1, 1}, 1};
   attempt_key second{{1, 1, 1}, 2};
-  fs::path old = paths.folder(first);
+  fs::path old_folder = paths.folder(first);
+  /// The folders of the second attempt, which takes over the first one's files.
   attempt_place at{
     second, paths.folder(second), paths.folder(second) / "work", {}};
   proto::TaskFiles files;
@@ -64,21 +65,21 @@ CAF_TEST(a new attempt gets restart files and outputs and nothing else) {
 }
 
 CAF_TEST(outputs without restart files are not taken) {
-  fs::remove(old / "work/latest");
+  fs::remove(old_folder / "work/latest");
   CAF_CHECK(!take_restart_files(paths.places_of(first), at, files));
 }
 
 CAF_TEST(a folder that is being pruned is not taken) {
-  remove_record(old);
+  remove_record(old_folder);
   CAF_CHECK(!take_working_folder(paths.places_of(first), at));
 }
 
 CAF_TEST(after a restart of the machine only a synced folder is intact) {
-  auto written = read_record(old).value();
+  auto written = read_record(old_folder).value();
   CAF_CHECK(is_intact(written, written.boot_id()));
   CAF_CHECK(!is_intact(written, "another") && !is_intact(record, ""));
   CAF_REQUIRE(sync_recorded_folders(paths.places_of(first)).has_value());
-  CAF_CHECK(is_intact(read_record(old).value(), "another"));
+  CAF_CHECK(is_intact(read_record(old_folder).value(), "another"));
 }
 
 CAF_TEST(a folder follows the attempt that has taken over its command) {
@@ -90,7 +91,7 @@ CAF_TEST(a folder follows the attempt that has taken over its command) {
   CAF_CHECK(!retire_attempt_folders(paths, {third}, {}).valid());
   retire_attempt_folders(paths, {}, {}).wait();
   CAF_CHECK(find_reusable_folders(paths).at(first.task).attempt == 3);
-  CAF_CHECK(fs::is_empty(old.parent_path()));
+  CAF_CHECK(fs::is_empty(old_folder.parent_path()));
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()
