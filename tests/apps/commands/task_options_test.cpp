@@ -24,54 +24,55 @@ using namespace coppice;
 
 namespace {
 
-const std::map<std::string, std::string> samples{{"priority", "-3"},
-                                                 {"label", "gpu=yes"},
-                                                 {"node", "w1"},
-                                                 {"exclude_node", "w2, w3"},
-                                                 {"retry_on", "loss"},
-                                                 {"attempt_timeout", "2h"},
-                                                 {"warn_signal", "USR1"},
-                                                 {"warn_before", "5m"},
-                                                 {"weight", "2"},
-                                                 {"pool", "db:5"},
-                                                 {"attempts", "7"},
-                                                 {"backoff", "5m"},
-                                                 {"max_backoff", "1h"},
-                                                 {"final_errors", "2, stalled"},
-                                                 {"timeout", "30d"},
-                                                 {"stall_timeout", "0s"},
-                                                 {"no_answer", "2h"},
-                                                 {"keep", "90d"},
-                                                 {"gitignore", "true"},
-                                                 {"env", "A=b=c"},
-                                                 {"folder", "/srv"},
-                                                 {"secret", "TOKEN"},
-                                                 {"stdin", "text"},
-                                                 {"memory", "4G"},
-                                                 {"memory_growth", "1.5"},
-                                                 {"memory_max", "8GB"},
-                                                 {"cpus", "4"},
-                                                 {"ram", "512m"},
-                                                 {"ram_max", "64Gi"},
-                                                 {"gpus", "2"},
-                                                 {"input", "src"},
-                                                 {"readonly_input", "data"},
-                                                 {"output", "*.csv"},
-                                                 {"exclude", "*.log"},
-                                                 {"exclude_from", ".gitignore"},
-                                                 {"setup", "a.yml"},
-                                                 {"setup_input", "wheels"},
-                                                 {"image", "r.example/a:1"},
-                                                 {"image_login", "LOGIN"},
-                                                 {"resume", "state"},
-                                                 {"resume_every", "90s"},
-                                                 {"continue_on", "85"},
-                                                 {"stop_signal", "sigusr1"},
-                                                 {"preemptible", "true"},
-                                                 {"stop_timeout", "2m"}};
+const std::map<std::string, std::string> sample_values{
+  {"priority", "-3"},
+  {"label", "gpu=yes"},
+  {"node", "w1"},
+  {"exclude_node", "w2, w3"},
+  {"retry_on", "loss"},
+  {"attempt_timeout", "2h"},
+  {"warn_signal", "USR1"},
+  {"warn_before", "5m"},
+  {"weight", "2"},
+  {"pool", "db:5"},
+  {"attempts", "7"},
+  {"backoff", "5m"},
+  {"max_backoff", "1h"},
+  {"final_errors", "2, stalled"},
+  {"timeout", "30d"},
+  {"stall_timeout", "0s"},
+  {"no_answer", "2h"},
+  {"keep", "90d"},
+  {"gitignore", "true"},
+  {"env", "A=b=c"},
+  {"folder", "/srv"},
+  {"secret", "TOKEN"},
+  {"stdin", "text"},
+  {"memory", "4G"},
+  {"memory_growth", "1.5"},
+  {"memory_max", "8GB"},
+  {"cpus", "4"},
+  {"ram", "512m"},
+  {"ram_max", "64Gi"},
+  {"gpus", "2"},
+  {"input", "src"},
+  {"readonly_input", "data"},
+  {"output", "*.csv"},
+  {"exclude", "*.log"},
+  {"exclude_from", ".gitignore"},
+  {"setup", "a.yml"},
+  {"setup_input", "wheels"},
+  {"image", "r.example/a:1"},
+  {"image_login", "LOGIN"},
+  {"resume", "state"},
+  {"resume_every", "90s"},
+  {"continue_on", "85"},
+  {"stop_signal", "sigusr1"},
+  {"preemptible", "true"},
+  {"stop_timeout", "2m"}};
 
-/// Returns the option that *key* only works with; empty if there is none.
-std::string limit_for(const std::string& key) {
+/// Returns an option that the option *key* requires; empty if it requires none.
+std::string prerequisite_of(const std::string& key) {
   auto all = option_fields();
   auto row = std::ranges::find(all, key, &option_field::key);
   CAF_REQUIRE(row != all.end());
@@ -83,8 +84,8 @@ std::string flag_of(std::string key) {
   return "--" + key;
 }
 
-std::string value_of_limit(const std::string& key) {
-  return key == "ram" || key == "memory" ? "1GiB" : samples.at(key);
+std::string prerequisite_value(const std::string& key) {
+  return key == "ram" || key == "memory" ? "1GiB" : sample_values.at(key);
 }
 
 proto::TaskSpec from_command_line(const task_option& x, std::string value) {
@@ -96,22 +97,24 @@ proto::TaskSpec from_command_line(const task_option& x, std::string value) {
   std::vector<std::string> words{"--" + x.flag(), "--", "true"};
   if (x.form != task_option::shape::flag)
     words[0] += "=" + value;
-  for (auto key = limit_for(x.key); !key.empty(); key = limit_for(key))
-    words.insert(words.begin(), flag_of(key) + "=" + value_of_limit(key));
+  for (auto key = prerequisite_of(x.key); !key.empty();
+       key = prerequisite_of(key))
+    words.insert(words.begin(), flag_of(key) + "=" + prerequisite_value(key));
   boost::program_options::options_description known;
   declare_run_options(known);
   return exec_spec(parse_arguments(words, known, true).value()).value();
 }
 
-std::string line_of(const task_option& x, std::string value) {
+std::string toml_lines_for(const task_option& x, std::string value) {
   auto equals = value.find('=');
   value = x.form == task_option::shape::table
             ? "{ " + value.substr(0, equals) + " = '" + value.substr(equals + 1)
                 + "' }"
             : "'" + value + "'";
   auto out = x.key + (" = " + value) + "\n";
-  for (auto key = limit_for(x.key); !key.empty(); key = limit_for(key))
-    out += key + " = '" + value_of_limit(key) + "'\n";
+  for (auto key = prerequisite_of(x.key); !key.empty();
+       key = prerequisite_of(key))
+    out += key + " = '" + prerequisite_value(key) + "'\n";
   return out;
 }
 
@@ -127,16 +130,16 @@ proto::TaskSpec from_file(const std::string& text) {
 } // namespace
 
 CAF_TEST(each option gives the same spec in all four places) {
-  CAF_REQUIRE(samples.size() == task_option_table().size());
+  CAF_REQUIRE(sample_values.size() == task_option_table().size());
   const std::string job = "[jobs.a]\ncommand = 'true'\n";
   auto without = to_json(from_file("flow = 'p/f'\n" + job));
   for (auto& x : task_option_table()) {
-    auto spec = from_command_line(x, samples.at(x.key));
+    auto spec = from_command_line(x, sample_values.at(x.key));
     CAF_CHECK(check_spec(spec, 0, 1'000, built_in_kinds()).has_value());
     CAF_CHECK(has_option(spec, x.key));
     auto wanted = to_json(spec);
     CAF_CHECK(wanted != without);
-    auto line = line_of(x, samples.at(x.key));
+    auto line = toml_lines_for(x, sample_values.at(x.key));
     for (auto& text :
          {"flow = 'p/f'\n" + job + line,
           "flow = 'p/f'\n[defaults]\n" + line + job,
@@ -151,17 +154,17 @@ CAF_TEST(the command line refuses an option without the one it requires) {
   boost::program_options::options_description known;
   declare_run_options(known);
   for (auto& x : task_option_table()) {
-    if (limit_for(x.key).empty())
+    if (prerequisite_of(x.key).empty())
       continue;
     auto flag = "--" + x.flag();
     auto word = x.form == task_option::shape::flag
                   ? flag
-                  : flag + "=" + samples.at(x.key);
+                  : flag + "=" + sample_values.at(x.key);
     auto spec
       = exec_spec(parse_arguments({word, "--", "true"}, known, true).value());
     CAF_REQUIRE(!spec);
-    CAF_CHECK(spec.error().message.starts_with(flag + " only works with "
-                                               + flag_of(limit_for(x.key))));
+    CAF_CHECK(spec.error().message.starts_with(
+      flag + " only works with " + flag_of(prerequisite_of(x.key))));
   }
 }
 

@@ -98,12 +98,14 @@ struct keeper_fixture {
                           return node(x);
                         });
     });
-    // The keeper owns it, as if it had been moved.
+    // The forked keeper owns the socket, so close the copy in this process.
     http.reset();
     return child;
   }
 
-  /// Starts the three stubborn scripts as a command of *x*.
+  /// Starts three scripts that ignore SIGTERM, as one command of the node *x*.
+  /// One stays in the command's process group, one starts its own session, and
+  /// one also clears its environment.
   void launch_stubborn(const node_environment& x) const {
     launch(x, folder.path(),
            "sh member.sh & (setsid sh daemon.sh &); (setsid env -i sh"
@@ -159,7 +161,7 @@ struct keeper_fixture {
     return result;
   }
 
-  /// Waits for the *n*-th start, and returns the node's pid.
+  /// Waits until the node is ready for the *n*-th time, and returns its pid.
   pid_t start_number(size_t n) {
     auto text = "node is ready";
     CAF_REQUIRE(eventually([&] {
@@ -174,9 +176,10 @@ struct keeper_fixture {
   }
 
   temp_folder folder;
-  /// Runs in the next keeper before anything else.
+  /// A hook that the next keeper process calls before `run_keeper`.
   std::function<void()> prepare = [] {};
-  /// See `keeper_start`.
+  /// The function that execs a new keeper binary; see
+  /// `keeper_start::hand_over`.
   std::function<error(keeper_estate)> hand_over;
   node_config config;
   /// Listening socket that the next keeper gets for its node's gateway.

@@ -37,8 +37,9 @@ int idle() {
 }
 
 struct fixture {
-  /// Redirects the log of this process, and returns its side of a launcher that
-  /// has ended. Call it in a fork, because it kills all children.
+  /// Redirects this process's log to a file, and returns a `keeper_launcher`
+  /// without a launcher process. Call this only in a forked process, because
+  /// `keeper_launcher::end` kills all child processes.
   keeper_launcher become_keeper() {
     auto log = open(file("log").c_str(), O_WRONLY | O_CREAT, 0600);
     dup2(log, STDERR_FILENO);
@@ -76,11 +77,12 @@ CAF_TEST(a killed process that does not end is waited for only once) {
     launcher.end();
     waits = 0;
     launcher.end();
-    // Without the destructor of the command, which would wait for it.
+    // Skip the destructor of `command`, which would wait for the process.
     _exit(waits == 0 ? 0 : 1);
     return 1;
   }};
-  // A parent cannot reap its child before the child's tracer has.
+  // Tracing the command keeps it from disappearing when it is killed: a parent
+  // cannot reap a traced child until the tracer has waited for it.
   auto command = test::pid_in(file("command"));
   auto is_traced = ptrace(PTRACE_SEIZE, command, nullptr, nullptr) == 0;
   std::ofstream{file("traced")} << '\n';

@@ -13,6 +13,7 @@ using namespace coppice;
 namespace {
 
 struct fixture : test::launcher_fixture {
+  /// Starts a command with a note, which makes the command outlive its node.
   pid_t start_kept(uint64_t id, const std::string& script) {
     auto x = shell(id, script);
     x.set_note("note " + std::to_string(id));
@@ -21,7 +22,7 @@ struct fixture : test::launcher_fixture {
     return started().pid();
   }
 
-  void lose_node() {
+  void disconnect_node() {
     socket.reset();
     reader = {};
     CAF_REQUIRE(test::eventually([this] {
@@ -30,6 +31,7 @@ struct fixture : test::launcher_fixture {
     }));
   }
 
+  /// Connects a new node process, and returns the commands that it can adopt.
   proto::KeptCommands next_node() {
     auto theirs = open_pair(socket, SOCK_STREAM);
     CAF_REQUIRE(
@@ -61,7 +63,7 @@ CAF_TEST(only a command with a note outlives its node) {
   auto kept = start_kept(1, "exec sleep 1000");
   start(shell(7, "exec sleep 1000"));
   auto other = started().pid();
-  lose_node();
+  disconnect_node();
   CAF_CHECK(test::is_alive(kept) && !test::is_alive(other));
   auto list = next_node();
   CAF_REQUIRE(list.items_size() == 1);
@@ -76,7 +78,7 @@ CAF_TEST(each node is told all until one says that the end is durable) {
   auto pid = start_kept(1, "until test -e go; do sleep 0.01; done; exec >&3;"
                            " echo progress 80; echo checkpoint state;"
                            " echo result 42; exit 3");
-  lose_node();
+  disconnect_node();
   std::ofstream{path("go")} << "now";
   CAF_REQUIRE(test::eventually(
     [&] { return !std::filesystem::exists("/proc/" + std::to_string(pid)); }));
@@ -88,7 +90,7 @@ CAF_TEST(each node is told all until one says that the end is durable) {
     CAF_CHECK(news.progress().percent() == 80 && news.checkpoints_size() == 1);
     auto end = exited();
     CAF_CHECK(end.code() == 3 && end.result() == "42");
-    lose_node();
+    disconnect_node();
   }
   next_node();
   forget(1);
@@ -102,13 +104,13 @@ CAF_TEST(the next node learns why a command was told to stop) {
   x.mutable_stop()->set_id(1);
   x.mutable_stop()->set_reason(proto::NODE_DRAINED);
   send_request(x);
-  lose_node();
+  disconnect_node();
   CAF_CHECK(next_node().items(0).stop() == proto::NODE_DRAINED);
 }
 
 CAF_TEST(a command that is forgotten is killed) {
   auto pid = start_kept(1, "exec sleep 1000");
-  lose_node();
+  disconnect_node();
   next_node();
   forget(1);
   CAF_CHECK(test::eventually([&] { return !test::is_alive(pid); }));
@@ -116,7 +118,7 @@ CAF_TEST(a command that is forgotten is killed) {
 
 CAF_TEST(kept commands die with the keeper) {
   auto pid = start_kept(1, "exec sleep 1000");
-  lose_node();
+  disconnect_node();
   keeper_line.reset();
   CAF_CHECK_EQUAL(launcher->wait(), 0);
   CAF_CHECK(!test::is_alive(pid));

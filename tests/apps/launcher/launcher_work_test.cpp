@@ -1,7 +1,8 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// What the launcher does so that no work of a command is lost.
+// Tests how the launcher keeps a command's logs and output files complete, and
+// how it stops and pauses commands.
 
 #include "runtime/os/files.hpp"
 #include "tests/apps/launcher/launcher_fixture.hpp"
@@ -18,7 +19,8 @@ std::string text_of(const std::string& file) {
 }
 
 struct fixture : test::launcher_fixture {
-  /// Runs a script whose leftovers get *writing_ms* for the output "out".
+  /// Runs a script. Background processes that outlive it get *writing_ms* to
+  /// finish the output file "out".
   proto::CommandExited run_with_output(const std::string& script,
                                        uint64_t writing_ms) {
     auto x = shell(++last_id, "rm -f out; " + script);
@@ -31,8 +33,8 @@ struct fixture : test::launcher_fixture {
     return exited();
   }
 
-  /// Starts a shell, and a child of it in another session.
-  void start_family() {
+  /// Starts a shell and a child process that runs in a separate session.
+  void start_parent_and_child() {
     auto x
       = shell(1, "setsid sh -c 'echo message $$ >&3; exec sleep 1000' & wait");
     x.set_note("kept");
@@ -48,7 +50,7 @@ struct fixture : test::launcher_fixture {
     send_request(request);
   }
 
-  /// Waits until both processes are stopped, or both are not.
+  /// Waits until parent and child are both paused (*wanted*) or both running.
   bool are_paused(bool wanted) const {
     auto is = [wanted](pid_t pid) {
       auto text = text_of("/proc/" + std::to_string(pid) + "/stat");
@@ -123,7 +125,7 @@ CAF_TEST(a stop uses the signal of the command and shows in its end) {
 }
 
 CAF_TEST(a pause ends on request and by itself and with the node) {
-  start_family();
+  start_parent_and_child();
   for (uint64_t ms : {0, 100}) {
     pause(60'000);
     CAF_CHECK(are_paused(true));

@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// The key and the line that `apply` names for a mistake in an option of a task.
+// Tests that `apply` reports the key and line number of an invalid task option.
 
 #include "config/definitions/definition_file.hpp"
 #include "config/node/task_options.hpp"
@@ -19,11 +19,12 @@ namespace {
 struct mistake {
   std::string key;
   std::string value;
-  /// Lines with the options that make the value wrong, or that it requires.
-  std::string others{};
+  /// Further TOML lines: options that conflict with this one or that it
+  /// requires.
+  std::string context_lines{};
 
   std::string lines() const {
-    return key + " = " + value + "\n" + others + "\n";
+    return key + " = " + value + "\n" + context_lines + "\n";
   }
 };
 
@@ -111,7 +112,8 @@ std::string error_in(const std::string& text) {
   return okay ? "accepted" : okay.error().message;
 }
 
-/// Checks the start of the error, and that it has no path of a spec.
+/// Checks that the error for *text* begins with *start*, and that it does not
+/// mention internal field paths such as `exec.`.
 void check_error(const std::string& text, const std::string& start) {
   auto found = error_in(text);
   auto found_start = found.substr(0, start.size());
@@ -146,7 +148,8 @@ CAF_TEST(a mistake in a trigger has its key and line) {
 CAF_TEST(a mistake in the defaults has its key and line) {
   for (auto& x : mistakes) {
     auto text = "flow = 'p/f'\n[defaults]\n" + x.lines() + job;
-    // A value that does not parse is refused before any job gets it.
+    // A value that does not parse is rejected before the defaults are merged
+    // into any job.
     std::string section
       = parse_definition_file(text, "f") ? "jobs.a." : "defaults.";
     check_error(text, "f:3: " + section + x.key + ": ");

@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// What `apply` refuses, and what it warns of.
+// Tests the errors and warnings of `apply` for definition files.
 
 #include "config/definitions/definition_file.hpp"
 #include "runtime/flow/job_maker.hpp"
@@ -19,11 +19,11 @@ namespace {
 
 using list = std::vector<std::string>;
 
-const std::string head
+const std::string flow_header
   = "flow = 'p/f'\n[parameters]\nbank-day = 'x'\n[jobs.a]\n";
 
-/// Returns the error, or else all warnings.
-std::string said_of(const std::string& text) {
+/// Returns the error for a definition file, or its warnings if it is valid.
+std::string diagnostics_of(const std::string& text) {
   auto file = parse_definition_file(text, "f");
   auto okay = file ? file.value().check() : file.error();
   if (!okay)
@@ -35,8 +35,9 @@ std::string said_of(const std::string& text) {
 }
 
 void check_job(const std::string& keys, const std::string& beginning) {
-  auto said = said_of(head + keys);
-  CAF_CHECK_EQUAL(beginning.empty() ? said : said.substr(0, beginning.size()),
+  auto diagnostics = diagnostics_of(flow_header + keys);
+  CAF_CHECK_EQUAL(beginning.empty() ? diagnostics
+                                    : diagnostics.substr(0, beginning.size()),
                   beginning);
 }
 
@@ -46,7 +47,7 @@ proto::Flow flow_in(const std::string& text) {
   return file.value().change.put(0);
 }
 
-/// Returns the first job of a run, as it is submitted.
+/// Returns the task spec that a run submits for its first job.
 proto::TaskSpec first_job(const proto::TaskSpec& run) {
   size_t work = 0;
   return *job_maker{run, "1.1.1", 1'000'000}.make(0, {}, work).value();
@@ -82,8 +83,8 @@ CAF_TEST(a job that can never start is refused) {
   check_job("command = 'x'\nwhen = 'bank-day != x'",
             "error f:6: jobs.a.when: 'bank-day != x' compares two fixed");
   CAF_CHECK(
-    said_of("[trigger.'p/t']\nevery = '1h'\ncommand = 'x'\nwhere = "
-            "'every-node'\nnode = 'a'")
+    diagnostics_of("[trigger.'p/t']\nevery = '1h'\ncommand = 'x'\nwhere = "
+                   "'every-node'\nnode = 'a'")
       .starts_with("error f:5: trigger.p/t.node: cannot be used with 'where'"));
 }
 
@@ -126,7 +127,7 @@ CAF_TEST(probable mistakes get a warning with their line) {
 CAF_TEST(an input from a job implies that it waits for that job) {
   const std::string first
     = "command = 'x'\noutput = 'o'\n[jobs.b]\ncommand = 'x'\n";
-  auto flow = flow_in(head + first
+  auto flow = flow_in(flow_header + first
                       + "input = './a:b'\nsplit_files = 'a:o/*'\n"
                         "[defaults]\ninput = ['src', 'a:']");
   CAF_CHECK(flow.jobs(0).after().empty()
@@ -165,8 +166,8 @@ CAF_TEST(what is read differently than it looks gets a warning) {
             "'{{a.state}} == SUCCEEDED'",
             "f:9: jobs.b.when: '{{a.state}} == SUCCEEDED' names no state");
   auto with_parameter = [](const std::string& line) {
-    return said_of("flow = 'p/f'\n[parameters]\n" + line
-                   + "\n[jobs.a]\nscript = 'x'\nenv = { own = '1' }");
+    return diagnostics_of("flow = 'p/f'\n[parameters]\n" + line
+                          + "\n[jobs.a]\nscript = 'x'\nenv = { own = '1' }");
   };
   CAF_CHECK(with_parameter("PATH = '/data'").find("scripts do not get")
             != std::string::npos);
@@ -177,14 +178,16 @@ CAF_TEST(what is read differently than it looks gets a warning) {
 }
 
 CAF_TEST(a script that needs an item fails without one) {
-  auto flow = flow_in(head + "script = 'rm -r a/$COPPICE_ITEM'\nsplit = 2");
+  auto flow
+    = flow_in(flow_header + "script = 'rm -r a/$COPPICE_ITEM'\nsplit = 2");
   size_t work = 0;
   job_maker maker{start_flow(flow, {}, {}, {}).value(), "1.1.1", 1'000'000};
   CAF_CHECK(!maker.make(0, {}, work));
 }
 
 CAF_TEST(a stored flow starts whatever apply would say about it) {
-  auto flow = flow_in(head + "command = 'a && b'\nwhen = 'stage != prod'");
+  auto flow
+    = flow_in(flow_header + "command = 'a && b'\nwhen = 'stage != prod'");
   auto nothing = [](auto&) { return nullptr; };
   CAF_CHECK(
     first_job(start_flow(flow, {}, {}, nothing).value()).exec().argv_size()
@@ -196,7 +199,7 @@ CAF_TEST(a stored flow starts whatever apply would say about it) {
 }
 
 CAF_TEST(a job replaces only the defaults that it contradicts) {
-  auto flow = flow_in(head + R"(command = 'x'
+  auto flow = flow_in(flow_header + R"(command = 'x'
 label = ['size=big', 'zone!=b', 'gpu!=yes']
 pool = 'db:4'
 env = { A = 'own' }
@@ -218,7 +221,7 @@ env = { A = '1', B = '2' })");
 
 CAF_TEST(the options of a job reach the flows inside it) {
   auto outer
-    = flow_in(head
+    = flow_in(flow_header
               + "flow = 'p/g'\ntimeout = '1h'\nlabel = 'gpu=yes'\npool = "
                 "'db:1'\nnode = 'w'\nmax_failed = 1");
   auto middle = flow_in("flow = 'p/g'\n[jobs.a]\nflow = 'p/h'");
@@ -239,7 +242,7 @@ CAF_TEST(the options of a job reach the flows inside it) {
 }
 
 CAF_TEST(a script gets its values in the environment) {
-  auto flow = flow_in(head + "script = 'echo {{date}}'");
+  auto flow = flow_in(flow_header + "script = 'echo {{date}}'");
   flow_parameters given;
   given["bank-day"] = "it's {{date}} $x";
   auto task = first_job(start_flow(flow, given, {86'400}, {}).value());

@@ -20,8 +20,8 @@ std::string repeated(const std::string& x) {
   return out;
 }
 
-/// Returns the text of the first value, or the error.
-std::string first(const std::string& text) {
+/// Parses TOML and returns its first value as text, or the error message.
+std::string first_value(const std::string& text) {
   auto x = parse_toml(text, "f");
   return x ? x.value().items.at(0).text : x.error().message;
 }
@@ -32,16 +32,16 @@ CAF_TEST(scalars become text without loss) {
   for (std::string x :
        {"-3", "1.0", "3.14159265", "true", "2026-12-25", "06:00:00",
         "2026-12-25T06:00:00+01:00", "2026-12-25T06:00:00Z"})
-    CAF_CHECK_EQUAL(first("a = " + x), x);
-  CAF_CHECK_EQUAL(first("a = \"\"\"x\\\n  \u00FC\"\"\""), "x\u00FC");
+    CAF_CHECK_EQUAL(first_value("a = " + x), x);
+  CAF_CHECK_EQUAL(first_value("a = \"\"\"x\\\n  \u00FC\"\"\""), "x\u00FC");
 }
 
 CAF_TEST(numbers and dates stay as written wherever they stand) {
   for (std::string x : {"12345.67", "3.10", "1e3", "-0.0", "6.02E+23", "inf",
                         "0.1234567890123456789012", "06:00:00.50",
                         "2026-12-25 06:00:00+00:00"}) {
-    CAF_CHECK_EQUAL(first("a = " + x + " # b\r\n"), x);
-    CAF_CHECK_EQUAL(first("\uFEFF\uFEFFa=" + x), x);
+    CAF_CHECK_EQUAL(first_value("a = " + x + " # b\r\n"), x);
+    CAF_CHECK_EQUAL(first_value("\uFEFF\uFEFFa=" + x), x);
     auto all = parse_toml(
       "z = 1.5\n\t\"\u00FC\" = ['\U0001F600', " + x + " ,{b=" + x + "}]", "f");
     auto& list = all.value().items.at(1).items;
@@ -52,8 +52,8 @@ CAF_TEST(numbers and dates stay as written wherever they stand) {
 
 CAF_TEST(a number is decimal and has no separators) {
   for (auto* x : {"a = 1_000", "a = 0x3E8", "a = 0o1750", "a = +1000"})
-    CAF_CHECK_EQUAL(first(x), "1000");
-  CAF_CHECK_EQUAL(first("a = +1_000.50"), "1000.50");
+    CAF_CHECK_EQUAL(first_value(x), "1000");
+  CAF_CHECK_EQUAL(first_value("a = +1_000.50"), "1000.50");
 }
 
 CAF_TEST(deep nesting of every form is refused) {
@@ -62,14 +62,15 @@ CAF_TEST(deep nesting of every form is refused) {
                   key + " = 1", "[" + key + "]", "[[" + key + "]]",
                   repeated("'a' . ") + "a = 1", "a = {b = [], " + key + " = 1}",
                   R"(a = ['\', """x"""", {)" + key + " = 1}]"})
-    CAF_CHECK_EQUAL(first("# it's\n" + x),
+    CAF_CHECK_EQUAL(first_value("# it's\n" + x),
                     "f:2: is nested more than 16 levels deep");
 }
 
 CAF_TEST(strings and comments and numbers are not nesting) {
   auto marks = repeated("[{.");
   for (std::string quote : {"'", "\"", "'''", "\"\"\""})
-    CAF_CHECK(first("a = " + quote + marks + quote + " #" + marks) == marks);
+    CAF_CHECK(first_value("a = " + quote + marks + quote + " #" + marks)
+              == marks);
   CAF_CHECK(parse_toml("a = [\n" + repeated("1.5, ") + "]", "f"));
 }
 
@@ -83,12 +84,12 @@ CAF_TEST(each limit admits its value and not one more) {
 
 CAF_TEST(another encoding is named with its line) {
   for (std::string x : {"a = '\xFC'", "a = \"\xFC\"", "# \xFC", "[\xFC]"})
-    CAF_CHECK_EQUAL(first("\n" + x),
+    CAF_CHECK_EQUAL(first_value("\n" + x),
                     "f:2: is not valid UTF-8; save the file as UTF-8");
 }
 
 CAF_TEST(syntax errors are named with their line) {
   for (std::string x :
        {"[=", "a = [}", "\u00FC = 1", "a = 99999999999999999999"})
-    CAF_CHECK(first("\n" + x).starts_with("f:2: is not valid TOML: "));
+    CAF_CHECK(first_value("\n" + x).starts_with("f:2: is not valid TOML: "));
 }

@@ -23,8 +23,8 @@ list words_of(const std::string& text) {
   return parse_words(text).value();
 }
 
-/// Returns a line with all that POSIX says about quotes and backslashes, and
-/// with nothing that a shell would expand.
+/// Returns a random command line that exercises the POSIX rules for quotes and
+/// backslashes, and contains nothing that a shell would expand.
 std::string random_line(std::minstd_rand& rng) {
   auto some = [&](const list& parts) {
     std::string out;
@@ -59,10 +59,10 @@ CAF_TEST(quotes backslashes and line ends mean what they mean to dash) {
   script.close();
   auto command = "cd '" + folder.path().string() + "' && dash script >said";
   CAF_REQUIRE(std::system(command.c_str()) == 0);
-  std::ifstream said{folder.path() / "said"};
+  std::ifstream dash_output{folder.path() / "said"};
   for (auto& line : lines) {
     std::string wanted;
-    std::getline(said, wanted, '\0');
+    std::getline(dash_output, wanted, '\0');
     std::string for_windows;
     for (auto c : line)
       for_windows += c == '\n' ? "\r\n" : std::string{c};
