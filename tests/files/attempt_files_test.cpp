@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// Outputs, files to resume from, and folders of attempts.
+// Tests storing outputs and restart files, and reading an attempt's folder.
 
 #include "files/attempt_files.hpp"
 
@@ -35,17 +35,18 @@ std::string paths_in(const manifest& xs) {
 struct fixture : memory_cluster {
   fixture() {
     fs::create_directories(work);
-    on_node.ask = [this](std::vector<proto::Request> xs) {
+    node_access.ask = [this](std::vector<proto::Request> xs) {
       std::vector<proto::Reply> replies(xs.size());
       for (size_t i = 0; i < xs.size(); ++i) {
         xs[i].mutable_folder()->set_has_files(true);
-        auto said = requests_left-- > 0 ? read_folder(at.folder, xs[i].folder())
-                                        : error{ec::unreachable, "away"};
-        if (said)
-          *replies[i].mutable_folder() = said.value();
+        auto folder_reply = requests_left-- > 0
+                              ? read_folder(at.folder, xs[i].folder())
+                              : error{ec::unreachable, "away"};
+        if (folder_reply)
+          *replies[i].mutable_folder() = folder_reply.value();
         else
           replies[i].mutable_error()->set_code(
-            static_cast<uint32_t>(said.error().code));
+            static_cast<uint32_t>(folder_reply.error().code));
       }
       return replies;
     };
@@ -69,8 +70,8 @@ struct fixture : memory_cluster {
     }));
   }
 
-  resume_files resuming(std::initializer_list<const char*> paths,
-                        proto::TaskFiles files = {}) const {
+  resume_files track_restart_files(std::initializer_list<const char*> paths,
+                                   proto::TaskFiles files = {}) const {
     for (auto* x : paths)
       files.add_resume(x);
     resume_files made{at, files};
@@ -85,11 +86,11 @@ struct fixture : memory_cluster {
 
   result<> get(manifest xs) {
     auto to = unwrap(target_folder::open(out, {}));
-    return fetch_folder(on_node, from, xs, to);
+    return fetch_folder(node_access, from, xs, to);
   }
 
   result<> get() {
-    return get(unwrap(list_folder(on_node, from, "", false)));
+    return get(unwrap(list_folder(node_access, from, "", false)));
   }
 
   temp_folder folder;
@@ -97,9 +98,10 @@ struct fixture : memory_cluster {
   fs::path out = folder.path() / "out";
   attempt_place at{
     {machine::key(shard.leased_task()), 1}, work.parent_path(), work, {}};
-  command_holder no_hold = [](bool) {};
+  command_holder no_pause = [](bool) {};
   attempt_folder from{"1.1.1"};
-  file_access on_node;
+  file_access node_access;
+  /// Number of folder requests that succeed before the node is unreachable.
   int requests_left = 1'000'000;
 };
 
@@ -137,7 +139,7 @@ CAF_TEST(links into the folder work wherever it is placed) {
 }
 
 CAF_TEST(a link to resume from brings what it points to) {
-  auto files = resuming({"latest", "way/state"});
+  auto files = track_restart_files({"latest", "way/state"});
   write_text(work / "epoch-7", "7");
   write_text(work / "real/state", "s");
   fs::create_symlink(work / "epoch-7", work / "latest");
@@ -153,12 +155,12 @@ CAF_TEST(a link to resume from brings what it points to) {
 
 CAF_TEST(only files that have changed make a copy) {
   write_text(work / "input", "in");
-  auto files = resuming({"."});
-  CAF_CHECK(!unwrap(files.save_running(access(), no_hold)));
+  auto files = track_restart_files({"."});
+  CAF_CHECK(!unwrap(files.save_running(access(), no_pause)));
   CAF_CHECK(!unwrap(files.save_ended(access())));
   write_text(work / "state", "1");
-  CAF_CHECK(text_in(files.save_running(access(), no_hold), "state") == "1");
-  CAF_CHECK(!unwrap(files.save_running(access(), no_hold)));
+  CAF_CHECK(text_in(files.save_running(access(), no_pause), "state") == "1");
+  CAF_CHECK(!unwrap(files.save_running(access(), no_pause)));
   CAF_CHECK(!fs::exists(at.folder.string() + "-copy"));
   fs::remove(work / "state");
   fs::remove(work / "input");
@@ -166,7 +168,7 @@ CAF_TEST(only files that have changed make a copy) {
 }
 
 CAF_TEST(a copy shows one moment although the pause fails) {
-  auto files = resuming({"a", "b"});
+  auto files = track_restart_files({"a", "b"});
   std::string text;
   auto step = [&] {
     text += "x";
@@ -193,7 +195,7 @@ CAF_TEST(a quiet file that changes during the upload is copied after all) {
   write_text(work / "old", "before");
   fs::last_write_time(work / "old", fs::last_write_time(work / "old")
                                       - std::chrono::hours{1});
-  auto files = resuming({"."});
+  auto files = track_restart_files({"."});
   write_text(work / "state", "1");
   auto pauses = 0;
   auto tree = files.save_running(access(), [&](bool is_held) {
@@ -205,7 +207,7 @@ CAF_TEST(a quiet file that changes during the upload is copied after all) {
 
 CAF_TEST(a command whose files do not fit is never paused) {
   policy.max_tree_bytes = 3;
-  auto files = resuming({"state"});
+  auto files = track_restart_files({"state"});
   write_text(work / "state", "1234");
   CAF_CHECK(is_beyond_limits(files.check_fit(access()).error()));
   CAF_CHECK(!files.save_running(access(), [](bool) { CAF_CHECK(false); }));
@@ -233,9 +235,10 @@ CAF_TEST(a folder is listed in pages and by pattern) {
     write_text(work / "many" / (std::string(200, 'n') + std::to_string(i)), "");
   write_text(work / "a/b/c.csv", "1");
   write_text(work / "a/b/d.txt", "1");
-  CAF_CHECK(unwrap(list_folder(on_node, from, "many", false)).size() == 701);
+  CAF_CHECK(unwrap(list_folder(node_access, from, "many", false)).size()
+            == 701);
   requests_left = 3;
-  CAF_CHECK(paths_in(unwrap(list_folder(on_node, from, "a/*/*.csv", false)))
+  CAF_CHECK(paths_in(unwrap(list_folder(node_access, from, "a/*/*.csv", false)))
             == "a/b/c.csv ");
 }
 
@@ -258,7 +261,7 @@ CAF_TEST(no link leads a reader out of the folder) {
   CAF_CHECK(fs::is_symlink(out / "file") && !fs::exists(out / "pipe"));
   fs::remove_all(work);
   fs::create_symlink(folder.path() / "secret", work);
-  CAF_CHECK(!list_folder(on_node, from, "", false));
+  CAF_CHECK(!list_folder(node_access, from, "", false));
 }
 
 CAF_TEST(a fetch from a folder goes on where it was) {
@@ -275,7 +278,7 @@ CAF_TEST(a fetch from a folder goes on where it was) {
 CAF_TEST(a file that changes or goes during a fetch is named) {
   for (auto* name : {"gone", "grown", "same", "shrunk"})
     write_text(work / name, "12");
-  auto listed = unwrap(list_folder(on_node, from, "", false));
+  auto listed = unwrap(list_folder(node_access, from, "", false));
   fs::remove(work / "gone");
   write_text(work / "grown", "123");
   write_text(work / "shrunk", "1");
@@ -288,13 +291,13 @@ CAF_TEST(a checkpoint has the outputs so far but they are no progress) {
   named.add_outputs("frames");
   named.add_outputs("later");
   named.add_excludes("*.tmp");
-  auto files = resuming({"state"}, named);
+  auto files = track_restart_files({"state"}, named);
   fs::create_directory(work / "frames");
   write_text(work / "frames/1", "1");
   write_text(work / "frames/2.tmp", "2");
-  CAF_CHECK(!unwrap(files.save_running(access(), no_hold)));
+  CAF_CHECK(!unwrap(files.save_running(access(), no_pause)));
   write_text(work / "state", "1");
-  auto first = unwrap(files.save_running(access(), no_hold)).value();
+  auto first = unwrap(files.save_running(access(), no_pause)).value();
   CAF_CHECK_EQUAL(paths_of(first.tree.id()),
                   "work/frames work/frames/1 work/state ");
   CAF_CHECK(first.info.outputs_size() == 2);
@@ -308,7 +311,7 @@ CAF_TEST(a checkpoint has the folders and links on the way to its outputs) {
   proto::TaskFiles named;
   named.add_outputs("empty/log");
   named.add_outputs("link/log");
-  auto files = resuming({"state"}, named);
+  auto files = track_restart_files({"state"}, named);
   for (auto* name : {"empty", "real"})
     fs::create_directory(work / name);
   fs::create_symlink("real", work / "link");
@@ -336,7 +339,7 @@ CAF_TEST(restart files are saved alone if the outputs do not fit) {
   policy.max_own_bytes = 150'000;
   proto::TaskFiles named;
   named.add_outputs("big");
-  auto files = resuming({"state"}, named);
+  auto files = track_restart_files({"state"}, named);
   write_text(work / "big", std::string(200'000, 'b'));
   write_text(work / "state", std::string(100'000, 's'));
   auto saved = unwrap(files.save_ended(access())).value();
@@ -347,13 +350,13 @@ CAF_TEST(restart files are saved alone if the outputs do not fit) {
 CAF_TEST(an old output is read once) {
   proto::TaskFiles named;
   named.add_outputs("old");
-  auto files = resuming({"state"}, named);
+  auto files = track_restart_files({"state"}, named);
   auto written = fs::file_time_type::clock::now() - std::chrono::hours{1};
   for (auto text : {'a', 'b'}) {
     write_text(work / "old", std::string(100'000, text));
     fs::last_write_time(work / "old", written);
     write_text(work / "state", std::string(text, 's'));
-    CAF_CHECK(text_in(files.save_running(access(), no_hold), "old")
+    CAF_CHECK(text_in(files.save_running(access(), no_pause), "old")
               == std::string(100'000, 'a'));
   }
 }

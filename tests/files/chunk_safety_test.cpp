@@ -23,11 +23,12 @@ public:
     loss = 25;
     before = [this](auto&) -> result<> {
       if (rng() % 3 == 0)
-        disturb();
+        random_manager_event();
       return ok();
     };
   }
 
+  /// Runs random uploads, garbage collections and manager faults.
   /// @returns Whether no acknowledged file was lost.
   bool run(int steps) {
     for (auto i = 0; i < steps; ++i) {
@@ -36,7 +37,7 @@ public:
       else if (what == 2)
         collect();
       else
-        disturb();
+        random_manager_event();
       if (!all_have_a_copy())
         return false;
     }
@@ -62,10 +63,10 @@ public:
       size_t n = 0;
       for (unsigned i = 0; i < chunk_subfolders; ++i)
         n += managers.at(id).chunks->folder.list(i).size();
-      demand(n == kept_.size(),
+      demand(n == live_files_.size(),
              "a manager has each chunk in use, and no other");
     }
-    for (auto& [name, data] : kept_)
+    for (auto& [name, data] : live_files_)
       demand(unwrap(read_objects(worker_access(), {id_of(data)})).at(0) == data,
              "a file is as it was stored");
   }
@@ -78,7 +79,8 @@ private:
     return object_id(object_kind::chunk, data);
   }
 
-  /// Each file replaces an earlier one, which the collector then removes.
+  /// Uploads a random file as the input of one of eight triggers. The trigger's
+  /// previous input becomes garbage.
   void upload() {
     temp_folder folder;
     auto data = std::to_string(rng());
@@ -95,7 +97,7 @@ private:
       = *trigger.mutable_task()->mutable_exec()->mutable_files();
     files_of_task.add_inputs()->set_tree(stored.value().tree.id());
     demand(!cluster.run(x).definition().has_error(), "the trigger is stored");
-    kept_[trigger.name()] = data;
+    live_files_[trigger.name()] = data;
     ++uploads;
   }
 
@@ -109,7 +111,7 @@ private:
       ->first;
   }
 
-  void disturb() {
+  void random_manager_event() {
     auto id = any_manager();
     switch (rng() % 12) {
       case 0:
@@ -136,7 +138,7 @@ private:
   }
 
   void replace(uint64_t id) {
-    // A manager that has left is switched off for good.
+    // Shut down for good the managers that have been removed from the group.
     std::erase_if(managers, [this](auto& x) {
       return std::ranges::count(removed, tag_of(x.first)) > 0
              && std::ranges::count(members, x.first, &member_record::id) == 0;
@@ -153,7 +155,7 @@ private:
   }
 
   bool all_have_a_copy() {
-    return std::ranges::all_of(kept_, [this](auto& x) {
+    return std::ranges::all_of(live_files_, [this](auto& x) {
       auto row = files_group.read(
         [&](auto& view) { return get_object(view, id_of(x.second)); });
       return row && !row->damaged()
@@ -164,8 +166,9 @@ private:
     });
   }
 
-  /// The data of the files in use, by their triggers.
-  std::map<std::string, std::string> kept_;
+  /// The contents of the files in use, by the name of the trigger that uses
+  /// them.
+  std::map<std::string, std::string> live_files_;
 
   uint32_t last_tag_ = 3;
 };

@@ -26,7 +26,8 @@ namespace {
 constexpr int64_t grace_ms = 10'000;
 
 struct store_world : memory_cluster {
-  /// Stores two of a few texts, so that trees share chunks and come back.
+  /// Stores a tree of two files that contain the numbers *a* and *b*. Tests use
+  /// few numbers, so trees share chunks and deleted trees get stored again.
   result<std::string> store_texts(size_t a, size_t b) {
     temp_folder folder;
     write_text(folder.path() / "a", std::to_string(a));
@@ -38,8 +39,9 @@ struct store_world : memory_cluster {
                   : stored.error();
   }
 
-  /// Does what a leader does before it proposes a tree.
-  bool keep(const std::string& tree) {
+  /// Checks that the store has *tree*, as a leader does before it proposes a
+  /// command that refers to the tree.
+  bool confirm_stored(const std::string& tree) {
     proto::Request x;
     x.mutable_store_files()->add_ids(tree);
     return unwrap(answer(x)).store_files().missing().empty();
@@ -75,7 +77,7 @@ struct store_world : memory_cluster {
     return shard.run(x).checkpoint().error();
   }
 
-  void define(const std::string& tree) {
+  void set_trigger_input(const std::string& tree) {
     proto::Command x;
     auto& trigger = *x.mutable_definition()->add_put_triggers();
     trigger.set_name("p/t");
@@ -85,10 +87,10 @@ struct store_world : memory_cluster {
       ->add_inputs()
       ->set_tree(tree);
     demand(!cluster.run(x).definition().has_error(), "the trigger is stored");
-    defined = tree;
+    trigger_tree = tree;
   }
 
-  bool is_whole(const std::string& tree) {
+  bool is_tree_complete(const std::string& tree) {
     auto usual = std::exchange(before, [](auto&) -> result<> { return ok(); });
     auto all = read_manifests(access(), {tree});
     auto is_there = all && std::ranges::all_of(all.value()[0], [&](auto& x) {
@@ -109,11 +111,12 @@ struct store_world : memory_cluster {
   }
 
   uint32_t versions = 0;
-  std::string defined;
+  std::string trigger_tree;
 };
 
-/// Runs users, workers and collectors at once: any of them goes on between two
-/// requests of another. A collector inside another is that of a new leader.
+/// Interleaves users, workers and garbage collectors: any of them may act
+/// between two requests of another. A collection that starts during another one
+/// models a new leader.
 class collector_race : public store_world {
 public:
   explicit collector_race(uint32_t seed) : rng_(seed) {
@@ -138,12 +141,13 @@ public:
         with_new_tree([this](auto& tree) { tasks_.push_back(submit(tree)); });
         break;
       case 4:
-        with_new_tree([this](auto& tree) { define(tree); });
+        with_new_tree([this](auto& tree) { set_trigger_input(tree); });
         break;
       case 5:
-        // A trigger fires: the name of its tree moves between groups.
-        if (!defined.empty() && keep(defined))
-          tasks_.push_back(submit(defined));
+        // A trigger fires, which copies its tree id from the cluster group to a
+        // shard.
+        if (!trigger_tree.empty() && confirm_stored(trigger_tree))
+          tasks_.push_back(submit(trigger_tree));
         break;
       default:
         work();
@@ -152,7 +156,8 @@ public:
     check_rows();
   }
 
-  /// Ends and forgets everything.
+  /// Cancels and deletes all tasks and clears the trigger's input, so that no
+  /// tree is referenced.
   void drain() {
     before = [](auto&) -> result<> { return ok(); };
     for (auto& id : tasks_) {
@@ -160,7 +165,7 @@ public:
       shard.finish(id, shard.row(id).attempt(), proto::CANCELLED);
     }
     shard.forget(tasks_, 0);
-    define("");
+    set_trigger_input("");
   }
 
 private:
@@ -169,9 +174,9 @@ private:
     auto tree = store_texts(rng_() % 4, rng_() % 4);
     if (depth_ < 3 && rng_() % 2 == 0)
       step();
-    if (!tree || !keep(tree.value()))
+    if (!tree || !confirm_stored(tree.value()))
       return;
-    // A whole marking may miss the proposal.
+    // A whole collection may run between the check and the proposal.
     auto usual = std::exchange(before, [](auto&) -> result<> { return ok(); });
     if (rng_() % 2 == 0)
       unwrap(collect_files(access()));
@@ -182,7 +187,8 @@ private:
   void work() {
     if (tasks_.empty())
       return;
-    // Few at a time, so that each gets far.
+    // Work on only two tasks at a time, so that each gets through its
+    // lifecycle.
     auto id = tasks_[rng_() % std::min<size_t>(tasks_.size(), 2)];
     auto row = shard.row(id);
     if (row.state() == proto::WAITING) {
@@ -195,7 +201,7 @@ private:
       with_new_tree([&](auto& tree) {
         auto is_checkpoint = rng_() % 2 == 0;
         auto is_attached = attach(id, row.attempt(), tree, is_checkpoint);
-        // The worker may die in between.
+        // The worker may die between attaching the tree and reporting it.
         if (rng_() % 3 == 0)
           return;
         if (is_checkpoint)
@@ -207,9 +213,11 @@ private:
     }
   }
 
-  /// Reads the rows themselves, not what the collector reads.
+  /// Checks that every referenced tree is complete. Reads the references from
+  /// the rows directly, independently of the collector's queries.
   void check_rows() {
-    demand(defined.empty() || is_whole(defined), "a definition has its files");
+    demand(trigger_tree.empty() || is_tree_complete(trigger_tree),
+           "a definition has its files");
     for (auto& id : tasks_) {
       proto::OutputsRequest ask;
       ask.set_id(to_string(key(id)));
@@ -221,7 +229,7 @@ private:
                            saved ? saved->tree() : "", inputs.at(0)};
       });
       for (auto& tree : trees)
-        demand(tree.empty() || is_whole(tree), "a task has its files");
+        demand(tree.empty() || is_tree_complete(tree), "a task has its files");
     }
   }
 
@@ -255,7 +263,7 @@ CAF_TEST(the grace period begins with the first marking that finds no row) {
   unwrap(collect_files(access()));
   pass(grace_ms - 1);
   unwrap(collect_files(access()));
-  CAF_CHECK(is_whole(tree));
+  CAF_CHECK(is_tree_complete(tree));
   pass(1);
   unwrap(collect_files(access()));
   CAF_CHECK(stored_bytes() == 0);
@@ -270,12 +278,12 @@ CAF_TEST(nothing is erased while a group cannot be read or a backup goes on) {
              ? result<>{error{ec::not_leader, ""}}
              : ok();
   };
-  CAF_CHECK(!collect_files(access()) && is_whole(tree));
+  CAF_CHECK(!collect_files(access()) && is_tree_complete(tree));
   before = [](auto&) -> result<> { return ok(); };
   proto::Request hold;
   hold.mutable_sweep_files()->mutable_change()->set_backup(true);
   unwrap(answer(hold));
-  CAF_CHECK(collect_files(access()) && is_whole(tree));
+  CAF_CHECK(collect_files(access()) && is_tree_complete(tree));
   pass(grace_ms);
   CAF_CHECK(collect_files(access()) && stored_bytes() == 0);
 }
@@ -290,7 +298,7 @@ CAF_TEST(a late report erases no chunk that has got a parent) {
     pass(grace_ms);
     unwrap(answer(late));
   }
-  CAF_CHECK(is_whole(tree));
+  CAF_CHECK(is_tree_complete(tree));
 }
 
 CAF_TEST(an old attempt cannot replace outputs or a checkpoint) {
@@ -327,7 +335,7 @@ CAF_TEST(an upload that the collector may have deleted gets no row) {
   unwrap(answer(close));
   CAF_CHECK(answer(upload).error().code == ec::not_found);
   chunk.set_ticket_ms(100);
-  CAF_CHECK(answer(upload) && keep(chunk.id()));
+  CAF_CHECK(answer(upload) && confirm_stored(chunk.id()));
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

@@ -80,8 +80,9 @@ struct fixture : memory_cluster {
     disk->spares.take_back(work, true);
   }
 
-  /// Does something to a file or folder, and restores its time.
-  void meddle(const fs::path& x, uint64_t choice) {
+  /// Modifies a file or folder in the way that *choice* selects, and restores
+  /// its modification time to hide the change.
+  void tamper_with(const fs::path& x, uint64_t choice) {
     std::error_code ignored;
     auto time = fs::last_write_time(x);
     auto outside = top / std::to_string(++count);
@@ -128,20 +129,20 @@ CAF_TEST(no piece sees what the last one has done to its inputs) {
   fs::remove(source / "three");
   write_text(source / "three/four", "4");
   const std::array trees{first, add_tree()};
-  std::mt19937 chance{1};
+  std::mt19937 rng{1};
   for (auto i = 0; i < 400; ++i) {
-    auto& [tree, wanted] = trees[chance() % 8 == 0];
+    auto& [tree, wanted] = trees[rng() % 8 == 0];
     auto work = begin(tree);
     CAF_REQUIRE_EQUAL(describe(work), wanted);
-    for (auto n = chance() % 4; n > 0; --n) {
+    for (auto n = rng() % 4; n > 0; --n) {
       std::vector<fs::path> all;
-      for_each_below(work, [&](auto& path, auto& facts, int) {
-        if (!S_ISLNK(facts.st_mode))
+      for_each_below(work, [&](auto& path, auto& file_status, int) {
+        if (!S_ISLNK(file_status.st_mode))
           all.push_back(path);
       });
       std::ranges::sort(all);
       if (!all.empty())
-        meddle(all[chance() % all.size()], chance());
+        tamper_with(all[rng() % all.size()], rng());
     }
     end(work);
   }
@@ -151,7 +152,7 @@ CAF_TEST(no piece sees what the last one has done to its inputs) {
 CAF_TEST(only a success hands its folder on and only within its product) {
   auto tree = add_tree().first;
   auto work = begin(tree);
-  // Held open, so that its inode is not given out again.
+  // Keep the folder open, so that its inode number is not reused.
   const unique_fd folder{::open(work.c_str(), O_DIRECTORY)};
   auto is_it = [&](const fs::path& x) {
     return fs::equivalent(x, "/proc/self/fd/" + std::to_string(folder.get()));

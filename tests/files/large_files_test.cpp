@@ -57,7 +57,7 @@ struct large_fixture : simulated_managers {
     return store_outputs(how, at, named, warnings);
   }
 
-  /// Returns the place of a new attempt with these inputs.
+  /// Fetches these input trees for a new attempt, and returns its folders.
   result<attempt_place> start_with(const std::string& readonly,
                                    const std::string& ordinary = "") {
     auto dir = top / ("attempt-" + std::to_string(++attempts));
@@ -74,8 +74,9 @@ struct large_fixture : simulated_managers {
     return done ? result<attempt_place>{out} : done.error();
   }
 
-  /// Returns whether a tree is still there after this long without a use.
-  bool outlasts(const std::string& tree, int64_t ms) {
+  /// Returns whether an unreferenced tree survives two garbage collections that
+  /// are *ms* apart.
+  bool survives_collection(const std::string& tree, int64_t ms) {
     unwrap(collect_files(how));
     pass(ms);
     unwrap(collect_files(how));
@@ -165,8 +166,9 @@ CAF_TEST(a superseded checkpoint goes within minutes unless a backup has it) {
   auto later = unwrap(store_text("second")).tree.id();
   how.uploader.Clear();
   auto input = unwrap(store_text("third")).tree.id();
-  CAF_CHECK(!outlasts(later, 300'000));
-  CAF_CHECK(outlasts(in_backup, 300'000) && outlasts(input, 300'000));
+  CAF_CHECK(!survives_collection(later, 300'000));
+  CAF_CHECK(survives_collection(in_backup, 300'000)
+            && survives_collection(input, 300'000));
 }
 
 CAF_TEST(outputs can be removed once the task has ended) {
@@ -186,7 +188,7 @@ CAF_TEST(outputs can be removed once the task has ended) {
   client.ask = [&](auto xs) { return std::vector{unwrap(remove(xs.at(0)))}; };
   CAF_CHECK_EQUAL(unwrap(remove_outputs(client, id)).bytes(), 100'000u);
   CAF_CHECK(unwrap(read_outputs(access(), id, "")).is_removed);
-  outlasts("", 60'000);
+  survives_collection("", 60'000);
   CAF_CHECK_EQUAL(stored_bytes(), 0u);
 }
 
@@ -221,14 +223,14 @@ CAF_TEST(only the end of a growing file is copied) {
   named.add_resume("log");
   resume_files saver{at, named};
   std::string text(4 * mib + 10, 'a');
-  // Returns the bytes that the last copy takes on the disk.
+  // Saves the file, and returns the disk space that its temporary copy used.
   auto save = [&] {
     write_text(work / "log", text);
     uint64_t copied = 0;
     auto tree = unwrap(saver.save_running(how, [&](bool) {
-      if (struct stat facts{};
-          ::stat((top / "attempt-copy/0").c_str(), &facts) == 0)
-        copied = static_cast<uint64_t>(facts.st_blocks) * 512;
+      if (struct stat file_status{};
+          ::stat((top / "attempt-copy/0").c_str(), &file_status) == 0)
+        copied = static_cast<uint64_t>(file_status.st_blocks) * 512;
     }));
     unwrap(fetch(tree.value().tree.id(), top / "out", how));
     CAF_CHECK(unwrap(read_file(top / "out/work/log")) == text);
@@ -237,7 +239,7 @@ CAF_TEST(only the end of a growing file is copied) {
   save();
   text += "more";
   auto of_growth = save();
-  // Where the copy shares its blocks, they all count.
+  // On a file system with reflinks, shared blocks count towards the copy too.
   CAF_CHECK(of_growth < mib || of_growth >= text.size());
   CAF_MESSAGE("the copy took " << of_growth << " bytes");
   text[0] = 'b';
@@ -263,7 +265,7 @@ CAF_TEST(tasks share one copy of a read - only input) {
   scan = unwrap(scan_files({{first.working_folder, ""}}, rules_for(first)));
   CAF_CHECK(scan.files.size() == 1 && scan.warnings.size() == 1);
   CAF_MESSAGE("a change fails those who have used it, and no later task");
-  // Longer than a tick of the clock for files.
+  // Sleep longer than the resolution of file timestamps.
   std::this_thread::sleep_for(std::chrono::milliseconds{20});
   auto written = fs::last_write_time(file);
   fs::permissions(file, fs::perms::owner_all);

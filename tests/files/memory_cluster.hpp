@@ -28,7 +28,8 @@ inline void write_text(const std::filesystem::path& file,
   std::ofstream{file, std::ios::binary} << text;
 }
 
-/// The groups of a cluster with one shard, and the rules of their leaders.
+/// An in-memory cluster with one shard: the state machine of each consensus
+/// group, and the leaders' handling of file requests.
 class memory_cluster {
 public:
   memory_cluster() {
@@ -48,13 +49,13 @@ public:
       std::vector<proto::Reply> replies;
       for (auto& x : xs) {
         auto allowed = before(x);
-        auto said = allowed ? answer(std::move(x)) : allowed.error();
+        auto outcome = allowed ? answer(std::move(x)) : allowed.error();
         auto& reply
-          = replies.emplace_back(said ? said.value() : proto::Reply{});
-        if (!said) {
+          = replies.emplace_back(outcome ? outcome.value() : proto::Reply{});
+        if (!outcome) {
           reply.mutable_error()->set_code(
-            static_cast<uint32_t>(said.error().code));
-          reply.mutable_error()->set_message(said.error().message);
+            static_cast<uint32_t>(outcome.error().code));
+          reply.mutable_error()->set_message(outcome.error().message);
         }
       }
       return replies;
@@ -62,6 +63,7 @@ public:
     return out;
   }
 
+  /// Handles a file request as the leader of the responsible group would.
   result<proto::Reply> answer(proto::Request x) {
     if (proto::Request first; x.attach_files().objects_size() > 0) {
       first.mutable_store_files()->mutable_objects()->Swap(
@@ -108,7 +110,7 @@ public:
   machine shard;
   machine files_group;
   file_policy policy;
-  /// Called for each request, which it may refuse.
+  /// A hook that runs before each request. An error from it becomes the reply.
   std::function<result<>(const proto::Request&)> before
     = [](auto&) -> result<> { return ok(); };
 };

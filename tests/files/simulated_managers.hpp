@@ -17,14 +17,14 @@
 
 namespace coppice::test {
 
-/// Managers with real chunk folders, keepers and rules of membership. One set
-/// of tables stands for their replicas.
+/// Simulates managers with the real chunk folders, chunk keepers and membership
+/// rules. All managers share one set of tables in place of replicas.
 class simulated_managers : public memory_cluster {
 public:
   struct manager {
     std::filesystem::path dir;
 
-    /// Both are null while it is down.
+    /// `chunks` and `keeper` are null while the manager is down.
     manager_chunks_ptr chunks{};
     std::unique_ptr<chunk_keeper> keeper{};
   };
@@ -68,6 +68,7 @@ public:
     managers.erase(id);
   }
 
+  /// Picks a random running voter as the leader if there is none.
   /// @returns Whether there is a leader with a majority.
   bool elect() {
     std::vector<uint64_t> up;
@@ -81,41 +82,42 @@ public:
     return chunk_cluster{.voters = voters_of(members)}.is_majority(up);
   }
 
-  /// Makes the next change of the members, if the leader may.
+  /// Applies the next membership change, if the leader is allowed to make one.
   void review_members() {
     if (!elect())
       return;
-    membership_facts facts{leader, members, {}, removed, 0, {}};
+    membership_facts group_membership{leader, members, {}, removed, 0, {}};
     for (auto& [id, x] : managers)
       if (x.chunks && id != leader)
-        facts.connected.push_back(id);
-    facts.match = [](uint64_t) { return uint64_t{0}; };
+        group_membership.connected.push_back(id);
+    group_membership.match = [](uint64_t) { return uint64_t{0}; };
     if (has_gate)
-      facts.has_data = [this](auto& after, uint64_t newcomer) {
+      group_membership.has_data = [this](auto& after, uint64_t newcomer) {
         auto head
           = files_group.read([](auto& view) { return get_files_head(view); });
-        return gate_.allows({voters_of(after), newcomer}, view_of(leader),
-                            head.last_chunk(), now());
+        return gate_.allows({voters_of(after), newcomer},
+                            refresh_view_of(leader), head.last_chunk(), now());
       };
     if (std::ranges::count(removed, tag_of(leader)) > 0)
       leader = 0;
-    else if (auto next = next_members(facts))
+    else if (auto next = next_members(group_membership))
       members = std::move(*next);
   }
 
   void run_keeper(uint64_t id) {
     if (!is_up(id))
       return;
-    view_of(id);
+    refresh_view_of(id);
     auto how = access();
-    how.ask = [this](auto xs) { return ask_each(xs, false); };
+    how.ask = [this](auto xs) { return serve_each(xs, false); };
     managers.at(id).keeper->run_round(how, now());
   }
 
-  /// Returns the access of a worker. `before` is called between its requests.
+  /// Returns a worker's handle to the store. The hook `before` runs between the
+  /// worker's requests.
   file_access worker_access() {
     auto out = access();
-    out.ask = [this](auto xs) { return ask_each(xs, true); };
+    out.ask = [this](auto xs) { return serve_each(xs, true); };
     return out;
   }
 
@@ -125,8 +127,10 @@ public:
 
   std::map<uint64_t, manager> managers;
   std::vector<member_record> members;
+  /// Tags of the managers that are to be removed from the group.
   std::vector<uint32_t> removed;
   uint64_t leader = 0;
+  /// Whether membership changes wait for the `chunk_gate`.
   bool has_gate = true;
 
   /// Chance in percent that a request to another manager is lost.
@@ -144,8 +148,9 @@ private:
            + std::chrono::milliseconds{files_group.now_ms};
   }
 
-  /// Tells a manager what the others say about themselves.
-  chunk_cluster view_of(uint64_t id) {
+  /// Gives a manager the current voters and its peers' replication progress,
+  /// and returns its updated view of the cluster.
+  chunk_cluster refresh_view_of(uint64_t id) {
     std::map<uint64_t, uint64_t> peers;
     for (auto& [other, x] : managers)
       if (other != id && x.chunks)
@@ -158,24 +163,24 @@ private:
     });
   }
 
-  std::vector<proto::Reply> ask_each(std::vector<proto::Request>& xs,
-                                     bool is_interrupted) {
+  std::vector<proto::Reply> serve_each(std::vector<proto::Request>& xs,
+                                       bool runs_hook) {
     std::vector<proto::Reply> out;
     for (auto& x : xs) {
-      if (is_interrupted)
+      if (runs_hook)
         std::ignore = before(x);
-      auto said = serve(x, is_interrupted);
-      out.push_back(said ? said.value() : proto::Reply{});
-      if (!said) {
+      auto outcome = serve(x, runs_hook);
+      out.push_back(outcome ? outcome.value() : proto::Reply{});
+      if (!outcome) {
         out.back().mutable_error()->set_code(
-          static_cast<uint32_t>(said.error().code));
-        out.back().mutable_error()->set_message(said.error().message);
+          static_cast<uint32_t>(outcome.error().code));
+        out.back().mutable_error()->set_message(outcome.error().message);
       }
     }
     return out;
   }
 
-  result<proto::Reply> serve(const proto::Request& x, bool is_interrupted) {
+  result<proto::Reply> serve(const proto::Request& x, bool runs_hook) {
     if (x.has_chunks())
       return read_chunk(x.chunks());
     if (!elect())
@@ -186,10 +191,10 @@ private:
       proto::ChunksRequest part;
       part.set_upload(x.store_files().upload());
       *part.add_parts() = x.store_files().part();
-      auto done = spread(part);
+      auto done = replicate_chunks(part);
       return done ? result<proto::Reply>{proto::Reply{}} : done.error();
     }
-    return x.has_store_files() ? store_objects(x, is_interrupted) : answer(x);
+    return x.has_store_files() ? store_objects(x, runs_hook) : answer(x);
   }
 
   result<proto::Reply> read_chunk(const proto::ChunksRequest& x) {
@@ -204,11 +209,12 @@ private:
 
   result<proto::Reply> read_files(const proto::Request& x) {
     auto how = access();
-    how.ask = [this](auto xs) { return ask_each(xs, false); };
+    how.ask = [this](auto xs) { return serve_each(xs, false); };
     auto read = [&](auto& row, auto offset, auto size) {
       auto own = managers.at(leader).chunks->folder.read(row, offset, size);
       return own ? own
-                 : fetch_from_peers(how, view_of(leader), row, offset, size);
+                 : fetch_from_peers(how, refresh_view_of(leader), row, offset,
+                                    size);
     };
     auto out = answer(x);
     auto done = out ? relay_reads(how, x.read_files(),
@@ -217,7 +223,7 @@ private:
     return done ? out : done.error();
   }
 
-  result<proto::ChunksReply> spread(proto::ChunksRequest x) {
+  result<proto::ChunksReply> replicate_chunks(proto::ChunksRequest x) {
     auto out = managers.at(leader).chunks->folder.write(x);
     if (!out)
       return out;
@@ -227,25 +233,25 @@ private:
           || (is_up(id) && rng() % 100 >= loss
               && managers.at(id).chunks->folder.write(x)))
         out.value().add_holders(id);
-    if (!view_of(leader).is_majority(out.value().holders()))
+    if (!refresh_view_of(leader).is_majority(out.value().holders()))
       return no_majority();
     return out;
   }
 
-  result<proto::Reply> store_objects(const proto::Request& x,
-                                     bool is_interrupted) {
+  result<proto::Reply> store_objects(const proto::Request& x, bool runs_hook) {
     auto command = unwrap(command_for_files(x, policy));
     auto& store = *command.mutable_store_files();
     if (auto large = take_chunk_files(store, x.store_files().upload() | 1,
                                       files_group.now_ms)) {
-      auto written = spread(*large);
+      auto written = replicate_chunks(*large);
       if (!written)
         return written.error();
       add_chunk_files(written.value(), store);
-      // Anything may happen between the files and their rows.
-      if (is_interrupted)
+      // Faults may occur between writing the chunk files and committing their
+      // rows.
+      if (runs_hook)
         std::ignore = before(x);
-      if (!elect() || !view_of(leader).is_majority(store.holders()))
+      if (!elect() || !refresh_view_of(leader).is_majority(store.holders()))
         return no_majority();
     }
     return reply_for_files(files_group.run(command), policy);

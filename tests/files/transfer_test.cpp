@@ -23,7 +23,7 @@ namespace fs = std::filesystem;
 
 namespace {
 
-std::string noise(size_t size, uint32_t seed) {
+std::string seeded_bytes(size_t size, uint32_t seed) {
   std::minstd_rand rng{seed};
   std::string out(size, '\0');
   for (auto& c : out)
@@ -44,11 +44,11 @@ std::map<std::string, std::string> contents(const fs::path& folder) {
 }
 
 template <class T>
-std::string why_not(const result<T>& x) {
+std::string error_text(const result<T>& x) {
   return x ? "it worked" : x.error().message;
 }
 
-bool says(const std::string& text, const std::string& part) {
+bool has_substring(const std::string& text, const std::string& part) {
   return text.find(part) != std::string::npos;
 }
 
@@ -102,7 +102,7 @@ using texts = std::vector<std::string>;
 CAF_TEST_FIXTURE_SCOPE(transfer_tests, fixture)
 
 CAF_TEST(a folder arrives with its paths and modes and links) {
-  write_text(in / "a/b/large", noise(3 * max_message_data + 1, 1));
+  write_text(in / "a/b/large", seeded_bytes(3 * max_message_data + 1, 1));
   write_text(in / "a/zeros", std::string(size_t{2} * max_message_data, '\0'));
   write_text(in / "empty", "");
   write_text(in / "run \xff\n.sh", "#!/bin/sh");
@@ -112,7 +112,8 @@ CAF_TEST(a folder arrives with its paths and modes and links) {
   for (auto i = 0; i < 1'200; ++i)
     write_text(in / "many" / std::to_string(i), std::to_string(i % 1'100));
   auto first = unwrap(store(in));
-  CAF_CHECK_EQUAL(why_not(fetch(first.tree.id(), out, access())), "it worked");
+  CAF_CHECK_EQUAL(error_text(fetch(first.tree.id(), out, access())),
+                  "it worked");
   CAF_CHECK(contents(in) == contents(out));
   CAF_CHECK(fs::last_write_time(in / "a/zeros")
             == fs::last_write_time(out / "a/zeros"));
@@ -137,23 +138,25 @@ CAF_TEST(patterns name files as in a shell) {
   CAF_CHECK(names((in / "d/f/").string()) == (texts{"f", "f/g.log"}));
   CAF_CHECK(names("d/../a.csv") == texts{"a.csv"});
   write_text(in / "h/e.csv", "x");
-  CAF_CHECK(says(why_not(scan_files(find_sources(in, "d/../*/e.csv", {}), {})),
-                 "would have the same name"));
+  CAF_CHECK(has_substring(
+    error_text(scan_files(find_sources(in, "d/../*/e.csv", {}), {})),
+    "would have the same name"));
 }
 
 CAF_TEST(an interrupted transfer goes on where it was) {
   constexpr auto chunks = 80;
-  write_text(in / "large", noise(size_t{chunks} * max_message_data, 2));
+  write_text(in / "large", seeded_bytes(size_t{chunks} * max_message_data, 2));
   requests_left = 40;
-  CAF_CHECK_EQUAL(why_not(store(in)), "away");
+  CAF_CHECK_EQUAL(error_text(store(in)), "away");
   requests_left = 1'000;
   auto stored = unwrap(store(in));
   CAF_CHECK(stored.sent_bytes < size_t{chunks - 30} * max_message_data);
   requests_left = 70;
-  CAF_CHECK_EQUAL(why_not(fetch(stored.tree.id(), out, access())), "away");
+  CAF_CHECK_EQUAL(error_text(fetch(stored.tree.id(), out, access())), "away");
   CAF_CHECK(!fs::exists(out / "large"));
   requests_left = 40;
-  CAF_CHECK_EQUAL(why_not(fetch(stored.tree.id(), out, access())), "it worked");
+  CAF_CHECK_EQUAL(error_text(fetch(stored.tree.id(), out, access())),
+                  "it worked");
   CAF_CHECK(contents(in) == contents(out));
 }
 
@@ -190,23 +193,24 @@ CAF_TEST(a worker fetches a chunk once and distrusts its cache) {
 
 CAF_TEST(what cannot be stored is named) {
   write_text(in / "small", "x");
-  write_text(in / "large", noise(5'000, 3));
+  write_text(in / "large", seeded_bytes(5'000, 3));
   policy.max_tree_bytes = 5'000;
-  CAF_CHECK(
-    says(why_not(store(in)), "the largest: 'large' (4.9 KiB), 'small'"));
+  CAF_CHECK(has_substring(error_text(store(in)),
+                          "the largest: 'large' (4.9 KiB), 'small'"));
   policy.max_tree_bytes = 5'001;
   policy.max_own_bytes = 4'000;
-  CAF_CHECK(says(why_not(store(in)), "the store of files is full"));
+  CAF_CHECK(has_substring(error_text(store(in)), "the store of files is full"));
   policy.max_own_bytes = 10'000;
   auto scan = unwrap(scan_files({{in, ""}}, {}));
   write_text(in / "small", "longer");
-  CAF_CHECK_EQUAL(why_not(store_files(access(), scan.files)),
+  CAF_CHECK_EQUAL(error_text(store_files(access(), scan.files)),
                   "'small' changed while it was read");
   CAF_REQUIRE_EQUAL(::mkfifo((in / "pipe").c_str(), 0600), 0);
-  CAF_CHECK(says(unwrap(scan_files({{in, ""}}, {})).warnings.at(0),
-                 "'pipe' is left out"));
-  CAF_CHECK(says(why_not(scan_files({{in, "in"}}, {.owner = 54'321})),
-                 "does not belong"));
+  CAF_CHECK(has_substring(unwrap(scan_files({{in, ""}}, {})).warnings.at(0),
+                          "'pipe' is left out"));
+  CAF_CHECK(
+    has_substring(error_text(scan_files({{in, "in"}}, {.owner = 54'321})),
+                  "does not belong"));
 }
 
 CAF_TEST(a damaged chunk is found and can be stored again) {
@@ -216,7 +220,8 @@ CAF_TEST(a damaged chunk is found and can be stored again) {
     put_object_data(view, object_id(object_kind::chunk, "some text"),
                     "some test");
   });
-  CAF_CHECK(says(why_not(fetch(id, out, access())), "is damaged or lost"));
+  CAF_CHECK(
+    has_substring(error_text(fetch(id, out, access())), "is damaged or lost"));
   CAF_CHECK(!fs::exists(out / "a"));
   CAF_CHECK(unwrap(store(in)).sent_bytes == 9);
   CAF_CHECK(fetch(id, out, access()) && contents(out) == contents(in));
@@ -227,10 +232,11 @@ CAF_TEST(the store takes nothing that is incomplete or not what its id says) {
   auto to = unwrap(object_writer::open(how));
   auto forged = make_object(object_kind::chunk, "a");
   forged.set_data("b");
-  CAF_CHECK(says(why_not(to.put({forged})), "damaged on its way"));
+  CAF_CHECK(has_substring(error_text(to.put({forged})), "damaged on its way"));
   auto x = entry("a");
   x.add_chunks(forged.id());
-  CAF_CHECK(says(why_not(store_manifest(how, {x})), "does not have"));
+  CAF_CHECK(
+    has_substring(error_text(store_manifest(how, {x})), "does not have"));
   CAF_CHECK(stored_bytes() == 0);
 }
 
@@ -239,15 +245,16 @@ CAF_TEST(nothing is written outside the folder) {
   write_text(outside / "file", "old");
   auto untouched = contents(outside);
   auto place = [&](const manifest& xs) {
-    return why_not(fetch(unwrap(store_manifest(access(), xs)), out, access()));
+    return error_text(
+      fetch(unwrap(store_manifest(access(), xs)), out, access()));
   };
   for (auto& path :
        texts{"../outside/x", outside / "x", "a/../../outside/x", ".", "a//b"})
-    CAF_CHECK(says(place({entry(path)}), "has the invalid entry"));
-  CAF_CHECK(
-    says(place({entry("a", outside), entry("a/x")}), "a link or a file is in"));
+    CAF_CHECK(has_substring(place({entry(path)}), "has the invalid entry"));
+  CAF_CHECK(has_substring(place({entry("a", outside), entry("a/x")}),
+                          "a link or a file is in"));
   CAF_MESSAGE("nor through links that were there");
-  CAF_CHECK(says(place({entry("a/x")}), "a link or a file is in"));
+  CAF_CHECK(has_substring(place({entry("a/x")}), "a link or a file is in"));
   fs::create_symlink(outside / "file", out / "soft");
   fs::create_hard_link(outside / "file", out / "hard");
   CAF_CHECK_EQUAL(place({entry("hard"), entry("soft")}), "it worked");
