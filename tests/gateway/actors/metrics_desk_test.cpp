@@ -15,16 +15,17 @@ using namespace std::chrono_literals;
 
 namespace {
 
-using open_questions = std::vector<caf::typed_response_promise<proto::Reply>>;
+using pending_replies = std::vector<caf::typed_response_promise<proto::Reply>>;
 
-/// Leaves each answer to the test.
+/// A fake cluster that holds each request until the test replies to it.
 api_actor::behavior_type slow_cluster(api_actor::pointer self,
-                                      open_questions* open,
-                                      std::function<void()>* errand) {
+                                      pending_replies* open,
+                                      std::function<void()>* next_action) {
   return {
     [=](const proto::Request&) -> caf::result<proto::Reply> {
-      // Only its own actor may deliver a promise.
-      if (auto f = std::exchange(*errand, nullptr)) {
+      // Only the actor that made a promise may deliver it, so the test passes
+      // the delivery in as a function.
+      if (auto f = std::exchange(*next_action, nullptr)) {
         f();
         return proto::Reply{};
       }
@@ -58,20 +59,20 @@ struct scraper : http::exchange {
 
 struct fixture : test_coordinator_fixture<> {
   fixture() {
-    cluster = sys.spawn(slow_cluster, &open, &errand);
-    desk = sys.spawn(metrics_desk, metrics_desk_options{cluster});
+    cluster = sys.spawn(slow_cluster, &open, &next_action);
+    handler = sys.spawn(metrics_desk, metrics_desk_options{cluster});
   }
 
   ~fixture() override {
     open.clear();
-    self->send_exit(desk, caf::exit_reason::kill);
+    self->send_exit(handler, caf::exit_reason::kill);
     self->send_exit(cluster, caf::exit_reason::kill);
     consume_messages();
   }
 
   std::shared_ptr<scraper> ask() {
     auto x = std::make_shared<scraper>();
-    self->send(desk,
+    self->send(handler,
                std::make_shared<scrape>(scrape{x, {200, {}, {}, "own\n"}}));
     consume_messages();
     return x;
@@ -82,21 +83,22 @@ struct fixture : test_coordinator_fixture<> {
     consume_messages();
   }
 
-  /// Answers a question for the groups.
-  void tell_leader(size_t question, const std::string& leader) {
+  /// Replies to a pending query for the consensus groups, naming *leader* as
+  /// the leader of the cluster group.
+  void reply_with_leader(size_t query_index, const std::string& leader) {
     proto::Reply x;
     auto& group = *x.mutable_shards()->add_shards();
     group.set_group("cluster");
     group.set_leader(leader);
-    errand = [&] { open.at(question).deliver(std::move(x)); };
+    next_action = [&] { open.at(query_index).deliver(std::move(x)); };
     caf::anon_send(cluster, proto::Request{});
     consume_messages();
   }
 
-  open_questions open;
-  std::function<void()> errand;
+  pending_replies open;
+  std::function<void()> next_action;
   api_actor cluster;
-  metrics_desk_actor desk;
+  metrics_desk_actor handler;
 };
 
 } // namespace
@@ -107,7 +109,7 @@ CAF_TEST(scrapes share one reading which ends at once without a leader) {
   auto first = ask();
   auto second = ask();
   CAF_REQUIRE(open.size() == 1);
-  tell_leader(0, "");
+  reply_with_leader(0, "");
   CAF_CHECK(first->got("coppice_group_has_leader{group=\"cluster\"} 0"));
   CAF_CHECK(first->got("coppice_cluster_up 0"));
   CAF_CHECK_EQUAL(first->page, second->page);
@@ -116,7 +118,7 @@ CAF_TEST(scrapes share one reading which ends at once without a leader) {
 CAF_TEST(all questions together have one deadline) {
   auto x = ask();
   pass(1'500ms);
-  tell_leader(0, "a");
+  reply_with_leader(0, "a");
   pass(499ms);
   CAF_CHECK(x->page.empty());
   pass(1ms);
@@ -129,9 +131,9 @@ CAF_TEST(a late answer is not taken for that of the next scrape) {
   pass(2s);
   CAF_CHECK(first->got("coppice_cluster_up 0"));
   auto second = ask();
-  tell_leader(0, "");
+  reply_with_leader(0, "");
   CAF_CHECK(second->page.empty());
-  tell_leader(1, "");
+  reply_with_leader(1, "");
   CAF_CHECK(second->got("coppice_cluster_up 0"));
 }
 

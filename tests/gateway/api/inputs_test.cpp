@@ -25,7 +25,7 @@ http::request one_file() {
                + R"("]})");
 }
 
-proto::Reply terms() {
+proto::Reply reply_with_size_limit() {
   proto::Reply x;
   x.mutable_store_files()->set_max_tree_bytes(10);
   return x;
@@ -34,9 +34,9 @@ proto::Reply terms() {
 } // namespace
 
 CAF_TEST(missing chunks are named and then sent) {
-  auto lacks = terms();
-  lacks.mutable_store_files()->add_missing(chunk_id());
-  CAF_CHECK(answer(one_file(), lacks).body
+  auto missing_reply = reply_with_size_limit();
+  missing_reply.mutable_store_files()->add_missing(chunk_id());
+  CAF_CHECK(answer(one_file(), missing_reply).body
             == R"({"missing":[")" + chunk_id().substr(1) + "\"]}\n");
   auto sent = ask(make("POST", "/v1/inputs/chunks", R"({"chunks":["YWJj"]})"));
   CAF_CHECK(sent && sent.value().store_files().objects(0).id() == chunk_id());
@@ -47,19 +47,20 @@ CAF_TEST(missing chunks are named and then sent) {
 CAF_TEST(a tree is named only when it is durable) {
   auto x = stream_for(one_file());
   CAF_CHECK(x->next().store_files().ids(0) == chunk_id());
-  CAF_CHECK(!x->on_reply(terms()).head);
+  CAF_CHECK(!x->on_reply(reply_with_size_limit()).head);
   auto objects = x->next().store_files().objects();
   auto files = decode_manifest({objects[0].data()});
   CAF_REQUIRE(files);
   CAF_CHECK(files.value()[0].path() == "d/a"
             && files.value()[0].mode() == 0644);
-  CAF_CHECK(contains(x->on_reply(terms()).head.value().body, objects[1].id()));
+  CAF_CHECK(contains(x->on_reply(reply_with_size_limit()).head.value().body,
+                     objects[1].id()));
 }
 
 CAF_TEST(sizes are checked before anything is read) {
   auto check = [](const std::string& size) {
     return answer(input(R"({"path":"big","size":)" + size + "}", "?check=true"),
-                  terms());
+                  reply_with_size_limit());
   };
   CAF_CHECK(check("10").body == "{}\n");
   CAF_CHECK(contains(check("11").body, "the largest: 'big'"));

@@ -19,12 +19,13 @@ inline http::request make(std::string method, std::string target,
           std::move(body), true};
 }
 
-/// Routes a request without any tokens.
+/// Routes a request on a gateway that has no API tokens configured.
 inline auto route(http::request x) {
   static const api::token_book none;
   return api::route_request(std::move(x), &none, 0);
 }
 
+/// Returns the error response for a request that routing must reject.
 inline http::response refusal(http::request x) {
   auto routed = route(std::move(x));
   auto* refused = std::get_if<http::response>(&routed);
@@ -32,13 +33,14 @@ inline http::response refusal(http::request x) {
   return *refused;
 }
 
+/// Returns the HTTP status if routing rejects the request, and 0 otherwise.
 inline unsigned status(http::request x) {
   auto routed = route(std::move(x));
   auto* refused = std::get_if<http::response>(&routed);
   return refused ? refused->status : 0;
 }
 
-/// Returns what the cluster is asked.
+/// Returns the cluster request that an HTTP request is translated to.
 inline result<proto::Request> ask(http::request x) {
   auto routed = route(std::move(x));
   auto* call = std::get_if<api::routed_call>(&routed);
@@ -51,7 +53,7 @@ inline result<proto::Request> ask(http::request x) {
   return stream.value()->next();
 }
 
-/// Returns the HTTP response for an answer of the cluster.
+/// Returns the HTTP response to *x* if the cluster replies with *reply*.
 inline http::response answer(http::request x, const proto::Reply& reply) {
   auto routed = route(std::move(x));
   auto* call = std::get_if<api::routed_call>(&routed);

@@ -1,9 +1,9 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// Who may use which route, for own objects and for those of others. A new route
-// needs a row here. Who owns a definition or a service is checked where it is
-// changed; members_trial.py tests that.
+// Tests which role may use which HTTP route, on the caller's objects and on
+// those of others. A new route needs a row here. Ownership of a definition or a
+// service is checked where the change is applied; members_trial.py tests that.
 
 #include "gateway/api/access.hpp"
 #include "runtime/access/token_rules.hpp"
@@ -23,10 +23,12 @@ namespace {
 
 struct route_row {
   const char* method;
-  /// This and the body have the placeholders of `member_fixture::fill`.
+  /// `target` and `body` may contain the placeholders of
+  /// `member_fixture::fill`.
   const char* target;
-  /// The lowest of the other roles.
-  proto::TokenRole least;
+  /// The lowest role, apart from MEMBER, that may use the route.
+  proto::TokenRole min_role;
+  /// The objects on which a MEMBER may use the route.
   reach member;
   const char* body = "";
 };
@@ -122,7 +124,8 @@ constexpr route_row route_rows[] = {
 // clang-format on
 
 struct route_fixture : member_fixture {
-  /// Checks a call of ann in the steps of a gateway and the DIRECTORY.
+  /// Returns whether the user ann, with *role*, passes the authorization checks
+  /// of the gateway and the DIRECTORY.
   bool may_call(proto::TokenRole role, const route_row& row,
                 whose_object whose) {
     proto::TokensReply tokens;
@@ -153,7 +156,8 @@ struct route_fixture : member_fixture {
     return std::move(x.value());
   }
 
-  /// Returns `nullopt` if the gateway answers by itself.
+  /// Returns the first request that a call sends to the cluster, or `nullopt`
+  /// if the gateway responds without one.
   static std::optional<proto::Request>
   first_request(const api::routed_call& x) {
     if (auto* how = std::get_if<api::question>(&x.what->serve))
@@ -176,7 +180,7 @@ CAF_TEST(each route has a row and each role may do what that says) {
     for (auto whose : {own, colleague, foreign}) {
       CAF_MESSAGE(row.method << ' ' << fill(row.target, whose));
       for (auto role : {viewer, op, admin})
-        CAF_CHECK_EQUAL(may_call(role, row, whose), role >= row.least);
+        CAF_CHECK_EQUAL(may_call(role, row, whose), role >= row.min_role);
       CAF_CHECK_EQUAL(may_call(proto::MEMBER, row, whose),
                       reaches(row.member, whose));
     }

@@ -26,7 +26,7 @@ api::stream_ptr web_output(http::query_list query = {}) {
   return std::move(x.value());
 }
 
-proto::Reply web_on(const std::string& node) {
+proto::Reply web_placed_on(const std::string& node) {
   proto::Reply x;
   auto& row = *x.mutable_services()->add_services();
   row.mutable_spec()->set_name("web");
@@ -35,7 +35,7 @@ proto::Reply web_on(const std::string& node) {
   return x;
 }
 
-proto::Reply web_wrote(const std::string& data, uint64_t next,
+proto::Reply log_reply(const std::string& data, uint64_t next,
                        bool has_more = false) {
   proto::Reply x;
   auto& part = *x.mutable_service_log()->add_parts();
@@ -46,14 +46,15 @@ proto::Reply web_wrote(const std::string& data, uint64_t next,
   return x;
 }
 
-proto::Reply node_is_gone() {
+proto::Reply node_not_found() {
   proto::Reply x;
   x.mutable_error()->set_code(static_cast<uint32_t>(ec::not_found));
   x.mutable_error()->set_message("gone");
   return x;
 }
 
-/// Describes the next request.
+/// Returns the stream's next request as text: "services", or for a log read
+/// SERVICE/INSTANCE@NODE with its tail length and FILE:OFFSET marks.
 std::string next_read(api::stream& x) {
   auto request = x.next();
   if (request.has_services())
@@ -78,14 +79,14 @@ unsigned refusal_status(const api::stream::step& x) {
 CAF_TEST(the output of an instance comes from its node) {
   auto x = web_output({{"tail", "5"}});
   CAF_CHECK(next_read(*x) == "services");
-  CAF_CHECK(!x->on_reply(web_on("a")).head);
+  CAF_CHECK(!x->on_reply(web_placed_on("a")).head);
   CAF_CHECK(next_read(*x) == "web/0@a tail 5");
-  auto step = x->on_reply(web_wrote("one", 3, true));
+  auto step = x->on_reply(log_reply("one", 3, true));
   CAF_REQUIRE(step.head);
   CAF_CHECK(step.head->status == 200 && !step.head->endless);
   CAF_CHECK(step.part == "one" && !step.ends);
   CAF_CHECK(next_read(*x) == "web/0@a 77:3");
-  auto last = web_wrote("two", 16);
+  auto last = log_reply("two", 16);
   last.mutable_service_log()->mutable_parts(0)->set_left_out(10);
   step = x->on_reply(last);
   CAF_CHECK(!step.head && step.ends && !step.cut);
@@ -96,31 +97,31 @@ CAF_TEST(the output of an instance comes from its node) {
 
 CAF_TEST(a named node may have the output of an instance that is gone) {
   auto x = web_output({{"instance", "3"}, {"node", "b"}});
-  x->on_reply(web_on("a"));
+  x->on_reply(web_placed_on("a"));
   CAF_CHECK(next_read(*x) == "web/3@b");
 }
 
 CAF_TEST(followed output moves with the instance and repeats nothing) {
   auto x = web_output({{"follow", "true"}});
-  auto step = x->on_reply(web_on(""));
+  auto step = x->on_reply(web_placed_on(""));
   CAF_REQUIRE(step.head);
   CAF_CHECK(step.head->endless && !step.ends && step.pause.count() > 0);
-  x->on_reply(web_on("a"));
-  x->on_reply(web_wrote("one", 3));
+  x->on_reply(web_placed_on("a"));
+  x->on_reply(log_reply("one", 3));
   CAF_CHECK(next_read(*x) == "services");
-  x->on_reply(web_on("b"));
+  x->on_reply(web_placed_on("b"));
   CAF_CHECK(next_read(*x) == "web/0@a 77:3");
-  CAF_CHECK(x->on_reply(web_wrote("bye", 6)).part == "bye");
+  CAF_CHECK(x->on_reply(log_reply("bye", 6)).part == "bye");
   CAF_CHECK(next_read(*x) == "web/0@b");
-  CAF_CHECK(x->on_reply(web_wrote("hi\n", 3)).part
+  CAF_CHECK(x->on_reply(log_reply("hi\n", 3)).part
             == "\n[coppice: node b]\nhi\n");
-  // Says once that the rest on the former node is missing.
+  // The reader reports only once that the previous node's output is missing.
   for (auto* note : {"[coppice: no output from node b: gone]\n", ""}) {
-    x->on_reply(web_on("a"));
+    x->on_reply(web_placed_on("a"));
     CAF_CHECK(next_read(*x) == "web/0@b 77:3");
-    CAF_CHECK(x->on_reply(node_is_gone()).part == note);
+    CAF_CHECK(x->on_reply(node_not_found()).part == note);
     CAF_CHECK(next_read(*x) == "web/0@a 77:6");
-    CAF_CHECK(!x->on_reply(web_wrote("", 6)).ends);
+    CAF_CHECK(!x->on_reply(log_reply("", 6)).ends);
   }
   CAF_CHECK(x->on_reply({}).part.starts_with("[coppice: there is no service"));
   CAF_CHECK(x->on_reply({}).ends);
@@ -128,9 +129,9 @@ CAF_TEST(followed output moves with the instance and repeats nothing) {
 
 CAF_TEST(output of a service that breaks off does not look complete) {
   auto x = web_output();
-  x->on_reply(web_on("a"));
-  x->on_reply(web_wrote("one\n", 4, true));
-  CAF_CHECK(x->on_reply(node_is_gone()).part
+  x->on_reply(web_placed_on("a"));
+  x->on_reply(log_reply("one\n", 4, true));
+  CAF_CHECK(x->on_reply(node_not_found()).part
             == "[coppice: no output from node a: gone]\n");
   auto step = x->on_reply({});
   CAF_CHECK(step.ends && step.cut);
@@ -140,7 +141,7 @@ CAF_TEST(lines of several instances stay whole and name their source) {
   service_log_order order;
   order.what.set_service("web");
   service_reader reader{order};
-  auto two = web_on("a");
+  auto two = web_placed_on("a");
   auto& row = *two.mutable_services()->mutable_services(0);
   row.mutable_spec()->set_instances(2);
   row.add_places()->set_node("b");
@@ -148,7 +149,7 @@ CAF_TEST(lines of several instances stay whole and name their source) {
   std::string text;
   output_step step;
   for (auto& reply :
-       {web_wrote("one\nt", 5, true), web_wrote("wo\nx", 9), node_is_gone()})
+       {log_reply("one\nt", 5, true), log_reply("wo\nx", 9), node_not_found()})
     for (step = reader.on_reply(reply); auto& item : step.items)
       text += item.text;
   CAF_CHECK_EQUAL(text, "web/0@a | one\nweb/0@a | two\nweb/0@a | x\n");
@@ -161,12 +162,12 @@ CAF_TEST(output that a service cannot have is refused) {
   CAF_CHECK(!try_web_output({{"follow", "1"}}));
   CAF_CHECK(refusal_status(web_output()->on_reply({})) == 404);
   auto second = web_output({{"instance", "1"}});
-  CAF_CHECK(refusal_status(second->on_reply(web_on("a"))) == 404);
-  auto native = web_on("a");
+  CAF_CHECK(refusal_status(second->on_reply(web_placed_on("a"))) == 404);
+  auto native = web_placed_on("a");
   native.mutable_services()->mutable_services(0)->mutable_spec()->set_form(
     proto::NATIVE_SERVICE);
   CAF_CHECK(refusal_status(web_output()->on_reply(native)) == 409);
   auto x = web_output();
-  x->on_reply(web_on("a"));
-  CAF_CHECK(refusal_status(x->on_reply(node_is_gone())) == 404);
+  x->on_reply(web_placed_on("a"));
+  CAF_CHECK(refusal_status(x->on_reply(node_not_found())) == 404);
 }

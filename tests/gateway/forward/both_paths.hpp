@@ -10,9 +10,11 @@
 
 namespace coppice::test {
 
-/// A gateway, the listener of a node, and a process that the test plays.
+/// A gateway and a node's service listener in front of a service process. The
+/// test acts as that process, through a socket.
 struct visited_process : forwarder_fixture {
-  /// @param own_node Whether the gateway asks the process directly.
+  /// @param own_node Whether the process is on the gateway's node, so that the
+  ///                 gateway connects to it directly.
   explicit visited_process(bool own_node) {
     if (own_node)
       how.local = services;
@@ -53,11 +55,11 @@ struct visited_process : forwarder_fixture {
   struct visit {
     std::unique_ptr<http_socket> client;
     std::unique_ptr<http_socket> app;
-    /// As the process got it.
+    /// The request line and headers, as the process received them.
     std::string head;
   };
 
-  /// @param rest What follows the header Host.
+  /// @param rest The bytes of the request after the Host header.
   std::unique_ptr<http_socket> send(const std::string& method,
                                     const std::string& rest) {
     auto c = std::make_unique<http_socket>(server->port());
@@ -65,6 +67,7 @@ struct visited_process : forwarder_fixture {
     return c;
   }
 
+  /// Sends a request, and waits until it reaches the process.
   visit arrive(const std::string& method, const std::string& rest) {
     auto c = send(method, rest);
     auto [app, head] = process.next_request();
@@ -81,8 +84,8 @@ struct visited_process : forwarder_fixture {
   std::unique_ptr<http::server> node;
 };
 
-/// Runs *f* with a process on the gateway's own node, and on another, which is
-/// reached with TLS and without.
+/// Runs *f* three times: with the process on the gateway's node, on another
+/// node without TLS, and on another node with TLS.
 template <class F>
 void on_both_paths(F f) {
   for (auto own_node : {true, false}) {

@@ -1,7 +1,8 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// Which place gets a request: cookies, successors, services that take none.
+// Tests which instance gets a request: sticky cookies, replacement instances,
+// and services that accept no requests.
 
 #include "tests/gateway/forward/forwarder_fixture.hpp"
 
@@ -10,7 +11,7 @@ using namespace coppice::test;
 
 namespace {
 
-scripted_server::script says(const std::string& name) {
+scripted_server::script responds_with(const std::string& name) {
   return [name](const raw_request&) { return raw_answer{plain(name), false}; };
 }
 
@@ -23,15 +24,15 @@ void add_place(proto::ServiceRow& row, uint32_t instance, uint64_t epoch,
   x.set_status(proto::SERVICE_READY);
 }
 
-const std::string wants_one = "Cookie: a=b; coppice-svc=1\r\n";
+const std::string cookie_for_instance_1 = "Cookie: a=b; coppice-svc=1\r\n";
 
 } // namespace
 
 CAF_TEST_FIXTURE_SCOPE(placing_tests, forwarder_fixture)
 
 CAF_TEST(a cookie keeps a client with its instance in any epoch) {
-  scripted_server zero{says("0")};
-  scripted_server one{says("1")};
+  scripted_server zero{responds_with("0")};
+  scripted_server one{responds_with("1")};
   spec.set_sticky(true);
   start();
   for (uint64_t epoch : {1, 2}) {
@@ -40,26 +41,26 @@ CAF_TEST(a cookie keeps a client with its instance in any epoch) {
     CAF_CHECK(first.headers["set-cookie"]
               == "coppice-svc=" + first.body + "; Path=/; HttpOnly");
     for (auto i = 0; i < 4; ++i) {
-      auto x = client().ask("GET", "/s/svc/", {}, wants_one);
+      auto x = client().ask("GET", "/s/svc/", {}, cookie_for_instance_1);
       CAF_CHECK_EQUAL(x.body, "1");
       CAF_CHECK(!x.headers.contains("set-cookie"));
     }
   }
   place({zero.address()}, 2);
-  auto moved = client().ask("GET", "/s/svc/", {}, wants_one);
+  auto moved = client().ask("GET", "/s/svc/", {}, cookie_for_instance_1);
   CAF_CHECK(moved.headers["set-cookie"].starts_with("coppice-svc=0;"));
 }
 
 CAF_TEST(a client that waits for its busy instance blocks no other) {
   gate late;
-  scripted_server zero{says("0")};
+  scripted_server zero{responds_with("0")};
   scripted_server one{[&](auto& x) { return late(x); }};
   spec.set_sticky(true);
   spec.set_max_pending(1);
   start();
   place({zero.address(), one.address()});
-  auto first = later("GET", "/s/svc/", {}, wants_one);
-  auto second = later("GET", "/s/svc/", {}, wants_one);
+  auto first = later("GET", "/s/svc/", {}, cookie_for_instance_1);
+  auto second = later("GET", "/s/svc/", {}, cookie_for_instance_1);
   await([&] { return counts().held_now == 1; });
   CAF_CHECK(client().ask("GET", "/s/svc/").body == "0");
   late.release();
@@ -70,7 +71,7 @@ CAF_TEST(what a leaving place refuses goes to its successor without a wait) {
   scripted_server leaving{[](const raw_request&) {
     return raw_answer{plain({}, 421, "Coppice-Refused: not-here\r\n"), false};
   }};
-  scripted_server successor{says("new")};
+  scripted_server successor{responds_with("new")};
   for (auto sticky : {false, true}) {
     spec.set_sticky(sticky);
     start();
@@ -80,7 +81,8 @@ CAF_TEST(what a leaving place refuses goes to its successor without a wait) {
     publish(row);
     counts();
     for (auto i = 0; i < 10; ++i)
-      CAF_CHECK(client().ask("POST", "/s/svc/", "x", wants_one).body == "new");
+      CAF_CHECK(client().ask("POST", "/s/svc/", "x", cookie_for_instance_1).body
+                == "new");
     auto all = counts();
     CAF_CHECK(all.redelivered > 0u);
     CAF_CHECK_EQUAL(all.held, 0u);

@@ -1,7 +1,8 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// What server and forwarder record of requests, for the access log and metrics.
+// Tests what the HTTP server and the forwarder record about each request for
+// the access log and the metrics.
 
 #include "gateway/http/access_entry.hpp"
 #include "tests/gateway/forward/forwarder_fixture.hpp"
@@ -111,11 +112,11 @@ CAF_TEST(a service cannot have any number of statuses) {
     return raw_answer{plain("", std::stoi(x.body)), false};
   }};
   start(up.address());
-  auto asker = client();
+  auto caller = client();
   for (auto status = 400; status < 430; ++status)
-    asker.ask("POST", "/s/svc/", std::to_string(status));
-  asker.ask("POST", "/s/svc/", "400");
-  asker.ask("POST", "/s/svc/", "500");
+    caller.ask("POST", "/s/svc/", std::to_string(status));
+  caller.ask("POST", "/s/svc/", "400");
+  caller.ask("POST", "/s/svc/", "500");
   auto all = statuses();
   CAF_CHECK(all.size() == forward::most_statuses + 2);
   CAF_CHECK(all[400] == 2 && all[4] == 10 && all[5] == 1);

@@ -42,7 +42,8 @@ open_stream open_events(visited_process& x) {
   return ends;
 }
 
-bool passes(http_socket& from, http_socket& to, const std::string& bytes) {
+bool arrives_unchanged(http_socket& from, http_socket& to,
+                       const std::string& bytes) {
   return from.send(bytes) && to.take(bytes.size()) == bytes;
 }
 
@@ -70,13 +71,13 @@ CAF_TEST(a WebSocket carries much in both directions at a time) {
   on_both_paths([](visited_process& x) {
     x.begin();
     auto ends = open_websocket(x);
-    std::string much;
-    for (auto i = 0; much.size() < 8'000'000; ++i)
-      much += std::to_string(i);
-    auto up = std::async([&] { return ends.client->send(much); });
-    auto down = std::async([&] { return ends.app->send(much); });
-    CAF_CHECK(ends.client->take(much.size()) == much);
-    CAF_CHECK(ends.app->take(much.size()) == much);
+    std::string payload;
+    for (auto i = 0; payload.size() < 8'000'000; ++i)
+      payload += std::to_string(i);
+    auto up = std::async([&] { return ends.client->send(payload); });
+    auto down = std::async([&] { return ends.app->send(payload); });
+    CAF_CHECK(ends.client->take(payload.size()) == payload);
+    CAF_CHECK(ends.app->take(payload.size()) == payload);
     CAF_CHECK(up.get() && down.get());
   });
 }
@@ -114,11 +115,11 @@ CAF_TEST(streams stay open in a silence that ends other requests) {
     x.begin();
     auto socket = open_websocket(x);
     auto events = open_events(x);
-    CAF_CHECK(passes(*socket.client, *socket.app, "before"));
+    CAF_CHECK(arrives_unchanged(*socket.client, *socket.app, "before"));
     for (auto i = 0; i < 2; ++i)
       CAF_CHECK(x.arrive("GET", "\r\n").client->read().status == 504);
-    CAF_CHECK(passes(*socket.client, *socket.app, "up"));
-    CAF_CHECK(passes(*socket.app, *socket.client, "down"));
+    CAF_CHECK(arrives_unchanged(*socket.client, *socket.app, "up"));
+    CAF_CHECK(arrives_unchanged(*socket.app, *socket.client, "down"));
     events.app->send("3\r\nabc\r\n");
     CAF_CHECK(events.client->read_chunk() == "abc");
   });
@@ -145,7 +146,8 @@ CAF_TEST(a process that leaves has its streams ended properly) {
     CAF_CHECK(events.client->ends_properly());
     CAF_CHECK(events.app->is_closed());
     CAF_CHECK(socket.client->take(4) == restart);
-    CAF_CHECK(passes(*socket.client, *socket.app, "its close frame"));
+    CAF_CHECK(
+      arrives_unchanged(*socket.client, *socket.app, "its close frame"));
     socket.app->send("\x81\x04late" + restart);
     CAF_CHECK(socket.client->is_closed());
     other.app->send(plain("in time"));
@@ -162,9 +164,10 @@ CAF_TEST(the close frame waits for the end of a frame but not for ever) {
     auto stuck = open_websocket(x);
     auto events = open_events(x);
     for (auto* ends : {&quick, &stuck})
-      CAF_CHECK(passes(*ends->app, *ends->client, "\x81\x04ha"));
+      CAF_CHECK(arrives_unchanged(*ends->app, *ends->client, "\x81\x04ha"));
     *x.what.ends_streams = true;
-    // The second one is ended by a later tick than all the others.
+    // A stream that opens afterwards is ended by a later timer tick, so its end
+    // proves that the gateway has visited all earlier streams.
     CAF_CHECK(events.client->ends_properly());
     CAF_CHECK(open_events(x).client->ends_properly());
     quick.app->send("lf\x81\x04next");
@@ -200,7 +203,7 @@ CAF_TEST(a stream ends when the service has lost its place) {
     auto socket = open_websocket(x);
     x.place({x.address()}, 1, proto::SERVICE_UNHEALTHY);
     x.counts();
-    CAF_CHECK(passes(*socket.app, *socket.client, "\x81\x02hi"));
+    CAF_CHECK(arrives_unchanged(*socket.app, *socket.client, "\x81\x02hi"));
     x.place({x.address()}, 2);
     CAF_CHECK(socket.client->take(4) == restart);
   });
@@ -211,7 +214,8 @@ CAF_TEST(a thousand long polls and a thousand WebSockets block nobody) {
   ::getrlimit(RLIMIT_NOFILE, &files);
   files.rlim_cur = files.rlim_max;
   ::setrlimit(RLIMIT_NOFILE, &files);
-  // All six ends of each are in this process.
+  // Each connection has up to three hops, and all six sockets are in this
+  // process.
   auto n = std::min<size_t>(1'000, (files.rlim_cur - 200) / 12);
   if (n < 1'000)
     skip_part("the limit of open files allows only " + std::to_string(n)

@@ -11,12 +11,13 @@ using namespace std::chrono_literals;
 
 namespace {
 
-/// More than all socket buffers on the way take.
+/// More than the socket buffers between client and process can hold together.
 constexpr size_t huge_bytes = size_t{48} << 20;
 
-const std::string in_chunks = "Transfer-Encoding: chunked\r\n\r\n";
+const std::string chunked_header = "Transfer-Encoding: chunked\r\n\r\n";
 
-/// Bodies above 1,000 bytes are uploads.
+/// Starts a gateway that streams bodies above 1,000 bytes, for a service that
+/// accepts at most *max_body* bytes.
 void begin_with_limit(visited_process& x, uint64_t max_body) {
   x.limits.body_bytes = 1'000;
   x.spec.set_max_body(max_body);
@@ -31,7 +32,8 @@ std::string chunk_of(size_t n) {
   return http::render_chunk(std::string(n, 'c'));
 }
 
-/// Reads chunks until they have *n* bytes, or end.
+/// Reads HTTP chunks until *n* bytes have arrived or the body ends, and returns
+/// the number of bytes.
 size_t take_chunks(http_socket& from, size_t n) {
   size_t got = 0;
   while (got < n) {
@@ -65,9 +67,9 @@ CAF_TEST(an upload reaches the process before it is complete) {
 CAF_TEST(chunks are joined while they are few and streamed beyond that) {
   on_both_paths([](visited_process& x) {
     begin_with_limit(x, 5'000);
-    auto few = x.arrive("POST", in_chunks + chunk_of(1'000) + "0\r\n\r\n");
+    auto few = x.arrive("POST", chunked_header + chunk_of(1'000) + "0\r\n\r\n");
     CAF_CHECK(mentions(few.head, "content-length: 1000\r\n"));
-    auto many = x.arrive("POST", in_chunks + chunk_of(1'001));
+    auto many = x.arrive("POST", chunked_header + chunk_of(1'001));
     CAF_CHECK(mentions(many.head, "transfer-encoding: chunked\r\n"));
     CAF_CHECK(take_chunks(*many.app, 1'001) == 1'001u);
     many.client->send(chunk_of(3'999) + "0\r\n\r\n");
@@ -82,7 +84,7 @@ CAF_TEST(a body above the limit is refused and never looks complete) {
   on_both_paths([](visited_process& x) {
     begin_with_limit(x, 5'000);
     CAF_CHECK(x.send("PUT", with_length(5'001))->read().status == 413);
-    auto ends = x.arrive("POST", in_chunks + chunk_of(5'000));
+    auto ends = x.arrive("POST", chunked_header + chunk_of(5'000));
     CAF_CHECK(take_chunks(*ends.app, 5'000) == 5'000u);
     ends.client->send(chunk_of(1) + "0\r\n\r\n");
     CAF_CHECK(ends.client->read().status == 413);
@@ -102,7 +104,7 @@ CAF_TEST(a held upload is invited only when a process takes it) {
     x.spec.set_held(proto::HELD_ON_DISK);
     x.how.store = std::make_shared<fake_held_store>();
     begin_with_limit(x, 5'000);
-    // The listener refuses it.
+    // The node's listener rejects the request, because the epoch is wrong.
     x.place({x.address()}, 7);
     auto client
       = x.send("PUT", "Expect: 100-continue\r\n" + with_length(2'000));
@@ -154,7 +156,7 @@ CAF_TEST(an answer may flow while its upload does) {
   on_both_paths([](visited_process& x) {
     begin_with_limit(x, 5'000);
     auto ends = x.arrive("POST", with_length(2'000) + "first");
-    ends.app->send("HTTP/1.1 200 OK\r\n" + in_chunks + chunk_of(1));
+    ends.app->send("HTTP/1.1 200 OK\r\n" + chunked_header + chunk_of(1));
     CAF_CHECK(ends.client->read_head().status == 200);
     CAF_CHECK(ends.client->read_chunk() == "c");
     ends.client->send(std::string(1'995, 'r'));

@@ -10,7 +10,7 @@ using namespace coppice::forward;
 
 namespace {
 
-enum class asker { visitor, api_client, at_public_port, at_dashboard };
+enum class caller_kind { visitor, api_client, at_public_port, at_dashboard };
 
 struct fixture {
   fixture() {
@@ -29,13 +29,14 @@ struct fixture {
     routes = route_table{reply};
   }
 
-  /// Returns the service and what it is asked; "none" or "malformed".
-  std::string where(const char* host, const char* target,
-                    asker who = asker::visitor) const {
+  /// Returns "SERVICE PATH" for the destination of a request, or else "none" or
+  /// "malformed".
+  std::string destination_of(const char* host, const char* target,
+                             caller_kind who = caller_kind::visitor) const {
     http::request x{"GET", target, {{"host", host}}, {}};
-    x.at_public_port = who == asker::at_public_port;
-    x.at_second_port = who == asker::at_dashboard;
-    auto found = find_destination(x, &routes, who == asker::api_client);
+    x.at_public_port = who == caller_kind::at_public_port;
+    x.at_second_port = who == caller_kind::at_dashboard;
+    auto found = find_destination(x, &routes, who == caller_kind::api_client);
     if (!found || !found->target)
       return found ? "malformed" : "none";
     return found->target.value().name + ' ' + found->target.value().rest;
@@ -58,31 +59,35 @@ CAF_TEST_FIXTURE_SCOPE(visitor_rules_tests, fixture)
 
 CAF_TEST(a host is found however it is written) {
   for (auto* host : {"shop.test", "Shop.TEST", "shop.test:80", "shop.test.:80"})
-    CAF_CHECK(where(host, "/a?b") == "shop /a?b");
+    CAF_CHECK(destination_of(host, "/a?b") == "shop /a?b");
   for (auto* host : {"", ".", "a.shop.test", "shop.test..", "[::1]:80", "["})
-    CAF_CHECK(where(host, "/a") == "none");
-  CAF_CHECK(where("shop.test", "http://shop.test/a#b") == "shop /a");
-  CAF_CHECK(where("shop.test", "*") == "malformed");
-  CAF_CHECK(where("shop.test", "/", asker::at_dashboard) == "none");
+    CAF_CHECK(destination_of(host, "/a") == "none");
+  CAF_CHECK(destination_of("shop.test", "http://shop.test/a#b") == "shop /a");
+  CAF_CHECK(destination_of("shop.test", "*") == "malformed");
+  CAF_CHECK(destination_of("shop.test", "/", caller_kind::at_dashboard)
+            == "none");
 }
 
 CAF_TEST(a host takes nothing from the clients of the API) {
   for (auto* path : {"/v1/tasks", "/metrics"}) {
-    CAF_CHECK(where("shop.test", path, asker::api_client) == "none");
-    CAF_CHECK(where("shop.test", path) == std::string{"shop "} + path);
+    CAF_CHECK(destination_of("shop.test", path, caller_kind::api_client)
+              == "none");
+    CAF_CHECK(destination_of("shop.test", path) == std::string{"shop "} + path);
   }
-  CAF_CHECK(where("shop.test", "/s/admin/", asker::api_client) == "admin /");
-  CAF_CHECK(where("shop.test", "/s/admin/") == "shop /s/admin/");
-  CAF_CHECK(where("admin.test", "/a", asker::api_client) == "admin /a");
-  CAF_CHECK(where("shop.test", "/readyz?a") == "none");
+  CAF_CHECK(destination_of("shop.test", "/s/admin/", caller_kind::api_client)
+            == "admin /");
+  CAF_CHECK(destination_of("shop.test", "/s/admin/") == "shop /s/admin/");
+  CAF_CHECK(destination_of("admin.test", "/a", caller_kind::api_client)
+            == "admin /a");
+  CAF_CHECK(destination_of("shop.test", "/readyz?a") == "none");
 }
 
 CAF_TEST(only public services exist at the public port) {
-  auto who = asker::at_public_port;
-  CAF_CHECK(where("shop.test", "/healthz", who) == "shop /healthz");
-  CAF_CHECK(where("other", "/s/shop/a", who) == "shop /a");
+  auto who = caller_kind::at_public_port;
+  CAF_CHECK(destination_of("shop.test", "/healthz", who) == "shop /healthz");
+  CAF_CHECK(destination_of("other", "/s/shop/a", who) == "shop /a");
   for (auto* path : {"/", "/v1/tasks", "/s/admin/", "/s/unknown/", "/s//"})
-    CAF_CHECK(where("admin.test", path, who) == "none");
+    CAF_CHECK(destination_of("admin.test", path, who) == "none");
 }
 
 CAF_TEST(a proxy in front is believed and a visitor is not ) {

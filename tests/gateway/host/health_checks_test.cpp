@@ -15,7 +15,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-/// The listener of a node, which checks its processes.
+/// A node's service listener, which runs the health checks of local processes.
 struct fixture : forwarder_fixture {
   fixture() {
     http::server_options options;
@@ -28,10 +28,10 @@ struct fixture : forwarder_fixture {
   void watch(const scripted_server& process) {
     what.port = process.port();
     services->put({"svc", 0}, what);
-    await([&] { return found().trouble.empty(); });
+    await([&] { return check_results().trouble.empty(); });
   }
 
-  process_findings found() const {
+  process_findings check_results() const {
     return services->findings_of({{"svc", 0}, 3});
   }
 
@@ -52,10 +52,10 @@ CAF_TEST(any answer to a probe ends a silence) {
   what.hang_timeout_ms = 200;
   watch(process);
   what.answers->begin();
-  await([&] { return found().silence >= 200ms; });
+  await([&] { return check_results().silence >= 200ms; });
   answers = true;
-  await([&] { return found().silence == 0ms; });
-  CAF_CHECK(found().trouble.empty());
+  await([&] { return check_results().silence == 0ms; });
+  CAF_CHECK(check_results().trouble.empty());
 }
 
 CAF_TEST(gauges are read from a page of any size) {
@@ -67,8 +67,8 @@ CAF_TEST(gauges are read from a page of any size) {
   gauge.set_name("heap");
   gauge.set_metric("heap_bytes");
   watch(process);
-  await([&] { return found().gauges.contains("heap"); });
-  CAF_CHECK(found().gauges.at("heap").last == 7);
+  await([&] { return check_results().gauges.contains("heap"); });
+  CAF_CHECK(check_results().gauges.at("heap").last == 7);
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

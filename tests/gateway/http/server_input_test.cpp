@@ -14,7 +14,8 @@ namespace {
 
 using input_state = http::input::state;
 
-/// Streams bodies of 11 to 1,000 bytes; the test's thread answers.
+/// A server that streams request bodies of 11 to 1,000 bytes. The test's thread
+/// sends the responses.
 struct input_fixture : server_fixture {
   input_fixture() {
     options.plan = [](const http::request&) {

@@ -48,7 +48,7 @@ std::string text_of(const fs::path& file) {
 }
 
 template <class F>
-bool comes_true(F condition) {
+bool becomes_true(F condition) {
   auto deadline = std::chrono::steady_clock::now() + 30s;
   while (!condition() && std::chrono::steady_clock::now() < deadline)
     std::this_thread::yield();
@@ -56,8 +56,8 @@ bool comes_true(F condition) {
 }
 
 struct fixture {
-  bool has(const std::string& text) const {
-    return comes_true([&] { return text_of(file) == text; });
+  bool file_becomes(const std::string& text) const {
+    return becomes_true([&] { return text_of(file) == text; });
   }
 
   test::temp_folder folder;
@@ -118,13 +118,13 @@ CAF_TEST(lines are appended and the last ones are not lost) {
 CAF_TEST(a file may be moved or truncated at any time) {
   api::access_log out{file, limits};
   out.add("1\n");
-  CAF_REQUIRE(has("1\n"));
+  CAF_REQUIRE(file_becomes("1\n"));
   fs::rename(file, folder.path() / "old");
   out.add("2\n");
-  CAF_REQUIRE(has("2\n"));
+  CAF_REQUIRE(file_becomes("2\n"));
   fs::resize_file(file, 0);
   out.add("3\n");
-  CAF_CHECK(has("3\n"));
+  CAF_CHECK(file_becomes("3\n"));
   CAF_CHECK(text_of(folder.path() / "old") == "1\n");
   CAF_CHECK(out.dropped() == 0);
 }
@@ -134,10 +134,10 @@ CAF_TEST(lines that cannot be written are counted until the file works) {
   api::access_log out{file, limits};
   out.add("1\n");
   out.add("2\n");
-  CAF_REQUIRE(comes_true([&] { return out.dropped() == 2; }));
+  CAF_REQUIRE(becomes_true([&] { return out.dropped() == 2; }));
   fs::create_directory(file.parent_path());
   out.add("3\n");
-  CAF_CHECK(has("3\n"));
+  CAF_CHECK(file_becomes("3\n"));
 }
 
 CAF_TEST(a line that a full disk has cut does not spoil the next) {
@@ -147,11 +147,11 @@ CAF_TEST(a line that a full disk has cut does not spoil the next) {
   rlimit tiny{3, before.rlim_max};
   ::setrlimit(RLIMIT_FSIZE, &tiny);
   out.add("first\n");
-  auto is_dropped = comes_true([&] { return out.dropped() == 1; });
+  auto is_dropped = becomes_true([&] { return out.dropped() == 1; });
   ::setrlimit(RLIMIT_FSIZE, &before);
   CAF_CHECK(is_dropped);
   out.add("second\n");
-  CAF_CHECK(has("fir\nsecond\n"));
+  CAF_CHECK(file_becomes("fir\nsecond\n"));
 }
 
 CAF_TEST(a disk that hangs blocks neither requests nor the end) {

@@ -31,15 +31,16 @@ std::string value_of(const std::string& page, const std::string& series) {
 }
 
 struct fixture {
-  /// Checks a series; an empty *value* means that there must be none.
+  /// Checks the value of a series. An empty *value* means that the series must
+  /// be absent.
   void check(const std::string& series, const std::string& value) const {
-    auto found = value_of(api::render_cluster(numbers, most), series);
+    auto found = value_of(api::render_cluster(numbers, max_subjects), series);
     CAF_MESSAGE(series);
     CAF_CHECK_EQUAL(found, value);
   }
 
   api::cluster_numbers numbers;
-  size_t most = api::most_subjects;
+  size_t max_subjects = api::most_subjects;
 };
 
 proto::Reply groups(const std::string& cluster, const std::string& shard) {
@@ -48,7 +49,8 @@ proto::Reply groups(const std::string& cluster, const std::string& shard) {
     + R"(", "term": 3}, {"group": "shard-0", "leader": ")" + shard + "\"}]}}");
 }
 
-/// Returns a reading that knows the groups, and its next questions.
+/// Returns a `cluster_reading` that has received the list of groups *x*, and
+/// the queries that it sends next.
 auto reading_after(proto::Reply x) {
   api::cluster_reading reading;
   reading.questions();
@@ -118,14 +120,15 @@ CAF_TEST(the kinds of a product are added up) {
   check(R"(tasks_oldest_waiting_seconds{product="etl"})", "1.5");
   check(R"(tasks_waiting{product="calm"})", "0");
   const auto* failed = R"(tasks_ended_total{product="etl",outcome="failed"})";
-  check(failed, ""); // It would go down after a day.
+  // Without totals the counter is omitted: it would decrease after a day.
+  check(failed, "");
   numbers.counts->set_has_totals(true);
   check(failed, "40");
-  most = 1;
+  max_subjects = 1;
   check(failed, "40");
   check(R"(tasks_waiting{product="calm"})", "");
   check(R"(cluster_left_out{subject="products"})", "1");
-  numbers.counts->clear_products(); // As older managers answer.
+  numbers.counts->clear_products(); // Older managers do not send this list.
   check(R"(tasks_running{product="etl"})", "3");
   check(R"(tasks_oldest_waiting_seconds{product="etl"})", "");
 }
@@ -145,7 +148,7 @@ CAF_TEST(a trigger tells of its last run and its last success) {
   check("trigger_last_success_timestamp_seconds" + of("new"), "0");
   check("trigger_paused" + of("new"), "1");
   check("trigger_last_run_failed" + of("off"), "0");
-  most = 2;
+  max_subjects = 2;
   check("trigger_last_run_failed" + of("new"), "");
   check("trigger_last_run_failed" + of("missed"), "1");
   check("trigger_last_run_failed" + of("slow"), "1");
@@ -186,7 +189,7 @@ CAF_TEST(managers and nodes in trouble are the last to be left out) {
     {"name": "m", "state": "healthy", "manager": true}]})");
   check(R"(node_up{node="away"})", "");
   check(R"(node_disk_size_bytes{node="fine"})", "90");
-  most = 3;
+  max_subjects = 3;
   check(R"(node_up{node="fine"})", "");
   check(R"(node_disk_free_bytes{node="full"})", "2");
   check(R"(node_up{node="lost"})", "0");
