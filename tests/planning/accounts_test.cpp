@@ -51,13 +51,14 @@ struct fixture : test::machine {
     return read([&](auto& view) { return sum_usage(view, x, now_ms); });
   }
 
-  proto::Task shown(const proto::TaskRef& id) const {
+  proto::Task task_info(const proto::TaskRef& id) const {
     return read(
       [&](auto& view) { return read_task(view, key(id), true).value(); });
   }
 
-  /// Returns whether the leader would let the current attempt move aside.
-  bool may_move(const proto::TaskRef& id, int64_t after_ms) const {
+  /// Returns whether the leader could preempt the current attempt once it has
+  /// run for *after_ms*.
+  bool is_preemptible_after(const proto::TaskRef& id, int64_t after_ms) const {
     attempt_key current{key(id), row(id).attempt()};
     lease_book leases{lease_limits{}};
     leases.grant(current, {"n1", 1}, {}, {}, {});
@@ -109,7 +110,7 @@ CAF_TEST(a dead attempt counts until its last sign and is lost after its save) {
 CAF_TEST(a key names the same task for another owner) {
   auto id = submit_as("ann", item("k")).id();
   CAF_CHECK(submit_as("bob", item("k")).duplicate());
-  CAF_CHECK(shown(id).owner() == "ann");
+  CAF_CHECK(task_info(id).owner() == "ann");
 }
 
 CAF_TEST(pieces are counted and know their owner and who cancelled them) {
@@ -125,23 +126,23 @@ CAF_TEST(pieces are counted and know their owner and who cancelled them) {
     run(x);
   }
   piece.set_sequence(piece.sequence() + 1);
-  auto task = shown(piece);
+  auto task = task_info(piece);
   CAF_CHECK(task.owner() == "ann" && task.actions_size() == 1);
   CAF_CHECK(task.actions(0).by() == "bob");
 }
 
 CAF_TEST(moving aside is no try and ends once a checkpoint was lost) {
   auto id = begin();
-  CAF_CHECK(!may_move(id, 1'000));
+  CAF_CHECK(!is_preemptible_after(id, 1'000));
   for (uint32_t attempt : {1, 2}) {
-    CAF_CHECK(may_move(id, 6'000));
+    CAF_CHECK(is_preemptible_after(id, 6'000));
     auto end = ending(id, attempt, proto::FAILED);
     end.set_reason(proto::PREEMPTED);
     end.set_checkpoint_refused(attempt == 2 ? "too large" : "");
     finish(end);
     CAF_CHECK(lease(id, attempt + 1).granted() && row(id).tries() == 0);
   }
-  CAF_CHECK(!may_move(id, 6'000));
+  CAF_CHECK(!is_preemptible_after(id, 6'000));
 }
 
 CAF_TEST(older tables get no accounts until their format is raised) {

@@ -1,7 +1,8 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// Events that have to wait, their keys, and what users learn of trouble.
+// Tests events whose triggers cannot start yet, their idempotency keys, and the
+// warnings that users see.
 
 #include "planning/triggers/definition_mirror.hpp"
 #include "planning/triggers/event_relay.hpp"
@@ -17,9 +18,10 @@ using namespace coppice::test;
 
 namespace {
 
-/// An event waits for a node.
-struct waiting : trigger_fixture {
-  explicit waiting(uint32_t format = tables_format)
+/// A trigger with one pending event, which waits because the only worker is
+/// down.
+struct backlog_fixture : trigger_fixture {
+  explicit backlog_fixture(uint32_t format = tables_format)
     : trigger_fixture({}, format) {
     define(trigger("p/t", "e", true));
     set_worker(false);
@@ -33,32 +35,33 @@ struct waiting : trigger_fixture {
       emit("other");
   }
 
-  size_t started_with_node() {
+  size_t starts_once_worker_is_up() {
     set_worker(true);
     work();
     return started.size();
   }
 
-  std::string trouble(const std::string& name = "p/t") const {
+  std::string warning(const std::string& name = "p/t") const {
     return leader.troubles().describe(name, now);
   }
 
+  /// The number of the pending event.
   uint64_t first = 0;
 };
 
 } // namespace
 
 CAF_TEST(an event and its key outlast any number of others) {
-  waiting f;
+  backlog_fixture f;
   CAF_CHECK_EQUAL(f.leader.events().handled(), f.first);
-  CAF_CHECK_EQUAL(f.trouble(),
+  CAF_CHECK_EQUAL(f.warning(),
                   "waits: too few of its nodes are healthy for 'needs'");
   std::string long_key(1'000, 'k');
   auto unseen = f.emit("e", long_key);
   f.flood();
   f.new_leader();
-  CAF_CHECK_EQUAL(f.started_with_node(), 2u);
-  CAF_CHECK_EQUAL(f.trouble(), "");
+  CAF_CHECK_EQUAL(f.starts_once_worker_is_up(), 2u);
+  CAF_CHECK_EQUAL(f.warning(), "");
   for (auto i = 0; i < 20; ++i)
     f.emit("other", long_key + std::to_string(i));
   auto kept
@@ -67,39 +70,39 @@ CAF_TEST(an event and its key outlast any number of others) {
   CAF_CHECK_EQUAL(f.emit("e", "k"), f.first);
   CAF_CHECK_EQUAL(f.emit("e", long_key), unseen);
   CAF_MESSAGE("after the window, a key lasts as long as its event");
-  f.pass(waiting::window_s);
+  f.pass(backlog_fixture::window_s);
   auto last = f.emit("other", "next");
   CAF_CHECK_EQUAL(f.emit("e", "k"), last + 1);
   CAF_CHECK(f.emit("other", long_key + "0") < last);
 }
 
 CAF_TEST(an upgrade keeps what waits and all keys) {
-  waiting f{counts_format};
+  backlog_fixture f{counts_format};
   CAF_CHECK_EQUAL(f.backlog("p/t"), 0u);
   f.write(
     [](auto& view) { state_machine::raise_format(view, backlog_format); });
   f.work();
   CAF_CHECK_EQUAL(f.backlog("p/t"), 1u);
   CAF_CHECK_EQUAL(f.emit("e", "k"), f.first);
-  CAF_CHECK_EQUAL(f.started_with_node(), 1u);
+  CAF_CHECK_EQUAL(f.starts_once_worker_is_up(), 1u);
 }
 
 CAF_TEST(a restore keeps events that have started nothing) {
   for (auto format : {counts_format, tables_format}) {
-    waiting f{format};
+    backlog_fixture f{format};
     f.pass(2 * longest_backup_ms / 1'000);
     f.emit("e");
     f.restore();
     for (auto i = 0; i < 10; ++i)
       f.emit("other");
-    CAF_CHECK_EQUAL(f.started_with_node(), 2u);
+    CAF_CHECK_EQUAL(f.starts_once_worker_is_up(), 2u);
   }
 }
 
 CAF_TEST(a restore repeats what started while the backup was made) {
-  waiting f;
+  backlog_fixture f;
   f.pass(2 * longest_backup_ms / 1'000);
-  CAF_CHECK_EQUAL(f.started_with_node(), 1u);
+  CAF_CHECK_EQUAL(f.starts_once_worker_is_up(), 1u);
   f.emit("e");
   f.work();
   auto all = std::exchange(f.started, {});
@@ -110,72 +113,72 @@ CAF_TEST(a restore repeats what started while the backup was made) {
   f.work();
   f.started.clear();
   f.restore();
-  CAF_CHECK_EQUAL(f.started_with_node(), 0u);
+  CAF_CHECK_EQUAL(f.starts_once_worker_is_up(), 0u);
 }
 
 CAF_TEST(an event that is not wanted any more leaves a note) {
-  waiting paused;
+  backlog_fixture paused;
   proto::DefinitionCommand pause;
   pause.add_pause("p/t");
   paused.commit(pause);
-  waiting late;
-  auto x = waiting::trigger("p/t", "e", true);
+  backlog_fixture late;
+  auto x = backlog_fixture::trigger("p/t", "e", true);
   x.mutable_schedule()->mutable_within()->set_seconds(1);
   late.define(x);
-  waiting other;
-  other.define(waiting::trigger("p/t", "other"));
+  backlog_fixture other;
+  other.define(backlog_fixture::trigger("p/t", "other"));
   for (auto* f : {&paused, &late, &other}) {
-    CAF_CHECK_EQUAL(f->started_with_node(), 0u);
+    CAF_CHECK_EQUAL(f->starts_once_worker_is_up(), 0u);
     CAF_CHECK_EQUAL(f->backlog("p/t"), 0u);
-    CAF_CHECK_EQUAL(f->trouble(), "");
+    CAF_CHECK_EQUAL(f->warning(), "");
     CAF_CHECK(f->given_up("p/t").at(0).state() == proto::SKIPPED);
   }
 }
 
 CAF_TEST(a trigger waits for its time zone and names it) {
-  waiting f;
-  auto x = waiting::trigger("p/z", "z");
+  backlog_fixture f;
+  auto x = backlog_fixture::trigger("p/z", "z");
   x.mutable_schedule()->add_cron("CRON_TZ=Mars/Olympus 0 0 1 1 *");
   f.define(x);
   auto defined = f.now;
   f.emit("z");
   f.pass(100);
   f.work();
-  CAF_CHECK(f.trouble("p/z").starts_with(
+  CAF_CHECK(f.warning("p/z").starts_with(
     "waits: the time zone 'Mars/Olympus' is missing on node a"));
   CAF_CHECK_EQUAL(f.cluster.read(get_handled), defined * 1'000);
   CAF_CHECK(f.started.empty());
-  f.define(waiting::trigger("p/z", "z"));
+  f.define(backlog_fixture::trigger("p/z", "z"));
   f.work();
   CAF_CHECK_EQUAL(f.started.size(), 1u);
 }
 
 CAF_TEST(the next leader knows a failure until a user changes the trigger) {
-  waiting f;
+  backlog_fixture f;
   f.answer = [](auto&) { return ec::invalid_argument; };
-  CAF_CHECK_EQUAL(f.started_with_node(), 0u);
+  CAF_CHECK_EQUAL(f.starts_once_worker_is_up(), 0u);
   f.new_leader();
   f.work();
-  CAF_CHECK_EQUAL(f.trouble(), "cannot start: no");
-  f.define(waiting::trigger("p/t", "e"));
+  CAF_CHECK_EQUAL(f.warning(), "cannot start: no");
+  f.define(backlog_fixture::trigger("p/t", "e"));
   f.work();
-  CAF_CHECK_EQUAL(f.trouble(), "");
+  CAF_CHECK_EQUAL(f.warning(), "");
   CAF_CHECK_EQUAL(f.given_up("p/t").size(), 1u);
 }
 
 CAF_TEST(a restore does not start what was given up) {
-  waiting f;
+  backlog_fixture f;
   f.answer = [](auto&) { return ec::invalid_argument; };
-  CAF_CHECK_EQUAL(f.started_with_node(), 0u);
+  CAF_CHECK_EQUAL(f.starts_once_worker_is_up(), 0u);
   f.answer = [](auto&) { return ec{}; };
   f.restore();
-  CAF_CHECK_EQUAL(f.started_with_node(), 0u);
+  CAF_CHECK_EQUAL(f.starts_once_worker_is_up(), 0u);
 }
 
 namespace {
 
 void check_relay(bool needs_all) {
-  auto x = waiting::trigger("p/t", "e", needs_all);
+  auto x = backlog_fixture::trigger("p/t", "e", needs_all);
   x.mutable_schedule()->set_where("every-node");
   trigger_fixture f;
   f.define(x);
@@ -191,16 +194,16 @@ void check_relay(bool needs_all) {
   for (auto i = 0; i < 5; ++i)
     f.work();
   CAF_CHECK(f.started.empty() && f.backlog("p/t") == 0);
-  proto::FollowReply news;
+  proto::FollowReply relayed;
   for (auto& event :
        f.cluster.read([&](auto& view) { return get_events(view, seen, 10); }))
-    *news.add_events() = event;
+    *relayed.add_events() = event;
   trigger_fixture node;
   node.pass(f.now - node.now);
   node.define(x);
   node.leader.stand_at({"w", {}, {}, {{"w", {}, true}}});
-  node.commit(
-    node.cluster.read([&](auto& view) { return mirror_command(view, news); }));
+  node.commit(node.cluster.read(
+    [&](auto& view) { return mirror_command(view, relayed); }));
   node.work();
   CAF_CHECK_EQUAL(node.started, keys);
 }
@@ -216,7 +219,7 @@ CAF_TEST(events wait while all nodes of a trigger are away) {
 }
 
 CAF_TEST(an end counts even if later claims have pushed out its row) {
-  auto x = waiting::trigger("p/t", "e");
+  auto x = backlog_fixture::trigger("p/t", "e");
   x.mutable_schedule()->set_where("resource:db");
   trigger_fixture f;
   f.define(x);
@@ -235,7 +238,7 @@ CAF_TEST(an end counts even if later claims have pushed out its row) {
 }
 
 CAF_TEST(events wait for a service unless a node has dealt with them) {
-  auto x = waiting::trigger("p/t", "e");
+  auto x = backlog_fixture::trigger("p/t", "e");
   x.mutable_schedule()->set_where("resource:db");
   trigger_fixture f;
   f.define(x);
@@ -250,6 +253,6 @@ CAF_TEST(events wait for a service unless a node has dealt with them) {
   f.emit("e");
   f.work();
   CAF_CHECK_EQUAL(f.backlog("p/t"), 1u);
-  auto said = f.leader.troubles().describe("p/t", f.now);
-  CAF_CHECK_EQUAL(said, "waits: its service db is not ready on any node");
+  auto message = f.leader.troubles().describe("p/t", f.now);
+  CAF_CHECK_EQUAL(message, "waits: its service db is not ready on any node");
 }

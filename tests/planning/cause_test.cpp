@@ -1,7 +1,8 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// Why tasks, distributed jobs and runs failed.
+// Tests the failure causes that are reported for tasks, distributed jobs and
+// runs.
 
 #include "runtime/lease/attempt_end.hpp"
 #include "runtime/request/request_rules.hpp"
@@ -68,7 +69,7 @@ struct cause_fixture : run_fixture {
     return n;
   }
 
-  /// Returns the ids of `tasks --failed`, read one on each page.
+  /// Returns the ids that `tasks --failed` lists, reading one task per page.
   std::string failed_ids(int64_t oldest = 0) const {
     proto::ListRequest what;
     unwrap(select_failed(what));
@@ -89,7 +90,7 @@ struct cause_fixture : run_fixture {
     }
   }
 
-  /// Lets piece 2 of the second job fail, and then piece 0.
+  /// Starts a run in whose second job piece 2 fails first, and then piece 0.
   proto::TaskRef fail_in_pieces() {
     auto x = flow();
     add(x, "load");

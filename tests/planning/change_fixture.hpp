@@ -14,7 +14,8 @@
 
 namespace coppice::test {
 
-/// Changes tasks on a state machine with the nodes n1 and n2.
+/// Changes the options of submitted tasks, on a state machine with the nodes n1
+/// and n2.
 struct change_fixture : run_fixture {
   enum class change_mode { plain, now, retry };
 
@@ -54,10 +55,10 @@ struct change_fixture : run_fixture {
     auto made = plan(id, json, mode);
     if (!made)
       return made.error().message;
-    auto said = run(made.value().command).change();
-    demand(!said.is_stale(), "a fresh plan is applied");
+    auto outcome = run(made.value().command).change();
+    demand(!outcome.is_stale(), "a fresh plan is applied");
     settle();
-    return said.error().message();
+    return outcome.error().message();
   }
 
   /// Returns the lease that a leader would propose for a task at this moment.
@@ -73,6 +74,7 @@ struct change_fixture : run_fixture {
     return out;
   }
 
+  /// Returns the requirements of a task class: labels, size and pools.
   proto::ClassRow needs(uint32_t task_class) const {
     return aut.read([&](const table_view& view) {
       return get_class(view, task_class).value_or(proto::ClassRow{});

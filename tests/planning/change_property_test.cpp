@@ -1,7 +1,8 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// Changes race with leases, ends, retries and changes of the leader.
+// Tests changes of task options that race with leases, attempt results, retries
+// and leader changes.
 
 #include "tests/planning/change_fixture.hpp"
 #include "tests/storage/table_laws.hpp"
@@ -49,10 +50,12 @@ public:
 private:
   using task_rows = std::vector<std::pair<task_id, proto::TaskRow>>;
 
-  /// A command that was decided, and is on its way.
+  /// A command that the leader has proposed and that may not have been applied
+  /// yet.
   struct proposal {
     proto::Command command;
-    /// For a change: the value that it gives to the variable V.
+    /// For a change command: the value that it sets for the environment
+    /// variable V.
     std::string value{};
   };
 
@@ -143,7 +146,7 @@ private:
     return out;
   }
 
-  /// Decides on something from the tables as they are.
+  /// Proposes a random command that fits the current state of a random task.
   void decide_something() {
     auto all = rows();
     auto& [id, row] = all[below(all.size())];
@@ -177,12 +180,12 @@ private:
     aut.now_ms += below(3'000);
     decide_something();
     if (below(3) == 0)
-      turns_.push_back(next_plan());
-    if (!turns_.empty() && below(2) == 0) {
-      carry_out(turns_.front());
-      turns_.pop_front();
+      run_plans_.push_back(next_plan());
+    if (!run_plans_.empty() && below(2) == 0) {
+      carry_out(run_plans_.front());
+      run_plans_.pop_front();
     }
-    // A command may come late, twice, or never.
+    // A proposed command may be applied late, twice, or never.
     while (!pending_.empty() && below(4) > 0) {
       auto at = pending_.begin() + below(pending_.size());
       apply(*at);
@@ -191,13 +194,13 @@ private:
     }
     if (below(40) == 0) {
       pending_.resize(std::min<size_t>(pending_.size(), 1));
-      turns_.clear();
+      run_plans_.clear();
       change_leader();
     }
   }
 
-  /// Takes each task a step towards its success.
-  /// @returns Whether any had not ended.
+  /// Moves each task one step towards success.
+  /// @returns Whether any task had not ended.
   bool advance() {
     aut.now_ms += 600'000;
     settle();
@@ -227,8 +230,9 @@ private:
       laws_.look_at_bookings(aut);
     else
       laws_.look(aut, entry, {outcome});
-    if (auto& said = outcome.change();
-        outcome.has_change() && !said.is_stale() && !said.has_error())
+    if (auto& change_outcome = outcome.change(); outcome.has_change()
+                                                 && !change_outcome.is_stale()
+                                                 && !change_outcome.has_error())
       record(machine::key(x.command.change().items(0).id()), x.value);
     if (outcome.has_lease() && outcome.lease().items(0).granted()) {
       auto& item = x.command.lease().items(0);
@@ -241,10 +245,10 @@ private:
   }
 
   void record(const task_id& id, const std::string& value) {
-    demand(value.empty() || applied_.emplace(value, accepted).second,
+    demand(value.empty() || apply_order_.emplace(value, accepted).second,
            "a change applies once");
     if (!value.empty())
-      values_[id] = value;
+      last_values_[id] = value;
     ++accepted;
   }
 
@@ -252,11 +256,12 @@ private:
     if (row.has_job() || row.state() == proto::SUCCEEDED
         || row.state() == proto::SKIPPED)
       return;
-    auto value = values_[id];
-    // For a piece, the later one of its own change and that of its job counts.
-    if (auto of_job = is_piece(row) ? values_[job_of(id, row)] : "";
+    auto value = last_values_[id];
+    // A piece has the value of its own change or of its job's change, whichever
+    // was applied later.
+    if (auto of_job = is_piece(row) ? last_values_[job_of(id, row)] : "";
         !of_job.empty()
-        && (value.empty() || applied_.at(of_job) > applied_.at(value)))
+        && (value.empty() || apply_order_.at(of_job) > apply_order_.at(value)))
       value = of_job;
     auto spec = spec_of(machine::ref(id));
     auto& env = spec.exec().env();
@@ -285,13 +290,13 @@ private:
   bool has_run_;
   proto::TaskRef run_;
   std::deque<proposal> pending_;
-  std::deque<run_plan> turns_;
+  std::deque<run_plan> run_plans_;
   test::table_laws laws_;
   uint32_t last_value_ = 0;
-  /// The last value that each task was given.
-  std::map<task_id, std::string> values_;
-  /// The order in which values were given.
-  std::map<std::string, size_t> applied_;
+  /// The latest value of the variable V for each task.
+  std::map<task_id, std::string> last_values_;
+  /// For each value of V, the position of its change among all applied changes.
+  std::map<std::string, size_t> apply_order_;
 };
 
 } // namespace

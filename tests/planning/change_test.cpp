@@ -24,7 +24,8 @@ struct fixture : test::change_fixture {
     });
   }
 
-  /// Leases a task after its backoff, and returns a failure of that attempt.
+  /// Leases a task to *node* after its backoff, and returns a failure report
+  /// for that attempt without applying it.
   proto::FinishCommand::Item failure_on(const proto::TaskRef& id,
                                         const std::string& node) {
     aut.now_ms = std::max(aut.now_ms, aut.row(id).due_ms());

@@ -1,8 +1,9 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// Times and events under tiny limits, while leaders die, shards refuse and a
-// needed node is away. Each firing starts, or has a fault that history names.
+// Tests scheduled and event triggers with tiny batch limits, while leaders
+// fail, shards reject submits and a required node is down. Each firing must
+// either start or be recorded as failed in the trigger's history.
 
 #include "tests/planning/trigger_fixture.hpp"
 #include "tests/support/seeds.hpp"
@@ -18,7 +19,8 @@ using namespace coppice::test;
 
 namespace {
 
-/// So long that no trigger has more than `max_late` times in a test.
+/// The schedule's period. It is long enough that no trigger misses more than
+/// `max_late_runs` firings in a test.
 constexpr int64_t interval_s = 50;
 
 class world : trigger_fixture {
@@ -38,11 +40,13 @@ public:
     }
     refuses_batch = [this] { return chance(10); };
     answer = [this](const due_run& x) {
-      constexpr std::array passing{ec::not_leader, ec::deadline_exceeded,
-                                   ec::conflict, ec::protocol_violation};
+      constexpr std::array transient_errors{ec::not_leader,
+                                            ec::deadline_exceeded, ec::conflict,
+                                            ec::protocol_violation};
       return x.trigger == "p/bad" ? ec::invalid_argument
-             : chance(10)         ? passing[random_() % passing.size()]
-                                  : ec{};
+             : chance(10)
+               ? transient_errors[random_() % transient_errors.size()]
+               : ec{};
     };
   }
 
@@ -50,12 +54,12 @@ public:
     auto begin = now;
     for (auto i = 0; i < 40; ++i) {
       pass(i % 10 == 5 ? 8 * interval_s : 2);
-      disturb();
+      inject_events_and_faults();
     }
-    is_calm_ = true;
+    faults_disabled_ = true;
     set_worker(true);
     work();
-    work(); // A reload restarts the pause of a trigger that waits.
+    work(); // A reload restarts the backoff of a waiting trigger.
     auto times = static_cast<size_t>(now / interval_s - begin / interval_s);
     demand(started.size() == 3 * times + 2 * events_,
            "each firing has started");
@@ -73,10 +77,10 @@ public:
 
 private:
   bool chance(unsigned percent) {
-    return !is_calm_ && random_() % 100 < percent;
+    return !faults_disabled_ && random_() % 100 < percent;
   }
 
-  void disturb() {
+  void inject_events_and_faults() {
     for (; chance(55); ++events_)
       emit("e");
     for (; chance(10); ++bad_events_)
@@ -94,7 +98,7 @@ private:
   std::mt19937 random_;
   size_t events_ = 0;
   size_t bad_events_ = 0;
-  bool is_calm_ = false;
+  bool faults_disabled_ = false;
 };
 
 } // namespace

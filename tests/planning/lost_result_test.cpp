@@ -21,7 +21,7 @@ struct loss_fixture : run_fixture {
   explicit loss_fixture(uint32_t format = scripts_format)
     : run_fixture(format) {}
 
-  /// Ends a task as a worker does.
+  /// Leases a task and reports its success with a result of *bytes* bytes.
   void report(const proto::TaskRef& id, size_t bytes) {
     demand(lease(id), "the task waits");
     proto::Command x;
@@ -39,8 +39,9 @@ struct loss_fixture : run_fixture {
     });
   }
 
-  /// Runs pieces, of which all from *silent* on have a result.
-  /// @returns The error of a job that uses their results.
+  /// Runs a job with *count* pieces. The first *silent* pieces report no
+  /// result, and the others a result of *bytes* bytes.
+  /// @returns The error of a later job that uses these results.
   std::string use_pieces(uint32_t count, uint32_t silent, size_t bytes) {
     auto x = flow();
     add(x, "a").set_split(std::to_string(count));
@@ -51,11 +52,11 @@ struct loss_fixture : run_fixture {
       report(machine::ref(pieces.at(i)), i < silent ? 0 : bytes);
     settle();
     CAF_CHECK(state(job(id, 0)) == proto::SUCCEEDED);
-    of_pieces = attempt_of(job(id, 0));
+    split_job_attempt = attempt_of(job(id, 0));
     return attempt_of(job(id, 1)).error().message();
   }
 
-  proto::Attempt of_pieces;
+  proto::Attempt split_job_attempt;
 };
 
 std::string result_in_event(const proto::RunEnd& x) {
@@ -90,7 +91,7 @@ CAF_TEST(the results of pieces are lost together) {
   CAF_CHECK(use_pieces(16, 0, 1'000).empty());
   CAF_CHECK(
     use_pieces(17, 0, 1'000).ends_with("together have more than 16 KiB"));
-  CAF_CHECK(!of_pieces.result_lost().empty());
+  CAF_CHECK(!split_job_attempt.result_lost().empty());
   CAF_CHECK(use_pieces(3, 2, 20'000).find("is lost: piece 2: ")
             != std::string::npos);
 }
@@ -103,7 +104,7 @@ CAF_TEST(many pieces lose a result only if they gave one) {
 CAF_TEST(tables of an older format record no loss) {
   loss_fixture old{backlog_format};
   CAF_CHECK(!old.use_pieces(17, 0, 1'000).empty());
-  CAF_CHECK(old.of_pieces.result_lost().empty());
+  CAF_CHECK(old.split_job_attempt.result_lost().empty());
   auto id = old.aut.submit().id();
   old.report(id, 20'000);
   CAF_CHECK(old.attempt_of(id).result_lost().empty());

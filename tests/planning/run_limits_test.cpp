@@ -1,7 +1,8 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// Runs whose input multiplies, and batches at their limits.
+// Tests runs that expand enormously through nesting or placeholders, and the
+// planner's batch limits.
 
 #include "runtime/spec/payload_check.hpp"
 #include "runtime/trigger/firing.hpp"
@@ -26,7 +27,7 @@ std::string repeated(const std::string& text, int n) {
 
 struct fixture : test::run_fixture {
   /// Returns a flow with *n* jobs, which run the flow *inner* if it is given.
-  static proto::Flow wide(int n, const std::string& inner = "") {
+  static proto::Flow flow_with_jobs(int n, const std::string& inner = "") {
     auto x = flow();
     for (auto i = 0; i < n; ++i)
       if (auto& y = add(x, "j" + std::to_string(i)); !inner.empty()) {
@@ -40,19 +41,19 @@ struct fixture : test::run_fixture {
     return unwrap(start_flow(x, {}, {}, nullptr));
   }
 
-  /// Returns an unchecked run with ten jobs on each level.
+  /// Returns an unvalidated run of nested flows, with ten jobs in each flow.
   static proto::TaskSpec nested(int levels) {
-    auto out = run_of(wide(10));
+    auto out = run_of(flow_with_jobs(10));
     auto& spec = *out.mutable_flow();
     for (auto i = 1; i < levels; ++i) {
       auto& inner = *spec.add_flows() = spec.flow();
       inner.set_name("p/l" + std::to_string(i));
-      *spec.mutable_flow() = wide(10, inner.name());
+      *spec.mutable_flow() = flow_with_jobs(10, inner.name());
     }
     return out;
   }
 
-  /// Stores a run without planning anything.
+  /// Submits a run without letting the planner act on it.
   proto::TaskRef store(const proto::TaskSpec& spec) {
     proto::Command x;
     *x.mutable_submit()->add_items() = item_of(spec);
@@ -84,7 +85,7 @@ CAF_TEST(a stored run beyond the limits fails alone with those inside it) {
   x.spec = nested(6).SerializeAsString();
   carry_out(earlier);
   change_leader();
-  auto good = start(wide(1));
+  auto good = start(flow_with_jobs(1));
   work(job(good, 0), proto::SUCCEEDED);
   CAF_CHECK(has_failed(bad, "11111110 jobs"));
   CAF_CHECK(has_failed(job(bad, 0), "11111110 jobs"));
@@ -93,7 +94,7 @@ CAF_TEST(a stored run beyond the limits fails alone with those inside it) {
 }
 
 CAF_TEST(a run whose flow cannot be read fails) {
-  auto spec = run_of(wide(1));
+  auto spec = run_of(flow_with_jobs(1));
   spec.mutable_flow()->mutable_flow()->mutable_jobs(0)->add_after("gone");
   CAF_CHECK(has_failed(submit(spec), "no job 'gone'"));
   auto item = item_of(spec);
@@ -105,7 +106,7 @@ CAF_TEST(a run whose flow cannot be read fails) {
 }
 
 CAF_TEST(values that multiply fail their job) {
-  auto x = wide(4);
+  auto x = flow_with_jobs(4);
   (*x.mutable_parameters())["v"] = std::string(100'000, 'x');
   auto huge = repeated("{{v}}", 50'000);
   x.mutable_jobs(0)->mutable_task()->set_text(huge);
@@ -120,7 +121,7 @@ CAF_TEST(values that multiply fail their job) {
 }
 
 CAF_TEST(an event that multiplies fails its firing) {
-  auto x = wide(1);
+  auto x = flow_with_jobs(1);
   (*x.mutable_parameters())["v"] = "";
   auto fires = [&](int n) {
     proto::Trigger trigger;
@@ -135,7 +136,7 @@ CAF_TEST(an event that multiplies fails its firing) {
 }
 
 CAF_TEST(a missing time zone fails only the jobs that need it) {
-  auto x = wide(3);
+  auto x = flow_with_jobs(3);
   x.mutable_jobs(0)->mutable_task()->set_text("{{date}}");
   x.mutable_jobs(1)->set_not_before("06:00");
   auto id = submit(unwrap(start_flow(x, {}, {0, "No/Where"}, nullptr)));
@@ -145,7 +146,7 @@ CAF_TEST(a missing time zone fails only the jobs that need it) {
 }
 
 CAF_TEST(a NUL in a value cuts no argument) {
-  auto x = wide(1);
+  auto x = flow_with_jobs(1);
   auto& task = *x.mutable_jobs(0)->mutable_task();
   task.set_kind("exec");
   task.mutable_exec()->add_argv("{{event.a}}");
@@ -168,7 +169,7 @@ CAF_TEST(a NUL in a value cuts no argument) {
 CAF_TEST(unanswered turns hold back further ones) {
   limits.batch.items = limits.window.items = 2;
   change_leader();
-  auto id = store(run_of(wide(7)));
+  auto id = store(run_of(flow_with_jobs(7)));
   auto first = next_plan();
   auto second = next_plan();
   CAF_CHECK(second.turns.empty() && !second.more);
@@ -180,13 +181,14 @@ CAF_TEST(unanswered turns hold back further ones) {
 CAF_TEST(unanswered ends hold back no turns) {
   limits.batch.items = limits.window.items = 1;
   change_leader();
-  std::vector runs{start(wide(1)), start(wide(1)), start(wide(1))};
+  std::vector runs{start(flow_with_jobs(1)), start(flow_with_jobs(1)),
+                   start(flow_with_jobs(1))};
   for (auto& id : runs) {
     lease(job(id, 0));
     finish(job(id, 0), proto::SUCCEEDED);
   }
   auto first = next_plan();
-  CAF_CHECK(state(job(start(wide(1)), 0)) == proto::WAITING);
+  CAF_CHECK(state(job(start(flow_with_jobs(1)), 0)) == proto::WAITING);
   CAF_CHECK(!planner.has_more());
   reject(first);
   settle();
@@ -196,7 +198,7 @@ CAF_TEST(unanswered ends hold back no turns) {
 
 CAF_TEST(a star is listed as ids unless they are too many) {
   auto last_after = [&](int n) {
-    auto x = wide(n);
+    auto x = flow_with_jobs(n);
     for (auto i = n / 2; i < n; ++i)
       x.mutable_jobs(i)->add_after("*");
     auto id = job(store(run_of(x)), static_cast<uint32_t>(n - 1));

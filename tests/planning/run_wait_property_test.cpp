@@ -1,8 +1,8 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// Rules that hold for runs that wait for each other, whatever users, clocks and
-// leaders do.
+// Tests the invariants of runs that queue behind a flow's concurrency limit,
+// under random user actions, timeouts and leader changes.
 
 #include "tests/planning/run_fixture.hpp"
 #include "tests/storage/run_laws.hpp"
@@ -21,10 +21,11 @@ using test::demand;
 
 namespace {
 
-/// Starts runs of one flow, by hand and by a trigger, and disturbs them.
-class crowd : public test::run_fixture {
+/// Starts runs of one flow, manually and by a trigger, and randomly cancels,
+/// pauses and retries them.
+class competing_runs : public test::run_fixture {
 public:
-  explicit crowd(uint32_t seed)
+  explicit competing_runs(uint32_t seed)
     : run_fixture(seed % 3 == 0 ? backlog_format : tables_format),
       rng_(seed) {
     flow_.set_runs(1 + below(2));
@@ -43,10 +44,10 @@ public:
       if (i == 150)
         raise_format(tables_format);
       if (below(3) == 0)
-        disturb();
+        random_action();
       step();
     }
-    calm_down();
+    apply_pending_plans();
     check_nobody_is_stranded();
     for (auto& id : runs_)
       if (aut.row(id).paused())
@@ -117,7 +118,7 @@ private:
     });
   }
 
-  void disturb() {
+  void random_action() {
     proto::Command x;
     auto what = runs_.empty() ? 0 : below(9);
     auto one = runs_.empty() ? proto::TaskRef{} : runs_[below(runs_.size())];
@@ -157,20 +158,20 @@ private:
     settle();
   }
 
-  void calm_down() {
+  void apply_pending_plans() {
     settle_answers();
     pass(0);
   }
 
-  /// Checks that a run is queued only while another one has a place.
+  /// Checks that an unpaused run is queued only while another run is active.
   void check_nobody_is_stranded() const {
-    auto waits = false;
-    auto goes = false;
+    auto is_any_queued = false;
+    auto is_any_active = false;
     for (auto& id : runs_) {
-      waits |= is_queued(id) && !aut.row(id).paused();
-      goes |= !is_queued(id) && !has_ended(state(id));
+      is_any_queued |= is_queued(id) && !aut.row(id).paused();
+      is_any_active |= !is_queued(id) && !has_ended(state(id));
     }
-    demand(goes || !waits, "no run waits for nothing");
+    demand(is_any_active || !is_any_queued, "no run waits for nothing");
   }
 
   std::minstd_rand rng_;
@@ -186,7 +187,7 @@ private:
 CAF_TEST(runs keep to their limit and all get their turn) {
   for (auto seed : test::seeds(100)) {
     try {
-      crowd{seed}.play();
+      competing_runs{seed}.play();
     } catch (const std::exception& x) {
       CAF_FAIL("seed " << seed << ": " << x.what());
     }

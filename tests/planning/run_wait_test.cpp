@@ -1,7 +1,8 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// Runs that have not begun: they wait for other runs, or for a node.
+// Tests runs that have not started because they wait for other runs or for a
+// node.
 
 #include "planning/triggers/due_run.hpp"
 #include "storage/query/task_query.hpp"
@@ -16,8 +17,9 @@ namespace {
 struct fixture : test::run_fixture {
   using run_fixture::run_fixture;
 
-  /// Returns a flow with one run at a time, 10 s for each, and a clean-up.
-  static proto::Flow single() {
+  /// Returns a flow that allows one run at a time, with a timeout of 10 s and a
+  /// clean-up job.
+  static proto::Flow serial_flow() {
     auto x = flow();
     x.set_runs(1);
     x.mutable_timeout()->set_seconds(10);
@@ -41,7 +43,7 @@ struct fixture : test::run_fixture {
            && aut.row(id).reason() == proto::TOO_LATE;
   }
 
-  proto::Task shown(const proto::TaskRef& id) const {
+  proto::Task task_info(const proto::TaskRef& id) const {
     return aut.read([&](const table_view& view) {
       return test::unwrap(read_task(view, test::machine::key(id), false));
     });
@@ -53,21 +55,21 @@ struct fixture : test::run_fixture {
 CAF_TEST_FIXTURE_SCOPE(run_wait_tests, fixture)
 
 CAF_TEST(a run that waits is shown so until its first job has its turn) {
-  auto first = start(single());
-  auto second = start(single());
-  CAF_CHECK(!shown(first).queued());
-  CAF_CHECK(shown(second).queued());
-  CAF_CHECK(shown(second).state() == proto::RUNNING);
-  CAF_CHECK(shown(second).began_ms() == 0);
+  auto first = start(serial_flow());
+  auto second = start(serial_flow());
+  CAF_CHECK(!task_info(first).queued());
+  CAF_CHECK(task_info(second).queued());
+  CAF_CHECK(task_info(second).state() == proto::RUNNING);
+  CAF_CHECK(task_info(second).began_ms() == 0);
   pass(3'000);
   complete(first);
-  CAF_CHECK(!shown(second).queued());
-  CAF_CHECK(shown(second).began_ms() == aut.now_ms);
+  CAF_CHECK(!task_info(second).queued());
+  CAF_CHECK(task_info(second).began_ms() == aut.now_ms);
 }
 
 CAF_TEST(the timeout stands still while a run waits) {
-  auto first = start(single());
-  auto second = start(single());
+  auto first = start(serial_flow());
+  auto second = start(serial_flow());
   pass(9'000);
   complete(first);
   change_leader();
@@ -79,7 +81,7 @@ CAF_TEST(the timeout stands still while a run waits) {
 }
 
 CAF_TEST(a run that waits between attempts keeps the time that it has used) {
-  auto x = single();
+  auto x = serial_flow();
   x.set_attempts(2);
   auto older = start(x);
   cancel(older, true);
@@ -90,7 +92,7 @@ CAF_TEST(a run that waits between attempts keeps the time that it has used) {
   lease(job(id, 1));
   finish(job(id, 1), proto::SUCCEEDED);
   decide();
-  // The new leader gives the place to the older run.
+  // The new leader lets the older run go first.
   change_leader();
   settle();
   CAF_REQUIRE(is_queued(id));
@@ -103,13 +105,13 @@ CAF_TEST(a run that waits between attempts keeps the time that it has used) {
 }
 
 CAF_TEST(cancelling a run that waits runs none of its jobs) {
-  auto first = start(single());
-  auto second = start(single());
+  auto first = start(serial_flow());
+  auto second = start(serial_flow());
   cancel(second);
   CAF_CHECK(state(second) == proto::CANCELLED);
   CAF_CHECK(!is_queued(second) && !has_row(job(second, 1)));
   CAF_MESSAGE("even if its place is free by the time the leader looks");
-  auto third = start(single());
+  auto third = start(serial_flow());
   cancel_all({test::machine::key(third)}, proto::CANCEL_REQUESTED);
   change_leader();
   proto::Command now;
@@ -121,9 +123,9 @@ CAF_TEST(cancelling a run that waits runs none of its jobs) {
 }
 
 CAF_TEST(runs pass a paused one that waits but not one that has begun) {
-  auto first = start(single());
-  auto second = start(single());
-  auto third = start(single());
+  auto first = start(serial_flow());
+  auto second = start(serial_flow());
+  auto third = start(serial_flow());
   hold(second, false);
   complete(first);
   CAF_CHECK(is_queued(second) && !is_queued(third));
@@ -138,14 +140,14 @@ CAF_TEST(runs pass a paused one that waits but not one that has begun) {
 }
 
 CAF_TEST(skipping a job does not take a run past the limit) {
-  start(single());
-  auto second = start(single());
+  start(serial_flow());
+  auto second = start(serial_flow());
   retry(second, {0}, proto::LEAVE_OUT);
   CAF_CHECK(is_queued(second) && !has_row(job(second, 1)));
 }
 
 CAF_TEST(a wait is not recorded once the run has begun) {
-  auto id = start(single());
+  auto id = start(serial_flow());
   proto::Command late;
   auto& item = *late.mutable_queue()->add_items();
   *item.mutable_id() = id;
@@ -158,9 +160,9 @@ CAF_TEST(a wait is not recorded once the run has begun) {
 
 CAF_TEST(earlier tables record nothing and their runs go on) {
   fixture old{backlog_format};
-  auto first = old.start(single());
-  auto second = old.start(single());
-  auto fired = old.fire(single(), proto::OVERLAP_ALLOW, 5);
+  auto first = old.start(serial_flow());
+  auto second = old.start(serial_flow());
+  auto fired = old.fire(serial_flow(), proto::OVERLAP_ALLOW, 5);
   old.pass(9'000);
   CAF_CHECK(!old.is_queued(second) && !old.aut.row(fired).cancel_requested());
   old.raise_format(scripts_format);
@@ -173,7 +175,7 @@ CAF_TEST(earlier tables record nothing and their runs go on) {
 }
 
 CAF_TEST(a run that no node starts in time is skipped) {
-  auto x = single();
+  auto x = serial_flow();
   x.set_runs(0);
   x.mutable_jobs(0)->set_split("2");
   auto late = fire(x, proto::OVERLAP_ALLOW, 5);
@@ -194,7 +196,7 @@ CAF_TEST(a run that no node starts in time is skipped) {
 }
 
 CAF_TEST(a lease that overtakes the cancel keeps a late run alive) {
-  auto id = fire(single(), proto::OVERLAP_ALLOW, 5);
+  auto id = fire(serial_flow(), proto::OVERLAP_ALLOW, 5);
   aut.now_ms += 5'000;
   tick();
   auto plan = next_plan();
@@ -208,7 +210,7 @@ CAF_TEST(a lease that overtakes the cancel keeps a late run alive) {
 }
 
 CAF_TEST(the time without a leader counts as a delay) {
-  auto id = fire(single(), proto::OVERLAP_ALLOW, 5);
+  auto id = fire(serial_flow(), proto::OVERLAP_ALLOW, 5);
   aut.date_ms = aut.now_ms + 3'600'000;
   change_leader();
   settle();

@@ -16,12 +16,12 @@
 
 namespace coppice::test {
 
-/// The cluster group with a leader that starts triggers, and shards that refuse
-/// a submit beyond their limit.
+/// The cluster group with a leader that fires triggers, and fake shards that
+/// reject a batch of submits that exceeds `limit`.
 struct trigger_fixture {
-  explicit trigger_fixture(batch_limit most = {},
+  explicit trigger_fixture(batch_limit max_batch = {},
                            uint32_t format = tables_format)
-    : limit(most) {
+    : limit(max_batch) {
     write([=](table_view& view) { put_format(view, format); });
     pass(0);
     set_worker(true);
@@ -120,7 +120,8 @@ struct trigger_fixture {
     return reply;
   }
 
-  /// Lets the leader do one thing. Returns whether there was anything to do.
+  /// Performs one step of the leader's work. Returns whether there was any
+  /// work.
   bool step() {
     if (!leader.records().empty()) {
       auto& x = leader.records().seal_first();
@@ -147,7 +148,7 @@ struct trigger_fixture {
     });
   }
 
-  /// Lets the leader do all that it can in the next second.
+  /// Advances the clock by one second, and runs the leader until it is idle.
   void work() {
     pass(1);
     for (auto i = 0; step(); ++i)
@@ -159,10 +160,13 @@ struct trigger_fixture {
       [&](auto& view) { return get_backlog_size(view, name); });
   }
 
+  /// Returns the recorded firings of a trigger, which are those that it skipped
+  /// or could not start.
   std::vector<proto::NodeFiring> given_up(const std::string& name) {
     return cluster.read([&](auto& view) { return get_firings(view, name); });
   }
 
+  /// How long the idempotency key of an event is remembered at least.
   static constexpr int64_t window_s = 600;
 
   batch_limit limit;
@@ -170,9 +174,10 @@ struct trigger_fixture {
   trigger_planner leader{"a", limit};
   int64_t now = 1'750'000'000;
   uint64_t incarnation = 0;
-  /// Keys of the runs that the shards have.
+  /// The idempotency keys of the runs that the shards have accepted.
   std::set<std::string> started;
   std::function<bool()> refuses_batch = [] { return false; };
+  /// Returns a shard's error code for the submit of a run; `ec{}` for success.
   std::function<ec(const due_run&)> answer = [](auto&) { return ec{}; };
 };
 

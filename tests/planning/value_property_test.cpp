@@ -1,8 +1,8 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// A value arrives byte for byte from every source at every destination, or the
-// job that uses it fails and says why.
+// Tests that a placeholder's value arrives unchanged from every source at every
+// destination, or else that the job that uses it fails with an explanation.
 
 #include "config/definitions/toml_value.hpp"
 #include "planning/runs/run_ends.hpp"
@@ -33,7 +33,7 @@ namespace {
 
 struct sample_value {
   std::string text;
-  /// As a value in JSON and in TOML, which agree on all that is used here.
+  /// `text` as a literal that is valid in both JSON and TOML.
   std::string written;
 };
 
@@ -115,9 +115,10 @@ struct value_run {
     return made.value().value();
   }
 
-  /// Returns a text of the task of "b", or of its first piece.
+  /// Builds the task of the job "b", or its first piece, and returns the field
+  /// that *at* selects.
   template <class F>
-  result<std::string> look(F at) const {
+  result<std::string> extract(F at) const {
     auto made = make(start(), 1);
     if (!made)
       return made.error();
@@ -195,7 +196,8 @@ std::string percent_decoded(const std::string& x) {
   return out;
 }
 
-/// Uses a placeholder, and returns what arrives.
+/// Puts a placeholder into one field of a run, and returns the value that the
+/// field gets.
 using value_use
   = std::function<result<std::string>(value_run&, const std::string&)>;
 
@@ -203,24 +205,24 @@ const std::map<std::string, value_use> uses_in_tasks{
   {"argument",
    [](value_run& x, const std::string& name) {
      x.b().mutable_task()->mutable_exec()->add_argv(name);
-     return x.look([](const auto& y) { return y.exec().argv(0); });
+     return x.extract([](const auto& y) { return y.exec().argv(0); });
    }},
   {"variable",
    [](value_run& x, const std::string& name) {
      (*x.b().mutable_task()->mutable_exec()->mutable_env())["V"] = name;
-     return x.look([](const auto& y) { return y.exec().env().at("V"); });
+     return x.extract([](const auto& y) { return y.exec().env().at("V"); });
    }},
   {"text of a piece",
    [](value_run& x, const std::string& name) {
      if (x.b().split().empty())
        x.b().set_split("2");
      x.b().mutable_task()->set_text(name);
-     return x.look([](const auto& y) { return y.text(); });
+     return x.extract([](const auto& y) { return y.text(); });
    }},
   {"query",
    [](value_run& x, const std::string& name) {
      x.b().mutable_task()->mutable_request()->set_path("/s/w?" + name);
-     return x.look([](const auto& y) {
+     return x.extract([](const auto& y) {
        return percent_decoded(y.request().path().substr(5));
      });
    }},
@@ -228,7 +230,7 @@ const std::map<std::string, value_use> uses_in_tasks{
    [](value_run& x, const std::string& name) {
      x.b().mutable_task()->mutable_request()->set_body(R"({"v": ")" + name
                                                        + "\"}");
-     return x.look([](const auto& y) {
+     return x.extract([](const auto& y) {
        google::protobuf::Struct body;
        CAF_CHECK(from_json(y.request().body(), body));
        return body.fields().at("v").string_value();
@@ -249,14 +251,14 @@ result<std::string> use_in_inner_flow(value_run& x, const std::string& name) {
   return made.value().text();
 }
 
-/// These have no items to use.
+/// Uses at the level of a flow, where `{{item}}` is not available.
 const std::map<std::string, value_use> uses_in_flows{
   {"inner flow", use_in_inner_flow},
   {"item",
    [](value_run& x, const std::string& name) {
      x.b().set_split("[\"" + name + "\"]");
      x.b().mutable_task()->mutable_exec()->add_argv("true");
-     return x.look(
+     return x.extract(
        [](const auto& y) { return y.exec().env().at("COPPICE_ITEM"); });
    }},
   {"result of the run",
@@ -267,8 +269,9 @@ const std::map<std::string, value_use> uses_in_flows{
    }},
 };
 
-/// Returns the first way on which a value changes; empty if there is none.
-std::string find_change(const sample_value& value) {
+/// Describes the first pair of source and destination that alters *value*;
+/// empty if there is none.
+std::string find_corruption(const sample_value& value) {
   for (auto& [from, source] : value_sources)
     for (auto* uses : {&uses_in_tasks, &uses_in_flows})
       for (auto& [to, use] : *uses) {
@@ -293,7 +296,7 @@ CAF_TEST(a value arrives unchanged or its job fails) {
   for (auto seed : test::seeds(100)) {
     std::minstd_rand rng{seed};
     rng.discard(2);
-    if (auto way = find_change(any_value(rng)); !way.empty())
+    if (auto way = find_corruption(any_value(rng)); !way.empty())
       CAF_FAIL("COPPICE_SEED=" << seed << ": " << way);
   }
 }

@@ -15,7 +15,8 @@ using namespace coppice;
 namespace {
 
 struct fixture : test::run_fixture {
-  /// Returns a chain of two jobs, of which the second has this text.
+  /// Returns a flow of two consecutive jobs. The second job's payload is
+  /// *text*.
   static proto::Flow chain(const std::string& text) {
     auto x = flow();
     add(x, "a");
@@ -23,7 +24,7 @@ struct fixture : test::run_fixture {
     return x;
   }
 
-  static proto::TaskSpec keyed(const proto::Flow& x) {
+  static proto::TaskSpec run_with_key(const proto::Flow& x) {
     auto out = test::unwrap(start_flow(x, {}, {1'700'000'000}, nullptr));
     out.set_idempotency_key("k");
     return out;
@@ -31,7 +32,7 @@ struct fixture : test::run_fixture {
 
   /// Returns a run whose second job has failed.
   proto::TaskRef failed_run() {
-    auto id = submit(keyed(chain("old")));
+    auto id = submit(run_with_key(chain("old")));
     work(job(id, 0), proto::SUCCEEDED);
     work(job(id, 1), proto::FAILED);
     return id;
@@ -77,15 +78,15 @@ CAF_TEST(the key still names the run and goes with it) {
   auto id = failed_run();
   retry_latest(id, {chain("new")});
   work(job(id, 1), proto::SUCCEEDED);
-  CAF_CHECK(submit(keyed(chain("old"))).sequence() == id.sequence());
+  CAF_CHECK(submit(run_with_key(chain("old"))).sequence() == id.sequence());
   proto::Command forget;
   *forget.mutable_forget()->add_ids() = id;
   run(forget);
-  CAF_CHECK(submit(keyed(chain("old"))).sequence() != id.sequence());
+  CAF_CHECK(submit(run_with_key(chain("old"))).sequence() != id.sequence());
 }
 
 CAF_TEST(a refused retry keeps the old definition) {
-  auto id = submit(keyed(chain("old")));
+  auto id = submit(run_with_key(chain("old")));
   CAF_CHECK(refuses(id, "has not ended"));
   CAF_CHECK(refuses(job(id, 0), "use --latest with 1.1.1"));
   work(job(id, 0), proto::SUCCEEDED);

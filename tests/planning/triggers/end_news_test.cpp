@@ -20,8 +20,8 @@ using namespace coppice::test;
 
 namespace {
 
-struct news_fixture : trigger_fixture {
-  news_fixture() {
+struct run_end_fixture : trigger_fixture {
+  run_end_fixture() {
     define(trigger("etl/nightly", "go"));
     define(trigger("ops/alert", "failed:*"));
   }
@@ -40,16 +40,16 @@ struct news_fixture : trigger_fixture {
     return x;
   }
 
-  /// Records an end, and returns its events.
-  std::vector<proto::NoteCommand> tell(const proto::RunEnd& x) {
+  /// Records the end of a run, and returns the events that it raises.
+  std::vector<proto::NoteCommand> record_end(const proto::RunEnd& x) {
     proto::EndedRequest ends;
     *ends.add_runs() = x;
-    auto news = cluster.read([&](const table_view& view) {
-      return plan_end_news(view, ends,
-                           [&](auto& name) { return name == awaited; });
+    auto planned = cluster.read([&](const table_view& view) {
+      return plan_end_news(
+        view, ends, [&](auto& name) { return name == subscribed_event; });
     });
-    commit(news.last_runs);
-    return news.events;
+    commit(planned.last_runs);
+    return planned.events;
   }
 
   proto::LastRun last(const std::string& name = "etl/nightly") const {
@@ -59,46 +59,46 @@ struct news_fixture : trigger_fixture {
     });
   }
 
-  std::string awaited = "failed:*";
+  std::string subscribed_event = "failed:*";
 };
 
 } // namespace
 
-CAF_TEST_FIXTURE_SCOPE(end_news_tests, news_fixture)
+CAF_TEST_FIXTURE_SCOPE(end_news_tests, run_end_fixture)
 
 CAF_TEST(a failure and a timeout are events with their cause) {
   for (auto* name : {"failed:*", "failed:etl/*", "failed:etl/nightly"})
     for (auto state : {proto::FAILED, proto::TIMED_OUT}) {
-      awaited = name;
-      auto events = tell(end_of("etl/nightly", state));
+      subscribed_event = name;
+      auto events = record_end(end_of("etl/nightly", state));
       CAF_REQUIRE_EQUAL(events.size(), 1u);
       CAF_CHECK(event_value(events[0].data(), "cause").ends_with("no price"));
       CAF_CHECK(event_value(events[0].data(), "of") == "etl/nightly");
       CAF_CHECK(is_about_failure(events[0].data()));
     }
-  awaited = "failed:et/*";
-  CAF_CHECK(tell(end_of("etl/nightly", proto::FAILED)).empty());
+  subscribed_event = "failed:et/*";
+  CAF_CHECK(record_end(end_of("etl/nightly", proto::FAILED)).empty());
 }
 
 CAF_TEST(other ends raise no alarm) {
   for (auto state : {proto::SUCCEEDED, proto::CANCELLED, proto::SKIPPED})
-    CAF_CHECK(tell(end_of("etl/nightly", state)).empty());
+    CAF_CHECK(record_end(end_of("etl/nightly", state)).empty());
   auto nested = end_of("etl/nightly", proto::FAILED);
   nested.set_is_nested(true);
-  CAF_CHECK(tell(nested).empty());
+  CAF_CHECK(record_end(nested).empty());
 }
 
 CAF_TEST(an alert never starts for its own failure) {
   auto own = end_of("ops/alert", proto::FAILED);
-  CAF_CHECK(tell(own).empty());
+  CAF_CHECK(record_end(own).empty());
   CAF_MESSAGE("nor for that of a trigger that follows it");
   own.set_is_alert(true);
-  awaited = "ended:ops/alert";
-  CAF_CHECK(is_about_failure(tell(own).at(0).data()));
+  subscribed_event = "ended:ops/alert";
+  CAF_CHECK(is_about_failure(record_end(own).at(0).data()));
   auto follower = end_of("etl/nightly", proto::FAILED);
   follower.set_is_alert(true);
-  awaited = "failed:*";
-  CAF_CHECK(tell(follower).empty());
+  subscribed_event = "failed:*";
+  CAF_CHECK(record_end(follower).empty());
 }
 
 CAF_TEST(events that overlap start a trigger once) {
@@ -118,14 +118,14 @@ CAF_TEST(the end of a task with notify is an event with its owner) {
   x.set_product("lab");
   x.set_owner("ana");
   x.set_state(proto::SUCCEEDED);
-  CAF_CHECK(tell(x).empty());
-  awaited = "task-ended:lab";
-  CAF_CHECK(event_value(tell(x).at(0).data(), "owner") == "ana");
+  CAF_CHECK(record_end(x).empty());
+  subscribed_event = "task-ended:lab";
+  CAF_CHECK(event_value(record_end(x).at(0).data(), "owner") == "ana");
   x.set_state(proto::TIMED_OUT);
   for (auto* name : {"task-ended:lab", "task-failed:lab", "failed:*"}) {
-    awaited = name;
+    subscribed_event = name;
     CAF_CHECK(check_event(name).has_value());
-    CAF_CHECK(event_value(tell(x).at(0).data(), "task") == "3.1.7");
+    CAF_CHECK(event_value(record_end(x).at(0).data(), "task") == "3.1.7");
   }
 }
 
@@ -136,14 +136,14 @@ CAF_TEST(firings that are skipped for an hour are reported until a run ends) {
     pass(1'800);
     auto x = end_of("etl/nightly", proto::SKIPPED);
     x.set_reason(proto::OVERLAPPED);
-    tell(x);
-    tell(x);
+    record_end(x);
+    record_end(x);
   }
   CAF_CHECK(skips_for_long(last().skipped()) && last().skipped().count() == 3);
   CAF_CHECK(!needs_attention(last()));
-  tell(end_of("etl/nightly", proto::CANCELLED));
+  record_end(end_of("etl/nightly", proto::CANCELLED));
   CAF_CHECK(last().skipped().count() == 0);
-  tell(first);
+  record_end(first);
   CAF_CHECK(last().state() == proto::SUCCEEDED && !last().has_skipped());
 }
 
@@ -156,12 +156,12 @@ CAF_TEST(a star stands for a whole name) {
 
 CAF_TEST(the last run is the one that was due last) {
   auto older = end_of("etl/nightly", proto::SUCCEEDED);
-  tell(older);
+  record_end(older);
   auto succeeded = now * 1'000;
   pass(3'600);
-  tell(end_of("etl/nightly", proto::FAILED));
-  tell(older);
-  tell(end_of("etl/nightly", proto::CANCELLED));
+  record_end(end_of("etl/nightly", proto::FAILED));
+  record_end(older);
+  record_end(end_of("etl/nightly", proto::CANCELLED));
   CAF_CHECK(last().succeeded_ms() == succeeded);
   CAF_REQUIRE(needs_attention(last()));
   auto berlin = unwrap(time_zone::find("Europe/Berlin"));
@@ -174,17 +174,17 @@ CAF_TEST(the last run is the one that was due last) {
   auto by_hand = end_of("etl/nightly", proto::SUCCEEDED);
   by_hand.clear_trigger();
   by_hand.set_key(fired_by_hand("etl/nightly") + "a/b");
-  tell(by_hand);
+  record_end(by_hand);
   CAF_CHECK(!needs_attention(last()));
 }
 
 CAF_TEST(the last run goes with its trigger) {
   auto failure = end_of("etl/nightly", proto::FAILED);
-  tell(failure);
+  record_end(failure);
   proto::DefinitionCommand removal;
   removal.add_remove_triggers("etl/nightly");
   commit(removal);
-  tell(failure);
+  record_end(failure);
   CAF_CHECK(last().ended_ms() == 0);
 }
 
