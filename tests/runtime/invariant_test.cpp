@@ -17,7 +17,7 @@ using namespace coppice;
 
 namespace {
 
-/// Returns the text of the one check that *fun* fails, or nothing.
+/// Returns the message of the assertion that *fun* violates; empty if none.
 std::string violation_by(auto fun) {
   std::string text;
   try {

@@ -15,7 +15,7 @@ using namespace coppice;
 
 namespace {
 
-/// Plays the cluster for backfills of the flow p/f.
+/// Simulates the cluster for backfills of the flow p/f.
 struct fixture {
   fixture() {
     flow.set_name("p/f");
@@ -44,8 +44,9 @@ struct fixture {
     return out;
   }
 
-  /// Returns a letter for each due time: it Starts, or an earlier run was Okay,
-  /// Failed, had Different parameters, or has an Unknown outcome.
+  /// Runs a backfill, and returns a letter for each scheduled time: S if a run
+  /// starts. Otherwise the letter describes the earlier run: O succeeded, F
+  /// failed, D had different parameters, U has an unknown outcome.
   std::string fill(const std::string& cron,
                    proto::TaskState outcome = proto::SUCCEEDED) {
     auto made = plan(cron);
@@ -80,7 +81,7 @@ struct fixture {
   proto::Flow flow;
   proto::Trigger trigger;
   backfill_request request;
-  /// Clocks go back on the 25th.
+  /// The range includes the end of daylight saving time on October 25.
   std::string from = "2026-10-24";
   std::string to = "2026-10-26 23:59:59";
   std::map<std::string, keyed_run> runs;

@@ -12,10 +12,10 @@ using namespace coppice;
 
 namespace {
 
-/// Products that always have tasks waiting.
-struct floods : test::simulated_placement {
-  floods(const std::vector<resources>& nodes, uint32_t shards,
-         uint32_t seed = 1)
+/// A simulated cluster in which every product always has waiting tasks.
+struct saturated_cluster : test::simulated_placement {
+  saturated_cluster(const std::vector<resources>& nodes, uint32_t shards,
+                    uint32_t seed = 1)
     : simulated_placement(nodes, shards, seed),
       shard_count(shards) {
     on_start = [this](const task& x) {
@@ -58,7 +58,7 @@ struct floods : test::simulated_placement {
   uint32_t shard_count;
   uint32_t products = 0;
   limits_by_product limits;
-  /// By product and shard.
+  /// When a task last started, by product and shard.
   std::map<std::pair<uint32_t, uint32_t>, int64_t> last_start;
 };
 
@@ -66,7 +66,7 @@ struct floods : test::simulated_placement {
 
 CAF_TEST(shares hold whatever tasks take and whoever leads) {
   for (auto shards : {1u, 3u}) {
-    floods x{{8, 8}, shards};
+    saturated_cluster x{{8, 8}, shards};
     x.add(1, 500, 2);
     x.add(1, 5'000);
     x.add(1, 20'000);
@@ -79,7 +79,7 @@ CAF_TEST(shares hold whatever tasks take and whoever leads) {
 
 CAF_TEST(each product is measured by what it holds most of) {
   for (auto shards : {1u, 2u}) {
-    floods x{{{12, 12'000}}, shards};
+    saturated_cluster x{{{12, 12'000}}, shards};
     x.add({1, 2'000}, 3'000);
     x.add(1, 1'000);
     x.run_for(10'000);
@@ -89,7 +89,7 @@ CAF_TEST(each product is measured by what it holds most of) {
 
 CAF_TEST(kept room gives large tasks their share and no more) {
   for (auto shards : {1u, 2u}) {
-    floods x{{8, 8}, shards};
+    saturated_cluster x{{8, 8}, shards};
     x.add(1, 1'000);
     x.run_for(3'000);
     x.add(4, 10'000);
@@ -100,7 +100,7 @@ CAF_TEST(kept room gives large tasks their share and no more) {
 
 CAF_TEST(a cap is reached and the rest goes to others) {
   for (auto shards : {1u, 2u}) {
-    floods x{{8}, shards};
+    saturated_cluster x{{8}, shards};
     x.limits[1].set_max_slots(2);
     x.add(1, 1'000, 100);
     x.add(1, 10'000);
@@ -115,7 +115,7 @@ CAF_TEST(no product starves among floods) {
     std::mt19937 rng{seed};
     auto below = [&](uint32_t n) { return static_cast<uint32_t>(rng() % n); };
     const resources node{1 + below(6), 4'000, below(3)};
-    floods x{std::vector(1 + below(2), node), 1 + below(3), seed};
+    saturated_cluster x{std::vector(1 + below(2), node), 1 + below(3), seed};
     for (auto n = 2 + below(4); n > 0; --n) {
       resources size{1 + below(node.slots), uint64_t{1'000} * below(5),
                      below(node.gpus + 1)};
@@ -134,7 +134,7 @@ CAF_TEST(no product starves among floods) {
 
 CAF_TEST(a product that waits in several shards gets its share) {
   for (auto others : {0u, 1u, 3u}) {
-    floods x{{8, 8}, 3};
+    saturated_cluster x{{8, 8}, 3};
     for (uint32_t i = 0; i <= others; ++i)
       x.add(1, 1'000);
     for (uint32_t i = 0; i < 80; ++i)

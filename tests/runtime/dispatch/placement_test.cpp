@@ -27,8 +27,10 @@ void flood(cluster& x, const resources& size, uint32_t shard) {
     x.submit({size, minute + int64_t{i % 7} * 9'000, shard});
 }
 
-/// Returns whether a large task starts in time although small ones flood.
-bool is_served(const resources& small, const resources& large, uint32_t shard) {
+/// Returns whether a task of size *large* starts within ten minutes, although
+/// another product has a long queue of tasks of size *small*.
+bool starts_despite_flood(const resources& small, const resources& large,
+                          uint32_t shard) {
   cluster x{{{8, 8'000, 4}}, 2, 1};
   flood(x, small, 0);
   run_until(x, 5 * minute);
@@ -38,7 +40,7 @@ bool is_served(const resources& small, const resources& large, uint32_t shard) {
   return x.tasks[index].started_ms >= 0;
 }
 
-/// Fails unless what runs on a node fits it, each with GPUs of its own.
+/// Fails if the running tasks exceed the node's *size*, or share a GPU.
 void check_node(const cluster& x, size_t node, const resources& size) {
   resources sum;
   std::set<std::string> devices;
@@ -50,8 +52,9 @@ void check_node(const cluster& x, size_t node, const resources& size) {
   CAF_REQUIRE(size.covers(sum) && devices.size() == sum.gpus);
 }
 
-/// Explains a class of *size* to which the workers w1 and w2 are offered.
-std::string why(const resources& size, const resources& idle) {
+/// Returns the dispatcher's explanation for a waiting task of *size*. The
+/// worker w1 is idle but has little memory; the larger w2 has *idle* free.
+std::string wait_explanation(const resources& size, const resources& idle) {
   dispatcher x;
   x.define_class(1, "exec", {}, size);
   slot_offer large{resources{8, 16'384, 2}};
@@ -88,8 +91,8 @@ CAF_TEST(no node or cap is overbooked and each task that fits them starts) {
       resources size{below(2) == 0 ? 1 : 1 + below(8),
                      uint64_t{below(3)} * (256u << below(5)),
                      below(8) / 5 * below(3)};
-      // Some take about as long as a message, so that shards get in each
-      // other's way.
+      // Some tasks are about as short as the message delay, so that the
+      // assignments of different shards collide.
       cluster::task next{size, 1 + below(i % 2 == 0 ? 40 : 3'000),
                          below(shards), 1 + below(3)};
       if (next.product == 1)
@@ -117,16 +120,16 @@ CAF_TEST(no node or cap is overbooked and each task that fits them starts) {
 
 CAF_TEST(small tasks do not starve a large one of any shard) {
   for (auto shard : {0u, 1u}) {
-    CAF_CHECK(is_served(1, 8, shard));
-    CAF_CHECK(is_served({1, 1'000}, {1, 8'000}, shard));
-    CAF_CHECK(is_served({1, 0, 1}, {1, 0, 4}, shard));
-    CAF_CHECK(is_served(1, {8, 8'000, 4}, shard));
+    CAF_CHECK(starts_despite_flood(1, 8, shard));
+    CAF_CHECK(starts_despite_flood({1, 1'000}, {1, 8'000}, shard));
+    CAF_CHECK(starts_despite_flood({1, 0, 1}, {1, 0, 4}, shard));
+    CAF_CHECK(starts_despite_flood(1, {8, 8'000, 4}, shard));
   }
 }
 
 CAF_TEST(large tasks do not starve the small ones of any shard) {
   for (auto shard : {0u, 1u})
-    CAF_CHECK(is_served({8, 8'000}, 1, shard));
+    CAF_CHECK(starts_despite_flood({8, 8'000}, 1, shard));
 }
 
 CAF_TEST(shards do not assign the same memory) {
@@ -149,7 +152,7 @@ CAF_TEST(a task that waits for a GPU keeps no slot empty) {
 }
 
 CAF_TEST(a task that never ends does not hold a large one up) {
-  // The first worker has more room, and never enough.
+  // The first worker has more free memory, but never enough for the large task.
   cluster x{{{4, 8'000}, {4, 8'000}}, 1, 1};
   x.submit({{1, 1'000}, 1'000 * minute});
   run_until(x, 1'000);
@@ -221,12 +224,12 @@ CAF_TEST(larger tasks do not starve one that needs the same node) {
 }
 
 CAF_TEST(it says what is lacking and where the most is) {
-  CAF_CHECK(why({1, 8'192}, {8, 3'072})
+  CAF_CHECK(wait_explanation({1, 8'192}, {8, 3'072})
             == "it needs 8 GiB; the most that is free is 3 GiB, on w2");
-  CAF_CHECK(why({2, 8'192, 1}, {8, 9'000})
+  CAF_CHECK(wait_explanation({2, 8'192, 1}, {8, 9'000})
             == "it needs 2 slots, 8 GiB and 1 GPU; no GPU is free");
   CAF_CHECK(
-    why({1, 32'768}, {})
+    wait_explanation({1, 32'768}, {})
     == "it needs 32 GiB; no node is large enough: the most that one has "
        "is 16 GiB, on w2 (worker.ram)");
 }

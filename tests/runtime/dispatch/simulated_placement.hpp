@@ -18,8 +18,9 @@
 
 namespace coppice::test {
 
-/// Shards and workers on a virtual clock in milliseconds. Dispatchers, credits
-/// and pools are the real ones; messages are late, but keep their order.
+/// Simulates shards and workers on a virtual clock in milliseconds, with the
+/// real `dispatcher`, `worker_credit` and `slot_pool`. Messages are delayed,
+/// but stay in order.
 class simulated_placement {
 public:
   struct task {
@@ -27,10 +28,11 @@ public:
     int64_t takes_ms = 0;
     uint32_t shard = 0;
     uint32_t product = 1;
-    /// -1 until it has started.
+    /// When the task started; -1 while it waits.
     int64_t started_ms = -1;
-    /// Where it runs.
+    /// The index of the node that runs the task.
     size_t node = 0;
+    /// The resources that the task has taken from its node's pool.
     booking has{};
     bool is_running = false;
   };
@@ -69,7 +71,7 @@ public:
     x.leader = std::make_unique<dispatcher>();
     ++x.term;
     x.leader->set_limits(limits_);
-    x.settled_ms = now_ms + 1'000;
+    x.dispatch_from_ms = now_ms + 1'000;
     for (auto& [size, task_class] : x.classes)
       x.leader->define_class(task_class, "exec", {}, size);
     for (auto& [pair, unused] : x.queue.waiting)
@@ -122,13 +124,14 @@ public:
   int64_t now_ms = 0;
   /// Number of tasks that have not started.
   size_t waiting = 0;
-  /// What the running tasks take.
+  /// The resources that all running tasks occupy.
   resources in_use;
+  /// The same, by product.
   holdings held;
 
-  /// Time between the demands of a shard.
+  /// How often a shard with waiting tasks sends its demand to the other shards.
   int64_t demand_interval_ms = 250;
-  /// Number of assignments that found no room.
+  /// Number of assignments that a node rejected for lack of free resources.
   size_t refusals = 0;
   std::function<void(const task&)> on_start = [](const task&) {};
 
@@ -137,10 +140,11 @@ private:
   struct link {
     uint64_t serial = 0;
     worker_credit credit{};
+    /// The number of the last assignment that the node has received.
     uint64_t seen = 0;
     /// When the last message arrives, in each direction.
-    int64_t up_ms = 0;
-    int64_t down_ms = 0;
+    int64_t to_leader_ms = 0;
+    int64_t to_node_ms = 0;
   };
 
   struct node {
@@ -152,9 +156,9 @@ private:
   struct shard {
     std::unique_ptr<dispatcher> leader;
     uint64_t term = 0;
-    bool is_due = false;
-    bool ticks = false;
-    int64_t settled_ms = 0;
+    bool is_dispatch_scheduled = false;
+    bool is_demand_scheduled = false;
+    int64_t dispatch_from_ms = 0;
     memory_queue queue;
     std::map<resources, uint32_t> classes;
   };
@@ -163,7 +167,8 @@ private:
     return {std::to_string(node), 1};
   }
 
-  /// Sends a message behind the one that arrives at *last_ms*.
+  /// Delivers a message after a random delay, but not before the previous
+  /// message on the link, which arrives at *last_ms*. Updates *last_ms*.
   void send(int64_t& last_ms, std::function<void()> what) {
     last_ms = std::max(last_ms, now_ms + 1 + static_cast<int64_t>(rng_() % 8));
     events_.emplace(last_ms, std::move(what));
@@ -195,27 +200,27 @@ private:
       auto& pool = *nodes_[n].pool;
       holdings taken;
       auto slots = pool.share(&taken);
-      send(x.up_ms, [=, this, &x, serial = x.serial, seen = x.seen,
-                     news = pool.news_for(s)] {
+      send(x.to_leader_ms, [=, this, &x, serial = x.serial, seen = x.seen,
+                            update = pool.news_for(s)] {
         if (serial != x.serial)
           return;
         x.credit.pulled(slots, seen, taken);
         shards_[s].leader->offer(key_of(n), {"exec"}, {}, x.credit.available());
         shards_[s].leader->hear_holdings(key_of(n), x.credit.held());
-        shards_[s].leader->hear(key_of(n), news);
+        shards_[s].leader->hear(key_of(n), update);
         dispatch_soon(s);
       });
     }
   }
 
   void dispatch_soon(uint32_t s) {
-    if (!std::exchange(shards_[s].is_due, true))
+    if (!std::exchange(shards_[s].is_dispatch_scheduled, true))
       after(2, [this, s] { dispatch(s); });
   }
 
-  void tell_demand(uint32_t s) {
+  void broadcast_demand(uint32_t s) {
     auto& x = shards_[s];
-    x.ticks = false;
+    x.is_demand_scheduled = false;
     dispatch(s);
     if (shards_.size() == 1)
       return;
@@ -230,7 +235,8 @@ private:
         });
   }
 
-  /// Commits the end of a lease, some time after its room has come free.
+  /// Commits the end of a lease, shortly after the node has freed its
+  /// resources.
   void end_lease(size_t index) {
     after(15, [=, this] {
       auto& x = tasks[index];
@@ -243,14 +249,14 @@ private:
 
   void dispatch(uint32_t s) {
     auto& x = shards_[s];
-    x.is_due = false;
+    x.is_dispatch_scheduled = false;
     x.leader->set_time(std::chrono::milliseconds{now_ms});
-    if (x.leader->has_waiting() && !std::exchange(x.ticks, true))
-      after(demand_interval_ms, [this, s] { tell_demand(s); });
-    if (now_ms < x.settled_ms)
+    if (x.leader->has_waiting() && !std::exchange(x.is_demand_scheduled, true))
+      after(demand_interval_ms, [this, s] { broadcast_demand(s); });
+    if (now_ms < x.dispatch_from_ms)
       return;
     auto picks = x.leader->pick_all(x.queue, 1'000);
-    tell_savings(s);
+    send_reservations(s);
     if (picks.empty())
       return;
     after(5, [=, this, &x, term = x.term] {
@@ -264,15 +270,15 @@ private:
           dispatch_soon(s);
         assign(std::stoul(pick.worker.node), pick.id.sequence);
       }
-      tell_savings(s);
+      send_reservations(s);
     });
   }
 
-  void tell_savings(uint32_t s) {
+  void send_reservations(uint32_t s) {
     for (auto& [key, all] : shards_[s].leader->take_orders()) {
       auto n = std::stoul(key.node);
       auto& x = nodes_[n].links[s];
-      send(x.down_ms, [=, this, &x, serial = x.serial, all = all] {
+      send(x.to_node_ms, [=, this, &x, serial = x.serial, all = all] {
         if (serial == x.serial && nodes_[n].pool->save(s, all))
           pull_all(n);
       });
@@ -282,7 +288,7 @@ private:
   void assign(size_t n, size_t index) {
     auto& x = nodes_[n].links[tasks[index].shard];
     auto number = x.credit.send({{tasks[index].product, tasks[index].size}});
-    send(x.down_ms, [=, this, &x, serial = x.serial] {
+    send(x.to_node_ms, [=, this, &x, serial = x.serial] {
       if (serial != x.serial) {
         end_lease(index);
         return enqueue(index);

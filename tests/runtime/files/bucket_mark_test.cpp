@@ -9,7 +9,8 @@ using namespace coppice;
 
 namespace {
 
-/// A cluster with objects in the folder of "first".
+/// Returns the file store header of the cluster *owner*, whose objects are in
+/// the bucket folder of the cluster "first".
 proto::FilesHead cluster_named(const char* owner) {
   proto::FilesHead x;
   x.set_owner(owner);

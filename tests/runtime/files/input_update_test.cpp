@@ -11,7 +11,7 @@ using namespace coppice;
 
 namespace {
 
-/// Returns a tree with one file; '-' as its content stands for none.
+/// Returns a tree with one file, or an empty tree if *content* is '-'.
 manifest tree_with(const std::string& path, char content) {
   manifest out(content == '-' ? 0 : 1);
   for (auto& x : out) {
@@ -22,8 +22,10 @@ manifest tree_with(const std::string& path, char content) {
   return out;
 }
 
-/// Returns the content of a file after the update; '!' for a conflict.
-/// @param versions Those in the old input, the new input and the checkpoint.
+/// Returns a file's content after the inputs are updated: '-' if the file is
+/// absent, and '!' for a conflict.
+/// @param versions Three characters: the file's content in the old input, the
+///                 new input and the checkpoint.
 std::string merged(const std::string& versions, bool is_covered = true) {
   auto saved = tree_with("work/f", versions[2]);
   auto done = update_inputs(

@@ -17,8 +17,8 @@ namespace {
 
 using pass = text_filler::pass;
 
-/// Returns a request with *text* as its path, if it is one, or as its body.
-/// Each `$` becomes the placeholder *name*.
+/// Returns a request task with *text* as its path if *text* begins with '/',
+/// and as its body otherwise. Each `$` becomes the placeholder *name*.
 proto::TaskSpec request(const std::string& text, const std::string& name) {
   std::string written;
   for (auto c : text)
@@ -31,7 +31,8 @@ proto::TaskSpec request(const std::string& text, const std::string& name) {
   return x;
 }
 
-std::string sent(proto::TaskSpec x, const std::string& value, pass which) {
+std::string filled_request(proto::TaskSpec x, const std::string& value,
+                           pass which) {
   if (!text_filler{[&](auto) { return value; }, 1'000}.fill_payload(x, which))
     return "refused";
   if (which == pass::job) {
@@ -45,12 +46,13 @@ std::string sent(proto::TaskSpec x, const std::string& value, pass which) {
   return x.request().body().empty() ? x.request().path() : x.request().body();
 }
 
-/// Checks a value in a job, in a distributed job, and as an item.
+/// Checks that filling *value* into *text* gives *wanted*: in a plain job, in a
+/// distributed job, and as the item of a piece.
 void check(const std::string& text, const std::string& value,
            const std::string& wanted) {
-  for (auto& got : {sent(request(text, "v"), value, pass::only),
-                    sent(request(text, "v"), value, pass::job),
-                    sent(request(text, "item"), value, pass::job)})
+  for (auto& got : {filled_request(request(text, "v"), value, pass::only),
+                    filled_request(request(text, "v"), value, pass::job),
+                    filled_request(request(text, "item"), value, pass::job)})
     CAF_CHECK_EQUAL(got, wanted);
 }
 
@@ -129,8 +131,8 @@ CAF_TEST(a target with blanks or control characters is not sent) {
 }
 
 CAF_TEST(texts share a budget and their values) {
-  auto asked = 0;
-  text_filler with{[&](auto) { return std::to_string(++asked); }, 4};
+  auto lookups = 0;
+  text_filler with{[&](auto) { return std::to_string(++lookups); }, 4};
   CAF_CHECK(with.fill("{{a}}{{a}}").value() == "11");
   CAF_CHECK(with.fill("{{a}}x").value() == "1x");
   CAF_CHECK(!with.fill("{{a}}"));

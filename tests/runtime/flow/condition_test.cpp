@@ -36,10 +36,10 @@ std::string outcome(const std::string& text,
 
 void expect(const std::string& part, const std::vector<std::string>& texts) {
   for (auto& text : texts) {
-    auto said = outcome(text);
-    auto fits
-      = part.size() > 3 ? said.find(part) != std::string::npos : said == part;
-    CAF_CHECK_EQUAL(fits ? "" : text + ": " + said, "");
+    auto actual = outcome(text);
+    auto fits = part.size() > 3 ? actual.find(part) != std::string::npos
+                                : actual == part;
+    CAF_CHECK_EQUAL(fits ? "" : text + ": " + actual, "");
   }
 }
 

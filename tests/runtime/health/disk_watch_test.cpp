@@ -28,7 +28,7 @@ CAF_TEST(a slow disk is named but keeps the lead) {
   for (auto i = 0u; i < disk_watch::slow_writes; ++i) {
     CAF_CHECK(aut.troubles(now).empty());
     write(200ms);
-    aut.end_write("shard-0", false, now); // A heartbeat.
+    aut.end_write("shard-0", false, now); // A heartbeat needs no sync.
   }
   CAF_CHECK_EQUAL(aut.health(now), proto::DiskSpace::SLOW);
   CAF_CHECK_EQUAL(aut.troubles(now).size(), 1u);

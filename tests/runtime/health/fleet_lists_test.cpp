@@ -16,7 +16,8 @@ using namespace std::chrono_literals;
 namespace {
 
 struct fixture {
-  /// The first letter is the fleet; m is a manager, and w an ordinary worker.
+  /// Adds or updates a node. The first letter of its name is its fleet, except
+  /// that m means a manager and w a worker outside any fleet.
   void put(const std::string& node, node_state state = node_state::healthy) {
     proto::NodeCard card;
     card.set_manager(node[0] == 'm');
@@ -62,14 +63,16 @@ CAF_TEST(each fleet comes to know itself and the managers through any losses) {
     if (random() % 50 == 0)
       aut.emplace(aut->table().only([](auto&) { return true; }),
                   health_limits{3s}, brake_limits{}, now);
-    auto& asker = *std::next(caches.begin(), step % 3);
-    asker.second.apply(
-      aut->table(asker.first + "-stays").since(asker.second.version()));
+    auto& polling_cache = *std::next(caches.begin(), step % 3);
+    polling_cache.second.apply(aut->table(polling_cache.first + "-stays")
+                                 .since(polling_cache.second.version()));
     auto wanted = aut->table().rows();
     std::erase_if(wanted, [&](auto& x) {
-      return x.start.node[0] != 'm' && x.start.node[0] != asker.first[0];
+      return x.start.node[0] != 'm'
+             && x.start.node[0] != polling_cache.first[0];
     });
-    CAF_REQUIRE(std::ranges::is_permutation(wanted, asker.second.rows()));
+    CAF_REQUIRE(
+      std::ranges::is_permutation(wanted, polling_cache.second.rows()));
   }
 }
 

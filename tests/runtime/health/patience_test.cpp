@@ -17,7 +17,7 @@ constexpr auto crashed = node_prospect::crashed;
 constexpr auto written_off = node_prospect::written_off;
 
 struct fixture {
-  /// Returns a row that changed *ago*.
+  /// Returns an entry of the node list whose state changed *ago* in the past.
   node_entry row(node_state state, std::chrono::milliseconds ago,
                  down_cause cause = down_cause::silent) const {
     return {{"w", 7}, state, cause, {}, {}, seen.wall_ms - ago.count()};
@@ -67,7 +67,7 @@ CAF_TEST(silence does not count while the brake holds) {
   CAF_CHECK(weigh(20s, row(node_state::down, 17s)).length == 20s);
   CAF_CHECK(weigh(20s, row(node_state::healthy, 1h)).length == 3s);
   CAF_CHECK(weigh(40s, row(node_state::down, 7s)).length == 10s);
-  // A node that only this leader does not hear of.
+  // The node is listed as healthy, but this leader gets no reports from it.
   CAF_CHECK(weigh(5min, row(node_state::healthy, 1h)).length == 270s);
 }
 

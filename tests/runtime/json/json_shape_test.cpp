@@ -18,7 +18,7 @@ using namespace coppice;
 namespace {
 
 template <class T = proto::TaskSpec>
-std::string complaint(const std::string& json) {
+std::string parse_error(const std::string& json) {
   T x;
   auto read = from_json(json, x);
   return read ? "" : read.error().message;
@@ -30,27 +30,27 @@ CAF_TEST(depth is limited outside of strings) {
   std::string deepest(max_json_depth, '[');
   CAF_CHECK(check_json_depth(deepest + R"("\"[", '[' ][)"));
   CAF_CHECK(!check_json_depth(deepest + R"("\\", '"', {)"));
-  CAF_CHECK_EQUAL(complaint<google::protobuf::Struct>("{a:" + deepest),
+  CAF_CHECK_EQUAL(parse_error<google::protobuf::Struct>("{a:" + deepest),
                   "the JSON is nested more than 100 levels deep");
 }
 
 CAF_TEST(what protobuf would drop or flatten is refused) {
   CAF_CHECK_EQUAL(
-    complaint<proto::SubmitTasks>(
+    parse_error<proto::SubmitTasks>(
       R"({"tasks":[{},{"exec":{"argv":["a",null]}}]})"),
     "tasks[1].exec.argv: item 2 is null; give it a value or leave it out");
-  CAF_CHECK_EQUAL(complaint(R"({exec:{"\u0065nv":{'A':null}}})"),
+  CAF_CHECK_EQUAL(parse_error(R"({exec:{"\u0065nv":{'A':null}}})"),
                   "exec.env: 'A' is null; give it a value or leave it out");
-  CAF_CHECK_EQUAL(complaint(R"({"labels":["a",[]]})"),
+  CAF_CHECK_EQUAL(parse_error(R"({"labels":["a",[]]})"),
                   "labels: item 2 is a list; write its items in its place");
-  CAF_CHECK_EQUAL(complaint(R"({"exec":{"argv":["a"],"argv":["b"]}})"),
+  CAF_CHECK_EQUAL(parse_error(R"({"exec":{"argv":["a"],"argv":["b"]}})"),
                   "exec.argv: is given twice; write one list");
 }
 
 CAF_TEST(null is accepted for a whole field and in free JSON) {
-  CAF_CHECK_EQUAL(complaint(R"({"labels":null,"exec":{"env":null}})"), "");
-  CAF_CHECK_EQUAL(complaint(R"({exec:{argv:["null"],env:{"null":""}}})"), "");
-  CAF_CHECK_EQUAL(complaint<google::protobuf::Struct>(
+  CAF_CHECK_EQUAL(parse_error(R"({"labels":null,"exec":{"env":null}})"), "");
+  CAF_CHECK_EQUAL(parse_error(R"({exec:{argv:["null"],env:{"null":""}}})"), "");
+  CAF_CHECK_EQUAL(parse_error<google::protobuf::Struct>(
                     R"({"fields":{"a":null},"b":[null,[1]]})"),
                   "");
 }
@@ -72,7 +72,7 @@ CAF_TEST(only durations are rewritten) {
   CAF_CHECK(x.delay().seconds() == 60);
   CAF_CHECK(x.timeouts().total().seconds() == 3'600);
   CAF_CHECK(x.timeouts().stall().nanos() == 500'000);
-  CAF_CHECK(complaint(R"({colour:1,delay:"1m"})").starts_with("colour"));
+  CAF_CHECK(parse_error(R"({colour:1,delay:"1m"})").starts_with("colour"));
 }
 
 CAF_TEST(a list of items has the same limit on depth) {

@@ -18,20 +18,21 @@ using micros = sliced_link::time;
 
 constexpr uint64_t pinger = 999;
 
-/// Two ends on a virtual clock. The path between them queues without limit.
-struct path {
+/// Simulates both ends of a link on a virtual clock. The network between them
+/// has an unbounded queue.
+struct network_path {
   struct end {
     sliced_link link;
     micros clock_ahead;
     std::vector<char> output{};
     std::string input{};
     micros busy_until{};
-    /// Payload that has arrived here.
+    /// The payload bytes that this end has received.
     size_t bytes = 0;
     std::map<uint64_t, uint64_t> last_of_actor{};
   };
 
-  path(std::array<int64_t, 2> rates, micros one_way)
+  network_path(std::array<int64_t, 2> rates, micros one_way)
     : mbit(rates),
       delay(one_way) {
     send(0, {frame_kind::client_handshake, 9}, false);
@@ -49,7 +50,8 @@ struct path {
     transmit(from);
   }
 
-  /// Sends as much as the path takes in a while, with some small frames.
+  /// Sends as much bulk data as the link can carry in *span*, mixed with small
+  /// frames.
   void flood(size_t from, micros span, uint64_t actors = 1) {
     for (int64_t i = 0; i < span.count() * mbit[from] / 8 / 50'000; ++i)
       for (auto size : {50'000u, 10u})
@@ -77,17 +79,19 @@ struct path {
   void take(end& x, const std::string& frame) {
     auto head = frame.empty() ? frame_header{frame_kind::heartbeat}
                               : frame_header::read(frame);
-    is_sound = is_sound && head.kind != frame_kind::invalid;
+    are_frames_intact = are_frames_intact && head.kind != frame_kind::invalid;
     if (head.kind != frame_kind::direct_message)
       return;
     x.bytes += head.length;
-    is_sound = is_sound
-               && std::exchange(x.last_of_actor[head.actors.first], head.value)
-                    <= head.value
-               && frame.substr(frame_header::size)
-                    == std::string(head.length, static_cast<char>(head.value));
+    are_frames_intact
+      = are_frames_intact
+        && std::exchange(x.last_of_actor[head.actors.first], head.value)
+             <= head.value
+        && frame.substr(frame_header::size)
+             == std::string(head.length, static_cast<char>(head.value));
     if (head.actors.first == pinger)
-      longest_wait = std::max(longest_wait, now - micros{head.value} - delay);
+      max_ping_delay
+        = std::max(max_ping_delay, now - micros{head.value} - delay);
   }
 
   void run_for(micros span) {
@@ -116,8 +120,9 @@ struct path {
     }
   }
 
-  /// Runs, and returns how much of its rate the way from the first end has had.
-  double use_during(micros span) {
+  /// Runs for *span*, and returns the fraction of the bandwidth from end 0 to
+  /// end 1 that carried payload.
+  double utilization_during(micros span) {
     ends[1].bytes = 0;
     run_for(span);
     return 8.0 * static_cast<double>(ends[1].bytes)
@@ -131,8 +136,8 @@ struct path {
                            {sliced_link{frame_guard::side::accepted}, 700h}}};
   std::multimap<micros, std::pair<size_t, std::string>> packets;
   uint64_t number = 0;
-  micros longest_wait{};
-  bool is_sound = true;
+  micros max_ping_delay{};
+  bool are_frames_intact = true;
 };
 
 } // namespace
@@ -140,37 +145,37 @@ struct path {
 CAF_TEST(bulk fills a link and hardly delays the rest) {
   for (auto mbit : {1, 30})
     for (auto delay : {100us, 40'000us}) {
-      path x{{mbit, mbit}, delay};
+      network_path x{{mbit, mbit}, delay};
       x.flood(0, 5s);
       x.run_for(1s);
-      CAF_CHECK_GREATER(x.use_during(4s), 0.85);
-      CAF_CHECK_LESS(x.longest_wait.count(), 200'000);
-      CAF_CHECK(x.is_sound);
+      CAF_CHECK_GREATER(x.utilization_during(4s), 0.85);
+      CAF_CHECK_LESS(x.max_ping_delay.count(), 200'000);
+      CAF_CHECK(x.are_frames_intact);
     }
 }
 
 CAF_TEST(a queue on the way back hardly slows the way out) {
-  path x{{10, 1}, 40ms};
+  network_path x{{10, 1}, 40ms};
   x.flood(0, 5s);
   x.flood(1, 5s);
   x.run_for(2s);
-  CAF_CHECK_GREATER(x.use_during(3s), 0.7); // Receipts come in bunches.
+  CAF_CHECK_GREATER(x.utilization_during(3s), 0.7); // Acks arrive in bursts.
 }
 
 CAF_TEST(a path that becomes longer is filled again) {
-  path x{{5, 5}, 1ms};
+  network_path x{{5, 5}, 1ms};
   x.flood(0, 12s);
   x.run_for(1s);
   x.delay = 100ms;
   x.run_for(8s);
-  CAF_CHECK_GREATER(x.use_during(3s), 0.85);
+  CAF_CHECK_GREATER(x.utilization_during(3s), 0.85);
 }
 
 CAF_TEST(the frames of many actors arrive whole and in order) {
-  path x{{20, 20}, 1ms};
+  network_path x{{20, 20}, 1ms};
   x.flood(0, 2s, 40);
-  CAF_CHECK_GREATER(x.use_during(4s), 0.5);
-  CAF_CHECK(x.is_sound);
+  CAF_CHECK_GREATER(x.utilization_during(4s), 0.5);
+  CAF_CHECK(x.are_frames_intact);
 }
 
 CAF_TEST(an older peer gets no slices and its bytes are signs of life) {

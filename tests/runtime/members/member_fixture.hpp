@@ -20,18 +20,18 @@
 
 namespace coppice::test {
 
-/// What a member may do with a request.
+/// The objects on which a user with the role MEMBER may use a request.
 enum class reach {
   nothing,
-  /// The reply is censored.
+  /// Any object, but details of other products are removed from the reply.
   anything,
-  /// Also the objects of colleagues.
+  /// The objects in the member's products, including those of colleagues.
   products,
   own,
 };
 
-/// The caller ann has the product vision, like bo. The product text is cy's.
-/// Each of them has a task, a service and a tree.
+/// Three users, who each own a task, a service and a tree. The caller ann and
+/// her colleague bo are in the product "vision"; cy is in the product "text".
 struct member_fixture {
   enum whose_object : size_t { own, colleague, foreign };
 
@@ -60,7 +60,9 @@ struct member_fixture {
     return object_id(object_kind::tree, owners.at(x));
   }
 
-  /// Replaces TASK, SERVICE, PRODUCT, TREE, and SPEC for a task with that tree.
+  /// Replaces the placeholders TASK, SERVICE, PRODUCT and TREE with the objects
+  /// of the user *x*, and SPEC with an encoded task spec that has this tree as
+  /// input.
   static std::string fill(std::string text, whose_object x) {
     proto::TaskSpec spec;
     spec.mutable_exec()->mutable_files()->add_inputs()->set_tree(tree_of(x));
@@ -75,7 +77,8 @@ struct member_fixture {
     return text;
   }
 
-  /// Checks a request in the steps of a CLIENT_PORT and the DIRECTORY.
+  /// Returns whether a request from ann passes the authorization checks of the
+  /// CLIENT_PORT and the DIRECTORY.
   bool is_allowed(proto::TokenRole role, proto::Request x) const {
     proto::Identity client;
     client.set_name("ann");
@@ -83,7 +86,7 @@ struct member_fixture {
     return admit_request(client, x) && may_use_objects(role, x);
   }
 
-  /// Does the DIRECTORY's part.
+  /// Performs the DIRECTORY's check: whether ann may use each object in *x*.
   bool may_use_objects(proto::TokenRole role, proto::Request& x) const {
     auto named = role == proto::MEMBER  ? admit_member(ann, x)
                  : role == proto::ADMIN ? named_objects{}
@@ -121,7 +124,8 @@ struct member_fixture {
   proto::PersonRow ann = parse<proto::PersonRow>(
     R"({"name": "ann", "number": 7, "isMember": true, "products": ["vision"]})");
 
-  /// All three have Unix accounts.
+  /// Whether each of the three users runs commands under a separate Unix
+  /// account.
   bool is_apart = false;
 };
 

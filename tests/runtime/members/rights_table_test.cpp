@@ -1,8 +1,8 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// Who may send which request, for own objects and for those of others. A new
-// request needs a row here.
+// Tests which role may send which request, for the caller's objects and for
+// those of others. A new request needs a row here.
 
 #include "runtime/access/client_rights.hpp"
 #include "runtime/access/people.hpp"
@@ -21,10 +21,11 @@ namespace {
 
 struct rights_row {
   const char* kind;
-  /// The lowest of the other roles; UNKNOWN: only nodes.
-  proto::TokenRole least;
+  /// The lowest role, apart from MEMBER, that may send the request.
+  /// TOKEN_ROLE_UNKNOWN means that only nodes may send it.
+  proto::TokenRole min_role;
   reach member = reach::nothing;
-  /// With the placeholders of `member_fixture::fill`.
+  /// The request as JSON, with the placeholders of `member_fixture::fill`.
   const char* body = "{}";
 };
 
@@ -118,7 +119,7 @@ CAF_TEST(each role may do what its row says) {
       CAF_MESSAGE(x.ShortDebugString());
       for (auto role : {node, viewer, op, admin})
         CAF_CHECK_EQUAL(is_allowed(role, x),
-                        row.least != node && role >= row.least);
+                        row.min_role != node && role >= row.min_role);
       CAF_CHECK_EQUAL(is_allowed(proto::MEMBER, x), reaches(row.member, whose));
     }
 }

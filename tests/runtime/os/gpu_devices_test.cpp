@@ -30,7 +30,7 @@ CAF_TEST(GPUs are those of the environment or else of a driver) {
   put("dev/dri/renderD128", "");
   CAF_CHECK(find_gpus(root.path()).names == names{"0"});
   CAF_CHECK(find_gpus(root.path()).is_amd);
-  // A container has only some, and CUDA counts those from 0.
+  // A container sees only some of the devices, and CUDA numbers those from 0.
   for (auto* name : {"nvidia2", "nvidia5", "nvidiactl", "nvidia-uvm"})
     put(std::string{"dev/"} + name, "");
   put("dev/nvidia3/a-folder-cannot-be-opened", "");

@@ -20,14 +20,17 @@ using namespace coppice;
 
 namespace {
 
-/// Makes standard error a pipe while it exists.
+/// Redirects standard error to a pipe for this object's lifetime, and sets the
+/// environment variable that marks the pipe as the systemd journal.
 class piped_stderr {
 public:
-  /// @param off_by Added to the inode that the variable names.
-  explicit piped_stderr(ino_t off_by = 0) : before_(::dup(STDERR_FILENO)) {
+  /// @param off_by Added to the inode number in the variable, so that it names
+  ///               a different stream.
+  explicit piped_stderr(ino_t off_by = 0)
+    : saved_stderr_(::dup(STDERR_FILENO)) {
     int ends[2];
     CAF_REQUIRE(::pipe(ends) == 0);
-    from_ = unique_fd{ends[0]};
+    read_end_ = unique_fd{ends[0]};
     ::dup2(unique_fd{ends[1]}.get(), STDERR_FILENO);
     struct stat x {};
     ::fstat(STDERR_FILENO, &x);
@@ -36,7 +39,7 @@ public:
   }
 
   ~piped_stderr() {
-    ::dup2(before_.get(), STDERR_FILENO);
+    ::dup2(saved_stderr_.get(), STDERR_FILENO);
     ::unsetenv(log::journal_variable);
   }
 
@@ -46,16 +49,16 @@ public:
   std::string print(log::level severity, const char* text) {
     log::print(severity, text);
     std::array<char, 256> got{};
-    auto n = ::read(from_.get(), got.data(), got.size());
+    auto n = ::read(read_end_.get(), got.data(), got.size());
     return {got.data(), n < 0 ? 0 : static_cast<size_t>(n)};
   }
 
 private:
-  unique_fd before_;
-  unique_fd from_;
+  unique_fd saved_stderr_;
+  unique_fd read_end_;
 };
 
-/// Returns what a line of the logger has before its date.
+/// Returns the text before the date in a log line of this *level*.
 std::string prefix_of(spdlog::level::level_enum level) {
   spdlog::memory_buf_t line;
   log::line_format("n1")->format({"", level, "it happened"}, line);

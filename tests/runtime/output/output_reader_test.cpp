@@ -23,7 +23,8 @@ struct fixture : test::scripted_cluster {
     failure.clear();
   }
 
-  /// Takes a step. Returns data as it is, headings in <>, gaps in [].
+  /// Passes a reply to the reader, and returns its output as text: data
+  /// unchanged, headings in <>, and the sizes of gaps in [].
   std::string take(const proto::Reply& x) {
     auto step = reader->on_reply(x);
     has_ended = step.ends;
@@ -42,7 +43,7 @@ struct fixture : test::scripted_cluster {
     return out;
   }
 
-  /// Reads to the end, or for so many steps.
+  /// Reads until the output ends, for at most *steps* requests.
   std::string read(int steps = 10'000) {
     std::string out;
     for (; steps > 0 && !has_ended; --steps)
@@ -296,7 +297,7 @@ CAF_TEST(of the nodes of a trigger one that failed is asked) {
   open({.name = "p/t"});
   take(trigger_at("every-node"));
   proto::Reply firings;
-  firings.mutable_firings()->add_firings(); // It was missed.
+  firings.mutable_firings()->add_firings(); // A missed firing.
   auto& last = *firings.mutable_firings()->add_firings();
   last.add_nodes()->set_node("a");
   last.add_nodes()->set_node("b");
@@ -307,9 +308,9 @@ CAF_TEST(of the nodes of a trigger one that failed is asked) {
   *runs.mutable_list()->add_tasks() = task(1);
   CAF_CHECK(reader->next().node_tasks().node() == "b");
   take(runs);
-  auto question = reader->next();
-  CAF_CHECK_EQUAL(question.node_tasks().node(), "b");
-  auto text = take(answer(request_in(question.node_tasks())));
+  auto log_request = reader->next();
+  CAF_CHECK_EQUAL(log_request.node_tasks().node(), "b");
+  auto text = take(answer(request_in(log_request.node_tasks())));
   CAF_CHECK_EQUAL(text, "oops\n");
 }
 

@@ -16,13 +16,16 @@
 
 namespace coppice::test {
 
-/// Answers get, list and log requests about tasks that a test has made up.
+/// A fake cluster that answers get, list and log requests for the tasks that a
+/// test defines.
 class scripted_cluster {
 public:
+  /// The output of one attempt.
   struct written {
     std::string text;
-    /// How much of its end the managers keep.
+    /// How many bytes at the end of `text` the managers have stored.
     size_t kept = 0;
+    /// Whether the node that has the full output is connected.
     bool is_reachable = true;
   };
 
@@ -37,7 +40,8 @@ public:
     return out;
   }
 
-  /// Returns a task, which waits if it is new.
+  /// Returns the task *n*. Creates it in the state WAITING if it does not
+  /// exist.
   proto::Task& task(uint64_t n) {
     auto [at, is_new] = tasks_.try_emplace(n);
     if (is_new) {
@@ -47,7 +51,8 @@ public:
     return at->second;
   }
 
-  /// Makes *n* a running distributed job, or a run.
+  /// Makes task *n* a running distributed job or run, whose *count* pieces or
+  /// jobs have consecutive ids from *first*.
   void add_parts(uint64_t n, uint64_t first, uint32_t count, bool is_run) {
     auto& x = task(n);
     auto& parts = is_run ? *x.mutable_jobs() : *x.mutable_pieces();
@@ -67,7 +72,7 @@ public:
     task(n).set_piece(piece);
   }
 
-  /// Begins another attempt.
+  /// Starts the next attempt of task *n*, with *text* as its output.
   written& start(uint64_t n, std::string text = {}) {
     auto& x = task(n);
     x.set_state(proto::RUNNING);
@@ -78,7 +83,8 @@ public:
     return outputs_[{n, x.attempt()}] = {std::move(text)};
   }
 
-  /// Ends the attempt.
+  /// Ends the current attempt of task *n*, and puts the task in the state
+  /// *then*.
   void end(uint64_t n, proto::TaskState then = proto::SUCCEEDED,
            proto::Reason why = proto::COMPLETED) {
     task(n).set_state(then);
@@ -109,6 +115,7 @@ public:
     return out;
   }
 
+  /// Number of requests that the fake has answered.
   size_t questions = 0;
   size_t bytes_read = 0;
 

@@ -30,7 +30,8 @@ struct fixture : test::scripted_cluster {
     add_piece(5, 9'000'100, 9'000'000);
   }
 
-  /// Checks the id that *path* stands for, or why there is none.
+  /// Checks that resolving *path* gives *wanted*: a task id or an error
+  /// message.
   void expect_found(const std::string& path, const std::string& wanted) {
     questions = 0;
     path_finder finder{{path}};

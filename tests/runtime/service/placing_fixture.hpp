@@ -14,7 +14,8 @@ using namespace std::chrono_literals;
 
 using step_kind = service_step::kind_type;
 
-/// Carries out the planner's decisions, as the tables would.
+/// Runs the service planner, and applies its decisions as the state machine
+/// would.
 struct placing_fixture {
   placing_fixture() {
     make_planner();
@@ -64,7 +65,9 @@ struct placing_fixture {
     learn(x);
   }
 
-  /// Polls for *node*, with instances as in *reports*, or ready by default.
+  /// Sends a poll from *node*. Its instances have the status that `reports`
+  /// gives for the node; by default they are ready, or stopped if they were
+  /// leaving.
   void poll(const std::string& node) {
     proto::ServicesRequest x;
     x.set_node(node);
@@ -83,8 +86,8 @@ struct placing_fixture {
         out.set_instance(place.instance());
         out.set_epoch(place.epoch());
         out.set_address(node + ":80");
-        auto said = reports.find(node);
-        out.set_status(said != reports.end() ? said->second
+        auto configured = reports.find(node);
+        out.set_status(configured != reports.end() ? configured->second
                        : place.status() == proto::SERVICE_LEAVING
                          ? proto::SERVICE_STOPPED
                          : proto::SERVICE_READY);
@@ -133,7 +136,8 @@ struct placing_fixture {
     return x;
   }
 
-  /// Carries out all steps that are possible at once, while all nodes poll.
+  /// Applies the planner's steps until there are none, without advancing the
+  /// clock. All nodes poll after each step.
   void settle() {
     for (auto i = 0; i < 100; ++i) {
       auto idle = !step();
@@ -172,9 +176,10 @@ struct placing_fixture {
   uint64_t version = 1;
   uint64_t list_version_counter = 0;
   int commands = 0;
-  /// What each node has; absent for an older version.
+  /// The capacity that each node reports. Absent to simulate an older version.
   std::optional<proto::Room> room;
-  /// Whether a new start of a node has the instances of the last.
+  /// Whether a restarted node still reports the instances of its previous
+  /// incarnation.
   bool adopts = false;
 };
 

@@ -42,7 +42,8 @@ struct fixture {
                       [this](auto, auto&) { return std::optional{idle()}; });
   }
 
-  /// Returns the sequence numbers of those that move, as digits.
+  /// Returns the sequence numbers of the tasks that are preempted for *need*,
+  /// concatenated.
   std::string moves(const room_need& need) {
     std::string out;
     for (auto& x : plan(need))

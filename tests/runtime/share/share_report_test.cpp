@@ -20,7 +20,8 @@ proto::ExplainReply explained(const share_facts& x) {
   return out;
 }
 
-/// Plays two minutes in which two tasks start each second.
+/// Simulates two minutes in which *each_second* tasks arrive and two start
+/// every second, after an initial backlog of *at_first*.
 backlog_watch after_arrivals(int64_t at_first, int64_t each_second) {
   backlog_watch x;
   x.arrived(at_first, 0s);

@@ -19,7 +19,8 @@ using labels = std::vector<std::string>;
 
 } // namespace
 
-// The labels are stored, and older workers announce them.
+// These labels must not change: the tables store them, and older workers
+// announce them.
 CAF_TEST(a task asks only for the newest capability that it needs) {
   proto::TaskSpec x;
   auto& exec = *x.mutable_exec();

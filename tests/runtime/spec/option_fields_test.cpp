@@ -41,7 +41,7 @@ void check_rewrite(const std::string& message, const std::string& wanted) {
 CAF_TEST(each row names a field of the spec) {
   for (auto& field : option_fields()) {
     CAF_CHECK(!has_option({}, field.key));
-    // Both kinds of input are in one list.
+    // `input` and `readonly_input` share one field of the spec.
     CAF_CHECK(key_for_field(field.path)
               == (field.key == "readonly_input" ? "input" : field.key));
   }

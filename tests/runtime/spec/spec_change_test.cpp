@@ -20,7 +20,8 @@ proto::TaskSpec spec_from(const std::string& json) {
   return out;
 }
 
-/// Returns the spec after a change, or why that is refused.
+/// Returns *spec* with the change *json* applied, or the reason for rejecting
+/// the change.
 result<proto::TaskSpec> changed(const std::string& spec,
                                 const std::string& json) {
   auto out = spec_from(spec);

@@ -18,7 +18,7 @@ struct fixture {
     all.push_back({{{1, 1, task}, attempt}, bytes, ++now_ms, has_outputs});
   }
 
-  /// Returns those that must go, each as "TASK.ATTEMPT ".
+  /// Returns the attempt folders that must be deleted, each as "TASK.ATTEMPT ".
   std::string removed() const {
     std::string out;
     for (auto& x : folders_to_remove(all, bounds, disk, now_ms))

@@ -20,8 +20,9 @@ struct stream_end {
   uint32_t sent = 0;
   uint32_t received = 0;
 
-  /// Batches on their way to this end. None ever leaves, so any may come again.
-  std::vector<proto::FrameBatch> under_way;
+  /// All batches that were sent to this end. They are never removed, so any of
+  /// them may be delivered again.
+  std::vector<proto::FrameBatch> in_flight;
 
   void receive(const proto::FrameBatch& x) {
     for (auto& frame : stream.receive(x))
@@ -44,10 +45,10 @@ CAF_TEST(frames arrive once and in order although batches do not ) {
       frame.set_channel(x.sent++);
       frame.set_data(std::string(random() % 20 == 0 ? 65'536 : 1, 'x'));
       x.stream.send(frame);
-      ends[1 - side].under_way.push_back(random() % 3 ? x.stream.next_batch()
+      ends[1 - side].in_flight.push_back(random() % 3 ? x.stream.next_batch()
                                                       : x.stream.receipt());
-      if (!x.under_way.empty())
-        x.receive(x.under_way[random() % x.under_way.size()]);
+      if (!x.in_flight.empty())
+        x.receive(x.in_flight[random() % x.in_flight.size()]);
     }
     for (size_t i = 0; i < 40; ++i)
       ends[i % 2].receive(ends[1 - i % 2].stream.next_batch());

@@ -11,8 +11,9 @@ using namespace coppice;
 
 namespace {
 
-/// Measures once a second, of a limit of 1,000.
-std::vector<proto::Vital> findings(const std::vector<uint64_t>& readings) {
+/// Feeds one memory reading per second to a `leak_watch` with a limit of 1,000
+/// bytes, and returns the leaks that it reports.
+std::vector<proto::Vital> leak_reports(const std::vector<uint64_t>& readings) {
   leak_watch watch;
   leak_watch::time_point now;
   std::vector<proto::Vital> out;
@@ -25,18 +26,18 @@ std::vector<proto::Vital> findings(const std::vector<uint64_t>& readings) {
 } // namespace
 
 CAF_TEST(a leak is found once at nine tenths) {
-  auto all = findings({700, 800, 850, 900, 950, 990});
+  auto all = leak_reports({700, 800, 850, 900, 950, 990});
   CAF_REQUIRE(all.size() == 1);
   CAF_CHECK(all[0].value() == 900 && all[0].limit() == 1'000);
   CAF_CHECK(all[0].growth_per_hour() == 50 * 3'600 && all[0].left_s() == 2);
 }
 
 CAF_TEST(a large command that does not grow is left alone) {
-  CAF_CHECK(findings({100, 800, 850, 899, 850, 899}).empty());
-  CAF_CHECK(findings({100, 950, 955, 950, 959}).empty());
-  CAF_CHECK(findings({100, 950, 955, 960}).size() == 1);
+  CAF_CHECK(leak_reports({100, 800, 850, 899, 850, 899}).empty());
+  CAF_CHECK(leak_reports({100, 950, 955, 950, 959}).empty());
+  CAF_CHECK(leak_reports({100, 950, 955, 960}).size() == 1);
 }
 
 CAF_TEST(growth counts from when it last got above eight tenths) {
-  CAF_CHECK(findings({810, 100, 950, 950}).empty());
+  CAF_CHECK(leak_reports({810, 100, 950, 950}).empty());
 }

@@ -60,13 +60,13 @@ CAF_TEST(the line is the error and not what follows it) {
 }
 
 CAF_TEST(any bytes give a short line of text) {
-  std::mt19937 dice{1};
+  std::mt19937 rng{1};
   constexpr std::string_view letters = "\x1b[]\a\r\n\t }a;\xff\xc3";
   auto are_plain = true;
   for (auto i = 0; i < 2'000; ++i) {
-    std::string output(dice() % 600, 'x');
+    std::string output(rng() % 600, 'x');
     for (auto& c : output)
-      c = letters[dice() % (i % 2 == 0 ? letters.size() : 3)];
+      c = letters[rng() % (i % 2 == 0 ? letters.size() : 3)];
     auto line = telling_line(output);
     are_plain &= is_valid_utf8(line) && line.size() <= 300
                  && line.find_first_of("\x1b\a\r\n") == line.npos;
@@ -79,7 +79,8 @@ CAF_TEST(the kept end has the offsets of the whole output) {
   CAF_CHECK(all.data() == "7890" && all.left_out() == 6 && all.complete());
   auto rest = *read_from(8, false);
   CAF_CHECK(rest.data() == "90" && rest.left_out() == 0 && !rest.complete());
-  // A reader may have got more from the node than the managers did.
+  // A reader may already have received more output from the node than the
+  // managers have stored.
   auto beyond = *read_from(12, true);
   CAF_CHECK(beyond.data().empty() && beyond.next() == 12 && beyond.complete());
 }

@@ -19,8 +19,8 @@ struct usage_fixture {
     track.start(sample.at_ms);
   }
 
-  /// Takes a sample each second.
-  /// @returns The number of reports.
+  /// Adds one usage sample per second.
+  /// @returns How many usage reports the track produced.
   int pass(int seconds, uint64_t cpu_ms_per_second) {
     auto reports = 0;
     for (auto i = 0; i < seconds; ++i) {
@@ -48,8 +48,8 @@ CAF_TEST(a series stays small and loses neither processor time nor a peak) {
     std::mt19937 random{seed};
     usage_fixture x;
     for (auto i = 0; i < 2'000; ++i) {
-      auto longest_gap = i % 100 == 0 ? 10'000'000u : 5'000u;
-      x.sample.at_ms += static_cast<int64_t>(random() % longest_gap) + 1;
+      auto max_gap = i % 100 == 0 ? 10'000'000u : 5'000u;
+      x.sample.at_ms += static_cast<int64_t>(random() % max_gap) + 1;
       x.sample.cpu_ms += random() % 3'000;
       x.sample.memory_bytes = i == 77 ? 5'000 : random() % 1'000;
       x.track.add(x.sample);

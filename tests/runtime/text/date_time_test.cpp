@@ -25,7 +25,8 @@ int64_t after_ten(const std::string& text, rounding how = rounding::up) {
   return x ? x.value() - ten : -1;
 }
 
-/// Returns the milliseconds after `ten` at which a task from JSON may start.
+/// Parses *text* as a task's `notBefore` in JSON. Returns the milliseconds
+/// after `ten`; -1 if *text* is refused.
 int64_t start_of(const std::string& text) {
   proto::TaskSpec spec;
   if (!from_json(R"({"notBefore": ")" + text + R"("})", spec))

@@ -14,7 +14,7 @@ using namespace coppice;
 
 namespace {
 
-/// Has a flow with the jobs a, b and sub, which runs another flow.
+/// A run of a flow with the jobs a, b and sub. The job sub runs a nested flow.
 struct fixture {
   fixture() {
     outer.set_name("p/f");

@@ -18,7 +18,8 @@ proto::Trigger after(const std::string& name, const std::string& ended,
   return x;
 }
 
-/// Returns the warnings for a change while p/a starts p/y after p/x.
+/// Returns the cycle warnings for *change*, given an existing trigger p/a that
+/// starts the flow p/y when p/x ends.
 std::vector<std::string> warnings(const proto::DefinitionCommand& change) {
   trigger_circles x{change};
   proto::DefinitionRow row;
@@ -33,9 +34,9 @@ CAF_TEST(triggers that start each other through flows are named) {
   proto::DefinitionCommand change;
   *change.add_put_triggers() = after("p/b", "p/y", "p/x");
   *change.add_put_triggers() = after("p/c", "p/y", "p/z");
-  auto said = warnings(change);
-  CAF_REQUIRE_EQUAL(said.size(), 1u);
-  CAF_CHECK(said[0].starts_with("the triggers p/a and p/b start each other"));
+  auto found = warnings(change);
+  CAF_REQUIRE_EQUAL(found.size(), 1u);
+  CAF_CHECK(found[0].starts_with("the triggers p/a and p/b start each other"));
   *change.add_put_triggers() = after("p/a", "p/x", "p/z");
   CAF_CHECK(warnings(change).empty());
 }
@@ -47,8 +48,8 @@ CAF_TEST(a condition ends a circle unless every success meets it) {
     proto::DefinitionCommand change;
     auto& x = *change.add_put_triggers() = after("p/b", "p/y", "p/x");
     x.mutable_schedule()->add_when(when);
-    auto said = warnings(change);
-    CAF_CHECK_EQUAL(said.size(), count);
+    auto found = warnings(change);
+    CAF_CHECK_EQUAL(found.size(), count);
   }
 }
 

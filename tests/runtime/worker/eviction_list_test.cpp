@@ -34,7 +34,8 @@ CAF_TEST(the first reason of the table wins whichever came first) {
 CAF_TEST(only a shutdown is content with a named checkpoint) {
   eviction_list xs;
   xs.add(proto::NODE_STOPPED, never);
-  // An older checkpoint that becomes durable is not the one that was asked for.
+  // A checkpoint that becomes durable may be older than the one that the
+  // shutdown requested, so it must not stop the attempt.
   CAF_CHECK(xs.due_when_named() == proto::NODE_STOPPED
             && !xs.due_when_durable());
   xs.withdraw(proto::NODE_STOPPED);

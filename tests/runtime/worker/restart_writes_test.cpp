@@ -11,8 +11,9 @@ using namespace std::chrono_literals;
 namespace {
 
 struct fixture {
-  /// Polls twice a second.
-  /// @returns Whether any poll was a good moment to stop.
+  /// Polls twice a second for *time*, while the files in *busy* are being
+  /// written.
+  /// @returns Whether any poll found a good moment to stop the command.
   bool pass(std::chrono::milliseconds time,
             const std::vector<std::string>& busy = {}) {
     auto found = false;

@@ -9,7 +9,7 @@ using namespace coppice;
 
 namespace {
 
-/// Three managers, of which a has damage.
+/// Three managers, of which "a" reports damaged data.
 struct fixture : test::wear::fixture {
   fixture() {
     for (auto* name : {"a", "b", "c"}) {
@@ -19,14 +19,15 @@ struct fixture : test::wear::fixture {
     reports[0].set_damage("a page");
   }
 
-  /// Returns who gets a permit.
+  /// Returns the manager that is permitted to discard its damaged data; empty
+  /// if there is none.
   std::string review() {
     auto row
       = aut.review({all, nodes, managers, said}, policy, now_ms += 1'000);
     return row ? row->node() : "";
   }
 
-  /// Does the same after all have checked what they are asked to.
+  /// Calls `review` after all managers have completed the requested data check.
   std::string review_checked() {
     review();
     for (auto& x : reports)

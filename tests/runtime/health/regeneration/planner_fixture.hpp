@@ -29,6 +29,7 @@ struct fixture {
       managers.push_back({name});
   }
 
+  /// Returns a memory measurement that calls for a regeneration.
   static proto::Vital worn() {
     proto::Vital x;
     x.set_name("memory");
@@ -39,6 +40,7 @@ struct fixture {
     return x;
   }
 
+  /// Adds an empty health report from *node*, and returns it.
   proto::VitalsRequest& about(const std::string& node) {
     auto& x = reports.emplace_back();
     x.set_node(node);
@@ -56,6 +58,7 @@ struct fixture {
     *x.add_vitals() = worn();
   }
 
+  /// Adds a finished regeneration to the history.
   proto::RegenerationRow&
   remember(const std::string& node, const std::string& service,
            proto::RegenerationEnd outcome, int64_t ended_ms) {
@@ -68,11 +71,13 @@ struct fixture {
     return x;
   }
 
+  /// Returns the regenerations that the health reports call for.
   std::vector<proto::RegenerationRow> wears(int64_t now_ms = 1'000'000) const {
     return what_wears({all, nodes, managers, said}, policy, {now_ms, now_ms});
   }
 
-  /// Makes *x* the only vital of the instance web/0.
+  /// Replaces all reports with one in which *x* is the only measurement of the
+  /// instance web/0.
   void measure(const proto::Vital& x) {
     said.clear();
     auto& y = *about("w1").add_instances();
@@ -81,7 +86,9 @@ struct fixture {
     *y.add_vitals() = x;
   }
 
-  /// Regenerates web/0 whenever it may be, and returns the seconds in between.
+  /// Regenerates web/0 up to *times* times, each as soon as the policy allows.
+  /// Returns the intervals in seconds, ending in "never" if one exceeds an
+  /// hour.
   std::string pauses_with(const proto::Vital& x, int times) {
     std::string out;
     for (int64_t now_ms = 1'000'000, last_ms = now_ms; times > 0;
@@ -103,6 +110,7 @@ struct fixture {
     return out;
   }
 
+  /// Returns a memory measurement above its limit that began at *initial*.
   static proto::Vital full(double initial) {
     auto x = worn();
     x.set_value(2'000);
@@ -111,7 +119,7 @@ struct fixture {
     return x;
   }
 
-  /// Returns memory that is far from its limit, but grows.
+  /// Returns a memory measurement that is far below its limit, but growing.
   static proto::Vital growing() {
     auto x = worn();
     x.set_value(500);
@@ -119,16 +127,19 @@ struct fixture {
     return x;
   }
 
+  /// Returns whether a regeneration of *node* may begin.
   bool may(const std::string& node) const {
     proto::RegenerationRow x;
     x.set_node(node);
     return may_begin(x, {all, nodes, managers, said}, policy).has_value();
   }
 
+  /// The history of regenerations.
   std::vector<proto::RegenerationRow> all;
   std::vector<node_entry> nodes;
   std::vector<known_manager> managers;
   std::deque<proto::VitalsRequest> reports;
+  /// The elements of `reports` that the planner sees.
   std::vector<const proto::VitalsRequest*> said;
   regeneration_policy policy;
 };
