@@ -13,7 +13,8 @@
 
 namespace coppice::test {
 
-/// Changes *file* in place, so that those who have it open see it too.
+/// Overwrites bytes of *file* in place, so that open descriptors and memory
+/// maps see the change.
 inline void overwrite(const std::filesystem::path& file, size_t at,
                       std::string_view bytes) {
   std::fstream out{file, std::ios::binary | std::ios::in | std::ios::out};
@@ -21,7 +22,8 @@ inline void overwrite(const std::filesystem::path& file, size_t at,
   out << bytes;
 }
 
-/// Replaces each *from* in *file*, also in LMDB's stale copies of a page.
+/// Simulates bit rot: replaces each *from* in *file* with *to*, also in LMDB's
+/// stale copies of a page.
 inline void rot(const std::filesystem::path& file, std::string_view from,
                 std::string_view to) {
   auto all = read_file(file).value();

@@ -7,7 +7,8 @@
 
 namespace coppice::test {
 
-/// Checks what the tables promise about runs that wait or were too late.
+/// Checks the invariants of the task rows for runs that are queued or missed
+/// their start deadline.
 inline void check_run_laws(const table_view& view) {
   for_each_task(view, {}, 0, [&](const task_id& id, const proto::TaskRow& row) {
     auto& job = row.job();

@@ -20,16 +20,16 @@ using namespace std::chrono_literals;
 namespace {
 
 struct fixture : test::tls_fixture {
-  /// Opens a lobby for the holder of *own*.
+  /// Starts a `tls::lobby` on a loopback port, with the credential *own*.
   void open(const tls::credential& own) {
     tls::lobby_options x;
     x.keys = keys = keyring_with(own);
     x.port = unique_fd{::socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0)};
     address = {AF_INET, 0, {htonl(INADDR_LOOPBACK)}, {}};
     socklen_t size = sizeof(address);
-    CAF_REQUIRE(::bind(x.port.get(), place(), size) == 0
+    CAF_REQUIRE(::bind(x.port.get(), socket_address(), size) == 0
                 && ::listen(x.port.get(), 16) == 0
-                && ::getsockname(x.port.get(), place(), &size) == 0);
+                && ::getsockname(x.port.get(), socket_address(), &size) == 0);
     x.on_node = [this](tls::link y) { admitted.push_back(std::move(y)); };
     x.on_client
       = [keep = x.on_node](tls::link y, auto&) { keep(std::move(y)); };
@@ -38,13 +38,13 @@ struct fixture : test::tls_fixture {
     lobby = std::move(tls::lobby::open(std::move(x)).value());
   }
 
-  sockaddr* place() {
+  sockaddr* socket_address() {
     return reinterpret_cast<sockaddr*>(&address);
   }
 
   unique_fd connect() {
     unique_fd fd{::socket(AF_INET, SOCK_STREAM, 0)};
-    CAF_REQUIRE(::connect(fd.get(), place(), sizeof(address)) == 0);
+    CAF_REQUIRE(::connect(fd.get(), socket_address(), sizeof(address)) == 0);
     ::fcntl(fd.get(), F_SETFL, O_NONBLOCK);
     return fd;
   }
@@ -61,15 +61,16 @@ struct fixture : test::tls_fixture {
     return dial(tls::cluster_context(own), protocol);
   }
 
-  static bool is_hung_up(const unique_fd& fd, int patience_ms = 60'000) {
+  static bool is_hung_up(const unique_fd& fd, int timeout_ms = 60'000) {
     pollfd x{fd.get(), POLLRDHUP, 0};
-    return ::poll(&x, 1, patience_ms) == 1;
+    return ::poll(&x, 1, timeout_ms) == 1;
   }
 
   sockaddr_in address{};
   tls::keyring_ptr keys;
   std::vector<unique_fd> dialled;
-  /// For the thread of the lobby only.
+  /// The accepted connections. Only the lobby's thread may access them while
+  /// the lobby is open.
   std::vector<tls::link> admitted;
   std::unique_ptr<tls::lobby> lobby;
 };

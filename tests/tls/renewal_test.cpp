@@ -193,7 +193,8 @@ CAF_TEST(status warns of what is not renewed) {
     return list_credentials(view, {}).concerns_size();
   };
   CAF_CHECK(concerns(119) == 0 && concerns(121) == 2);
-  // The node, and then the CA.
+  // After expiry only the node's credential gets a warning. Years later the CA
+  // gets one too.
   CAF_CHECK(concerns(181) == 1 && concerns(int64_t{3'300} * 24 * 60) == 2);
 }
 

@@ -14,7 +14,8 @@
 
 namespace coppice::test {
 
-/// A cluster with the manager a.
+/// A cluster CA with credentials for the manager "a", the worker "w" and the
+/// client "ann".
 struct tls_fixture {
   static constexpr int64_t hour_ms = 3'600'000;
 
@@ -28,7 +29,8 @@ struct tls_fixture {
     return x;
   }
 
-  /// Returns dates for credentials that last three hours.
+  /// Returns the dates for a credential that is issued *hours* after `now` and
+  /// is valid for three hours.
   tls::dates after(int64_t hours) const {
     return {now + hours * hour_ms, std::chrono::hours{3}};
   }

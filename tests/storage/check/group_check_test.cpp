@@ -26,7 +26,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// A group whose log begins after entry 1, and whose tables have that.
+/// A consensus group on disk. Its log is trimmed up to entry 1, and its tables
+/// have applied that entry.
 struct fixture {
   fixture() {
     open();
@@ -66,7 +67,7 @@ struct fixture {
     unwrap(store->flush_now());
   }
 
-  /// Returns which of log and tables is damaged.
+  /// Returns the damaged parts of the group: "log", "tables", both, or "".
   std::string damaged(bool had_log = true) const {
     auto found = unwrap(check_group(dir, had_log));
     return std::string{found.log.damage ? "log" : ""}
@@ -74,7 +75,7 @@ struct fixture {
   }
 
   template <class F>
-  static bool soon(F holds) {
+  static bool becomes_true(F holds) {
     for (auto i = 0; i < 30'000 && !holds(); ++i)
       std::this_thread::sleep_for(1ms);
     return holds();
@@ -192,12 +193,12 @@ CAF_TEST(the scrubber finds what nobody reads) {
   scrubber aut{1ms};
   aut.watch("group", log, store);
   aut.check_all(7);
-  CAF_CHECK(soon([&] { return aut.checked() == 7; }));
+  CAF_CHECK(becomes_true([&] { return aut.checked() == 7; }));
   rot(tables_file, "pay-1000", "pay-9000");
-  CAF_CHECK(soon([&] { return store->damage().has_value(); }));
+  CAF_CHECK(becomes_true([&] { return store->damage().has_value(); }));
   rot(log_file, "from-before", "from-bEfore");
   aut.check_all(8);
-  CAF_CHECK(soon([&] { return log->damage().has_value(); }));
+  CAF_CHECK(becomes_true([&] { return log->damage().has_value(); }));
   CAF_CHECK_EQUAL(aut.checked(), 7u);
 }
 

@@ -11,7 +11,7 @@ using namespace std::chrono_literals;
 CAF_TEST(a voter lags if it lacks what the leader had ten seconds ago) {
   lag_watch aut;
   lag_watch::time_point start;
-  // Member 2 is always a second behind, and member 3 stands still.
+  // Member 2 is always a second behind, and member 3 makes no progress.
   for (uint64_t second = 1; second <= 30; ++second) {
     auto lagging = aut.look({{2, (second - 1) * 1'000}, {3, 5}}, second * 1'000,
                             start + 1s * second);

@@ -13,14 +13,15 @@ using namespace coppice;
 
 namespace {
 
-/// Returns the member number of a manager; a capital stands for its second data
-/// folder.
+/// Returns the member number of the manager *x*. A capital letter means the
+/// same manager with a new, empty data folder.
 uint64_t member_of(char x) {
   auto name = static_cast<char>(x | 0x20);
   return uint64_t{manager_tag({&name, 1})} << 32 | (x == name ? 1 : 2);
 }
 
-/// Returns the hello of a manager whose replica runs.
+/// Returns the hello of a manager with a running replica, whose log lists
+/// *voters*.
 proto::ManagerHello manager(char who, std::string_view voters = {}) {
   proto::ManagerHello x;
   x.set_node(std::string(1, static_cast<char>(who | 0x20)));
@@ -31,7 +32,7 @@ proto::ManagerHello manager(char who, std::string_view voters = {}) {
   return x;
 }
 
-std::string verdict(std::vector<proto::ManagerHello> xs) {
+std::string loss_summary(std::vector<proto::ManagerHello> xs) {
   auto text = explain_lost_data(std::move(xs));
   return text.substr(0, text.find(':'));
 }
@@ -49,14 +50,14 @@ CAF_TEST(two of three with empty folders need a restore) {
 }
 
 CAF_TEST(data is lost once the rest can be no majority) {
-  CAF_CHECK(verdict({manager('a', "ab"), manager('B')})
+  CAF_CHECK(loss_summary({manager('a', "ab"), manager('B')})
             == "1 of 2 managers has lost its data");
-  CAF_CHECK(verdict({manager('a', "abc"), manager('B')}).empty());
+  CAF_CHECK(loss_summary({manager('a', "abc"), manager('B')}).empty());
   std::vector five{manager('a', "abcde"), manager('C'), manager('D')};
-  CAF_CHECK(verdict(five).empty());
+  CAF_CHECK(loss_summary(five).empty());
   five.push_back(manager('E'));
   five.push_back(manager('b', "abcde"));
-  CAF_CHECK(verdict(five) == "3 of 5 managers have lost their data");
+  CAF_CHECK(loss_summary(five) == "3 of 5 managers have lost their data");
   CAF_CHECK(explain_lost_data(five).ends_with("node a or b"));
 }
 
@@ -68,15 +69,17 @@ CAF_TEST(a manager that was still catching up is no survivor) {
 }
 
 CAF_TEST(elections and first starts and restores lose nothing) {
-  CAF_CHECK(verdict({manager('a', "abc"), manager('b', "abc")}).empty());
-  CAF_CHECK(verdict({manager('a'), manager('b'), manager('c')}).empty());
-  CAF_CHECK(verdict({manager('a', "abc"), manager('b'), manager('c')}).empty());
-  CAF_CHECK(verdict({manager('a', "a"), manager('B'), manager('C')}).empty());
+  CAF_CHECK(loss_summary({manager('a', "abc"), manager('b', "abc")}).empty());
+  CAF_CHECK(loss_summary({manager('a'), manager('b'), manager('c')}).empty());
+  CAF_CHECK(
+    loss_summary({manager('a', "abc"), manager('b'), manager('c')}).empty());
+  CAF_CHECK(
+    loss_summary({manager('a', "a"), manager('B'), manager('C')}).empty());
 }
 
 CAF_TEST(a log from before managers were replaced proves nothing) {
   auto with = [](const proto::ManagerHello& b) {
-    return verdict({manager('a', "abcde"), b, manager('C'), manager('D')});
+    return loss_summary({manager('a', "abcde"), b, manager('C'), manager('D')});
   };
   CAF_CHECK(!with(manager('B')).empty());
   CAF_CHECK(with(manager('B', "aBCde")).empty());

@@ -1,8 +1,9 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// Peers that break every rule. They may stop a replica, but neither end the
-// process nor leave a log that the replica cannot start from.
+// Sends a replica random messages that violate the protocol. They may stop the
+// replica, but must neither crash the process nor leave a log from which the
+// replica cannot restart.
 
 #include "runtime/invariant.hpp"
 #include "storage/consensus/replica.hpp"
@@ -18,8 +19,8 @@ using namespace coppice;
 
 namespace {
 
-struct victim {
-  explicit victim(uint64_t seed) : random(seed) {
+struct fuzzed_replica {
+  explicit fuzzed_replica(uint64_t seed) : random(seed) {
     options.id = 1;
     options.voters = {1, 2, 3};
   }
@@ -28,7 +29,8 @@ struct victim {
     return random() % limit;
   }
 
-  /// Returns a number near *x*, and rarely any other.
+  /// Returns a number close to *x*, or occasionally an arbitrary or extreme
+  /// one.
   uint64_t near(uint64_t x) {
     if (below(100) == 0)
       return below(2) == 0 ? random() : UINT64_MAX - below(2);
@@ -77,8 +79,8 @@ struct victim {
     return x;
   }
 
-  /// Returns whether the replica can go on.
-  bool suffer() {
+  /// Returns whether the replica can continue after the message.
+  bool receive_random_message() {
     now += std::chrono::milliseconds{below(20) == 0 ? 2000 : 10};
     auto taken = aut->receive({below(5), 1, body()}, now);
     if (!taken && taken.error().code != ec::protocol_violation)
@@ -90,7 +92,8 @@ struct victim {
     return true;
   }
 
-  /// Returns why the replica does not start, if it does not.
+  /// Delivers random messages, and restarts the replica whenever it stops.
+  /// Returns the error if a start fails, and an empty string otherwise.
   std::string run(int messages) {
     for (; messages > 0; --messages) {
       if (!aut) {
@@ -100,7 +103,7 @@ struct victim {
         aut.emplace(std::move(started.value()));
       }
       try {
-        if (!suffer())
+        if (!receive_random_message())
           aut.reset();
       } catch (const std::logic_error&) {
         --invariant_violations;
@@ -123,7 +126,7 @@ struct victim {
 
 CAF_TEST(a replica survives any messages) {
   for (uint64_t seed = 1; seed <= 500; ++seed) {
-    auto why = victim{seed}.run(200);
+    auto why = fuzzed_replica{seed}.run(200);
     if (!why.empty())
       CAF_MESSAGE("seed " << seed);
     CAF_REQUIRE_EQUAL(why, "");

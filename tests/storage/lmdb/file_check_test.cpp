@@ -38,7 +38,7 @@ struct fixture {
     table = env->open_table("rows").value();
   }
 
-  /// An empty value erases its row.
+  /// Writes rows to the database and to `model`. An empty value erases its row.
   void write(const rows& xs) {
     auto done = env->write([&](lmdb_txn& txn) -> result<> {
       for (auto& [key, value] : xs)
@@ -58,12 +58,12 @@ struct fixture {
   }
 
   /// Changes rows of all sizes, some of them larger than a page.
-  void churn(std::mt19937& chance, int count) {
+  void churn(std::mt19937& rng, int count) {
     rows xs;
     for (auto i = 0; i < count; ++i) {
-      auto size = chance() % 3 == 0 ? 0 : chance() % 40 == 0 ? 9'000 : 60;
-      xs["key-" + std::to_string(chance() % 2'000)] = std::string(
-        size == 0 ? 0 : 1 + chance() % size, static_cast<char>('a' + i % 26));
+      auto size = rng() % 3 == 0 ? 0 : rng() % 40 == 0 ? 9'000 : 60;
+      xs["key-" + std::to_string(rng() % 2'000)] = std::string(
+        size == 0 ? 0 : 1 + rng() % size, static_cast<char>('a' + i % 26));
     }
     write(xs);
   }
@@ -112,6 +112,7 @@ struct fixture {
   std::filesystem::path file = dir / lmdb_file_name;
   std::optional<lmdb_env> env;
   MDB_dbi table = 0;
+  /// The rows that the database is expected to have.
   rows model;
 };
 
@@ -129,10 +130,10 @@ CAF_TEST_FIXTURE_SCOPE(file_check_tests, fixture)
 CAF_TEST(whatever LMDB writes is whole) {
   open();
   for (auto seed : test::seeds(3)) {
-    std::mt19937 chance{seed};
+    std::mt19937 rng{seed};
     for (auto round = 0; round < 25; ++round) {
-      churn(chance, 1 + static_cast<int>(chance() % 300));
-      if (chance() % 10 == 0)
+      churn(rng, 1 + static_cast<int>(rng() % 300));
+      if (rng() % 10 == 0)
         CAF_REQUIRE(env->compact().value());
       CAF_REQUIRE_EQUAL(damage(), "");
     }
@@ -143,21 +144,22 @@ CAF_TEST(whatever LMDB writes is whole) {
 
 CAF_TEST(a flipped bit is found or changes nothing) {
   open();
-  std::mt19937 chance{test::seeds(1).back()};
+  std::mt19937 rng{test::seeds(1).back()};
   for (auto i = 0; i < 3; ++i)
-    churn(chance, 150);
+    churn(rng, 150);
   env.reset();
-  auto sound = read_file(file).value();
+  auto original = read_file(file).value();
   auto found = 0;
   for (auto i = 0; i < 400; ++i) {
-    // Half of them hit the header of a page.
-    auto at = chance() % sound.size();
-    at = i % 2 == 0 ? at : at / 4'096 * 4'096 + chance() % 24;
-    auto bytes = sound;
-    bytes[at] = static_cast<char>(bytes[at] ^ 1 << chance() % 8);
+    // Half of the bit flips hit a page header.
+    auto at = rng() % original.size();
+    at = i % 2 == 0 ? at : at / 4'096 * 4'096 + rng() % 24;
+    auto bytes = original;
+    bytes[at] = static_cast<char>(bytes[at] ^ 1 << rng() % 8);
     if (check_bytes(bytes).damage()) {
       ++found;
-    } else if (at % 4'096 / 8 != 18 || at >= 8'192) { // The number of a commit.
+    } else if (at % 4'096 / 8 != 18 || at >= 8'192) {
+      // The condition skips the transaction ids in the two meta pages.
       env.reset();
       std::ofstream{file, std::ios::binary} << bytes;
       open();
@@ -171,11 +173,11 @@ CAF_TEST(a zeroed page or a short file is found) {
   open();
   fill(300, 50);
   CAF_REQUIRE(env->compact().value()); // No page is free.
-  auto sound = read_file(file).value();
-  for (size_t at = 0; at < sound.size(); at += 4'096) {
-    CAF_CHECK(check_bytes(sound.substr(0, at)).broken);
-    CAF_CHECK(
-      check_bytes(std::string{sound}.replace(at, 4'096, 4'096, '\0')).broken);
+  auto original = read_file(file).value();
+  for (size_t at = 0; at < original.size(); at += 4'096) {
+    CAF_CHECK(check_bytes(original.substr(0, at)).broken);
+    CAF_CHECK(check_bytes(std::string{original}.replace(at, 4'096, 4'096, '\0'))
+                .broken);
   }
 }
 
@@ -233,11 +235,11 @@ CAF_TEST(rows get checksums in steps between writes and restarts) {
   fill(900, 4'000);
   CAF_CHECK(!env->add_checksums().value());
   CAF_REQUIRE(env->raise_format(with_checksums));
-  std::mt19937 chance{test::seeds(1).back()};
+  std::mt19937 rng{test::seeds(1).back()};
   auto steps = 0;
   do {
     CAF_CHECK(!check().has_checksums);
-    churn(chance, 100);
+    churn(rng, 100);
     open();
     CAF_REQUIRE_EQUAL(damage(), "");
     CAF_REQUIRE(read_all().value() == model);
@@ -259,11 +261,11 @@ CAF_TEST(a file that is mostly free shrinks) {
   open();
   fill(600, 4'000);
   CAF_CHECK(!env->is_sparse());
-  rows gone;
+  rows erased;
   for (auto& [key, value] : model)
     if (!key.ends_with('0'))
-      gone[key];
-  write(gone);
+      erased[key];
+  write(erased);
   auto before = std::filesystem::file_size(file);
   CAF_CHECK(env->is_sparse());
   CAF_CHECK(env->compact().value());
@@ -283,9 +285,9 @@ CAF_TEST(checks and compactions lose no write and see no damage) {
       if (!env->check({}) || !env->compact())
         ++failures;
   }};
-  std::mt19937 chance{test::seeds(1).back()};
+  std::mt19937 rng{test::seeds(1).back()};
   for (auto i = 0; i < 150; ++i) {
-    churn(chance, 20);
+    churn(rng, 20);
     if (i % 10 == 0 && read_all().value() != model)
       ++failures;
   }

@@ -43,7 +43,7 @@ struct index_fixture {
                       {{index, 1}, {}}));
   }
 
-  /// @returns The last of *count* tasks.
+  /// Submits *count* identical tasks, and returns the id of the last one.
   task_id submit(const std::string& product, const known_task& x,
                  uint32_t count = 1) {
     proto::TaskSpec spec;
@@ -62,7 +62,7 @@ struct index_fixture {
     return machine::key(outcome.submit().items().rbegin()->id());
   }
 
-  /// Returns the ids of all pages, in the order of ids.
+  /// Reads all pages of a listing, and returns the task ids in ascending order.
   std::vector<task_id> list(const proto::ListRequest& what, bool is_newest) {
     std::vector<task_id> out;
     submission after;
@@ -85,7 +85,7 @@ struct index_fixture {
     return out;
   }
 
-  /// Filters all tasks one by one.
+  /// Returns the ids that *what* should list, by a scan that uses no index.
   std::vector<task_id> expected(const proto::ListRequest& what) const {
     std::vector<task_id> out;
     for (auto& [id, x] : tasks)
@@ -121,7 +121,7 @@ struct index_fixture {
   machine m;
   std::map<task_id, known_task> tasks;
 
-  /// Of the last list.
+  /// The number of pages that the last call of `list` read.
   int pages = 0;
 };
 

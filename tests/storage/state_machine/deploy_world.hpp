@@ -19,10 +19,11 @@
 
 namespace coppice::test {
 
-/// The service "web" with the real planner, tables and plans of hosts, and
-/// imitated processes, which are ready after 1 s. The program of a spec says
-/// how they behave: "broken" does not start, "crashes" ends after 4 s, "sick"
-/// turns unhealthy after 2 s, and "tires" after 13 s.
+/// Simulates the service "web" with the real planner, tables and `plan_host`,
+/// and with fake processes that are ready after 1 s. The program name in the
+/// spec selects their behaviour: "broken" does not start, "crashes" exits after
+/// 4 s, "sick" turns unhealthy after 2 s, and "tires" turns unhealthy after 13
+/// s.
 class deploy_world {
 public:
   using ms = std::chrono::milliseconds;
@@ -67,7 +68,8 @@ public:
     });
   }
 
-  /// Marks the first place of an instance, as a regeneration does.
+  /// Marks the first placement of an instance for replacement, as a
+  /// regeneration does.
   void renew(uint32_t instance, proto::ServiceRenewal how) {
     auto x = row();
     auto place = std::ranges::find(*x.mutable_places(), instance,
@@ -83,7 +85,7 @@ public:
 
   // -- what happens -----------------------------------------------------------
 
-  /// Starts a node, or starts it again without its processes.
+  /// Starts or restarts a node. A restart loses the node's processes.
   void boot(const std::string& name) {
     auto& x = nodes[name];
     x.entry.start = {name, x.entry.start.incarnation + 1};
@@ -122,10 +124,10 @@ public:
   deploy_progress wait() {
     for (auto i = 0;; ++i) {
       auto x = row();
-      auto said = progress_of(changed, &x);
-      if (said.state != deploy_progress::state_type::under_way)
-        return said;
-      demand(i < 2'000, "the change ends: " + said.text);
+      auto progress = progress_of(changed, &x);
+      if (progress.state != deploy_progress::state_type::under_way)
+        return progress;
+      demand(i < 2'000, "the change ends: " + progress.text);
       pass(tick);
     }
   }
@@ -175,7 +177,7 @@ public:
     ms age{0};
     hosted_instance state{};
     proto::ServiceStatus status = proto::SERVICE_STARTING;
-    /// It has requests that keep it from stopping.
+    /// The process has requests in flight that keep it from stopping.
     bool is_busy = false;
   };
 
@@ -191,12 +193,13 @@ public:
   service_planner::time_point now{std::chrono::hours{1}};
   std::optional<service_planner> planner;
   std::map<std::string, host> nodes;
-  /// The row after the last change.
+  /// The service's row right after the last accepted `change`.
   proto::ServiceRow changed;
   /// Number of starts, by program.
   std::map<std::string, int> starts;
   /// Programs that have been removed from the disks.
   std::set<std::string> missing;
+  /// The lowest number of ready instances since a test last set this field.
   size_t least_serving = 0;
 
 private:

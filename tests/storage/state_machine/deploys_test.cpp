@@ -21,9 +21,9 @@ struct fixture : deploy_world {
   }
 
   bool succeeds() {
-    auto said = wait();
-    text = said.text;
-    return said.state == deploy_progress::state_type::done;
+    auto progress = wait();
+    text = progress.text;
+    return progress.state == deploy_progress::state_type::done;
   }
 
   bool deploys(const proto::ServiceSpec& spec) {
@@ -37,8 +37,8 @@ struct fixture : deploy_world {
     starts.clear();
   }
 
-  /// Returns the nodes, in the order of the instances.
-  std::string where() const {
+  /// Returns the names of the instances' nodes, concatenated in instance order.
+  std::string instance_nodes() const {
     std::map<uint32_t, std::string> all;
     auto x = row();
     for (auto& place : x.places())
@@ -63,7 +63,7 @@ CAF_TEST_FIXTURE_SCOPE(deploys_tests, fixture)
 
 CAF_TEST(each instance must prove a revision before the next is replaced) {
   begin_with(web("v1", 3));
-  auto before = where();
+  auto before = instance_nodes();
   apply(web("v2", 3));
   pass(10s);
   CAF_CHECK(programs() == "v1 v1 v2");
@@ -72,7 +72,7 @@ CAF_TEST(each instance must prove a revision before the next is replaced) {
   CAF_CHECK(succeeds());
   CAF_CHECK_EQUAL(text, "revision 2 runs, 3 of 3 ready");
   CAF_CHECK(programs() == "v2 v2 v2");
-  CAF_CHECK(where() == before);
+  CAF_CHECK(instance_nodes() == before);
   CAF_CHECK_EQUAL(least_serving, 2u);
   CAF_CHECK(row().previous().spec().command(0) == "v1");
   CAF_CHECK(has_event("service-deployed: service web runs revision 2"));
@@ -80,7 +80,7 @@ CAF_TEST(each instance must prove a revision before the next is replaced) {
 
 CAF_TEST(a revision that fails costs one start of one instance) {
   begin_with(web("v1", 3));
-  auto before = where();
+  auto before = instance_nodes();
   for (std::string program : {"broken", "crashes", "sick"}) {
     CAF_CHECK(!deploys(web(program, 3)));
     CAF_CHECK(text.find("returns to revision 1") != std::string::npos);
@@ -88,7 +88,7 @@ CAF_TEST(a revision that fails costs one start of one instance) {
     CAF_CHECK(programs() == "v1 v1 v1");
     CAF_CHECK_EQUAL(starts[program], 1);
   }
-  CAF_CHECK(where() == before);
+  CAF_CHECK(instance_nodes() == before);
   CAF_CHECK_EQUAL(least_serving, 2u);
   CAF_CHECK(row().failed().revision() == 4);
   CAF_CHECK(has_event("service-failed: service web/0 failed on node a: exit"));
@@ -144,7 +144,7 @@ CAF_TEST(with sticky clients the proof begins when the old instance leaves) {
 
 CAF_TEST(a successor that fails is replaced while the old one is leaving) {
   begin_with(web("v1", 1, true));
-  auto& processes = nodes[where()].processes;
+  auto& processes = nodes[instance_nodes()].processes;
   processes.begin()->second.is_busy = true;
   renew(0, proto::RENEW_IN_TURN);
   pass(5s);
@@ -181,7 +181,7 @@ CAF_TEST(a move of one instance fails with its successor) {
   CAF_CHECK(!succeeds());
   missing.clear();
   pass(10s);
-  CAF_CHECK(where() == "aa");
+  CAF_CHECK(instance_nodes() == "aa");
   CAF_CHECK_EQUAL(least_serving, 2u);
 }
 
@@ -198,7 +198,7 @@ CAF_TEST(a first revision that fails is reported and repaired at once) {
 
 CAF_TEST(with overlap every instance serves through every deploy) {
   begin_with(web("v1", 2, true));
-  auto before = where();
+  auto before = instance_nodes();
   for (std::string program : {"broken", "crashes", "sick"})
     CAF_CHECK(!deploys(web(program, 2, true)));
   pass(2s);
@@ -210,7 +210,7 @@ CAF_TEST(with overlap every instance serves through every deploy) {
   CAF_CHECK(programs() == "v2 v2 v2");
   pass(10s);
   CAF_CHECK_EQUAL(starts["v2"], 4);
-  CAF_CHECK(where() == before);
+  CAF_CHECK(instance_nodes() == before);
   CAF_CHECK_EQUAL(least_serving, 2u);
 }
 
@@ -274,7 +274,7 @@ CAF_TEST(a repeated restart restarts once) {
 CAF_TEST(a stopped service starts where it was and with its newest spec) {
   boot("c");
   begin_with(web("v1", 2));
-  auto before = where();
+  auto before = instance_nodes();
   change([](auto& x) { x.set_stopped(true); });
   CAF_CHECK(succeeds());
   apply(web("v2", 2));
@@ -283,7 +283,7 @@ CAF_TEST(a stopped service starts where it was and with its newest spec) {
   change([](auto& x) { x.set_stopped(false); });
   CAF_CHECK(succeeds());
   CAF_CHECK_EQUAL(starts["v1"], 0);
-  CAF_CHECK(where() == before);
+  CAF_CHECK(instance_nodes() == before);
   CAF_CHECK(row().previous().revision() == 1);
 }
 
@@ -303,7 +303,7 @@ CAF_TEST(a revision that no node can run leaves the old one alone) {
 CAF_TEST(new keys go only to workers that know them) {
   nodes["a"].knows_deploys = false;
   begin_with(web("v1", 2, true));
-  CAF_CHECK(where() == "bb");
+  CAF_CHECK(instance_nodes() == "bb");
 }
 
 CAF_TEST(a host belongs to one service) {

@@ -121,7 +121,7 @@ CAF_TEST(neither a resume nor a retry skips a dependency) {
 }
 
 CAF_TEST(an unknown task and one of another product are refused) {
-  item_of("p"); // It has the number 1.
+  item_of("p"); // Registers "p" first, as product number 1.
   auto foreign = item_of("q");
   for (auto& id : {ref({1, 1, 99}), submit(foreign).id()}) {
     proto::TaskSpec spec;

@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// What becomes of the work of attempts that end.
+// Tests what happens to checkpoints, tries and lost time when an attempt ends.
 
 #include "runtime/task/retry_policy.hpp"
 #include "storage/query/work_offers.hpp"
@@ -90,7 +90,8 @@ struct fixture : test::machine {
     return read([](auto& view) { return get_regenerations(view); });
   }
 
-  /// Returns whether a node gets a lease for the work of an attempt.
+  /// Lets *node* offer the work that it still has from attempt *number*, and
+  /// returns whether it gets a lease to continue that work.
   bool offer(uint32_t number, bool has_command,
              const std::string& node = "n1") {
     proto::Command command;
@@ -443,7 +444,7 @@ CAF_TEST(retry_on decides which ends another attempt may follow) {
     CAF_CHECK(restarts(proto::RETRY_ON_FAILURE, why, true));
     CAF_CHECK(!restarts(proto::RETRY_ON_LOSS, why, true));
   }
-  // A lost node may have started it without a report.
+  // A lost node may have started the attempt without reporting it.
   CAF_CHECK(!restarts(proto::RETRY_NEVER, proto::LEASE_EXPIRED, false));
   CAF_CHECK(restarts(proto::RETRY_NEVER, proto::REFUSED_BY_NODE, false));
 }
