@@ -2,8 +2,9 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 // A node crashes at any step of an adoption, while leaders change and messages
-// are lost, repeated or late. The log, the state machine, the lease book and
-// the reconciliation are the product's; the actors around them are imitated.
+// are lost, duplicated or delayed. The log, the state machine, the lease book
+// and the reconciliation are the real code; the actors around them are
+// simulated.
 
 #include "runtime/lease/hello_order.hpp"
 #include "runtime/lease/judgement.hpp"
@@ -36,10 +37,10 @@ constexpr uint32_t simulated_commands = 6;
 
 class adoption_world {
 public:
-  /// @param keeps_leases Whether leases are too long to end by silence, and the
-  ///                     launcher lives. Then each command must start once.
+  /// @param keeps_leases If true, leases never expire and the launcher never
+  ///                     dies, so each command must start exactly once.
   adoption_world(uint32_t seed, bool keeps_leases)
-    : chance_(seed ^ 0xAD0B),
+    : random_(seed ^ 0xAD0B),
       keeps_leases_(keeps_leases),
       limits_{milliseconds{keeps_leases ? 600'000 : 700}, milliseconds{15}},
       book_(limits_),
@@ -51,21 +52,21 @@ public:
     // nop
   }
 
-  /// Returns the number of leases that moved.
+  /// Runs the simulation, and returns how many leases were adopted.
   size_t run() {
-    auto trouble_ends = now() + milliseconds{5'000};
-    while (now() < trouble_ends + milliseconds{120'000}) {
-      group_.aut.run_for(chance_.between(milliseconds{1}, milliseconds{15}));
-      if (std::exchange(in_trouble_, now() < trouble_ends) && !in_trouble_)
+    auto faults_end = now() + milliseconds{5'000};
+    while (now() < faults_end + milliseconds{120'000}) {
+      group_.aut.run_for(random_.between(milliseconds{1}, milliseconds{15}));
+      if (std::exchange(has_faults_, now() < faults_end) && !has_faults_)
         group_.aut.heal();
-      if (in_trouble_)
-        go_wrong();
-      work();
+      if (has_faults_)
+        inject_fault();
+      step_node();
       if (!follow_leader())
         continue;
-      lead();
-      if (!in_trouble_ && launcher_.empty() && is_done())
-        return moved_;
+      step_leader();
+      if (!has_faults_ && launcher_.empty() && is_done())
+        return moved_leases_;
     }
     throw violation{"a lease is left that nobody holds, or a task waits"};
   }
@@ -89,37 +90,37 @@ private:
     return group_.state(leader_).read(f);
   }
 
-  void go_wrong() {
-    auto lot = chance_.below(1'000);
+  void inject_fault() {
+    auto roll = random_.below(1'000);
     auto* leader = group_.aut.ready_leader();
-    if (lot < 8)
-      cut(group_.aut.network, draw_split(chance_, 3));
-    else if (lot < 40)
+    if (roll < 8)
+      cut(group_.aut.network, draw_split(random_, 3));
+    else if (roll < 40)
       group_.aut.network.heal();
-    else if (lot < 48 && leader)
+    else if (roll < 48 && leader)
       group_.aut.crash(*leader,
-                       chance_.between(milliseconds{0}, milliseconds{500}));
-    else if (lot < 54)
-      cut_off_until_ = now() + milliseconds{chance_.below(1'000)};
-    else if (lot < (is_welcome_ ? 90 : 150))
+                       random_.between(milliseconds{0}, milliseconds{500}));
+    else if (roll < 54)
+      cut_off_until_ = now() + milliseconds{random_.below(1'000)};
+    else if (roll < (is_welcome_ ? 90 : 150))
       crash_node();
-    else if (lot < 170)
+    else if (roll < 170)
       lose_connection();
   }
 
   /// Sends a message between the node and the leader.
   void send(step x) {
-    if (now() < cut_off_until_ && in_trouble_)
+    if (now() < cut_off_until_ && has_faults_)
       return;
-    for (auto copies = in_trouble_ ? chance_.below(3) : 1; copies > 0; --copies)
+    for (auto copies = has_faults_ ? random_.below(3) : 1; copies > 0; --copies)
       in_transit_.emplace(
-        now() + milliseconds{chance_.below(chance_.permille(50) ? 600 : 60)},
+        now() + milliseconds{random_.below(random_.permille(50) ? 600 : 60)},
         x);
   }
 
   // -- the node ---------------------------------------------------------------
 
-  /// Answers on the lost connection are ignored, as an EXECUTOR does.
+  /// Replies on the lost connection are ignored, as in the real EXECUTOR.
   void lose_connection() {
     is_welcome_ = false;
     ++connection_;
@@ -128,17 +129,17 @@ private:
   void crash_node() {
     ++node_.incarnation;
     is_welcome_ = false;
-    next_word_ = now() + milliseconds{chance_.below(100)};
-    if (!keeps_leases_ && chance_.permille(100))
+    next_send_ = now() + milliseconds{random_.below(100)};
+    if (!keeps_leases_ && random_.permille(100))
       launcher_.clear();
   }
 
-  void work() {
+  void step_node() {
     for (auto& [key, has_ended] : launcher_)
-      has_ended = has_ended || chance_.permille(in_trouble_ ? 4 : 100);
-    if (now() < next_word_)
+      has_ended = has_ended || random_.permille(has_faults_ ? 4 : 100);
+    if (now() < next_send_)
       return;
-    next_word_ = now() + milliseconds{80};
+    next_send_ = now() + milliseconds{80};
     std::set<attempt_key> held;
     for (auto& [key, has_ended] : launcher_)
       if (has_ended || !is_welcome_)
@@ -160,7 +161,8 @@ private:
 
   // -- the leader -------------------------------------------------------------
 
-  /// Starts a new lease book for a new leader; returns whether there is one.
+  /// Returns whether there is a leader. If it is a new one, discards the
+  /// previous leader's in-memory state and rebuilds the lease book.
   bool follow_leader() {
     auto* leader = group_.aut.ready_leader();
     if (!leader)
@@ -171,7 +173,7 @@ private:
     waiting_.clear();
     in_transit_.clear();
     is_welcome_ = false;
-    known_ = {};
+    welcomed_node_ = {};
     hellos_ = {};
     book_ = lease_book{limits_};
     for (auto& x : read(get_leases))
@@ -189,7 +191,7 @@ private:
     group_.take(std::move(out));
   }
 
-  void lead() {
+  void step_leader() {
     for (auto& x : std::exchange(answers_, {}))
       if (auto f = waiting_.extract(x.number); f && !x.answer.has_error())
         f.mapped()(x.answer);
@@ -205,8 +207,8 @@ private:
     proto::Command x;
     *x.mutable_finish()->add_items() = item;
     auto key = to_attempt_key(item.id(), item.attempt());
-    propose(std::move(x), [this, key, then](proto::Outcome& said) {
-      if (!said.finish().items(0).fenced())
+    propose(std::move(x), [this, key, then](proto::Outcome& reply) {
+      if (!reply.finish().items(0).fenced())
         book_.erase(key);
       if (then)
         then();
@@ -228,8 +230,8 @@ private:
         assign_ref(*item.mutable_id(), key.task);
         item.set_attempt(key.attempt);
       }
-    propose(x, [this, who, connection, held](proto::Outcome& said) {
-      if (!said.register_().has_error())
+    propose(x, [this, who, connection, held](proto::Outcome& reply) {
+      if (!reply.register_().has_error())
         welcome(who, connection, held);
     });
   }
@@ -242,21 +244,22 @@ private:
       if (x.worker < who)
         throw violation{"a lease stays with an incarnation that is gone"};
       if (x.worker != who)
-        return; // A later one has registered since.
+        return; // A later incarnation has registered since.
     }
-    if (who != known_)
-      moved_ += leased.size();
+    if (who != welcomed_node_)
+      moved_leases_ += leased.size();
     for (uint64_t i = 1; i < who.incarnation; ++i)
       book_.node_gone({who.node, i});
-    known_ = who;
-    auto said = reconcile(held, leased);
-    for (auto& key : said.missing)
+    welcomed_node_ = who;
+    auto reply = reconcile(held, leased);
+    for (auto& key : reply.missing)
       end(judge_missing(key, book_.find(key)));
-    send([this, who, connection, said] { on_welcome(who, connection, said); });
+    send(
+      [this, who, connection, reply] { on_welcome(who, connection, reply); });
   }
 
   void on_report(const worker_key& who, const std::set<attempt_key>& ended) {
-    if (who != known_)
+    if (who != welcomed_node_)
       return;
     book_.heard(who, now());
     for (auto& key : ended)
@@ -276,20 +279,20 @@ private:
     read([&](const table_view& view) {
       for (uint32_t i = 0; i < simulated_commands; ++i)
         if (!find_key(view, 1, std::to_string(i)) && !x.has_submit())
-          *x.mutable_submit()->add_items() = endless(std::to_string(i));
+          *x.mutable_submit()->add_items() = retrying_task(std::to_string(i));
       for (auto& y : get_due(view, get_time(view).state_ms + 600'000, 1))
         *x.mutable_wake()->add_ids() = machine::ref(y.id);
       for (auto& queue : get_queues(view))
         for (auto& y : get_queued(view, queue, 1))
-          if (is_welcome_ && known_ == node_)
+          if (is_welcome_ && welcomed_node_ == node_)
             add_lease(y, x);
       return 0;
     });
     if (x.kind_case() != proto::Command::KIND_NOT_SET)
-      propose(x, [this, x](proto::Outcome& said) { on_scheduled(x, said); });
+      propose(x, [this, x](proto::Outcome& reply) { on_scheduled(x, reply); });
   }
 
-  static proto::SubmitCommand::Item endless(const std::string& key) {
+  static proto::SubmitCommand::Item retrying_task(const std::string& key) {
     auto x = machine::item(key);
     proto::TaskSpec spec;
     spec.ParseFromString(x.spec());
@@ -302,12 +305,12 @@ private:
     auto& item = *to.mutable_lease()->add_items();
     *item.mutable_id() = machine::ref(x.id);
     item.set_attempt(x.attempt + 1);
-    item.set_node(known_.node);
-    item.set_incarnation(known_.incarnation);
+    item.set_node(welcomed_node_.node);
+    item.set_incarnation(welcomed_node_.incarnation);
   }
 
-  void on_scheduled(const proto::Command& x, const proto::Outcome& said) {
-    if (!x.has_lease() || !said.lease().items(0).granted())
+  void on_scheduled(const proto::Command& x, const proto::Outcome& reply) {
+    if (!x.has_lease() || !reply.lease().items(0).granted())
       return;
     auto& item = x.lease().items(0);
     auto key = to_attempt_key(item.id(), item.attempt());
@@ -335,17 +338,20 @@ private:
     });
   }
 
-  dice chance_;
+  dice random_;
   bool keeps_leases_;
-  bool in_trouble_ = false;
+  bool has_faults_ = false;
   std::multimap<time_point, step> in_transit_;
+  /// Until this time, messages between the node and the leader are dropped.
   time_point cut_off_until_{};
 
   worker_key node_{"n1", 1};
   uint64_t connection_ = 0;
+  /// Whether the leader has answered the node's hello on this connection.
   bool is_welcome_ = false;
-  time_point next_word_{};
-  /// Commands, and whether they have ended.
+  /// When the node sends its next hello or report.
+  time_point next_send_{};
+  /// The commands in the simulated launcher, and whether each has ended.
   std::map<attempt_key, bool> launcher_;
   std::map<task_id, int> starts_;
 
@@ -353,13 +359,14 @@ private:
   lease_book book_;
   uint64_t leader_ = 0;
   uint64_t term_ = 0;
-  /// The incarnation that this leader has welcomed last.
-  worker_key known_;
+  /// The incarnation whose hello the current leader accepted last.
+  worker_key welcomed_node_;
   hello_order hellos_;
   uint64_t proposals_ = 0;
+  /// Callbacks of pending proposals, by proposal number.
   std::map<uint64_t, std::function<void(proto::Outcome&)>> waiting_;
   std::vector<letter> answers_;
-  size_t moved_ = 0;
+  size_t moved_leases_ = 0;
 
   task_ledger ledger_;
   simulated_group group_;

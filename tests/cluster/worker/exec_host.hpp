@@ -36,7 +36,7 @@ public:
     launcher_.connect(*this);
   }
 
-  /// Ends the incarnation: what is in flight to it is lost.
+  /// Ends the incarnation. Messages that are in flight to it are lost.
   void end() {
     is_alive_ = false;
     for (auto& [id, x] : std::exchange(commands_, {}))
@@ -50,7 +50,7 @@ public:
     commands_.emplace(id, command{what, {what, holds_exits_}});
     handle(id, [](auto& x, auto& step) { x.steps.on_start(step); });
     if (what.is_adopted)
-      ask_launcher([this, id] { launcher_.adopt(id); });
+      send_to_launcher([this, id] { launcher_.adopt(id); });
     tick(id);
   }
 
@@ -71,8 +71,8 @@ public:
       commands_.erase(i);
   }
 
-  /// Whether a drain has reached it: for all commands, or only for those that
-  /// cannot be adopted.
+  /// Whether a drain has reached this host. `is_drained` forbids all launches,
+  /// and `is_regenerating` only those of commands that cannot be adopted.
   bool is_drained = false;
   bool is_regenerating = false;
 
@@ -98,10 +98,11 @@ private:
   struct command {
     worker_actions::start_run start;
     command_steps steps;
-    /// The newest checkpoint that was named, and the one that the job has.
+    /// The newest checkpoint that the command has announced, and the checkpoint
+    /// that the current job reads or stores.
     uint64_t named = 0;
-    uint64_t in_job = 0;
-    /// Counts the jobs, so that each ends once.
+    uint64_t job_checkpoint = 0;
+    /// Number of finished jobs. Used to ignore a second end of the same job.
     uint64_t jobs_done = 0;
   };
 
@@ -110,7 +111,7 @@ private:
     from_launcher_.send([this, id, f] { handle(id, f); });
   }
 
-  void ask_launcher(world::event f) {
+  void send_to_launcher(world::event f) {
     to_launcher_.send([this, f = std::move(f)] {
       if (is_alive_)
         f();
@@ -135,20 +136,20 @@ private:
         = x.start.spec->exec().files();
       *x.start.note->mutable_record() = x.steps.record();
     }
-    ask_launcher([this, start = x.start] { launcher_.launch(start); });
+    send_to_launcher([this, start = x.start] { launcher_.launch(start); });
   }
 
   void perform(command& x, command_actions::stop_process& what) {
-    ask_launcher([this, id = x.start.launch_id, what] {
+    send_to_launcher([this, id = x.start.launch_id, what] {
       launcher_.stop(id, what.grace, what.why);
     });
   }
 
   void perform(command& x, command_actions::begin_job& what) {
     if (what.job == command_job::read_checkpoint)
-      x.in_job = x.named;
+      x.job_checkpoint = x.named;
     else if (what.job != command_job::store_checkpoint)
-      x.in_job = world_.next_checkpoint();
+      x.job_checkpoint = world_.next_checkpoint();
     if (what.job != command_job::read_checkpoint)
       report_progress(x);
     if (what.job == command_job::store_outputs)
@@ -160,7 +161,7 @@ private:
   }
 
   void perform(command& x, command_actions::cancel_job&) {
-    // The job may still succeed before it notices.
+    // The job may still succeed before it notices the cancellation.
     end_job(x, world_.chance.between(0ms, 50ms), true);
   }
 
@@ -255,7 +256,7 @@ private:
                                                      : std::nullopt);
       default:
         proto::StoredTree tree;
-        tree.set_id(std::to_string(x.in_job));
+        tree.set_id(std::to_string(x.job_checkpoint));
         x.steps.on_checkpoint_stored(
           step, fails ? std::nullopt : std::optional{tree}, failure_if(fails));
     }
@@ -266,6 +267,8 @@ private:
       world_.records[world_.history.first_of(x.start.key)] = record;
   }
 
+  /// Simulates preparing an attempt's folder. Takes over the previous attempt's
+  /// folder if that has a record, and checks rule 9.
   command_origin place_files(command& x) {
     command_origin out{.record = x.steps.record()};
     const attempt_key previous{x.start.key.task, x.start.previous};
@@ -279,7 +282,8 @@ private:
         "the files of a command that has failed are used", x.start.key);
       require(!out.record.has_success() || before.has_succeeded, 9,
               "a success is taken over that did not happen", x.start.key);
-      // If it is stopped already, the success stays in its folder for the next.
+      // If this attempt is already stopped, the success stays recorded in the
+      // folder for the next attempt.
       world_.history[x.start.key].has_succeeded = out.record.has_success();
       world_.history[x.start.key].has_missed_deadline |= x.steps.is_stopped();
       world_.record(out.record.has_success() ? "take outputs"
@@ -296,7 +300,7 @@ private:
       return x.steps.on_checkpoint_read(step, {}, {"it cannot be read"}, false);
     if (world_.chance.permille(250))
       return x.steps.on_checkpoint_read(step, {}, {}, true);
-    auto bytes = std::to_string(x.in_job);
+    auto bytes = std::to_string(x.job_checkpoint);
     if (world_.chance.permille(30))
       bytes.resize(checkpoint_chunk_bytes + 1, ' ');
     x.steps.on_checkpoint_read(step, std::move(bytes), {}, false);

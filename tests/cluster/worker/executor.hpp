@@ -21,7 +21,7 @@
 
 namespace coppice::test::worker_simulation {
 
-/// What the incarnations of the node have in common.
+/// The state that survives restarts of the node's process.
 struct machine {
   static constexpr uint32_t slots = 3;
 
@@ -37,6 +37,7 @@ struct machine {
   world& env;
   manager leader;
   launcher processes;
+  /// Whether the handling of exits is deferred; see `command_phase::exit_held`.
   bool holds_exits;
   /// Whether all commands are exclusive.
   bool is_exclusive;
@@ -44,7 +45,7 @@ struct machine {
   milliseconds stop_budget;
   std::vector<attempt_end> saved_ends;
   uint64_t last_launch_id = 0;
-  /// Until then, no manager can be reached.
+  /// No manager can be reached before this time.
   time_point offline_until;
 };
 
@@ -90,7 +91,7 @@ public:
     world_.record(is_restart ? "restart" : "shut down");
     step_.is_restarting = is_restart;
     handle([this] { session_.shut_down(step_); });
-    world_.after(machine_.stop_budget - 1s, [this] { pass_deadline(); });
+    world_.after(machine_.stop_budget - 1s, [this] { mark_deadline_missed(); });
     world_.after(max_shutdown() + 1s,
                  [this] { require(!is_alive_, 1, "a shutdown does not end"); });
   }
@@ -104,7 +105,7 @@ public:
     return is_alive_;
   }
 
-  /// Returns whether it holds no attempt, end or slot.
+  /// Returns whether no attempt, unacknowledged end or occupied slot is left.
   bool is_empty() const {
     return runner_.attempts().empty()
            && runner_.table().running() + runner_.table().finished() == 0
@@ -187,12 +188,13 @@ private:
     return pool_->taken(true) == 0 && pool_->taken(false) == 0;
   }
 
-  void pass_deadline() {
+  void mark_deadline_missed() {
     if (is_alive_)
       for (auto& [key, x] : runner_.attempts())
         world_.history[key].has_missed_deadline = true;
   }
 
+  /// Checks rule 6: no eviction or checkpoint request outlives its cause.
   void check_requests() {
     for (auto& [key, x] : runner_.attempts()) {
       require(is_drained_ || !x.evictions.contains(proto::NODE_DRAINED), 6,
@@ -205,7 +207,8 @@ private:
     }
   }
 
-  /// Checks that an end never changes, and stays away once it is acknowledged.
+  /// Checks that an attempt's reported end never changes, and is not reported
+  /// again after its acknowledgement.
   void check_ends(const proto::Report& report) {
     for (auto& end : report.finishes()) {
       auto key = to_attempt_key(end.id(), end.attempt());
@@ -220,10 +223,10 @@ private:
     for (auto& end : report.finishes())
       reported_[to_attempt_key(end.id(), end.attempt())] = "acknowledged";
     if (ack.drain() == proto::STOP_ATTEMPTS)
-      pass_deadline();
+      mark_deadline_missed();
     is_drained_ = ack.drain() != proto::NO_DRAIN;
     handle([&] { session_.on_ack(step_, report.number(), ack, sent); });
-    // Behind the orders that the drain has caused.
+    // The host must get this after the orders that the drain has caused.
     to_host([this, ack] {
       host_.is_regenerating = ack.drain() != proto::NO_DRAIN;
       host_.is_drained = ack.drain_commands() != proto::NO_DRAIN;
@@ -297,7 +300,7 @@ private:
 
   // -- the manager ------------------------------------------------------------
 
-  /// Handles an answer, unless the session has given up its connection.
+  /// Calls *f* to handle a reply, unless the session has dropped *connection*.
   template <class F>
   void answer(uint64_t connection, F f) {
     if (connection == session_.connection())
@@ -307,7 +310,7 @@ private:
   /// Calls *serve* at the manager, and *receive* with its answer. Either may be
   /// lost with the connection.
   template <class Serve, class Receive>
-  void ask(Serve serve, Receive receive) {
+  void call_manager(Serve serve, Receive receive) {
     to_manager_.send([=, this, connection = session_.connection()] {
       if (connection != open_connection_)
         return;
@@ -334,37 +337,39 @@ private:
   }
 
   void perform(worker_actions::send_hello& x) {
-    ask([this, x] { return machine_.leader.on_hello(x.request); },
-        [this, sent = step_.boot_time](auto& welcome) {
-          std::vector<attempt_key> due;
-          for (auto& lease : welcome.accepted())
-            for (auto& [key, y] : runner_.attempts())
-              if (key.task == to_attempt_key(lease.ref()).task
-                  && key.attempt >= lease.reusable_from()
-                  && y.phase() == attempt_phase::running && y.is_working())
-                due.push_back({key.task, lease.ref().attempt()});
-          session_.on_welcome(step_, welcome, sent);
-          for (auto& key : due)
-            if (auto i = runner_.attempts().find(key); !machine_.is_exclusive)
-              require(i == runner_.attempts().end() || i->second.run_key != key,
-                      8, "a command is started again although it still runs",
-                      key);
-        });
+    call_manager(
+      [this, x] { return machine_.leader.on_hello(x.request); },
+      [this, sent = step_.boot_time](auto& welcome) {
+        std::vector<attempt_key> due;
+        for (auto& lease : welcome.accepted())
+          for (auto& [key, y] : runner_.attempts())
+            if (key.task == to_attempt_key(lease.ref()).task
+                && key.attempt >= lease.reusable_from()
+                && y.phase() == attempt_phase::running && y.is_working())
+              due.push_back({key.task, lease.ref().attempt()});
+        session_.on_welcome(step_, welcome, sent);
+        for (auto& key : due)
+          if (auto i = runner_.attempts().find(key); !machine_.is_exclusive)
+            require(i == runner_.attempts().end() || i->second.run_key != key,
+                    8, "a command is started again although it still runs",
+                    key);
+      });
   }
 
   void perform(worker_actions::send_report& x) {
     check_ends(x.request);
-    ask([this, x] { return machine_.leader.on_report(x.request); },
-        [this, x, sent = step_.boot_time](auto& ack) {
-          on_ack(x.request, ack, sent);
-        });
+    call_manager([this, x] { return machine_.leader.on_report(x.request); },
+                 [this, x, sent = step_.boot_time](auto& ack) {
+                   on_ack(x.request, ack, sent);
+                 });
   }
 
   void perform(worker_actions::send_pull& x) {
     to_manager_.send([this, x] {
       if (x.message.connection() != open_connection_)
         return;
-      // Behind the welcome, and ahead of the next one.
+      // Assignments must arrive after this connection's welcome, and before the
+      // next connection's.
       if (auto assigned = machine_.leader.on_pull(x.message))
         from_scheduler_.send([this, assigned, connection = open_connection_] {
           if (connection == session_.connection() || !session_.is_connected())
@@ -374,18 +379,20 @@ private:
   }
 
   void perform(worker_actions::load_chunk& x) {
-    ask([this, x] { return machine_.leader.on_load(x.request); },
-        [this, key = to_attempt_key(x.request.ref())](auto& chunk) {
-          runner_.on_chunk_loaded(step_, key, chunk);
-        });
+    call_manager([this, x] { return machine_.leader.on_load(x.request); },
+                 [this, key = to_attempt_key(x.request.ref())](auto& chunk) {
+                   runner_.on_chunk_loaded(step_, key, chunk);
+                 });
   }
 
   void perform(worker_actions::save_chunk& x) {
-    ask([this,
-         chunk = x.request.chunk()] { return machine_.leader.on_save(chunk); },
-        [this, key = x.key](auto& outcome) {
-          session_.on_chunk_saved(step_, key, outcome);
-        });
+    call_manager(
+      [this, chunk = x.request.chunk()] {
+        return machine_.leader.on_save(chunk);
+      },
+      [this, key = x.key](auto& outcome) {
+        session_.on_chunk_saved(step_, key, outcome);
+      });
   }
 
   // -- the node ---------------------------------------------------------------
@@ -452,11 +459,12 @@ private:
 
   bool is_flush_scheduled_ = false;
 
-  /// What the last acknowledgement has said.
+  /// Whether the last acknowledgement from the manager ordered a drain.
   bool is_drained_ = false;
 
   std::map<attempt_key, uint64_t> launch_ids_;
 
+  /// Each attempt's serialized end as first reported, or "acknowledged".
   std::map<attempt_key, std::string> reported_;
 };
 

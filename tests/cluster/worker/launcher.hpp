@@ -16,7 +16,7 @@
 
 namespace coppice::test::worker_simulation {
 
-/// Gets the events of processes, by their launch ids.
+/// Receives the events of processes, which are identified by launch id.
 class process_observer {
 public:
   virtual ~process_observer() = default;
@@ -28,7 +28,7 @@ public:
   virtual void on_exit(uint64_t id, const proto::CommandExited& how) = 0;
 };
 
-/// The launcher, and commands that exit, hang or save at any time.
+/// A model of the launcher, with commands that exit, hang or save at random.
 class launcher {
 public:
   launcher(world& owner, uint32_t slots) : world_(owner), slots_(slots) {}
@@ -96,7 +96,8 @@ public:
       x->is_checkpoint_wanted = is_wanted;
   }
 
-  /// Returns whether it has written its restart files since the last call.
+  /// Returns whether the command has written its restart files since the last
+  /// call.
   bool take_write(uint64_t id) {
     auto* x = find_running(id);
     return x && std::exchange(x->has_written, false);
@@ -109,7 +110,7 @@ public:
 
   // -- the machine ------------------------------------------------------------
 
-  /// The node's process has ended.
+  /// Simulates the end of the node's process.
   /// @param keeps_commands False if the launcher ends, too.
   void lose_node(bool keeps_commands) {
     node_ = nullptr;
@@ -121,12 +122,13 @@ public:
     }
   }
 
-  /// Sends SIGTERM to all commands, as whoever takes a machine away does.
+  /// Sends SIGTERM to all commands, as the shutdown of a machine does.
   void terminate_all() {
     for (auto id : ids())
       terminate(id);
   }
 
+  /// Returns the commands that the next incarnation can adopt.
   std::vector<kept_attempt> kept() const {
     std::vector<kept_attempt> out;
     for (auto& [id, x] : processes_)
@@ -151,11 +153,14 @@ private:
     bool saves_regularly = false;
     bool writes_regularly = false;
     bool has_written = false;
+    /// Whether the command saves when the file `checkpoint-wanted` exists.
     bool polls_request = false;
     bool is_checkpoint_wanted = false;
+    /// Whether a running node receives the events of this process.
     bool is_watched = true;
     bool is_killed = false;
     proto::Reason stop = proto::REASON_UNSPECIFIED;
+    /// The newest checkpoint that the command has announced; 0 for none.
     uint64_t named = 0;
     std::optional<proto::CommandExited> exit;
   };
@@ -175,7 +180,8 @@ private:
   void check_overlap(const attempt_key& key) {
     uint32_t running = 1;
     for (auto& [id, x] : processes_) {
-      // One that an earlier incarnation has left is being killed.
+      // An unwatched process was left by an earlier incarnation, and is being
+      // killed.
       if (x.exit || !x.is_watched)
         continue;
       ++running;
@@ -213,7 +219,7 @@ private:
 
   void terminate(uint64_t id) {
     if (world_.fault(200))
-      return; // It ignores the signal.
+      return; // The command ignores the signal.
     world_.after(world_.duration(200ms, 4s), [this, id] {
       auto* x = find_running(id);
       if (!x || x->is_killed)
@@ -228,7 +234,7 @@ private:
     auto* x = find_running(id);
     if (!x || std::exchange(x->is_killed, true))
       return;
-    // It may hang in the kernel.
+    // A killed process may hang in the kernel for a while.
     world_.after(world_.duration(5ms, 4s),
                  [this, id] { exit(id, 128 + SIGKILL); });
   }

@@ -19,8 +19,8 @@
 
 namespace coppice::test::worker_simulation {
 
-/// The leader of a shard with one worker. It repeats each task until that has
-/// succeeded or was cancelled.
+/// A model of the leader of a shard with one worker. It retries each task until
+/// the task succeeds or is cancelled.
 class manager {
 public:
   explicit manager(world& owner) : world_(owner) {}
@@ -47,7 +47,7 @@ public:
         = to_proto(chance.between(100ms, 12s));
   }
 
-  /// Returns an order for a random leased attempt; empty if there is none.
+  /// Returns a stop order for a random leased attempt; empty if there is none.
   proto::StopAttempts order(proto::Reason why) {
     proto::StopAttempts out;
     out.set_reason(why);
@@ -68,7 +68,7 @@ public:
     return out;
   }
 
-  /// Gives up the attempts of a node that is silent.
+  /// Expires all leases, as a manager does when a node stays silent.
   void lose_patience() {
     for (auto& [key, is_cancelled] : leases())
       tasks_.at(key.task).lose_lease();
@@ -119,7 +119,8 @@ public:
   std::optional<proto::Assignments> on_pull(const proto::Pull& pull) {
     if (pull.seen() != assignments_)
       return std::nullopt;
-    // Another shard's leader, or one that has not seen the last pull.
+    // A fault assigns one task too many, as can happen with another shard's
+    // leader or with a leader that has not seen the last pull.
     auto free = static_cast<int>(pull.free()) + (world_.fault(100) ? 1 : 0);
     proto::Assignments out;
     for (auto& [id, x] : tasks_) {
@@ -193,6 +194,7 @@ private:
       return !is_leased && !is_cancelled && !has_succeeded;
     }
 
+    /// Returns whether the work of the earlier attempt *offered* may be reused.
     bool can_use(uint32_t offered) const {
       return is_waiting() && offered >= head.attempt()
              && interrupted.contains(offered);
@@ -212,7 +214,7 @@ private:
     bool has_succeeded = false;
     proto::CheckpointHead head;
     std::string checkpoint;
-    /// The checkpoint that is arriving.
+    /// The version and the data of the checkpoint that is being uploaded.
     uint32_t staged_version = 0;
     std::string staged;
   };
@@ -280,7 +282,7 @@ private:
 
   std::map<task_id, task> tasks_;
 
-  /// Number of the last assignments on this connection.
+  /// Sequence number of the last `Assignments` message on this connection.
   uint64_t assignments_ = 0;
 };
 

@@ -14,8 +14,8 @@
 
 namespace coppice::test::worker_simulation {
 
-/// One seed: tasks and faults at random times, then a calm in which all must
-/// end.
+/// The simulation for one seed: tasks and faults at random times, then a phase
+/// without faults in which all tasks must end.
 class scenario {
 public:
   explicit scenario(uint32_t seed) : world_(seed), machine_(world_) {}
@@ -27,7 +27,7 @@ public:
       if (world_.chance.permille(500))
         machine_.leader.submit();
       wait(world_.duration(1s, 10s));
-      disturb();
+      inject_event();
     }
     world_.has_faults = false;
     drain(proto::NO_DRAIN, false);
@@ -53,7 +53,7 @@ private:
            && machine_.processes.empty();
   }
 
-  void disturb() {
+  void inject_event() {
     static constexpr std::array reasons{
       proto::PREEMPTED,        proto::PREEMPTED,        proto::TASK_REGENERATED,
       proto::TASK_REGENERATED, proto::CANCEL_REQUESTED, proto::STALLED,
@@ -78,7 +78,8 @@ private:
 
   void order(proto::Reason why) {
     auto x = machine_.leader.order(why);
-    // The next attempt may overtake the end of a lease.
+    // The next attempt may reach the node before the order that the previous
+    // lease has expired.
     auto delay
       = why == proto::LEASE_EXPIRED ? world_.chance.between(0ms, 2s) : 0ms;
     world_.after(delay, [this, x] { node().on_orders(x); });
@@ -112,7 +113,7 @@ private:
 
   machine machine_;
 
-  /// Those that have ended stay, because events still refer to them.
+  /// Ended incarnations are kept, because pending events still refer to them.
   std::list<executor> incarnations_;
 };
 

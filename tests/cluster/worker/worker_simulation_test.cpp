@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 // One worker under drains, preemptions, regenerations, cancels, shutdowns,
-// crashes and lost connections. Its decisions are the product's; the manager,
+// crashes and lost connections. The worker's logic is real; the manager,
 // the launcher and the commands are models. The rules:
 //
 // 1. Each admitted attempt is reported once, dropped or handed over, and its
@@ -36,8 +36,8 @@ using namespace coppice;
 CAF_TEST(a worker keeps its rules whatever happens) {
   std::map<std::string, uint64_t> counts;
   auto seeds = test::seeds(test::seed_count(500));
-  // A rejected assignment lies between a command and the attempt that takes it
-  // over, which one seed in thousands shows.
+  // These seeds hit a case that only one seed in thousands does: an assignment
+  // is rejected between a command's attempt and the attempt that takes it over.
   if (!test::replays())
     seeds.insert(seeds.end(), {4056, 4829, 8383, 8725});
   for (auto seed : seeds) {

@@ -18,7 +18,7 @@
 #include <string>
 #include <utility>
 
-// Time, chance and the facts that the rules of the worker's simulation need.
+// The clock, the randomness and the ground truth of the worker simulation.
 
 namespace coppice::test::worker_simulation {
 
@@ -28,28 +28,29 @@ using attempt_end = proto::FinishCommand::Item;
 
 /// What has really happened to an attempt, whatever the worker believes.
 struct attempt_history {
-  /// The newest checkpoint that its command has relied on, and the newest that
-  /// the manager has made durable. Checkpoints are numbered in one sequence.
+  /// The newest checkpoint that the command has saved, and the newest that the
+  /// manager has made durable. All checkpoints are numbered in one sequence.
   uint64_t named = 0;
   uint64_t durable = 0;
-  /// Its newest checkpoint is from before its adoption.
+  /// The command's newest checkpoint was saved before its adoption.
   bool has_old_checkpoint = false;
-  /// Its process has exited with 0 before any stop reached it.
+  /// The process exited with 0 before any stop order reached it.
   bool has_succeeded = false;
-  /// Its exit was held, so an eviction may turn it into a stop.
+  /// Handling of the exit was deferred, so an eviction may turn it into a stop.
   bool was_exit_held = false;
-  /// It has stalled, or the deadline of a drain or a shutdown has passed.
+  /// The attempt has stalled, or the deadline of a drain or shutdown has
+  /// passed.
   bool has_missed_deadline = false;
-  /// The node has given up waiting for its process.
+  /// The node has given up waiting for the process to exit.
   bool is_abandoned = false;
-  /// Its process has failed, although nothing stopped it.
+  /// The process failed without having been stopped.
   bool has_failed = false;
-  /// The node has ended, or has told it to stop, before it knew how the process
-  /// ended.
+  /// The node ended, or ordered a stop, before it knew how the process ended.
   bool was_interrupted = false;
 };
 
-/// Attempts that have taken over a command share its history.
+/// The history of each attempt. An attempt that takes over a command shares the
+/// history of the attempt that started the command.
 class attempt_histories {
 public:
   attempt_history& operator[](const attempt_key& key) {
@@ -58,14 +59,14 @@ public:
 
   /// Returns the attempt that has started the command.
   attempt_key first_of(const attempt_key& key) const {
-    auto i = firsts_.find(key);
-    return i == firsts_.end() ? key : i->second;
+    auto i = first_attempts_.find(key);
+    return i == first_attempts_.end() ? key : i->second;
   }
 
-  /// Returns the last attempt that has taken it over.
+  /// Returns the last attempt that has taken over the command of *first*.
   attempt_key last_of(const attempt_key& first) const {
     auto out = first;
-    for (auto& [key, x] : firsts_)
+    for (auto& [key, x] : first_attempts_)
       if (x == first)
         out = key;
     return out;
@@ -73,15 +74,16 @@ public:
 
   void take_over(const attempt_key& from, const attempt_key& to) {
     (*this)[from].has_missed_deadline |= all_[to].has_missed_deadline;
-    firsts_[to] = first_of(from);
+    first_attempts_[to] = first_of(from);
   }
 
 private:
   std::map<attempt_key, attempt_history> all_;
 
-  std::map<attempt_key, attempt_key> firsts_;
+  std::map<attempt_key, attempt_key> first_attempts_;
 };
 
+/// A discrete-event simulation with a virtual clock and seeded randomness.
 class world {
 public:
   using event = std::function<void()>;
@@ -115,7 +117,7 @@ public:
     return has_faults && chance.permille(permille);
   }
 
-  /// Returns a time of up to *usual*, or with a fault of up to *slow*.
+  /// Returns a random duration of up to *usual*, or after a fault up to *slow*.
   milliseconds duration(milliseconds usual, milliseconds slow) {
     return chance.between(0ms, fault(150) ? slow : usual);
   }
@@ -132,19 +134,20 @@ public:
                 << (key.attempt > 0 ? " " + to_string(key) : "") << '\n';
   }
 
+  /// The random number generator.
   dice chance;
 
   bool has_faults = true;
 
   attempt_histories history;
 
-  /// The records in the folders, by the attempts that have made the folders.
+  /// The record in each attempt folder, by the attempt that created the folder.
   std::map<attempt_key, proto::FolderRecord> records;
 
   std::map<std::string, uint64_t> counts;
 
 private:
-  /// Events of the same time keep their order.
+  /// Pending events. Those with the same time run in insertion order.
   std::multimap<time_point, event> events_;
 
   time_point now_{1h};
@@ -170,6 +173,8 @@ private:
   time_point last_;
 };
 
+/// Throws a violation of the numbered *rule* unless *holds* is true. The rules
+/// are listed in worker_simulation_test.cpp.
 inline void require(bool holds, int rule, const char* what,
                     const attempt_key& key = {}) {
   if (!holds)
