@@ -23,10 +23,12 @@ import time
 import clocked_cluster
 from clocked_cluster import eventually
 
+# Prints numbered lines until the file `go` exists, and records its start and end in the file `ledger`.
 WRITER = """echo "start $COPPICE_TASK_ID" >>ledger; i=0
 until [ -e go ]; do i=$((i + 1)); echo $i; echo "progress 1 line $i" >&3; sleep 0.3; done
 echo "result $i" >&3; echo "end $COPPICE_TASK_ID" >>ledger"""
 
+# Ignores SIGTERM and starts a daemon. Only its third attempt ends by itself.
 STUBBORN = """trap '' TERM; setsid sleep 1000 &
 echo $$ $! >"pids.$COPPICE_TASK_ID.$COPPICE_ATTEMPT"
 [ "$COPPICE_ATTEMPT" -lt 3 ] && wait; kill -9 $!"""
@@ -57,16 +59,16 @@ def require(condition, what):
 
 
 class Trial:
-    def __init__(self, given, folder):
-        self.given, self.folder = given, folder
-        self.chance = random.Random(given.seed)
+    def __init__(self, args, folder):
+        self.args, self.folder = args, folder
+        self.rng = random.Random(args.seed)
         self.program = folder / "coppice"
-        shutil.copy(given.binary, self.program)
+        shutil.copy(args.binary, self.program)
         self.cluster = clocked_cluster.Cluster(self.program, folder, workers=3)
         for node in self.cluster.nodes:
             node.fakes_time = False
         for node in self.cluster.workers:
-            node.conf.write_text(node.conf.read_text().replace("slots = 16", f"slots = {given.commands // 3 + 2}"))
+            node.conf.write_text(node.conf.read_text().replace("slots = 16", f"slots = {args.commands // 3 + 2}"))
         for node in self.cluster.managers:
             node.conf.write_text(node.conf.read_text() + "cluster.shards = 2\nlease.duration = 5s\n")
 
@@ -83,11 +85,11 @@ class Trial:
         eventually(lambda: all(x["state"] == state for x in self.tasks(ids)), f"all tasks {state}", patience, 0.2)
 
     def kill_node(self, node, times=1):
-        """A second kill hits the successor while it adopts."""
+        """Kills the node's process *times* times. A second kill hits the next incarnation during adoption."""
         ready = node.log().count("node is ready")
         for _ in range(times):
             pid = eventually(lambda: child_of(node, "coppice-node"), "a node process", pause=0.002)
-            time.sleep(self.chance.random() / 20)
+            time.sleep(self.rng.random() / 20)
             os.kill(pid, signal.SIGKILL)
             eventually(lambda: not is_alive(pid), "the end of the node", pause=0.002)
         eventually(lambda: node.log().count("node is ready") > ready, "the next incarnation")
@@ -98,7 +100,7 @@ class Trial:
         self.cluster.ask("regenerate", node.name, "--wait")
 
     def replace_program(self):
-        shutil.copy(self.given.binary, self.folder / "next")
+        shutil.copy(self.args.binary, self.folder / "next")
         (self.folder / "next").rename(self.program)
         for node in self.cluster.workers:
             launcher = child_of(node, "coppice-launch")
@@ -107,18 +109,18 @@ class Trial:
 
     def restart_often(self, xz):
         counts = collections.Counter()
-        for number in range(self.given.restarts):
-            if number == self.given.restarts // 3:
+        for number in range(self.args.restarts):
+            if number == self.args.restarts // 3:
                 self.replace_program()
-            if self.chance.random() < 0.2:
+            if self.rng.random() < 0.2:
                 self.kill_node(self.cluster.leader()[0])
                 counts["kills of a leader"] += 1
             node = self.cluster.workers[number % 3]
-            if self.chance.random() < 0.5:
+            if self.rng.random() < 0.5:
                 self.regenerate(node)
                 counts["regenerations"] += 1
             else:
-                times = self.chance.choice([1, 1, 2])
+                times = self.rng.choice([1, 1, 2])
                 self.kill_node(node, times)
                 counts["kills of a worker's process"] += times
             task = self.tasks([xz])[0]
@@ -127,13 +129,13 @@ class Trial:
         print(", ".join(f"{n} {what}" for what, n in sorted(counts.items())) + "; the program changed once")
 
     def check_adoption(self):
-        data = b"".join(self.chance.randbytes(1 << 19).hex().encode() for _ in range(self.given.megabytes))
+        data = b"".join(self.rng.randbytes(1 << 19).hex().encode() for _ in range(self.args.megabytes))
         (self.folder / "large").write_bytes(data)
-        ids = [self.run(f"p{i % 4}", WRITER) for i in range(self.given.commands)]
+        ids = [self.run(f"p{i % 4}", WRITER) for i in range(self.args.commands)]
         xz = self.run("p0", "exec xz -T1 large")
         self.await_all([*ids, xz], "RUNNING")
         self.restart_often(xz)
-        # The commands end while no node is there.
+        # Let the commands end while no node process runs.
         for node in self.cluster.workers:
             node.keeper.send_signal(signal.SIGSTOP)
             os.kill(child_of(node, "coppice-node"), signal.SIGKILL)
@@ -151,7 +153,7 @@ class Trial:
         require(hashlib.sha256(unpacked).digest() == hashlib.sha256(data).digest(), "xz has written something else")
         print(f"{len(ids)} commands started once, and ended while no node was there; all {lines} lines of output, "
               f"their results and their last progress are there")
-        print(f"xz of {self.given.megabytes} MiB has the right checksum")
+        print(f"xz of {self.args.megabytes} MiB has the right checksum")
 
     def check_output(self, task):
         count = int(task["result"])
@@ -176,8 +178,8 @@ class Trial:
         print("kills of launchers and of keepers left no process, and the tasks ran again")
 
 
-def run(given, folder):
-    trial = Trial(given, folder)
+def run(args, folder):
+    trial = Trial(args, folder)
     faults = []
     try:
         trial.cluster.start()

@@ -43,11 +43,11 @@ def celery(*place):
         deploy(0)
         subprocess.run(["/usr/bin/python3", "-Bc", f"import jobs; [jobs.bill.delay(i) for i in range({JOBS})]"],
                        cwd=x.folder, check=True)
-        chance = random.Random(1)
+        rng = random.Random(1)
         for release in range(1, 11):
-            x.crash(chance.choice("avvww"))
-            time.sleep(chance.uniform(0.5, 2))
-            x.ask("regenerate", "--wait", chance.choice("avvww"))
+            x.crash(rng.choice("avvww"))
+            time.sleep(rng.uniform(0.5, 2))
+            x.ask("regenerate", "--wait", rng.choice("avvww"))
             deploy(release)
         eventually(lambda: ledger.read_text().count("\n") >= JOBS, "all jobs end", 240, 1)
         x.ask("service", "stop", "--wait", "queue")

@@ -17,13 +17,13 @@ from clocked_cluster import eventually
 from frames_job import FRAMES, RESUME, run_checks
 
 
-def fail(x):
+def await_failure(x):
     """Waits until the task has failed, and returns its cause."""
     assert x.run("watch", x.id).returncode != 0, x.task()
     return x.task()["cause"]
 
 
-def refusal(x, *words):
+def expect_error(x, *words):
     done = x.run(*words)
     assert done.returncode != 0, (words, done)
     return done.stderr
@@ -34,8 +34,8 @@ def checkpoint_has(x, name, text):
         x.top / "saved" / name).read_text() == text
 
 
-def end_period(x, step):
-    """Lets the job go on once the store has its restart file of this step."""
+def continue_after_checkpoint(x, step):
+    """Lets the job continue once the restart file of this step is in the store."""
     eventually(lambda: checkpoint_has(x, "state", f"{step}\n"), f"the checkpoint of step {step}", pause=0.2)
     (x.top / f"saved-{step}").touch()
 
@@ -55,15 +55,15 @@ def check_four_rescues(x):
     assert "timeout 5s -> 1h" in x.ask("change", x.id, "--timeout=1h")
     time.sleep(max(0, began + 6 - time.monotonic()))
     (x.top / "go").touch()
-    end_period(x, 18)
-    fail(x)
+    continue_after_checkpoint(x, 18)
+    await_failure(x)
     assert [y["error"]["code"] for y in x.task()["attempts"]] == ["out_of_memory"], x.task()
     x.ask("retry", x.id, "--ram=200M")
-    end_period(x, 28)
-    assert "ecko" in fail(x)
+    continue_after_checkpoint(x, 28)
+    assert "ecko" in await_failure(x)
     script.write_text(script.read_text().replace("ecko", "echo ran >>$TOP/ends; echo"))
     x.ask("retry", x.id, "--input=job.sh")
-    assert "'model.bin'" in fail(x)
+    assert "'model.bin'" in await_failure(x)
     x.ask("retry", x.id, "--output=frames", "--output=model.bin")
     x.ask("watch", x.id)
     x.ask("get", x.id, "--to=got")
@@ -98,12 +98,12 @@ def check_inputs_in_checkpoint(x):
              script="echo step >>src/log; until [ -e $TOP/go ]; do sleep 0.05; done; . src/step.sh")
     eventually(lambda: checkpoint_has(x, "src/log", "step\n"), "a checkpoint", pause=0.2)
     (x.top / "go").touch()
-    fail(x)
+    await_failure(x)
     first.kill()
     assert checkpoint_has(x, "src/log", "step\n")
     x.start(x.worker("w"))
     (source / "log").write_text("other")
-    assert "'src/log'" in refusal(x, "retry", x.id, "--input=src")
+    assert "'src/log'" in expect_error(x, "retry", x.id, "--input=src")
     (source / "log").write_text("")
     (source / "step.sh").write_text("echo fixed >>src/log")
     x.ask("retry", x.id, "--input=src")
@@ -122,7 +122,7 @@ def check_unnamed_files(x):
     assert (x.top / "got/model.bin").read_text() == "weights\n"
     assert round((int(x.task()["removalMs"]) / 1000 - time.time()) / 86400) == 90
     x.submit("--output=metric.json", script="echo 1 >>$TOP/ledger; echo 1 >metrics.json")
-    assert "'metrics.json'" in fail(x) and x.steps() == 1
+    assert "'metrics.json'" in await_failure(x) and x.steps() == 1
 
 
 def check_output_of_some_pieces(x):
@@ -141,10 +141,10 @@ def check_output_of_some_pieces(x):
     x.start(x.manager, x.worker("w"))
     x.ask("apply", "flow.toml")
     x.id = x.ask("flow", "start", "lab/sweep")
-    fail(x)
+    await_failure(x)
     (x.top / "go").touch()
     x.ask("retry", f"{x.id}/fit", "--output=a", "--output=b")
-    assert "1 of its 2 pieces ran with other outputs" in fail(x)
+    assert "1 of its 2 pieces ran with other outputs" in await_failure(x)
 
 
 def check_broken_node(x):
@@ -156,8 +156,8 @@ def check_broken_node(x):
     x.await_file("paused")
     x.submit(script="mktemp")
     eventually(lambda: "nodeWait" in x.task(), "the wait", pause=0.1)
-    said = x.ask("explain", x.id)
-    assert "saves its last try for another node" in said and "mktemp: " in said, said
+    printed = x.ask("explain", x.id)
+    assert "saves its last try for another node" in printed and "mktemp: " in printed, printed
     (x.top / "go").touch()
     x.ask("watch", x.id)
     assert [y["node"] for y in x.task()["attempts"]] == ["bad", "bad", "good"]
@@ -171,7 +171,7 @@ def check_gitignore(x):
     x.start(x.manager, x.worker("w"))
     assert "--gitignore" in x.run("run", "--input=app", "--", "true").stderr
     assert x.ask("run", "-fq", "--input=app", "--gitignore", "--", "ls", "-A", "app/api") == ".gitignore\nmain.py"
-    assert "--input app/api/main.py" in refusal(x, "run", "-f", "--attempts=1", "--", "cat", "app/api/main.py")
+    assert "--input app/api/main.py" in expect_error(x, "run", "-f", "--attempts=1", "--", "cat", "app/api/main.py")
     assert "there is no node 'nowhere'" in x.run("run", "--node=nowhere", "--", "true").stderr
 
 
@@ -191,7 +191,7 @@ def check_full_disk(x):
         (disk / "other").unlink()
         x.ask("watch", x.id)
         x.submit("--attempts=1", script="cat /dev/zero >file")
-        assert "it has filled the disk" in fail(x) and x.task()["attempt"] == 1, x.task()
+        assert "it has filled the disk" in await_failure(x) and x.task()["attempt"] == 1, x.task()
     finally:
         subprocess.run(["umount", "--lazy", disk], check=True)
 
@@ -200,8 +200,8 @@ CHECKS = [check_four_rescues, check_now, check_inputs_in_checkpoint, check_broke
           check_output_of_some_pieces, check_gitignore]
 
 
-def run(given, folder):
-    return run_checks(given.binary, folder, [check_full_disk] if given.full_disk else CHECKS)
+def run(args, folder):
+    return run_checks(args.binary, folder, [check_full_disk] if args.full_disk else CHECKS)
 
 
 if __name__ == "__main__":

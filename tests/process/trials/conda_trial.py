@@ -87,5 +87,5 @@ def run(binary, folder):
     return True
 
 
-secure_cluster.HOST = "127.0.0.1"  # The workers need the way to their packages.
+secure_cluster.HOST = "127.0.0.1"  # No network namespace, because the workers download packages.
 sys.exit(try_out(run, os.path.abspath(sys.argv[1]), "coppice-"))

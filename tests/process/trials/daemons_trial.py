@@ -39,7 +39,7 @@ http.server.ThreadingHTTPServer(("127.0.0.1", int(os.environ["PORT"])), Pages).s
 
 
 def deploy(x, page, *lines):
-    """Workers can have the files only from the cluster."""
+    """Deploys the service web, then deletes its code so that workers can get the files only from the cluster."""
     (code := x.folder / "code").mkdir()
     (code / "app.py").write_text(APP)
     (code / "page").write_text(page)
@@ -164,7 +164,7 @@ def sites(binary, folder, port):
         x.says("has no certificate for b.test")
         certify("b.test")
         x.says("All is well")
-        # Even root cannot read a folder as a file. One site keeps its certificate, and another gets its first.
+        # Even root cannot read a folder as a file. a.test must keep its certificate, while c.test gets its first one.
         (live / "a.test/privkey.pem").unlink()
         (live / "a.test/privkey.pem").mkdir()
         x.says("a.test/privkey.pem")

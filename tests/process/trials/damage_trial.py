@@ -23,43 +23,43 @@ from clocked_cluster import eventually
 
 BLOCK = 4096
 FAULTS = ["flipped", "flipped", "zeroed", "halved", "emptied", "missing"]
-STORED = ["groups/*/tables/data.mdb", "groups/*/log/data.mdb", "groups/*/log/wal", "chunks/??/*"]
-OTHERS = ["VERSION", "member", "incarnation", "keeper.lock", "replicas/*", "view/*", "held/*",
-          "groups/*/*/lock.mdb"]
+DATA_FILES = ["groups/*/tables/data.mdb", "groups/*/log/data.mdb", "groups/*/log/wal", "chunks/??/*"]
+METADATA_FILES = ["VERSION", "member", "incarnation", "keeper.lock", "replicas/*", "view/*", "held/*",
+                  "groups/*/*/lock.mdb"]
 SCRUB_SECONDS = 6.5
 
 
 class Fault:
-    """What a seed does to a manager that runs, was killed, or was stopped."""
+    """Damage to one file, chosen by a seed, while the manager runs or after it was killed or stopped."""
 
     def __init__(self, seed):
         self.seed = seed
-        self.chance = random.Random(seed)
-        self.kind = self.chance.choice(FAULTS)
-        self.pattern = self.chance.choice(STORED if self.chance.random() < 0.8 else OTHERS)
-        self.when = self.chance.choice(["killed", "stopped", "running"][:3 if self.pattern in STORED else 2])
-        self.hits_leader = self.chance.random() < 0.5
+        self.rng = random.Random(seed)
+        self.kind = self.rng.choice(FAULTS)
+        self.pattern = self.rng.choice(DATA_FILES if self.rng.random() < 0.8 else METADATA_FILES)
+        self.when = self.rng.choice(["killed", "stopped", "running"][:3 if self.pattern in DATA_FILES else 2])
+        self.hits_leader = self.rng.random() < 0.5
         self.file = self.before = None
 
     def __str__(self):
         return f"seed {self.seed}: {self.file} {self.kind} while {self.when}"
 
     def choose(self, folder):
-        """Returns the group of the file."""
-        self.file = self.chance.choice(sorted(folder.glob(self.pattern)))
+        """Picks the file to damage, and returns the name of its Raft group."""
+        self.file = self.rng.choice(sorted(folder.glob(self.pattern)))
         return self.file.parent.parent.name if self.pattern.startswith("groups") else "cluster"
 
-    def strike(self):
+    def inject(self):
         data = self.before = self.file.read_bytes()
         if self.kind == "missing" or not data:
             return self.file.unlink()
         if self.kind in ("halved", "emptied"):
             return os.truncate(self.file, len(data) // 2 if self.kind == "halved" else 0)
         # Most bytes of these files are zeros that nobody reads.
-        at = next((x for x in (self.chance.randrange(len(data)) for _ in range(100_000)) if data[x]), 0)
+        at = next((x for x in (self.rng.randrange(len(data)) for _ in range(100_000)) if data[x]), 0)
         with open(self.file, "r+b") as file:
             if self.kind == "flipped":
-                os.pwrite(file.fileno(), bytes([data[at] ^ 1 << self.chance.randrange(8)]), at)
+                os.pwrite(file.fileno(), bytes([data[at] ^ 1 << self.rng.randrange(8)]), at)
             else:
                 os.pwrite(file.fileno(), bytes(len(data[at - at % BLOCK:][:BLOCK])), at - at % BLOCK)
         return None
@@ -68,8 +68,8 @@ class Fault:
         return self.file.name == "VERSION" and self.file.exists() and self.file.read_bytes() in (b"3\n", b"6\n")
 
 
-def begin(cluster, fault):
-    """Starts on the saved folders, does the damage, and returns the manager that has it."""
+def start_and_damage(cluster, fault):
+    """Starts the cluster on the saved folders, damages a file, and returns the affected manager."""
     for node in cluster.nodes:
         shutil.rmtree(cluster.folder / node.name)
         shutil.copytree(cluster.folder / "saved" / node.name, cluster.folder / node.name)
@@ -78,24 +78,24 @@ def begin(cluster, fault):
     for _ in range(3):
         cluster.submit()
     group = fault.choose(cluster.folder / cluster.nodes[0].name)
-    node = cluster.leader(group) if fault.hits_leader else fault.chance.choice(cluster.nodes)
+    node = cluster.leader(group) if fault.hits_leader else fault.rng.choice(cluster.nodes)
     fault.file = cluster.folder / node.name / fault.file.relative_to(cluster.folder / cluster.nodes[0].name)
     if fault.when != "running":
         node.kill() if fault.when == "killed" else node.stop()
-    if not fault.file.exists():  # Its name has the number of a member.
+    if not fault.file.exists():  # The file's name contains a member id, which differs between managers.
         fault.choose(cluster.folder / node.name)
-    fault.strike()
+    fault.inject()
     return node
 
 
-def await_verdict(node, fault):
+def await_file_check(node, fault):
     """Waits until the manager has checked its files."""
     deadline = time.monotonic() + (SCRUB_SECONDS if fault.when == "running" else 0)
     eventually(lambda: time.monotonic() > deadline or "this manager: " in node.log(), "the scrubber")
 
 
 def try_three(cluster, fault):
-    node = begin(cluster, fault)
+    node = start_and_damage(cluster, fault)
     if fault.looks_like_another_version():
         return "VERSION looked like that of a newer program"
     if not node.keeper:
@@ -103,7 +103,7 @@ def try_three(cluster, fault):
         node.start()
         eventually(lambda: node.log().count("node is ready") > starts, "its start")
     cluster.submit()
-    await_verdict(node, fault)
+    await_file_check(node, fault)
     cluster.submit()
     assert cluster.has_file(), "the file cannot be had"
     if "cannot be used" in node.log():
@@ -124,13 +124,13 @@ def try_three(cluster, fault):
 
 
 def try_one(cluster, fault):
-    node = begin(cluster, fault)
+    node = start_and_damage(cluster, fault)
     left = fault.file.read_bytes() if fault.file.exists() else None
     if not node.keeper:
         starts = node.log().count("node is ready")
         node.start()
         eventually(lambda: node.keeper.poll() is not None or node.log().count("node is ready") > starts, "its start")
-    await_verdict(node, fault)
+    await_file_check(node, fault)
     if node.keeper.poll() is not None:
         assert node.forget() == 2, "it has crashed"
         assert fault.looks_like_another_version() or node.log().count(f"'{fault.file}'") == 1, "the file is not named"
@@ -151,6 +151,7 @@ def try_one(cluster, fault):
 
 
 def run_lane(binary, names, seeds):
+    """Runs the faults of *seeds* one after another on one cluster, and counts the outcomes."""
     outcomes = collections.Counter()
     with stored_cluster.cluster(binary, names) as cluster:
         cluster.start()
@@ -180,13 +181,13 @@ def main():
     parser.add_argument("--one", type=int, default=200, help="faults on a single manager")
     parser.add_argument("--first", type=int, default=1, help="the first seed")
     parser.add_argument("--lanes", type=int, default=5, help="clusters at a time")
-    given = parser.parse_args()
+    args = parser.parse_args()
     has_failed = False
-    for names, count in ("abc", given.three), ("x", given.one):
-        seeds = range(given.first, given.first + count)
-        with concurrent.futures.ProcessPoolExecutor(given.lanes) as pool:
-            lanes = [pool.submit(run_lane, given.binary, names, seeds[i::given.lanes])
-                     for i in range(min(given.lanes, count))]
+    for names, count in ("abc", args.three), ("x", args.one):
+        seeds = range(args.first, args.first + count)
+        with concurrent.futures.ProcessPoolExecutor(args.lanes) as pool:
+            lanes = [pool.submit(run_lane, args.binary, names, seeds[i::args.lanes])
+                     for i in range(min(args.lanes, count))]
             outcomes = sum((x.result() for x in lanes), collections.Counter())
         print(f"{count} faults on {'one of three managers' if len(names) > 1 else 'a single manager'}:")
         for outcome, times in outcomes.most_common():

@@ -29,11 +29,12 @@ def start_on_bad_disks(trial):
     trial.submit()
 
 
-def set_disk(trial, node, mode):
+def set_disk_fault(trial, node, mode):
     (trial.folder / f"{node.name}.mode").write_text(mode)
 
 
-def rot(file, old, new):
+def corrupt(file, old, new):
+    """Overwrites each occurrence of *old* in a file with *new*, in place."""
     data = file.read_bytes()
     assert old in data, file
     with open(file, "r+b") as out:
@@ -46,12 +47,12 @@ def check_leader_with(mode):
     with cluster(BINARY) as trial:
         start_on_bad_disks(trial)
         bad = trial.leader()
-        set_disk(trial, bad, mode)
-        trial.submit(at=[bad])  # It passes requests on.
+        set_disk_fault(trial, bad, mode)
+        trial.submit(at=[bad])  # The bad manager still forwards requests.
         trial.says(f"Node {bad.name}: its disk fails")
         assert trial.leader() != bad
         trial.ask("run", "--wait", "--", "true", at=[bad])
-        set_disk(trial, bad, "")
+        set_disk_fault(trial, bad, "")
         eventually(trial.is_whole, "three whole managers", pause=0.2)
 
 
@@ -73,10 +74,10 @@ def no_start():
         script = f"echo start >>{trial.folder}/starts; until test -e {trial.folder}/go; do sleep 0.2; done"
         task = trial.ask("run", "--", "sh", "-c", script).strip()
         eventually((trial.folder / "starts").exists, "the command")
-        set_disk(trial, node, "eio")
+        set_disk_fault(trial, node, "eio")
         os.kill(int(re.findall(r"as process (\d+)", node.log())[-1]), signal.SIGKILL)
         eventually(lambda: "the node starts when" in node.log(), "the wait for the disk")
-        set_disk(trial, node, "")
+        set_disk_fault(trial, node, "")
         (trial.folder / "go").touch()
         eventually(lambda: node.log().count("node is ready") == 2, "the next start")
         trial.await_success(task)
@@ -88,7 +89,7 @@ def slow():
     with cluster(BINARY) as trial:
         start_on_bad_disks(trial)
         for node in trial.nodes:
-            set_disk(trial, node, "slow")
+            set_disk_fault(trial, node, "slow")
         for _ in range(6):
             trial.submit()
         trial.says("its disk is slow")
@@ -123,7 +124,7 @@ def no_permit():
         away.stop()
         file = trial.folder / bad.name / "groups/shard-0/tables/data.mdb"
         eventually(lambda: b"pay-1000" in file.read_bytes(), "a flush")
-        rot(file, b"pay-1000", b"pay-9000")
+        corrupt(file, b"pay-1000", b"pay-9000")
         trial.ask("backup", "--patience=30s", "saved")
         assert trial.check(trial.folder / "saved").returncode == 0
         trial.says(f"cannot be regenerated: manager {away.name} is not healthy")
@@ -202,9 +203,9 @@ def chunk():
         data = trial.folder / trial.leader("files").name
         file = data / "groups/files/tables/data.mdb"
         eventually(lambda: has_small_chunk(file), "a flush")
-        rot(file, SMALL[:16], bytes(16))
+        corrupt(file, SMALL[:16], bytes(16))
         large = next(x for x in data.glob("chunks/??/*") if x.stat().st_size == len(BLOB))
-        rot(large, BLOB[:16], bytes(16))
+        corrupt(large, BLOB[:16], bytes(16))
         assert trial.has_file()
         eventually(lambda: has_small_chunk(file) and large.read_bytes() == BLOB and trial.is_whole(), "the new chunks",
                    pause=0.2)

@@ -30,7 +30,7 @@ UNSHARE = ["unshare", "--mount", *([] if os.geteuid() == 0 else ["--map-root-use
 
 
 class Trial:
-    """Three managers, and two workers that each see a folder of their own in the place of the trial's."""
+    """Three managers and two workers. Each worker has a private folder mounted over the shared one."""
 
     def __init__(self, binary, top, store):
         self.binary = binary
@@ -51,7 +51,7 @@ class Trial:
         self.managers = [self.node(name, port, {"cluster.managers": founders, "node.roles": "manager"} | (
             {"node.roles": "manager,gateway", "http.listen": self.http} if name == "a" else {}))
             for name, port in places.items()]
-        # One reaches the bucket itself, the other through the managers.
+        # w1 accesses the bucket directly, and w2 through the managers.
         self.workers = [self.worker("w1", {}), self.worker("w2", {"files.keys": "none"})]
         self.nodes = self.managers + self.workers
 
@@ -77,11 +77,13 @@ class Trial:
                               env={**os.environ, "COPPICE_ADDRESS": self.address}, timeout=3 * PATIENCE, check=False)
 
     def ask(self, *words):
+        """Runs a coppice command that must succeed, and returns its output."""
         done = self.run(*words)
         assert done.returncode == 0, (words, done)
         return done.stdout.strip()
 
     def refuses(self, cause, *words):
+        """Checks that a command fails with a one-line error that contains *cause*."""
         done = self.run(*words)
         assert done.returncode != 0 and cause in done.stderr and done.stderr.count("\n") == 1, (words, done)
 
@@ -134,8 +136,8 @@ def check_one_command(trial):
     for worker in "w1", "w2":
         (trial.home / "out").unlink(missing_ok=True)
         script = f"test ! -e {trial.home}; job/go.sh; echo {worker} >>out"
-        said = trial.shell(script, "--follow", "--node", worker, "--input=job", "--exclude=*.log", "--output=out")
-        assert said == "go.sh\nin put" and (trial.home / "out").read_bytes() == data + f"{worker}\n".encode()
+        printed = trial.shell(script, "--follow", "--node", worker, "--input=job", "--exclude=*.log", "--output=out")
+        assert printed == "go.sh\nin put" and (trial.home / "out").read_bytes() == data + f"{worker}\n".encode()
         task = trial.rows("tasks")[-1]["id"]
         assert json.loads(trial.fetch(task))["files"][0]["size"] == "5000003"
         assert trial.fetch(f"{task}/content?path=out") == data + f"{worker}\n".encode()
@@ -149,15 +151,16 @@ def check_local_edit(trial):
                                f"cd job; >{trial.top}/runs; until [ -e {trial.top}/go ]; do sleep 0.05; done; >made")
         eventually((trial.top / "runs").exists, "its start")
         (trial.home / "job/code").write_text("new")
-        os.utime(trial.home / "job/code", (1e9, 1e9))  # As after a move.
+        os.utime(trial.home / "job/code", (1e9, 1e9))  # An old date, as if the file had been moved here.
         (trial.top / "go").touch()
     assert followed.result().returncode == 0 and "'job/code' has changed here" in followed.result().stderr
     assert (trial.home / "job/code").read_text() == "new" and (trial.home / "job/made").exists()
-    said = trial.run("run", "--follow", "--input=job/code", "--exclude=*.pt", "--output=job/*", "--", "sh", "-c",
-                     "cd job; cp -p code was; printf own >code; touch -r was code; >a.pt; mkfifo pipe; ln -s no link")
-    assert said.returncode == 0 and (trial.home / "job/code").read_text() == "own", said
+    printed = trial.run(
+        "run", "--follow", "--input=job/code", "--exclude=*.pt", "--output=job/*", "--", "sh", "-c",
+        "cd job; cp -p code was; printf own >code; touch -r was code; >a.pt; mkfifo pipe; ln -s no link")
+    assert printed.returncode == 0 and (trial.home / "job/code").read_text() == "own", printed
     for text in "out of its outputs: 'job/a.pt'", "'job/pipe' is left out", "'job/link' is left out":
-        assert text in said.stdout + said.stderr, said
+        assert text in printed.stdout + printed.stderr, printed
 
 
 def check_mistakes(trial):

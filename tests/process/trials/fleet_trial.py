@@ -16,7 +16,7 @@ from fleet_cluster import FleetCluster
 from secure_cluster import HOST
 
 
-def ends(node):
+def await_clean_exit(node):
     node.keeper.wait(60)
     assert node.forget() == 0
 
@@ -44,7 +44,7 @@ def files(*place):
             done = x.run("run", "-fq", "--attempts=1", "--", x.binary, *words.split())
             assert "cannot be done from a node of fleet" in done.stdout, done
         x.ask("tls", "revoke", "spot")
-        ends(worker)
+        await_clean_exit(worker)
         file.write_text(word)
         # Revocations take up to 2 s. Until then a manager may admit a worker, which leaves at once.
         time.sleep(2)
@@ -65,14 +65,14 @@ def leaving(*place):
         assert killed.name not in x.ask("nodes") and killed.name in x.ask("nodes", "--fleet=spot")
         killed.kill()
         eventually(lambda: x.task(task)["state"] == "WAITING", "it is given up", pause=0.2)
-        ends(x.join(file, worker_slots=2, worker_lifetime="10s"))
-        ends(x.join(file, worker_slots=2, worker_idle_exit="3s"))
+        await_clean_exit(x.join(file, worker_slots=2, worker_lifetime="10s"))
+        await_clean_exit(x.join(file, worker_slots=2, worker_idle_exit="3s"))
         x.await_no_trace()
         assert x.task(task)["state"] == "SUCCEEDED" and x.ask("logs", task) == "attempt 3\n"
 
 
 def shutdown(*place):
-    """A machine that shuts down may signal a command before its worker. That costs no try."""
+    """A machine that shuts down may signal a command before its worker. That must not count as a try."""
     with FleetCluster(*place) as x:
         x.found()
         worker = x.join(x.invite_fleet("spot"))
@@ -128,7 +128,7 @@ def clones(*place):
         subprocess.run(["cp", "-a", x.folder / "v", x.folder / "copy"], check=True)
         x.add_worker("copy").start()
         eventually(lambda: "/copy/" in (x.folder / "fired").read_text(), "the copy starts triggers")
-        # If v stopped before it had found the restarted manager, only its silence shows that it is gone.
+        # If v stopped before it had found the restarted manager, it could not sign off and is only detected as down.
         eventually(lambda: x.rows("nodes")["v"]["state"] in ("left", "down"), "v is gone", pause=0.1)
         assert x.ask("forget", "--down") == "v is forgotten\n" and set(x.rows("nodes")) == {"a", "copy"}
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: 2026 The Coppice contributors
 # SPDX-License-Identifier: BSD-3-Clause
-"""A job with restart files, and checks that each run it on a small cluster of their own."""
+"""A job with restart files, and a runner that gives each check its own small cluster."""
 
 import concurrent.futures
 import json
@@ -24,6 +24,8 @@ PORTS = clocked_cluster.free_ports()
 
 
 class Check:
+    """The cluster of one check, and the id of the task that the check submitted last."""
+
     def __init__(self, binary, folder, ports):
         self.binary, self.top, self.ports, self.nodes = binary, folder, iter(ports), []
         folder.mkdir()
@@ -51,6 +53,7 @@ class Check:
                               env={**os.environ, "COPPICE_ADDRESS": self.manager.address}, timeout=3 * PATIENCE)
 
     def ask(self, *words):
+        """Runs a coppice command that must succeed, and returns its output."""
         done = self.run(*words)
         assert done.returncode == 0, (words, done)
         return done.stdout.strip()
@@ -65,11 +68,12 @@ class Check:
         eventually((self.top / name).exists, name)
 
     def steps(self):
+        """Returns how many steps the job has run, including repeated ones."""
         ledger = self.top / "ledger"
         return len(ledger.read_text().split()) if ledger.exists() else 0
 
     def finish(self, steps=30):
-        """Checks that the task succeeds with all its frames, after so many steps."""
+        """Unpauses the job, and checks that it succeeds with all frames after running *steps* steps in total."""
         (self.top / "go").touch()
         done = self.run("watch", self.id)
         task = self.task()

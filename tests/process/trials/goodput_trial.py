@@ -41,7 +41,8 @@ done
 note end
 """
 
-# It dies of SIGTERM without saving, and its helper ignores that signal. Its output grows, and repeats what it repeats.
+# This program dies on SIGTERM without saving, and its helper process ignores that signal. It appends to its output, so
+# repeated steps appear there twice.
 UNTIDY = """#!/bin/sh
 (trap '' TERM INT; while sleep 1; do date; done >monitor.log) &
 step=$(cat state 2>/dev/null)
@@ -54,20 +55,21 @@ kill -9 $!
 """
 
 Line = collections.namedtuple("Line", "what attempt time")
+# A network partition: its start, the isolated nodes, and the number of elections during it.
 Cut = collections.namedtuple("Cut", "time names elections")
 
 
 class Part:
-    def __init__(self, given, folder, name):
-        self.given, self.name, self.folder = given, name, folder / name
+    def __init__(self, args, folder, name):
+        self.args, self.name, self.folder = args, name, folder / name
         (self.folder / "ledgers").mkdir(parents=True)
-        self.chance = random.Random(given.seed)
-        settings = {"worker.slots": SLOTS, "lease.duration": f"{given.lease}s"}
+        self.rng = random.Random(args.seed)
+        settings = {"worker.slots": SLOTS, "lease.duration": f"{args.lease}s"}
         if name == "impatient":
             settings["lease.patience"] = "0s"
-        self.cluster = switched_cluster.Cluster(given.binary, self.folder, PARTS.index(name),
+        self.cluster = switched_cluster.Cluster(args.binary, self.folder, PARTS.index(name),
                                                 4 if name == "spare" else 3, settings)
-        self.steps = given.seconds // 4 if name == "deaths" else given.seconds
+        self.steps = args.seconds // 4 if name == "deaths" else args.seconds
         self.ids = []
         self.cuts = []
         self.faults = collections.Counter()
@@ -110,23 +112,23 @@ class Part:
         self.cluster.plug(nodes)
         self.cuts.append(Cut(began, {x.name for x in nodes}, self.count_elections() - before))
 
-    def disturb(self):
-        """Ends before the first command does: a free slot would be a reason to give one up."""
+    def inject_faults(self):
+        """Injects faults until just before the first command ends, because a free slot would cause give-ups."""
         end = time.monotonic() + 0.85 * self.steps - 5
-        shortest, longest = self.given.cuts
+        min_cut, max_cut = self.args.cuts
         kinds = ["cuts of a worker", "kills of a leader", "cuts of all managers", "regenerations"]
         for number, kind in enumerate(itertools.cycle(kinds)):
             self.await_nodes()
             left = end - time.monotonic()
-            if left < shortest:
+            if left < min_cut:
                 return
-            seconds = min(left, longest if number == 0 else self.chance.uniform(shortest, longest / 2))
+            seconds = min(left, max_cut if number == 0 else self.rng.uniform(min_cut, max_cut / 2))
             if kind == "cuts of a worker":
-                self.cut([self.chance.choice(self.cluster.workers[:3])], seconds)
+                self.cut([self.rng.choice(self.cluster.workers[:3])], seconds)
             elif kind == "cuts of all managers":
                 self.cut(self.cluster.managers, seconds)
             elif kind == "regenerations":
-                self.ask("regenerate", self.chance.choice(self.cluster.nodes).name, "--wait")
+                self.ask("regenerate", self.rng.choice(self.cluster.nodes).name, "--wait")
             else:
                 leader = self.cluster.leader()[0]
                 leader.kill()
@@ -141,20 +143,20 @@ class Part:
             self.faults["deaths of a machine"] += 1
 
     def check_give_up(self, task, attempt, following):
-        """It had a tenth of its work, and then there was room for it."""
+        """Checks that a cut-off attempt was awaited for a tenth of its unsaved work, and then retried at once."""
         ended = int(attempt["endedMs"]) / 1000
         cut = max(x for x in self.cuts if x.time < ended and x.names & {attempt["node"], "a"})
         safe = max(x.time for x in self.ledger(task)
                    if x.attempt == attempt["number"] and x.what in ("start", "save") and x.time < cut.time)
-        due, took = max(self.given.lease, (cut.time - safe) / 10), ended - cut.time
-        # Its last report may be a second older than the cut.
+        due, took = max(self.args.lease, (cut.time - safe) / 10), ended - cut.time
+        # The attempt's last report may be a second older than the cut.
         assert took >= due - 1.5, f"given up after {took:.1f} s instead of {due:.1f} s: {task}"
-        # In the first cut there is room at once. Each new leader grants a whole lease.
-        latest = due + 3 + cut.elections * (self.given.lease + 3)
+        # During the first cut, a slot is free from the start. Each new leader grants a full lease.
+        latest = due + 3 + cut.elections * (self.args.lease + 3)
         assert cut != self.cuts[0] or took <= latest, f"given up late, after {took:.1f} s: {task}"
         assert int(following["startedMs"]) / 1000 - ended < 3, f"given up without room: {task}"
 
-    def judge(self):
+    def check_results(self):
         tasks = self.tasks()
         lost = [(x, a, b) for x in tasks for a, b in itertools.pairwise(x["attempts"])]
         run = sum(line.what == "step" for x in tasks for line in self.ledger(x))
@@ -174,20 +176,20 @@ class Part:
     def run(self):
         try:
             self.begin()
-            (self.kill_machines if self.name == "deaths" else self.disturb)()
+            (self.kill_machines if self.name == "deaths" else self.inject_faults)()
             eventually(lambda: all(x["state"] not in ("WAITING", "LEASED", "RUNNING") for x in self.tasks()),
                        "the end of all tasks", 4 * self.steps + 60, 1)
-            return self.judge()
+            return self.check_results()
         finally:
             self.cluster.kill()
 
 
 class UntidyPart(Part):
-    """Only a drain waits for the next restart file. Each other fault costs each task that it hits half an interval."""
+    """Only a drain waits for the next restart file. Other faults cost each affected task half a save interval."""
 
-    def __init__(self, given, folder, name):
-        super().__init__(given, folder, name)
-        self.steps = given.seconds * 5
+    def __init__(self, args, folder, name):
+        super().__init__(args, folder, name)
+        self.steps = args.seconds * 5
 
     def begin(self):
         for node in self.cluster.nodes:
@@ -202,13 +204,13 @@ class UntidyPart(Part):
                 "--preemptible", f"--env=LEDGERS={self.folder}/ledgers", f"--env=STEPS={self.steps}",
                 f"--env=SAVE_AFTER={6 + i % 3 * 3}").strip())
 
-    def disturb(self):
+    def inject_faults(self):
         kinds = ["drains"] * 8 + ["preemptions"] * 3 + ["restarts of a worker"] * 2 + ["shutdowns of everything"]
-        self.chance.shuffle(kinds)
+        self.rng.shuffle(kinds)
         for kind in kinds:
-            time.sleep(self.chance.uniform(0.3, 1) * self.steps / len(kinds))
+            time.sleep(self.rng.uniform(0.3, 1) * self.steps / len(kinds))
             self.await_nodes()
-            worker = self.chance.choice(self.cluster.workers)
+            worker = self.rng.choice(self.cluster.workers)
             if kind == "drains":
                 self.ask("drain", worker.name, "--wait")
                 self.ask("release", worker.name)
@@ -224,7 +226,7 @@ class UntidyPart(Part):
                     node.start()
             self.faults[kind] += 1
 
-    def judge(self):
+    def check_results(self):
         expected = {str(x + 1) for x in range(self.steps)}
         for task in self.tasks():
             assert "warning" not in task, task
@@ -232,12 +234,12 @@ class UntidyPart(Part):
             self.ask("get", task["id"], f"--to={got}")
             assert {x.name for x in (got / "frames").iterdir() if x.read_text() == f"{x.name}\n"} == expected, task
             assert set((got / "trajectory").read_text().split()) == expected, task
-        return super().judge()
+        return super().check_results()
 
 
-def run(given, folder):
+def run(args, folder):
     with concurrent.futures.ThreadPoolExecutor(len(PARTS)) as pool:
-        parts = [pool.submit((UntidyPart if x == "untidy" else Part)(given, folder, x).run) for x in given.parts]
+        parts = [pool.submit((UntidyPart if x == "untidy" else Part)(args, folder, x).run) for x in args.parts]
         for part in sorted(parts, key=lambda x: x.exception() is not None):  # Failures last.
             print(part.result(), flush=True)
     return True

@@ -2,7 +2,7 @@
 # SPDX-FileCopyrightText: 2026 The Coppice contributors
 # SPDX-License-Identifier: BSD-3-Clause
 
-"""Inputs as people have them, folders that are used again, and the reporter."""
+"""Checks ignore files and warnings for inputs, the reuse of task folders, and the progress reporter."""
 
 import json
 import os
@@ -27,15 +27,15 @@ def output(x, folder, *words, text=None, check=True):
                           input=text, check=check, capture_output=True, text=True, timeout=120)
 
 
-def grow(folder, chance, depth):
+def make_random_tree(folder, rng, depth):
     folder.mkdir()
-    rules = "".join(chance.choice(["", "", "!", "/"]) + "/".join(chance.choices(PARTS, k=chance.choice([1, 1, 2, 3])))
-                    + chance.choice(["\n", "\n", "/\n", "  \n", "\r\n"]) for _ in range(2 * depth))
+    rules = "".join(rng.choice(["", "", "!", "/"]) + "/".join(rng.choices(PARTS, k=rng.choice([1, 1, 2, 3])))
+                    + rng.choice(["\n", "\n", "/\n", "  \n", "\r\n"]) for _ in range(2 * depth))
     for name in (".gitignore", ".coppiceignore") * (depth > 0):
-        (folder / name).write_text(rules, "utf-8" if name == ".gitignore" else chance.choice(["utf-8-sig", "utf-16"]))
-    for name in chance.sample(NAMES, 5):
-        if depth > 0 and chance.random() < 0.4:
-            grow(folder / name, chance, depth - 1)
+        (folder / name).write_text(rules, "utf-8" if name == ".gitignore" else rng.choice(["utf-8-sig", "utf-16"]))
+    for name in rng.sample(NAMES, 5):
+        if depth > 0 and rng.random() < 0.4:
+            make_random_tree(folder / name, rng, depth - 1)
         else:
             (folder / name).touch()
 
@@ -44,7 +44,7 @@ def like_git(*place):
     with ServiceCluster(*place) as x:
         (top := x.folder / "project").mkdir()
         for seed in range(int(os.environ.get("TREES", 40))):
-            grow(top / str(seed), random.Random(seed), 3)
+            make_random_tree(top / str(seed), random.Random(seed), 3)
         files = set(output(x, top, *LIST).stdout.splitlines())
         output(x, top, "git", "init")
         ignored = set(output(x, top, "git", "check-ignore", "-z", "--stdin", text="\0".join(files)).stdout.split("\0"))
@@ -63,8 +63,8 @@ def foreign_patterns(x):
     (top / "below/key").touch()
     (top / "below/.gitignore").write_text("key\n")
     for client in [x.binary, "run", "-f", "--input=.", "--"], [sys.executable, "-Bc", PYTHON]:
-        said = output(x, top, *client, "true").stderr
-        assert ".env" in said and "below/key" in said, said
+        printed = output(x, top, *client, "true").stderr
+        assert ".env" in printed and "below/key" in printed, printed
         (top / ".coppiceignore").symlink_to(".gitignore")
         done = output(x, top, *client, "true", check=False)
         assert done.returncode != 0 and "line 2 of" in done.stderr and "is not UTF-8" in done.stderr, done
@@ -90,9 +90,9 @@ def warnings(*place):
             x.refuses(cause, "apply", "-", text=flow + line)
         with subprocess.Popen([x.binary, "run", "-f", "--split=2", "--secret=TYPO", "--", "true"], env=x.environment(),
                               stderr=subprocess.PIPE, text=True) as client:
-            said = client.stderr.readline() + client.stderr.readline()
+            printed = client.stderr.readline() + client.stderr.readline()
             client.kill()
-        assert "has the secret TYPO" in said, said
+        assert "has the secret TYPO" in printed, printed
 
 
 def reuse(*place):
@@ -108,7 +108,7 @@ def reuse(*place):
 
 
 def reporter(*place):
-    def say(program, words):
+    def run_reporter(program, words):
         source, sink = os.pipe()
         own = {"COPPICE_PROGRESS_FD": "3", "COPPICE_PROGRESS_PIPE": f":{os.fstat(sink).st_ino}", "PATH": "/none",
                "COPPICE_PROGRAM": x.binary}
@@ -119,16 +119,16 @@ def reporter(*place):
             return done.returncode, done.stderr, lines.read()
 
     with ServiceCluster(*place) as x:
-        chance = random.Random(1)
+        rng = random.Random(1)
         odd = ["5", "5", "a/b", "1.5", ".5", "7.", "1.2.3", "5%", "", "a b", "a\nb", "-x", "--", "a//b", "--weight=2",
                "--weight=0", "x" * 5000, "\\"]
         for words in [["stage", "--weight=2", "a/b", "5"],
-                      *([chance.choice(["progress", "stage", "result"]), *chance.choices(odd, k=n % 4)]
+                      *([rng.choice(["progress", "stage", "result"]), *rng.choices(odd, k=n % 4)]
                         for n in range(90))]:
-            assert say(x.folder / "v/bin/coppice", words) == say(x.binary, words), words
+            assert run_reporter(x.folder / "v/bin/coppice", words) == run_reporter(x.binary, words), words
         assert '"result":"-5"' in x.ask("run", "--wait", "--json", "--priority", "-1", "--", "coppice", "result", "-5")
-        said = x.ask("run", "--wait", "--json", "--", "sh", "-c", 'coppice result "$(coppice --version)"')
-        assert json.loads(said.splitlines()[-1])["result"].startswith("coppice ")
+        printed = x.ask("run", "--wait", "--json", "--", "sh", "-c", 'coppice result "$(coppice --version)"')
+        assert json.loads(printed.splitlines()[-1])["result"].startswith("coppice ")
 
 
 side_by_side.main([like_git, warnings, reuse, reporter])

@@ -20,10 +20,10 @@ import clocked_cluster
 from clocked_cluster import eventually
 
 UNSHARE = ["unshare", "--map-root-user", "--pid", "--kill-child", "--mount-proc"]
-# Each creates the file $0 when it runs. The second one leaves a daemon, and orphans that the launcher has to reap.
+# Each command creates the file $0 when it runs. The second leaves a daemon, and orphans that the launcher has to reap.
 COMMANDS = [': >"$0"; while test -e /; do :; done',
             'setsid sleep 600 & : >"$0"; while :; do (/bin/true &); sleep 0.01; done']
-# Linux gives out the lower ids only once.
+# After process ids wrap around, Linux does not reuse those below this one.
 FIRST_REUSED_PID = 300
 
 
@@ -47,7 +47,7 @@ class Trial:
         return done.stdout.strip()
 
     def start_command(self, script):
-        """Returns the id of its task, once it runs."""
+        """Submits a command, and returns the id of its task once the command runs."""
         marker = self.folder / "runs"
         marker.unlink(missing_ok=True)
         task = self.ask("run", "--attempts=1", "--", "bash", "-c", script, marker)
@@ -71,7 +71,7 @@ class Trial:
         self.ask("regenerate", self.node.name)
 
     def restart(self, end_node):
-        """Returns the seconds until the next node was ready."""
+        """Ends the node by calling *end_node*, and returns the seconds until the next incarnation was ready."""
         tasks = [self.start_command(x) for x in COMMANDS]
         starts = self.node.log().count("node is ready")
         set_next_pid(int(pathlib.Path("/proc/sys/kernel/pid_max").read_text()) - random.randint(1, 20))
@@ -79,17 +79,17 @@ class Trial:
         end_node()
         eventually(lambda: self.node.log().count("node is ready") > starts, f"the restart after {end_node.__name__}")
         seconds = time.monotonic() - begin
-        self.ask("cancel", *tasks, may_fail=True)  # They may have ended with the launcher.
+        self.ask("cancel", *tasks, may_fail=True)  # The tasks may have ended with the launcher.
         return seconds
 
 
-def run(given, folder):
-    trial = Trial(given.binary, folder)
+def run(args, folder):
+    trial = Trial(args.binary, folder)
     set_next_pid(FIRST_REUSED_PID)
     trial.node.set_clock(0)
     trial.node.start()
     ways = [trial.kill_launcher, trial.regenerate, trial.kill_launcher, trial.kill_node]
-    seconds = [trial.restart(ways[i % len(ways)]) for i in range(given.restarts)]
+    seconds = [trial.restart(ways[i % len(ways)]) for i in range(args.restarts)]
     code = trial.node.stop()
     timeouts = [x for x in trial.node.log().splitlines() if "[keeper] waits for" in x or "does not stop" in x]
     summary = f"{len(seconds)} restarts, the slowest in {max(seconds):.1f} s; the keeper ended with exit code {code}"
@@ -101,14 +101,14 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("binary")
     parser.add_argument("--restarts", type=int, default=1_000)
-    given = parser.parse_args()
+    args = parser.parse_args()
     if os.getpid() != 1:
         probe = [*UNSHARE, "sh", "-c", "echo 1 >/proc/sys/kernel/ns_last_pid"]
         if subprocess.run(probe, check=False).returncode != 0:
             print("SKIPPED: this machine has no pid namespaces")
             return clocked_cluster.SKIPPED
         os.execvp("unshare", [*UNSHARE, sys.executable, *sys.argv])
-    return clocked_cluster.try_out(run, given, "coppice-keeper-")
+    return clocked_cluster.try_out(run, args, "coppice-keeper-")
 
 
 if __name__ == "__main__":

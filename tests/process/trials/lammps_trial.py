@@ -15,9 +15,9 @@ import time
 import resume_trial
 from clocked_cluster import eventually
 
-SECONDS = 90  # About how long it works.
-INTERVAL = 6  # Seconds between its restart files.
-FRAME = 100
+SECONDS = 90  # Approximate duration of the simulation.
+INTERVAL = 6  # Seconds between restart files.
+STEPS_PER_FRAME = 100
 
 # A melt of 4,000 atoms. Sorting and neighbour lists at fixed steps make a restarted run repeat the same arithmetic.
 SCRIPT = """
@@ -58,11 +58,11 @@ def frames_in(file):
 
 def run_locally(folder, chunk, steps):
     folder.mkdir()
-    (folder / "in.melt").write_text(SCRIPT.format(frame=FRAME, chunk=chunk, steps=steps))
+    (folder / "in.melt").write_text(SCRIPT.format(frame=STEPS_PER_FRAME, chunk=chunk, steps=steps))
     return subprocess.Popen(["lmp", "-in", "in.melt"], cwd=folder, stdout=subprocess.DEVNULL)
 
 
-def disturb(trial, name):
+def inject_faults(trial, name):
     for attempt, move in enumerate(["drain", "shutdown", "drain", "death"], 1):
         node = trial.node_of(trial.running(name, attempt))
         time.sleep(2.5 * INTERVAL)
@@ -86,13 +86,13 @@ def main():
     with resume_trial.cluster(sys.argv[1]) as trial:
         began = time.monotonic()
         assert run_locally(trial.home / "short", 1000, 1000).wait() == 0
-        chunk = FRAME * max(1, round(1000 * INTERVAL / (time.monotonic() - began) / FRAME))
+        chunk = STEPS_PER_FRAME * max(1, round(1000 * INTERVAL / (time.monotonic() - began) / STEPS_PER_FRAME))
         steps = chunk * (SECONDS // INTERVAL)
         reference = run_locally(trial.home / "whole", chunk, steps)
         shutil.copy(trial.home / "whole/in.melt", trial.home)
         name = trial.ask("run", "--input=in.melt", "--resume=melt.restart", "--resume-every=10s",
                          "--output=melt.dump", "--output=final.dump", "--", "lmp", "-in", "in.melt")
-        disturb(trial, name)
+        inject_faults(trial, name)
         task = trial.ended(name, 10 * SECONDS)
         assert (task["state"], task["attempt"], task.get("warning")) == ("SUCCEEDED", 5, None), task
         eventually(lambda: reference.poll() is not None, "the undisturbed run", 10 * SECONDS, 1)

@@ -52,7 +52,7 @@ def check_output(trial, task):
 
 
 def private_bytes(node):
-    """Returns the memory of a node's process that no file backs."""
+    """Returns the anonymous resident memory of a node's process."""
     keeper = node.keeper.pid
     for child in pathlib.Path(f"/proc/{keeper}/task/{keeper}/children").read_text().split():
         status = pathlib.Path(f"/proc/{child}/status").read_text()
@@ -61,10 +61,10 @@ def private_bytes(node):
     return 0
 
 
-def replace(given):
+def replace(args):
     """Each manager in turn is wiped or replaced during uploads and collection. No acknowledged file is lost."""
     settings = {"node.roles": "manager", "files.grace": "2s"}
-    with cluster(given.binary, **settings) as trial:
+    with cluster(args.binary, **settings) as trial:
         trial.start()
         worker = add_worker(trial, "w", **{"worker.slots": 2})
         kept, stop = [], threading.Event()
@@ -87,7 +87,7 @@ def replace(given):
         with concurrent.futures.ThreadPoolExecutor() as pool:
             uploads = pool.submit(upload)
             try:
-                for turn in range(given.replacements):
+                for turn in range(args.replacements):
                     count = len(kept)
                     eventually(lambda n=count: uploads.done() or len(kept) > n, "an upload")
                     old = trial.nodes[turn % 3]
@@ -134,9 +134,9 @@ def swap_manager(trial, old, name, settings, is_dead):
     trial.workers.append(old)
 
 
-def move(given):
+def move(args):
     """Restart files move between two workers while a manager is killed during the upload."""
-    with cluster(given.binary, **{"node.roles": "manager"}) as trial:
+    with cluster(args.binary, **{"node.roles": "manager"}) as trial:
         trial.start()
         workers = [add_worker(trial, "w1"), add_worker(trial, "w2")]
         make_output(trial, 1, "--wait")
@@ -151,9 +151,9 @@ def move(given):
 
         task = shell(trial, f"""
             if [ -e state/sum ]; then exec sha256sum -c state/sum; fi
-            mkdir state; head -c {given.megabytes}M /dev/urandom >state/model; sha256sum state/model >state/sum
+            mkdir state; head -c {args.megabytes}M /dev/urandom >state/model; sha256sum state/model >state/sum
             echo ready; exec sleep 3600""", "--resume=state", "--stop-timeout=10s")
-        patience = 60 + given.megabytes // 4
+        patience = 60 + args.megabytes // 4
         eventually(lambda: "ready" in trial.run("logs", task).stdout, "the restart files", patience, 0.2)
         victim = trial.leader("files")
         with concurrent.futures.ThreadPoolExecutor() as pool:
@@ -168,9 +168,9 @@ def move(given):
         return "private memory grew by " + ", ".join(f"{x.name} {n / 1e6:.0f} MB" for x, n in growth.items())
 
 
-def backup(given):
+def backup(args):
     """A backup has the chunks. Without them, `check` and `restore` name the task."""
-    with cluster(given.binary, "x") as trial:
+    with cluster(args.binary, "x") as trial:
         trial.start()
         task = make_output(trial, "5M", "--wait")
         trial.ask("backup", "all")
@@ -189,17 +189,17 @@ def backup(given):
             if source == "bare":
                 trial.says("missing or damaged chunks")
                 assert "damaged" in trial.run("get", task, "--to=other").stderr
-                said = trial.run("backup", "again")
-                assert said.returncode == 4 and task in said.stderr, said
+                printed = trial.run("backup", "again")
+                assert printed.returncode == 4 and task in printed.stderr, printed
             else:
                 check_output(trial, task)
             trial.stop()
             shutil.rmtree(data)
 
 
-def full(given):
+def full(args):
     """A full store holds back only tasks with outputs, until somebody removes some."""
-    with cluster(given.binary, "x", **{"files.max_total": "4MiB", "files.grace": "2s", "worker.slots": 1}) as trial:
+    with cluster(args.binary, "x", **{"files.max_total": "4MiB", "files.grace": "2s", "worker.slots": 1}) as trial:
         trial.start()
         large = make_output(trial, "3900K", "--wait", "--product=lab")
         trial.says("the store of files has 3.8 MiB of 4.0 MiB")
@@ -218,9 +218,9 @@ def full(given):
             trial.await_success(task)
 
 
-def shared(given):
+def shared(args):
     """A shared folder takes the chunks, and a read-only input is placed once."""
-    with cluster(given.binary, "x", **{"node.roles": "manager", "files.grace": "2s"}) as trial:
+    with cluster(args.binary, "x", **{"node.roles": "manager", "files.grace": "2s"}) as trial:
         store = trial.folder / "store"
         store.mkdir()
         with open(trial.nodes[0].conf, "a", encoding="utf-8") as conf:
@@ -245,8 +245,8 @@ def shared(given):
 PARTS = {x.__name__: x for x in (replace, move, backup, full, shared)}
 
 
-def run_part(name, given):
-    figures = PARTS[name](given)
+def run_part(name, args):
+    figures = PARTS[name](args)
     print(PARTS[name].__doc__ + (f" ({figures})" if figures else ""), flush=True)
 
 
@@ -256,9 +256,9 @@ def main():
     parser.add_argument("--parts", nargs="+", choices=PARTS, default=list(PARTS))
     parser.add_argument("--megabytes", type=int, default=2048, help="size of the restart files")
     parser.add_argument("--replacements", type=int, default=9)
-    given = parser.parse_args()
+    args = parser.parse_args()
     with concurrent.futures.ProcessPoolExecutor(3) as pool:
-        for done in [pool.submit(run_part, name, given) for name in given.parts]:
+        for done in [pool.submit(run_part, name, args) for name in args.parts]:
             done.result()
 
 

@@ -1,13 +1,13 @@
 # SPDX-FileCopyrightText: 2026 The Coppice contributors
 # SPDX-License-Identifier: BSD-3-Clause
-"""A process service that shows what it gets: the headers of a GET, and size and checksum of the body of a POST."""
+"""A process service that echoes the headers of a GET, and the size and checksum of the body of a POST."""
 
 import json
 import os
 import zlib
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
-PART = 1 << 18
+READ_SIZE = 1 << 18
 
 
 class Mirror(BaseHTTPRequestHandler):
@@ -22,9 +22,9 @@ class Mirror(BaseHTTPRequestHandler):
         self.end_headers()
         self.wfile.write(text.encode())
 
-    def take(self, left):
+    def read_bytes(self, left):
         while left > 0:
-            part = self.rfile.read(min(left, PART))
+            part = self.rfile.read(min(left, READ_SIZE))
             if not part:
                 raise EOFError("the body is incomplete")
             left -= len(part)
@@ -32,10 +32,10 @@ class Mirror(BaseHTTPRequestHandler):
 
     def body(self):
         if "Content-Length" in self.headers:
-            yield from self.take(int(self.headers["Content-Length"]))
+            yield from self.read_bytes(int(self.headers["Content-Length"]))
             return
         while size := int(self.rfile.readline(), 16):
-            yield from self.take(size)
+            yield from self.read_bytes(size)
             self.rfile.readline()
         self.rfile.readline()
 

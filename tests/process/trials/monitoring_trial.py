@@ -26,7 +26,7 @@ from clocked_cluster import PR_SET_PDEATHSIG, SKIPPED, Node, eventually, free_po
 
 HERE = pathlib.Path(__file__).resolve().parent
 EXAMPLES = HERE.parents[2] / "examples" / "monitoring"
-LOSS = "2 of 3 managers have lost their data: b and c came back with empty data folders"
+DATA_LOSS_MESSAGE = "2 of 3 managers have lost their data: b and c came back with empty data folders"
 TRIGGERS = """
 [trigger."etl/load"]
 cron = "0 2 29 2 *"
@@ -100,11 +100,11 @@ class Prometheus:
 
 
 class Trial:
-    """Of the managers, "a" is also worker and gateway, and believes that its log is the journal."""
+    """Three managers. "a" is also a worker and a gateway, and treats its log file as systemd's journal."""
 
     def __init__(self, binary: str, tools: pathlib.Path, folder: pathlib.Path):
         self.binary, self.tools, self.folder = binary, tools, folder
-        self.ports = free_ports()  # Keeps the lock.
+        self.ports = free_ports()  # Holds the lock on the ports.
         self.api = next(self.ports)
         self.access_log = folder / "access.log"
         places = {name: next(self.ports) for name in "abc"}
@@ -117,16 +117,16 @@ class Trial:
         self.token = ""
         self.prometheus: Prometheus | None = None
 
-    def say(self, *words: str, node: int = 0) -> subprocess.CompletedProcess[str]:
+    def run_cli(self, *words: str, node: int = 0) -> subprocess.CompletedProcess[str]:
         return subprocess.run([self.binary, *words], env={**os.environ, "COPPICE_ADDRESS": self.nodes[node].address},
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=120, check=False)
 
-    def do(self, *words: str) -> str:
-        done = self.say(*words)
+    def run_ok(self, *words: str) -> str:
+        done = self.run_cli(*words)
         require(done.returncode == 0, f"coppice {' '.join(words)}: {done.stdout}")
         return done.stdout
 
-    def ask(self, path: str, body: str | None = None, **headers: str) -> tuple[int, str]:
+    def call_gateway(self, path: str, body: str | None = None, **headers: str) -> tuple[int, str]:
         return fetch(self.api, path, {"Authorization": f"Bearer {self.token}", **headers}, body)
 
     def promtool(self, *words: str, page: str = "") -> None:
@@ -135,12 +135,15 @@ class Trial:
         require(done.returncode == 0, f"promtool {' '.join(words)}:\n{done.stdout}{done.stderr}")
 
     def await_metrics(self, wanted: dict[str, float | None]) -> str:
-        """Returns a page that has these values, and promtool's approval. None stands for any value above 0."""
+        """Waits for a metrics page with these values, checks it with promtool, and returns it.
+
+        None stands for any value above 0.
+        """
         page, wrong = "", list(wanted)
 
         def is_right() -> bool:
             nonlocal page, wrong
-            page = self.ask("/metrics")[1]
+            page = self.call_gateway("/metrics")[1]
             got = {name: float(value) for name, value in re.findall(r"^coppice_(\S+) (\S+)$", page, re.MULTILINE)}
             wrong = [f"{name} is {got.get(name)}" for name, value in wanted.items()
                      if not (got.get(name, 0) > 0 if value is None else got.get(name) == value)]
@@ -159,12 +162,12 @@ class Trial:
         for node in self.nodes:
             node.fakes_time = False
             node.start()
-        eventually(lambda: self.say("nodes").stdout.count("healthy") == 3, "three healthy nodes", pause=0.1)
-        self.token = self.do("token", "create", "t", "--role=operator").split()[0]
+        eventually(lambda: self.run_cli("nodes").stdout.count("healthy") == 3, "three healthy nodes", pause=0.1)
+        self.token = self.run_ok("token", "create", "t", "--role=operator").split()[0]
         self.await_metrics({"cluster_up": 1})
 
     def start_prometheus(self) -> None:
-        token = self.do("token", "create", "prometheus", "--role=viewer").split()[0]
+        token = self.run_ok("token", "create", "prometheus", "--role=viewer").split()[0]
         self.prometheus = server = Prometheus(self.tools, self.folder, next(self.ports), self.api, token)
         eventually(lambda: server.query("coppice_cluster_up == 1"), "a scrape", pause=0.5)
         require(not server.query('ALERTS{alertname!="CoppiceDiskAlmostFull"}'), "a new cluster has no alerts")
@@ -172,15 +175,16 @@ class Trial:
     def check_metrics(self) -> None:
         for name, text in {"triggers.toml": TRIGGERS, "services.conf": SERVICES}.items():
             (self.folder / name).write_text(text)
-        self.do("apply", str(self.folder / "triggers.toml"))
-        self.do("service", "apply", str(self.folder / "services.conf"))
-        eventually(lambda: self.ask("/s/web/first?password=swordfish", **{"Idempotency-Key": 'k"1'})[0] == 200, "web")
-        require(self.ask("/s/web/locked", "")[0] == 401, "web refuses")
-        self.do("trigger", "fire", "etl/load")
-        self.do("trigger", "fire", "etl/tidy", "--wait")
-        self.do("run", "--wait", "--product=saves", "--output=out", "--", "sh", "-c", "echo >out")
-        self.do("run", "--product=etl", "--label=gpu=yes", "--", "true")
-        self.do("run", "--product=etl", "--", "sleep", "600")
+        self.run_ok("apply", str(self.folder / "triggers.toml"))
+        self.run_ok("service", "apply", str(self.folder / "services.conf"))
+        eventually(lambda: self.call_gateway("/s/web/first?password=swordfish", **{"Idempotency-Key": 'k"1'})[0] == 200,
+                   "web")
+        require(self.call_gateway("/s/web/locked", "")[0] == 401, "web refuses")
+        self.run_ok("trigger", "fire", "etl/load")
+        self.run_ok("trigger", "fire", "etl/tidy", "--wait")
+        self.run_ok("run", "--wait", "--product=saves", "--output=out", "--", "sh", "-c", "echo >out")
+        self.run_ok("run", "--product=etl", "--label=gpu=yes", "--", "true")
+        self.run_ok("run", "--product=etl", "--", "sleep", "600")
         page = self.await_metrics({
             "cluster_up": 1, 'group_has_leader{group="shard-0"}': 1, "cluster_data_lost": 0,
             'node_up{node="c"}': 1, 'node_disk_free_bytes{node="c"}': None,
@@ -202,7 +206,7 @@ class Trial:
 
     def check_access_log(self) -> None:
         former = self.access_log.rename(self.folder / "access.log.1")
-        require(self.ask(f"/v1/tasks/{self.token}")[0] >= 400, "a token is no id")
+        require(self.call_gateway(f"/v1/tasks/{self.token}")[0] >= 400, "a token is no id")
         eventually(lambda: self.access_log.exists() and "/v1/tasks/" in self.access_log.read_text(), "a new file")
         text = former.read_text() + self.access_log.read_text()
         require(self.token not in text and "swordfish" not in text, "the access log has no secrets")
@@ -222,23 +226,24 @@ class Trial:
             node.start()
         self.await_metrics({"cluster_up": 0, "cluster_data_lost": 1})
         for place, node in enumerate(self.nodes):
-            eventually(lambda x=node: f" error [{x.name}] {LOSS}" in x.log(), f"the log of {node.name} tells of it")
+            eventually(lambda x=node: f" error [{x.name}] {DATA_LOSS_MESSAGE}" in x.log(),
+                       f"the log of {node.name} tells of it")
             for words in ["status"], ["managers"], ["managers", "--stale"], ["run", "--", "true"]:
-                said = " ".join(self.say(words[0], "--patience=500ms", *words[1:], node=place).stdout.split())
-                require(LOSS in said and "coppice restore" in said and "elect" not in said,
-                        f"coppice {' '.join(words)} at {node.name}: {said}")
+                printed = " ".join(self.run_cli(words[0], "--patience=500ms", *words[1:], node=place).stdout.split())
+                require(DATA_LOSS_MESSAGE in printed and "coppice restore" in printed and "elect" not in printed,
+                        f"coppice {' '.join(words)} at {node.name}: {printed}")
         if self.prometheus:
             self.prometheus.await_alert("CoppiceDataLost")
 
     def check_restore(self) -> None:
-        """Follows the advice."""
+        """Restores the cluster from the surviving manager, as the error message advises."""
         survivor = self.nodes[0]
         survivor.kill()
         left = (self.folder / "a").rename(self.folder / "left")
-        eventually(lambda: self.say("restore", str(left), "--config", str(survivor.conf)).returncode == 0,
+        eventually(lambda: self.run_cli("restore", str(left), "--config", str(survivor.conf)).returncode == 0,
                    "a restore once the commands of the node have ended", pause=0.2)
         survivor.start()
-        eventually(lambda: "have lost" not in self.say("status", node=1).stdout, "an end of the message", pause=0.1)
+        eventually(lambda: "have lost" not in self.run_cli("status", node=1).stdout, "an end of the message", pause=0.1)
         self.await_metrics({"cluster_up": 1, "cluster_data_lost": 0, 'node_up{node="b"}': 1,
                             'tasks_ended_total{product="etl",outcome="failed"}': 1})
 
@@ -287,16 +292,16 @@ def main() -> int:
     parser.add_argument("binary")
     parser.add_argument("tools", type=pathlib.Path)
     parser.add_argument("--scrape", action="store_true", help="let Prometheus scrape, and wait for its alerts")
-    given = parser.parse_args()
-    if not (given.tools / "promtool").exists():
+    args = parser.parse_args()
+    if not (args.tools / "promtool").exists():
         print("SKIPPED: promtool is missing; run scripts/install-prometheus")
         return SKIPPED
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # Lets the trial stop what it has started.
     folder = pathlib.Path(tempfile.mkdtemp(prefix="coppice-monitoring-"))
-    trial = Trial(given.binary, given.tools.resolve(), folder)
+    trial = Trial(args.binary, args.tools.resolve(), folder)
     is_kept = True
     try:
-        trial.run(given.scrape)
+        trial.run(args.scrape)
         is_kept = "COPPICE_KEEP" in os.environ
     finally:
         trial.stop()
