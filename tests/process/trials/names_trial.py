@@ -2,7 +2,7 @@
 # SPDX-FileCopyrightText: 2026 The Coppice contributors
 # SPDX-License-Identifier: BSD-3-Clause
 
-"""Commands speak of a flow as its file does: by its name, its keys, its items and its days."""
+"""Commands refer to a flow in the terms of its file: its name, its keys, its items and its dates."""
 
 import json
 

@@ -5,7 +5,7 @@
 """A cluster with TLS on slow and partly broken links: networks_trial.py COPPICE PART...
 
 A part is "pairs", "bulk", "crowd", or the Mbit/s of workers and managers, such as 20/100. Only the last two kinds have
-default settings, and judge times.
+default settings, and check timings.
 """
 
 import concurrent.futures
@@ -81,7 +81,7 @@ class Site:
     def await_balance(self, managers):
         eventually(lambda: all(x := self.leaders().values()) and len(set(x)) == managers, "the leaders", pause=0.2)
 
-    def says(self, text):
+    def await_status(self, text):
         eventually(lambda: text in " ".join(self.run("status").stdout.split()), text, pause=0.3)
 
     def store(self, name, size):
@@ -96,7 +96,7 @@ class Site:
         return self.ask("run", "--node", node, "--input", name, "--", "cmp", name, self.folder / name)
 
     def finish(self, task):
-        """Returns when its only attempt began and ended."""
+        """Waits until a task succeeds on its first attempt. Returns when it was submitted and when it ended."""
         self.ask("watch", task)
         [row] = self.rows("task", task)
         assert row["attempt"] == 1 and row["state"] == "SUCCEEDED", row
@@ -105,18 +105,18 @@ class Site:
     def count(self, pattern):
         return sum(len(re.findall(pattern, x.log())) for x in self.nodes.values())
 
-    def alarms(self):
+    def count_disruptions(self):
         return {"elections": self.count("is led by this manager") - self.count("is being handed over"),
                 "lost connections": self.count("lost the connection|was not answered|gives up")}
 
     @contextlib.contextmanager
-    def calm(self, nodes):
-        """Fails if there is an election meanwhile, or one of *nodes* is in doubt."""
+    def expect_stable(self, nodes):
+        """Fails if the block causes an election or a lost connection, or if one of *nodes* is suspected or down."""
         def watch():
             while not over.wait(0.2):
-                doubted.update(x["name"] for x in self.rows("nodes") if x.get("suspected") or x.get("state") == "down")
+                suspects.update(x["name"] for x in self.rows("nodes") if x.get("suspected") or x.get("state") == "down")
 
-        before, over, doubted = self.alarms(), threading.Event(), set()
+        before, over, suspects = self.count_disruptions(), threading.Event(), set()
         with concurrent.futures.ThreadPoolExecutor(1) as pool:
             watcher = pool.submit(watch)
             try:
@@ -124,13 +124,13 @@ class Site:
             finally:
                 over.set()
             watcher.result()
-        after = self.alarms()
-        assert all(after[x] <= before[x] for x in after) and not doubted & set(nodes), (before, after, doubted)
+        after = self.count_disruptions()
+        assert all(after[x] <= before[x] for x in after) and not suspects & set(nodes), (before, after, suspects)
 
 
 @contextlib.contextmanager
 def site(workers, round_trip, settings=None):
-    # In memory, or all nodes would wait for the same disk.
+    # Keep the data in memory, or all nodes would wait for the same disk.
     with tempfile.TemporaryDirectory(dir="/run", ignore_cleanup_errors=True) as folder:
         x = Site(pathlib.Path(folder), workers, round_trip, settings or {})
         try:
@@ -146,8 +146,11 @@ def site(workers, round_trip, settings=None):
             x.net.close()
 
 
-def measure(x, what, start, links, least):
-    """*links* has the useful bytes of those that may be the busiest."""
+def measure(x, what, start, links, min_utilization):
+    """Times a transfer, and checks the utilization and the overhead of the busiest link.
+
+    *links* maps each link that may be the busiest to the payload bytes that it must carry.
+    """
     before = x.net.carried()
     began, ended = x.finish(start())
     if what == "output":
@@ -155,11 +158,11 @@ def measure(x, what, start, links, least):
     need, link = max((size / x.net.rates[x.net.number[link[0]]], link) for link, size in links.items())
     use, cost = need / (ended - began), (x.net.carried()[link] - before[link]) / links[link]
     print(f"  {what}: {ended - began:.1f} s, {use:.2f} of the busiest link, {cost:.2f} times its bytes", flush=True)
-    assert use >= least and cost <= 1.2
+    assert use >= min_utilization and cost <= 1.2
 
 
 def back_up(x):
-    """A client's bulk goes both ways."""
+    """Checks that a remote client can upload an input and download a backup."""
     x.admit_laptop()
     (x.folder / "more").write_bytes(os.urandom(300_000))
     x.ask("run", "--in=1h", "--input=more", "--", "true", on="laptop")
@@ -168,11 +171,11 @@ def back_up(x):
 
 
 def catch_up(x, stored, sizes):
-    """An empty manager joins while files go both ways."""
+    """A manager with an empty data folder catches up during uploads and downloads."""
     x.nodes["c"].stop()
     shutil.rmtree(x.folder / "c")
     x.await_balance(2)
-    with x.calm(["a", "b", *x.workers]):
+    with x.expect_stable(["a", "b", *x.workers]):
         began, before = time.monotonic(), x.net.carried()["c", DOWN]
         x.nodes["c"].start()
         for task in [x.produce("v", sizes // 2), x.produce("v", sizes // 2), x.consume("v", "input")]:
@@ -195,10 +198,10 @@ def transfers(worker_mbit, manager_mbit, is_timed=True):
         beside = x.ask("run", "--node=v", "--", "sh", "-c", f"until test -e {x.folder}/end; do sleep 0.5; done")
         x.net.limit(x.workers, worker_mbit)
         x.net.limit(MANAGERS, manager_mbit)
-        with x.calm(x.nodes):
+        with x.expect_stable(x.nodes):
             links = {("v", UP): up, (x.leaders()["files"], UP): 2 * up}
             measure(x, "output", lambda: x.produce("v", up), links, 0.7 * is_timed)
-            # Any manager may send it.
+            # Any manager may send the input, so make w's link the bottleneck.
             x.net.limit(["w"], min(worker_mbit, manager_mbit))
             measure(x, "input", lambda: x.consume("w", "input"), {("w", DOWN): down}, 0.7 * is_timed)
             if not is_timed:
@@ -226,7 +229,7 @@ def crowd():
         x.net.limit(x.nodes, 20)
         nodes = x.rows("nodes")
         memory, before, growth = private_bytes(), x.net.carried(), 0
-        with x.calm(x.nodes), concurrent.futures.ThreadPoolExecutor(1) as pool:
+        with x.expect_stable(x.nodes), concurrent.futures.ThreadPoolExecutor(1) as pool:
             job = x.ask("run", "--split=40", "--input=input", "--", "cmp", "input", x.folder / "input")
             done = pool.submit(x.finish, job)
             while not concurrent.futures.wait([done], 0.1).done:
@@ -259,14 +262,14 @@ def pairs():
         x.await_balance(2)
         leader = x.leaders()["shard-0"]
         x.net.part("v", [leader])
-        x.says("which gateway g cannot reach")
-        x.says(f"node v can reach it, but not the leading manager {leader}")
+        x.await_status("which gateway g cannot reach")
+        x.await_status(f"node v can reach it, but not the leading manager {leader}")
         x.net.part("v", [leader], is_cut=False)
         x.ask("release", "v")
         eventually(lambda: x.run("status", "--check").returncode == 0, "a service on v", pause=0.3)
         x.admit_laptop()
         x.net.part("a", ["b", "c"])
-        x.says("cluster has no leader")
+        x.await_status("cluster has no leader")
         everyone = ",".join(map(x.address, MANAGERS))
         eventually(lambda: "no leader" not in (x.run("status", "-c", everyone, on="laptop").stdout or "no leader"),
                    "the majority's word", pause=0.3)

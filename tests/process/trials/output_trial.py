@@ -65,7 +65,7 @@ class Trial:
                               env=self.environment, capture_output=True, text=True, timeout=PATIENCE, check=False)
 
     def follow(self, script):
-        """Returns the client and the id of its task."""
+        """Starts `coppice run --follow`, and returns its process and the id of its task."""
         client = subprocess.Popen([self.binary, "run", "--follow", "--", "sh", "-c", script], env=self.environment,
                                   stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True,
                                   preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL))

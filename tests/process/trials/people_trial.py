@@ -73,7 +73,7 @@ def check_work(cluster, first, second):
 def check_removal(cluster, first, second, task):
     url, token = first.ask("login").split("#token=")
     assert json.load(get(cluster, f"{url}v1/me", token)) == {"name": "client first", "role": "OPERATOR"}
-    # A sign-in neither opens the gateway to others nor closes it to its own machine.
+    # A sign-in must not open the gateway to other remote clients, nor close it to local ones.
     assert get(cluster, f"{url}v1/me").status == 403 and get(cluster, "http://127.0.0.1:7480/v1/me").status == 200
     stream = get(cluster, f"{url}v1/tasks/{task}/progress", token)
     assert stream.status == 200

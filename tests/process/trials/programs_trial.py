@@ -23,11 +23,13 @@ from clocked_cluster import eventually
 
 SECONDS = 75  # About how long each program works.
 PERIOD = 4
-PLANNED = 3  # Most seconds of work that a planned move may repeat.
-UNPLANNED = PERIOD + 3 + 3  # With the upload, and the program's own interval.
+PLANNED_LIMIT = 3  # Maximum seconds of work that a planned move may repeat.
+UNPLANNED_LIMIT = PERIOD + 3 + 3  # Adds the upload time and the program's own save interval.
 
 
 class Program:
+    """A program under test. In subclasses, `repeated` returns the seconds of work that each move repeated."""
+
     def __init__(self, trial):
         self.trial, self.home = trial, trial.home
         self.name = None
@@ -74,7 +76,7 @@ class Download(Program):
 
     def prepare(self):
         self.data = random.Random(1).randbytes(self.rate * SECONDS)
-        self.ranges = []  # What each request was sent.
+        self.ranges = []  # The byte range that was sent for each request.
         download = self
 
         class Slow(http.server.BaseHTTPRequestHandler):
@@ -94,7 +96,7 @@ class Download(Program):
                 pass
 
         server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Slow)
-        server.handle_error = lambda *_: None  # The client goes away.
+        server.handle_error = lambda *_: None  # Clients disconnect when their task moves.
         threading.Thread(target=server.serve_forever, daemon=True).start()
         self.words = ("--resume blob* --output blob -- aria2c -c --no-conf --no-proxy=127.0.0.1 --auto-save-interval=1 "
                       f"--disk-cache=0 http://127.0.0.1:{server.server_port}/blob")
@@ -174,7 +176,7 @@ def main():
             print(f"{type(x).__name__}: the result is {'right' if x.is_right() else 'WRONG'}; seconds of work repeated "
                   f"by planned moves: {' '.join(f'{y:.1f}' for y in planned)}; by the dead machine: {unplanned:.1f}, "
                   f"with a period of {PERIOD}", flush=True)
-            assert x.is_right() and len(planned) == 5 and max(planned) <= PLANNED and unplanned <= UNPLANNED
+            assert x.is_right() and len(planned) == 5 and max(planned) <= PLANNED_LIMIT and unplanned <= UNPLANNED_LIMIT
         print(leaks.result())
 
 

@@ -2,7 +2,7 @@
 # SPDX-FileCopyrightText: 2026 The Coppice contributors
 # SPDX-License-Identifier: BSD-3-Clause
 
-"""Workers spare a registry's limit of pulls, and its outages cost no try. Registry and Apptainer are stand-ins."""
+"""Workers respect a registry's rate limit, and outages do not count as tries. Registry and Apptainer are fakes."""
 
 import contextlib
 import hashlib
@@ -26,7 +26,7 @@ APPTAINER = """#!/bin/sh
 
 class Registry(http.server.BaseHTTPRequestHandler):
     def handle(self):
-        if self.request.recv(1, socket.MSG_PEEK) != b"\x16":  # It has no TLS.
+        if self.request.recv(1, socket.MSG_PEEK) != b"\x16":  # Drops TLS handshakes.
             super().handle()
 
     def do_GET(self):
@@ -34,7 +34,7 @@ class Registry(http.server.BaseHTTPRequestHandler):
         status = self.server.statuses.pop(0) if self.server.statuses else 200
         self.send_response(status)
         self.send_header("Retry-After", "5")
-        if self.server.tells_digest:
+        if self.server.sends_digest:
             self.send_header("docker-content-digest", "sha256:" + hashlib.sha256(MANIFEST).hexdigest())
         self.send_header("Content-Length", str(len(MANIFEST)))
         self.end_headers()
@@ -53,7 +53,7 @@ def cluster(*place, statuses=()):
     (x.folder / "apptainer").chmod(0o755)
     x.nodes["v"].prefix = ["env", f"PATH={x.folder}:{os.environ['PATH']}", "no_proxy=*"]
     with x, http.server.ThreadingHTTPServer(("127.0.0.1", 0), Registry) as server:
-        server.requests, server.statuses, server.tells_digest = [], list(statuses), True
+        server.requests, server.statuses, server.sends_digest = [], list(statuses), True
         threading.Thread(target=server.serve_forever, daemon=True).start()
         x.task = ["run", "--attempts=1", f"--image=127.0.0.1:{server.server_port}/tool:1"]
         yield x, server
@@ -65,7 +65,7 @@ def pulls(*place):
         for _ in range(3):
             x.ask(*x.task, "--wait", "--", "true")
         assert {method for method, _ in server.requests} == {"HEAD"}
-        server.tells_digest = False
+        server.sends_digest = False
         x.ask(*x.task, "--wait", "--", "true")
         assert len(x.ask("environments", "--json").splitlines()) == 1
 

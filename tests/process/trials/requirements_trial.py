@@ -40,7 +40,7 @@ def python_without_venv(folder):
 
 
 def write_files(folder):
-    """Returns the kinds of requirements files, and writes what they refer to."""
+    """Returns the texts of requirements files by description, and writes the packages and files that they refer to."""
     main, extra = folder / "main", folder / "extra"
     for version in "1.0", "2.0", "3.0rc1":
         write_wheel(main, "alpha", version)
@@ -122,5 +122,5 @@ def run(binary, folder):
     return True
 
 
-secure_cluster.HOST = "127.0.0.1"  # micromamba needs the way to its packages.
+secure_cluster.HOST = "127.0.0.1"  # No network namespace, because micromamba downloads packages.
 sys.exit(try_out(run, os.path.abspath(sys.argv[1]), "coppice-"))

@@ -17,7 +17,7 @@ import tempfile
 from clocked_cluster import PATIENCE, Node, eventually, free_ports
 
 MIB = 1 << 20
-HOLD = "import time; b = b'x' * ({mib} << 20); {then}"
+HOLD_MEMORY = "import time; b = b'x' * ({mib} << 20); {then}"
 EVERY_NODE = """
 [trigger."p/own"]
 on = "never"
@@ -48,7 +48,7 @@ class Trial:
         """Returns the task that has run *code*."""
         return self.task(self.run("run", "--wait", *options, "--", sys.executable, "-c", code).stdout.strip())
 
-    def gated(self, gate, *options):
+    def submit_gated(self, gate, *options):
         """Submits a task that prints its GPUs, and ends when the file *gate* exists."""
         script = f"echo gpus=$CUDA_VISIBLE_DEVICES; until [ -e {self.folder / gate} ]; do sleep 0.05; done"
         return self.ask("run", *options, "--", "sh", "-c", script)
@@ -56,7 +56,7 @@ class Trial:
     def gpus_of(self, task):
         return eventually(lambda: self.run("logs", task).stdout.strip(), "its start").removeprefix("gpus=")
 
-    def explains(self, task, text):
+    def await_explanation(self, task, text):
         eventually(lambda: text in self.run("explain", task).stdout, text)
 
     def resources(self):
@@ -71,24 +71,24 @@ class Trial:
 
 def check_limits(trial):
     """Memory counts once, for all processes, also for those that hide."""
-    shared = HOLD.format(mib=60, then="import os; os.fork(); os.fork(); time.sleep(0.7)")
+    shared = HOLD_MEMORY.format(mib=60, then="import os; os.fork(); os.fork(); time.sleep(0.7)")
     task = trial.python(shared, "--ram=128M", "--attempts=1")
     assert task["state"] == "SUCCEEDED" and 60 < int(task["attempts"][0]["peakMemoryBytes"]) / MIB < 100, task
     spawning = "import subprocess; end = time.time() + 1\nwhile time.time() < end: subprocess.run('true')"
-    task = trial.python(HOLD.format(mib=80, then=spawning), "--ram=128M", "--attempts=1")
+    task = trial.python(HOLD_MEMORY.format(mib=80, then=spawning), "--ram=128M", "--attempts=1")
     assert task["state"] == "SUCCEEDED", task
-    hidden = "import os; os.fork(); os.fork() or os.setsid(); " + HOLD.format(mib=40, then="time.sleep(600)")
+    hidden = "import os; os.fork(); os.fork() or os.setsid(); " + HOLD_MEMORY.format(mib=40, then="time.sleep(600)")
     task = trial.python(hidden, "--ram=128M", "--attempts=1")
     assert task["error"]["code"] == "out_of_memory" and "its ram is 128 MiB" in task["cause"], task
     assert int(task["attempts"][0]["peakMemoryBytes"]) > 128 * MIB and int(task["attempts"][0]["cpuMs"]) > 0, task
-    task = trial.python(HOLD.format(mib=200, then=""), "--memory=100M", "--attempts=1")
+    task = trial.python(HOLD_MEMORY.format(mib=200, then=""), "--memory=100M", "--attempts=1")
     assert "(try --ram)" in task["cause"], task
 
 
 def check_growth(trial):
     """Only the piece that needs more memory gets more."""
-    code = HOLD.format(mib="(100 if {{piece}} == 0 else 1)",
-                       then="import os; time.sleep(600 * (len(b) >> 20 > int(os.environ['COPPICE_RAM_MIB'])))")
+    code = HOLD_MEMORY.format(mib="(100 if {{piece}} == 0 else 1)",
+                              then="import os; time.sleep(600 * (len(b) >> 20 > int(os.environ['COPPICE_RAM_MIB'])))")
     job = trial.python(code, "--split=3", "--ram=32M", "--ram-max=1G", "--backoff=10ms")
     assert job["state"] == "SUCCEEDED", job
     assert [int(x.get("ramBytes", 0)) // MIB for x in trial.task(job["id"] + "/0")["attempts"]] == [0, 64, 128]
@@ -106,19 +106,19 @@ def check_variables(trial):
     assert printed("echo $CUDA_VISIBLE_DEVICES ${ROCR_VISIBLE_DEVICES-unset}", "--gpus=2") == "4,7 unset"
     own = int(pathlib.Path("/proc/self/oom_score_adj").read_text())
     assert int(printed("cat /proc/self/oom_score_adj")) == min(max(own, 0) + 500, 1000)
-    # The launcher takes its own rank back once the command has started.
+    # The launcher restores its own oom_score_adj once the command has started.
     printed(f'until [ "$(cat /proc/$PPID/oom_score_adj)" = {own} ]; do sleep 0.01; done', "--timeout=20s")
     trial.ask("run", "--wait", "--ram=512M", "--attempts=1", "--", "node", "-e", "setTimeout(() => {}, 300)")
 
 
 def check_bookings(trial):
     """Nothing is promised twice: not to another shard, not to the node's own triggers, not after a crash."""
-    first = trial.gated("first", "--product=a", "--ram=600M", "--gpus=1")
+    first = trial.submit_gated("first", "--product=a", "--ram=600M", "--gpus=1")
     assert trial.gpus_of(first) == "4"
     trial.kill_node_process()
     trial.ask("apply", "-", text=EVERY_NODE)
-    second = trial.gated("second", "--product=b", "--ram=600M")
-    trial.explains(second, "it needs 600 MiB; the most that is free is 424 MiB, on n")
+    second = trial.submit_gated("second", "--product=b", "--ram=600M")
+    trial.await_explanation(second, "it needs 600 MiB; the most that is free is 424 MiB, on n")
     assert trial.ask("run", "--follow", "--gpus=1", "--", "printenv", "CUDA_VISIBLE_DEVICES") == "7"
     eventually(lambda: "a cluster of its own" in trial.node.log(), "the node knows the trigger")
     trial.ask("trigger", "fire", "p/own")
@@ -126,7 +126,7 @@ def check_bookings(trial):
                and x.get("promisedGpus") == 1 and "usedRamBytes" in x, "the figures of the node")
     too_large = trial.run("run", "--ram=1.5G", "--", "true")
     assert "it books 1536 MiB, and waits" in too_large.stderr, too_large
-    trial.explains(too_large.stdout.strip(), "no node is large enough")
+    trial.await_explanation(too_large.stdout.strip(), "no node is large enough")
     assert "4,7" not in trial.run("logs", "p/own").stdout
     for gate in "first", "second":
         (trial.folder / gate).touch()

@@ -17,7 +17,7 @@ import urllib.request
 import files_trial
 from clocked_cluster import PATIENCE, SKIPPED, eventually
 
-# Counts in two files that must agree, and notes the signal that stops it.
+# Counts up in two files that must agree, and records each SIGINT in the file `signals`.
 COUNTER = """
 trap 'echo INT >>signals; exit 0' INT
 test -e pair || { echo 0 >a; echo 0 >b; ln -s "$PWD/a" pair; rm todo; }
@@ -60,8 +60,8 @@ class Trial(files_trial.Trial):
     def log(self, name, attempt):
         return eventually(lambda: self.run("logs", name, f"--attempt={attempt}").stdout, "output", pause=0.1)
 
-    def got(self, code, *words):
-        """Returns the sizes of what `get` fetches."""
+    def fetched_sizes(self, code, *words):
+        """Runs `coppice get`, which must exit with *code*, and returns the size of each fetched file."""
         to = pathlib.Path(tempfile.mkdtemp(dir=self.home))
         done = self.run("get", *words, "--to", to)
         assert done.returncode == code, done
@@ -74,10 +74,10 @@ def check_large_output(trial):
     task = trial.ended(name)
     assert (task["attempt"], task["error"]["code"]) == (1, "bad_output"), task
     assert trial.node_of(task).stop() == 0
-    assert trial.got(4, name) == {"small": 2}
+    assert trial.fetched_sizes(4, name) == {"small": 2}
     trial.node_of(task).start()
     eventually(lambda: trial.run("files", name).returncode == 0, "the folder", pause=0.1)
-    assert trial.got(0, name) == {"small": 2, "model": 50 << 20}
+    assert trial.fetched_sizes(0, name) == {"small": 2, "model": 50 << 20}
 
 
 def check_folders(trial):
@@ -85,13 +85,13 @@ def check_folders(trial):
     name = trial.shell("mkdir d; echo 12 >d/part; echo ready; sleep 1000")
     trial.log(name, 1)
     trial.refuses("--attempt=last", "get", name)
-    assert trial.got(0, name, "--attempt=last") == {"d/part": 3}
+    assert trial.fetched_sizes(0, name, "--attempt=last") == {"d/part": 3}
     trial.ask("cancel", name)
     trial.ended(name)
-    assert trial.got(0, name, "d/p*", "--attempt=1") == {"d/part": 3}
+    assert trial.fetched_sizes(0, name, "d/p*", "--attempt=1") == {"d/part": 3}
     assert re.search(r"^lost .* cancelled ", trial.ask("task", name), re.M)
     name = trial.shell("echo 1 >a", "--output=a", "--output=b", "--attempts=1")
-    assert trial.ended(name)["error"]["code"] == "missing_output" and trial.got(4, name) == {"a": 2}
+    assert trial.ended(name)["error"]["code"] == "missing_output" and trial.fetched_sizes(4, name) == {"a": 2}
 
 
 def check_leftover(trial):
@@ -122,7 +122,7 @@ def check_moves(trial):
     def die(node):
         pid = next(x["pid"] for x in trial.rows("nodes") if x["name"] == node.name)
         os.kill(int(pid), signal.SIGKILL)
-        for _ in range(2):  # The second is by the node that has adopted it.
+        for _ in range(2):  # The second checkpoint is by the incarnation that has adopted the command.
             saved = trial.task(name)["checkpoint"]
             trial.until(name, lambda x, last=saved: x["checkpoint"] != last, "a copy")
         files_trial.restart(node)
@@ -136,7 +136,7 @@ def check_moves(trial):
         task = trial.until(name, lambda x, n=attempt: x.get("checkpoint", {}).get("attempt") == n, "a copy")
         if move:
             move(trial.node_of(task))
-    assert trial.got(0, name, "signals", "--attempt=last") == {"signals": 4 * len("INT\n")}
+    assert trial.fetched_sizes(0, name, "signals", "--attempt=last") == {"signals": 4 * len("INT\n")}
     assert task.get("tries", 0) == 0, task
     assert [(x["attempt"], x["cause"]) for x in trial.rows("regenerations", name)] == [(2, "ASKED")]
     trial.ask("cancel", name)

@@ -2,7 +2,7 @@
 # SPDX-FileCopyrightText: 2026 The Coppice contributors
 # SPDX-License-Identifier: BSD-3-Clause
 
-"""Users find their tasks, and look into those that run: usage, exec, signal and forward."""
+"""Users find their tasks, and inspect running ones: usage, exec, signal and forward."""
 
 import contextlib
 import fcntl
@@ -105,7 +105,7 @@ def commands(*place):
         assert any(y["kind"] == "ACCESSED" and y["what"] == "exec cat" and y["by"] for y in task(x, "job")["actions"])
 
         def end_by(act):
-            """Returns the exit code of the client, once the command is gone."""
+            """Starts `coppice exec`, calls *act* to end it, and returns its exit code once the command has ended."""
             with client(x, "exec", "job", "--", "sh", "-c", "echo $$; exec sleep 600") as process:
                 pid = process.stdout.readline()
                 act(process)
@@ -130,11 +130,11 @@ def terminal(*place):
         def shows(keys, text):
             os.write(near, keys)
 
-            def look():
+            def is_on_screen():
                 with contextlib.suppress(BlockingIOError):
                     screen.extend(os.read(near, 4096))
                 return text in screen
-            eventually(look, f"the terminal shows {text}")
+            eventually(is_on_screen, f"the terminal shows {text}")
         fcntl.ioctl(near, termios.TIOCSWINSZ, struct.pack("4H", 30, 100, 0, 0))
         with client(x, "exec", "job", "--", "sh", stdin=far, stdout=far) as shell:
             eventually(lambda: not termios.tcgetattr(far)[3] & termios.ECHO, "raw mode")

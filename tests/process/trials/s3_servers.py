@@ -22,7 +22,7 @@ BUCKET = "work"
 
 
 class Imitation(http.server.ThreadingHTTPServer):
-    """Fails every seventh request, and has pages of two keys, with empty ones between them."""
+    """A fake S3 server. Every seventh request fails, and listings alternate between two keys and an empty page."""
 
     daemon_threads = True
 
@@ -35,7 +35,7 @@ class Imitation(http.server.ThreadingHTTPServer):
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def handle_error(self, *_):
-        """Clients are killed."""
+        """Ignores errors, because the trials kill clients during requests."""
 
     def keys(self):
         return sorted(self.objects)
@@ -52,7 +52,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
     disable_nagle_algorithm = True
 
     def log_message(self, *_):
-        """Keeps quiet."""
+        """Suppresses the request log."""
 
     def answer(self, status, body=b""):
         self.send_response(status)
@@ -104,7 +104,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 
 class Seaweed:
-    """SeaweedFS, which checks signatures. *tools* has weed and rclone."""
+    """SeaweedFS, which checks signatures. The folder *tools* contains weed and rclone."""
 
     def __init__(self, ports: Iterator[int], folder: pathlib.Path, tools: pathlib.Path) -> None:
         folder.mkdir()

@@ -26,7 +26,10 @@ def enter_namespace():
 
 
 class SecureCluster:
-    """Managers, which are also workers, at the ports from *first_port* on."""
+    """A cluster of managers that are also workers, on consecutive ports from *first_port*.
+
+    *managers* has one letter for each name. In *settings*, the first underscore of a key stands for a dot.
+    """
 
     def __init__(self, binary, folder, first_port, managers, **settings):
         folder.mkdir()
@@ -66,7 +69,7 @@ class SecureCluster:
         return self.folder / f"{client}.pem"
 
     def environment(self, client=None):
-        """Without a *client*, the local socket of a manager is used."""
+        """Returns the variables for running coppice as *client*. Without one, a manager's local socket is used."""
         return {**os.environ, "HOME": str(self.folder), "XDG_CONFIG_HOME": "", "COPPICE_ADDRESS": self.address,
                 "COPPICE_CREDENTIAL": str(self.credential(client)) if client else ""}
 
@@ -75,16 +78,18 @@ class SecureCluster:
                               capture_output=True, text=True, timeout=PATIENCE, check=False)
 
     def ask(self, *words, **options):
+        """Runs a coppice command that must succeed, and returns its output."""
         done = self.run(*words, **options)
         assert done.returncode == 0, (words, done)
         return done.stdout
 
     def rows(self, *words):
+        """Runs a command with --json, and returns its rows by name."""
         return {row.get("name") or row["holder"]["name"]: row
                 for row in map(json.loads, self.run(*words, "--json").stdout.splitlines())}
 
     def refuses(self, cause, *words, **options):
-        """Checks that a command fails with one line."""
+        """Checks that a command fails with a one-line error that contains *cause*."""
         done = self.run(*words, **options)
         assert done.returncode != 0 and cause in done.stderr and done.stderr.count("\n") == 1, (words, done)
 
@@ -96,6 +101,7 @@ class SecureCluster:
         return self.ask("tls", "invite", *whom, "-c", self.first.address, "--patience=30s").strip()
 
     def enrol(self, kind, node):
+        """Gives a node a credential as a "manager" or "worker"."""
         self.ask("tls", "join", self.first.address, self.invite(kind, node.name), "--config", node.conf)
 
     def enrol_client(self, name, role):
@@ -111,14 +117,14 @@ class SecureCluster:
         self.await_health()
 
     def await_health(self):
-        def is_well():
+        def all_are_healthy():
             healthy = [name for name, row in self.rows("nodes").items() if row.get("state") == "healthy"]
             return len(healthy) == sum(bool(node.keeper) for node in self.nodes.values())
-        eventually(is_well, "all nodes are healthy", pause=0.1)
+        eventually(all_are_healthy, "all nodes are healthy", pause=0.1)
 
 
 class Load:
-    """Runs one task after the other while it is entered, and checks that each has run once."""
+    """A context that runs one task after another in the background, and checks at its end that each ran once."""
 
     def __init__(self, cluster, client=None):
         self.cluster = cluster

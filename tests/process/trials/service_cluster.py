@@ -35,19 +35,21 @@ class ServiceCluster(SecureCluster):
         return json.loads(self.ask("service", "show", name, "--json"))
 
     def ready(self, name):
-        """Returns the place of the only instance, once that is ready on the current start of its node."""
-        def look():
+        """Waits until the only instance is ready on its node's current incarnation, and returns its placement."""
+        def ready_placement():
             place = self.service(name)["places"][0]
             return (place.get("status") == "SERVICE_READY"
                     and place["incarnation"] == self.rows("nodes")[place["node"]]["incarnation"] and place)
-        return eventually(look, f"{name} is ready", pause=0.1)
+        return eventually(ready_placement, f"{name} is ready", pause=0.1)
 
     def crash(self, node):
+        """Kills a node's process, and waits until its keeper has restarted it."""
         before = self.rows("nodes")[node]
         os.kill(int(before["pid"]), signal.SIGKILL)
         eventually(lambda: self.rows("nodes").get(node, before)["pid"] != before["pid"], "it is back", pause=0.1)
 
     def says(self, text):
+        """Waits until `coppice status` prints *text*."""
         eventually(lambda: text in " ".join(self.ask("status").split()), f"status says '{text}'", pause=0.3)
 
     def open(self, path, data=None):

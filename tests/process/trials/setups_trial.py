@@ -12,8 +12,8 @@ from service_cluster import ServiceCluster
 from tiny_packages import write_project, write_wheel
 
 
-def script(x, text):
-    """The build makes the program `tool`, once the file `go` exists."""
+def write_setup(x, text):
+    """Writes a setup script that builds the program `tool` once the file `go` exists. Returns the --setup option."""
     (file := x.folder / "setup.sh").write_text(f"""echo began | tee -a {x.folder}/ledger
         until [ -e {x.folder}/go ]; do sleep 0.1; done; cat {x.folder}/package
         cd "$COPPICE_ENVIRONMENT"; mkdir bin; echo 'echo {text}' >bin/tool; chmod +x bin/tool
@@ -29,22 +29,24 @@ def count(x, word):
 def kills(*place):
     with ServiceCluster(*place, "vw") as x:
         (x.folder / "package").touch()
-        job = x.ask("run", script(x, "one"), "--split=40", "--stall-timeout=20s", "--", "tool").strip()
+        job = x.ask("run", write_setup(x, "one"), "--split=40", "--stall-timeout=20s", "--", "tool").strip()
         eventually(lambda: count(x, "began") == 2, "both build")
         eventually(lambda: "its environment" in x.ask("task", f"{job}/0"), "it shows", pause=0.2)
         x.crash("v")
         eventually(lambda: count(x, "began") == 3, "it builds again")
         (x.folder / "go").touch()
         x.ask("watch", job)
-        assert x.ask("run", "-fq", script(x, "one"), "--", "sh", "-c", "stat -c %A $(command -v tool)").count("w") == 0
+        assert x.ask("run", "-fq", write_setup(x, "one"), "--", "sh", "-c",
+                     "stat -c %A $(command -v tool)").count("w") == 0
         assert count(x, "done") == 2
-        assert x.ask("run", "-fq", script(x, "one"), "--product=other", "--", "tool") == "began\none\n"
+        assert x.ask("run", "-fq", write_setup(x, "one"), "--product=other", "--", "tool") == "began\none\n"
 
 
 def failures(*place):
     with ServiceCluster(*place) as x:
         (x.folder / "go").touch()
-        done = x.run("run", "--wait", script(x, "one"), "--split=100", "--max-failed=99", "--attempts=1", "--", "tool")
+        done = x.run("run", "--wait", write_setup(x, "one"), "--split=100", "--max-failed=99",
+                     "--attempts=1", "--", "tool")
         assert "package: No such file" in done.stderr and count(x, "began") == 1, done
         (x.folder / "package").touch()
         x.ask("retry", job := done.stdout.strip())
@@ -96,7 +98,7 @@ def listing(*place):
         for name in "go", "package":
             (x.folder / name).touch()
         assert x.ask("environments") == "no environments\n"
-        task = x.ask("run", script(x, "one"), "--node=v", "--", "sh", "-c",
+        task = x.ask("run", write_setup(x, "one"), "--node=v", "--", "sh", "-c",
                      f"until [ -e {x.folder}/end ]; do sleep 0.1; done; tool").strip()
         row = json.loads(eventually(lambda: x.ask("environments", "--json"), "it is built", pause=0.1))
         assert (row["node"], row["owner"], row["source"]) == ("v", "default", str(x.folder / "setup.sh")), row
@@ -105,7 +107,7 @@ def listing(*place):
         x.refuses("is not a worker", "environments", "a")
         x.refuses("is not an id", "environments", "--remove", "setup.sh")
         assert "from node v" in x.ask("environments", "--remove", row["id"][:8])
-        assert x.ask("run", "-fq", script(x, "one"), "--node=v", "--", "tool") == "began\none\n"
+        assert x.ask("run", "-fq", write_setup(x, "one"), "--node=v", "--", "tool") == "began\none\n"
         (x.folder / "end").touch()
         x.ask("watch", task)
 
@@ -115,7 +117,7 @@ def service(*place):
         for name in "go", "package":
             (x.folder / name).touch()
         for text in "one", "two":
-            script(x, text)
+            write_setup(x, text)
             x.apply("s", "command = sh -c 'tool; exec sleep 999'", "port = none", "setup = setup.sh",
                     "health_command = tool")
         x.crash("v")

@@ -4,7 +4,7 @@
 
 """Products share a cluster: sharing_trial.py COPPICE [--full] [PART...]
 
-Tasks keep ledgers of their own. Only --full judges times, with one part at a time.
+The tasks record when they run in ledger files. Only --full checks timings, and it runs one part at a time.
 """
 
 import concurrent.futures
@@ -18,7 +18,7 @@ from stored_cluster import cluster
 BINARY = sys.argv[1]
 FULL = "--full" in sys.argv
 
-# Sleeps without another process: nothing is ever written to that pipe.
+# Defines `nap`, which sleeps without starting a process: it reads from a pipe that nobody writes to.
 NAP = "exec 9<>$0/silence; nap() { read -rt $1 -u 9; true; }; "
 SPAN = NAP + "echo $EPOCHREALTIME $2 >>$0/$1; nap $2"
 BEATS = NAP + "for ((i = 0; i <= $1; ++i)); do echo $$ $EPOCHREALTIME >>$0/beats; ((i == $1)) || nap 0.1; done"
@@ -43,13 +43,13 @@ def managers(names, shards):
     return cluster(BINARY, names, **{"node.roles": "manager", "cluster.shards": shards})
 
 
-def flood(trial, product, shard, pieces, script, *words, options=()):
+def submit_pieces(trial, product, shard, pieces, script, *words, options=()):
     trial.ask("product", "bind", product, shard)
     return trial.ask("run", f"--product={product}", f"--split={pieces}", *options, "--", "bash", "-c", script,
                      trial.folder, *words).strip()
 
 
-def held(trial):
+def slots_by_product(trial):
     return {x["name"]: x.get("held", {}).get("slots", 0) for x in trial.rows("products")}
 
 
@@ -70,14 +70,15 @@ def check_shares(shards):
         start(trial, 2, slots // 2)
         for i, (name, (share, seconds)) in enumerate(products.items()):
             trial.ask("product", "set", name, f"--share={share}")
-            flood(trial, name, i % shards, 100_000, SPAN, name, seconds)
+            submit_pieces(trial, name, i % shards, 100_000, SPAN, name, seconds)
         wanted = {name: slots * share // 4 for name, (share, _) in products.items()}
-        eventually(lambda: held(trial) == wanted, "the shares", patience=90, pause=0.2)
+        eventually(lambda: slots_by_product(trial) == wanted, "the shares", patience=90, pause=0.2)
         begin = time.time()
         for shard in 0, shards - 1:
             restart(trial.leader(f"shard-{shard}"))
-            eventually(lambda: held(trial) == wanted, "the shares under a new leader", patience=90, pause=0.2)
-            time.sleep(60 if FULL else 0)  # The measurement.
+            eventually(lambda: slots_by_product(trial) == wanted, "the shares under a new leader",
+                       patience=90, pause=0.2)
+            time.sleep(60 if FULL else 0)  # The measurement period.
         if not FULL:
             return "the shares return"
         found = {name: slots_by_ledger(trial.folder / name, begin, time.time()) for name in products}
@@ -98,12 +99,12 @@ def three_shards():
 def preemption():
     with managers("x", 2) as trial:
         start(trial, 1, 4)
-        sweep = flood(trial, "sweep", 0, 4, STEPS, options=["--preemptible", "--resume=n", "--attempts=1"])
+        sweep = submit_pieces(trial, "sweep", 0, 4, STEPS, options=["--preemptible", "--resume=n", "--attempts=1"])
         waits = []
         for shard, size in (0, 1), (1, 2):
-            eventually(lambda: held(trial)["sweep"] == 4, "a full cluster", pause=0.2)
+            eventually(lambda: slots_by_product(trial)["sweep"] == 4, "a full cluster", pause=0.2)
             began = time.time()
-            trial.await_success(flood(trial, f"new{shard}", shard, 1, "true", options=[f"--cpus={size}"]))
+            trial.await_success(submit_pieces(trial, f"new{shard}", shard, 1, "true", options=[f"--cpus={size}"]))
             waits.append(time.time() - began)
         (trial.folder / "enough").touch()
         trial.await_success(sweep)
@@ -121,11 +122,11 @@ def usage():
     seconds = 30 if FULL else 3
     with managers("abc", 1) as trial:
         start(trial, 2, 2)
-        job = flood(trial, "work", 0, 8, BEATS, 10 * seconds, options=["--attempts=9"])
+        job = submit_pieces(trial, "work", 0, 8, BEATS, 10 * seconds, options=["--attempts=9"])
         for node in trial.workers[0], trial.leader(), trial.workers[1]:
-            time.sleep(0.6 * seconds)  # Work for the kill to hit.
+            time.sleep(0.6 * seconds)  # Lets the tasks do work that the kill interrupts.
             node.kill()
-            time.sleep(0.2 * seconds)  # This must not be counted.
+            time.sleep(0.2 * seconds)  # This downtime must not count as usage.
             node.start()
         trial.await_success(job)
         beats = {}

@@ -14,7 +14,7 @@ from secure_cluster import enter_namespace
 
 
 def main(checks):
-    """The arguments of the program are the binary, and the names of checks if not all are wanted."""
+    """Runs each check as check(binary, folder, first_port). Command line: BINARY [CHECK...]."""
     if not enter_namespace():
         print("SKIPPED: this machine has no network namespaces")
         sys.exit(SKIPPED)

@@ -23,7 +23,7 @@ from switched_cluster import ip
 
 TUNSETIFF, PLAIN_TUN = 0x400454CA, 0x1001
 UP, DOWN, OUT = range(3)
-LONGEST_QUEUE = 0.2  # Seconds.
+MAX_QUEUE_DELAY = 0.2  # Seconds.
 
 
 class Network:
@@ -32,7 +32,7 @@ class Network:
         self.devices = {self.number[name]: self.attach(name) for name in names}
         self.rates = multiprocessing.RawArray("d", [1e10] * 256)
         self.bytes = [multiprocessing.RawArray("q", 256) for _ in (UP, DOWN)]
-        self.walls = multiprocessing.RawArray("b", 256 * 256)
+        self.blocked_pairs = multiprocessing.RawArray("b", 256 * 256)
         self.router = multiprocessing.Process(target=self.route, args=[round_trip / 2])
         self.router.start()
 
@@ -54,13 +54,15 @@ class Network:
         return device
 
     def limit(self, names, mbit):
+        """Limits the links of these hosts to *mbit* Mbit/s in each direction."""
         for name in names:
             self.rates[self.number[name]] = mbit * 1e6 / 8
 
     def part(self, first, others, is_cut=True):
+        """Cuts the links between the host *first* and each of *others*, or restores them."""
         for other in others:
             for x, y in itertools.permutations([self.number[first], self.number[other]]):
-                self.walls[256 * x + y] = is_cut
+                self.blocked_pairs[256 * x + y] = is_cut
 
     def carried(self):
         """Returns the bytes that each link has carried in each direction."""
@@ -68,13 +70,13 @@ class Network:
 
     def route(self, delay):
         libc.prctl(PR_SET_PDEATHSIG, signal.SIGKILL)
-        poll, due, order, busy = select.epoll(), [], itertools.count(), [[0] * 256, [0] * 256]
+        poll, due, order, busy_until = select.epoll(), [], itertools.count(), [[0] * 256, [0] * 256]
         for device in self.devices.values():
             poll.register(device, select.EPOLLIN)
 
         def enqueue(way, host, packet, at):
-            if busy[way][host] - at < LONGEST_QUEUE:
-                left = busy[way][host] = max(busy[way][host], at) + len(packet) / self.rates[host]
+            if busy_until[way][host] - at < MAX_QUEUE_DELAY:
+                left = busy_until[way][host] = max(busy_until[way][host], at) + len(packet) / self.rates[host]
                 self.bytes[way][host] += len(packet)
                 heapq.heappush(due, (left + delay / 2, next(order), way + 1, packet))
 
@@ -84,7 +86,7 @@ class Network:
             for device, _ in ready:
                 with contextlib.suppress(BlockingIOError):
                     while packet := os.read(device, 2000):
-                        if packet[0] >> 4 == 4 and not self.walls[256 * packet[15] + packet[19]]:
+                        if packet[0] >> 4 == 4 and not self.blocked_pairs[256 * packet[15] + packet[19]]:
                             enqueue(UP, packet[15], packet, now)
             while due and due[0][0] <= now:
                 at, _, way, packet = heapq.heappop(due)

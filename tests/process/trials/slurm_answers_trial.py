@@ -66,18 +66,18 @@ def check(name, found, records):
     return wanted == render(found)
 
 
-def run(given, folder):
-    cases = read_cases(given.slow or given.slurm)
-    if given.slurm:
+def run(args, folder):
+    cases = read_cases(args.slow or args.slurm)
+    if args.slurm:
         real = subprocess.check_output([HERE.parents[3] / "scripts/with-slurm", "8", HERE, "-", "--inside"], cwd=folder)
-        if not check("answers.txt", json.loads(real), given.record):
+        if not check("answers.txt", json.loads(real), args.record):
             return False
-    with SlurmCluster(given.binary, folder / "coppice", 8000) as x:
+    with SlurmCluster(args.binary, folder / "coppice", 8000) as x:
         ours, theirs = run_cases(cases, x.work, x.environment()), load("answers.txt")
     differences = {title: [x for x in difflib.ndiff(theirs.get(title, []), lines) if x[0] in "+-"]
                    for title, lines in ours.items()}
     print(f"{sum(not x for x in differences.values())} of {len(cases)} cases have exactly Slurm's answers")
-    return check("differences.txt", differences, given.record)
+    return check("differences.txt", differences, args.record)
 
 
 def main():
@@ -87,13 +87,13 @@ def main():
     parser.add_argument("--slurm", action="store_true", help="also check answers.txt against a real Slurm")
     parser.add_argument("--record", action="store_true", help="write the files instead of checking them")
     parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)
-    given = parser.parse_args()
-    if given.inside:
+    args = parser.parse_args()
+    if args.inside:
         return print(json.dumps(run_cases(read_cases(True), pathlib.Path.cwd(), os.environ)))
     if not enter_namespace():
         print("SKIPPED: this machine has no network namespaces")
         return SKIPPED
-    return try_out(run, given, "coppice-")
+    return try_out(run, args, "coppice-")
 
 
 sys.exit(main())

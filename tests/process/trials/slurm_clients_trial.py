@@ -53,7 +53,7 @@ NEXTFLOW_JOB = """#!/bin/bash
 """
 
 
-def through_a_kill(x, command):
+def run_and_kill_leader(x, command):
     """Runs a command, and kills the leader while a job runs."""
     with concurrent.futures.ThreadPoolExecutor(1) as threads:
         done = threads.submit(x.shell, command, False, 600)
@@ -68,7 +68,7 @@ def library(name):
     def check(binary, folder, port):
         with SlurmCluster(binary, folder, port, "abc") as x:
             shutil.copy(pathlib.Path(__file__).resolve().parents[1] / "slurm/clients.py", x.work)
-            done = through_a_kill(x, f"PATH={os.environ['SLURM_CLIENTS']}/bin:$PATH python clients.py {name}")
+            done = run_and_kill_leader(x, f"PATH={os.environ['SLURM_CLIENTS']}/bin:$PATH python clients.py {name}")
             assert done.returncode == 0, done
     check.__name__ = name
     return check
@@ -77,7 +77,7 @@ def library(name):
 def snakemake(binary, folder, port):
     with SlurmCluster(binary, folder, port, "abc") as x:
         (x.work / "Snakefile").write_text(SNAKEFILE)
-        done = through_a_kill(x, "USER=$(id -un) snakemake --slurm --jobs 2 --keep-going")
+        done = run_and_kill_leader(x, "USER=$(id -un) snakemake --slurm --jobs 2 --keep-going")
         assert done.returncode == 1 and "Error in rule make" in done.stderr, done
         assert x.shell("sacct -XnP -j $(cat good.txt) -o State") == "COMPLETED" and not (x.work / "bad.txt").exists()
 
@@ -87,10 +87,10 @@ def mpirun(binary, folder, port):
         (x.work / "sum.c").write_text(MPI_PROGRAM)
         x.shell("mpicc sum.c -o sum")
         only_loopback = "OMPI_MCA_oob_tcp_if_include=lo OMPI_MCA_btl=self,vader"
-        done = through_a_kill(
+        done = run_and_kill_leader(
             x, f"{only_loopback} sbatch -W -n 4 -o out --wrap '{WAIT}; mpirun --allow-run-as-root ./sum'")
         assert done.returncode == 0 and "sum 6" in x.shell("cat out"), (done, x.shell("cat out"))
-        # Four separate programs would be a wrong result.
+        # srun must fail here: four independent copies of the MPI program would give a wrong result.
         assert x.shell("sbatch -W -n 4 --wrap 'srun ./sum'", check=False).returncode != 0
 
 
@@ -98,7 +98,7 @@ def command_lines_of_nextflow(binary, folder, port):
     with SlurmCluster(binary, folder, port, "abc") as x:
         for status in 0, 1:
             (x.work / f"{status}.run").write_text(NEXTFLOW_JOB.format(status, x.work, WAIT))
-        done = through_a_kill(x, """
+        done = run_and_kill_leader(x, """
             sbatch 0.run; sbatch 1.run
             list() { squeue --noheader -o '%i %t' -t all -u "$(id -un)"; }
             while states=$(list); grep -qE ' (R|PD)' <<<"$states"; do sleep 0.2; done

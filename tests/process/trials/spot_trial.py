@@ -43,6 +43,7 @@ def boot(cluster, file, number):
 
 
 def reclaim(node, killed):
+    """Takes a machine away, as a cloud provider does. Every third gets no notice, and is added to *killed*."""
     if node.number % 3:
         node.keeper.terminate()
         node.keeper.wait(30)
@@ -53,7 +54,7 @@ def reclaim(node, killed):
     node.kill()
 
 
-def judge(cluster, ledgers, killed):
+def check_ledgers(cluster, ledgers, killed):
     ends = collections.Counter()
     repeated = 0
     assert len(list(ledgers.iterdir())) == PIECES
@@ -74,7 +75,7 @@ def judge(cluster, ledgers, killed):
 def run(binary, folder):
     ip("link set lo up", "link add lan address 02:00:00:00:00:01 type bridge", f"addr add {HOST}/16 dev lan",
        "link set lan up")
-    chance, alive, killed = random.Random(1), [], set()
+    rng, alive, killed = random.Random(1), [], set()
     (ledgers := folder / "ledgers").mkdir()
     with FleetCluster(binary, folder / "cluster", 7401, "abc") as x:
         x.found()
@@ -84,7 +85,7 @@ def run(binary, folder):
         for number in range(1, WORKERS + 1):
             alive.append(boot(x, file, number))
             if len(alive) > AT_ONCE:
-                reclaim(alive.pop(chance.randrange(AT_ONCE)), killed)
+                reclaim(alive.pop(rng.randrange(AT_ONCE)), killed)
                 time.sleep(0.2)
         assert x.task(job)["state"] == "RUNNING"
         eventually(lambda: x.task(job)["state"] == "SUCCEEDED", "the job succeeds", 900, 2)
@@ -94,7 +95,7 @@ def run(binary, folder):
         x.await_no_trace()
         print(f"{WORKERS} workers came and went, {len(killed)} by a kill; {time.monotonic() - began:.0f} s after the "
               "last, no node or credential of them is left, and status --check passes")
-        judge(x, ledgers, killed)
+        check_ledgers(x, ledgers, killed)
     return True
 
 

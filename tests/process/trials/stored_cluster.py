@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: 2026 The Coppice contributors
 # SPDX-License-Identifier: BSD-3-Clause
 
-"""Managers with tasks and files, and what the trials of disks ask them."""
+"""A cluster of managers with stored tasks and files, for the trials of disk faults and others."""
 
 import contextlib
 import itertools
@@ -14,7 +14,7 @@ import tempfile
 
 from clocked_cluster import Node, eventually, free_ports
 
-# The managers keep one in files, and the other in their tables.
+# The managers store BLOB as a chunk file, and SMALL in their tables.
 BLOB = random.Random(0).randbytes(600_000)
 SMALL = random.Random(1).randbytes(60_000)
 
@@ -24,7 +24,7 @@ def has_small_chunk(file):
 
 
 class Cluster:
-    """Managers that are workers and gateways too. It remembers each task that they have acknowledged."""
+    """Managers that are also workers and gateways. `tasks` maps the id of each acknowledged task to its name."""
 
     def __init__(self, binary, folder, names, settings):
         self.binary, self.folder = binary, folder
@@ -54,6 +54,7 @@ class Cluster:
                               cwd=self.folder, capture_output=True, text=True, timeout=120, check=False)
 
     def ask(self, *words, **more):
+        """Runs a coppice command that must succeed, and returns its output."""
         done = self.run(*words, **more)
         assert done.returncode == 0, done
         return done.stdout
@@ -69,6 +70,7 @@ class Cluster:
         self.tasks.update(zip(ids, names, strict=True))
 
     def fill(self):
+        """Submits 300 delayed tasks, and runs one that stores BLOB and SMALL as outputs."""
         self.submit(300)
         (self.folder / "blob").write_bytes(BLOB)
         (self.folder / "small").write_bytes(SMALL)
@@ -76,6 +78,7 @@ class Cluster:
                                   "--", "cp", "blob", "copy").strip()
 
     def has_file(self):
+        """Returns whether the outputs that `fill` stored can be fetched, and checks their contents."""
         shutil.rmtree(self.folder / "got", ignore_errors=True)
         if self.run("get", self.with_file, "--to=got").returncode != 0:
             return False
@@ -84,23 +87,23 @@ class Cluster:
         return True
 
     def tasks_of(self, node):
-        """Returns what a manager's own tables have, as far as it answers. None of it may be wrong."""
+        """Returns the tasks in a manager's own tables, if it answers. Checks that each was submitted."""
         found = {x["id"]: x["name"] for x in self.rows("tasks", "--all", "--stale", "--patience=200ms", at=[node])
                  if "name" in x}
         assert found.items() <= self.tasks.items(), found.items() - self.tasks.items()
         return found
 
     def leader(self, group="shard-0"):
-        def look():
+        def find_leader():
             names = [x.split()[1] for x in self.run("shards").stdout.splitlines() if x.startswith(f"{group} ")]
             return next((x for x in self.nodes if [x.name] == names), None)
-        return eventually(look, f"a leader of {group}")
+        return eventually(find_leader, f"a leader of {group}")
 
     def regenerations(self):
         return [x for x in self.rows("regenerations") if x.get("cause") == "DAMAGE"]
 
     def is_whole(self):
-        """Returns whether nothing is wrong or under way, and all managers have all tasks."""
+        """Returns whether the cluster is healthy, no repair is in progress, and all managers have all tasks."""
         return (self.run("status", "--check").returncode == 0 and all("outcome" in x for x in self.regenerations())
                 and not any(self.folder.glob("*/damaged*")) and all(self.tasks_of(x) == self.tasks for x in self.nodes))
 
@@ -108,6 +111,7 @@ class Cluster:
         eventually(lambda: self.rows("task", task)[0]["state"] == "SUCCEEDED", f"the end of {task}", pause=0.1)
 
     def says(self, text):
+        """Waits until `coppice status` prints *text*."""
         eventually(lambda: text in " ".join(self.run("status").stdout.split()), f"status with '{text}'", pause=0.2)
 
     def check(self, path):

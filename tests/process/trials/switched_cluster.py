@@ -10,7 +10,7 @@ import clocked_cluster
 
 
 def enter_own_network():
-    """Starts this program again in namespaces that have no way out, or skips it."""
+    """Re-executes this program in isolated network and mount namespaces, or skips the test if that is impossible."""
     if "COPPICE_OWN_NETWORK" in os.environ:
         subprocess.run(["mount", "-t", "tmpfs", "none", "/run"], check=True)
         return
@@ -27,7 +27,7 @@ def ip(*lines):
 
 
 class Cluster(clocked_cluster.Cluster):
-    """Three managers and some workers. Clusters with different numbers do not meet."""
+    """Three managers and some workers. Clusters with different values of *number* are on separate networks."""
 
     def __init__(self, binary, folder, number, workers, settings):
         self.binary, self.switch = binary, f"switch{number}"

@@ -136,7 +136,7 @@ def own_disk(x):
         subprocess.run(line, shell=True, check=True, env={"PATH": "/usr/sbin:/usr/bin"})
 
     def cut_power():
-        # The journal has the names of new files, but their data is not written.
+        # The file system's journal gets the names of new files, but their data is not written.
         shell(f"xfs_io -f -c fsync {disk}/journal && xfs_io -x -c shutdown {disk}")
         worker.kill()
         eventually(lambda: subprocess.run(["umount", "-q", disk]).returncode == 0, "the unmount", pause=0.1)
@@ -181,11 +181,11 @@ CHECKS = [check_drain, check_running, check_finished, check_too_large, check_con
           check_removed_input]
 
 
-def run(given, folder):
+def run(args, folder):
     # The mount namespace of one worker would keep the disk of another mounted.
-    if given.power_cuts:
-        return run_checks(given.binary, folder, [check_power_cut, check_reboot], at_once=1)
-    return run_checks(given.binary, folder, CHECKS)
+    if args.power_cuts:
+        return run_checks(args.binary, folder, [check_power_cut, check_reboot], at_once=1)
+    return run_checks(args.binary, folder, CHECKS)
 
 
 if __name__ == "__main__":

@@ -32,7 +32,7 @@ min_healthy = 0s
 """
 
 
-def place_of(node):
+def host_and_port(node):
     return HOST, int(node.address.rpartition(":")[2])
 
 
@@ -145,7 +145,7 @@ def check_mistakes(cluster):
     cluster.credential("once").chmod(0o644)
     cluster.refuses("chmod 600", "nodes", client="once")
     with socket.socket(socket.AF_UNIX) as pretender:
-        pretender.bind(f"\0coppice-0.0.0.0-{place_of(first)[1]}")
+        pretender.bind(f"\0coppice-0.0.0.0-{host_and_port(first)[1]}")
         pretender.listen()
         cluster.refuses("pretends to be that node", "nodes", "-c", first.address)
     stray = cluster.add_worker("stray", {"node.listen": "127.0.0.1:0"})
@@ -174,12 +174,12 @@ def check_strangers(cluster):
     lines = cluster.first.log().count("\n")
     with Load(cluster, "ann"), contextlib.ExitStack() as stack:
         for i in range(600):
-            stranger = stack.enter_context(socket.create_connection(place_of(cluster.first)))
+            stranger = stack.enter_context(socket.create_connection(host_and_port(cluster.first)))
             stranger.send([b"", b"\x16\x03\x01\x40\x00", b"\x16" + bytes(range(200)), b"\x01" * 64][i % 4])
         for _ in range(5):
             cluster.ask("nodes", "-c", cluster.first.address, client="bob")
         with contextlib.suppress(ConnectionError):
-            idle = stack.enter_context(socket.create_connection(place_of(cluster.first), timeout=PATIENCE))
+            idle = stack.enter_context(socket.create_connection(host_and_port(cluster.first), timeout=PATIENCE))
             assert idle.recv(1) == b""
     assert lost_connections(cluster) == lost
     assert cluster.first.log().count("\n") - lines < 40
@@ -260,7 +260,7 @@ def run_renewals(binary, folder, validity):
         for name in "ann", "idle":
             cluster.enrol_client(name, "operator")
         with Load(cluster, "ann"), cluster.credential("idle").open() as idle:
-            # Not even root can write to this folder.
+            # The client cannot save a renewed credential, because not even root can write to this folder.
             stuck = {**cluster.environment(), "COPPICE_CREDENTIAL": f"/proc/{os.getpid()}/fd/{idle.fileno()}"}
             eventually(lambda: "and cannot be renewed" in subprocess.run(
                 [binary, "nodes"], env=stuck, capture_output=True, text=True, check=True).stderr,

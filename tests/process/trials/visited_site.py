@@ -14,7 +14,7 @@ import tempfile
 
 from clocked_cluster import Node, eventually, free_ports
 
-# A service on the gateway's own node, and one that it reaches through the listener of the other.
+# The node of each service: "near" runs on the gateway's node, and "far" is reached through the other node's listener.
 PLACES = {"near": "front", "far": "back"}
 
 
@@ -22,7 +22,7 @@ class Site:
     def __init__(self, binary, folder):
         self.binary = binary
         self.folder = folder
-        self.ports = free_ports()  # Keeps the lock.
+        self.ports = free_ports()  # Holds the lock on the ports.
         self.api, self.public = next(self.ports), next(self.ports)
         self.front = Node(binary, folder, "front", next(self.ports), {
             "node.roles": "manager,worker,gateway", "worker.labels": "at=front", "http.dashboard": "none",
@@ -54,7 +54,7 @@ class Site:
             eventually(lambda: self.ask(self.public, f"/s/{name}/")[0] == 200, f"an answer of {name}")
 
     def ask(self, port, path, headers=None, body=None):
-        """Returns status and body. Like many clients, it reads nothing before it has sent everything."""
+        """Sends an HTTP request, and returns status and body. Like many clients, sends all data before reading."""
         with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port, timeout=60)) as link:
             link.request("GET" if body is None else "POST", path, body, headers or {})
             answer = link.getresponse()

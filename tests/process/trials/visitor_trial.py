@@ -28,7 +28,7 @@ CROSS_SITE = {"Origin": "https://other.test", "Sec-Fetch-Site": "cross-site"}
 
 
 def peak_mib(node):
-    """Returns the most memory that the node's process has had."""
+    """Returns the peak resident memory of the node's process, in MiB."""
     children = pathlib.Path(f"/proc/{node.keeper.pid}/task/{node.keeper.pid}/children").read_text().split()
     texts = [pathlib.Path(f"/proc/{pid}/status").read_text() for pid in children]
     return next(int(re.search(r"VmHWM:\s*(\d+)", x)[1]) / 1024 for x in texts if "\tcoppice-node\n" in x)
@@ -47,8 +47,8 @@ class Trial:
     def status(self, *request):
         return self.site.ask(*request)[0]
 
-    def seen(self, name, *request):
-        """Returns a header as the service got it."""
+    def echoed_field(self, name, *request):
+        """Sends a request, and returns the field *name* of the JSON reply, or the status if that is not 200."""
         status, body = self.site.ask(*request)
         return json.loads(body).get(name) if status == 200 else status
 
@@ -61,14 +61,14 @@ class Trial:
         for path in "/v1/tasks", "/metrics", "/healthz", "/", "/s/inner/":
             self.expect(f"{path} at the public port", 404, self.status(public, path))
         self.expect("a private host at the public port", 404, self.status(public, "/", INNER))
-        self.expect("a private host at the other port", "/a", self.seen("path", api, "/a", INNER))
+        self.expect("a private host at the other port", "/a", self.echoed_field("path", api, "/a", INNER))
         self.expect("a foreign form to it", 403, self.status(api, "/", {**INNER, **CROSS_SITE}, b"a=1"))
         for port, host in (api, "outer"), (public, NEAR["Host"]):
-            self.expect("a path like the API's", "/v1/x", self.seen("path", port, "/v1/x", NEAR))
+            self.expect("a path like the API's", "/v1/x", self.echoed_field("path", port, "/v1/x", NEAR))
             self.expect("a foreign form", 200, self.status(port, "/", {**NEAR, **CROSS_SITE}, b"a=1"))
-            self.expect("the prefix", "/s/far", self.seen("x-forwarded-prefix", port, "/s/far/"))
+            self.expect("the prefix", "/s/far", self.echoed_field("x-forwarded-prefix", port, "/s/far/"))
             claimed = {**NEAR, "X-Forwarded-Host": "outer"}
-            self.expect("the host", host, self.seen("x-forwarded-host", port, "/", claimed))
+            self.expect("the host", host, self.echoed_field("x-forwarded-host", port, "/", claimed))
 
     def check_uploads(self):
         checksum = 0
@@ -94,24 +94,24 @@ class Trial:
         eventually(lambda: self.status(api, "/v1/tasks") == 401, "a gateway that wants tokens")
         self.expect("a private host without a token", 401, self.status(api, "/", INNER))
         self.expect("an upload without a token", 401, self.upload("/s/inner/", 32)[0])
-        self.expect("the API under a host", "token t", self.seen("name", api, "/v1/me", {**NEAR, **token}))
+        self.expect("the API under a host", "token t", self.echoed_field("name", api, "/v1/me", {**NEAR, **token}))
         for port in api, self.site.public:
-            self.expect("a password", "Basic eDp5", self.seen("authorization", port, "/s/far/",
-                                                              {"Authorization": "Basic eDp5"}))
-            self.expect("a token of the cluster", None, self.seen("authorization", port, "/s/far/", token))
+            self.expect("a password", "Basic eDp5", self.echoed_field("authorization", port, "/s/far/",
+                                                                      {"Authorization": "Basic eDp5"}))
+            self.expect("a token of the cluster", None, self.echoed_field("authorization", port, "/s/far/", token))
         self.expect("a token at the public port", 404, self.status(self.site.public, "/v1/tasks", token))
 
     def check_regeneration(self):
         answers, over = set(), threading.Event()
 
-        def keep_asking():
+        def keep_requesting():
             while not over.wait(0.02):
                 try:
                     answers.add(self.status(self.site.public, "/s/far/"))
                 except (OSError, http.client.HTTPException) as why:
                     answers.add(repr(why))
 
-        visitor = threading.Thread(target=keep_asking)
+        visitor = threading.Thread(target=keep_requesting)
         visitor.start()
         try:
             self.site.run("regenerate", "node:front", "--wait")
@@ -134,5 +134,5 @@ if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("binary")
     parser.add_argument("--megabytes", type=int, default=128, help="size of each upload, at least 32")
-    given = parser.parse_args()
-    sys.exit(visit(given.binary, lambda site: Trial(site, given.megabytes).run()))
+    args = parser.parse_args()
+    sys.exit(visit(args.binary, lambda site: Trial(site, args.megabytes).run()))
