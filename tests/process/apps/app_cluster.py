@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: 2026 The Coppice contributors
 # SPDX-License-Identifier: BSD-3-Clause
-"""A manager, two workers and a gateway on this machine, and what the trial asks of them."""
+"""A manager, two workers and a gateway on this machine, with helpers for apps_trial.py."""
 
 import json
 import pathlib
@@ -21,12 +21,12 @@ def require(condition, what):
 class AppCluster:
     def __init__(self, binary, folder):
         self.binary, self.folder = binary, folder
-        self.ports = free_ports()  # Keeps the lock.
+        self.ports = free_ports()  # Holds the lock on the ports.
         self.api, self.public = next(self.ports), next(self.ports)
-        # A busy machine must not pass for a dead node.
+        # A node on a busy machine must not be mistaken for a dead one.
         self.manager = self.node("manager", {"node.roles": "manager", "keepalive.limit": "10s"})
         joins = {"worker.managers": self.manager.address}
-        # Growth can be found within a minute, where the defaults take half an hour.
+        # These settings detect a leak within a minute; the defaults take half an hour.
         as_worker = {**joins, "node.roles": "worker", "ageing.warm_up": "20s", "ageing.resolution": "1s"}
         self.workers = [self.node(f"worker-{i}", as_worker) for i in (1, 2)]
         self.gateway = self.node("gateway", {
@@ -72,7 +72,7 @@ class AppCluster:
         return eventually(epochs, f"{name} with {instances} ready", PATIENCE, 0.2)
 
     def regenerations(self, name):
-        """Returns those of a service that have ended, oldest first."""
+        """Returns the finished regenerations of a service, oldest first."""
         rows = map(json.loads, self.ask("regenerations", "--json").splitlines())
         return sorted((x for x in rows if x.get("service") == name and "outcome" in x), key=lambda x: int(x["number"]))
 

@@ -31,17 +31,17 @@ PARTS = {
 }
 
 
-def run_part(name, given, folder):
-    """Returns whether it has passed."""
+def run_part(name, args, folder):
+    """Runs one part on a new cluster, and returns whether it passed."""
     title, attempt = PARTS[name]
     print(title)
     folder.mkdir()
     began = time.monotonic()
-    cluster = AppCluster(given.binary, folder)
+    cluster = AppCluster(args.binary, folder)
     faults = []
     try:
         cluster.start()
-        attempt(cluster, given)
+        attempt(cluster, args)
     except (RuntimeError, OSError, subprocess.SubprocessError, http.client.HTTPException) as why:
         faults.append(str(why))
     finally:
@@ -50,8 +50,8 @@ def run_part(name, given, folder):
     return not faults
 
 
-def run(given, folder):
-    failed = [name for name in given.only or PARTS if not run_part(name, given, folder / name)]
+def run(args, folder):
+    failed = [name for name in args.only or PARTS if not run_part(name, args, folder / name)]
     print(f"FAILED: {', '.join(failed)}" if failed else "OK")
     return not failed
 

@@ -7,9 +7,9 @@ from app_cluster import require
 from clocked_cluster import eventually
 from load import Load, Visitor
 
-LEAK = 32 * 1024
+LEAK_BYTES = 32 * 1024
 MIB = 1024 * 1024
-PATIENCE_PER_LIFE = 400
+SECONDS_PER_REGENERATION = 400
 
 
 def describe(regeneration):
@@ -19,24 +19,24 @@ def describe(regeneration):
     return f"{worn[0]['value'] / MIB:.0f} MiB ({regeneration['cause'].lower()})"
 
 
-def try_leak(cluster, given):
-    for name, leak in ("healthy", 0), ("leaking", LEAK):
+def try_leak(cluster, args):
+    for name, leak in ("healthy", 0), ("leaking", LEAK_BYTES):
         cluster.apply(name, {**servers.tomcat(cluster.folder / name), "env.APP_LEAK": leak})
     first_epochs = cluster.settled_epochs("healthy", 1)
     held = cluster.held()
 
     def has_enough():
         require("OutOfMemoryError" not in cluster.ask("service", "logs", "leaking"), "Tomcat ran out of heap")
-        return len(cluster.regenerations("leaking")) >= given.leaks
+        return len(cluster.regenerations("leaking")) >= args.leaks
 
     with Load(lambda: Visitor(cluster.public, "/s/healthy")) as healthy, \
             Load(lambda: Visitor(cluster.public, "/s/leaking")) as leaking:
-        eventually(has_enough, f"{given.leaks} regenerations", given.leaks * PATIENCE_PER_LIFE, pause=2)
+        eventually(has_enough, f"{args.leaks} regenerations", args.leaks * SECONDS_PER_REGENERATION, pause=2)
     has_enough()
 
     failures = leaking.take_failures() + healthy.take_failures()
     held = cluster.held() - held
-    print(f"  with a leak: {leaking.answers()} requests leaked {leaking.answers() * LEAK // MIB} MiB;"
+    print(f"  with a leak: {leaking.answers()} requests leaked {leaking.answers() * LEAK_BYTES // MIB} MiB;"
           " no OutOfMemoryError")
     print("  regenerated with a heap of", ", ".join(map(describe, cluster.regenerations("leaking"))))
     print(f"  without: {healthy.answers()} requests, {len(cluster.regenerations('healthy'))} regenerations")

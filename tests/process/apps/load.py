@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: 2026 The Coppice contributors
 # SPDX-License-Identifier: BSD-3-Clause
-"""Steady load on the gateway's public port, from visitors who repeat nothing.
+"""Steady load on the gateway's public port, from clients that never retry a request.
 
 Each answer of an app begins with its signature: the version, and the epoch of its process.
 """
@@ -28,7 +28,7 @@ def parse_signature(text):
 
 
 class Visitor:
-    """Gets and posts a form in turns. The gateway never repeats a POST that it has sent."""
+    """An HTTP client that alternates between GET and POST. The gateway never retries a POST that it has sent."""
 
     def __init__(self, port, prefix="", host="127.0.0.1"):
         self.link = http.client.HTTPConnection("127.0.0.1", port, timeout=PATIENCE)
@@ -104,11 +104,11 @@ class Load:
         return sum(x.answers for x in self.visitors)
 
     def signatures(self):
-        """Returns who has given each visitor the last answer."""
+        """Returns the (version, epoch) of the process that last answered each visitor."""
         return {x.signature for x in self.visitors}
 
     def take_slowest(self):
-        """Returns the longest time for an answer since the last call, in seconds."""
+        """Returns the maximum response time since the last call, in seconds."""
         slowest = max(x.slowest for x in self.visitors)
         for x in self.visitors:
             x.slowest = 0.0
@@ -137,6 +137,6 @@ class Talkers:
         self.process.wait()
 
     def report(self):
-        """Returns for each client its transport, its connections, and the replies on the last one."""
+        """Returns each client's transport, number of connections, and number of replies on its last connection."""
         print(file=self.process.stdin, flush=True)
         return json.loads(self.process.stdout.readline())

@@ -13,7 +13,7 @@ from app_cluster import PATIENCE, process_of, require
 
 MIB = 1024 * 1024
 SIZE = 2048 * MIB
-MOST_MEMORY = 64_000_000
+MAX_MEMORY_GROWTH = 64_000_000
 
 
 def peak_of(process):
@@ -34,8 +34,8 @@ def parts(checksum):
         yield part
 
 
-def try_upload(cluster, given):
-    cluster.apply("chat", servers.chat(cluster.folder / "chat", given.modules))
+def try_upload(cluster, args):
+    cluster.apply("chat", servers.chat(cluster.folder / "chat", args.modules))
     processes = [process_of(node) for node in (cluster.gateway, *cluster.workers)]
     for form, headers in ("with Content-Length", {"Content-Length": SIZE}), ("in chunks", {}):
         before = [reset_peak(x) for x in processes]
@@ -48,4 +48,4 @@ def try_upload(cluster, given):
         gateway, *workers = (peak_of(x) - start for x, start in zip(processes, before))
         print(f"  {SIZE // MIB} MiB {form} arrived intact; peak memory rose by {gateway / 1e6:.1f} MB in the gateway,"
               f" {max(workers) / 1e6:.1f} MB in the worker")
-        require(max(gateway, *workers) < MOST_MEMORY, "the upload took too much memory")
+        require(max(gateway, *workers) < MAX_MEMORY_GROWTH, "the upload took too much memory")

@@ -9,7 +9,7 @@ import shutil
 import subprocess
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
-# Debian's maintainer scripts rely on it.
+# Debian's maintainer scripts rely on this environment.
 ENVIRONMENT = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "DEBIAN_FRONTEND": "noninteractive", "LC_ALL": "C.UTF-8",
                "HOME": "/root"}
 
@@ -22,6 +22,8 @@ def mirror():
 
 
 class Clean:
+    """A chroot with a minimal installation of the Debian release *suite*."""
+
     def __init__(self, folder, suite):
         self.folder = folder
         self.shared = {}
@@ -29,7 +31,7 @@ class Clean:
         subprocess.run(["unshare", "--mount", "debootstrap", "--variant=minbase", "--include=ca-certificates", suite,
                         folder, mirror()], check=True, stdout=subprocess.DEVNULL)
         (folder / "etc/dpkg/dpkg.cfg.d/trial").write_text("force-unsafe-io\n")
-        # It reaches the registries in the same way as this machine.
+        # Let the chroot reach package registries in the same way as this machine.
         for name in "/etc/resolv.conf", "/etc/hosts":
             shutil.copy(name, f"{folder}{name}")
         for file in pathlib.Path("/etc/apt/apt.conf.d").glob("*"):
@@ -41,12 +43,13 @@ class Clean:
         self.run("apt-get update -qq")
 
     def share(self, outside, inside):
+        """Bind-mounts the host folder *outside* at *inside* for later scripts."""
         for folder in outside, self.folder / inside:
             folder.mkdir(parents=True, exist_ok=True)
         self.shared[inside] = outside
 
     def run(self, script):
-        """Runs a shell script inside. Its mounts and processes end with it."""
+        """Runs a shell script in the chroot. The script's mounts and processes end with it."""
         steps = [["mount", "-t", "proc", "proc", "proc"],
                  *(["mount", "--bind", str(outside), inside] for inside, outside in self.shared.items()),
                  ["chroot", ".", "sh", "-ec", script]]
@@ -57,7 +60,7 @@ class Clean:
         return done.stdout
 
     def install(self, *packages):
-        """Takes names, and paths of files."""
+        """Installs packages, each given as a name or as the path of a .deb file."""
         for x in packages:
             if isinstance(x, pathlib.Path):
                 shutil.copy(x, self.folder)

@@ -43,10 +43,10 @@ def sh(script, status=0):
     return done.stdout + done.stderr
 
 
-def until(text, script):
+def await_output(text, script):
     deadline = time.monotonic() + 180
-    while text not in (said := sh(script, None)):
-        assert time.monotonic() < deadline, (text, script, said)
+    while text not in (printed := sh(script, None)):
+        assert time.monotonic() < deadline, (text, script, printed)
         time.sleep(1)
 
 
@@ -63,7 +63,7 @@ def push(version):
         return {"mediaType": OCI + kind, "digest": f"sha256:{digest}", "size": len(data)}
 
     top = f"http://{REGISTRY}/v2/team/tool"
-    until("401", f"busybox wget http://{REGISTRY}/v2/")
+    await_output("401", f"busybox wget http://{REGISTRY}/v2/")
     sh(f"echo version-{version} >layer/version; tar -C layer -cf layer.tar .")
     layer = pathlib.Path("layer.tar").read_bytes()
     config = {"architecture": "amd64", "os": "linux", "config": {"Env": ["PATH=/bin", "OWN=own"]},
@@ -96,13 +96,13 @@ def restart_as(user):
 def protocol():
     """progress, files, secrets, checkpoints, and a /tmp of its own"""
     sh("echo given >given; touch /tmp/of-the-node")
-    said = run(f"-f {IMAGE} --attempts=2 --input=given --output=out --secret=WORD --stdin=given", """
+    printed = run(f"-f {IMAGE} --attempts=2 --input=given --output=out --secret=WORD --stdin=given", """
         [ ! -e /tmp/of-the-node ]; [ ! -e /tmp/mine ]; touch /tmp/mine ~/mine; [ -z "$LOGIN" ]
         coppice progress 50 half; coppice result "$(cat /version)"
         [ -n "$COPPICE_CHECKPOINT" ] || { echo saved >state; coppice checkpoint state; exit 7; }
         echo $(cat given - "$COPPICE_CHECKPOINT") $OWN "$WORD" >out""")
-    assert sh("cat out") == 'given given saved own a $(b) "c"\n', said
-    until("version-1", "coppice task 1.1.1")
+    assert sh("cat out") == 'given given saved own a $(b) "c"\n', printed
+    await_output("version-1", "coppice task 1.1.1")
 
 
 def limits():
@@ -110,9 +110,9 @@ def limits():
     assert "out of memory" in run(f"-f {IMAGE} --attempts=1 --ram=100M", "dd if=/dev/zero of=/dev/null bs=180M", 137)
     task = run(f"{IMAGE} --stop-timeout=5s",
                "trap 'echo told' TERM; setsid sleep 777 & echo began; while :; do wait || :; done")
-    until("began", f"coppice logs {task}")
+    await_output("began", f"coppice logs {task}")
     sh(f"kill -9 {json.loads(sh('coppice nodes --json'))['pid']}")
-    until("adopts 1 commands", "journalctl -u coppice -n 20")
+    await_output("adopts 1 commands", "journalctl -u coppice -n 20")
     sh(f"coppice cancel {task}; coppice watch {task}", 1)
     assert sh(f"coppice logs --attempt=1 {task}").count("told") == 1
 
@@ -128,9 +128,9 @@ def registry():
     assert "--image-login" in run(f"-f --attempts=1 {IMAGE.split()[0]}", "true", 125)
     sh("systemctl stop docker-registry")
     task = run(f"{IMAGE} --attempts=1", "cat /version")
-    until("registry", "coppice status")
+    await_output("registry", "coppice status")
     sh(f"systemctl start docker-registry; coppice watch {task}")
-    until("version-2", f"coppice logs {task}")
+    await_output("version-2", f"coppice logs {task}")
 
 
 def archives():

@@ -28,12 +28,12 @@ def sh(script):
     return done.stdout
 
 
-def unit(key):
+def unit_info(key):
     return run("systemctl", "show", "--value", "-p", key, "coppice")
 
 
 def state():
-    return run("systemctl", "is-enabled", "coppice"), unit("ActiveState")
+    return run("systemctl", "is-enabled", "coppice"), unit_info("ActiveState")
 
 
 def output_of(*command):
@@ -45,7 +45,7 @@ def check_upgrade():
     CONF.parent.mkdir()
     CONF.write_text(SETTINGS)
     sh("dpkg -i /old.deb; coppice run --patience=60s --wait -- echo before")
-    keeper = unit("MainPID")
+    keeper = unit_info("MainPID")
     sh("dpkg -i /new.deb")
     assert os.readlink(f"/proc/{keeper}/exe").endswith("(deleted)") and state() == ("enabled", "active")
     assert "coppice" not in sh("needrestart -b -l")
@@ -91,7 +91,7 @@ def check_docs():
 def check_reinstall():
     """After a removal, an installation starts the service again, unless it was disabled."""
     sh("dpkg -r coppice")
-    assert unit("ActiveState") == "inactive"
+    assert unit_info("ActiveState") == "inactive"
     sh("dpkg -i /new.deb")
     assert state() == ("enabled", "active")
     sh("systemctl disable coppice; dpkg -r coppice; dpkg -i /new.deb")
@@ -102,9 +102,9 @@ def check_late_address():
     """The service waits for an address that comes late. A reload works with TLS, too."""
     CONF.write_text(SETTINGS + "node.listen = 10.7.0.1:7401\n")
     sh("coppice tls create; systemctl enable --no-block --now coppice")
-    eventually(lambda: int(unit("NRestarts")) > 5, "more restarts than systemd allows by default")
+    eventually(lambda: int(unit_info("NRestarts")) > 5, "more restarts than systemd allows by default")
     sh("ip address add 10.7.0.1/32 dev lo")
-    eventually(lambda: unit("ActiveState") == "active", "its start")
+    eventually(lambda: unit_info("ActiveState") == "active", "its start")
     sh("coppice run -c 10.7.0.1:7401 --patience=60s --wait -- true; systemctl reload coppice")
 
 
@@ -134,7 +134,8 @@ def check_policy():
 def check_tarball():
     """The tarball installs as docs/operating/install.md says, and reloads."""
     sh("dpkg --purge coppice; rm -r /var/lib/coppice; userdel coppice; sh -e /tarball.sh")
-    assert "/opt/coppice/lib/libcaf" in sh(f"cat /proc/{unit('MainPID')}/maps") and state() == ("enabled", "active")
+    assert "/opt/coppice/lib/libcaf" in sh(f"cat /proc/{unit_info('MainPID')}/maps") and state() == (
+        "enabled", "active")
     assert output_of("sh", "-c", "coppice progress 5 && id -un") == "coppice"
     sh("systemctl reload coppice")
 

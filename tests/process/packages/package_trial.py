@@ -17,7 +17,7 @@ import tempfile
 from clean_root import ROOT, Clean
 from virtual_machine import Machine
 
-USE = """cd "$(mktemp -d)"; export COPPICE_ADDRESS=127.0.0.1:17401
+SMOKE_TEST = """cd "$(mktemp -d)"; export COPPICE_ADDRESS=127.0.0.1:17401
 {0} node --node.id=a --node.listen=$COPPICE_ADDRESS --data.dir=data 2>log &
 echo hello >in
 {0} run --patience=60s --follow --input=in --output=out -- cp in out
@@ -36,7 +36,7 @@ def build_with_sdk(clean, packages):
     clean.install("g++", "cmake", "make", *packages.glob("coppice-dev_*.deb"))
     shutil.copytree(ROOT / "examples/own-node", clean.folder / "own-node")
     clean.run("cmake -S /own-node/installed -B /build; cmake --build /build")
-    clean.run(USE.format("/build/own-node"))
+    clean.run(SMOKE_TEST.format("/build/own-node"))
     print("A program that is built with coppice-dev runs a task.")
 
 
@@ -50,12 +50,12 @@ def try_oldest_libraries(clean, packages):
         subprocess.run(words, check=True, stdout=subprocess.DEVNULL)
     loaded = clean.run("LD_TRACE_LOADED_OBJECTS=1 /old/coppice/bin/coppice")
     assert f"{glibc}/libc.so" in loaded and "/old/lib/libstdc++" in loaded, loaded
-    clean.run(USE.format("/old/coppice/bin/coppice"))
+    clean.run(SMOKE_TEST.format("/old/coppice/bin/coppice"))
     print("The tarball runs a task with glibc 2.34 and the libstdc++ of GCC 11.")
 
 
 def prepare_guest(clean, packages, older):
-    """The guest gets all that the package needs, but not the package."""
+    """Installs the package's dependencies in the guest, and copies the packages there without installing them."""
     new = next(packages.glob("coppice_*.deb"))
     clean.install(new, "iproute2", "needrestart")
     clean.run("dpkg --purge coppice; userdel coppice; rm -r /var/lib/coppice")
@@ -80,7 +80,7 @@ def try_debian_13(folder, packages):
     clean = Clean(folder / "13", "trixie")
     tarball = next(packages.glob("*-glibc2.34.tar.gz"))
     subprocess.run(["tar", "-xf", tarball, "-C", clean.folder / "opt"], check=True)
-    clean.run(USE.format("/opt/coppice/bin/coppice"))
+    clean.run(SMOKE_TEST.format("/opt/coppice/bin/coppice"))
     print(f"\nDebian {clean.run('cat /etc/debian_version').strip()}\n{tarball.name} runs a task.")
     subprocess.run(["git", "clone", "-q", ROOT, clean.folder / "coppice"], check=True)
     clean.share(ROOT / "build/ccache-debian-13", "root/.cache/ccache")
@@ -89,7 +89,7 @@ def try_debian_13(folder, packages):
         print(f"scripts/{script} passes.")
     built = clean.folder / "coppice/build/packages"
     clean.install(*built.glob("coppice_*.deb"))
-    clean.run(USE.format("coppice"))
+    clean.run(SMOKE_TEST.format("coppice"))
     print("Its package installs, and runs a task.")
     build_with_sdk(clean, built)
 

@@ -21,8 +21,8 @@ def build_from_sources(folder):
             done = subprocess.run(command, capture_output=True, text=True, check=False)
             if done.returncode != 0:
                 raise RuntimeError(f"{how}: {done.stdout[-2000:]}{done.stderr[-2000:]}")
-        said = subprocess.run([at / "own-node", "--version"], capture_output=True, text=True, check=True).stdout
-        assert "coppice" in said, said
+        printed = subprocess.run([at / "own-node", "--version"], capture_output=True, text=True, check=True).stdout
+        assert "coppice" in printed, printed
         print(f"a program was built with the sources {how}", flush=True)
 
 

@@ -11,6 +11,7 @@ import sys
 import time
 
 GROUP = pathlib.Path("/sys/fs/cgroup/system.slice/coppice.service")
+# A Python program that allocates memory until it is killed.
 HOG = "b = []\nwhile True: b.append(b'x' * (8 << 20))"
 
 
@@ -30,7 +31,7 @@ def task(name):
     return json.loads(run("coppice", "task", name, "--json"))
 
 
-def finish(*words):
+def run_to_end(*words):
     return task(run("coppice", "run", "--wait", "--backoff=10ms", *words))
 
 
@@ -44,7 +45,7 @@ def await_node():
 
 def check_hog():
     """A hog dies alone, at its limit."""
-    hog = finish("--ram=100M", "--attempts=1", "--", "sh", "-c", 'python3 -c "$0"; echo goes on', HOG)
+    hog = run_to_end("--ram=100M", "--attempts=1", "--", "sh", "-c", 'python3 -c "$0"; echo goes on', HOG)
     assert hog["error"]["code"] == "out_of_memory" and "goes on" not in run("coppice", "logs", hog["id"]), hog
     assert hog["attempts"][0]["peakMemoryBytes"] == str(100 << 20), hog
     print(" ", hog["cause"])
@@ -52,21 +53,21 @@ def check_hog():
 
 def check_growth():
     """The next attempt gets more."""
-    grown = finish("--ram=50M", "--ram-max=400M", "--", "python3", "-c", "b = b'x' * (120 << 20)")
+    grown = run_to_end("--ram=50M", "--ram-max=400M", "--", "python3", "-c", "b = b'x' * (120 << 20)")
     assert grown["state"] == "SUCCEEDED" and grown["attempt"] == 3, grown
 
 
 def check_files():
     """Pages of files are no reason to die, and no part of the peak."""
-    copy = finish("--ram=32M", "--attempts=1", "--", "sh", "-c", "head -c 100M /dev/zero >f; cat f >/dev/null")
+    copy = run_to_end("--ram=32M", "--attempts=1", "--", "sh", "-c", "head -c 100M /dev/zero >f; cat f >/dev/null")
     assert copy["state"] == "SUCCEEDED" and int(copy["attempts"][0]["peakMemoryBytes"]) < 16 << 20, copy
 
 
 def check_runtimes():
     """Java and Node.js run with 512 MiB, and Java sees the limit."""
-    java = finish("--ram=512M", "--attempts=1", "--", "java", "-XX:+PrintFlagsFinal", "-version")
+    java = run_to_end("--ram=512M", "--attempts=1", "--", "java", "-XX:+PrintFlagsFinal", "-version")
     heap = int(re.search(r" MaxHeapSize +=\s*(\d+)", run("coppice", "logs", java["id"]))[1]) >> 20
-    node = finish("--ram=512M", "--attempts=1", "--", "node", "-e", "1")
+    node = run_to_end("--ram=512M", "--attempts=1", "--", "node", "-e", "1")
     assert (java["state"], node["state"], heap) == ("SUCCEEDED", "SUCCEEDED", 128), (java, node, heap)
 
 
@@ -75,7 +76,7 @@ def check_strays():
     pathlib.Path("/etc/sudoers.d/trial").write_text("coppice ALL=(ALL) NOPASSWD: ALL\n")
     hide = "setsid env -i /bin/sleep 7777 >/dev/null 2>&1 3>&- & until grep -qas 777[7] /proc/$!/cmdline; do :; done"
     for script in hide, f"sudo sh -c '{hide}'":
-        assert finish("--attempts=1", "--", "sh", "-c", script)["state"] == "SUCCEEDED"
+        assert run_to_end("--attempts=1", "--", "sh", "-c", script)["state"] == "SUCCEEDED"
         eventually(lambda: not run("sh", "-c", "grep -las '777[7]' /proc/[0-9]*/cmdline"), script)
 
 
@@ -83,7 +84,7 @@ def check_service_limit():
     """At the limit of the service, the kernel kills the hog, not the node."""
     node = json.loads(run("coppice", "nodes", "--json"))["pid"]
     run("systemctl", "set-property", "--runtime", "coppice", "MemoryMax=400M")
-    hog = finish("--attempts=1", "--", "python3", "-c", HOG)
+    hog = run_to_end("--attempts=1", "--", "python3", "-c", HOG)
     run("systemctl", "set-property", "--runtime", "coppice", "MemoryMax=infinity")
     assert hog["attempts"][0].get("outOfMemory") and json.loads(run("coppice", "nodes", "--json"))["pid"] == node, hog
 

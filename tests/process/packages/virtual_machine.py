@@ -21,7 +21,7 @@ class Machine:
     def __init__(self, clean, script, has_modules=False):
         self.folder = clean.folder.parent
         clean.install(*SYSTEM)
-        # Only unpacked: the guest needs no initrd.
+        # The kernel package is only unpacked, because the guest needs no initrd.
         image = clean.run("apt-cache depends linux-image-cloud-amd64 | sed -n 's/.*Depends: //p'").strip()
         clean.run(f"cd /tmp; apt-get download -qq {image}; dpkg -x {image}_*.deb kernel")
         if has_modules:
@@ -41,6 +41,6 @@ class Machine:
                         "-append", "root=/dev/nvme0n1 rw rootwait console=ttyS0 panic=1",
                         "-drive", "file=disk,if=none,id=d,format=raw", "-device", "nvme,serial=1,drive=d",
                         "-serial", "file:console", "-serial", "file:said"], cwd=self.folder, check=True, timeout=1800)
-        said = (self.folder / "said").read_text(errors="replace")
-        print(said or (self.folder / "console").read_text(errors="replace")[-5000:], end="", flush=True)
-        assert said.endswith(last_line + "\n"), "the guest has failed"
+        printed = (self.folder / "said").read_text(errors="replace")
+        print(printed or (self.folder / "console").read_text(errors="replace")[-5000:], end="", flush=True)
+        assert printed.endswith(last_line + "\n"), "the guest has failed"

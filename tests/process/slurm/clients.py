@@ -29,7 +29,7 @@ def check(futures):
 
 
 class Counter:
-    """Counts until it has been restarted."""
+    """A submitit job that counts seconds until it is requeued."""
 
     def __init__(self):
         self.steps = 0

@@ -10,6 +10,7 @@ job() {
   printf '%s\n' '#!/bin/bash' "$@" >"$file"
 }
 
+# await COMMAND...: repeats a command until it succeeds, for at most 300 s.
 await() {
   local deadline=$((SECONDS + 300))
   until "$@"; do
@@ -18,6 +19,7 @@ await() {
   done
 }
 
+# has_field JOB FORMAT VALUE: succeeds if squeue prints VALUE for the job.
 has_field() { [[ $(squeue -h -j "$1" -o "$2" 2>/dev/null) == "$3" ]]; }
 
 # Slurm's accounting lags behind its queue.
@@ -27,6 +29,7 @@ has_ended() {
     [[ -n $states && ! $states =~ RUNNING|PENDING|REQUEUED|allocation ]]
 }
 
+# Each of these four waits until its condition holds for a job or a file.
 running() { await has_field "$1" %t R; }
 
 reason() { await has_field "$1" %r "$2"; }

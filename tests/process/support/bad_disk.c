@@ -1,9 +1,10 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// Preloaded into a node: its files below $BAD_DISK behave as the word in the
-// file $BAD_DISK.mode says. "eio": syncs fail. "slow": they take 200 ms.
-// "hang": they wait until the word changes. "rofs": nothing can be created.
+// Preloaded into a node to inject disk faults for files below $BAD_DISK. The
+// file $BAD_DISK.mode selects the fault. "eio": syncs fail. "slow": syncs take
+// 200 ms. "hang": syncs block until the mode changes. "rofs": syncs and mkdir
+// fail with EROFS.
 
 #define _GNU_SOURCE // NOLINT(bugprone-reserved-identifier)
 
@@ -17,7 +18,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-/// Returns the first letter of the word for `path`, or 0.
+/// Returns the first letter of the fault mode for `path`, or 0 for none.
 static char mode_of(const char* path) {
   const char* dir = getenv("BAD_DISK");
   char name[PATH_MAX];
@@ -33,7 +34,7 @@ static char mode_of(const char* path) {
   return mode;
 }
 
-static int sync_badly(long call, int fd) {
+static int sync_with_fault(long call, int fd) {
   char link[40];
   char path[PATH_MAX] = {0};
   snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
@@ -51,11 +52,11 @@ static int sync_badly(long call, int fd) {
 }
 
 int fsync(int fd) {
-  return sync_badly(SYS_fsync, fd);
+  return sync_with_fault(SYS_fsync, fd);
 }
 
 int fdatasync(int fd) {
-  return sync_badly(SYS_fdatasync, fd);
+  return sync_with_fault(SYS_fdatasync, fd);
 }
 
 int mkdir(const char* path, mode_t mode) {

@@ -43,7 +43,8 @@ struct stored_data {
     auto backup = (folder.path() / "backup").string();
     run("zstd -qd " + archive.string() + " -o " + backup);
     auto config = (folder.path() / "single.conf").string();
-    // A restore sets the date of the state, so it needs the node's clock.
+    // A restore records the current date in the state, so it needs the node's
+    // fake clock.
     auto done = run_program({"/usr/bin/faketime", "-m", "--exclude-monotonic",
                              "-f", clock_offset, COPPICE_BINARY, "restore",
                              backup, "--config", config});
@@ -75,9 +76,10 @@ struct stored_data {
     return c.read();
   }
 
-  /// Compares the tasks that had ended, and looks for the ids of the others.
+  /// Compares the node's tasks with the *all* tasks in the file *known*: ended
+  /// tasks by their fields, and the others only by id.
   void check_tasks(const std::filesystem::path& known, int all) {
-    auto said = coppice({"tasks", "--json", "--all"}).out;
+    auto listing = coppice({"tasks", "--json", "--all"}).out;
     std::istringstream lines{read_file(known)};
     auto count = 0;
     for (std::string line; std::getline(lines, line); ++count) {
@@ -85,11 +87,11 @@ struct stored_data {
                        && line.find("\"RUNNING\"") == std::string::npos;
       // Later versions may add fields.
       auto part = line.substr(0, has_ended ? line.rfind('}') : line.find(','));
-      // That is derived, and may differ by a millisecond.
+      // `beganMs` is derived, and may differ by a millisecond.
       if (auto began = part.find("\"beganMs\""); began != std::string::npos)
         part.resize(part.find_first_of("0123456789", began) + 9);
       CAF_MESSAGE(part);
-      CAF_CHECK(said.find(part) != std::string::npos);
+      CAF_CHECK(listing.find(part) != std::string::npos);
     }
     CAF_CHECK_EQUAL(count, all);
   }

@@ -24,7 +24,7 @@ app.post('/work', express.urlencoded(), (request, answer) => {
   answer.send(signature);
 });
 app.post('/upload', async (request, answer) => {
-  await sleep(5000); // A gateway that does not slow down the client fills up meanwhile.
+  await sleep(5000); // Meanwhile, a gateway without backpressure would buffer the upload.
   const hash = createHash('sha1');
   for await (const part of request) hash.update(part);
   answer.send(hash.digest('hex'));
@@ -32,7 +32,7 @@ app.post('/upload', async (request, answer) => {
 
 // By default, Node.js gives an upload five minutes, and closes idle connections sooner than a gateway does.
 const server = createServer({ requestTimeout: 0, keepAliveTimeout: 60_000 }, app);
-// A process that leaves waits for its polls, and these last until the next ping.
+// A stopping process waits for its long polls, which last until the next ping.
 const chat = new Server(server, { pingInterval: 10_000 });
 chat.on('connection', (socket) => socket.on('say', (reply) => reply(signature)));
 server.listen(Number(PORT), '127.0.0.1');

@@ -20,7 +20,7 @@ posts = itertools.count(1)
 @login_required
 def work(request):
     if request.method == "POST" and os.environ.get("APP_FAULT") == "crashing" and next(posts) == POSTS_UNTIL_CRASH:
-        # The master dies too, or it would just replace this worker.
+        # Kill gunicorn's master too, or it would just replace this worker.
         os.kill(os.getppid(), signal.SIGKILL)
         os.kill(os.getpid(), signal.SIGKILL)
     return render(request, "form.html", {"signature": f"{os.environ['APP_VERSION']} {os.environ['COPPICE_EPOCH']}"})
