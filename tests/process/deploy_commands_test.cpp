@@ -1,7 +1,8 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// Deploys and wear of real processes, through the commands and a gateway.
+// Deploys and regenerations of real service processes, tested through the
+// command line and a gateway.
 
 #include "tests/process/support/real_node.hpp"
 #include "tests/support/http_socket.hpp"
@@ -18,7 +19,8 @@ using namespace coppice::test;
 
 namespace {
 
-/// Answers with its version and epoch. Some paths make it wear out or end.
+/// A server that answers with its version and epoch. Some paths make it leak,
+/// hang or crash.
 constexpr auto ageing_server = R"(
 import http.server, os, subprocess, sys, threading
 version, epoch = os.environ["VERSION"], os.environ["COPPICE_EPOCH"]
@@ -57,7 +59,7 @@ struct fixture {
     for (auto* x : {&manager, &w1, &w2})
       x->start();
     CAF_REQUIRE(eventually(
-      [&] { return says({"nodes"}, "w1") && says({"nodes"}, "w2"); }));
+      [&] { return prints({"nodes"}, "w1") && prints({"nodes"}, "w2"); }));
   }
 
   std::map<std::string, std::string> worker() const {
@@ -73,7 +75,7 @@ struct fixture {
     return x;
   }
 
-  bool says(std::vector<std::string> args, const std::string& text) {
+  bool prints(std::vector<std::string> args, const std::string& text) {
     return coppice(std::move(args)).out.find(text) != std::string::npos;
   }
 
@@ -101,8 +103,8 @@ struct fixture {
     auto before = get(path).body;
     return eventually([&] {
       get();
-      return says({"regenerations", "--last", "1"}, why)
-             && says({"regenerations", "--last", "1"}, "regenerated after")
+      return prints({"regenerations", "--last", "1"}, why)
+             && prints({"regenerations", "--last", "1"}, "regenerated after")
              && get().body != before;
     });
   }
@@ -136,7 +138,7 @@ CAF_TEST(with overlap no request fails through good and bad deploys) {
   auto broken = deploy("broken", keys);
   CAF_CHECK_EQUAL(broken.code, 1);
   CAF_CHECK(broken.err.find("a module is missing") != std::string::npos);
-  CAF_CHECK(says({"status"}, "service web is back at revision 1"));
+  CAF_CHECK(prints({"status"}, "service web is back at revision 1"));
   CAF_CHECK_EQUAL(deploy("v2", keys).code, 0);
   CAF_CHECK(get().body.starts_with("v2"));
   CAF_CHECK_EQUAL(wait_for("rollback"), 0);
@@ -147,10 +149,10 @@ CAF_TEST(with overlap no request fails through good and bad deploys) {
   CAF_CHECK_EQUAL(coppice({"regenerate", "--wait", "web"}).code, 0);
   CAF_CHECK(deploy("v3", keys + std::string{"memory_limit = 1MiB\n"})
               .err.ends_with("just to start\n"));
-  CAF_CHECK(!says({"events"}, "moves from"));
-  std::string node = says({"service", "list"}, "  w1") ? "w1" : "w2";
+  CAF_CHECK(!prints({"events"}, "moves from"));
+  std::string node = prints({"service", "list"}, "  w1") ? "w1" : "w2";
   CAF_CHECK_EQUAL(coppice({"drain", "--wait", node}).code, 0);
-  CAF_CHECK(!says({"service", "show", "web"}, "  " + node));
+  CAF_CHECK(!prints({"service", "show", "web"}, "  " + node));
   is_over = true;
   CAF_CHECK_EQUAL(failures.get(), 0);
   auto listed = http_socket{port}.ask("GET", "/v1/services").body;
@@ -169,13 +171,13 @@ CAF_TEST(a gauge and an orphan and a hang each get an instance regenerated) {
   CAF_CHECK(is_regenerated_after("/hang", "it has not answered for"));
   get("/crash");
   CAF_CHECK(eventually([&] {
-    return says({"service", "list"}, "4 (1 failed)");
+    return prints({"service", "list"}, "4 (1 failed)");
   }));
-  CAF_CHECK(says({"events"}, "service web/0 failed on node"));
-  CAF_CHECK(says({"service", "logs", "web"}, "the reason of"));
+  CAF_CHECK(prints({"events"}, "service web/0 failed on node"));
+  CAF_CHECK(prints({"service", "logs", "web"}, "the reason of"));
   CAF_MESSAGE("after one failure, it stays with its files");
   CAF_CHECK(eventually([&] { return get().status == 200; }));
-  CAF_CHECK(!says({"events"}, "moves from"));
+  CAF_CHECK(!prints({"events"}, "moves from"));
 }
 
 CAF_TEST(a daemon without a port is stopped and started) {
@@ -185,10 +187,10 @@ CAF_TEST(a daemon without a port is stopped and started) {
       .code,
     0);
   CAF_CHECK_EQUAL(wait_for("stop"), 0);
-  CAF_CHECK(says({"status"}, "service web is stopped"));
+  CAF_CHECK(prints({"status"}, "service web is stopped"));
   CAF_CHECK_EQUAL(wait_for("restart"), 4);
   CAF_CHECK_EQUAL(wait_for("start"), 0);
-  CAF_CHECK(says({"service", "logs", "web"}, " | begins\nweb/1@"));
+  CAF_CHECK(prints({"service", "logs", "web"}, " | begins\nweb/1@"));
   CAF_CHECK(eventually([&] {
     return coppice({"service", "logs", "web/1"}).out == "begins\nbegins\n";
   }));

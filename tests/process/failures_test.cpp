@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// What users are told about work that failed on a worker that is gone.
+// How failures are reported to users after the worker has disappeared.
 
 #include "tests/process/support/one_node.hpp"
 
@@ -27,9 +27,9 @@ struct fixture : one_node {
     worker.start();
   }
 
-  bool says(std::vector<std::string> words, const std::string& text) {
-    auto said = run(std::move(words));
-    return (said.out + said.err).find(text) != std::string::npos;
+  bool prints(std::vector<std::string> words, const std::string& text) {
+    auto done = run(std::move(words));
+    return (done.out + done.err).find(text) != std::string::npos;
   }
 
   real_node worker;
@@ -48,8 +48,8 @@ CAF_TEST(one sentence says why a flow failed) {
         "command = ['sh', '-c', 'echo \"$0\" >>"
         + path("alerts") + "; exit 1', '{{event.cause}}']\n");
   CAF_CHECK(eventually([&] { return run({"status", "--check"}).code == 0; }));
-  CAF_CHECK(says({"trigger", "fire", "--wait", "etl/nightly"}, cause));
-  CAF_CHECK(eventually([&] { return says({"status"}, "ops/alert failed"); }));
+  CAF_CHECK(prints({"trigger", "fire", "--wait", "etl/nightly"}, cause));
+  CAF_CHECK(eventually([&] { return prints({"status"}, "ops/alert failed"); }));
   worker.kill_both();
   for (auto& words : std::vector<std::vector<std::string>>{
          {"status"},
@@ -60,19 +60,20 @@ CAF_TEST(one sentence says why a flow failed) {
          {"flow", "history", "etl/nightly"},
          {"trigger", "list"},
          {"trigger", "history", "etl/nightly"}})
-    CAF_CHECK(says(words, cause));
+    CAF_CHECK(prints(words, cause));
   CAF_CHECK(
-    says({"tasks", "--failed", "--of", "1.1.1/price"}, "  on w2, exit"));
-  CAF_CHECK(says({"status"}, "> coppice logs 1.1.1/price/1"));
+    prints({"tasks", "--failed", "--of", "1.1.1/price"}, "  on w2, exit"));
+  CAF_CHECK(prints({"status"}, "> coppice logs 1.1.1/price/1"));
   CAF_CHECK_EQUAL(run({"status", "--check"}).code, 1);
-  CAF_CHECK(says({"logs", "1.1.1/price/1"}, "row 7 has no price"));
-  CAF_CHECK(says({"flow", "history", "etl/nighly"}, "there is no flow"));
-  CAF_CHECK(!says({"flow", "history", "etl/nightly"}, "there is no flow"));
+  CAF_CHECK(prints({"logs", "1.1.1/price/1"}, "row 7 has no price"));
+  CAF_CHECK(prints({"flow", "history", "etl/nighly"}, "there is no flow"));
+  CAF_CHECK(!prints({"flow", "history", "etl/nightly"}, "there is no flow"));
   CAF_CHECK(lines("alerts") == std::vector{cause});
 }
 
 CAF_TEST(a lost attempt keeps its output and its progress) {
-  // Managers have the output of a second ago, so the job works for that long.
+  // The managers' copy of the output lags by a second, so the job sleeps that
+  // long.
   std::ofstream{path("job")} << R"(
     [ -n "$COPPICE_CHECKPOINT" ] || {
       echo 6 >s; echo checkpoint s >&$COPPICE_PROGRESS_FD; exit 1; }
@@ -81,13 +82,13 @@ CAF_TEST(a lost attempt keeps its output and its progress) {
     sleep 1; echo checkpoint m >&$COPPICE_PROGRESS_FD; sleep 60
   )";
   auto id = id_of({"run", "--attempts", "2", "--", "sh", path("job")});
-  CAF_CHECK(eventually([&] { return says({"task", id}, "was refused"); }));
-  CAF_CHECK(says({"task", id}, "2 B, saved"));
+  CAF_CHECK(eventually([&] { return prints({"task", id}, "was refused"); }));
+  CAF_CHECK(prints({"task", id}, "2 B, saved"));
   worker.kill_both();
-  CAF_CHECK(says({"watch", id}, "last output: resumed"));
-  CAF_CHECK(says({"logs", id}, "resumed\n"));
+  CAF_CHECK(prints({"watch", id}, "last output: resumed"));
+  CAF_CHECK(prints({"logs", id}, "resumed\n"));
   for (auto* text : {R"("resumedBytes":"2")", R"("percent":60)", "Refused"})
-    CAF_CHECK(says({"task", id, "--json"}, text));
+    CAF_CHECK(prints({"task", id, "--json"}, text));
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

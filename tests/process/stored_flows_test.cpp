@@ -1,7 +1,8 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// Flows, triggers and events that an earlier version stored go on.
+// Flows, triggers and events that an earlier version stored continue to work.
+// The comment on each `check_format_N` describes the stored data.
 
 #include "tests/process/support/stored_data.hpp"
 
@@ -18,13 +19,13 @@ namespace {
 
 struct fixture : stored_data {
   /// Returns whether a command prints *text*.
-  bool says(std::vector<std::string> words, const std::string& text) {
+  bool prints(std::vector<std::string> words, const std::string& text) {
     return coppice(std::move(words)).out.find(text) != std::string::npos;
   }
 
   bool has_result(const std::string& id, const std::string& text) {
     return eventually([&] {
-      return says({"task", id, "--json"}, R"("result":")" + text + '"');
+      return prints({"task", id, "--json"}, R"("result":")" + text + '"');
     });
   }
 
@@ -34,27 +35,27 @@ struct fixture : stored_data {
   }
 
   void check_definitions() {
-    auto said = coppice({"apply", formats / "8/night.toml",
-                         formats / "8/triggers.toml"})
-                  .out;
+    auto output = coppice({"apply", formats / "8/night.toml",
+                           formats / "8/triggers.toml"})
+                    .out;
     for (std::string name :
          {"bank/night", "shop/receipt", "ops/wide", "ops/paused", "holidays"})
-      CAF_CHECK(said.find(name + " is as it was") != std::string::npos);
+      CAF_CHECK(output.find(name + " is as it was") != std::string::npos);
     CAF_CHECK(
-      says({"trigger", "show", "ops/paused", "--json"}, R"("paused":true)"));
+      prints({"trigger", "show", "ops/paused", "--json"}, R"("paused":true)"));
   }
 
   void check_keys() {
     CAF_CHECK(
-      says({"flow", "start", "bank/night", "--key", "first"}, "1.1.1\n"));
+      prints({"flow", "start", "bank/night", "--key", "first"}, "1.1.1\n"));
     for (std::string order : {"17", "18"})
       CAF_CHECK_EQUAL(
         coppice({"emit", "order-paid", "--key", "o" + order, "--data",
                  R"({"amount": 200, "order": "again)" + order + "\"}"})
           .code,
         0);
-    CAF_CHECK(says({"events"}, "again18"));
-    CAF_CHECK(!says({"events"}, "again17"));
+    CAF_CHECK(prints({"events"}, "again18"));
+    CAF_CHECK(!prints({"events"}, "again17"));
     CAF_CHECK(eventually([&] { return firings_of("shop/receipt") == 2; }));
   }
 
@@ -63,8 +64,8 @@ struct fixture : stored_data {
     check_tasks(formats / "8/tasks.json", 6);
     check_definitions();
     check_keys();
-    CAF_CHECK(says({"task", "3.1.9", "--json"},
-                   R"("pieces":{"count":2000,"first":"3.1.10"})"));
+    CAF_CHECK(prints({"task", "3.1.9", "--json"},
+                     R"("pieces":{"count":2000,"first":"3.1.10"})"));
     CAF_CHECK_EQUAL(coppice({"resume", "1.1.1/report"}).code, 0);
     CAF_CHECK(has_result("1.1.1", "done 2026-12-24"));
     CAF_CHECK_EQUAL(coppice({"retry", "3.1.7"}).code, 0);
@@ -74,17 +75,18 @@ struct fixture : stored_data {
     CAF_CHECK_EQUAL(node.stop(), 0);
   }
 
-  /// An event has started from its backlog, and one waits for the node w.
+  /// One event has started a run from its trigger's backlog, and another waits
+  /// for the node `w`.
   void check_format_9() {
     start();
     check_tasks(formats / "9/tasks.json", 1);
-    CAF_CHECK(
-      eventually([&] { return says({"status"}, "trigger ops/deploy waits"); }));
-    CAF_CHECK(says({"status"}, "trigger shop/broken cannot start"));
+    CAF_CHECK(eventually(
+      [&] { return prints({"status"}, "trigger ops/deploy waits"); }));
+    CAF_CHECK(prints({"status"}, "trigger shop/broken cannot start"));
     CAF_CHECK_EQUAL(coppice({"emit", "release", "--key", "r2"}).code, 0);
     CAF_CHECK_EQUAL(coppice({"forget", "w"}).code, 0);
     CAF_CHECK(eventually([&] {
-      return says({"trigger", "history", "ops/deploy"}, "v2");
+      return prints({"trigger", "history", "ops/deploy"}, "v2");
     }));
     CAF_CHECK_EQUAL(firings_of("ops/deploy"), 2);
     CAF_CHECK_EQUAL(node.stop(), 0);
@@ -94,25 +96,25 @@ struct fixture : stored_data {
   void check_format_10() {
     start();
     check_tasks(formats / "10/tasks.json", 5);
-    CAF_CHECK(says({"task", "1.1.8", "--json"}, R"("queued":true)"));
+    CAF_CHECK(prints({"task", "1.1.8", "--json"}, R"("queued":true)"));
     for (std::string run : {"1.1.5", "1.1.8"}) {
       CAF_CHECK(eventually([&] {
-        return says({"flow", "status", run}, "resume");
+        return prints({"flow", "status", run}, "resume");
       }));
       CAF_CHECK_EQUAL(coppice({"resume", run + "/gate"}).code, 0);
       CAF_CHECK(has_result(run, "year 2026"));
     }
     CAF_CHECK_EQUAL(coppice({"resume", "1.1.11/use"}).code, 0);
     CAF_CHECK(eventually([&] {
-      return says({"task", "1.1.11/read"}, "16 KiB");
+      return prints({"task", "1.1.11/read"}, "16 KiB");
     }));
-    CAF_CHECK(says({"trigger", "show", "shop/late"}, "web1"));
-    CAF_CHECK(says({"task", "1.1.17"}, "false"));
+    CAF_CHECK(prints({"trigger", "show", "shop/late"}, "web1"));
+    CAF_CHECK(prints({"task", "1.1.17"}, "false"));
     CAF_CHECK(
-      says({"flow", "start", "shop/typo", "--key", "first"}, "1.1.17\n"));
-    CAF_CHECK(says({"flow", "backfill", "shop/daily", "--from", "2026-12-02",
-                    "--to", "2026-12-02"},
-                   "failed before"));
+      prints({"flow", "start", "shop/typo", "--key", "first"}, "1.1.17\n"));
+    CAF_CHECK(prints({"flow", "backfill", "shop/daily", "--from", "2026-12-02",
+                      "--to", "2026-12-02"},
+                     "failed before"));
     CAF_CHECK_EQUAL(node.stop(), 0);
   }
 
@@ -125,21 +127,24 @@ struct fixture : stored_data {
     CAF_CHECK_EQUAL(node.stop(), 0);
   }
 
-  /// The service back has returned from a failed deploy, off is stopped, and
-  /// trial is in the middle of a deploy with overlap.
+  /// The service `back` was rolled back after a failed deploy, `off` is
+  /// stopped, and `trial` is in the middle of a deploy with overlap.
   void check_format_12() {
     start();
     check_tasks(formats / "12/tasks.json", 1);
-    CAF_CHECK(eventually(
-      [&] { return says({"status"}, "service back is back at revision 2"); }));
-    CAF_CHECK(says({"status"}, "service off is stopped"));
-    CAF_CHECK(says({"status"}, "service trial: revision 2 is being deployed"));
-    CAF_CHECK(says({"service", "list"}, "1 (1 failed)"));
-    CAF_CHECK(says({"service", "show", "off"}, "shop.example.org"));
-    CAF_CHECK(says({"service", "rollback", "--wait", "trial"}, "1 of 1 ready"));
-    CAF_CHECK(says({"service", "show", "trial"}, R"("sleep","1001")"));
-    CAF_CHECK(says({"service", "rollback", "back"}, "stays at revision 2"));
-    CAF_CHECK(says({"service", "rollback", "back"}, "of revision 1"));
+    CAF_CHECK(eventually([&] {
+      return prints({"status"}, "service back is back at revision 2");
+    }));
+    CAF_CHECK(prints({"status"}, "service off is stopped"));
+    CAF_CHECK(
+      prints({"status"}, "service trial: revision 2 is being deployed"));
+    CAF_CHECK(prints({"service", "list"}, "1 (1 failed)"));
+    CAF_CHECK(prints({"service", "show", "off"}, "shop.example.org"));
+    CAF_CHECK(
+      prints({"service", "rollback", "--wait", "trial"}, "1 of 1 ready"));
+    CAF_CHECK(prints({"service", "show", "trial"}, R"("sleep","1001")"));
+    CAF_CHECK(prints({"service", "rollback", "back"}, "stays at revision 2"));
+    CAF_CHECK(prints({"service", "rollback", "back"}, "of revision 1"));
     CAF_CHECK_EQUAL(node.stop(), 0);
   }
 
@@ -149,11 +154,12 @@ struct fixture : stored_data {
     const std::string cause = "price, piece 1, on single, exit 1: row 7";
     start();
     check_tasks(formats / "13/tasks.json", 3);
-    CAF_CHECK(eventually([&] { return says({"status"}, cause); }));
-    CAF_CHECK(says({"flow", "list"}, cause));
-    CAF_CHECK(says({"tasks", "--failed", "--limit", "1"}, "last output: slow"));
+    CAF_CHECK(eventually([&] { return prints({"status"}, cause); }));
+    CAF_CHECK(prints({"flow", "list"}, cause));
+    CAF_CHECK(
+      prints({"tasks", "--failed", "--limit", "1"}, "last output: slow"));
     CAF_CHECK(eventually([&] {
-      return says({"logs", "1.1.1/price/1"}, "row 7");
+      return prints({"logs", "1.1.1/price/1"}, "row 7");
     }));
     coppice({"trigger", "fire", "etl/nightly"});
     CAF_CHECK(eventually([&] { return firings_of("ops/alert") == 2; }));
@@ -164,11 +170,11 @@ struct fixture : stored_data {
   void check_format_14() {
     start();
     check_tasks(formats / "14/tasks.json", 1);
-    CAF_CHECK(says({"tls", "list", "--json"}, R"("isRevoked":true)"));
+    CAF_CHECK(prints({"tls", "list", "--json"}, R"("isRevoked":true)"));
     CAF_CHECK(eventually([&] {
-      return says({"explain", "1.1.1"}, "has the secret PASSWORD");
+      return prints({"explain", "1.1.1"}, "has the secret PASSWORD");
     }));
-    CAF_CHECK(says({"service", "show", "daemon", "--json"}, "PASSWORD"));
+    CAF_CHECK(prints({"service", "show", "daemon", "--json"}, "PASSWORD"));
     CAF_CHECK_EQUAL(node.stop(), 0);
   }
 
@@ -177,14 +183,14 @@ struct fixture : stored_data {
     start();
     check_tasks(formats / "15/tasks.json", 1);
     CAF_CHECK(eventually([&] {
-      return says({"explain", "1.1.1/1"}, "it needs 64 MiB and 1 GPU");
+      return prints({"explain", "1.1.1/1"}, "it needs 64 MiB and 1 GPU");
     }));
-    CAF_CHECK(says({"task", "1.1.1/1"}, "of 32.0 MiB, too little"));
-    CAF_CHECK(says({"task", "1.1.1", "--json"}, R"("largest":{"peakMemory)"));
+    CAF_CHECK(prints({"task", "1.1.1/1"}, "of 32.0 MiB, too little"));
+    CAF_CHECK(prints({"task", "1.1.1", "--json"}, R"("largest":{"peakMemory)"));
     CAF_CHECK_EQUAL(node.stop(), 0);
   }
 
-  /// Outputs, a folder as a checkpoint, and the input of a flow.
+  /// The data has outputs, a folder as a checkpoint, and the input of a flow.
   void check_format_16() {
     start();
     check_tasks(formats / "16/tasks.json", 2);
@@ -203,8 +209,8 @@ struct fixture : stored_data {
   void check_format_18() {
     start();
     check_tasks(formats / "18/tasks.json", 2);
-    CAF_CHECK(says({"regenerations", "1.1.1"}, "by hand"));
-    CAF_CHECK(says({"task", "1.1.2"}, "may be incomplete"));
+    CAF_CHECK(prints({"regenerations", "1.1.1"}, "by hand"));
+    CAF_CHECK(prints({"task", "1.1.2"}, "may be incomplete"));
     CAF_CHECK_EQUAL(coppice({"retry", "1.1.1"}).code, 0);
     CAF_CHECK(has_result("1.1.1", "from-1"));
     CAF_CHECK_EQUAL(node.stop(), 0);
@@ -213,7 +219,7 @@ struct fixture : stored_data {
   void check_format_19() {
     start();
     check_tasks(formats / "19/tasks.json", 2);
-    CAF_CHECK(says({"files", "1.1.1"}, "answer"));
+    CAF_CHECK(prints({"files", "1.1.1"}, "answer"));
     CAF_CHECK_EQUAL(node.stop(), 0);
     auto checked = run_coppice({"check", node.data().string()});
     CAF_CHECK_EQUAL(checked.code, 0);
@@ -223,12 +229,12 @@ struct fixture : stored_data {
   void check_format_20() {
     start();
     check_tasks(formats / "20/tasks.json", 2);
-    CAF_CHECK(says({"task", "1.1.1", "--json"}, "PREEMPTED"));
-    CAF_CHECK(says({"task", "1.1.1"}, "by root?"));
-    CAF_CHECK(says({"tasks", "--owner=root"}, "1.1.2"));
-    CAF_CHECK(says({"products", "--json"}, R"({"share":3,"maxSlots":2})"));
-    CAF_CHECK(says({"usage", "--by=owner", "--json"},
-                   R"("name":"root?","slotHours":0.0023119)"));
+    CAF_CHECK(prints({"task", "1.1.1", "--json"}, "PREEMPTED"));
+    CAF_CHECK(prints({"task", "1.1.1"}, "by root?"));
+    CAF_CHECK(prints({"tasks", "--owner=root"}, "1.1.2"));
+    CAF_CHECK(prints({"products", "--json"}, R"({"share":3,"maxSlots":2})"));
+    CAF_CHECK(prints({"usage", "--by=owner", "--json"},
+                     R"("name":"root?","slotHours":0.0023119)"));
     CAF_CHECK_EQUAL(node.stop(), 0);
   }
 
@@ -239,15 +245,15 @@ struct fixture : stored_data {
     check_tasks(formats / "21/tasks.json", 2);
     CAF_CHECK_EQUAL(coppice({"retry", "1.1.2"}).code, 0);
     CAF_CHECK_EQUAL(coppice({"watch", "1.1.2"}).code, 0);
-    CAF_CHECK(says({"logs", "1.1.2"}, "prepared"));
-    CAF_CHECK(says({"logs", "1.1.1"}, "attempt 2"));
-    CAF_CHECK(says({"service", "show", "cat"}, R"("stopsMain":true)"));
+    CAF_CHECK(prints({"logs", "1.1.2"}, "prepared"));
+    CAF_CHECK(prints({"logs", "1.1.1"}, "attempt 2"));
+    CAF_CHECK(prints({"service", "show", "cat"}, R"("stopsMain":true)"));
     CAF_CHECK(eventually([&] {
-      return says({"service", "logs", "cat"}, "second");
+      return prints({"service", "logs", "cat"}, "second");
     }));
     CAF_CHECK_EQUAL(coppice({"service", "rollback", "cat"}).code, 0);
     CAF_CHECK(eventually([&] {
-      return says({"service", "logs", "cat"}, "first");
+      return prints({"service", "logs", "cat"}, "first");
     }));
     CAF_CHECK_EQUAL(node.stop(), 0);
   }
@@ -260,10 +266,10 @@ struct fixture : stored_data {
     CAF_CHECK_EQUAL(coppice({"get", "1.1.1", "--to", got.string()}).code, 0);
     CAF_CHECK_EQUAL(std::filesystem::file_size(got / "large"), 5'000'000u);
     CAF_CHECK(coppice({"get", "1.1.2"}).err.ends_with("were removed\n"));
-    CAF_CHECK(says({"files"}, "lab      4.9 MiB  1.0 GiB"));
+    CAF_CHECK(prints({"files"}, "lab      4.9 MiB  1.0 GiB"));
     CAF_CHECK_EQUAL(coppice({"retry", "1.1.3"}).code, 0);
     CAF_CHECK_EQUAL(coppice({"watch", "1.1.3"}).code, 0);
-    CAF_CHECK(says({"logs", "1.1.3"}, "shared"));
+    CAF_CHECK(prints({"logs", "1.1.3"}, "shared"));
     CAF_CHECK_EQUAL(node.stop(), 0);
   }
 
@@ -272,16 +278,17 @@ struct fixture : stored_data {
   void check_format_23() {
     start();
     check_tasks(formats / "23/tasks.json", 4);
-    CAF_CHECK(says({"run", "--key=k", "--attempts=1", "--", "false"}, "1.1.1"));
-    CAF_CHECK(says({"task", "1.1.1"}, "keep unset -> 90d"));
-    CAF_CHECK(says({"files", "1.1.5/a", "--checkpoint"}, "checkpoint"));
-    CAF_CHECK(says({"task", "1.1.8/3"}, "cancelled"));
+    CAF_CHECK(
+      prints({"run", "--key=k", "--attempts=1", "--", "false"}, "1.1.1"));
+    CAF_CHECK(prints({"task", "1.1.1"}, "keep unset -> 90d"));
+    CAF_CHECK(prints({"files", "1.1.5/a", "--checkpoint"}, "checkpoint"));
+    CAF_CHECK(prints({"task", "1.1.8/3"}, "cancelled"));
     CAF_CHECK_EQUAL(coppice({"retry", "1.1.1", "1.1.2"}).code, 0);
     CAF_CHECK_EQUAL(coppice({"resume", "1.1.5/b"}).code, 0);
     CAF_CHECK_EQUAL(coppice({"watch", "1.1.1", "1.1.2", "1.1.5"}).code, 0);
-    CAF_CHECK(says({"logs", "1.1.1"}, "changed"));
-    CAF_CHECK(says({"logs", "1.1.2/1"}, "own 1"));
-    CAF_CHECK(says({"logs", "1.1.5/b"}, "later"));
+    CAF_CHECK(prints({"logs", "1.1.1"}, "changed"));
+    CAF_CHECK(prints({"logs", "1.1.2/1"}, "own 1"));
+    CAF_CHECK(prints({"logs", "1.1.5/b"}, "later"));
     CAF_CHECK_EQUAL(node.stop(), 0);
   }
 };
